@@ -11,7 +11,7 @@ export { LocalGroup, type LocalRunner, type RunnerOptions } from './local-group.
 export { productionPolicy } from './policy.ts';
 export type { TrialRecords } from './records.ts';
 export type { LocalTerms, LocalVault } from './resolve.ts';
-export { inferFromFiles } from './infer/from-files.ts';
+export { inferFromFiles, inferFromFolders } from './infer/from-files.ts';
 export type { InferredTable } from './infer/index.ts';
 export { Trial, type TrialOptions } from './trial.ts';
 export { privateFolder } from './files/private-folder.ts';

@@ -11,8 +11,9 @@ export interface TrialVault {
   readonly labels?: readonly string[] | undefined;
 }
 
+export type TrialSnapshot = Pick<LocalSnapshot, 'run' | 'unboundedSums' | 'peopleByKey'>;
 /** The snapshot of each Vault, by its name. */
-export type Snapshots = ReadonlyMap<string, LocalSnapshot>;
+export type Snapshots = ReadonlyMap<string, TrialSnapshot>;
 
 /** A Vault's rows of one table, in a Parquet file with `subject` and the canonical attributes. */
 export interface StoredTable extends Pick<TrialVault, 'vault' | 'labels'> {

@@ -35,15 +35,31 @@ const groupRules = async (invocation: Invocation) => {
 const counted = (count: number, one: string, many = `${one}s`): string =>
   `${formatNumber(count)} ${count === 1 ? one : many}`;
 
-const fileLines = (records: FileRecords): string[] => [
+const MANY_NOTES = 8;
+/** Such a note on a column says which rows or people count, so it concerns every statement. */
+const ABOUT_ROWS = /--subject|delet|: left out/;
+
+/** In a database, the notes on columns that are not asked would hide the others. */
+const notesFor = ({ notes, files }: FileRecords, statement: string | undefined): readonly string[] => {
+  if (statement === undefined || notes.length <= MANY_NOTES || new Set(files.map(({ table }) => table)).size === 1)
+    return notes;
+  const named = [statement, ...files.map(({ subject }) => subject)].join(' ').toLowerCase();
+  const shown = notes.filter(
+    (note) => ABOUT_ROWS.test(note) || named.includes(/(?:^|: )column (\w+)/.exec(note.toLowerCase())?.[1] ?? ''),
+  );
+  const hidden = notes.length - shown.length;
+  return hidden > 1 ? [...shown, `${hidden} notes on other columns show if you give no statement.`] : notes;
+};
+
+const fileLines = (records: FileRecords, notes: readonly string[]): string[] => [
   ...records.vaults().map(({ vault, people }) => {
     const files = records.files.filter((file) => file.vault === vault);
-    const subjects = [...new Set(files.map(({ subject }) => subject))].join(' and ');
+    const subjects = [...new Set(files.flatMap(({ subject }) => subject ?? []))].join(' and ');
     const tables = files.map(({ table, rows }) => `${counted(rows, 'row')} in table ${table}`).join(', ');
     return `Vault ${vault}: ${counted(people, 'person', 'people')} by ${subjects}, ${tables}.`;
   }),
-  ...records.notes.map((note) => `Note: ${note}`),
-  ...mappingAdvice(records.notes),
+  ...notes.map((note) => `Note: ${note}`),
+  ...mappingAdvice(notes),
 ];
 
 /** Opens the files of `--data`. The caller closes the records. Throws ScsError. */
@@ -56,7 +72,7 @@ export const openFiles = async (invocation: Invocation, statement: string | unde
     mappings: await mappingsOption(invocation),
   };
   const records = await fileRecords({ ...reading, data: texts('data'), catalogue, statement, signal });
-  for (const line of fileLines(records)) err(line);
+  for (const line of fileLines(records, notesFor(records, statement))) err(line);
   return records;
 };
 

@@ -2,22 +2,18 @@
 import { writeFile } from 'node:fs/promises';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
-import type { Table } from '@scs/protocol/sql';
+import { tablesOf, type Table } from '@scs/protocol/sql';
 import { todayOf, type Report } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import type { LocalSnapshot } from '@scs/executor';
 import { quoteIdentifier, quoteLiteral, sqlType } from '@scs/vault/staging';
 import { Scratch } from '../files/scratch.ts';
-import { mergeTables, openSnapshot } from '../files/snapshot.ts';
-import type { StoredTable, TrialRecords, TrialVault } from '../records.ts';
-import { wishesFor, type TableWishes } from './conditions.ts';
-import { seededRandom, type Random } from './random.ts';
-import { rowMaker } from './rows.ts';
+import { planSnapshots } from '../links/snapshots.ts';
+import type { StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../records.ts';
+import { wishesFor } from './conditions.ts';
+import { dummyTables, PEOPLE, type RowsByPerson } from './tables.ts';
 
-const PEOPLE = 10_000;
 /** Each Vault begins so many people after the one before, so that a join finds some in both. */
 const OFFSET = 2000;
-const MOST_ROWS = 12;
 
 /** The Vaults have the names and the labels that the statement asks for. */
 const vaultsOf = (tables: readonly Table[], choice: VaultChoice | undefined, names: readonly string[]): TrialVault[] =>
@@ -28,8 +24,8 @@ const vaultsOf = (tables: readonly Table[], choice: VaultChoice | undefined, nam
     labels: choice?.labels,
   }));
 
-const vaultsFor = ({ join, tables, vaults }: Report): TrialVault[] => {
-  if (!join) return vaultsOf(tables, vaults, ['dummy-1/main', 'dummy-2/main']);
+const vaultsFor = ({ join, tables, vaults }: Report, shared: readonly Table[]): TrialVault[] => {
+  if (!join) return vaultsOf([...tables, ...shared], vaults, ['dummy-1/main', 'dummy-2/main']);
   const chosen = new Set(join.sides.flatMap((side) => side.vaults?.names ?? []));
   const free = join.namedVaults.filter((name) => !chosen.has(name));
   let made = 0;
@@ -37,39 +33,26 @@ const vaultsFor = ({ join, tables, vaults }: Report): TrialVault[] => {
   return join.sides.flatMap(({ table, further, vaults: choice }, side) => {
     const isLast = side === join.sides.length - 1;
     const count = choice?.names ? 0 : Math.max(join.sides.length === 1 ? 2 : 1, isLast ? free.length : 0);
-    return vaultsOf([table, ...further], choice, Array.from({ length: count }, next));
+    return vaultsOf([table, ...further, ...shared], choice, Array.from({ length: count }, next));
   });
 };
 
 const csvCell = (text: string | null | undefined): string =>
   typeof text === 'string' ? `"${text.replaceAll('"', '""')}"` : '';
 
-interface DummyTable {
-  readonly catalogue: Catalogue;
-  readonly table: Table;
-  readonly wishes: TableWishes;
-}
+const withoutPeopleIn = (catalogue: Catalogue): Table[] => tablesOf(catalogue).filter((table) => table.withoutPeople);
 
-/** Writes the records of the people from `first` on, as a Vault would store them. */
-const writeTable = async (
-  scratch: Scratch,
-  { catalogue, table, wishes }: DummyTable,
-  first: number,
-  random: Random,
-) => {
+/** Writes the rows as a Vault would store them. */
+const writeTable = async (scratch: Scratch, catalogue: Catalogue, table: Table, people: RowsByPerson) => {
   const read = new Set(table.columns.map(({ attribute }) => attribute.derivation.from));
   const attributes = catalogue.canonicalAttributes.filter(({ name }) => read.has(name));
-  const makeRow = rowMaker(wishes, random);
-  const lines: string[] = [];
-  for (let person = first; person < first + PEOPLE; person++) {
-    const own = makeRow();
-    const count = table.onePerSubject ? 1 : Math.ceil(MOST_ROWS * random() ** 3);
-    for (let row = own, made = 0; made < count; made++, row = makeRow()) {
+  const lines = [...people].flatMap(([person, rows]) =>
+    rows.map((row) => {
       // An attribute of another table, such as a household's, is the same in all of its rows.
-      const cells = attributes.map(({ name, domain }) => csvCell((domain === table.name ? row : own).get(name)));
-      lines.push([person, ...cells].join(','));
-    }
-  }
+      const cells = attributes.map(({ name, domain }) => csvCell((domain === table.name ? row : rows[0]!).get(name)));
+      return [person, ...cells].join(',');
+    }),
+  );
   const [csv, parquet] = [scratch.newPath('csv'), scratch.newPath('parquet')];
   await writeFile(csv, lines.join('\n'));
   const types = attributes.map((attribute) => `, ${quoteLiteral(attribute.name)}: '${sqlType(attribute)}'`);
@@ -89,26 +72,28 @@ export const dummyRecords = (catalogue: Catalogue, now = () => new Date(), signa
   catalogue,
   isDummy: true,
   unnamed: [],
-  vaults: (report) => (report ? vaultsFor(report) : []),
+  vaults: (report) => (report ? vaultsFor(report, withoutPeopleIn(catalogue)) : []),
   async withSnapshots(report, use) {
     using closing = new DisposableStack();
     const scratch = closing.use(await Scratch.open(signal));
     const postgres = await loadPostgres();
     const today = report.today ?? todayOf(undefined, now());
-    const tables = report.tables.map((table) => ({
-      catalogue,
+    const shared = withoutPeopleIn(catalogue);
+    // The report's own tables have linked columns too, which no Vault stores.
+    const read = tablesOf(catalogue).filter(({ name }) => report.tables.some((table) => table.name === name));
+    const tables = [...read, ...shared].map((table) => ({
       table,
       wishes: wishesFor(table, report.source.text, today, postgres),
     }));
-    const snapshots = new Map<string, LocalSnapshot>();
+    const snapshots = new Map<string, TrialSnapshot>();
     const stored: StoredTable[] = [];
-    for (const [i, { vault, labels, tables: own }] of vaultsFor(report).entries()) {
-      const random = seededRandom(i);
+    for (const [i, { vault, labels, tables: own }] of vaultsFor(report, shared).entries()) {
       const files: Record<string, string> = {};
-      for (const one of tables.filter(({ table }) => own.includes(table.name)))
-        files[one.table.name] = await writeTable(scratch, one, i * OFFSET, random);
+      const offered = tables.filter(({ table }) => own.includes(table.name));
+      for (const [table, people] of dummyTables(offered, i * OFFSET))
+        files[table.name] = await writeTable(scratch, catalogue, table, people);
       stored.push(...Object.entries(files).map(([table, path]) => ({ vault, labels, table, path })));
-      snapshots.set(vault, await openSnapshot(scratch, await mergeTables(scratch, files), closing));
+      snapshots.set(vault, planSnapshots(scratch, files, closing));
     }
     return await use(snapshots, stored);
   },

@@ -22,6 +22,15 @@ const tableFor = (file: DataFile, tables: readonly Table[]): Table => {
   );
 };
 
+/** Whether the table file leaves out this file of a folder, whose other files are named after all its tables. */
+export const isUndescribed = (catalogue: Catalogue, file: DataFile, files: readonly DataFile[]): boolean => {
+  const names = tablesOf(catalogue).map(({ name }) => name.split('.').at(-1));
+  return (
+    !names.includes(file.name) &&
+    names.every((name) => files.some((one) => one.vault === file.vault && one.name === name))
+  );
+};
+
 /** `subject` is the column that names the person. Throws ScsError. */
 export const describedFile = async (
   scratch: Scratch,
@@ -29,8 +38,10 @@ export const describedFile = async (
   file: DataFile,
   subject: string | undefined,
 ): Promise<MappedFile & { readonly notes: readonly string[] }> => {
-  const domain = tableFor(file, tablesOf(catalogue)).name;
-  const settings = { ...(subject !== undefined && { subject }), ...file.settings };
+  const { name: domain, withoutPeople, links, subject: own } = tableFor(file, tablesOf(catalogue));
+  const isSettled =
+    (withoutPeople ?? links?.some(({ owner }) => owner)) || (!file.isAlone && columnNamesOf(file).has(own ?? ''));
+  const settings = { ...(subject !== undefined && !isSettled && { subject }), ...file.settings };
   const target = {
     attributes: importAttributesOf(catalogue, domain),
     catalogue,

@@ -7,31 +7,29 @@
  *   import-file.ts   a Vault's staging checks every cell
  *   snapshot.ts      the executor gets the records
  */
-import type { Catalogue } from '@scs/protocol/catalogue';
+import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '@scs/client/errors';
-import type { LocalSnapshot } from '@scs/executor';
+import { formatNumber } from '@scs/client/sql';
+import { allRowsSql } from '@scs/executor';
 import { hasOneRowPerSubject } from '@scs/ingest';
-import type { StoredTable, TrialRecords, TrialVault } from '../records.ts';
-import { describedFile } from './described.ts';
+import { countRows } from '@scs/vault/staging';
+import { tableWriter } from '../links/import-table.ts';
+import { withSubjectOfTable } from '../links/person.ts';
+import { planSnapshots } from '../links/snapshots.ts';
+import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../records.ts';
+import { describedFile, isUndescribed } from './described.ts';
 import { importFile, type MappedFile } from './import-file.ts';
 import { inferredFiles, type InferredFiles } from './inferred.ts';
 import { byTable, openData } from './layout.ts';
 import { nearSubjectNotes } from './near-subjects.ts';
 import { Scratch } from './scratch.ts';
 import type { ReadOptions } from './settings.ts';
-import {
-  mergeTables,
-  openSnapshot,
-  writeRowForEach,
-  writeSnapshot,
-  writeTable,
-  type WrittenRecords,
-} from './snapshot.ts';
+import { openSnapshot, writeRowForEach, writeSnapshot, type WrittenRecords } from './snapshot.ts';
 
 export interface FileOptions extends ReadOptions {
   /** Each is one Vault: a file, or a folder with a file for each table. */
   readonly data: readonly string[];
-  /** The column that names the person. */
+  /** The column that names the person, as COLUMN or TABLE.COLUMN. */
   readonly subject?: string | undefined;
   /** The column by which a join finds a person in several Vaults. */
   readonly identifier?: string | undefined;
@@ -45,8 +43,8 @@ export interface ReadFile {
   readonly path: string;
   readonly vault: string;
   readonly table: string;
-  /** The column that names the person. */
-  readonly subject: string;
+  /** The column that names the person, if it has one. */
+  readonly subject: string | undefined;
   readonly rows: number;
   readonly people: number;
 }
@@ -56,16 +54,19 @@ export interface FileRecords extends TrialRecords {
   /** They say what was guessed, and what an import would note. */
   readonly notes: readonly string[];
   /** The snapshot of each Vault, by its name. It also runs plans other than SQL. */
-  readonly snapshots: ReadonlyMap<string, LocalSnapshot>;
+  readonly snapshots: Snapshots;
 }
 
 const mappedFiles = async (scratch: Scratch, options: FileOptions): Promise<InferredFiles> => {
-  const { data, catalogue, subject, identifier, statement } = options;
-  const opened = await openData(scratch, data, options);
+  const { data, catalogue, identifier, statement } = options;
+  const { files: opened, subject } = withSubjectOfTable(await openData(scratch, data, options), options.subject);
   if (!catalogue) return inferredFiles(scratch, byTable(opened, statement), { subject, identifier, statement });
   const files = [];
-  for (const file of opened) files.push(await describedFile(scratch, catalogue, file, subject));
-  return { catalogue, files, notes: files.flatMap(({ notes }) => notes) };
+  const unread = opened.filter((file) => isUndescribed(catalogue, file, opened));
+  for (const file of opened)
+    if (!unread.includes(file)) files.push(await describedFile(scratch, catalogue, file, subject));
+  const notes = unread.map(({ name }) => `The table file has no table ${name}, so its file is left out.`);
+  return { catalogue, files, notes: [...notes, ...files.flatMap((file) => file.notes)] };
 };
 
 const checkOneEach = (files: readonly MappedFile[]): void => {
@@ -82,7 +83,8 @@ const checkOneEach = (files: readonly MappedFile[]): void => {
 const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalogue => ({
   ...catalogue,
   domains: catalogue.domains.map((domain) => {
-    const { rows: _, ...withMany } = domain;
+    const { rows: kind, ...withMany } = domain;
+    if (kind !== 'one-per-subject') return domain;
     return files.some(({ table, rows, people }) => table === domain.name && rows > people) ? withMany : domain;
   }),
 });
@@ -96,29 +98,40 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
   const files: ReadFile[] = [];
   const vaults: TrialVault[] = [];
   const stored: StoredTable[] = [];
-  const snapshots = new Map<string, LocalSnapshot>();
+  const snapshots = new Map<string, TrialSnapshot>();
   for (const [vault, own] of Map.groupBy(mapped, ({ file }) => file.vault)) {
     checkOneEach(own);
     const tables: Record<string, string> = {};
     let only: WrittenRecords | undefined;
-    for (const one of own) {
+    for (const described of storedTables(catalogue)) {
+      const one = own.find(({ domain }) => domain === described.name);
+      if (!one) continue;
       const { file, domain: table, mapping } = one;
       const hasOneRow = hasOneRowPerSubject(catalogue, table);
       const needsOneRow = hasOneRow && options.catalogue !== undefined;
-      const writeAlone = hasOneRow ? writeRowForEach : writeSnapshot;
-      const write = own.length === 1 ? writeAlone : writeTable;
+      const isPlain = own.length === 1 && !described.key && !described.owner && described.links.length === 0;
+      const write = isPlain ? (hasOneRow ? writeRowForEach : writeSnapshot) : tableWriter(described, tables);
       const imported = await importFile(scratch, one, { catalogue, needsOneRow, write });
-      const { rows, people } = imported;
+      const { rows, people, unowned } = imported;
       tables[table] = imported.path;
-      if (own.length === 1) only = imported;
-      files.push({ path: file.path, vault, table, subject: mapping.subject, rows, people });
+      if (isPlain) only = imported;
+      const subject = (described.owner ?? described.withoutPeople) ? undefined : mapping.subject;
+      files.push({ path: file.path, vault, table, subject, rows, people });
       notes.push(...imported.notes.map((note) => `${file.path}: ${note}`));
+      if (unowned && described.owner)
+        notes.push(
+          `${file.path}: ${formatNumber(unowned)} of the rows find no person in ${described.owner.table}, and are never used.`,
+        );
     }
     stored.push(...Object.entries(tables).map(([table, path]) => ({ vault, table, path })));
     if (!only) notes.push(...(await nearSubjectNotes(scratch, tables)));
-    const written = only ?? (await mergeTables(scratch, tables));
-    snapshots.set(vault, await openSnapshot(scratch, written, closing));
-    vaults.push({ vault, tables: Object.keys(tables), people: written.people });
+    snapshots.set(vault, only ? await openSnapshot(scratch, only, closing) : planSnapshots(scratch, tables, closing));
+    const subjects = `(SELECT DISTINCT subject FROM (${allRowsSql(tables)}) WHERE subject IS NOT NULL)`;
+    vaults.push({
+      vault,
+      tables: Object.keys(tables),
+      people: only?.people ?? Number(await countRows(scratch.sql, subjects)),
+    });
   }
   // The snapshot of a Vault with several tables holds their names.
   const named = new Set(vaults.flatMap(({ tables }) => (tables.length > 1 ? tables : [])));

@@ -63,8 +63,8 @@ export const stagingRules = (catalogue: Catalogue, domain: string, mapping: Mapp
 /** Returns the SQL of the staged rows that a Vault would keep under the mapping's key. */
 const keptRecords = async ({ sql }: Scratch, staged: StagedFile, mapping: Mapping): Promise<string> => {
   const { key, changed = 'refuse', unmatched } = mapping;
-  if (key === undefined) return 'staged';
   const rows = stagedRowsSql(staged);
+  if (key === undefined) return rows;
   const { shared } = await repeatedKeys(sql, staged, rows, mapping);
   if (shared !== undefined && changed === 'refuse' && unmatched === 'refuse')
     throw new ImportError('KeyNotUnique', sharedKeyMessage(key, shared));
@@ -85,7 +85,7 @@ const imported = async (
   const { losses, fields, notes, findings } = staged;
   assertLossesAllowed(losses, Number(staged.rows), unmatched);
   const records = await keptRecords(scratch, staged, mapping);
-  const rows = Number(records === 'staged' ? staged.rows : await countRows(sql, records));
+  const rows = Number(mapping.key === undefined ? staged.rows : await countRows(sql, records));
   if (rows === 0)
     throw new ImportError('NothingMapped', 'it has headings and no rows; export it again, or leave it out');
   const values = columns.map((column) => {

@@ -1,7 +1,7 @@
 /** Makes a catalogue from the files themselves, in which every join is approved. */
 import { tryChanges, type Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '@scs/client/errors';
-import { inferTables } from '../infer/index.ts';
+import { inferDatabase, type DatabaseOptions } from '../links/index.ts';
 import type { MappedFile } from './import-file.ts';
 import type { DataFile } from './layout.ts';
 import type { Scratch } from './scratch.ts';
@@ -18,10 +18,9 @@ const EMPTY: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes
 export const inferredFiles = async (
   scratch: Scratch,
   tables: ReadonlyMap<string, readonly DataFile[]>,
-  options: Parameters<typeof inferTables>[2],
+  options: DatabaseOptions,
 ): Promise<InferredFiles> => {
-  const given = [...tables].map(([name, files]) => ({ name, files }));
-  const inferred = await inferTables(scratch.sql, given, options);
+  const { tables: inferred, notes } = await inferDatabase(scratch, tables, options);
   const changes = inferred.map(({ definition }) => ({ kind: 'setTable', table: definition }) as const);
   const { catalogue, faults } = tryChanges(EMPTY, changes);
   if (faults[0])
@@ -31,9 +30,9 @@ export const inferredFiles = async (
     );
   return {
     catalogue,
-    files: inferred.flatMap(({ definition, mappings, isWhole }, t) =>
-      mappings.map((mapping, f) => ({ file: given[t]!.files[f]!, domain: definition.name, mapping, isNoted: isWhole })),
+    files: inferred.flatMap(({ definition, mappings, isWhole, files }) =>
+      mappings.map((mapping, f) => ({ file: files[f]!, domain: definition.name, mapping, isNoted: isWhole })),
     ),
-    notes: inferred.flatMap(({ notes }) => notes),
+    notes: [...inferred.flatMap((table) => table.notes), ...notes],
   };
 };

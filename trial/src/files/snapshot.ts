@@ -1,6 +1,6 @@
 /** Writes records as a Vault's snapshot has them, and opens it for the executor. */
 import { addAbortListener } from 'node:events';
-import { allRowsSql, LocalSnapshot } from '@scs/executor';
+import { LocalSnapshot } from '@scs/executor';
 import { quoteLiteral } from '@scs/vault/staging';
 import { THREADS, type Scratch } from './scratch.ts';
 
@@ -8,6 +8,8 @@ export interface WrittenRecords {
   /** A Parquet file with the column `subject` and canonical attributes. */
   readonly path: string;
   readonly people: number;
+  /** The number of rows without a person. */
+  readonly unowned?: number;
 }
 
 const LIMITS = { memoryBytes: 320 * 1024 ** 2, threads: THREADS };
@@ -19,8 +21,10 @@ const write = async (scratch: Scratch, select: string): Promise<string> => {
 };
 
 const counted = async ({ sql }: Scratch, path: string, people: string): Promise<WrittenRecords> => {
-  const [row] = await sql.rows(`SELECT ${people} AS people FROM read_parquet(${quoteLiteral(path)})`);
-  return { path, people: Number(row?.['people']) };
+  const [row] = await sql.rows(
+    `SELECT ${people} AS people, count(*) - count(subject) AS unowned FROM read_parquet(${quoteLiteral(path)})`,
+  );
+  return { path, people: Number(row?.['people']), unowned: Number(row?.['unowned']) };
 };
 
 /** Numbers the subjects from 1, in the order of the rows. The executor then skips most of them. */
@@ -39,15 +43,11 @@ export const writeRowForEach = async (scratch: Scratch, select: string): Promise
   return { path: await write(scratch, `SELECT * REPLACE (row_number() OVER () AS subject) FROM (${select})`), people };
 };
 
-/** One of several tables keeps its subjects' names, so that `mergeTables` can tell them apart. */
+/** One of several tables keeps its subjects' names, so that its rows meet those of the others. */
 export const writeTable = async (scratch: Scratch, select: string): Promise<WrittenRecords> =>
   counted(scratch, await write(scratch, select), 'count(DISTINCT subject)');
 
-/** `files` has the Parquet file of each table. */
-export const mergeTables = (scratch: Scratch, files: Readonly<Record<string, string>>): Promise<WrittenRecords> =>
-  writeSnapshot(scratch, allRowsSql(files));
-
-/** Takes what `writeSnapshot` or `mergeTables` wrote. The snapshot ends with `closing`. */
+/** Takes what `writeSnapshot` wrote. The snapshot ends with `closing`. */
 export const openSnapshot = async (
   scratch: Scratch,
   { path, people }: WrittenRecords,

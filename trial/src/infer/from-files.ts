@@ -1,7 +1,10 @@
 /** Opens files, describes their table, and closes them. */
 import { withFormatErrors } from '@scs/vault/staging';
+import { byTable, openData } from '../files/layout.ts';
 import { fileError, Scratch } from '../files/scratch.ts';
 import { openFiles, type ReadOptions } from '../files/settings.ts';
+import { inferDatabase, type DatabaseOptions, type InferredDatabase } from '../links/index.ts';
+import { withSubjectOfTable } from '../links/person.ts';
 import { inferTables, type InferenceOptions, type InferredTable } from './index.ts';
 
 /** Returns one table, or none without files. Throws ScsError. */
@@ -21,4 +24,23 @@ export const inferFromFiles = async (
       }),
   };
   return await inferTables(sql, [{ name, files }], options);
+};
+
+/** Each folder is one site's database. `prefix` goes before the name of each table. Throws ScsError. */
+export const inferFromFolders = async (
+  prefix: string,
+  folders: readonly string[],
+  options: DatabaseOptions & ReadOptions & { readonly withoutPeople: readonly string[]; readonly signal?: AbortSignal },
+): Promise<InferredDatabase> => {
+  using scratch = await Scratch.open(options.signal);
+  const { files, subject } = withSubjectOfTable(await openData(scratch, folders, options), options.subject);
+  const { tables, notes } = await inferDatabase(scratch, byTable(files), { ...options, subject });
+  const prefixed = (name: string): string => prefix + name;
+  for (const { definition } of tables) {
+    definition.name = prefixed(definition.name);
+    for (const link of definition.links ?? []) link.table = prefixed(link.table);
+    for (const one of [definition, ...(definition.identifiers ?? [])])
+      if (one.joins) one.joins = one.joins.map(prefixed);
+  }
+  return { tables, notes };
 };

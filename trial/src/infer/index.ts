@@ -4,7 +4,7 @@
  */
 import { parseWithSchema, ScsError } from '@scs/client/core';
 import { deletionNote, examplesOf, INSTANT_TYPE, isDeletionName, problemOf, settingText, sqlNameOf } from '@scs/ingest';
-import type { IdentifierDefinition, TableDefinition } from '@scs/protocol/catalogue';
+import { isWithoutPeople, type IdentifierDefinition, type TableDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
 import { Sample, type Profiled, type SourceFile, type Sql } from '@scs/vault/staging';
 import { inferColumn } from './column.ts';
@@ -20,6 +20,10 @@ export interface TableFiles {
   readonly name: string;
   /** Each file is that of one Vault. */
   readonly files: readonly SourceFile[];
+  /** Such a table is disclosed, so even a value of one row may be listed. */
+  readonly withoutPeople?: boolean;
+  /** Gives the columns of keys and links the type that these need. */
+  readonly retyped?: (name: string, inferred: InferredColumn) => InferredColumn;
 }
 export interface InferenceOptions {
   /** With several tables, one that lacks this column has its subject guessed. */
@@ -54,6 +58,9 @@ const asIdentifier = ({ name, written }: Evidence): Omit<Described, keyof TableC
   const notes = spellings.some(({ hashed }) => hashed) ? ['is read as hashes by the rules of UID2'] : [];
   return { identifier: { name, form: { kind } }, spellings, notes };
 };
+
+/** Where no row is a person, the heading `name` is no sign of people's names. */
+const asOfThings = (column: Evidence): Evidence => (column.name === 'name' ? { ...column, heading: 'label' } : column);
 
 const evidenceOf = (
   sample: Sample,
@@ -118,7 +125,7 @@ const notesOf = (
 
 const inferTable = async (
   sql: RowSource,
-  { name, files }: TableFiles,
+  { name, files, withoutPeople, retyped = (_, inferred) => inferred }: TableFiles,
   options: InferenceOptions,
 ): Promise<InferredTable> => {
   const paths = files.map(({ path }) => path).join(' and ');
@@ -138,9 +145,12 @@ const inferTable = async (
   const { subject, columns, hasOneRowEach, notes: ofPeople } = await peopleOf(sample, files, readable, options.subject);
   const matched = options.identifier === undefined ? undefined : columnCalled(columns, options.identifier);
   const others = columns.filter((column) => column !== subject || column === matched);
-  const described = evidenceOf(sample, files, others, options).map((column, i): Described => ({
+  const listing = withoutPeople && sample.isWhole ? { ...options, minimumPeople: 1 } : options;
+  const described = evidenceOf(sample, files, others, listing).map((column, i): Described => ({
     ...column,
-    ...(others[i] === matched ? asIdentifier(column) : inferColumn(column)),
+    ...(others[i] === matched
+      ? asIdentifier(column)
+      : retyped(column.name, inferColumn(withoutPeople ? asOfThings(column) : column))),
   }));
 
   const kept = described.filter((column) => column.rule ?? column.identifier);
@@ -159,6 +169,7 @@ const inferTable = async (
     definition: {
       name,
       ...(hasOneRowEach && { rows: 'one-per-subject' }),
+      ...(withoutPeople && { rows: 'without-people' }),
       ...(subject.name !== 'subject' && subject !== matched && { subject: subject.name }),
       columns: kept.flatMap((column) => (column.rule ? { name: column.name, derivation: column.rule } : [])),
       ...(identifiers.length > 0 && { identifiers }),
@@ -172,7 +183,8 @@ const inferTable = async (
 /** Each table may be read with the later ones, and matched with them across Vaults. */
 const withJoins = (table: InferredTable, later: readonly InferredTable[]): InferredTable => {
   const { definition } = table;
-  const others = later.map((other) => other.definition);
+  if (isWithoutPeople(definition)) return table;
+  const others = later.map((other) => other.definition).filter((other) => !isWithoutPeople(other));
   const matching = others.filter(({ identifiers }) => identifiers).map(({ name }) => name);
   const identifiers = definition.identifiers?.map((identifier) => ({
     ...identifier,

@@ -2,9 +2,9 @@
 import { matchingVaults } from '@scs/protocol/resources';
 import type { ColumnType, TableColumn } from '@scs/protocol/sql';
 import { formatNumber } from '@scs/client/sql';
-import { as, findAll, lastName } from '@scs/client/syntax-tree';
 import { quoteIdentifier, quoteLiteral, type Sql } from '@scs/vault/staging';
 import type { StoredTable } from '../records.ts';
+import { countOf, keyOf, siteKeys, storedSql, type PooledRead } from './site-keys.ts';
 import type { PlainStatement, TableRead } from './statement.ts';
 
 export interface PooledTable {
@@ -21,7 +21,6 @@ export interface Pool {
   causes(): Promise<string[]>;
 }
 
-const storedSql = ({ attribute }: TableColumn): string => quoteIdentifier(attribute.derivation.from);
 const isAmong = (value: string, texts: readonly string[]): string =>
   `list_contains([${texts.map(quoteLiteral).join()}], ${value}::VARCHAR)`;
 const firstOf = (cases: readonly (readonly [condition: string, name: string | undefined])[]): string =>
@@ -50,7 +49,6 @@ const valueSql = (column: TableColumn): string => {
 
 /** Keys are only compared, and numbers compare faster than texts. */
 const keySql = (key: string): string => `if(${key} IS NULL, NULL, hash((${key})::VARCHAR) >> 1)::BIGINT`;
-/** Each site numbers its own people and orders, so equal numbers of two sites must not match. */
 const ownKeySql = (key: string): string => keySql(`(vault || ' ' || ${key})`);
 
 const rowsSql = ({ table, choice }: TableRead, stored: readonly StoredTable[]): string =>
@@ -58,9 +56,6 @@ const rowsSql = ({ table, choice }: TableRead, stored: readonly StoredTable[]): 
     .filter((one) => one.table === table.name)
     .map(({ vault, path }) => `SELECT *, ${quoteLiteral(vault)} AS vault FROM read_parquet(${quoteLiteral(path)})`)
     .join(' UNION ALL BY NAME ');
-
-const countOf = async (sql: Sql, select: string): Promise<number> =>
-  Number((await sql.rows(`SELECT count(*) AS n FROM (${select})`))[0]?.['n']);
 
 const limitCause = async (sql: Sql, rows: string, column: TableColumn): Promise<string[]> => {
   const { name, range, values, type } = column;
@@ -73,49 +68,60 @@ const limitCause = async (sql: Sql, rows: string, column: TableColumn): Promise<
   return count > 0 ? [`In ${formatNumber(count)} of the rows, ${name} is ${fate}.`] : [];
 };
 
-/** These names, and those that the statement compares with them. */
-const withCompared = (names: readonly string[], { select }: PlainStatement): Set<string> => {
-  const pairs = findAll('A_Expr', select).map(({ lexpr, rexpr }) =>
-    [lexpr, rexpr].map((side) => lastName(as('ColumnRef', side)?.fields)),
-  );
-  return new Set([...names, ...pairs.filter((pair) => pair.some((name) => names.includes(name))).flat()]);
+const causesIn = async (sql: Sql, { table, rows, columns }: PooledRead): Promise<string[]> => {
+  const count = table.withoutPeople ? 0 : await countOf(sql, `FROM (${rows}) WHERE subject IS NULL`);
+  const found = count > 0 ? [`SCS uses no row without a person, and ${table.name} has ${formatNumber(count)}.`] : [];
+  if (table.withoutPeople && (await countOf(sql, `SELECT DISTINCT count(*) FROM (${rows}) GROUP BY vault`)) > 1)
+    found.push(`The Vaults have different rows in ${table.name}, and each joins only its own.`);
+  for (const column of columns) found.push(...(await limitCause(sql, rows, column)));
+  return found;
+};
+
+const pooledTable = (
+  read: PooledRead,
+  { needsColumn, text }: PlainStatement,
+  ofSite: ReadonlySet<TableColumn>,
+): PooledTable => {
+  const { table, rows } = read;
+  const asKey = (name: string, value: string) => ({ name, value, type: 'key' as const });
+  const pooled = (column: TableColumn) => {
+    if (ofSite.has(column)) return asKey(column.name, ownKeySql(storedSql(column)));
+    return { ...column, value: column.type === 'key' ? keySql(storedSql(column)) : valueSql(column) };
+  };
+  const people = table.withoutPeople ? [] : [...[table.subject ?? []].flat().filter(needsColumn), 'subject'];
+  const all = [
+    ...people.map((name) => asKey(name, ownKeySql('r.subject'))),
+    ...(/\bvault\b/i.test(text) && !table.withoutPeople
+      ? [{ name: 'vault', type: 'text' as const, value: 'vault' }]
+      : []),
+    ...[...read.columns, ...(table.withoutPeople ? keyOf(read) : [])].map(pooled),
+    ...(table.identifiers ?? [])
+      .filter(({ name }) => needsColumn(name))
+      .map(({ name, column }) => asKey(name, keySql(quoteIdentifier(column)))),
+  ];
+  const columns = [...new Map(all.map((column) => [column.name, column])).values()];
+  const values = columns.map(({ name, value }) => `${value} AS ${quoteIdentifier(name)}`);
+  // Each Vault has its copy of a table without people.
+  return {
+    name: read.name,
+    columns,
+    select: `SELECT ${table.withoutPeople ? 'DISTINCT' : ''} ${values.join()} FROM (${rows}) r`,
+  };
 };
 
 /** Throws if a column has no meaning outside of SCS. */
 export const poolOf = async (sql: Sql, statement: PlainStatement, stored: readonly StoredTable[]): Promise<Pool> => {
-  const { needsColumn } = statement;
   const reads = statement.reads.map((read) => ({
     ...read,
     rows: rowsSql(read, stored),
-    columns: read.table.columns.filter(({ name }) => needsColumn(name)),
+    columns: read.table.columns.filter(({ name }) => statement.needsColumn(name)),
   }));
-  const all = reads.flatMap(({ rows, columns }) => columns.map((column) => ({ rows, column })));
-  // A key that people share is a code, such as a product's, and means the same at every site.
-  const shared: string[] = [];
-  for (const { rows, column } of all.filter((one) => one.column.type === 'key')) {
-    const owners = `SELECT ${ownKeySql(storedSql(column))} AS k FROM (${rows}) WHERE k IS NOT NULL GROUP BY k`;
-    if (await countOf(sql, `${owners} HAVING min(subject) <> max(subject)`)) shared.push(column.name);
-  }
-  const codes = withCompared(shared, statement);
-  const pooledSql = (column: TableColumn): string =>
-    column.type === 'key' ? (codes.has(column.name) ? keySql : ownKeySql)(storedSql(column)) : valueSql(column);
-  const tables = reads.map(({ name, table, rows, columns: own }): PooledTable => {
-    const identifiers = (table.identifiers ?? []).filter((one) => needsColumn(one.name));
-    const hasVault = /\bvault\b/i.test(statement.text) && own.every((one) => one.name !== 'vault');
-    const columns: (PooledTable['columns'][number] & { value: string })[] = [
-      { name: 'subject', type: 'key', value: ownKeySql('subject') },
-      ...own.map((column) => ({ ...column, value: pooledSql(column) })),
-      ...identifiers.map((one) => ({ ...one, type: 'key' as const, value: keySql(quoteIdentifier(one.column)) })),
-      ...(hasVault ? [{ name: 'vault', type: 'text' as const, value: 'vault' }] : []),
-    ];
-    const values = columns.map((column) => `${column.value} AS ${quoteIdentifier(column.name)}`);
-    return { name, columns, select: `SELECT ${values.join()} FROM (${rows})` };
-  });
+  const { ofSite, shared } = await siteKeys(sql, reads, statement);
   const causes = async (): Promise<string[]> => {
     const found = shared.map((name) => `People share values of ${name}, but as a key it belongs to one person.`);
-    for (const { rows, column } of all) found.push(...(await limitCause(sql, rows, column)));
+    for (const read of reads) found.push(...(await causesIn(sql, read)));
     return [...new Set(found)];
   };
   const rows = await countOf(sql, reads.map((read) => `SELECT 1 FROM (${read.rows})`).join(' UNION ALL '));
-  return { tables, rows, causes };
+  return { tables: reads.map((read) => pooledTable(read, statement, ofSite)), rows, causes };
 };

@@ -4,7 +4,7 @@ import type { VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import { findTable, takeChoices } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
-import { as, findAll, functionName, nameNodes, rewrite, tableName, walk } from '@scs/client/syntax-tree';
+import { as, findAll, functionName, lastName, nameNodes, rewrite, tableName, walk } from '@scs/client/syntax-tree';
 
 export interface TableRead {
   /** The name under which the plain statement reads it. */
@@ -33,6 +33,26 @@ const plainAggregate = (node: Node): Node | undefined => {
   return { FuncCall: { ...call, ...order, funcname: nameNodes('percentile_cont'), args: [HALF] } };
 };
 
+const quoted = (node: Node): Node => {
+  const { ival, fval } = as('A_Const', node) ?? {};
+  return (ival ?? fval) ? { A_Const: { sval: { sval: fval?.fval ?? String(ival?.ival ?? 0) } } } : node;
+};
+
+/** SCS reads `code = 250` as `code = '250'` if the column is a text. */
+const withQuotedCodes = (select: SelectStmt, tables: readonly Table[]): SelectStmt =>
+  rewrite(select, (node) => {
+    const comparison = as('A_Expr', node);
+    const name = lastName(as('ColumnRef', comparison?.lexpr)?.fields);
+    if (!tables.some(({ columns }) => columns.some((one) => one.name === name && one.type === 'text')))
+      return undefined;
+    const items = as('List', comparison?.rexpr)?.items;
+    return (
+      comparison?.rexpr && {
+        A_Expr: { ...comparison, rexpr: items ? { List: { items: items.map(quoted) } } : quoted(comparison.rexpr) },
+      }
+    );
+  });
+
 /** Whether a column can matter without being named, as in SELECT DISTINCT *. */
 const readsUnnamedColumns = (select: SelectStmt): boolean => {
   const has = (...keys: string[]): boolean => walk(select).some((node) => keys.some((key) => key in node));
@@ -45,7 +65,7 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
   const given = as('SelectStmt', postgres.parse(text)[0]?.stmt)!;
   const { tree, choices } = takeChoices(given);
   const reads = new Map<string, TableRead>();
-  const select = rewrite(rewrite(tree, plainAggregate), (node) => {
+  const renamed = rewrite(rewrite(tree, plainAggregate), (node) => {
     const range = as('RangeVar', node);
     const table = range && findTable(tableName(range), tables);
     if (!range || typeof table !== 'object') return undefined;
@@ -55,6 +75,9 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
     if (name === range.relname) return undefined;
     return { RangeVar: { relname: name, inh: true, alias: range.alias ?? { aliasname: range.relname! } } };
   });
+  const read = [...reads.values()].map(({ table }) => table);
+  const select = withQuotedCodes(renamed, read);
+  const person = read.find(({ subject }) => subject)?.subject;
   const names = new Set(findAll('String', given).map(({ sval }) => sval));
   const options = new Set(findAll('NamedArgExpr', given).map(({ name }) => name));
   const needsAll = readsUnnamedColumns(select);
@@ -64,6 +87,10 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
     reads: [...reads.values()],
     needsColumn: (name) => needsAll || names.has(name),
     ownWords: [
+      names.has('subject') && person !== undefined && `subject, which stands for ${person}`,
+      names.has('vault') &&
+        read.every(({ columns }) => columns.every(({ name }) => name !== 'vault')) &&
+        'the column vault',
       names.has('sample_avg') && 'sample_avg, whose truth is that of avg',
       names.has('sample_median') && 'sample_median, whose truth is that of percentile_cont(0.5)',
       options.has('vaults') && 'vaults =>, whose truth is that of the chosen Vaults',

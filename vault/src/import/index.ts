@@ -4,6 +4,7 @@ export { withStatementCallback } from '../store/database/sql.ts';
 export { sqlType } from '../store/database/schema.ts';
 export { assertUniqueKey, withLinkedSql, withOwnersSql } from '../store/links/link-sql.ts';
 export { countRows } from '../store/database/tables.ts';
+export { asText } from './columns.ts';
 export { secondRowIn } from './delivery/one-row.ts';
 export { stagedRowsSql } from './delivery/staged-people.ts';
 export { repeatedKeys } from './delivery/keys.ts';

@@ -1,8 +1,9 @@
 /** `table new` describes a table from its files, and says what of them would become public. */
+import { existsSync } from 'node:fs';
 import { UsageError } from '@scs/client/errors';
 import { tableFileText, withTableFile } from '@scs/client/tables';
 import { asciiNameOf } from '@scs/ingest';
-import type { ColumnDefinition } from '@scs/protocol/catalogue';
+import { isWithoutPeople, type ColumnDefinition } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import { mappingAdvice, mappingsOption } from '../../import/mapping.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
@@ -53,14 +54,34 @@ const mappingLines = (path: string, { producerColumn, unmatched, attributes, ...
   ];
 };
 
+const inferredTables = async (invocation: Invocation, minimumPeople: number) => {
+  const { text, texts, positionals, signal } = invocation;
+  const paths = texts('from');
+  const hasFolder = paths.some((path) => existsSync(`${path}/.`));
+  const name = hasFolder && positionals.length === 0 ? '' : nameOf(invocation);
+  if (paths.length === 0) throw new UsageError('Name the file of records with --from FILE.');
+  const { inferFromFiles, inferFromFolders } = await import('@scs/trial');
+  const mappings = await mappingsOption(invocation);
+  const options = { subject: text('subject'), identifier: text('identifier'), mappings, signal, minimumPeople };
+  const withoutPeople = text('without-people')?.match(/[^\s,]+/g) ?? [];
+  if (hasFolder) return inferFromFolders(name && `${name}.`, paths, { ...options, withoutPeople });
+  if (withoutPeople.length > 0)
+    throw new UsageError('--without-people names tables of a folder. Give it with --from FOLDER.');
+  const files = paths.map((path) => ({ path }));
+  return { tables: (await inferFromFiles(name, paths, options)).map((table) => ({ ...table, files })), notes: [] };
+};
+
 export const tableNew: CliCommand = {
   help: `kubectl symphony table new NAME --from FILE [--subject COLUMN] > NAME.yaml
+kubectl symphony table new [PREFIX] --from FOLDER [--subject TABLE.COLUMN] > tables.yaml
 
 Prints the description of a table, with the types, lists and ranges that its file suggests. It needs no cluster.
 Every member of the group can read a description once you propose it, so read it first. It lists no value of fewer
 than --min-people people, and no names, addresses or free text. Its ranges are rounded outward.
 
   --from FILE           the records, in any format that a Vault reads; repeat it for the files of other sites
+  --from FOLDER         a file for each table of a database; their keys and links are proposed too
+  --without-people A,B  declares that these tables of the folder are about nobody, and that the group may know their rows
   --subject COLUMN      the column that names the person; without it, one with a heading such as id or patient_id
   --identifier COLUMN   a column by which Vaults may match people, such as email
   --min-people N        list only the values that so many people have (default ${MINIMUM_PEOPLE})
@@ -70,6 +91,7 @@ ${MAPPING_HELP}
   options: {
     from: { type: 'string', multiple: true },
     subject: { type: 'string' },
+    'without-people': { type: 'string' },
     identifier: { type: 'string' },
     'min-people': { type: 'string' },
     encoding: { type: 'string' },
@@ -78,35 +100,30 @@ ${MAPPING_HELP}
   },
   arguments: 1,
   run: async (invocation) => {
-    const { text, texts, out, err } = invocation;
-    const name = nameOf(invocation);
     const minimumPeople = minimumPeopleOf(invocation);
-    const paths = texts('from');
-    if (paths.length === 0) throw new UsageError('Name the file of records with --from FILE.');
-    const { inferFromFiles } = await import('@scs/trial');
-    const tables = await inferFromFiles(name, paths, {
-      subject: text('subject'),
-      identifier: text('identifier'),
-      mappings: await mappingsOption(invocation),
-      signal: invocation.signal,
-      minimumPeople,
-    });
-    for (const { definition, mappings, notes } of tables) {
-      const description = tableFileText([definition]);
-      withTableFile(description, `The description of ${name}`, 'CatalogueInvalid');
-      out(description.trimEnd());
-      const published = definition.columns.flatMap(publicLines);
-      const lines = [
-        ...notes,
-        ...mappingAdvice(notes),
-        ...(notes.length > 0 ? [''] : []),
-        `If you propose this file, the names of its columns become public${published.length > 0 ? ', and so do these:' : '.'}`,
-        ...published,
-        `At least ${minimumPeople} people have each listed value, and ranges are rounded outward.`,
-        'They come from your records without noise. Remove or widen what nobody else should know.',
-        ...mappings.flatMap((mapping, i) => mappingLines(paths[i] ?? '', mapping)),
-      ];
-      for (const line of lines) err(line);
-    }
+    const { tables, notes: ofDatabase } = await inferredTables(invocation, minimumPeople);
+    const definitions = tables.map(({ definition }) => definition);
+    const description = tableFileText(definitions);
+    withTableFile(description, 'The inferred description', 'CatalogueInvalid');
+    invocation.out(description.trimEnd());
+    const ofTable = (name: string, lines: readonly string[]) =>
+      tables.length > 1 && lines.length > 0 ? [`${name}:`, ...lines] : lines;
+    const notes = tables.flatMap((table) => ofTable(table.definition.name, table.notes));
+    const published = definitions.flatMap(({ name, columns }) => ofTable(name, columns.flatMap(publicLines)));
+    const except = definitions.some(isWithoutPeople) ? ', except in the tables without people' : '';
+    const lines = [
+      ...notes,
+      ...mappingAdvice(notes),
+      ...(notes.length > 0 ? [''] : []),
+      `If you propose this file, the names of its columns become public${published.length > 0 ? ', and so do these:' : '.'}`,
+      ...published,
+      `At least ${minimumPeople} people have each listed value${except}, and ranges are rounded outward.`,
+      'They come from your records without noise. Remove or widen what nobody else should know.',
+      ...tables.flatMap(({ mappings, files }) =>
+        mappings.flatMap((mapping, i) => mappingLines(files[i]!.path, mapping)),
+      ),
+      ...(ofDatabase.length > 0 ? ['', ...ofDatabase] : []),
+    ];
+    for (const line of lines) invocation.err(line);
   },
 };

@@ -1,0 +1,64 @@
+/** Makes up the tables of one Vault, with unique keys and with links that lead to rows. */
+import type { Table } from '@scs/protocol/sql';
+import type { TableWishes } from './conditions.ts';
+import { pick, seededRandom } from './random.ts';
+import { rowMaker } from './rows.ts';
+
+export type RowsByPerson = ReadonlyMap<number, readonly ReadonlyMap<string, string | null>[]>;
+interface Wished {
+  readonly table: Table;
+  readonly wishes: TableWishes;
+}
+
+export const PEOPLE = 10_000;
+const MOST_ROWS = 12;
+const KEYS_OF_A_PERSON = 5;
+/** A table without people has at most so many rows, which are kept as those of person 0. */
+const SHARED_ROWS = 100;
+
+const fieldOf = ({ columns }: Table, name = ''): string =>
+  columns.find((column) => column.name === name)?.attribute.derivation.from ?? name;
+
+/** The people are numbered from `first` on. A table without people is the same in every Vault. */
+export const dummyTables = (wished: readonly Wished[], first: number): Map<Table, RowsByPerson> => {
+  const made = new Map<Table, RowsByPerson>();
+  const make = ({ table, wishes }: Wished): RowsByPerson => {
+    if (made.has(table)) return made.get(table)!;
+    const people = new Map<number, ReadonlyMap<string, string | null>[]>();
+    made.set(table, people);
+    const links = (table.links ?? []).flatMap((link) =>
+      wished
+        .filter((one) => one.table.name === link.table)
+        .map((one) => ({ ...link, target: one.table, rows: make(one) })),
+    );
+    const random = seededRandom(table.withoutPeople ? table.name.length : first + made.size);
+    const makeRow = rowMaker(wishes, random);
+    const key = (table.key ?? []).filter((name) => name !== 'subject').map((name) => fieldOf(table, name));
+    const soleKey = table.withoutPeople ? undefined : table.key?.join();
+    const numbered = table.columns.filter(
+      ({ name, type }) => type === 'key' || (name === soleKey && (type === 'integer' || type === 'text')),
+    );
+    const rowOf = (person: number, index: number) => {
+      const row = makeRow();
+      for (const { name } of numbered) {
+        const number = table.key?.includes(name) ? index : Math.floor(KEYS_OF_A_PERSON * random());
+        row.set(fieldOf(table, name), String(person * MOST_ROWS + number));
+      }
+      for (const { columns, key: far, target, rows } of links) {
+        const there = pick(rows.get(target.withoutPeople ? 0 : person) ?? [row], random);
+        for (const [i, name] of columns.entries())
+          row.set(fieldOf(table, name), there.get(fieldOf(target, far[i])) ?? null);
+      }
+      return row;
+    };
+    for (const person of table.withoutPeople ? [0] : Array.from({ length: PEOPLE }, (_, i) => first + i)) {
+      const count = table.onePerSubject ? 1 : Math.ceil(MOST_ROWS * random() ** 3);
+      const rows = Array.from({ length: table.withoutPeople ? SHARED_ROWS : count }, (_, i) => rowOf(person, i));
+      const byKey = new Map(rows.map((row, i) => [table.key ? key.map((field) => row.get(field)).join() : i, row]));
+      people.set(person, [...byKey.values()]);
+    }
+    return people;
+  };
+  for (const one of wished) make(one);
+  return made;
+};

@@ -1,0 +1,85 @@
+/** Copies the columns that could be keys as numbers, so that all rows can be compared quickly. */
+import { MARKERS, problemOf } from '@scs/ingest';
+import { asText, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/vault/staging';
+import type { DataFile } from '../files/layout.ts';
+import { fileError, type Scratch } from '../files/scratch.ts';
+import { tableColumns, type TableColumn } from '../infer/headings.ts';
+import { namedColumns, type NamedColumn } from './names.ts';
+
+export interface Candidate extends TableColumn, NamedColumn {
+  /** The number of rows with a value. */
+  readonly filled: number;
+  readonly isInteger: boolean;
+}
+export interface CopiedTable {
+  readonly name: string;
+  readonly files: readonly DataFile[];
+  readonly columns: readonly Candidate[];
+  readonly count: number;
+  /** An SQL relation with the candidates and VAULT. */
+  readonly rows: string;
+}
+
+export const VAULT = '"link/vault"';
+const MAX_CANDIDATES = 32;
+/** A text's hash lies above this, and a whole number below. */
+const FIRST_HASH = 10n ** 18n;
+
+export const namesSql = (columns: readonly NamedColumn[], alias = 'r'): string[] =>
+  columns.map(({ name }) => `${alias}.${quoteIdentifier(name)}`);
+
+/** The number that stands for a cell of the table's file with this index. */
+export const numberSql = ({ inFiles }: TableColumn, { settings }: DataFile, index: number): string => {
+  const column = inFiles[index];
+  if (!column || problemOf(column)) return 'NULL::BIGINT';
+  const text = asText(column.sql, column.type);
+  const missing = ['', ...(settings.missing ?? MARKERS)].map(quoteLiteral);
+  return `CASE WHEN regexp_full_match(${text}, ' *(0|-?[1-9]\\d{0,14})(\\.0)? *') THEN ${text}::BIGINT
+    WHEN NOT list_contains([${missing.join()}], trim(${text})) THEN ${FIRST_HASH} + (hash(trim(${text})) >> 2)::BIGINT END`;
+};
+
+export const numbersOf = async ({ sql }: Scratch, values: readonly string[], from: string): Promise<number[]> => {
+  const [row] = await sql.rows(`SELECT ${values.map((value, i) => `${value} AS n${i}`).join()} FROM ${from}`);
+  return values.map((_, i) => Number(row?.[`n${i}`]));
+};
+
+/** Besides the first column and those with a key's heading, it takes the `isWanted` ones. */
+export const copyCandidates = async (
+  scratch: Scratch,
+  [name, files]: readonly [string, readonly DataFile[]],
+  isWanted: (column: TableColumn & NamedColumn) => boolean,
+): Promise<CopiedTable> => {
+  const chosen = namedColumns(tableColumns(files))
+    .filter((column, i) => i === 0 || column.isKeyLike || isWanted(column))
+    .filter((column, i) => i < MAX_CANDIDATES || isWanted(column));
+  const paths = files.map(() => quoteLiteral(scratch.newPath('parquet')));
+  for (const [i, file] of files.entries()) {
+    const values = chosen.map((column) => `${numberSql(column, file, i)} AS ${quoteIdentifier(column.name)}`);
+    const select = `SELECT ${quoteLiteral(file.vault)} AS ${VAULT}, ${values.join()} FROM ${keptRows(file.table, file.settings).source}`;
+    await withFormatErrors(file.table, () => scratch.sql.run(`COPY (${select}) TO ${paths[i]}`)).catch(
+      (cause: unknown) => {
+        throw fileError(cause, file.path);
+      },
+    );
+  }
+  const rows = `read_parquet([${paths.join()}])`;
+  const facts = namesSql(chosen).flatMap((column) => [`count(${column})`, `max(${column}) >= ${FIRST_HASH}`]);
+  const [count = 0, ...found] = await numbersOf(scratch, ['count(*)', ...facts], `${rows} r`);
+  const columns = chosen.map((column, i) => ({ ...column, filled: found[2 * i]!, isInteger: !found[2 * i + 1] }));
+  return { name, files, columns, count, rows };
+};
+
+/** The number of rows that lack one of these values, or repeat those of a row in their Vault. */
+export const repeatsOf = async (
+  scratch: Scratch,
+  { rows, count }: CopiedTable,
+  key: readonly Candidate[],
+): Promise<number> => {
+  if (key.some(({ filled }) => filled < count)) return count;
+  const [distinct = 0] = await numbersOf(
+    scratch,
+    ['count(*)'],
+    `(SELECT DISTINCT ${VAULT}, ${namesSql(key).join()} FROM ${rows} r)`,
+  );
+  return count - distinct;
+};

@@ -1,0 +1,234 @@
+/**
+ * Describes the tables of a normalised database from its files (ADR 0118).
+ *
+ *   candidates.ts   copies the columns that could be keys
+ *   person.ts       finds the tables that name the person
+ *   schema.ts       finds keys, links, and the other tables' way to the person
+ *   this file       hands that to the inference of columns, and into the tables' definitions
+ */
+import { SUBJECT, type Link } from '@scs/protocol/catalogue';
+import { UsageError } from '@scs/client/errors';
+import { isPersonHeading, isSubjectHeading } from '@scs/ingest';
+import { quoteLiteral } from '@scs/vault/staging';
+import type { DataFile } from '../files/layout.ts';
+import type { Scratch } from '../files/scratch.ts';
+import { columnCalled, tableColumns } from '../infer/headings.ts';
+import { inferTables, type InferenceOptions, type InferredTable, type TableFiles } from '../infer/index.ts';
+import type { InferredColumn } from '../infer/inferred-column.ts';
+import { copyCandidates, numberSql, type Candidate, type CopiedTable } from './candidates.ts';
+import { thingOf } from './names.ts';
+import { personColumns } from './person.ts';
+import { findSchema, joinSql, PERSON, type FoundTable } from './schema.ts';
+
+export interface DatabaseOptions extends InferenceOptions {
+  /** The tables that their owner declares to have no people. A trial leaves it out, and assumes. */
+  readonly withoutPeople?: readonly string[] | undefined;
+}
+export interface InferredDatabase {
+  readonly tables: readonly (InferredTable & { readonly files: readonly DataFile[] })[];
+  readonly notes: readonly string[];
+}
+type Files = ReadonlyMap<string, readonly DataFile[]>;
+
+const namesOf = (named: readonly { readonly name: string }[]): string => named.map(({ name }) => name).join(', ');
+const noteOn = (named: readonly { readonly name: string }[], say: (names: string) => string): string[] =>
+  named.length > 0 ? [say(namesOf(named))] : [];
+
+/** Empty if each table is to be read on its own. */
+const foundTables = async (
+  scratch: Scratch,
+  given: Files,
+  { subject, identifier, statement = '' }: InferenceOptions,
+) => {
+  const all = [...given.values()].flat();
+  if (new Set(all.map(({ vault }) => vault)).size === all.length) return [];
+  const compared = [
+    ...statement
+      .toLowerCase()
+      .replaceAll('"', '')
+      .matchAll(/(\w+)\s*=\s*\w+\.([a-z]\w*)/g),
+  ];
+  const people = [subject, ...all.map(({ settings }) => settings.subject)];
+  const names = new Set([...[...given.values()].map((files) => tableColumns(files)[0]?.name), ...compared.flat()]);
+  const things = new Set([...given.keys()].map((name) => thingOf({ name, columns: [] })));
+  const copied: CopiedTable[] = [];
+  for (const table of given)
+    copied.push(
+      await copyCandidates(
+        scratch,
+        table,
+        (column) =>
+          names.has(column.name) ||
+          things.has(column.stem) ||
+          isSubjectHeading(column.heading) ||
+          people.some((one) => one && columnCalled([column], one)),
+      ),
+    );
+  const subjects = personColumns(copied, subject);
+  if (subjects.size === 0) return [];
+  // An identifier is stored as a digest, so it can be no key.
+  const tables = copied.map((table) => ({
+    ...table,
+    subject: subjects.get(table),
+    columns: table.columns.filter((column) => !(identifier && columnCalled([column], identifier))),
+  }));
+  const isJoined = (a: Candidate, b: Candidate): boolean =>
+    a.name !== b.name && compared.some((pair) => pair.includes(a.name) && pair.includes(b.name));
+  return findSchema(scratch, tables, isJoined);
+};
+
+/** Inference counts people, so a file that names none gets a column: its owner, or else its key. */
+const withPerson = (table: FoundTable, file: DataFile, index: number): DataFile => {
+  const { subject, owner, key } = table;
+  const heading = subject?.inFiles[index]?.name;
+  if (subject) return heading ? { ...file, settings: { ...file.settings, subject: heading } } : file;
+  const values = (owner?.columns ?? key).map((column) => numberSql(column, file, index));
+  const own = `(SELECT *, [${values.join()}] AS "link/key" FROM ${file.table.source}) r`;
+  const source = owner
+    ? `(SELECT r.*, p.${PERSON} FROM ${own} LEFT ${joinSql(owner.target, [quoteLiteral(file.vault), ...values.map((_, i) => `"link/key"[${i + 1}]`)])})`
+    : `(SELECT *, hash("link/key") AS ${PERSON} FROM ${own})`;
+  const person = { name: 'the linked person', type: 'BIGINT', sql: PERSON };
+  const columns = [...file.table.columns, person];
+  return { ...file, table: { ...file.table, source, columns }, settings: { ...file.settings, subject: person.name } };
+};
+
+const asCode = (from: string, isInteger = false): InferredColumn => ({
+  rule: { kind: isInteger ? 'number' : 'text', from },
+  notes: [],
+});
+
+/** Both ends of a link must be stored alike, and no range may change a key. */
+const keyColumn = (column: Candidate, inferred: InferredColumn, tables: readonly FoundTable[]): InferredColumn => {
+  const pairs = tables.flatMap(({ links }) =>
+    links.flatMap(({ columns, target }) => columns.map((one, i) => [one, target.key[i]!])),
+  );
+  const ends = new Set([column]);
+  for (const end of ends) for (const other of pairs.filter((pair) => pair.includes(end)).flat()) ends.add(other);
+  const homes = tables.filter(({ key }) => key.some((part) => ends.has(part)));
+  const [from, kind] = [column.name, inferred.rule?.kind];
+  if (
+    homes.length === 0 ||
+    kind === 'aggregate' ||
+    kind === 'timestamp' ||
+    (kind && ends.size === 1 && homes[0]!.owned)
+  )
+    return inferred;
+  if (homes.every(({ owned }) => owned) && homes.some(({ key }) => key.length === 1))
+    return { rule: { kind: 'key', from }, notes: [] };
+  const isInteger = [...ends].every((end) => end.isInteger);
+  const isListed = kind === (isInteger ? 'listedNumbers' : 'values') && !('places' in inferred.rule!);
+  return isListed ? inferred : asCode(from, isInteger);
+};
+
+const toInfer = (table: FoundTable, tables: readonly FoundTable[]): TableFiles => ({
+  name: table.name,
+  files: table.files.map((file, i) => withPerson(table, file, i)),
+  withoutPeople: !table.owned,
+  retyped: (name, inferred) => {
+    const column = table.columns.find((one) => one.name === name);
+    const typed = column ? keyColumn(column, inferred, tables) : inferred;
+    return typed.rule?.kind === 'key' && !table.owned ? asCode(name, column?.isInteger) : typed;
+  },
+});
+
+const withLinks = (inferred: InferredTable, table: FoundTable): InferredTable => {
+  const { subject, key, repeats, count } = table;
+  const named = (columns: readonly Candidate[]): string[] =>
+    columns.map((column) => (column === subject ? SUBJECT : column.name));
+  const links = table.links.map((link): Link => ({
+    columns: named(link.columns),
+    table: link.target.name,
+    ...(link === table.owner && { owner: true }),
+  }));
+  const { subject: _subject, rows: _rows, ...unnamed } = inferred.definition;
+  const definition = {
+    ...(subject ? inferred.definition : unnamed),
+    ...(!table.owned && { rows: 'without-people' as const }),
+    ...(key.length > 0 && { key: named(key) }),
+    ...(links.length > 0 && { links }),
+  };
+  const mappings = inferred.mappings.map((mapping, i) => ({
+    ...mapping,
+    ...(!subject && { subject: SUBJECT }),
+    ...(subject && subject.filled < count && { unmatched: 'skip' as const }),
+    ...(repeats > 0 && { key: key[0]!.inFiles[i]!.name, changed: 'replace' as const }),
+  }));
+  const repeated = `${repeats} of the rows repeat the key ${namesOf(key)}, and only the last row of each key is kept.`;
+  return { ...inferred, definition, mappings, notes: [...inferred.notes, ...(repeats > 0 ? [repeated] : [])] };
+};
+
+/** Throws ScsError. */
+export const inferDatabase = async (
+  scratch: Scratch,
+  given: Files,
+  options: DatabaseOptions,
+): Promise<InferredDatabase> => {
+  const { withoutPeople: declared } = options;
+  const found = await foundTables(scratch, given, options);
+  const isNamed = [...given.values()].flat().some(({ settings }) => settings.subject);
+  const targets = new Set(found.flatMap(({ links }) => links.map(({ target }) => target)));
+  // A table that stands apart may have a heading of its own for the person.
+  const standsApart = (table: FoundTable): boolean =>
+    table.files.every(({ isAlone }) => isAlone) ||
+    (!targets.has(table) &&
+      !declared?.includes(table.name) &&
+      table.columns.some(
+        ({ heading }) =>
+          isSubjectHeading(heading) && (isPersonHeading(heading) || (!isNamed && table.links.length === 0)),
+      ));
+  const empty = found.filter(({ count }) => count === 0);
+  const unreached = found.filter((table) => !table.owned && table.count > 0 && !standsApart(table));
+  const wrong = declared?.find((name) => !unreached.some((table) => table.name === name));
+  if (wrong)
+    throw new UsageError(
+      `--without-people names ${wrong}, ${given.has(wrong) ? 'whose rows lead to people' : `but the tables are ${[...given.keys()].join(', ')}`}.`,
+    );
+  const {
+    keyless = [],
+    assumed = [],
+    undeclared = [],
+  } = Object.groupBy(unreached, ({ name, key }) => {
+    if (key.length === 0) return 'keyless';
+    return (declared?.includes(name) ?? true) ? 'assumed' : 'undeclared';
+  });
+  const leftOut = new Set([...empty, ...keyless, ...undeclared].map(({ name }) => name));
+  const linked = found.filter((table) => table.count > 0 && (table.owned ?? assumed.includes(table)));
+  for (const table of linked) table.links = table.links.filter(({ target }) => linked.includes(target));
+
+  const kept = [...given]
+    .filter(([name]) => !leftOut.has(name))
+    .map(([name, files]) => ({ name, files, table: linked.find((one) => one.name === name) }));
+  const inferred = await inferTables(
+    scratch.sql,
+    kept.map((one) => (one.table ? toInfer(one.table, linked) : one)),
+    options,
+  );
+  const subjects = linked.flatMap(({ name, subject }) => (subject ? { name: `${name}.${subject.name}` } : []));
+  return {
+    tables: kept.map(({ files, table }, i) => ({ ...(table ? withLinks(inferred[i]!, table) : inferred[i]!), files })),
+    notes: [
+      ...noteOn(
+        (options.subject ?? isNamed) ? [] : subjects,
+        (names) => `The person is taken to be named by ${names}; --subject chooses another.`,
+      ),
+      ...linked.flatMap(({ name, owner }) =>
+        owner ? `A row of ${name} finds its person through ${namesOf(owner.columns)}, in ${owner.target.name}.` : [],
+      ),
+      ...noteOn(empty, (names) => `These tables have no rows, and are left out: ${names}.`),
+      ...noteOn(
+        keyless,
+        (names) => `These tables have neither a link to a person nor a unique key, and are left out: ${names}.`,
+      ),
+      ...noteOn(
+        declared ? [] : assumed,
+        (names) =>
+          `This trial assumes that these tables have no people, because no link leads from them to a person: ${names}. In a group their owner must declare that, and their columns count as disclosed.`,
+      ),
+      ...noteOn(
+        undeclared,
+        (names) =>
+          `No link leads from these tables to a person, so they are left out: ${names}. If no row of theirs is about a person and the group may know them all, add --without-people ${names.replaceAll(' ', '')}.`,
+      ),
+    ],
+  };
+};

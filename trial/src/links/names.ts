@@ -1,0 +1,58 @@
+/**
+ * Says by their names whether a column refers to another table's column. Values alone can't,
+ * because any small number is also some product's id.
+ */
+import { isKeyHeading } from '@scs/ingest';
+
+export interface NamedColumn {
+  readonly name: string;
+  /** The thing that it names: `order` for l_orderkey and OrderID, and nothing for `id`. */
+  readonly stem: string;
+  readonly isKeyLike: boolean;
+}
+export interface NamedTable {
+  readonly name: string;
+  readonly columns: readonly NamedColumn[];
+}
+
+const KEY_WORD = /^(id|fk)_|(^|_)(no|nr|num|sk|fk|ref)$|(uuid|guid|id|key|number|code|reference)(_?\d)?$/;
+const singular = (word: string): string =>
+  word
+    .replace(/ies$/, 'y')
+    .replace(/(?<=s|x|ch|sh)es$|s?e$|s+$/, '')
+    .replace(/s+$/, '');
+
+export const namedColumns = <C extends { name: string; heading: string }>(
+  columns: readonly C[],
+): (C & NamedColumn)[] => {
+  const prefixes = new Set(columns.map(({ name }) => /^[a-z]{1,3}_(?!id$)/.exec(name)?.[0] ?? ''));
+  const [prefix = ''] = prefixes.size === 1 ? prefixes : [];
+  return columns.map((column) => ({
+    ...column,
+    stem: singular(column.name.slice(prefix.length).replace(KEY_WORD, '').replaceAll('_', '')),
+    isKeyLike: isKeyHeading(column.heading) || KEY_WORD.test(column.name),
+  }));
+};
+
+/** `dim_order_items` holds an orderitem. */
+export const thingOf = ({ name }: NamedTable): string =>
+  singular(
+    name.replaceAll(/^(dim|fact|fct|tbl|raw|stg)_|_(dim|data|dataset|table)$|_/g, '').replace('people', 'person'),
+  );
+
+/** Whether the column names the rows of its own table, as `id` and orders' o_orderkey do. */
+export const isOwnName = (table: NamedTable, { stem, isKeyLike }: NamedColumn): boolean =>
+  stem === thingOf(table) || (isKeyLike && thingOf(table).endsWith(stem));
+
+export const LIKENESS = { none: 0, role: 1, thing: 2, name: 3 } as const;
+
+/** A role stands before the thing, as in gender_concept_id. */
+export const likeness = (column: NamedColumn, table: NamedTable, key: NamedColumn): number => {
+  const namesake = table.columns.find(({ name }) => name === column.name);
+  if (/^(id|uuid)$/.test(column.name)) return LIKENESS.none;
+  if (namesake?.name === key.name) return LIKENESS.name;
+  if (namesake && !namesake.stem.match(`.${thingOf(table)}$`)) return LIKENESS.none;
+  const things = [key.stem, thingOf(table)].filter(Boolean);
+  if (things.includes(column.stem)) return LIKENESS.thing;
+  return column.isKeyLike && things.some((thing) => column.stem.endsWith(thing)) ? LIKENESS.role : LIKENESS.none;
+};

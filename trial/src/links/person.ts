@@ -1,0 +1,89 @@
+/** Finds the column that names the person, in each table of a folder that has one. */
+import { basename } from 'node:path';
+import { ScsError } from '@scs/client/errors';
+import { columnFinder, formatColumnNames, isPersonHeading, isSubjectHeading, sqlNameOf } from '@scs/ingest';
+import type { DataFile } from '../files/layout.ts';
+import { columnCalled } from '../infer/headings.ts';
+import type { Candidate, CopiedTable } from './candidates.ts';
+import { likeness, LIKENESS, thingOf } from './names.ts';
+
+/** Moves a `--subject TABLE.COLUMN` into the settings of that table's files. Throws ScsError. */
+export const withSubjectOfTable = (files: readonly DataFile[], subject: string | undefined) => {
+  const [, table = '', column = ''] = /^([^.]+)\.(.+)$/.exec(subject ?? '') ?? [];
+  const own = files.filter(({ name }) => name === sqlNameOf(table));
+  // A heading may have a dot too, as FHIR's subject.reference does.
+  const isHeading = files.some((file) => file.table.columns.some(({ name }) => name === subject));
+  if (own.length === 0 || isHeading) return { files, subject };
+  const named = (file: DataFile): DataFile => {
+    const found = columnFinder(file.table.columns)(column)?.columns[0];
+    if (found) return { ...file, settings: { subject: found.name, ...file.settings } };
+    const headings = formatColumnNames(file.table.columns.map(({ name }) => name));
+    throw new ScsError('ColumnMissing', `--subject names ${subject}, but ${file.path} has ${headings}.`);
+  };
+  return { files: files.map((file) => (own.includes(file) ? named(file) : file)), subject: undefined };
+};
+
+type Place = readonly [table: CopiedTable, column: Candidate];
+
+const whichOf = (places: readonly Place[], option: (first: Place) => string): ScsError => {
+  const names = formatColumnNames(places.map(([table, { name }]) => `${table.name}.${name}`));
+  return new ScsError(
+    'NoSubjectColumn',
+    `Several columns could name the person: ${names}. Choose one, as in ${option(places[0]!)}.`,
+  );
+};
+const subjectOption = ([table, { name }]: Place): string => `--subject ${table.name}.${name}`;
+const thingAt = ([table, { stem }]: Place): string => stem || thingOf(table);
+const namesPeople = ([table, { name, stem, isKeyLike }]: Place): boolean =>
+  isKeyLike && isPersonHeading(stem ? name : `${table.name.replace('people', 'person').replace(/s$/, '')}_id`);
+
+/** The columns from which the search begins. Without any, each table is guessed on its own. */
+const rootsOf = (tables: readonly CopiedTable[], option: string | undefined, numbersRows: boolean): Place[] => {
+  const given = tables.flatMap((table): Place[] => {
+    const wanted = table.files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
+    const column = wanted === undefined ? undefined : columnCalled(table.columns, wanted);
+    return column ? [[table, column]] : [];
+  });
+  if (option && numbersRows && given.filter(([, { stem }]) => !stem).length > 1) {
+    if (given.filter(namesPeople).length !== 1) throw whichOf(given, subjectOption);
+    return given.filter(namesPeople);
+  }
+  if (option || given.length > 0) return given;
+  const all = tables.flatMap((table) => table.columns.map((column): Place => [table, column]));
+  const likely = all.some(namesPeople) ? all.filter(namesPeople) : all.filter(([, { name }]) => name === 'subject');
+  const kinds = [...Map.groupBy(likely, thingAt).values()].map((own) => own.find(([, { stem }]) => !stem) ?? own[0]!);
+  if (kinds.length <= 1) return kinds;
+  if (!numbersRows && tables.every(({ columns }) => columns.some(({ heading }) => isSubjectHeading(heading))))
+    return [];
+  throw whichOf(kinds, subjectOption);
+};
+
+/** Throws ScsError NoSubjectColumn if there is a choice. */
+export const personColumns = (
+  tables: readonly CopiedTable[],
+  option: string | undefined,
+): Map<CopiedTable, Candidate> => {
+  // Where order_id refers to orders.id, an `id` numbers the rows of its table.
+  const numbersRows = tables.some((table) => {
+    const id = table.columns.find(({ name }) => name === 'id');
+    const others = tables.filter((other) => other !== table).flatMap(({ columns }) => columns);
+    return id && others.some((column) => likeness(column, table, id) === LIKENESS.thing);
+  });
+  const roots = rootsOf(tables, option, numbersRows);
+  const found = new Map(roots);
+  const fit = (column: Candidate): number =>
+    Math.max(
+      ...roots.map(([table, key]) =>
+        column.name === key.name && !numbersRows ? LIKENESS.name : likeness(column, table, key),
+      ),
+    );
+  for (const table of tables.filter((one) => !found.has(one))) {
+    const filled = table.columns.filter((column) => column.filled > 0);
+    const best = Math.max(LIKENESS.role, ...filled.map(fit));
+    const places = filled.filter((column) => fit(column) === best).map((column): Place => [table, column]);
+    if (places.length > 1)
+      throw whichOf(places, ([, { heading }]) => `--mapping '${basename(table.files[0]!.path)}=subject: ${heading}'`);
+    if (places[0]) found.set(...places[0]);
+  }
+  return found;
+};

@@ -1,0 +1,187 @@
+/** Finds each table's key and links, and the way to its person. Names propose, and values decide. */
+import { ScsError } from '@scs/client/errors';
+import type { Scratch } from '../files/scratch.ts';
+import { namesSql, numbersOf, repeatsOf, VAULT, type Candidate, type CopiedTable } from './candidates.ts';
+import { isOwnName, likeness, LIKENESS, thingOf } from './names.ts';
+
+export interface FoundLink {
+  readonly columns: readonly Candidate[];
+  readonly target: FoundTable;
+  readonly likeness: number;
+  /** The number of rows that find a row there. */
+  readonly matched: number;
+}
+export interface FoundTable extends CopiedTable {
+  readonly subject: Candidate | undefined;
+  key: readonly Candidate[];
+  /** The number of rows that repeat a key. Only a table without people may have some. */
+  repeats: number;
+  links: readonly FoundLink[];
+  owner?: FoundLink;
+  /** Set if it has people: its rows with the column PERSON. */
+  owned?: string;
+}
+
+export const PERSON = '"link/person"';
+/** Published vocabularies repeat a code now and then. */
+const MAX_REPEATED_SHARE = 0.01;
+
+/** Joins the link's target as `p`. `values` are a Vault's name and the link's columns. */
+export const joinSql = ({ owned, rows, key }: FoundTable, values: readonly string[]): string =>
+  `JOIN ${owned ?? rows} p ON ${[`p.${VAULT}`, ...namesSql(key, 'p')].map((name, i) => `${name} = ${values[i]}`).join(' AND ')}`;
+const linkSql = ({ columns, target }: Pick<FoundLink, 'columns' | 'target'>): string =>
+  joinSql(target, [`r.${VAULT}`, ...namesSql(columns)]);
+
+const namesakes = (table: FoundTable, key: readonly Candidate[]): Candidate[] => [
+  ...new Set(key.flatMap((part) => table.columns.find(({ stem }) => stem === part.stem && stem !== '') ?? [])),
+];
+
+/** An export puts the columns of a composite key first. */
+const compositeKeys = ({ columns }: FoundTable): Candidate[][] =>
+  [2, 3].filter((count) => count <= columns.length).map((count) => columns.slice(0, count));
+
+const likelyKeys = (table: FoundTable, others: readonly FoundTable[]): Candidate[][] => {
+  const referring = others.flatMap(({ columns, subject }) => columns.filter((column) => column !== subject));
+  const weight = (key: Candidate): number =>
+    Math.max(0, ...referring.map((column) => likeness(column, table, key))) + (isOwnName(table, key) ? 1.5 : 0);
+  const single = table.columns.filter(
+    (key) => key !== table.subject && weight(key) > 0 && (key.isKeyLike || !table.subject),
+  );
+  const composite = compositeKeys(table).filter((key) =>
+    others.some((other) => namesakes(other, key).length === key.length),
+  );
+  return [...single.toSorted((a, b) => weight(b) - weight(a)).map((key) => [key]), ...composite];
+};
+
+const takeFirstUnique = async (scratch: Scratch, table: FoundTable, keys: readonly Candidate[][]): Promise<void> => {
+  for (const key of keys) {
+    const repeats = await repeatsOf(scratch, table, key);
+    const mayRepeat = key.length === 1 && !table.subject && isOwnName(table, key[0]!);
+    if (repeats <= (mayRepeat ? MAX_REPEATED_SHARE * table.count : 0))
+      return void Object.assign(table, { key, repeats });
+  }
+};
+
+/** `isJoined` says whether the user's statement compares two columns. */
+type IsJoined = (one: Candidate, other: Candidate) => boolean;
+
+const likelyLinks = (table: FoundTable, target: FoundTable, isJoined: IsJoined): Omit<FoundLink, 'matched'>[] => {
+  const [key, second] = target.key;
+  if (!key) return [];
+  if (second) {
+    const columns = namesakes(table, target.key);
+    const fits = target.key.every(
+      (part, i) => columns[i] && (part === target.subject) === (columns[i] === table.subject),
+    );
+    return fits && target !== table ? [{ columns, target, likeness: LIKENESS.thing }] : [];
+  }
+  return table.columns
+    .filter(
+      (column) =>
+        column !== table.subject && column !== key && !(table.key.includes(column) && isOwnName(table, column)),
+    )
+    .map((column) => ({
+      columns: [column],
+      target,
+      likeness: likeness(column, target, key) || Number(isJoined(column, key)),
+    }))
+    .filter((link) => link.likeness > LIKENESS.none);
+};
+
+const isHome = ({ target }: FoundLink): number => Number(isOwnName(target, target.key[0]!));
+
+const linksOf = async (
+  scratch: Scratch,
+  table: FoundTable,
+  tables: readonly FoundTable[],
+  isJoined: IsJoined,
+): Promise<FoundLink[]> => {
+  const links: FoundLink[] = [];
+  for (const link of tables.flatMap((target) => likelyLinks(table, target, isJoined))) {
+    const [matched = 0] = await numbersOf(scratch, ['count(*)'], `${table.rows} r SEMI ${linkSql(link)}`);
+    if (matched > 0) links.push({ ...link, matched });
+  }
+  const rank = (link: FoundLink): number => Math.min(link.likeness, LIKENESS.thing) + isHome(link) / 2;
+  const best = links.toSorted((a, b) => rank(b) - rank(a) || b.matched - a.matched);
+  return [...Map.groupBy(best, ({ columns }) => namesSql(columns).join()).values()].map(([first]) => first!);
+};
+
+/** Gives an owner to each table that links to people, nearest first. */
+const followLinks = (tables: readonly FoundTable[]): void => {
+  const reached = tables
+    .filter(({ owned }) => !owned)
+    .flatMap((table) => {
+      const [owner] = table.links.filter(({ target }) => target.owned).toSorted((a, b) => b.matched - a.matched);
+      return owner ? { table, owner } : [];
+    });
+  for (const { table, owner } of reached) {
+    table.owner = owner;
+    table.owned = `(SELECT r.*, p.${PERSON} FROM ${table.rows} r LEFT ${linkSql(owner)})`;
+    if (table.repeats > 0) Object.assign(table, { key: [], repeats: 0 });
+  }
+  for (const table of tables) table.links = table.links.filter(({ target }) => target.key.length > 0);
+  if (reached.length > 0) followLinks(tables);
+};
+
+/** A link that fails must not turn people's rows into a table without people. */
+const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): void => {
+  for (const column of table.columns.filter((one) => one.isKeyLike && one.filled > 0 && !isOwnName(table, one))) {
+    const target = tables.find((one) => one.owned && thingOf(one) === column.stem);
+    if (!target) continue;
+    const start = `Column ${column.heading} of ${table.name} seems to lead to the people of ${target.name}`;
+    throw target.key.length === 1
+      ? new ScsError(
+          'NoSubjectColumn',
+          `${start}, but no value is in its ${target.key[0]!.heading}. Export both alike, or write a table file.`,
+        )
+      : new ScsError(
+          'KeyNotUnique',
+          `${start}, but the key is repeated or missing there, so a row could belong to two people. Correct ${target.name}, or write a table file.`,
+        );
+  }
+};
+
+/** A link between tables of people promises that both rows are the same person's. */
+const staysWithPerson = async (scratch: Scratch, table: FoundTable, link: FoundLink): Promise<boolean> => {
+  if (link === table.owner || !link.target.owned) return true;
+  const [strays] = await numbersOf(
+    scratch,
+    ['count(*)'],
+    `${table.owned} r ${linkSql(link)} WHERE r.${PERSON} <> p.${PERSON}`,
+  );
+  return strays === 0 && link.target !== table;
+};
+
+/** Throws ScsError. */
+export const findSchema = async (
+  scratch: Scratch,
+  copied: readonly (CopiedTable & Pick<FoundTable, 'subject'>)[],
+  isJoined: IsJoined,
+): Promise<FoundTable[]> => {
+  const tables = copied.map((table): FoundTable => {
+    const { subject } = table;
+    const owned = subject && { owned: `(SELECT *, ${namesSql([subject]).join()} AS ${PERSON} FROM ${table.rows} r)` };
+    return { ...table, key: [], repeats: 0, links: [], ...owned };
+  });
+  for (const table of tables)
+    await takeFirstUnique(
+      scratch,
+      table,
+      likelyKeys(
+        table,
+        tables.filter((other) => other !== table),
+      ),
+    );
+  for (const table of tables) table.links = await linksOf(scratch, table, tables, isJoined);
+  followLinks(tables);
+  for (const table of tables) {
+    const kept = [];
+    for (const link of table.links) if (await staysWithPerson(scratch, table, link)) kept.push(link);
+    table.links = kept;
+    if (table.owned) continue;
+    checkNoBrokenLink(table, tables);
+    if (table.key.length === 0)
+      await takeFirstUnique(scratch, table, [table.columns.slice(0, 1), ...compositeKeys(table)]);
+  }
+  return tables;
+};

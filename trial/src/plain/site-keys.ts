@@ -1,0 +1,75 @@
+/**
+ * Each site numbers its own orders, and may number its own shops. In pooled rows, such a number
+ * must not match that of another site. This file finds those columns.
+ */
+import type { TableColumn } from '@scs/protocol/sql';
+import { as, findAll, lastName, targetsOf } from '@scs/client/syntax-tree';
+import { countRows, quoteIdentifier, type Sql } from '@scs/vault/staging';
+import type { PlainStatement, TableRead } from './statement.ts';
+
+export interface PooledRead extends TableRead {
+  /** The query of all Vaults' stored rows, with the column `vault`. */
+  readonly rows: string;
+  /** Those that the statement needs. */
+  readonly columns: readonly TableColumn[];
+}
+
+export const storedSql = ({ attribute }: TableColumn): string => quoteIdentifier(attribute.derivation.from);
+export const countOf = async (sql: Sql, select: string): Promise<number> => Number(await countRows(sql, `(${select})`));
+export const keyOf = ({ table: { columns, key } }: TableRead): TableColumn[] =>
+  columns.filter(({ name }) => key?.includes(name));
+const nameOf = (node: object | undefined): string => lastName(as('ColumnRef', node)?.fields);
+const isDeclared = ({ table: { key = [], links = [] } }: TableRead, name: string): boolean =>
+  key.includes(name) || links.some(({ columns }) => columns.includes(name));
+
+/** A key that people share is a code, such as a product's, and means the same at every site. */
+const sharedKeys = async (sql: Sql, reads: readonly PooledRead[]): Promise<string[]> => {
+  const shared = [];
+  for (const read of reads) {
+    for (const column of read.columns.filter(({ type, name }) => type === 'key' && !isDeclared(read, name))) {
+      const values = `SELECT ${storedSql(column)} AS k FROM (${read.rows}) WHERE k IS NOT NULL GROUP BY vault, k`;
+      if (await countOf(sql, `${values} HAVING min(subject) <> max(subject)`)) shared.push(column.name);
+    }
+  }
+  return shared;
+};
+
+/** Whether one key has other values at two sites. */
+const sitesDisagree = async (sql: Sql, read: PooledRead): Promise<boolean> => {
+  const key = keyOf(read).map(storedSql).join();
+  const row = `hash(${[key, ...read.columns.map(storedSql)].join()})`;
+  return (await countOf(sql, `SELECT 1 FROM (${read.rows}) GROUP BY ${key} HAVING min(${row}) <> max(${row})`)) > 0;
+};
+
+/** Throws if the statement needs the value of a number that means something else at each site. */
+export const siteKeys = async (sql: Sql, reads: readonly PooledRead[], { select }: PlainStatement) => {
+  const pairs = findAll('A_Expr', select).map(({ lexpr, rexpr }) => [nameOf(lexpr), nameOf(rexpr)]);
+  const computed = findAll('FuncCall', select).filter(({ funcname }) => lastName(funcname) !== 'count');
+  const asValues = new Set([
+    ...pairs.filter((pair) => pair.includes('')).flat(),
+    ...[...targetsOf(select).map(({ val }) => val), ...computed.flatMap(({ args = [] }) => args)].map(nameOf),
+  ]);
+  const withCompared = (names: readonly string[]): Set<string> =>
+    new Set([...names, ...pairs.filter((pair) => pair.some((name) => names.includes(name))).flat()]);
+  const shared = await sharedKeys(sql, reads);
+  const codes = withCompared(shared);
+  const keys = reads.flatMap(({ columns }) => columns).filter(({ type, name }) => type === 'key' && !codes.has(name));
+
+  let hasOwnLookups = false;
+  for (const read of reads.filter(({ table }) => table.withoutPeople)) hasOwnLookups ||= await sitesDisagree(sql, read);
+  const targets = reads.filter(({ table }) => (table.withoutPeople ? hasOwnLookups : !table.key?.includes('subject')));
+  const ends = reads.flatMap(({ table, columns }) =>
+    (table.links ?? []).flatMap((link) => {
+      const target = targets.find((one) => one.table.name === link.table);
+      const own = columns.filter(({ name }) => link.columns.includes(name));
+      return target && own.length > 0 ? [...own, ...keyOf(target)] : [];
+    }),
+  );
+  const shown = ends.find(({ name, type }) => type !== 'key' && asValues.has(name));
+  if (shown) throw new Error(`${shown.name} has its own meaning at each site`);
+  const compared = withCompared(ends.map(({ name }) => name));
+  const others = reads.flatMap((read) =>
+    read.columns.filter(({ name }) => compared.has(name) && !isDeclared(read, name)),
+  );
+  return { ofSite: new Set([...keys, ...ends, ...others]), shared };
+};
