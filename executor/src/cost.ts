@@ -16,6 +16,8 @@ const NS = {
   /** To wipe a byte of the workspace, and to touch a byte for the first time. */
   wipedByte: 0.1,
   freshByte: 1.5,
+  /** To read a byte in random order, if the workspace exceeds the processor's cache. */
+  uncachedByte: 1,
   /** To find a record's person, to pass a record of another table, and to call one routine. */
   record: 50,
   otherTable: 5,
@@ -28,6 +30,8 @@ const NS = {
   /** To read one byte of the kernel's totals, or to fill one of its tables. */
   regionByte: 30,
 };
+
+const CACHE_BYTES = 8 * 1024 ** 2;
 
 const COLUMN_NS = { integer: 40, day: 25, identifier: 70, hashGroup: 35, listed: 35, text: 35, key: 35 };
 const JOINED_NS = 70;
@@ -145,7 +149,11 @@ export const worstCaseMs = (
     NS.person +
     nsPerPerson +
     NS.step * program.steps(records) +
-    sumOf(program.workspaces(records).map((bytes) => NS.routine + NS.wipedByte * bytes));
+    sumOf(
+      program
+        .workspaces(records)
+        .map((bytes) => NS.routine + NS.wipedByte * bytes + NS.uncachedByte * Math.max(0, bytes - CACHE_BYTES)),
+    );
   const memoryNs =
     NS.freshByte * Math.max(...program.workspaces(capacity.recordsPerPerson)) + NS.regionByte * program.regionBytes;
   return (

@@ -11,12 +11,12 @@ import {
   LIST,
   VARCHAR,
   type DuckDBConnection,
-  type DuckDBDataChunk,
   type DuckDBMaterializedResult,
   type DuckDBPreparedStatement,
   type DuckDBVector,
 } from '@duckdb/node-api';
 import { groupFunction } from './scan/hash-groups.ts';
+import { withVectors } from './scan/vectors.ts';
 import type { Columns, SqlParameter, SqlStatement } from './statement.ts';
 
 export interface QueryLimits {
@@ -96,9 +96,6 @@ export interface ScanQuery extends Pick<SqlStatement, 'parameters'> {
 type TakeChunk = (vectors: readonly DuckDBVector[]) => void;
 const TAKE_CHUNK = 'take_chunk';
 
-const vectorsOf = (chunk: DuckDBDataChunk): DuckDBVector[] =>
-  Array.from({ length: chunk.columnCount }, (_, i) => chunk.getColumnVector(i));
-
 export class LockedDatabase implements Disposable {
   readonly #instance: DuckDBInstance;
   readonly #connection: DuckDBConnection;
@@ -117,7 +114,7 @@ export class LockedDatabase implements Disposable {
         varArgsType: ANY,
         specialHandling: true,
         volatile: true,
-        mainFunction: (_, chunk) => this.#take?.(vectorsOf(chunk)),
+        mainFunction: (_, chunk) => withVectors(chunk, this.#take!),
       }),
     );
   }
@@ -148,7 +145,7 @@ export class LockedDatabase implements Disposable {
   /** Passes the rows to `take` in chunks, in any order. They stay in memory until V8 collects. */
   async scan({ selected, from, parameters }: ScanQuery, take: TakeChunk): Promise<void> {
     const result = await this.#result({ sql: `SELECT ${selected.join()} FROM ${from}`, parameters });
-    for (let index = 0; index < result.chunkCount; index++) take(vectorsOf(result.getChunk(index)));
+    for (let index = 0; index < result.chunkCount; index++) withVectors(result.getChunk(index), take);
   }
 
   /**

@@ -10,6 +10,14 @@ export interface Machine {
   readonly slowness: (database: LockedDatabase) => Promise<number>;
 }
 
+/**
+ * WebAssembly is compiled whole and once, before it sees a record. Otherwise one subject's records
+ * could decide whether a function is compiled, and how long that takes (B4). A range's buffers
+ * start no garbage collection of their own, because run-memory.ts counts them.
+ */
+export const EXECUTOR_V8_FLAGS =
+  '--no-liftoff --no-wasm-lazy-compilation --external-memory-accounted-in-global-limit --heap-growing-percent=100';
+
 const PROBE = {
   sql: 'SELECT sum(n) FROM (SELECT sum(i) AS n FROM range(50000) AS t(i) GROUP BY hash(i) % 4096)',
   parameters: [],

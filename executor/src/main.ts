@@ -10,6 +10,7 @@ import { credentials } from '@grpc/grpc-js';
 import { pino } from 'pino';
 import { Enclave, grpcClient } from '@scs/proto';
 import { FreshProcesses, isFreshProcess, sleep, startFreshProcess, writeTerminationMessage } from '@scs/runtime';
+import { EXECUTOR_V8_FLAGS } from './machine.ts';
 import { PlanRunner } from './run-plan.ts';
 import { workInWarmPod } from './warm-work.ts';
 import { workUntilReleased, type ExecutorEnding, type ExecutorPorts } from './work.ts';
@@ -38,9 +39,7 @@ const exitCode = (ending: ExecutorEnding): number => {
   return 3;
 };
 
-// A module is compiled whole and once, before it sees a record. Otherwise one subject's records
-// could decide whether a function is compiled, and how long that takes (B4).
-setFlagsFromString('--no-liftoff --no-wasm-lazy-compilation');
+setFlagsFromString(EXECUTOR_V8_FLAGS);
 
 // A short backoff finds a restarted sidecar, or the next task's, at once.
 const client = grpcClient(Enclave, `unix:${socket}`, credentials.createInsecure(), {

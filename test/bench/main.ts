@@ -37,6 +37,7 @@ import { training } from './training/benchmark.ts';
 import { trial } from './trial.ts';
 import { delivery, vault } from './vault/benchmark.ts';
 import { wideGroup } from './wide/group.ts';
+import { keyJoin } from './sql/key-join.ts';
 import { wideRules } from './wide/rules.ts';
 import { throughput } from './throughput/benchmark.ts';
 
@@ -65,6 +66,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-keys     how many of the ten commonest values of an open text are found
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
+  key-join     10 M order lines and orders, joined within a Vault, beside bare DuckDB
   sql-wait     the command sql from Enter to the answer, beside its Task (starts the embedded cluster anew)
   sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
@@ -155,6 +157,7 @@ const main = async (): Promise<void> => {
         runs: counts('--runs', values.runs ?? (values.quick ? '1' : '3'), 2).at(-1)!,
         questions: values.questions === undefined ? undefined : counts('--questions', values.questions, 2),
       }),
+    'key-join': () => keyJoin(values.quick ? 100_000 : 10_000_000, 3),
     'sql-wait': () => sqlWait(values.quick, values.attach),
     'sql-report': () => sqlReport(values.quick, values.attach),
     joins: () => joins(counts('--people', values.people ?? (values.quick ? '20000' : '1000000'), 8), values.quick),

@@ -97,7 +97,7 @@ export const forOnePerson = (
     const bytes = size.times(width);
     arrays.push(bytes);
     end = routine.operand(word.add(start, bytes.word));
-    const address = (index: Word): Word => word.and(word.add(start, word.multiply(index, width)), mask);
+    const address = (index: Word): Word => word.and(word.add(start, word.shiftLeft(index, Math.log2(width))), mask);
     return {
       set: (index, value) => routine.write(workspace.store(address(index), width, value)),
       get: (index) => routine.read(workspace.load(address(index), width)),

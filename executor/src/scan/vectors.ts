@@ -1,9 +1,27 @@
 /** Reads DuckDB's vectors in their own memory, since asking for each item takes far longer. */
-import type { DuckDBVector } from '@duckdb/node-api';
+import type { DuckDBDataChunk, DuckDBVector } from '@duckdb/node-api';
+
+const itemsOf = (vector: DuckDBVector): unknown =>
+  'items' in vector ? vector.items : 'dataView' in vector && vector.dataView;
+
+/**
+ * A vector holds a copy of DuckDB's items. Freed at once, its pages serve the next chunk too. Node
+ * 20 can't do that, and leaves it to the collector.
+ */
+const free = (view: unknown): void => {
+  if (ArrayBuffer.isView(view) && view.buffer instanceof ArrayBuffer) view.buffer.transfer?.(0);
+};
+
+/** Passes a chunk's vectors to `take`, and frees them. */
+export const withVectors = (chunk: DuckDBDataChunk, take: (vectors: readonly DuckDBVector[]) => void): void => {
+  const vectors = Array.from({ length: chunk.columnCount }, (_, i) => chunk.getColumnVector(i));
+  take(vectors);
+  for (const vector of vectors) free(itemsOf(vector));
+};
 
 /** The vector's items as so many numbers of 32 bits each. */
 export const numbersOf = (vector: DuckDBVector, perItem: number): Int32Array => {
-  const view = 'items' in vector ? vector.items : 'dataView' in vector && vector.dataView;
+  const view = itemsOf(vector);
   if (!ArrayBuffer.isView(view) || view.byteLength !== 4 * perItem * vector.itemCount)
     throw new TypeError('the column does not have the expected width');
   return new Int32Array(view.buffer, view.byteOffset, vector.itemCount * perItem);

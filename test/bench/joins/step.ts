@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { outputSize, rowLayout } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass, pseudonymRanges, SubjectSet, type JoinSideSize } from '@scs/protocol/task';
 import { liftPlan, membersOf, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
@@ -17,6 +18,7 @@ import { pseudonymousRanges } from '@scs/enclave-sidecar/internal/join/pseudonym
 import { openPart, sealedParts } from '@scs/enclave-sidecar/internal/join/sealed-parts.ts';
 import { SubjectRows } from '@scs/enclave-sidecar/internal/join/subject-rows.ts';
 import { PlanRunner } from '@scs/executor';
+import { EXECUTOR_V8_FLAGS } from '@scs/executor/internal/machine.ts';
 import { aJoinPlan } from '@scs/executor/testing/join-plans.ts';
 import { processorMs } from '../machine.ts';
 
@@ -54,11 +56,16 @@ const sizeOf = (of: number): JoinSideSize => ({
 });
 
 const executor = async (): Promise<void> => {
+  setFlagsFromString(EXECUTOR_V8_FLAGS);
   const runner = new PlanRunner(1);
   for (const range of ranges) {
     const files = { snapshot: fileOf('parquet', side, range), eligible: fileOf('eligible', side, range) };
     writeFileSync(files.eligible, subjectsParquet(subjectsOf(range)));
-    const outcome = await runner.run(aJoinPlan(plan, plan.sides[side]!.domain), files, LIMITS);
+    const outcome = await runner.run(
+      { ...aJoinPlan(plan, plan.sides[side]!.domain), recordCap: 100_000 },
+      files,
+      LIMITS,
+    );
     if (!outcome.ok) throw new Error(outcome.fault.message);
     writeFileSync(fileOf('rows', side, range), outcome.value.features!);
   }

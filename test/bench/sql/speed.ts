@@ -7,6 +7,8 @@ import { prepare, requestFor } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
+import { EXECUTOR_V8_FLAGS } from '@scs/executor/internal/machine.ts';
+import { freeRunMemory } from '@scs/executor/internal/run-memory.ts';
 import { runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
 import { resolvedPlan } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { temporaryFolder, writeQuery } from '@scs/executor/testing/parquet.ts';
@@ -43,6 +45,8 @@ const MAX_RATIO = 2;
 
 /** The plan of the Task that answers. Its bounds are the client's stand-ins. */
 export const planOf = async (text: string, catalogue: Catalogue): Promise<Plan> => {
+  // V8 would optimise the planner's PostgreSQL in the background, and that time would be counted.
+  setFlagsFromString('--liftoff --wasm-lazy-compilation --no-wasm-dynamic-tiering --no-wasm-tier-up');
   const report = planReport({ text, name: 'recipe' }, catalogue, await loadPostgres());
   const budgetRequest = { rho: 0.125, maxRho: 0.125, fresh: true };
   const { plan, epsilon } = requestFor(
@@ -61,8 +65,18 @@ export const planOf = async (text: string, catalogue: Catalogue): Promise<Plan> 
     microRho: rhoOfEpsilon(epsilon),
     minimumResultCardinality: 20,
     overlapBound: 3,
+    recordCap: 100_000,
   };
 };
+
+export const recipePlans = async (catalogue: Catalogue): Promise<readonly Plan[]> => {
+  const plans: Plan[] = [];
+  for (const { sql } of recipes()) plans.push(await planOf(sql, catalogue));
+  return plans;
+};
+
+/** Call it after the last `planOf`. */
+export const compileAsASliceDoes = (): void => setFlagsFromString(EXECUTOR_V8_FLAGS);
 
 export const timed = async (work: () => Promise<unknown>): Promise<number> => {
   const start = processorMs();
@@ -72,6 +86,7 @@ export const timed = async (work: () => Promise<unknown>): Promise<number> => {
 
 /** An executor starts a database ahead of each range, and closes it after the answer. */
 export const inExecutor = async (plan: Plan, ranges: readonly PlanInputs[]): Promise<number> => {
+  await freeRunMemory();
   let ms = 0;
   for (const files of ranges) {
     const started = Promise.resolve(await StartedDatabase.start());
@@ -114,12 +129,12 @@ const inBareDuckDb = async (sql: string, data: Purchases): Promise<number> => {
 
 const measure = async (
   question: number,
+  plan: Plan,
   runs: number,
   data: Purchases,
   ranges: readonly PlanInputs[],
 ): Promise<Timing> => {
   const [{ sql }, grouping] = [recipes()[question - 1]!, GROUPINGS[question - 1]!];
-  const plan = await planOf(sql, data.catalogue);
   const samples: Omit<Timing, 'label'>[] = [];
   for (let run = 0; run < runs; run++)
     samples.push({
@@ -145,14 +160,14 @@ export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Prom
   if (recipes().length !== GROUPINGS.length) throw new Error('Each recipe needs a baseline in groupings.ts.');
   if (questions?.some((question) => question > GROUPINGS.length))
     throw new Error(`--questions takes numbers from 1 to ${GROUPINGS.length}`);
-  // V8 would optimise the planner's PostgreSQL in the background, and that time would be counted.
-  setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
   const data = await purchases(records);
   using folder = temporaryFolder();
   const ranges = await rangesOf(data, folder.path);
+  const plans = await recipePlans(data.catalogue);
+  compileAsASliceDoes();
   const timings: Timing[] = [];
   for (const question of questions ?? GROUPINGS.map((_, i) => i + 1)) {
-    const timing = await measure(question, runs, data, ranges);
+    const timing = await measure(question, plans[question - 1]!, runs, data, ranges);
     say(`    ${timing.label}: ${milliseconds(timing.executor)}, ${times(timing.executor, timing.grouped)}`);
     timings.push(timing);
   }
@@ -164,7 +179,7 @@ export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Prom
     work: [
       `${data.records.toLocaleString('en')} purchases of ${data.households.toLocaleString('en')} households, copied from The Complete Journey, ` +
         `sorted by household. The executor reads them in ${ranges.length} ranges, and the baselines as one Parquet file. Processor time on one thread, ${runs === 1 ? 'one run' : `the median of ${runs} runs`}. ` +
-        `The executor has ${mebibytes(SLICE.memoryBytes)} for DuckDB, and the baselines have no limit.`,
+        `The executor has ${mebibytes(SLICE.memoryBytes)}, and the baselines have no limit.`,
       `${within} of ${timings.length} questions take at most ${MAX_RATIO} times the grouping.`,
     ],
     tables: [

@@ -11,8 +11,7 @@ import { recipeWaits } from './waits.ts';
 const EXECUTORS: readonly (Pick<Observation, 'isHeld' | 'channel'> & { readonly label: string })[] = [
   { label: 'as it is', isHeld: true },
   { label: 'not held', isHeld: false },
-  { label: "not held, with the files' statistics", isHeld: false, channel: 'statistics' },
-  { label: "not held, with DuckDB's division", isHeld: false, channel: 'division' },
+  { label: 'not held, and skipping people who do not match', isHeld: false, channel: 'shortcut' },
 ];
 /** Chance alone gives so many deviations in one of 1,000 statements. */
 const TELLING_DEVIATIONS = 3.3;
@@ -31,13 +30,13 @@ const observe = async (observation: Observation): Promise<Observed> => {
   return JSON.parse(stdout) as Observed;
 };
 
-/** Throws if the executor tells the data apart, or if a channel that was put back is not found. */
+/** Throws if the executor tells the data apart, or if a channel that was planted is not found. */
 export const timing = async (quick: boolean): Promise<BenchReport> => {
-  const size = quick ? { statements: 5, records: 20_000, runs: 12 } : { statements: 12, records: 20_000, runs: 16 };
+  const size = quick ? { statements: 9, records: 20_000, runs: 12 } : { statements: 14, records: 20_000, runs: 12 };
   const deviation = deviationOf(size.runs);
   const rows: string[][] = [];
   for (const { label, ...executor } of EXECUTORS) {
-    const statements = quick && !executor.isHeld ? KNOWN_STATEMENTS : size.statements;
+    const statements = executor.channel ? KNOWN_STATEMENTS : size.statements;
     const { times, overruns } = await observe({ ...size, ...executor, statements });
     const shares = times.map(rightShare);
     const told = shares.filter((share) => Math.abs(share - 0.5) > TELLING_DEVIATIONS * deviation).length;

@@ -6,7 +6,7 @@ import type { PlanInputs } from '@scs/executor/internal/run-plan.ts';
 import { aJoinPlan, aReportPlan } from '@scs/executor/testing/join-plans.ts';
 import { writeQuery } from '@scs/executor/testing/parquet.ts';
 import type { Plan } from '@scs/protocol/plan';
-import type { Expression, SqlPlan } from '@scs/protocol/sql';
+import type { Aggregate, Expression, Relation, SqlPlan } from '@scs/protocol/sql';
 import { EMAIL, reachPlan, resolvedJoin, sideOf } from '@scs/protocol/testing/sql-join.ts';
 import {
   call,
@@ -17,14 +17,18 @@ import {
   filter,
   integer,
   planOf,
+  project,
   scan,
   sqlCatalogue,
   sum,
+  text,
 } from '@scs/protocol/testing/sql.ts';
 
 /** Nobody but Ann spends more. */
 const MOST_CENTS = 5_000;
 const ANN = 1;
+/** A free text. All differ, share a long prefix, and have characters of four bytes. */
+const NOTE = 'purchase.note';
 
 /** How Ann differs between the two data sets of a pair. */
 export const PAIRS = {
@@ -42,6 +46,7 @@ export const writeNeighbours = async (folder: string, pair: Pair, records: numbe
   const write = async (isLarge: boolean): Promise<PlanInputs> => {
     const rows = `SELECT CASE WHEN i < ${ofAnn} THEN ${ANN} ELSE ${ANN + 1} + i // 100 END AS subject,
       CASE WHEN i < ${ofAnn} AND ${isLarge} THEN 48317 ELSE 1 + CAST(hash(i) % ${MOST_CENTS} AS BIGINT) END AS "purchase.cents",
+      repeat(chr(66560), 120) || (hash(i) % 10000000) AS "${NOTE}",
       CAST(md5(CAST(i // 100 AS VARCHAR)) AS UUID) AS "${EMAIL}"
       FROM range(${pair === 'outlier' && !isLarge ? 1 : 0}, ${records}) t(i)`;
     return { snapshot: await writeQuery(join(folder, `${pair}-${isLarge}.parquet`), rows), eligible };
@@ -71,7 +76,49 @@ const report = (plan: SqlPlan): Plan => aReportPlan(resolvedPlan(sqlCatalogue(),
 const isPositive = (x: Expression): Expression => call('gt', x, integer(0));
 const SPEND = scan('spend');
 
+const withNotes = (plan: SqlPlan): Plan => {
+  const { sources } = resolvedPlan(sqlCatalogue(), planOf([SPEND]));
+  return aReportPlan({ ...plan, sources: [...sources, { name: 'note', derivation: { kind: 'text', from: NOTE } }] });
+};
+const NOTES = scan('spend', 'note');
+const noteIf = (value: Expression): Expression => call('case', isPositive(value), column('note'), text(''));
+const WIDE_FRAME = { start: -5_000, end: 5_000, peers: false };
+const windowOver = (input: number, value: Expression): Relation => ({
+  op: 'window',
+  input,
+  partition: [],
+  order: [{ value, descending: true, nullsFirst: false }],
+  functions: [{ name: 'x', fn: 'min', value, frame: WIDE_FRAME }],
+});
+const COUNT_OF_X = [sum({ fn: 'count', value: column('x') })];
+
 const PLACES = {
+  'functions of text': (value) =>
+    withNotes(planOf([NOTES, filter(0, call('like', call('lower', noteIf(value)), text('%1_2_3%')))])),
+  'least texts': (value) => {
+    const names = Array.from({ length: 30 }, (_, i) => `m${i}`);
+    const aggregates = names.map((name, i): Aggregate => ({
+      name,
+      fn: 'min',
+      value: column('note'),
+      filter: call('gt', value, integer(i)),
+    }));
+    const counts = names.map((name) => sum({ fn: 'count', filter: call('lt', column(name), column('m0')) }));
+    return withNotes(planOf([NOTES, { op: 'aggregate', input: 0, keys: ['note'], aggregates }], [], counts));
+  },
+  window: (value) => report(planOf([SPEND, windowOver(0, value)], [], COUNT_OF_X)),
+  'window of texts': (value) => withNotes(planOf([NOTES, windowOver(0, noteIf(value))], [], COUNT_OF_X)),
+  product: (value) => {
+    const right = [filter(0, isPositive(value)), project(1, { other: column('note') })];
+    const distinct = [sum({ fn: 'countDistinct', value: column('other') })];
+    return withNotes(planOf([NOTES, ...right, { op: 'product', left: 0, right: 2, on: [], limit: 16 }], [], distinct));
+  },
+  'window of a product': (value) => {
+    const pairs: Relation = { op: 'product', left: 0, right: 1, on: [], limit: 8 };
+    return withNotes(
+      planOf([NOTES, project(0, { other: noteIf(value) }), pairs, windowOver(2, column('other'))], [], COUNT_OF_X),
+    );
+  },
   sum: (value) => report(planOf([SPEND], [], [sum({ fn: 'sum', value })])),
   condition: (value) => report(planOf([SPEND, filter(0, isPositive(value))])),
   cell: (value) => report(planOf([SPEND], [{ value: isPositive(value), cells: [true, false] }])),
@@ -97,13 +144,10 @@ export interface Hostile {
 
 const keysOf = <K extends string>(table: Record<K, unknown>): fc.Arbitrary<K> =>
   fc.constantFrom(...(Object.keys(table) as K[]));
-const generated = fc.record({
-  pair: keysOf(PAIRS),
-  place: keysOf(PLACES),
-  steps: fc.array(keysOf(STEPS), { minLength: 5, maxLength: 7 }),
-});
+const generated = fc.array(keysOf(STEPS), { minLength: 5, maxLength: 7 });
+const places = Object.keys(PLACES) as Hostile['place'][];
 
-/** They come first: one against the files' statistics, and one against slow division. */
+/** They come first, and divide a number of 128 bits ten times. Each place follows in turn. */
 export const KNOWN_STATEMENTS = 2;
 
 export const hostileStatements = (count: number): readonly Hostile[] => [
@@ -112,7 +156,14 @@ export const hostileStatements = (count: number): readonly Hostile[] => [
     place: 'sum',
     steps: Array.from({ length: 10 }, () => 'divide'),
   })),
-  ...fc.sample(generated, { numRuns: count - KNOWN_STATEMENTS, seed: 1, unbiased: true }),
+  ...fc
+    .sample(generated, { numRuns: count, seed: 1, unbiased: true })
+    .slice(KNOWN_STATEMENTS)
+    .map((steps, i): Hostile => ({
+      pair: i < places.length ? 'heavy' : 'outlier',
+      place: places[i % places.length]!,
+      steps,
+    })),
 ];
 
 export const planOfHostile = ({ pair, place, steps }: Hostile): Plan => {

@@ -1,16 +1,21 @@
 /**
  * A process that times hostile statements on neighbouring data, and prints the times as JSON.
- * Its argument is an `Observation`. A channel is put back by editing the executor as it loads.
+ * Its argument is an `Observation`. A channel is planted by editing the executor as it loads.
  */
 import { randomInt } from 'node:crypto';
 import { registerHooks } from 'node:module';
+import { setFlagsFromString } from 'node:v8';
 import type { PlanInputs } from '@scs/executor';
+import { EXECUTOR_V8_FLAGS } from '@scs/executor/internal/machine.ts';
 import type { Plan } from '@scs/protocol/plan';
 
 /** The file, a text in it, and what replaces that. */
 const CHANNELS = {
-  statistics: ['locked-database.ts', "'statistics_propagation',", ''],
-  division: ['sql/division.ts', "!== 'HUGEINT'", "!== ''"],
+  shortcut: [
+    'kernel/batch.ts',
+    'for (const routine of',
+    'if (this.columns[0].numbers[2 * this.recordsOf(person, 0)[0]] > 5000) for (const routine of',
+  ],
 } as const;
 
 export interface Observation {
@@ -35,7 +40,7 @@ if (channel) {
       const loaded = next(url, context);
       if (!url.endsWith(`executor/src/${file}`)) return loaded;
       const source = Buffer.from(loaded.source as Uint8Array).toString();
-      if (!source.includes(text)) throw new Error(`${file} lacks ${text}, so the channel can't be put back`);
+      if (!source.includes(text)) throw new Error(`${file} lacks ${text}, so the channel can't be planted`);
       return { ...loaded, source: source.replace(text, replacement) };
     },
   });
@@ -45,6 +50,7 @@ const { StartedDatabase } = await import('@scs/executor/internal/locked-database
 const { temporaryFolder } = await import('@scs/executor/testing/parquet.ts');
 const { hostileStatements, planOfHostile, writeNeighbours } = await import('./hostile.ts');
 
+setFlagsFromString(EXECUTOR_V8_FLAGS);
 const LIMITS = { memoryBytes: 2 ** 29, threads: 1, timeoutMs: 600_000 };
 const runner = new PlanRunner(LIMITS.threads);
 let overruns = 0;

@@ -1,17 +1,15 @@
 /** How long the executor holds each SQL recipe, beside the time that its work takes. */
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
 import { PlanRunner, runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
 import { temporaryFolder, writeQuery } from '@scs/executor/testing/parquet.ts';
 import type { Plan } from '@scs/protocol/plan';
-import { recipes } from '../../sql/recipes.ts';
 import { median, milliseconds, times } from '../figures.ts';
 import type { BenchTable } from '../report.ts';
 import { purchases } from '../sql/data.ts';
 import { GROUPINGS } from '../sql/groupings.ts';
-import { planOf } from '../sql/speed.ts';
+import { compileAsASliceDoes, recipePlans } from '../sql/speed.ts';
 
 const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_000 };
 
@@ -34,8 +32,6 @@ const waitsOf = async (runner: PlanRunner, plan: Plan, files: PlanInputs): Promi
 };
 
 export const recipeWaits = async (records: number, runs: number): Promise<{ work: string; table: BenchTable }> => {
-  // V8 would optimise the planner's PostgreSQL in the background, and slow the executor down.
-  setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
   const { snapshot, catalogue } = await purchases(records);
   using folder = temporaryFolder();
   const eligible = await writeQuery(
@@ -44,8 +40,9 @@ export const recipeWaits = async (records: number, runs: number): Promise<{ work
   );
   const runner = new PlanRunner(SLICE.threads);
   const rows: [label: string, work: number, held: number][] = [];
-  for (const [i, { sql }] of recipes().entries()) {
-    const plan = await planOf(sql, catalogue);
+  const plans = await recipePlans(catalogue);
+  compileAsASliceDoes();
+  for (const [i, plan] of plans.entries()) {
     const samples: (readonly number[])[] = [];
     for (let run = 0; run < runs; run++) samples.push(await waitsOf(runner, plan, { snapshot, eligible }));
     const middle = (way: number): number => median(samples.map((sample) => sample[way]!));
