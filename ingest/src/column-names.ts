@@ -96,6 +96,6 @@ export const columnFinder = <C extends { readonly name: string }>(
   };
 };
 
-const DELETION = /^(.+_)?(is)?(deleted|voided)(_?(at|on|date|flag|ind|yn))?$|^(is_?delete|del(ete)?_?fla?g)$/;
+const DELETION = /^(.*_)?(is)?(deleted|voided)(_?(at|on|date|flag|ind|yn))?$|^(is_?delete|del(ete)?_?fla?g)$/;
 /** Replication tools and applications keep a deleted row, and mark it in such a column. */
 export const isDeletionName = (heading: string): boolean => DELETION.test(foldColumnName(heading));

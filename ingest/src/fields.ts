@@ -69,6 +69,11 @@ export type UnmatchedReason =
   | 'ValueUnknown'
   | 'Erased'
   | 'RevokedBySubject';
+export interface CellProblem {
+  readonly reason: UnmatchedReason;
+  /** Describes the expected value, if the field's usual description does not apply. */
+  readonly says?: string;
+}
 export const MAX_TEXT_LENGTH = 4096;
 export const MAX_NAME_LENGTH = 256;
 /** The labels of a report's totals row, which appear in place of a person. */

@@ -21,7 +21,7 @@ export {
   type Tally,
 } from './findings.ts';
 export { zoneOffsets } from './times.ts';
-export { cellReader, fullMatchRegex, type CellProblem } from './cells.ts';
+export { cellReader } from './cells.ts';
 export {
   assertLossesAllowed,
   checkFile,
@@ -77,6 +77,7 @@ export {
   typeFor,
   unreadColumns,
   wantedColumns,
+  type CellProblem,
   type FileColumn,
   type ImportField,
 } from './fields.ts';
@@ -185,6 +186,7 @@ export {
   INTEGER_AS_FLOAT,
   INTEGER_PATTERN,
   isAmount,
+  isFlag,
   ISO_DAY,
   ISO_TIME,
   MARKERS,

@@ -7,7 +7,7 @@ import type { Mapping } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { cellReader } from './cells.ts';
 import { columnFinder, foldColumnName, wordsOf } from './column-names.ts';
-import { readingOf, INSTANT_TYPE, type FileColumn } from './fields.ts';
+import { hasFractions, readingOf, INSTANT_TYPE, type FileColumn } from './fields.ts';
 import { missingCodeNotes } from './guess/missing-codes.ts';
 import { guessSubject, type ProfiledColumn } from './guess/person-column.ts';
 import { examplesOf, isPresent } from './guess/profile.ts';
@@ -24,7 +24,7 @@ import {
 import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
 import { readIdentifier } from './identifiers.ts';
 import { isNationalNumber } from './phone-numbers.ts';
-import { isAmount, offsetPatterns, type CellFormat } from './spelling.ts';
+import { isAmount, isFlag, offsetPatterns, type CellFormat } from './spelling.ts';
 
 /** The columns of a file that can be read. `cells` are those of the first rows. */
 export interface FileEvidence {
@@ -69,7 +69,6 @@ const COUNTS: readonly (readonly [string, RegExp])[] = [
 const present = ({ cells }: SampledColumn): readonly string[] => cells.filter(isPresent);
 
 const candidateFormats = ({ name, type }: ImportAttribute, column: SampledColumn): readonly CellFormat[] => {
-  if (type === 'string' || type === 'boolean') return [{}];
   if (type === 'decimal') return [{}, { decimal: 'point' }, { decimal: 'comma' }];
   if (type === 'date' || type === 'timestamp') {
     const counts = COUNTS.filter(([, shape]) => shape.test(present(column)[0] ?? '')).map(([format]) => format);
@@ -95,7 +94,7 @@ const bestFormatOf = (
   const cells = [...new Set(present(column))];
   const tried = candidateFormats(attribute, column)
     .map((way) => {
-      const read = cellReader({ ...readingOf(attribute, way), name: '', from: '', markers: [] }, column.type);
+      const read = cellReader(readingOf(attribute, way), column.type);
       return { way, values: cells.map(read).filter((value) => typeof value === 'string') };
     })
     .toSorted((a, b) => b.values.length - a.values.length);
@@ -105,6 +104,12 @@ const bestFormatOf = (
     (other) => other.values.length === values.length && other.values.join() !== values.join(),
   )?.way;
   return { best, rival: Object.keys(best).length > 0 ? rival : undefined };
+};
+const mayHold = (attribute: ImportAttribute, column: SampledColumn): boolean => {
+  if (attribute.type === 'boolean') return present(column).every(isFlag);
+  return attribute.type === 'string'
+    ? !hasFractions(column.type) || !/\.0*[1-9]/.test(column.cells.join())
+    : bestFormatOf(attribute, column) !== undefined;
 };
 /** Returns the reading that inference gives the column, if that suits the attribute. */
 const inferredReading = (
@@ -213,8 +218,7 @@ export const propose = (
     for (const attribute of canonical)
       chosen.set(
         attribute,
-        chosen.get(attribute) ??
-          search(attribute.name.split('.').at(-1)!, (c) => bestFormatOf(attribute, c) !== undefined, attribute),
+        chosen.get(attribute) ?? search(attribute.name.split('.').at(-1)!, (c) => mayHold(attribute, c), attribute),
       );
   };
   choose((own) => take(({ words }) => words.join('_') === own));

@@ -1,4 +1,4 @@
-/** Says where `vault/src/import/remarks.ts` looks for values that may not mean what is stored. */
+/** Says where an import looks for values that may not mean what is stored. */
 import { cellReader } from './cells.ts';
 import { foldColumnName } from './column-names.ts';
 import { type FileColumn, type ImportField, movesEveryOffset } from './fields.ts';
@@ -28,8 +28,10 @@ export const lacksDecimalMark = (field: ImportField, type: string): boolean =>
   field.places !== undefined && field.decimal === undefined && type === 'VARCHAR' && !field.values?.length;
 /** Gives the field a decimal comma, if that reads more of the cells than a point does. */
 export const withDecimalMark = (field: ImportField, cells: readonly string[]): ImportField => {
+  if (!cells.some((cell) => /,|\..*\./.test(cell))) return field;
+  const { kind, scale, round, currency } = field;
   const [byComma, byPoint] = (['comma', 'point'] as const).map((decimal) => {
-    const read = cellReader({ ...field, decimal }, 'VARCHAR');
+    const read = cellReader({ kind, scale, round, currency, decimal });
     return cells.filter((cell) => typeof read(normalizeName(cell)) === 'string').length;
   });
   return byComma! > byPoint! ? { ...field, decimal: 'comma' } : field;

@@ -82,6 +82,7 @@ export const ambiguousPattern = ({ places }: { readonly places?: number | undefi
 /** The spellings of a boolean, in lower case. */
 export const TRUE_WORDS = ['true', 't', 'yes', 'y', '1', '1.0', 'ja', 'wahr'];
 export const FALSE_WORDS = ['false', 'f', 'no', 'n', '0', '0.0', 'nein', 'falsch'];
+export const isFlag = (cell: string): boolean => [...TRUE_WORDS, ...FALSE_WORDS].includes(cell.toLowerCase());
 /**
  * The distance that a scaled float may have from an integer, because 4.99 * 100 is not 499 in
  * binary.

@@ -23,6 +23,9 @@ const stacked = (top: FirstRows['rows'][number], rows: FirstRows['rows']) =>
     }))
     .filter((column) => isPresent(column.top));
 
+const recurs = ({ top, below }: ReturnType<typeof stacked>[number]): boolean =>
+  below.some((cell) => shapeOf(cell) === shapeOf(top));
+
 /** Whether the headings are somebody's record, which must not become the names of columns. */
 export const lacksHeader = ({ columns, rows }: FirstRows): boolean => {
   const all = stacked(
@@ -31,7 +34,7 @@ export const lacksHeader = ({ columns, rows }: FirstRows): boolean => {
   );
   // A data frame without names numbers its columns.
   if (all.every(({ top }, i) => top === String(i))) return false;
-  const recurring = all.filter(({ top, below }) => below.some((cell) => shapeOf(cell) === shapeOf(top)));
+  const recurring = all.filter(recurs);
   const others = all.filter((column) => !recurring.includes(column));
   if (others.some(({ top, below }) => isKeyHeading(top) || (/\p{L}/u.test(top) && areNumeric(below)))) return false;
   // A wide table has a column for each year.
@@ -46,7 +49,9 @@ export const secondHeaderProblem = (
   { columns, rows: [first = [], ...rows] }: FirstRows,
   { attributes = [], missing = [] }: MappingPreset,
 ): string | undefined => {
-  const numeric = stacked(first, rows).filter(({ below }) => below.length > 2 && areNumeric(below.slice(1)));
+  const all = stacked(first, rows);
+  if (all.some(recurs)) return undefined;
+  const numeric = all.filter(({ below }) => below.length > 2 && areNumeric(below.slice(1)));
   const [shown] = numeric;
   if (!shown || !numeric.every(({ top }) => /^[\p{L}%([°]/u.test(top))) return undefined;
   const known = [
@@ -55,5 +60,5 @@ export const secondHeaderProblem = (
   ];
   if (known.includes(shown.top)) return undefined;
   const where = toYamlFlow([{ column: columns[shown.i]?.name, isNot: [shown.top] }]);
-  return `row 1 seems to be a second header, since it has words where the other rows have numbers; remove it, or leave it out by the mapping where: ${where}`;
+  return `row 1 seems to be a second header, since it has words where the other rows have numbers; remove it, or leave it out by --mapping 'where: ${where}'`;
 };

@@ -1,6 +1,5 @@
 /** Finds how one file spells a column's numbers or dates, by trying the import's own parser. */
-import { cellReader, fullMatchRegex } from '../cells.ts';
-import type { ImportField } from '../fields.ts';
+import { cellReader, fullMatchRegex, type CellParser } from '../cells.ts';
 import { AMBIGUOUS, DOUBTFUL_MARKERS, isAmount, MARKERS } from '../spelling.ts';
 import { isMarker, isPresent } from './profile.ts';
 import { settingText, type MappingPreset, type Spelling } from './settings.ts';
@@ -69,22 +68,6 @@ const PLAIN_NUMBER = /^[+-]?\d*\.?\d+([eE][+-]?\d+)?$/;
 const CODE = /^(0\d|\+\d{8}|[A-Z]{3}\d|\d+[A-Z]{3}$|\d[eE]\d+$)/;
 const BIRTH = /birth|born|dob|brth|bday|geb|naiss|nacim/i;
 
-type Parse = (cell: string) => string | undefined;
-/** A wide file would compile the same patterns for each column. */
-const parsers = new Map<string, Parse>();
-const parser = (field: Pick<ImportField, 'kind'> & Partial<ImportField>): Parse => {
-  const key = JSON.stringify(field);
-  const known = parsers.get(key);
-  if (known) return known;
-  const read = cellReader({ name: '', from: '', markers: [], ...field }, 'VARCHAR');
-  const parse: Parse = (cell) => {
-    const value = read(cell);
-    return typeof value === 'string' ? value : undefined;
-  };
-  parsers.set(key, parse);
-  return parse;
-};
-
 /** `cells` are those of the file's columns of text. Locales with a decimal comma delimit by ";". */
 export const habitsOf = (
   cells: readonly string[],
@@ -126,7 +109,7 @@ const readingWith = (column: WrittenColumn, decimal: 'point' | 'comma'): NumberR
   const round = needed > scale;
   const isPercent = cells.length > 0 && cells.every((cell) => cell.endsWith('%'));
   const { currency = isPercent ? '%' : undefined } = given;
-  const parse = parser({ kind: 'integer', scale, decimal, round, currency });
+  const parse = cellReader({ kind: 'integer', scale, decimal, round, currency });
   if (!(given.decimal ? cells.some(parse) : cells.every(parse))) return undefined;
   const isPlain = decimal === 'point' && cells.every((cell) => PLAIN_NUMBER.test(cell));
   return {
@@ -162,7 +145,7 @@ export const numberReading = (column: WrittenColumn): NumberReading | undefined 
 /** A year of two digits may lie in the future, but not that of a birth. */
 const centuryReading = (column: WrittenColumn, dateFormat: string): Reading => {
   const latestYear = new Date().getUTCFullYear();
-  const parse = parser({ kind: 'date', dateFormat });
+  const parse = cellReader({ kind: 'date', dateFormat });
   const isOpen = dateFormat.includes('%y') && column.given.latestYear === undefined;
   if (isOpen && BIRTH.test(column.heading))
     return {
@@ -185,15 +168,15 @@ export const dateReading = (column: WrittenColumn): DateReading | undefined => {
       hasTime: /%-?[HIT]|^unix-[sm]/.test(given) || (given === 'excel' && /\.0*[1-9]/.test(cells.join())),
     };
   if (given === undefined && !cells.every((cell) => /\d/.test(cell) && /\D/.test(cell))) return undefined;
-  if (given === undefined && cells.every(parser({ kind: 'date' }))) return { ...marked, hasTime };
-  const parse = (dateFormat: string): Parse => parser({ kind: 'date', dateFormat });
+  if (given === undefined && cells.every(cellReader({ kind: 'date' }))) return { ...marked, hasTime };
+  const parse = (dateFormat: string): CellParser => cellReader({ kind: 'date', dateFormat });
   const fitting = given === undefined ? DATE_FORMATS.filter((format) => cells.every(parse(format))) : [given];
   const dateFormat = fitting.find((format) => column.habits.isDayFirst && format.startsWith('%d')) ?? fitting[0];
   if (dateFormat === undefined) return undefined;
   const century = centuryReading(column, dateFormat);
   const doubts = fitting.flatMap((other) => {
     const example = cells.find((cell) => parse(other)(cell) !== parse(dateFormat)(cell));
-    const read = parser({ kind: 'date', dateFormat, ...century.spelling });
+    const read = cellReader({ kind: 'date', dateFormat, ...century.spelling });
     return example === undefined ? [] : otherWay(column, example, read(example), { dateFormat: other });
   });
   return {

@@ -10,14 +10,18 @@ export interface LocalFile {
   readonly path: string;
   readonly encoding: string | undefined;
   readonly say: DryRun['say'];
+  readonly progress: DryRun['say'];
   readonly signal: AbortSignal;
 }
 
+const PROGRESS_MS = 10_000;
+
 const inScratch = async (
-  { path, encoding, say, signal }: LocalFile,
+  { path, encoding, say, progress, signal }: LocalFile,
   check: (run: DryRun) => Promise<void>,
 ): Promise<void> => {
   using scratch = await Scratch.open(signal);
+  using _ = setInterval(() => progress(`Still checking ${path}.`), PROGRESS_MS);
   try {
     await check({
       host: scratch,

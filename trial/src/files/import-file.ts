@@ -20,6 +20,7 @@ import {
   sqlType,
   stage,
   stagedRowsSql,
+  unstage,
   withFormatErrors,
   type FileTable,
   type StagedFile,
@@ -97,7 +98,7 @@ const imported = async (
   );
   const second = needsOneRow && written.people < rows ? await secondRowIn(sql, records) : undefined;
   if (second !== undefined) throw new ImportError('KeyNotUnique', secondRowMessage(subject, second));
-  await sql.run(`DROP VIEW staged; DROP ${table.format === 'parquet' ? 'VIEW' : 'TABLE'} checked`);
+  await unstage(sql);
   return {
     ...written,
     rows,

@@ -31,7 +31,7 @@ export interface OpenFile extends OpenTable, SourceFile {}
 /** A table has at most so many columns beside the person's. */
 const MAX_COLUMNS = 500;
 const NO_HEADER =
-  'its header seems to be missing, since the first row looks like a record; add a row of headings, or name the columns by the mapping csv: { columns: [id, age] }';
+  "its header seems to be missing, since the first row looks like a record; add a row of headings, or name the columns by --mapping 'csv: { columns: [id, age] }'";
 
 const refuseWide = ({ length }: readonly FileColumn[]): void => {
   if (length > MAX_COLUMNS + 1)

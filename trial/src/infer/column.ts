@@ -3,6 +3,7 @@ import {
   dateReading,
   FALSE_WORDS,
   isAmount,
+  isFlag,
   isKeyHeading,
   isPersonHeading,
   isPresent,
@@ -21,7 +22,6 @@ import { personalByContent, personalByHeading } from './personal.ts';
 import { asPersonal, asText } from './texts.ts';
 
 const DATE_HEADING = /(^|_)(date|datetime|timestamp|dob|born|birthday|birthdate)(_|$)|_(at|on)$/;
-const isFlag = (cell: string): boolean => [TRUE_WORDS, FALSE_WORDS].some((words) => words.includes(cell.toLowerCase()));
 
 /** Yes and no stay as written, unless sites spell them differently. */
 const asBoolean = (column: Evidence): InferredColumn | undefined => {

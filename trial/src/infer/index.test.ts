@@ -308,7 +308,11 @@ test.each<[string, Cells | Cells[], RegExp, InferenceOptions?, number?]>([
   ['NoSubjectColumn', { age: oneOf(1), ResponseId: id }, /If ResponseId does, give --subject responseid/],
   ['FormatInvalid', { 1: (row) => row, HIV: oneOf('flu') }, /header seems to be missing(?!.*HIV)/, { subject: 'n1' }],
   ['FormatInvalid', { p999: id, HIV: oneOf('flu') }, /header seems to be missing/],
-  ['FormatInvalid', { id, weight: (row) => row || 'kg' }, /second header.*column: weight, isNot: \[kg\]/],
+  [
+    'FormatInvalid',
+    { id: (row) => row || '', weight: (row) => row || 'kg' },
+    /second header.*column: weight, isNot: \[kg\]/,
+  ],
   ['FileTooLarge', Object.fromEntries(Array.from({ length: 502 }, (_, i) => [`c${i}`, id])), /at most 500/, {}, 1],
   ['NoSubjectColumn', { who: oneOf(''), age: oneOf(1) }, /Column who of .* is empty/, { subject: 'who' }],
   ['ColumnMissing', { id, age: oneOf(1) }, /--subject names who, but the columns are id, age/, { subject: 'who' }],

@@ -49,12 +49,17 @@ interface Described extends TableColumn, InferredColumn {
 /** PostgreSQL reserves these words, and people like them as headings. */
 const RESERVED = /^(group|order|user|end|from|to|table|column|default|desc|case|when|limit|offset|check|left|right)$/;
 
-const asIdentifier = ({ name, written }: Evidence): Omit<Described, keyof TableColumn> => {
-  const kind = identifierKind(
-    name,
-    written.flatMap(({ cells }) => cells),
+const asIdentifier = ({ name, written, values }: Evidence): Omit<Described, keyof TableColumn> => {
+  const cells = written.map((_, file) =>
+    values
+      .filter(({ rowsByFile }) => rowsByFile[file])
+      .slice(-100)
+      .map(({ value }) => value),
   );
-  const spellings = written.map(({ cells, given }) => (given.hashed ? {} : identifierSpelling(kind, cells)));
+  const kind = identifierKind(name, cells.flat());
+  const spellings = written.map(({ given, cells: examples }, file) =>
+    given.hashed ? {} : identifierSpelling(kind, [...examples, ...cells[file]!]),
+  );
   const notes = spellings.some(({ hashed }) => hashed) ? ['is read as hashes by the rules of UID2'] : [];
   return { identifier: { name, form: { kind } }, spellings, notes };
 };

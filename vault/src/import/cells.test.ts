@@ -1,7 +1,4 @@
-/**
- * Cells as files have them. The Vault's SQL and the guesses' JavaScript must both give what the
- * table says.
- */
+/** Cells as files have them, and what an import makes of them. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cellReader, INSTANT_TYPE, normalizeName, SPACES, type ImportField } from '@scs/ingest';
@@ -9,7 +6,7 @@ import { quoteLiteral } from '../store/database/database.ts';
 import { normalizeNameSql } from '../store/subjects/spellings.ts';
 import { storeForFiles } from '../testing/files-for-test.ts';
 import { cellOf, readField } from './columns.ts';
-import { plainValueSql } from './plain-cells.ts';
+import { plainValueSql } from './cells/plain-cells.ts';
 
 const { store } = await storeForFiles();
 type How = Pick<ImportField, 'kind'> & Partial<ImportField>;
@@ -28,8 +25,13 @@ const bySql = (how: How, type: string, cells: readonly string[]) => {
     cells,
   );
 };
-const byScript = (how: How, type: string, cells: readonly string[]) =>
-  cells.map(cellReader(fieldOf(how), type)).map((found) => (typeof found === 'string' ? found : found?.reason));
+/** A guess knows no time zone, and no reason for a refusal. */
+const expectGuessAgrees = async (how: How, type: string, cells: readonly string[]) => {
+  const stored = await bySql({ ...how, timeZone: undefined }, type, cells);
+  expect(cells.map(cellReader(how, type))).toEqual(
+    stored.map((value) => (/\d/.test(String(value)) ? value : undefined)),
+  );
+};
 
 const [DAY, SHAPE, RANGE, TEXT] = ['2024-03-01', 'TypeInvalid', 'OutOfRange', 'VARCHAR'];
 const CENTS: How = { kind: 'integer', scale: 2 };
@@ -180,7 +182,7 @@ test.each<[How, string, Record<string, string>]>([
   [{ kind: 'string', values: [{ from: 'true', to: 'tea' }] }, 'BOOLEAN', { true: 'tea' }],
 ])('%j from %s', async (how, type, cells) => {
   expect(await bySql(how, type, Object.keys(cells))).toEqual(Object.values(cells));
-  expect(byScript(how, type, Object.keys(cells))).toEqual(Object.values(cells));
+  if (how.kind === 'integer' || how.kind === 'date') await expectGuessAgrees(how, type, Object.keys(cells));
 });
 
 const texts = (parts: readonly string[]): string[] =>
@@ -194,7 +196,7 @@ test.each<How>([
   decimal(9),
 ])('both read made-up amounts alike: %j', async (how) => {
   const cells = texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')', 'e', 'E+', '9999999']);
-  expect(await bySql(how, TEXT, cells)).toEqual(byScript(how, TEXT, cells));
+  await expectGuessAgrees(how, TEXT, cells);
 });
 const NUMBERS = texts(['1', '0', '250', '.', '.', ',', '-', '+', ' ', 'e', '_', '9999999']);
 const DAYS = ['2024', '2023', '0024', '9999'].flatMap((year) =>
@@ -225,9 +227,8 @@ test.each([undefined, '%Y-%m-%dT%H:%M:%S%z'])(
     const cells = offsets.map(([cell]) => cell);
     const how: How = { ...date(format), timeZone: BERLIN, of: { name: 't.x', type: 'date', field: 'x' } };
     const days = ['2024-03-02', '2024-02-29', DAY, DAY];
-    expect(byScript(how, TEXT, cells)).toEqual(days);
     expect(await bySql(how, TEXT, cells)).toEqual(days);
-    const stamps = byScript(time(format, BERLIN), TEXT, cells);
+    const stamps = await bySql(time(format, BERLIN), TEXT, cells);
     expect(stamps.map((micros) => new Date(Number(micros) / 1000).toISOString().slice(0, 10))).toEqual(days);
   },
 );

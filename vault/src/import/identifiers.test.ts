@@ -1,11 +1,11 @@
-/** Identifiers as files have them. The Vault's SQL and the plugin's JavaScript give one digest. */
+/** Identifiers as files have them. The Vault's SQL and `readIdentifier` give one digest. */
 import { hash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { IdentifierForm } from '@scs/protocol/catalogue';
-import { cellReader, fieldsOf, normalizeName } from '@scs/ingest';
+import { fieldsOf, normalizeName, readIdentifier } from '@scs/ingest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { recordsTable } from '../store/database/schema.ts';
 import { readSubjectView } from '../store/subjects/subject-view.ts';
@@ -70,7 +70,9 @@ const byScript = (name: Name, cells: readonly string[], how?: How) => {
   const field = fieldsOf(DOMAIN, store.columnsOf(DOMAIN), mappingOf(name, how)).find(({ from }) => from === 'id')!;
   return cells
     .map(normalizeName)
-    .map(cellReader(field, 'VARCHAR'))
+    .map((cell) =>
+      field.markers.includes(cell) ? null : readIdentifier(cell, { ...field, identifier: field.identifier! }),
+    )
     .flatMap((read) => (typeof read === 'object' && read !== null ? [] : [read?.replaceAll('-', '') ?? null]));
 };
 

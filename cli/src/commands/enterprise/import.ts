@@ -31,10 +31,11 @@ const assertKnown = (catalogue: Catalogue, domain: string): void => {
 const tablesOf = ({ domains }: Catalogue): readonly string[] =>
   domains.map(({ name }) => name).filter((name) => !domains.some(({ parent }) => parent === name));
 
-const fileOf = ({ required, text, out, signal }: Invocation) => ({
+const fileOf = ({ required, text, out, err, signal }: Invocation) => ({
   path: required('check'),
   encoding: text('encoding'),
   say: out,
+  progress: err,
   signal,
 });
 

@@ -10,7 +10,7 @@ import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { countRows, deleteRows, dropTables, hasRows, withinRangeSql } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import type { Days } from '../report.ts';
-import { FILTERED_ROWS } from '../staging.ts';
+import { FILTERED_ROWS } from '../cells/checked.ts';
 import type { Delivery, Origin } from './delivery.ts';
 import { deletedSql, equalSql, KEY_COLUMNS, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { LEAST_GUARDED } from './losses.ts';

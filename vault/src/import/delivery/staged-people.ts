@@ -7,7 +7,8 @@ import type { Sql } from '../../store/database/database.ts';
 import { countRows, hasRows } from '../../store/database/tables.ts';
 import { keyTextSql } from '../../store/links/key-owners.ts';
 import { identify } from '../../store/subjects/people.ts';
-import { originalColumn, type StagedFile, type UnmatchedCount } from '../staging.ts';
+import { originalColumn } from '../cells/checked.ts';
+import type { StagedFile, UnmatchedCount } from '../staging.ts';
 
 /** The subject of the rows of a table without people. No snapshot has a negative one. */
 const NOBODY = -1;

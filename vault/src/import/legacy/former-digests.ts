@@ -5,7 +5,7 @@
 import { quoteIdentifier } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
 import { attributesOf, equalSql, isKeyed, type RecordStep } from '../delivery/incoming.ts';
-import { formerColumn } from '../staging.ts';
+import { formerColumn } from '../cells/checked.ts';
 
 /** Gives release 4's digests to those rows of `incoming` that equal a record with them. */
 export const keepFormerDigests = async ({ sql, domain, staged }: RecordStep): Promise<void> => {

@@ -16,7 +16,7 @@ import {
   type RecordStep,
 } from '../delivery/incoming.ts';
 import { columnOf } from '../delivery/staged-people.ts';
-import { originalColumn } from '../staging.ts';
+import { originalColumn } from '../cells/checked.ts';
 
 const UNLINKED =
   'the record with this key came in with an earlier release, which kept no link between the two; deliver its period anew (mapping.replaces, or import --replace 2026-03), and later corrections find it';

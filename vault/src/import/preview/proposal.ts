@@ -9,7 +9,7 @@ import {
   type ProposalTarget,
 } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
-import { keptRows } from '../staging.ts';
+import { keptRows } from '../cells/inputs.ts';
 import { firstRows, withFormatErrors } from '../table.ts';
 import { Sample, withSettings, type SourceFile } from './sample.ts';
 

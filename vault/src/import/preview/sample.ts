@@ -15,7 +15,7 @@ import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
 import { quoteLiteral, type Row, type Sql } from '../../store/database/database.ts';
 import { normalizeNameSql } from '../../store/subjects/spellings.ts';
 import { asText, meantSql } from '../columns.ts';
-import { keptRows } from '../staging.ts';
+import { keptRows } from '../cells/inputs.ts';
 import type { FileTable, TableColumn } from '../table.ts';
 
 export interface SourceFile {

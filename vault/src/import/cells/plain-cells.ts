@@ -3,7 +3,7 @@
  * is parsed once, and skips the checks of `columns.ts`, each of which would parse it again.
  */
 import { dayMarkers, isAmount, type ImportField } from '@scs/ingest';
-import { cellOf, plainDecimalSql, regexMatchSql } from './columns.ts';
+import { cellOf, plainDecimalSql, regexMatchSql } from '../columns.ts';
 
 /** With three places, an amount such as 1.250 could have a mark between its thousands. */
 const MAX_AMOUNT_PLACES = 2;

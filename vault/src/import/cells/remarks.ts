@@ -11,8 +11,8 @@ import {
   type CellNote,
   type ImportField,
 } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral } from '../store/database/database.ts';
-import { cellOf, currencySql, isInexactSql } from './columns.ts';
+import { quoteLiteral } from '../../store/database/database.ts';
+import { cellOf, currencySql, isInexactSql } from '../columns.ts';
 
 export interface Remark {
   /** An SQL expression over a row's cells and values. */
@@ -21,8 +21,6 @@ export interface Remark {
   readonly count: (column: string) => string;
   readonly note: (count: bigint) => string;
 }
-/** Returns the SQL name under which a remark finds a field's value. */
-export const valueOf = (field: string): string => quoteIdentifier(`value/${field}`);
 const counted = (field: ImportField, note: CellNote, ofRow: string): Remark => ({
   ofRow,
   count: (column) => `count_if(${column})`,
@@ -39,20 +37,21 @@ export const currencyRemark = (column: string, currency: string, how: 'signs' | 
  * Builds the SQL of the cell as text where it is more precise than its attribute, if it can be.
  * The times of dates are only counted, so their text is empty.
  */
-export const tooPreciseSql = (field: ImportField, type: string): string | undefined => {
+export const tooPreciseSql = (field: ImportField, type: string, value: string): string | undefined => {
   const cell = cellOf(field.name);
   if (!field.of || field.values?.length) return undefined;
   if (field.places !== undefined) return `CASE WHEN ${isInexactSql(field, cell, type)} THEN ${cell}::VARCHAR END`;
   if (field.kind !== 'date' || type === 'DATE') return undefined;
-  const when = (hasTime: string): string => `CASE WHEN ${hasTime} AND ${valueOf(field.name)} IS NOT NULL THEN '' END`;
+  const when = (hasTime: string): string => `CASE WHEN ${hasTime} AND ${value} IS NOT NULL THEN '' END`;
   if (isTime(type)) return when(type === INSTANT_TYPE ? 'true' : `try(${cell}::TIMESTAMP <> ${cell}::DATE)`);
   return type === 'VARCHAR'
     ? when(`CASE WHEN strlen(${cell}) > 10 THEN regexp_matches(${cell}, ${quoteLiteral(TIME_OF_DAY)}) END`)
     : undefined;
 };
 
-export const remarksOn = (field: ImportField, type: string): readonly Remark[] => {
-  const [cell, value] = [cellOf(field.name), valueOf(field.name)];
+/** `value` is the SQL of the parsed cell. */
+export const remarksOn = (field: ImportField, type: string, value: string): readonly Remark[] => {
+  const cell = cellOf(field.name);
   if (field.identifier) return [counted(field, 'unidentified', `${cell} IS NOT NULL AND ${value} IS NULL`)];
   if (field.kind === 'date' || field.kind === 'timestamp') {
     const ownDay = field.kind === 'date' ? value : `try(make_timestamp(${value})::DATE)`;

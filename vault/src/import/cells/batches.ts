@@ -1,0 +1,63 @@
+/**
+ * DuckDB takes tens of milliseconds to plan the checks of one column, and more as columns are added.
+ * In a wide file, the columns that are read alike therefore form a list, and share their SQL.
+ */
+import { cellOf } from '../columns.ts';
+import type { FieldInput } from './inputs.ts';
+
+export const MAX_NARROW_FIELDS = 32;
+/** Lists cost time for each row, so a file that is known to be longer is better off without. */
+const MAX_ROWS = 250_000n;
+
+/** Its SQL is written for the cell of its first member. */
+export class Batch {
+  readonly members: readonly FieldInput[];
+  readonly first: FieldInput;
+  readonly #isList: boolean;
+
+  constructor(members: readonly FieldInput[]) {
+    this.members = members;
+    this.first = members[0]!;
+    this.#isList = members.length > 1;
+  }
+
+  /** Builds the column of the cells. `prepare` builds one from its raw text. */
+  cells(prepare: (input: FieldInput) => string): string {
+    if (!this.#isList) return prepare(this.first);
+    const raws = this.members.map(({ raw }) => raw);
+    return `list_transform([${raws.join(', ')}], lambda raw_cell: ${prepare({ ...this.first, raw: 'raw_cell' })})`;
+  }
+
+  /** Builds the column that has `expression` for each member. */
+  map(expression: string): string {
+    const cell = cellOf(this.first.field.name);
+    return this.#isList ? `list_transform(${cell}, lambda ${cell}, member_place: ${expression})` : expression;
+  }
+
+  /** Builds the least of `expression` plus the member's offset. */
+  least(expression: string, offsets: readonly number[]): string {
+    if (!this.#isList) return `${expression} + ${offsets[0]}`;
+    return `list_min(${this.map(`${expression} + [${offsets.join(', ')}][member_place]`)})`;
+  }
+
+  /** Within `map` or `least`, it reads the same member's part of an earlier column. */
+  own(column: string): string {
+    return this.#isList ? `${column}[member_place]` : column;
+  }
+
+  partOf(column: string, member: FieldInput): string {
+    return this.#isList ? `${column}[${this.members.indexOf(member) + 1}]` : column;
+  }
+}
+
+/** Returns a text that is equal for the attributes whose SQL differs in their names alone. */
+const readingOf = ({ field, type }: FieldInput): string => {
+  const names = { name: 0, from: 0, attribute: 0, column: 0, optional: 0, replacements: 0 };
+  const isAlone = !field.of || field.identifier !== undefined || field.read !== undefined;
+  return isAlone ? field.name : JSON.stringify({ ...field, ...names, type, of: field.of?.field !== undefined });
+};
+
+export const batchesOf = (inputs: readonly FieldInput[], rows = 0n): readonly Batch[] =>
+  inputs.length > MAX_NARROW_FIELDS && rows <= MAX_ROWS
+    ? Array.from(Map.groupBy(inputs, readingOf).values(), (members) => new Batch(members))
+    : inputs.map((input) => new Batch([input]));

@@ -1,0 +1,149 @@
+/** One pass over a file, which parses and checks every cell. */
+import { filteredNote, NOT_MISSING, type CellProblem } from '@scs/ingest';
+import { quoteIdentifier, type Sql } from '../../store/database/database.ts';
+import { asText, cellOf, readField, type ExpectedField } from '../columns.ts';
+import type { DigestReader } from '../identifiers.ts';
+import { damaged, type FileTable, type TableColumn } from '../table.ts';
+import { batchesOf, type Batch } from './batches.ts';
+import { needsSecondPass, tidyCell, type FieldInput } from './inputs.ts';
+import { plainValueSql } from './plain-cells.ts';
+import { currencyRemark, remarksOn, tooPreciseSql } from './remarks.ts';
+
+export const originalColumn = (field: string): string => quoteIdentifier(`written/${field}`);
+export const preciseColumn = (field: string): string => quoteIdentifier(`precise/${field}`);
+export const formerColumn = (field: string): string => quoteIdentifier(`former/${field}`);
+
+/** The value of `wrong` in the rows that `mapping.where` leaves out. */
+const FILTERED = -1;
+/** Those rows, with the columns of `staged`. Their cells are not checked. */
+export const FILTERED_ROWS = `checked WHERE wrong = ${FILTERED}`;
+export interface Pass {
+  readonly inputs: readonly FieldInput[];
+  readonly isKept: string;
+  /** The unread columns that name a currency. */
+  readonly currencies: readonly TableColumn[];
+  readonly digests: ReadonlyMap<string, DigestReader>;
+}
+
+/** The columns that a batch adds to each layer of the statement, and what its members read. */
+const batchSql = (batch: Batch, digests: Pass['digests'], tidied: boolean) => {
+  const { field, type } = batch.first;
+  const column = (role: string): string => quoteIdentifier(`${role}/${field.name}`);
+  const define = (role: string, expression: string | undefined): string[] =>
+    expression === undefined ? [] : [`${batch.map(expression)} AS ${column(role)}`];
+  const reader = digests.get(field.name) ?? field.read?.(type);
+  const { value, checks: ofType } = reader ?? readField(field, type);
+  const missing = { wrong: `${cellOf(field.name)} IS NULL`, reason: 'Missing', says: NOT_MISSING } as const;
+  const checks: typeof ofType = field.isRequired ? [missing, ...ofType] : ofType;
+  const ofPlain = reader ? undefined : plainValueSql(field, type);
+  const plain = batch.own(column('plain'));
+  const unlessPlain = (expression: string): string =>
+    ofPlain ? `CASE WHEN ${plain} IS NULL THEN ${expression} END` : expression;
+  const faults: CellProblem[] = [];
+  const cases = checks.map(({ wrong, special, ...fault }) => {
+    const index = faults.push(fault) - 1;
+    if (special) faults.push({ ...fault, says: special.says });
+    return `WHEN ${wrong} THEN ${special ? `CASE WHEN ${special.when} THEN ${index + 1} ELSE ${index} END` : index}`;
+  });
+  // Any fault of the first pass leads to the second.
+  if (!tidied) cases.push(...needsSecondPass(batch.first).map((untidy) => `WHEN ${untidy} THEN 0`));
+  const parsed = batch.own(column('value'));
+  const precise = tooPreciseSql(field, type, parsed);
+  const remarksOf = (member: FieldInput) => (field.read ? [] : remarksOn(member.field, type, parsed));
+  return {
+    batch,
+    wrong: cases.length > 0 ? unlessPlain(`CASE ${cases.join(' ')} END`) : undefined,
+    cells: `${batch.cells(tidied ? tidyCell : ({ raw }) => raw)} AS ${cellOf(field.name)}`,
+    plain: define('plain', ofPlain),
+    values: define('value', ofPlain ? `coalesce(${plain}, ${value})` : value),
+    remarks: [
+      ...define('excess', precise && unlessPlain(precise)),
+      ...remarksOf(batch.first).flatMap(({ ofRow }, i) => define(`remark${i}`, ofRow)),
+    ],
+    members: batch.members.map((input) => ({
+      input,
+      name: input.field.name,
+      faults: faults.map((fault): CellProblem & { field: ExpectedField } => ({ ...fault, field: input.field })),
+      value: batch.partOf(column('value'), input),
+      precise: precise && batch.partOf(column('excess'), input),
+      remarks: remarksOf(input).map((remark, i) => ({ ...remark, ofRow: batch.partOf(column(`remark${i}`), input) })),
+    })),
+  };
+};
+
+/**
+ * Creates `checked`, whose column `wrong` is the index of a row's first failed check, and counts
+ * the rows by it.
+ */
+export const check = async (
+  sql: Sql,
+  table: FileTable,
+  { inputs, isKept, currencies, digests }: Pass,
+  tidied: boolean,
+) => {
+  const batches = batchesOf(inputs, table.rows).map((batch) => batchSql(batch, digests, tidied));
+  const reads = batches
+    .flatMap(({ members }) => members)
+    .toSorted((a, b) => inputs.indexOf(a.input) - inputs.indexOf(b.input));
+  const faults = reads.flatMap((read) => read.faults);
+  const firstFaultOf = ({ field }: FieldInput): number =>
+    Math.max(
+      0,
+      faults.findIndex((fault) => fault.field === field),
+    );
+  const wrong = batches.flatMap(({ batch, wrong: own }) =>
+    own ? batch.least(own, batch.members.map(firstFaultOf)) : [],
+  );
+  const names = inputs.filter(({ field }) => tidied && field.kind === 'name');
+  const cells = [
+    ...batches.map((batch) => batch.cells),
+    ...names.map(({ field, raw, type }) => `${asText(raw, type)} AS ${originalColumn(field.name)}`),
+    ...currencies.map((column, i) => `upper(trim(${column.sql})) AS "currency/${i}"`),
+  ];
+  const remarks = [
+    ...reads.flatMap((read) => read.remarks),
+    ...currencies.map(({ name }, i) => currencyRemark(name, `"currency/${i}"`, 'names')),
+  ];
+  const precise = reads.filter((read) => read.precise);
+  const values = [
+    ...precise.map((read) => `${read.precise} AS ${preciseColumn(read.name)}`),
+    ...reads.map(({ name, value }) => `${value} AS ${quoteIdentifier(name)}`),
+    ...names.map(({ field }) => originalColumn(field.name)),
+    ...[...digests].flatMap(([name, { former }]) => (former ? [`${former} AS ${formerColumn(name)}`] : [])),
+    ...remarks.map(({ ofRow }, i) => `${ofRow} AS "remark/${i}"`),
+  ];
+  const layer = (name: 'plain' | 'values' | 'remarks'): string =>
+    ['*', ...batches.flatMap((batch) => batch[name])].join(', ');
+  // A view of a wide file would parse a whole batch for each column that is read from it.
+  const isView = table.format === 'parquet' && batches.length === inputs.length;
+  await sql.run(
+    `CREATE OR REPLACE TEMP ${isView ? 'VIEW' : 'TABLE'} checked AS SELECT ${values.join(', ')}, wrong, number FROM (
+       SELECT ${layer('remarks')} FROM (
+         SELECT ${layer('values')}, CASE WHEN NOT is_kept THEN ${FILTERED} ELSE least(${['NULL::INT', ...wrong].join(', ')}) END AS wrong
+         FROM (SELECT ${layer('plain')}
+           FROM (SELECT ${cells.join(', ')}, ${isKept} AS is_kept, ${table.number} AS number FROM ${table.source}))
+         ${Array.from(digests.values(), ({ join }) => join).join(' ')}))`,
+  );
+  const subjects = inputs.some(({ field }) => field.name === 'subject') ? 'approx_count_distinct(subject)' : '1';
+  const counts = await sql.rows(
+    `SELECT wrong, count(*) AS rows, min(number) AS first, ${subjects} AS subjects
+       ${precise.map(({ name }) => `, count(${preciseColumn(name)}) AS ${preciseColumn(name)}`).join('')}
+       ${remarks.map(({ count }, i) => `, ${count(`"remark/${i}"`)} AS remark${i}`).join('')} FROM checked GROUP BY wrong ORDER BY first`,
+  );
+  if (counts.reduce((sum, row) => sum + (row['rows'] as bigint), 0n) < (table.rows ?? 0n)) throw damaged(table.format);
+  const [right, filtered] = [null, FILTERED].map((code) => counts.find((row) => row['wrong'] === code));
+  return {
+    tidied,
+    faults,
+    right,
+    bad: counts.filter((row) => row !== right && row !== filtered),
+    isWhole: counts.every((row) => row === right),
+    tooPrecise: precise.map(({ name }) => name).filter((name) => right?.[`precise/${name}`]),
+    hidden: ['wrong', ...precise.map(({ name }) => preciseColumn(name)), ...remarks.map((_, i) => `"remark/${i}"`)],
+    notes: [
+      ...(filtered ? [filteredNote(filtered['rows'] as bigint)] : []),
+      ...remarks.flatMap(({ note }, i) => (right?.[`remark${i}`] ? [note(right[`remark${i}`] as bigint)] : [])),
+      ...(counts.length === 0 ? ['the file has no rows'] : []),
+    ],
+  };
+};
