@@ -133,6 +133,8 @@ test('a statement waits for both owners, is approved, and completes; so does one
   expect(err).toMatch(/Waiting for the owners of .*alder\/shoppers/);
   expect(out).toContain('answered by 3 of 3 Vaults');
   expect(await sql(weekly('2017-02-13', '2017-03-13'))).toMatchObject({ code: 0 });
+  const bounded = await sql(weekly('2017-02-13', '2017-03-20'), '--bound', 'sum(spend)=1234');
+  expect(bounded).toMatchObject({ code: 0, err: expect.stringContaining('The bound of sum(spend) is 1448.154688') });
   expect(await asOwner('alder', 'approve', '--renew')).toContain('Request 1 holds as it is');
 });
 

@@ -77,6 +77,19 @@ test.each([SPEND, SPEND.replace('sum(spend)', 'count(*)')])(
   },
 );
 
+test('under an approval, neither a stored table nor a stored histogram brings weights', async () => {
+  const runner = aRunner();
+  await asked(SPEND, runner);
+  expect((await asked(SPEND, runner, { fresh: true })).isWeighted).toBe(true);
+  const report = plan(SPEND);
+  const setting = { ...group.settingOf(report), needsApproval: true };
+  for (const keepsBounds of [true, false]) {
+    const preparation = await prepare(report, { rho: 0.01, maxRho: 0.01, fresh: true, keepsBounds }, setting, runner);
+    const { statements } = await ask(preparation, runner, postgres);
+    expect(statements[0]!.answers[0]!.weights!.some(Boolean)).toBe(false);
+  }
+});
+
 test('a note leads to the weights, and their Tasks verify, print alone and are used again', async () => {
   const runner = aRunner();
   const little = { rho: 0.002, maxRho: 0.002 };

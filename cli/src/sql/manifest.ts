@@ -22,6 +22,7 @@ import {
   prepare,
   presentationOf,
   reportQuoteContext,
+  settingUnderRules,
   requestFor,
   rhoFor,
   type Preparation,
@@ -266,7 +267,7 @@ export const planManifest = async (
   const preparation = await prepare(
     report,
     budgetRequest,
-    quoteContext.setting,
+    await settingUnderRules(quoteContext, keys),
     runner ?? { stored: () => Promise.resolve([]) },
   );
   const planned =

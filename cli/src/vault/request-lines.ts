@@ -3,7 +3,8 @@ import { percentText } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { personLossText, privacyLoss } from '@scs/protocol/privacy';
 import { stateAt } from '@scs/protocol/rules';
-import { inOneLine, parameterText, useOfRows, type ReviewedRequest } from '@scs/client/sql';
+import { approvalOf, inOneLine, parameterText, type ReviewedRequest } from '@scs/client/sql';
+import { templateFacts, type Fact } from './template-facts.ts';
 
 export interface RequestView {
   readonly now: Date;
@@ -13,7 +14,6 @@ export interface RequestView {
   readonly showsPlan: boolean;
 }
 
-const HIDDEN_TOO = 'each noised sum of each group, also those that HAVING, LIMIT or an outer query leave out';
 /** A text can depend on the day or take long, so the next look at it may end differently. */
 const PLAN_ONLY = 'add --plan-only, or the approval may allow all of a text that you have not seen';
 
@@ -31,8 +31,6 @@ const stateText = (request: ReviewedRequest, now: Date): string => {
   return `${state} on ${timeText(state === 'expired' ? deadline : decidedAt)}`;
 };
 
-type Fact = readonly [name: string, lines: readonly string[]];
-
 /** The Task that asks often only finds bounds, so its loss stands beside the most there can be. */
 const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | undefined): Fact[] => {
   if (!cost) return [];
@@ -48,11 +46,6 @@ const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | und
   ];
 };
 
-const allowedBy = ({ sqlPlan, terms, statement }: ReviewedRequest): string[] => {
-  if (sqlPlan !== undefined && terms !== undefined) return [useOfRows(terms)];
-  return statement === undefined ? [] : [HIDDEN_TOO];
-};
-
 /** All that an owner is told beside the statement and its plan. The texts are not escaped yet. */
 export const requestFacts = (request: ReviewedRequest, policy: Policy | undefined): Fact[] => {
   const { task, partners, parameters, reason } = request;
@@ -61,7 +54,7 @@ export const requestFacts = (request: ReviewedRequest, policy: Policy | undefine
     return `${table}: ${read.join(', ') || 'no column'}`;
   });
   return [
-    ['allows', allowedBy(request)],
+    ...templateFacts(approvalOf(request)),
     ['reads', columns],
     ['parameters', parameters.map(parameterText)],
     ['partners', partners.length > 0 ? [partners.join(', ')] : []],
@@ -76,7 +69,10 @@ export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, sh
   return [
     inOneLine(`Request ${number} of ${nameOf(submitter)}, for ${usage}, ${stateText(request, now)}`),
     ...rows('statement', statement?.split('\n') ?? (problem ? [`not shown, because ${problem}`] : [])),
-    ...rows('runs', [summary, ...(showsPlan || statement === undefined ? plan : [])]),
+    ...rows('runs', [
+      summary,
+      ...(showsPlan || statement === undefined || !approvalOf(request).isTextChecked ? plan : []),
+    ]),
     ...rows('to approve', problem && request.state !== 'approved' ? [PLAN_ONLY] : []),
     ...requestFacts(request, policy).flatMap(([name, lines]) => rows(name, lines)),
   ];

@@ -78,5 +78,12 @@ export { answerOfTask, foundBoundsOnly, presentationOfTask } from '../sql/task-a
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
-export { plannedForApproval, reviewRequest, useOfRows, type ReviewedRequest } from '../permissions/whole-plan.ts';
 export { findingOf, withFinding } from '../sql/asking/preliminary.ts';
+export { settingUnderRules } from '../permissions/ruled-quote.ts';
+export {
+  approvalOf,
+  plannedForApproval,
+  reviewRequest,
+  useOfRows,
+  type ReviewedRequest,
+} from '../permissions/whole-plan.ts';

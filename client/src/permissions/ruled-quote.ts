@@ -16,6 +16,7 @@ import {
 } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
+import type { Setting } from '../sql/asking/budget.ts';
 import { domainObject, type QuoteContext } from '../sql/asking/quote-context.ts';
 import type { Report } from '../sql/planner/model.ts';
 import { inOneLine, ownRulesIn, type OwnRule } from './own-rules.ts';
@@ -72,6 +73,15 @@ const sharesLeft = async (
   });
 };
 
+const settingUnder = (rules: readonly OwnRule[], setting: Setting): Setting =>
+  rules.some(({ rule }) => rule.statements === 'approved') ? { ...setting, needsApproval: true } : setting;
+
+/** Throws ScsError. */
+export const settingUnderRules = async (
+  { vaults, setting }: QuoteContext,
+  keys: string | undefined,
+): Promise<Setting> => settingUnder(await ownRulesIn(vaults, keys), setting);
+
 export interface Asker {
   readonly kube: KubeAccess | undefined;
   readonly keys: string | undefined;
@@ -114,6 +124,7 @@ export const withRulesOn = async (
   const shares = (await sharesLeft(rules, tables, context, kube)).toSorted((a, b) => a - b);
   return {
     ...context,
+    setting: settingUnder(rules, context.setting),
     leftRho: Math.min(context.leftRho, shares[spare] ?? Infinity),
     ruleObstacle: first && new ScsError(first.code, [...sentences, advice].join(' ')),
     ruleWarnings: first ? [] : [...sentences, ...approvals],

@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { isCovered, partsOf, type StatementRequest } from '@scs/protocol/rules';
-import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
+import { hasSumsOf, isCovered, partsOf, type StatementRequest } from '@scs/protocol/rules';
+import { encodeSqlPlan, tablesOf, type ReportPlan } from '@scs/protocol/sql';
 import { TaskSpec } from '@scs/protocol/resources';
 import type { FitSpec } from '@scs/protocol/plan';
 import { planFit } from '../fit/plan-fit.ts';
@@ -45,6 +45,10 @@ export interface ReviewedRequest extends StatementRequest {
   readonly summary: string;
   readonly plan: readonly string[];
 }
+
+/** The request as the Vault has approved it, or else as an approval would leave it. */
+export const approvalOf = (request: StatementRequest & Pick<ReviewedRequest, 'planned'>): StatementRequest =>
+  request.planned && request.state !== 'approved' ? { ...request, ...request.planned, isTextChecked: true } : request;
 
 const RowsTerms = TaskSpec.pick({ audience: true, fit: true });
 
@@ -96,9 +100,11 @@ type Checked = Pick<ReviewedRequest, 'statement' | 'problem' | 'planned'>;
 
 const checked = (request: StatementRequest, text: string, catalogue: Catalogue, postgres: Postgres): Checked => {
   const planned = plannedForApproval({ text, name: 'The text' }, request, catalogue, postgres);
-  const whole = planned && { ...request, ...planned, parameters: [] };
-  if (!whole || !isCovered(request, [{ ...whole, parts: partsOf(whole) }]))
-    return { problem: 'the plan asks for something that the text does not' };
+  const whole = planned && { ...request, ...planned, parameters: [], isTextChecked: true };
+  if (!whole || !hasSumsOf(whole, request)) return { problem: 'the plan asks for something that the text does not' };
+  const isDecided = request.state === 'approved' || request.isTextChecked;
+  if (!isDecided && !isCovered(request, [{ ...whole, parts: partsOf(whole) }], tablesOf(catalogue)))
+    return { problem: "the plan has the text's sums, but with weights, groups or bounds of its own" };
   const statements = postgres.parse(text).flatMap(({ stmt }) => (stmt ? [postgres.deparse(stmt)] : []));
   // The submitter chooses the findings, and they decide the plan as constants do.
   statements.push(
@@ -139,6 +145,6 @@ export const reviewRequest = async (request: StatementRequest, catalogue: Catalo
       plan: [inOneLine(terms)],
     };
   const found = await checkedInTime(request, sql, catalogue);
-  const { summary, lines } = describePlan(found.planned?.sqlPlan ?? sqlPlan);
+  const { summary, lines } = describePlan(approvalOf({ ...request, ...found }).sqlPlan ?? sqlPlan);
   return { ...request, ...found, summary, plan: lines };
 };

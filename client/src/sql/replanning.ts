@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { vaultChoiceText, type TaskSpec, type VaultChoice } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, PlanError, tablesOf } from '@scs/protocol/sql';
-import { isCovered, partsOf, questionOf } from '@scs/protocol/rules';
+import { hasSumsOf, questionOf } from '@scs/protocol/rules';
 import { planFit } from '../fit/plan-fit.ts';
 import { PRESENTATION_OF_ROWS, type Presentation } from './answer/presentation.ts';
 import { presentationOf } from './asking/present.ts';
@@ -30,8 +30,7 @@ const asksChosen = ({ coordination }: TaskSpec, chosen: VaultChoice | undefined)
 const replannedRows = (spec: TaskSpec, { sqlPlan, vaults }: Pick<PlannedAudience, 'sqlPlan' | 'vaults'>): Replanned => {
   if (!asksChosen(spec, vaults)) return { problem: OTHER_VAULTS };
   const signed = questionOf(spec, '');
-  const planned = { ...signed, sqlPlan, parameters: [] };
-  return isCovered(signed, [{ ...planned, parts: partsOf(planned) }])
+  return hasSumsOf({ ...signed, sqlPlan }, signed)
     ? { presentation: PRESENTATION_OF_ROWS }
     : { problem: 'the plan gives other rows than the SQL text' };
 };

@@ -48,6 +48,7 @@ export { sameOffer } from './members/register-vault.ts';
 export {
   comparedColumns,
   Decision,
+  hasSumsOf,
   isCovered,
   partsOf,
   questionOf,
@@ -55,11 +56,14 @@ export {
   standingOf,
   stateAt,
   StatementRequest,
-  type Parameter,
+  templateOf,
   type Pattern,
   type Question,
   type Standing,
 } from './permissions/requests.ts';
+export { boundOnGrid, STEPS_PER_DOUBLING } from './permissions/bound-grid.ts';
+export type { Parameter } from './permissions/parameter.ts';
+export { oddBounds, type Template } from './permissions/template.ts';
 export { lastMissedIndex } from './uses/missed-tasks.ts';
 export { APPROVAL_EXPIRED } from './permissions/hold.ts';
 export { allowsColumn, allowsTable, hasEnded, ruleRefusal } from './permissions/submitter-rule.ts';

@@ -9,16 +9,17 @@ import { identifierName } from '@scs/protocol/catalogue';
 import { DEFAULT_WAIT_DAYS, ruleFor, type SubmitterRule, type VaultSpec } from '@scs/protocol/resources';
 import {
   comparedColumns,
-  isCovered,
+  hasSumsOf,
   partsOf,
   standingOf,
   stateAt,
   type Decision,
   type Pattern,
   type Question,
+  type Standing,
   type StatementRequest,
 } from '@scs/protocol/rules';
-import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn } from '@scs/protocol/sql';
+import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn, tablesOf } from '@scs/protocol/sql';
 import { CodedError } from '@scs/runtime';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -102,9 +103,13 @@ export class Approvals {
       .toSorted((a, b) => (b.decidedAt ?? b.time) - (a.decidedAt ?? a.time) || b.number - a.number);
   }
 
+  #standingOf(submitter: string, question: Question): Standing {
+    return standingOf(question, this.of(submitter), this.#now(), tablesOf(this.#store.catalogue));
+  }
+
   /** Returns undefined if the question is approved. */
   refusalOf(submitter: string, question: Question): Refusal | undefined {
-    const standing = standingOf(question, this.of(submitter), this.#now());
+    const standing = this.#standingOf(submitter, question);
     if (standing.state === 'waiting') return waitingUntil(standing.deadline);
     if (standing.state === 'declined')
       return refusal('ApprovalDeclined', `the owners of this Vault declined the statement: ${standing.reason}`);
@@ -113,7 +118,7 @@ export class Approvals {
 
   /** Returns undefined unless a request for the question waits. */
   deadlineOf(submitter: string, question: Question): number | undefined {
-    const standing = standingOf(question, this.of(submitter), this.#now());
+    const standing = this.#standingOf(submitter, question);
     return standing.state === 'waiting' ? standing.deadline : undefined;
   }
 
@@ -184,8 +189,7 @@ export class Approvals {
     const approved: StatementRequest = { ...request, state: 'approved', parameters };
     if (!planned) return approved;
     // The task that asked may only have sought bounds. The owner's plan has the whole statement.
-    const whole = { ...request, ...planned, parameters: [] };
-    if (!isCovered(request, [{ ...whole, parts: partsOf(whole) }]))
+    if (!hasSumsOf({ ...request, ...planned }, request))
       throw new DecisionError('DecisionInvalid', `request ${request.number} asks for more than that text does`);
     return { ...approved, ...planned, isTextChecked: true, ...scannedBy(planned.sqlPlan, this.#manifest) };
   }

@@ -111,7 +111,7 @@ const weighableSums = (budgets: readonly AggregateBudget[]): Set<string> => {
 const usableHistograms = (
   tasks: readonly StoredTask[],
   budgets: readonly AggregateBudget[],
-  { draws }: Setting,
+  { draws, needsApproval }: Setting,
 ): Promise<Map<string, NormHistogram>> => {
   const noises = new Map(
     budgets.flatMap((budget) =>
@@ -126,7 +126,7 @@ const usableHistograms = (
     ),
   );
   const sums = new Map(budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sum])));
-  const weighable = weighableSums(budgets);
+  const weighable = weighableSums(needsApproval ? [] : budgets);
   const accepts = (key: string, histogram: NormHistogram): boolean => {
     if (!noises.has(key)) return true;
     const { scale, maxNorm } = sums.get(key)!;
@@ -190,8 +190,9 @@ const prepareSums = async (
     return evenBudget(budget.aggregate, rhoOf([budget]) - forHistograms, known, setting);
   });
   // Weights raise the bound, and so the noise of the largest cell, which `within` is about.
-  const weights = await weightsFrom(tasks, report, weighableSums(budgetRequest.within === undefined ? budgets : []));
-  const plan = report.table && normsPlan(overOf(report), budgets, aiming?.toSize, weights);
+  const mayWeigh = budgetRequest.within === undefined && !setting.needsApproval;
+  const weights = await weightsFrom(tasks, report, weighableSums(mayWeigh ? budgets : []));
+  const plan = report.table && normsPlan(overOf(report), budgets, aiming?.toSize, weights, setting.needsApproval);
   const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(open) - rhoOf(budgets));
   const unseen =
     aim?.ration && !aim.isRequired ? budgets.flatMap(unknownSums).filter((key) => !precedents.has(key)) : [];

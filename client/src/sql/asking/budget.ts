@@ -1,4 +1,5 @@
 /** Splits one privacy budget among the sums of a report, and builds the plans of its Tasks. */
+import { boundOnGrid } from '@scs/protocol/rules';
 import { binCount, cellCount, MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../answer/gaussian.ts';
 import { chooseBound, expectedHalfWidth, type BoundChoice } from '../answer/scaling/choose-bound.ts';
@@ -47,6 +48,8 @@ export interface Setting {
   readonly draws: number;
   /** Cells with fewer people than this are suppressed. */
   readonly threshold: number;
+  /** An approval takes no weights of cells, and counts people only above the bounds of its grid. */
+  readonly needsApproval?: boolean;
 }
 
 export interface SumBudget {
@@ -139,13 +142,14 @@ const standIn = ({ maxNorm, scale }: PrivateSum): number => Math.min(maxNorm, GU
  * A guess is a number that is no edge of a histogram, and that nobody would give by hand. So
  * the signed plan itself tells every later reader of the answer that the bound was guessed.
  */
-const guessedBound = (sum: PrivateSum): number => standIn(sum) * 1.0013;
+const guessedBounds = (sum: PrivateSum): number[] => [standIn(sum), GUESSES[sum.scale]].map((bound) => bound * 1.0013);
 
 /** The indices of the sums whose bound was guessed, among those answered under these `bounds`. */
 export const guessedAmong = (aggregate: PrivateAggregate, bounds: readonly number[]): number[] =>
   [...aggregate.sums.keys()].filter(
     (index) =>
-      needsBound(aggregate, index) && bounds[index] === Number(boundText(guessedBound(aggregate.sums[index]!))),
+      needsBound(aggregate, index) &&
+      guessedBounds(aggregate.sums[index]!).some((guess) => bounds[index] === Number(boundText(guess))),
   );
 
 const sumBudget = (
@@ -153,9 +157,11 @@ const sumBudget = (
   index: number,
   rho: number,
   known: KnownBounds,
-  { draws, threshold }: Setting,
+  setting: Setting,
 ): SumBudget => {
+  const { draws, threshold, needsApproval } = setting;
   const sum = aggregate.sums[index]!;
+  const allowed = (bound: number): number => (needsApproval ? boundOnGrid(bound, sum.of, cellsIn(aggregate)) : bound);
   const noise = unitNoise(rho, draws) * sum.sensitivity;
   if (hasKnownBound(sum)) return { sum, rho, bound: sum.maxNorm, source: 'statement' };
   if (!isMeasured(aggregate, index)) {
@@ -165,20 +171,32 @@ const sumBudget = (
     return { sum, rho, bound: Math.min(sum.maxNorm, bound), source: 'statement' };
   }
   if (sum.perRow) {
-    const { bound } = sumBudget(aggregate, sum.perRow.count, rho, known, { draws, threshold });
-    return { sum, rho, bound: Math.min(Number(boundText(bound)) * sum.perRow.most, MAX_BOUND), source: 'perRow' };
+    const { bound } = sumBudget(aggregate, sum.perRow.count, rho, known, setting);
+    return {
+      sum,
+      rho,
+      bound: allowed(Math.min(Number(boundText(bound)) * sum.perRow.most, MAX_BOUND)),
+      source: 'perRow',
+    };
   }
   const key = aggregate.sumKeys[index]!;
   const [given, histogram] = [known.given.get(key), known.histograms.get(key)];
-  if (given !== undefined) return { sum, rho, bound: given, source: 'given' };
-  if (isLimited(aggregate, index)) return { sum, rho, bound: sum.maxNorm, source: 'statement' };
+  if (given !== undefined) return { sum, rho, bound: allowed(given), source: 'given' };
+  if (isLimited(aggregate, index))
+    return {
+      sum,
+      rho,
+      bound: aggregate.factors[index] === undefined ? sum.maxNorm : allowed(sum.maxNorm),
+      source: 'statement',
+    };
   if (sum.squaresOf !== undefined) {
-    const { bound } = sumBudget(aggregate, sum.squaresOf, rho / SQUARES_SHARE, known, { draws, threshold });
+    const { bound } = sumBudget(aggregate, sum.squaresOf, rho / SQUARES_SHARE, known, setting);
     return { sum, rho, bound: Math.min(bound ** 2, MAX_BOUND), source: 'squared' };
   }
   const choice = histogram && chooseBound(histogram, sum.scale, cellsIn(aggregate) * binCount(sum.of), noise);
-  if (choice) return { sum, rho, bound: choice.bound, source: 'found', choice, weights: histogram.weights };
-  if (histogram) return { sum, rho, bound: guessedBound(sum), source: 'guessed' };
+  if (choice) return { sum, rho, bound: allowed(choice.bound), source: 'found', choice, weights: histogram.weights };
+  if (histogram)
+    return { sum, rho, bound: guessedBounds(sum).find((guess) => allowed(guess) === guess)!, source: 'guessed' };
   return { sum, rho, bound: standIn(sum), source: 'unknown' };
 };
 
@@ -303,6 +321,7 @@ export const normsPlan = (
   budgets: readonly AggregateBudget[],
   alsoOf: ReadonlySet<string> = new Set(),
   weights: ReadonlyMap<string, CellWeights> = new Map(),
+  needsApproval = false,
 ): ReportPlan | undefined => {
   const asked = new Set<string>();
   const shown = new Set(
@@ -317,9 +336,11 @@ export const normsPlan = (
     const missing = budget.sums.filter(
       (sum, i) => isWanted(sum, i) && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
     );
+    const edgesOf = ({ of, scale, maxNorm }: ReturnType<typeof sizedAs>): string[] =>
+      histogramEdges(scale, needsApproval ? boundOnGrid(maxNorm, of, cellsIn(budget.aggregate)) : maxNorm);
     const histograms = missing.map((one) => ({
       of: weighted(sizedAs(one.sum).of, dimensions, weights.get(sumKeys[budget.sums.indexOf(one)]!)),
-      edges: histogramEdges(sizedAs(one.sum).scale, sizedAs(one.sum).maxNorm),
+      edges: edgesOf(sizedAs(one.sum)),
       weight: isNeeded(one) ? HISTOGRAM_WEIGHTS.sum : HISTOGRAM_WEIGHTS.people,
     }));
     return histograms.length > 0

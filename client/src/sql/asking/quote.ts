@@ -1,6 +1,7 @@
 /** The price of a report, its expected errors, and the reason why asking it would fail. */
 import type { AskOptions } from '../../api.ts';
 import type { ScsError } from '../../errors.ts';
+import { boundText } from '../answer/scaling/histogram.ts';
 import type { Report } from '../planner/model.ts';
 import { plannedRequests, prepare } from './ask.ts';
 import { budgetRequestOf } from './budget-request.ts';
@@ -24,6 +25,13 @@ export interface Quote {
   readonly isStored: boolean;
 }
 
+const roundedBounds = ({ budgets, known }: Preparation): string[] =>
+  budgets.flatMap(({ aggregate, sums }) =>
+    sums
+      .filter(({ source, bound }, i) => source === 'given' && bound !== known.given.get(aggregate.sumKeys[i]!))
+      .map(({ sum, bound }) => `The bound of ${sum.label} is ${boundText(bound)}, the next one that approvals allow.`),
+  );
+
 /** Without a runner, no answer is stored. Pays nothing. Throws ScsError. */
 export const quoteOf = async (
   report: Report,
@@ -43,6 +51,7 @@ export const quoteOf = async (
     obstacle: obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation),
     warnings: [
       ...leftOutWarnings(quoteContext),
+      ...roundedBounds(preparation),
       ...(pace ? [pace] : []),
       ...forecastIn(preparation, quoteContext).flatMap(({ warnings }) => warnings),
     ],

@@ -80,7 +80,7 @@ const dominanceNote = ({ statement: { aggregates }, answers }: AnsweredStatement
   const [part] = answers.flatMap((answer, i) => dominantPart(aggregates[i]!, answer, answer.release.plan) ?? []);
   if (!part) return [];
   return [
-    `${part.value ?? 'NULL'} sets the noise of all cells. Asked again with --fresh, or for other days, the small cells get less noise, because their sizes are known now.`,
+    `${part.value ?? 'NULL'} sets the noise of all cells. Asked again with --fresh, or for other days, the small cells get less noise, unless a Vault takes only approved statements.`,
   ];
 };
 

@@ -2,114 +2,164 @@
  * Reduces a plan to what it asks, so that an approval outlasts the planner's habits (ADR 0119).
  *
  * Each relation and each value gets a digest of its meaning. Generated names, projections, the
- * order of relations, and the order and nesting of conditions do not enter it. Neither do the
- * submitter's choices: bounds, weights, bins, and which of the cells are released. So the tasks
- * that find a sum's bound or its keys have parts of the task that answers.
+ * order of relations, and the order and nesting of conditions do not enter it. Neither do cells,
+ * bounds and a parameter's constants, which `template.ts` compares.
  *
- * Two parts must be equal only if they release the same. So a field that is unknown here enters the
- * digest as it is.
+ * Two terms must be equal only if they mean the same. So a field that is unknown here enters the
+ * digest as it is. Clients of every release look for these digests in a Vault's note on its rule.
  */
-import { hex, utf8 } from '../../core/encoding/bytes.ts';
-import { taggedHash } from '../../core/encoding/hash.ts';
 import type { SignedPlan } from '../../sql/encoding.ts';
 import { isJoin, type JoinerRelation, type JoinPlan } from '../../sql/join/plan.ts';
 import { isKeyBits, searchesKeys } from '../../sql/key-search.ts';
+import { cellCount } from '../../sql/layout.ts';
 import { tablesIn, type Scanning } from '../../sql/plan-tables.ts';
 import type { Constant, Expression } from '../../sql/plan-expressions.ts';
-import type { Contribution, Relation, Statement } from '../../sql/plan.ts';
+import type { Contribution, Dimension, Relation, Statement, Sum, SumsStatement } from '../../sql/plan.ts';
 import { givesRows, type RowsPlan } from '../../sql/rows-plan.ts';
+import { isTime } from '../../sql/types.ts';
+import { byText, sorted, termOf, type Term } from './term.ts';
 
-/** Says whether these constants, which are compared with a table's column, are left open. */
-export type IsParameter = (column: string, constants: readonly Constant[]) => boolean;
-
-interface Value {
-  readonly id: string;
-  /** The table's column whose values it has. */
-  readonly column?: string | undefined;
-  /** The conditions that it is the conjunction of. */
-  readonly all?: readonly string[] | undefined;
+export interface ReleasedSum extends Pick<Sum, 'of' | 'sharedFactor'> {
+  readonly term: Term;
+  /** Its value, or the two that this is the product of. */
+  readonly factors: readonly Term[];
+  /** The edges of a percentile's bins. */
+  readonly bins: readonly string[];
+  /** The bounds above which people are counted. */
+  readonly counted: readonly number[];
 }
+
+/** Numbers that depend on each other: a statement of sums, or one histogram of norms. */
+export interface Release {
+  readonly kind: Statement['kind'];
+  /** The rows and their dimensions. */
+  readonly groups: Term;
+  readonly dimensions: readonly { readonly term: Term; readonly cells: ReadonlySet<Constant> }[];
+  readonly cells: number;
+  readonly sums: readonly ReleasedSum[];
+  readonly clipped?: Term | undefined;
+}
+
+/** A Task is allowed if each of its pieces fits some approval. */
+export interface Piece {
+  readonly parts: readonly Term[];
+  readonly release?: Release;
+  /** The free texts whose values it may search for. */
+  readonly searched?: readonly Term[];
+}
+
+type IsParameter = (column: string) => boolean;
 interface Rows {
-  readonly source: string;
-  readonly conditions: readonly string[];
-  readonly columns: ReadonlyMap<string, Value>;
+  readonly source: Term;
+  readonly conditions: readonly Term[];
+  readonly columns: ReadonlyMap<string, Term>;
 }
 
-const sortedKeys = (_key: string, value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
-    : value;
-export const digestOf = (...content: unknown[]): string =>
-  hex(taggedHash('SCS::statement', utf8(JSON.stringify(content, sortedKeys))));
-
-const idOf = ({ source, conditions }: Rows): string => digestOf(source, conditions.toSorted());
-const rowsOf = (source: string, columns: Iterable<readonly [string, Value]>): Rows => ({
+const MISSING = termOf('missing');
+const sourceOf = (...content: unknown[]): Term => termOf(...content).with({ reads: [] });
+const termOfRows = ({ source, conditions }: Rows): Term => sourceOf(source, sorted(conditions));
+const rowsOf = (source: Term, columns: Iterable<readonly [string, Term]>): Rows => ({
   source,
   conditions: [],
   columns: new Map(columns),
 });
-const columnOf = ({ columns }: Rows, name: string): Value => columns.get(name) ?? { id: digestOf('missing', name) };
-const conjuncts = ({ id, all }: Value): readonly string[] => all ?? [id];
+const columnOf = ({ columns }: Rows, name: string): Term => columns.get(name) ?? MISSING;
+const conjuncts = (condition: Term): readonly Term[] => condition.all ?? [condition];
 /** The same column of another relation is another value. */
-const movedTo = (source: string, { id, column }: Value): Value => ({ id: digestOf(source, id), column });
-const allMovedTo = (source: string, { columns }: Rows) =>
+const movedTo = (source: Term, value: Term): Term =>
+  termOf(source, value).with({ column: value.column, selecting: [value, ...source.children] });
+const allMovedTo = (source: Term, { columns }: Rows) =>
   [...columns].map(([name, value]) => [name, movedTo(source, value)] as const);
-const flag = (source: string, meaning: string, name: string | undefined) =>
-  name === undefined ? [] : [[name, { id: digestOf(source, meaning) }] as const];
+const flag = (source: Term, meaning: string, name: string | undefined, isPaired = false) =>
+  name === undefined ? [] : [[name, termOf(source, meaning).with({ selecting: source.children, isPaired })] as const];
 
-const MIRRORED: Readonly<Record<string, string>> = { gt: 'lt', ge: 'le' };
+const MIRRORED: Readonly<Record<string, string>> = { gt: 'lt', ge: 'le', lt: 'gt', le: 'ge' };
 const COMPARISONS: ReadonlySet<string> = new Set(['eq', 'ne', 'lt', 'le', 'gt', 'ge']);
 const UNORDERED: ReadonlySet<string> = new Set(['or', 'eq', 'ne', 'same', 'add', 'multiply']);
-const PARAMETER = 'parameter';
 const OTHER_KEYS = '(other)';
+const STATEMENT_FIELDS = new Set(['kind', 'input', 'dimensions', 'sums', 'scaledDown', 'clipped', 'histograms']);
 
 const isEverybody = (of: Contribution): boolean => of.fn === 'people' && !of.filter;
-/**
- * The sums of one statement can share a factor, and a count of the people who are scaled down. Both
- * show who adds to two of them, so two sums may stand together only if they were approved together.
- */
-const pairsOf = (sums: readonly string[]): string[] =>
+const pairsOf = (sums: readonly Term[]): Term[] =>
   sums.flatMap((one, i) =>
-    sums.slice(0, i).map((other) => (one === other ? one : digestOf('together', [one, other].toSorted()))),
+    sums.slice(0, i).map((other) => (one.id === other.id ? one : termOf('together', sorted([one, other])))),
+  );
+
+const isNothing = (value: Expression | undefined): boolean =>
+  value?.op === 'constant' && [null, false, '0'].includes(value.value);
+
+/** Whether a condition in argument `i` takes rows away, as in NOT x, x = 0 or THEN 'hidden'. */
+const excludesBy = ({ op, args }: Extract<Expression, { args: unknown }>, i: number): boolean => {
+  if (op === 'case' && i % 2 === 0)
+    return isNothing(args[i + 1]) || (args[i + 1]?.op === 'constant' && args.at(-1)?.op !== 'constant');
+  if (op in MIRRORED) return i === (op === 'lt' || op === 'le' ? 0 : 1);
+  if (op !== 'or') return ['not', 'isNull', 'eq', 'same'].includes(op);
+  // NOT BETWEEN can be written as x < 1 OR x > 2.
+  const ends = args.flatMap((end) => (end.op in MIRRORED && 'args' in end ? [JSON.stringify(end.args[0])] : []));
+  return new Set(ends).size < ends.length;
+};
+
+/** Any other bound, factor or count would show who has two of the texts. */
+const isPlainSearch = ({ sums, scaledDown, clipped }: SumsStatement): boolean =>
+  !clipped &&
+  scaledDown.length === 0 &&
+  sums.every(
+    ({ of, length, sharedFactor }, i) =>
+      (i === 0 || isKeyBits(of)) && !of.filter && length === '1' && sharedFactor === undefined,
   );
 
 class NormalForm {
-  readonly parts: string[] = [];
+  readonly pieces: Piece[] = [];
+  /** A term for each statement, or for the rows that are handed over. */
+  readonly outputs: Term[] = [];
+  /** The columns that each comparison reads. */
+  readonly compared: (readonly string[])[] = [];
   readonly #isParameter: IsParameter;
 
   constructor(isParameter: IsParameter) {
     this.#isParameter = isParameter;
   }
 
-  #isOpen({ column }: Value, constants: readonly Constant[]): boolean {
-    return column !== undefined && this.#isParameter(column, constants);
+  #read(parts: readonly Term[]): void {
+    this.pieces.push(...parts.map((part) => ({ parts: [part] })));
   }
 
-  #value(expression: Expression, rows: Rows): Value {
+  #hole({ column }: Term, op: string, constants: readonly Constant[]): Term | undefined {
+    if (column === undefined || !this.#isParameter(column)) return undefined;
+    this.compared.push([column]);
+    return termOf().with({ id: 'parameter', comparison: { column, op, constants } });
+  }
+
+  #value(expression: Expression, rows: Rows, isExcluding = false): Term {
     if (expression.op === 'column') return columnOf(rows, expression.name);
-    if (expression.op === 'constant') return { id: digestOf(expression) };
+    if (expression.op === 'constant') return termOf(expression);
     if (!('args' in expression)) {
-      const value = this.#value(expression.value, rows);
-      if (expression.op !== 'in') return { id: digestOf({ ...expression, value: value.id }) };
-      const list = this.#isOpen(value, expression.list) ? PARAMETER : expression.list.toSorted(byText);
-      return { id: digestOf({ ...expression, value: value.id, list }) };
+      const value = this.#value(expression.value, rows, isExcluding);
+      if (expression.op !== 'in') return termOf({ ...expression, value });
+      const list = expression.list.toSorted(byText);
+      return termOf({ ...expression, value, list: this.#hole(value, 'in', list) ?? list });
     }
     const { op, args } = expression;
-    const values = args.map((argument) => this.#value(argument, rows));
+    const excluding = args.map((_, i) => excludesBy(expression, i));
+    const values = args.map((argument, i) => this.#value(argument, rows, isExcluding || excluding[i]));
     if (op === 'and') {
-      const all = values.flatMap(conjuncts).toSorted();
-      return { id: digestOf(op, all), all };
+      const all = sorted(values.flatMap(conjuncts));
+      return termOf(op, all).with({ all });
     }
-    const ids = values.map(({ id }, i) => {
-      const argument = args[i];
-      const other = values[1 - i];
-      const isOpen =
-        COMPARISONS.has(op) && argument?.op === 'constant' && other && this.#isOpen(other, [argument.value]);
-      return isOpen ? PARAMETER : id;
+    const terms = values.map((value, i) => {
+      const [argument, other] = [args[i], values[1 - i]];
+      if (!COMPARISONS.has(op) || argument?.op !== 'constant' || !other) return value;
+      const isPeriod = op in MIRRORED && isTime(argument.type) && !isExcluding;
+      return this.#hole(other, i === 0 ? (MIRRORED[op] ?? op) : op, [argument.value])?.with({ isPeriod }) ?? value;
     });
-    const mirrored = MIRRORED[op];
-    if (mirrored) return { id: digestOf({ ...expression, op: mirrored, args: ids.toReversed() }) };
-    return { id: digestOf({ ...expression, args: UNORDERED.has(op) ? ids.toSorted() : ids }) };
+    const term =
+      op === 'gt' || op === 'ge'
+        ? termOf({ ...expression, op: MIRRORED[op], args: terms.toReversed() })
+        : termOf({ ...expression, args: UNORDERED.has(op) ? sorted(terms) : terms });
+    if (COMPARISONS.has(op)) this.compared.push(term.reads);
+    // This is how a left product keeps its rows, with or without a pair.
+    if (op === 'or' && values.flatMap(conjuncts).some(({ isPaired }) => isPaired)) return term.with({ selecting: [] });
+    return term.with({ selecting: terms.filter(({ comparison }, i) => (comparison ? op !== 'ne' : !excluding[i])) });
   }
 
   /** Describes an aggregate, a window's function or a contribution, without its name. */
@@ -118,50 +168,57 @@ class NormalForm {
     return {
       ...call,
       name: undefined,
-      value: value && this.#value(value, rows).id,
-      filter: filter && this.#value(filter, rows).id,
+      value: value && this.#value(value, rows),
+      filter: filter && this.#value(filter, rows),
     };
   }
 
   #grouped({ keys, aggregates, ...rest }: Extract<Relation, { op: 'aggregate' }>, rows: Rows): Rows {
-    const source = digestOf({ ...rest, input: idOf(rows), keys: keys.map((key) => columnOf(rows, key).id) });
+    const source = sourceOf({ ...rest, input: termOfRows(rows), keys: keys.map((key) => columnOf(rows, key)) });
     const computed = aggregates.map((aggregate) => {
       const { name, fn, value } = aggregate;
       const column = value && (fn === 'min' || fn === 'max') ? this.#value(value, rows).column : undefined;
-      return [name, { id: digestOf(source, this.#call(aggregate, rows)), column }] as const;
+      return [name, termOf(source, this.#call(aggregate, rows)).with({ column })] as const;
     });
     return rowsOf(source, [...keys.map((key) => [key, movedTo(source, columnOf(rows, key))] as const), ...computed]);
   }
 
   #windowed({ partition, order, functions, ...rest }: Extract<Relation, { op: 'window' }>, rows: Rows): Rows {
-    const window = digestOf({
+    const window = sourceOf({
       ...rest,
-      input: idOf(rows),
-      partition: partition.map((value) => this.#value(value, rows).id).toSorted(),
+      input: termOfRows(rows),
+      partition: sorted(partition.map((value) => this.#value(value, rows))),
       order: order.map((key) => this.#call(key, rows)),
     });
-    const computed = functions.map((call) => [call.name, { id: digestOf(window, this.#call(call, rows)) }] as const);
+    const computed = functions.map((call) => [call.name, termOf(window, this.#call(call, rows))] as const);
     return { ...rows, columns: new Map([...rows.columns, ...computed]) };
   }
 
   #joined(relation: Extract<Relation, { op: 'join' | 'product' }>, left: Rows, right: Rows): Rows {
     const on = relation.on.map((pair) =>
-      digestOf({ ...pair, left: columnOf(left, pair.left).id, right: columnOf(right, pair.right).id }),
+      termOf({ ...pair, left: columnOf(left, pair.left), right: columnOf(right, pair.right) }),
     );
     const marker = relation.op === 'join' ? relation.matched : relation.paired;
-    const sides = { left: idOf(left), right: idOf(right), on: on.toSorted() };
-    const source = digestOf({ ...relation, ...sides, matched: undefined, paired: marker !== undefined });
+    const sides = { left: termOfRows(left), right: termOfRows(right), on: sorted(on) };
+    const source = sourceOf({ ...relation, ...sides, matched: undefined, paired: marker !== undefined });
+    // The right side of a left join selects only where its columns or its marker do.
+    if (marker !== undefined) source.selecting = [sides.left];
     // Every column of the right side has a say in which of its rows are within the limit.
     if (relation.op === 'product' && relation.limit !== undefined)
-      for (const { id } of right.columns.values()) this.parts.push(digestOf('orders', source, id));
-    return rowsOf(source, [...left.columns, ...allMovedTo(source, right), ...flag(source, 'matched', marker)]);
+      this.#read([...right.columns.values()].map((value) => termOf('orders', source, value)));
+    return rowsOf(source, [
+      ...left.columns,
+      ...allMovedTo(source, right),
+      ...flag(source, 'matched', marker, relation.op === 'product'),
+    ]);
   }
 
   #paired({ on, order, matched, ...rest }: Extract<JoinerRelation, { op: 'pair' }>, left: Rows, right: Rows): Rows {
-    const sides = digestOf({ ...rest, left: idOf(left), right: idOf(right) });
+    const sides = sourceOf({ ...rest, left: termOfRows(left), right: termOfRows(right) });
     const both = rowsOf(sides, [...left.columns, ...allMovedTo(sides, right)]);
-    const keys = order.map((key) => ({ ...key, column: columnOf(right, key.column).id }));
-    const source = digestOf(sides, this.#value(on, both).id, keys);
+    const keys = order.map((key) => ({ ...key, column: columnOf(right, key.column) }));
+    const source = sourceOf(sides, this.#value(on, both), keys);
+    if (rest.kind !== 'inner') source.selecting = [termOfRows(left)];
     return rowsOf(source, [...left.columns, ...allMovedTo(source, right), ...flag(source, 'matched', matched)]);
   }
 
@@ -187,7 +244,7 @@ class NormalForm {
   /** Returns each relation by its index. */
   #relations<R extends Relation | JoinerRelation>(relations: readonly R[], leaf: (relation: R & Leaf) => Rows) {
     const known: Rows[] = [];
-    const at = (index: number): Rows => known[index] ?? rowsOf('missing', []);
+    const at = (index: number): Rows => known[index] ?? rowsOf(MISSING, []);
     for (const relation of relations)
       known.push(isLeaf(relation) ? leaf(relation) : this.#operator(relation as Exclude<R, Leaf>, at));
     return at;
@@ -196,12 +253,14 @@ class NormalForm {
   /** A column that is only scanned still breaks a window's ties, so each is a part. */
   inVault(plan: Scanning): (index: number) => Rows {
     const tables = tablesIn(plan);
-    this.parts.push(...tables.map((table) => digestOf('table', table)));
+    this.#read(tables.map((table) => termOf('table', table)));
     return this.#relations(plan.relations, (relation) => {
-      if (relation.op !== 'scan') return rowsOf(digestOf(relation), []);
-      const source = digestOf({ ...relation, table: relation.table ?? plan.domain, columns: undefined });
-      const columns = relation.columns.map((column) => [column, { id: digestOf(source, column), column }] as const);
-      this.parts.push(...columns.map(([, { id }]) => id));
+      if (relation.op !== 'scan') return rowsOf(termOf(relation), []);
+      const source = sourceOf({ ...relation, table: relation.table ?? plan.domain, columns: undefined });
+      const columns = relation.columns.map(
+        (column) => [column, termOf(source, column).with({ column, reads: [column] })] as const,
+      );
+      this.#read(columns.map(([, value]) => value));
       return rowsOf(source, columns);
     });
   }
@@ -210,88 +269,133 @@ class NormalForm {
     const carries = sides.map((side) => {
       const at = this.inVault(side);
       return side.carries.map(({ input, ...rest }) => {
-        const source = digestOf('carried', identifier, idOf(at(input)), rest);
+        const source = sourceOf('carried', identifier, termOfRows(at(input)), rest);
         return rowsOf(source, allMovedTo(source, at(input)));
       });
     });
     return this.#relations(relations, (relation) => {
       // Any carried group makes somebody, even one that nothing else reads.
-      if (relation.op !== 'carried') return rowsOf(digestOf(relation, carries.flat().map(idOf).toSorted()), []);
-      const { source, columns } = carries[relation.side]?.[relation.carry] ?? rowsOf('missing', []);
+      if (relation.op !== 'carried')
+        return rowsOf(termOf(relation, sorted(carries.flat().map(termOfRows))).with({ selecting: [] }), []);
+      const { source, columns } = carries[relation.side]?.[relation.carry] ?? rowsOf(MISSING, []);
       const further = [...flag(source, 'vault', relation.vault), ...flag(source, 'clipped', relation.clipped)];
       return rowsOf(source, [...columns, ...further]);
     });
   }
 
-  /** Keys that a search found are cells like any other, so only their text counts (ADR 0115). */
-  #searchedText(dimension: Expression, rows: Rows): string | undefined {
+  /** Recognises the dimension of keys that a search found (ADR 0115). */
+  #found(dimension: Expression, rows: Rows): { text: Term; keys: readonly Constant[] } | undefined {
     const [isNull, none, named, ...more] = dimension.op === 'case' ? dimension.args : [];
     const [lookup, other, ...further] = named?.op === 'coalesce' ? named.args : [];
     if (lookup?.op !== 'lookup' || other?.op !== 'constant' || more.length + further.length > 0) return undefined;
     const isAsFound =
-      digestOf(isNull, none, lookup.from) ===
-      digestOf({ op: 'isNull', args: [lookup.value] }, { op: 'constant', type: 'text', value: null }, lookup.to);
-    return isAsFound && other.value === OTHER_KEYS ? this.#value(lookup.value, rows).id : undefined;
+      termOf(isNull, none, lookup.from).id ===
+      termOf({ op: 'isNull', args: [lookup.value] }, { op: 'constant', type: 'text', value: null }, lookup.to).id;
+    return isAsFound && other.value === OTHER_KEYS
+      ? { text: this.#value(lookup.value, rows), keys: lookup.from }
+      : undefined;
   }
 
-  #dimension(value: Expression, rows: Rows): string {
-    const text = this.#searchedText(value, rows);
-    return text === undefined ? this.#value(value, rows).id : digestOf('found', text);
+  /** Found keys are no part of its cells, unless one of them was left without a cell. */
+  #dimension({ value, cells }: Dimension, rows: Rows): Release['dimensions'][number] {
+    const found = this.#found(value, rows);
+    if (!found) return { term: this.#value(value, rows), cells: new Set(cells) };
+    const rest = new Set(cells);
+    const hasAll = found.keys.every((key) => key !== OTHER_KEYS && key !== null && rest.delete(key));
+    return { term: sourceOf('found', found.text), cells: hasAll ? rest : new Set([termOf(found.keys, cells).id]) };
   }
 
   /** Takes away the weights of cells, which `client/src/sql/cell-weights.ts` describes. */
-  #unweighted(of: Contribution, dimensions: readonly string[], rows: Rows): Contribution {
+  #unweighted(of: Contribution, dimensions: readonly Term[], rows: Rows): Contribution {
     if (of.fn !== 'sum') return of;
     const { value, ...rest } = of;
     const [amount, weight] = value.op === 'multiply' ? value.args : [undefined, value];
     const lookup = weight?.op === 'coalesce' && weight.args.length === 1 ? weight.args[0] : undefined;
-    if (lookup?.op !== 'lookup' || !dimensions.includes(this.#dimension(lookup.value, rows))) return of;
+    if (lookup?.op !== 'lookup' || !dimensions.some(({ id }) => id === this.#value(lookup.value, rows).id)) return of;
     return amount ? { ...rest, value: amount } : { ...rest, fn: 'count' };
   }
 
   /** Rows and their use are one part, so that two approvals don't add up to a third. */
   handOver({ input, columns }: RowsPlan['rows'], use: unknown, at: (index: number) => Rows): void {
-    const values = columns.map((column) => this.#value(column, at(input)).id);
-    this.parts.push(digestOf('rows', idOf(at(input)), values, use));
+    const values = columns.map((column) => this.#value(column, at(input)));
+    this.outputs.push(termOf('rows', termOfRows(at(input)), values, use));
+    this.#read(this.outputs);
+  }
+
+  #sum(
+    { of, weight: _share, ...unknown }: Pick<Sum, 'of' | 'weight'>,
+    counted: readonly string[],
+    rows: Rows,
+  ): ReleasedSum {
+    const value = 'value' in of && of.value ? [of.value] : [];
+    return {
+      of,
+      term: termOf({ ...this.#call(of, rows), edges: undefined }, unknown),
+      factors: (value[0]?.op === 'multiply' ? value[0].args : value).map((factor) => this.#value(factor, rows)),
+      bins: of.fn === 'histogram' ? of.edges : [],
+      counted: counted.map(Number),
+    };
+  }
+
+  /** Whoever exceeds one bound is clipped in all sums with its factor, and counted for those. */
+  #sums({ sums, scaledDown }: SumsStatement, rows: Rows): ReleasedSum[] {
+    const factorAt = (index: number): number => sums[index]?.sharedFactor ?? -1 - index;
+    const counted = new Set(scaledDown.flatMap((count) => count.sums).map(factorAt));
+    return sums.map(({ length, sharedFactor, ...sum }, i) => {
+      // Under a bound below 1, a count would mark everybody who has a row.
+      const isCounted = counted.has(factorAt(i)) || (sum.of.fn !== 'sum' && Number(length) < 1);
+      return {
+        ...this.#sum(sum, isCounted ? [length] : [], rows),
+        ...(sharedFactor !== undefined && { sharedFactor }),
+      };
+    });
   }
 
   release(statement: Statement, at: (index: number) => Rows): void {
     const rows = at(statement.input);
-    const dimensions = statement.dimensions.map(({ value }) => this.#dimension(value, rows)).toSorted();
-    for (const text of statement.dimensions.flatMap(({ value }) => this.#searchedText(value, rows) ?? []))
-      this.parts.push(digestOf('keys', idOf(rows), text));
-    const isSearch = searchesKeys(statement) && dimensions.length === 0;
-    const partOf = (of: Contribution): string => {
-      if (isSearch && isKeyBits(of) && !of.filter) return digestOf('keys', idOf(rows), this.#value(of.value, rows).id);
-      const call = this.#call(this.#unweighted(of, dimensions, rows), rows);
-      return digestOf('sum', idOf(rows), dimensions, { ...call, edges: undefined });
-    };
+    const input = termOfRows(rows);
+    const dimensions = statement.dimensions
+      .map((one) => this.#dimension(one, rows))
+      .toSorted((a, b) => byText(a.term.id, b.term.id));
+    const by = dimensions.map(({ term }) => term);
+    const unknown = Object.entries(statement).filter(([field]) => !STATEMENT_FIELDS.has(field));
+    const table = { kind: statement.kind, groups: termOf(input, by, unknown), dimensions, cells: cellCount(statement) };
+    const partOf = ({ of }: ReleasedSum): Term =>
+      termOf('sum', input, by, { ...this.#call(this.#unweighted(of, by, rows), rows), edges: undefined });
+    const search = (searched: readonly Term[]): void =>
+      void this.pieces.push({ parts: searched.map((text) => termOf('keys', input, text)), searched });
+    search(statement.dimensions.flatMap(({ value }) => this.#found(value, rows)?.text ?? []));
+    const sums =
+      statement.kind === 'sums'
+        ? this.#sums(statement, rows)
+        : statement.histograms.map(({ edges, ...sum }) => this.#sum(sum, edges, rows));
+    this.outputs.push(termOf(table.groups, ...sums.map(({ term }) => term)));
     if (statement.kind === 'lengths') {
-      this.parts.push(...statement.histograms.map(({ of }) => partOf(of)));
+      this.pieces.push(...sums.map((sum) => ({ parts: [partOf(sum)], release: { ...table, sums: [sum] } })));
       return;
     }
-    const contributions = statement.sums.map(({ of }) => of);
-    // A search counts its people only for suppression.
-    if (!isSearch) this.parts.push(...contributions.filter(isEverybody).map(partOf));
-    const sums = contributions.filter((of) => !isEverybody(of)).map(partOf);
-    this.parts.push(...sums, ...pairsOf(sums));
-    if (statement.clipped) this.parts.push(digestOf('clipped', idOf(at(statement.clipped.input))));
+    if (searchesKeys(statement) && by.length + unknown.length === 0 && isPlainSearch(statement))
+      return search(sums.flatMap(({ factors }) => factors));
+    const clipped = statement.clipped && termOf('clipped', termOfRows(at(statement.clipped.input)));
+    const people = sums.filter(({ of }) => isEverybody(of)).map(partOf);
+    const others = sums.filter(({ of }) => !isEverybody(of)).map(partOf);
+    const parts = [...people, ...others, ...pairsOf(others), ...(clipped ? [clipped] : [])];
+    this.pieces.push({ parts, release: { ...table, sums, clipped } });
   }
 }
 
 type Leaf = { readonly op: 'scan' | 'anybody' | 'carried' };
 const isLeaf = <R extends { readonly op: string }>(relation: R): relation is R & Leaf =>
   relation.op === 'scan' || relation.op === 'anybody' || relation.op === 'carried';
-const byText = (a: Constant, b: Constant): number => (String(a) < String(b) ? -1 : 1);
 
 /**
- * Returns what the plan reads and releases. Number and order of the parts follow from it alone.
+ * Returns what the plan reads and releases. Number and order of the pieces follow from it alone.
  * `use` is the section of the spec that takes a plan's rows.
  */
-export const partsOfPlan = (plan: SignedPlan, isParameter: IsParameter, use?: unknown): readonly string[] => {
+export const normalFormOf = (plan: SignedPlan, isParameter: IsParameter, use?: unknown): NormalForm => {
   const form = new NormalForm(isParameter);
   const at = isJoin(plan) ? form.inJoiner(plan) : form.inVault(plan);
   if (givesRows(plan)) form.handOver(plan.rows, use, at);
   else for (const statement of plan.statements) form.release(statement, at);
-  return form.parts;
+  return form;
 };

@@ -5,21 +5,14 @@ import { taskClasses, usages } from '../../governance/policy.ts';
 import type { TaskSpec } from '../../resources/task.ts';
 import { SubmitterRule } from '../../resources/vault-rules.ts';
 import { decodeSignedPlan } from '../../sql/encoding.ts';
-import type { Constant } from '../../sql/plan-expressions.ts';
 import { MAX_PLAN_BYTES, MAX_SQL_TEXT_LENGTH } from '../../sql/plan.ts';
-import { digestOf, partsOfPlan, type IsParameter } from './normal-form.ts';
+import type { Table } from '../../sql/tables.ts';
 import { rowsSectionOf } from '../classes/task-classes.ts';
+import { normalFormOf } from './normal-form.ts';
+import { Parameter } from './parameter.ts';
+import { Template } from './template.ts';
+import { termOf } from './term.ts';
 
-const constant = z.string().min(1).max(128);
-
-/** The constants that a statement compares with this column may be any, or any of these. */
-export const Parameter = z.object({
-  column: z.string().min(1).max(200),
-  values: z.array(constant).min(1).max(256).optional(),
-  from: constant.optional(),
-  to: constant.optional(),
-});
-export type Parameter = z.infer<typeof Parameter>;
 const parameters = z.array(Parameter).max(16);
 
 /** A Vault's answer must be one printable line, and it holds the reason. */
@@ -97,34 +90,32 @@ export const questionOf = (spec: TaskSpec, vault: string): Question => ({
   ...termsAsked(spec),
 });
 
-const partsWith = ({ sqlPlan: plan, terms = '{}' }: Question, isParameter: IsParameter): readonly string[] =>
+type Approved = Pick<StatementRequest, 'sqlPlan' | 'terms' | 'parameters' | 'isTextChecked'>;
+
+/** Undefined for a Task without a plan, whose terms have no holes. Throws PlanError. */
+export const templateOf = ({ sqlPlan: plan, terms = '{}', ...approved }: Approved): Template | undefined =>
   plan === undefined
-    ? [digestOf('terms', JSON.parse(terms))]
-    : partsOfPlan(decodeSignedPlan(plan), isParameter, JSON.parse(terms));
+    ? undefined
+    : new Template(decodeSignedPlan(plan), JSON.parse(terms), approved.parameters, approved.isTextChecked ?? false);
 
-const isNumber = (text: string): boolean => /^-?\d+(\.\d+)?$/.test(text);
-/** Dates and times are ordered as their texts are. */
-const isAtMost = (a: string, b: string): boolean =>
-  isNumber(a) || isNumber(b) ? Number(a) <= Number(b) : a.slice(0, b.length) <= b;
+const termsPiece = ({ terms = '{}' }: Pick<Question, 'terms'>) => ({ parts: [termOf('terms', JSON.parse(terms))] });
 
-const allows = ({ values, from, to }: Parameter, value: Constant): boolean => {
-  const text = String(value);
-  const isInRange = (from === undefined || isAtMost(from, text)) && (to === undefined || isAtMost(text, to));
-  return value !== null && isInRange && (values?.includes(text) ?? true);
+/** Returns the digests of a statement's columns and sums, without the constants of its parameters. */
+export const partsOf = (statement: Question & Approved): readonly string[] => {
+  const pieces = templateOf(statement)?.pieces ?? [termsPiece(statement)];
+  return [...new Set(pieces.flatMap(({ parts }) => parts.map(({ id }) => id)))];
 };
 
-/** Returns the parts of a statement, with the constants of these columns left open. */
-export const partsOf = (statement: Question & Pick<StatementRequest, 'parameters'>): readonly string[] => [
-  ...new Set(partsWith(statement, (name) => statement.parameters.some(({ column }) => column === name))),
-];
+/** Whether `whole` has the question's sums, whatever their cells and bounds. It approves nothing. */
+export const hasSumsOf = (whole: Question, question: Question): boolean => {
+  const known = new Set(partsOf({ ...whole, parameters: [] }));
+  return partsOf({ ...question, parameters: [] }).every((part) => known.has(part));
+};
 
 /** Returns the columns that can be parameters, because the plan compares them with constants. */
-export const comparedColumns = (question: Question): readonly string[] => {
+export const comparedColumns = ({ sqlPlan: plan }: Question): readonly string[] => {
   const columns = new Set<string>();
-  partsWith(question, (column) => {
-    columns.add(column);
-    return false;
-  });
+  if (plan !== undefined) normalFormOf(decodeSignedPlan(plan), (column) => columns.add(column).has(column));
   return [...columns];
 };
 
@@ -137,32 +128,41 @@ export const Pattern = StatementRequest.pick({
   partners: true,
   parameters: true,
 }).extend({ parts: z.array(z.string()).readonly() });
-export type Pattern = z.infer<typeof Pattern>;
+/** A Vault has the plan too. A submitter has only the parts, which foretell the Vault's answer. */
+export type Pattern = z.infer<typeof Pattern> & Approved;
 
-/** The parts of one question under each list of parameters. A large plan has many. */
-type KnownParts = Map<string, readonly string[]>;
+/** One question under each list of parameters. A large plan takes long to reduce. */
+type KnownForms = Map<string, Template | undefined>;
 
-/** Whether each part of the question is in some pattern. So one report can hold several of them. */
+/**
+ * Whether each piece of the question fits some pattern. So one report can hold several of them.
+ * The ranges that `tables` declare are allowed as bounds.
+ */
 export const isCovered = (
   question: Question,
   patterns: readonly Omit<Pattern, 'state'>[],
-  knownParts: KnownParts = new Map(),
+  tables: readonly Table[] = [],
+  forms: KnownForms = new Map(),
 ): boolean => {
   const fitting = patterns.filter(
     ({ usage, partners }) =>
       usage === question.usage && (partners.length === 0 || question.partners.every((one) => partners.includes(one))),
   );
-  const verdicts = [...Map.groupBy(fitting, (pattern) => JSON.stringify(pattern.parameters))].map(([key, alike]) => {
-    const known = new Set(alike.flatMap(({ parts }) => parts));
-    const digits = alike[0]?.parts[0]?.length;
-    const isParameter: IsParameter = (name, constants) =>
-      constants.length > 0 &&
-      (alike[0]?.parameters ?? []).some((one) => one.column === name && constants.every((value) => allows(one, value)));
-    const asked = knownParts.get(key) ?? partsWith(question, isParameter);
-    knownParts.set(key, asked);
-    return asked.map((part) => known.has(part.slice(0, digits)));
+  const covered = new Set<number>();
+  return fitting.some((pattern) => {
+    const key = JSON.stringify(pattern.parameters);
+    const asked = forms.get(key) ?? templateOf({ ...question, parameters: pattern.parameters });
+    forms.set(key, asked);
+    const pieces = asked?.pieces ?? [termsPiece(question)];
+    const known = new Set(pattern.parts);
+    let template: Template | undefined;
+    for (const [i, piece] of pieces.entries()) {
+      if (covered.has(i) || !piece.parts.every(({ id }) => known.has(id.slice(0, pattern.parts[0]?.length)))) continue;
+      template ??= templateOf(pattern);
+      if (template ? template.allows(piece, tables) : (asked?.isWithinLimits(piece) ?? true)) covered.add(i);
+    }
+    return covered.size === pieces.length;
   });
-  return verdicts[0]?.every((_, i) => verdicts.some((verdict) => verdict[i])) ?? false;
 };
 
 export type Standing =
@@ -171,12 +171,17 @@ export type Standing =
   | { readonly state: 'declined'; readonly reason: string };
 
 /** `patterns` are those of one submitter in one Vault, the newest first. */
-export const standingOf = (question: Question, patterns: readonly Pattern[], now: number): Standing => {
+export const standingOf = (
+  question: Question,
+  patterns: readonly Pattern[],
+  now: number,
+  tables: readonly Table[] = [],
+): Standing => {
   const inState = (wanted: Pattern['state']) => patterns.filter((pattern) => stateAt(pattern, now) === wanted);
-  const knownParts: KnownParts = new Map();
+  const forms: KnownForms = new Map();
   const covering = (wanted: Pattern['state']) =>
-    inState(wanted).find((pattern) => isCovered(question, [pattern], knownParts));
-  if (isCovered(question, inState('approved'), knownParts)) return { state: 'approved' };
+    inState(wanted).find((pattern) => isCovered(question, [pattern], tables, forms));
+  if (isCovered(question, inState('approved'), tables, forms)) return { state: 'approved' };
   const waiting = covering('waiting');
   if (waiting) return { state: 'waiting', deadline: waiting.deadline ?? now };
   const declined = covering('declined');

@@ -6,7 +6,6 @@ import { reviewRequest, wholePlan } from '@scs/client/internal/permissions/whole
 import { decodeSavedResult } from '@scs/client/internal/result/proof.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { weighted, weightsAlong } from '@scs/client/internal/sql/cell-weights.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { catalogueOf } from '@scs/client/internal/sql/task-answer.ts';
@@ -15,10 +14,10 @@ import { decodeGenesis } from '@scs/protocol/governance';
 import { isCovered, partsOf, type Parameter, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan, type SqlPlan } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
-import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
-import { recipes } from './recipes.ts';
-import * as diagnoses from './text/diagnoses.ts';
-import { diagnosesOf } from './text/people.ts';
+import { groupOf, snapshotOf, somePurchases } from '../purchases.ts';
+import { recipes } from '../recipes.ts';
+import * as diagnoses from '../text/diagnoses.ts';
+import { diagnosesOf } from '../text/people.ts';
 
 const postgres = await loadPostgres();
 const catalogue = joinCatalogue();
@@ -73,20 +72,7 @@ test('it covers the search for keys, which needs a GROUP BY of that text', async
   expect(coveredBy('SELECT count(code) FROM diagnosis')).not.toContain(true);
 });
 
-test("it covers a sum whose cells have weights, and no other column's weights", () => {
-  const plan = planOf('SELECT age, sum(spend) FROM purchase GROUP BY 1') as SqlPlan;
-  const [statement] = plan.statements.filter((one) => one.kind === 'sums');
-  const withWeights = (dimensions: NonNullable<typeof statement>['dimensions']): boolean => {
-    const sums = statement!.sums.map((sum, i) =>
-      i === 0 ? sum : { ...sum, of: weighted(sum.of, dimensions, weightsAlong(dimensions, 0, [1, 2, 3])) },
-    );
-    return isCovered(questionOf({ ...plan, statements: [{ ...statement!, sums }] }), [approval(questionOf(plan))]);
-  };
-  expect(withWeights(statement!.dimensions)).toBe(true);
-  expect(withWeights([{ value: { op: 'column', name: 'spend' }, cells: ['1', '2', '3'] }])).toBe(false);
-});
-
-const inRelease4 = (name: string): string => join(import.meta.dirname, '../../cli/src/testing/format-4', name);
+const inRelease4 = (name: string): string => join(import.meta.dirname, '../../../cli/src/testing/format-4', name);
 test.each(readdirSync(inRelease4('.')).filter((file) => /^(sql|join)-.*\.saved$/.test(file)))(
   "the plan of release 4 in %s and today's cover each other",
   async (file) => {
@@ -182,13 +168,11 @@ test('two approved sums do not allow a count of the people in either', () => {
   const approvals = [old, tea].map((sum) => approval(questionOf(planOf(`SELECT ${sum} FROM purchase`))));
   const apart = planOf(`SELECT ${old} FROM purchase; SELECT ${tea} FROM purchase`);
   expect(isCovered(questionOf(apart), approvals)).toBe(true);
-  // Under the least bound, everybody who adds to either sum is scaled down.
   const plan = planOf(`SELECT ${old}, ${tea} FROM purchase`) as SqlPlan;
   const statements = plan.statements
     .filter((one) => one.kind === 'sums')
     .map((one) => ({
       ...one,
-      sums: one.sums.map((sum) => ({ ...sum, length: '0.000001' })),
       scaledDown: [{ sums: [1, 2], weight: 1000 }],
     }));
   expect(isCovered(questionOf({ ...plan, statements }), approvals)).toBe(false);

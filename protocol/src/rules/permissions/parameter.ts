@@ -1,0 +1,28 @@
+/** The limits that an owner sets for the constants of one column (ADR 0119). */
+import * as z from 'zod';
+import type { Comparison } from './term.ts';
+
+const constant = z.string().min(1).max(128);
+
+/** The constants by which a statement selects in this column may be any, or any of these. */
+export const Parameter = z.object({
+  column: z.string().min(1).max(200),
+  values: z.array(constant).min(1).max(256).optional(),
+  from: constant.optional(),
+  to: constant.optional(),
+});
+export type Parameter = z.infer<typeof Parameter>;
+
+const isNumber = (text: string): boolean => /^-?\d+(\.\d+)?$/.test(text);
+/** Dates and times are ordered as their texts are. */
+const isAtMost = (a: string, b: string): boolean =>
+  isNumber(a) || isNumber(b) ? Number(a) <= Number(b) : a.slice(0, b.length) <= b;
+
+export const allows = ({ column, values, from, to }: Parameter, asked: Comparison): boolean =>
+  column === asked.column &&
+  asked.constants.length > 0 &&
+  asked.constants.every((value) => {
+    const text = String(value);
+    const isInRange = (from === undefined || isAtMost(from, text)) && (to === undefined || isAtMost(text, to));
+    return value !== null && isInRange && (values?.includes(text) ?? true);
+  });
