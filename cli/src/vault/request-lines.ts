@@ -14,6 +14,7 @@ export interface RequestView {
   readonly showsPlan: boolean;
 }
 
+const PRELIMINARY = 'this plan only finds values that the statement needs; its answer takes another approval';
 /** A text can depend on the day or take long, so the next look at it may end differently. */
 const PLAN_ONLY = 'add --plan-only, or the approval may allow all of a text that you have not seen';
 
@@ -54,6 +55,7 @@ export const requestFacts = (request: ReviewedRequest, policy: Policy | undefine
     return `${table}: ${read.join(', ') || 'no column'}`;
   });
   return [
+    ['preliminary', request.planned?.isPreliminary ? [PRELIMINARY] : []],
     ...templateFacts(approvalOf(request)),
     ['reads', columns],
     ['parameters', parameters.map(parameterText)],
@@ -66,13 +68,11 @@ export const requestFacts = (request: ReviewedRequest, policy: Policy | undefine
 
 export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, showsPlan }: RequestView): string[] => {
   const { number, submitter, usage, statement, problem, summary, plan } = request;
+  const isAsWritten = request.planned && !request.planned.isPreliminary && approvalOf(request).isTextChecked;
   return [
     inOneLine(`Request ${number} of ${nameOf(submitter)}, for ${usage}, ${stateText(request, now)}`),
     ...rows('statement', statement?.split('\n') ?? (problem ? [`not shown, because ${problem}`] : [])),
-    ...rows('runs', [
-      summary,
-      ...(showsPlan || statement === undefined || !approvalOf(request).isTextChecked ? plan : []),
-    ]),
+    ...rows('runs', [summary, ...(showsPlan || !isAsWritten ? plan : [])]),
     ...rows('to approve', problem && request.state !== 'approved' ? [PLAN_ONLY] : []),
     ...requestFacts(request, policy).flatMap(([name, lines]) => rows(name, lines)),
   ];

@@ -40,7 +40,7 @@ export interface ReviewedRequest extends StatementRequest {
   /** The reason why the text is not shown. */
   readonly problem?: string;
   /** The plan that was made here from the text. An approval is of this one. */
-  readonly planned?: { readonly sql: string; readonly sqlPlan: string };
+  readonly planned?: { readonly sql: string; readonly sqlPlan: string; readonly isPreliminary?: true };
   /** The description of what an approval allows. */
   readonly summary: string;
   readonly plan: readonly string[];
@@ -74,9 +74,12 @@ export const plannedForApproval = (
       throw new SqlError('SqlInvalid', 'It has other columns than the fit states.', source, 0);
     return { sql: rows.source.text, sqlPlan: encodeSqlPlan(rows.plan) };
   }
-  const report = nextToAsk(planReport(source, catalogue, postgres, today));
+  const final = planReport(source, catalogue, postgres, today);
+  const report = nextToAsk(final);
   const plan = wholePlan(report);
-  return plan && { sql: report.source.text, sqlPlan: encodeSqlPlan(plan) };
+  return (
+    plan && { sql: report.source.text, sqlPlan: encodeSqlPlan(plan), ...(report !== final && { isPreliminary: true }) }
+  );
 };
 
 const fitText = ({ kind, label, time, event, by }: FitSpec): string => {
@@ -113,7 +116,7 @@ const checked = (request: StatementRequest, text: string, catalogue: Catalogue, 
       .map((token) => token.text)
       .filter(hasFindings),
   );
-  return { statement: statements.map(inOneLine).join(';\n'), planned: { sql: text, sqlPlan: whole.sqlPlan } };
+  return { statement: statements.map(inOneLine).join(';\n'), planned: { ...planned, sql: text } };
 };
 
 /** PostgreSQL computes a text's constants, and a stranger's text can take any time. */

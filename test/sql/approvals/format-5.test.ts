@@ -1,4 +1,4 @@
-/** C5: the fifth release's approvals hold for the plans that today's planner makes of their texts. */
+/** C5: the fifth release's approvals hold for today's plans of their texts. */
 import { expect, test } from 'vitest';
 import { loadPostgres } from '@scs/client/postgres';
 import { plannedForApproval } from '@scs/client/sql';

@@ -6,11 +6,11 @@ import { sketchPlan } from '@scs/client/internal/sql/asking/keys/search.ts';
 import { weighted, weightsAlong } from '@scs/client/internal/sql/cell-weights.ts';
 import { dimensionWith } from '@scs/client/internal/sql/found-keys.ts';
 import { searchesOf } from '@scs/client/internal/sql/planner/assemble/key-searches.ts';
-import { reviewRequest } from '@scs/client/sql';
+import { plannedForApproval, reviewRequest } from '@scs/client/sql';
 import type { StatementRequest } from '@scs/protocol/rules';
 import type { SqlPlan, Sum, SumsStatement } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
-import { approving, hospitals, planOf, questionOf, reportOf } from './plans.ts';
+import { approving, hospitals, planOf, postgres, questionOf, reportOf } from './plans.ts';
 
 const first = (plan: SqlPlan) => plan.statements[0] as SumsStatement;
 const changed = (plan: SqlPlan, change: Partial<SumsStatement>): SqlPlan => ({
@@ -184,6 +184,12 @@ describe("the owner's view", () => {
   test('names a search for keys only where there is one', async () => {
     expect(await viewOf(CODES)).toContain('any values of code');
     expect(await viewOf(TOTAL)).not.toContain('any values');
+  });
+
+  test('shows the plan of a preliminary Task, which its text does not tell', async () => {
+    const text = 'SELECT cost, count(*) FROM bill GROUP BY 1';
+    const planned = plannedForApproval({ text, name: 'it' }, {}, hospitals, postgres)!;
+    expect(await viewOf(text, planned)).toMatch(/statement +SELECT cost[^]*cells least[^]*another approval/);
   });
 
   test('hides a harmless text beside a plan with its own bounds, and shows these', async () => {

@@ -5,7 +5,7 @@ import { ask, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { isCovered, partsOf } from '@scs/protocol/rules';
-import { encodeSqlPlan, type ReportPlan } from '@scs/protocol/sql';
+import { encodeSqlPlan, tablesOf, type ReportPlan } from '@scs/protocol/sql';
 import { groupOf } from '../purchases.ts';
 import { labCatalogue, labSnapshot } from './lab-values.ts';
 
@@ -60,7 +60,9 @@ test("an approval covers both of its Tasks, and no other column's", async () => 
   const { runner } = await asked('SELECT avg(age) FROM result', 0.05, true);
   const coveredBy = (text: string): boolean[] => {
     const approved = { ...questionOf(wholePlan(reportOf(text))!), parameters: [] };
-    return runner.requests.map(({ plan }) => isCovered(questionOf(plan), [{ ...approved, parts: partsOf(approved) }]));
+    return runner.requests.map(({ plan }) =>
+      isCovered(questionOf(plan), [{ ...approved, parts: partsOf(approved) }], tablesOf(catalogue)),
+    );
   };
   expect(coveredBy('SELECT avg(age) FROM result')).toEqual([true, true]);
   expect(coveredBy('SELECT avg(creatinine) FROM result')).toEqual([false, false]);

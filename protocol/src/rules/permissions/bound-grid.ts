@@ -18,7 +18,7 @@ const GRID = [...powers, ...roundNumbers, ...GUESSES].toSorted((a, b) => a - b);
 export const isWrittenFor = (bound: number, exact: number): boolean =>
   bound >= exact * (1 - 4 * Number.EPSILON) && bound <= exact + (exact < 1e6 ? 2.5e-6 : 2);
 
-/** Rounds a bound up to the grid. Nobody is in more than all `cells`, so their root is on it too. */
+/** Rounds a bound up to the grid. Nobody is in more than all `cells`, so their root is on it. */
 export const boundOnGrid = (bound: number, { fn }: Contribution, cells: number): number => {
   if (fn !== 'sum' && bound < 1) return 1;
   const next = GRID.find((step) => step >= bound || isWrittenFor(bound, step)) ?? bound;

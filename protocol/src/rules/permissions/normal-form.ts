@@ -337,7 +337,7 @@ class NormalForm {
     };
   }
 
-  /** Whoever exceeds one bound is clipped in all sums with its factor, and counted for those. */
+  /** A person above one bound is clipped in all sums with its factor, and counted for those. */
   #sums({ sums, scaledDown }: SumsStatement, rows: Rows): ReleasedSum[] {
     const factorAt = (index: number): number => sums[index]?.sharedFactor ?? -1 - index;
     const counted = new Set(scaledDown.flatMap((count) => count.sums).map(factorAt));

@@ -100,13 +100,13 @@ export const templateOf = ({ sqlPlan: plan, terms = '{}', ...approved }: Approve
 
 const termsPiece = ({ terms = '{}' }: Pick<Question, 'terms'>) => ({ parts: [termOf('terms', JSON.parse(terms))] });
 
-/** Returns the digests of a statement's columns and sums, without the constants of its parameters. */
+/** Returns the digests of a statement's columns and sums, without parameters' constants. */
 export const partsOf = (statement: Question & Approved): readonly string[] => {
   const pieces = templateOf(statement)?.pieces ?? [termsPiece(statement)];
   return [...new Set(pieces.flatMap(({ parts }) => parts.map(({ id }) => id)))];
 };
 
-/** Whether `whole` has the question's sums, whatever their cells and bounds. It approves nothing. */
+/** Whether `whole` has the question's sums, under any cells and bounds. It approves nothing. */
 export const hasSumsOf = (whole: Question, question: Question): boolean => {
   const known = new Set(partsOf({ ...whole, parameters: [] }));
   return partsOf({ ...question, parameters: [] }).every((part) => known.has(part));

@@ -111,7 +111,7 @@ export class Template {
     return true;
   }
 
-  /** Norms over two chosen cells would show who is in both. A text also means values listed later. */
+  /** Norms over two chosen cells show who is in both. A text also means values listed later. */
   #hasCells({ term, cells }: Release['dimensions'][number], asked: ReadonlySet<Constant>): boolean {
     const hasAll = [...cells].every((cell) => asked.has(cell));
     return this.#follows(term) || (hasAll && (this.#isOfText || asked.size === cells.size));
@@ -130,7 +130,7 @@ export class Template {
     return ranges.reduce((most, range) => most * Math.max(-Number(range?.low), Number(range?.high)), 1);
   }
 
-  /** Off the grid, a bound is an approved one, or follows from a range or from another sum's bound. */
+  /** Off the grid, a bound is approved, or follows from a range or from another sum's bound. */
   #hasBounds(own: ReleasedSum, asked: ReleasedSum, release: Release, tables: readonly Table[]): boolean {
     const most = this.#mostOfRow(own, tables);
     const leaders = release.sums.filter((sum) => oddBounds(sum, release).length === 0);
