@@ -8,7 +8,7 @@ import type { Job } from './execution-context.ts';
 import type { ScanColumn, TextStep, TextView } from './kernel/columns.ts';
 import type { Program } from './kernel/program.ts';
 import { mostBatches, type RunCapacity } from './scan/capacity.ts';
-import { isSearched, RANKED_BYTES } from './scan/column-sql.ts';
+import { MAX_SEARCHED, RANKED_BYTES } from './scan/column-sql.ts';
 import type { RangeSizes } from './scan/files.ts';
 
 const NS = {
@@ -83,7 +83,7 @@ const decodingNs = (columns: readonly ScanColumn[], comparisons: number): number
   const texts = new Map<string, number>();
   let ns = 0;
   for (const column of columns) {
-    ns += column.kind === 'listed' && !isSearched(column) ? JOINED_NS : COLUMN_NS[column.kind];
+    ns += column.kind === 'listed' && column.texts.length > MAX_SEARCHED ? JOINED_NS : COLUMN_NS[column.kind];
     if (!('view' in column)) continue;
     const { kind, from, steps, view } = column;
     ns += viewNs(kind, view, comparisons);

@@ -13,7 +13,8 @@ import { Run } from './scan/run.ts';
 
 export type Given = Omit<ExecutionContext, 'columns' | 'sizes'>;
 
-export interface Prepared<Result> {
+/** Disposing of it gives its memory to the next run. */
+export interface Prepared<Result> extends Disposable {
   readonly execution: ExecutionContext;
   readonly job: Job<Result>;
   readonly capacity: RunCapacity;
@@ -83,14 +84,13 @@ export const prepare = async <Result>(
   const memory = await takeMemory(bytes, bytesOf(job.program, capacity) - bytes);
   const run = await Run.prepare(execution, job.program, capacity, memory);
   const finish = async (): Promise<ExecutorOutcome<Result>> => {
-    using _ = { [Symbol.dispose]: () => returnMemory(memory) };
     const { afterPerson, result } = job.collect(run.batch.memory, execution);
     await run.forEachPerson(afterPerson, job.fuel ?? job.nsPerPerson);
     return run.capped > 0 && plan.recordCap === undefined
       ? failed('MemoryExceeded', "The slice's memory limit is too small for one person's records.")
       : done(result(run.capped));
   };
-  return done({ execution, job, capacity, run, finish });
+  return done({ execution, job, capacity, run, finish, [Symbol.dispose]: () => returnMemory(memory) });
 };
 
 /** Runs a job at once. Its time tells about the records. */
@@ -99,5 +99,7 @@ export const runJob = async <Result>(
   compile: (plan: Plan) => Job<Result>,
 ): Promise<ExecutorOutcome<Result>> => {
   const prepared = await prepare(given, compile);
-  return prepared.ok ? prepared.value.finish() : prepared;
+  if (!prepared.ok) return prepared;
+  using ready = prepared.value;
+  return await ready.finish();
 };

@@ -74,6 +74,13 @@ const { compute: _, ...QUERY } = {
   where: [[{ op: 'range', column: 'purchase.cents', atLeast: 300 }]],
 } satisfies Plan;
 
+test('B4: a long list is joined, because a search takes longer for the values at its end', () => {
+  const values = Array.from({ length: 300 }, (_, i) => `value ${i}`);
+  expect(scanSqlOf({ ...QUERY, where: [[{ op: 'in', column: 'purchase.store', values }]] })).not.toContain(
+    'list_position',
+  );
+});
+
 test('B4: no condition and no arithmetic of a plan reaches DuckDB', () => {
   expect(scanSqlOf(aReportPlan(hostile(SECRET)))).toBe('CAST(r."purchase.cents" AS BIGINT)');
 });
@@ -105,7 +112,7 @@ test('B4: the time grows with the cost, the padded size and the slowness', async
   const large = await written('large', 20_000);
   const atMs = async (...given: Parameters<typeof released>) => (await released(...given)).atMs;
   const usual = await atMs(aReportPlan(hostile(1)), plain);
-  expect(await atMs(aReportPlan(hostile(1, 6)), plain)).toBeGreaterThan(usual);
+  expect(await atMs(aReportPlan(hostile(1, 24)), plain)).toBeGreaterThan(usual);
   expect(await atMs(aReportPlan(hostile(1)), large)).toBeGreaterThan(usual);
   expect((await atMs(aReportPlan(hostile(1)), plain, { slowness: 3 })) / usual).toBeCloseTo(3, 1);
 });

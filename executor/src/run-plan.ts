@@ -74,9 +74,10 @@ export const runPlan = async (
     if (expired) return tooSlow();
     const prepared = await prepare({ ...limits, database, plan, files }, jobOf);
     if (!prepared.ok) return prepared;
-    using hold = pace && (await beginHold(prepared.value, pace.machine, pace.onOverrun));
+    using ready = prepared.value;
+    using hold = pace && (await beginHold(ready, pace.machine, pace.onOverrun));
     if (hold && hold.publicMs >= limits.timeoutMs) return tooLong(hold.publicMs, limits.timeoutMs);
-    const outcome = await prepared.value.finish().catch(readFault);
+    const outcome = await ready.finish().catch(readFault);
     if (hold) {
       // The time of closing follows from the memory that was used, so it is held too.
       close();

@@ -26,8 +26,8 @@ export type Decoding =
   /** The lower or the upper word of an identifier's digest. */
   | { readonly kind: 'identifier'; readonly word: number }
   | { readonly kind: 'hashGroup'; readonly key: string; readonly groups: number }
-  /** As the view `place`. With `isComplete`, the column has few other values. */
-  | { readonly kind: 'listed'; readonly texts: readonly string[]; readonly isComplete: boolean }
+  /** As the view `place`. */
+  | { readonly kind: 'listed'; readonly texts: readonly string[] }
   | { readonly kind: 'text' | 'key'; readonly steps: readonly TextStep[]; readonly view: TextView };
 
 /** `table` is an index into the plan's tables, and `from` a column of the snapshot. */

@@ -26,6 +26,7 @@ export class Program implements Layout, Linker {
   readonly #functions: Finished[] = [];
   readonly #calls = new Map<Subroutine, ReturnType<Linker['callOf']>>();
   readonly #workspaces: ((records: number) => number)[] = [];
+  readonly #steps: ((records: number) => number)[] = [];
   #regionBytes = 0;
 
   constructor(tables: readonly string[]) {
@@ -39,10 +40,7 @@ export class Program implements Layout, Linker {
 
   /** The steps for a person who has so many records in each table. */
   steps(records: number): number {
-    return this.#functions.reduce(
-      (sum, { routine, results }) => sum + (results ? 0 : stepsOf(routine.block, records)),
-      0,
-    );
+    return this.#steps.reduce((sum, stepsAt) => sum + stepsAt(records), 0);
   }
 
   /** The bytes of each routine's workspace for that person. The routines share one place. */
@@ -58,6 +56,7 @@ export class Program implements Layout, Linker {
   add(build: (person: Person, routine: Routine) => void): void {
     const routine = new Routine(this, 1);
     this.#workspaces.push(forOnePerson(routine, this, (person) => build(person, routine)));
+    this.#steps.push(stepsOf(routine.block));
     this.#functions.push({ routine });
   }
 
@@ -91,7 +90,7 @@ export class Program implements Layout, Linker {
       const routine = new Routine(this, args);
       const results = subroutine(...routine.parameters).map((result) => routine.operand(result));
       const index = this.#functions.push({ routine, results }) - 1;
-      const steps = CALL_STEPS + stepsOf(routine.block, 0);
+      const steps = CALL_STEPS + stepsOf(routine.block)(0);
       return {
         instruction: { code: () => [CALL, ...unsigned(index)], conversions: [], steps },
         results: results.length,

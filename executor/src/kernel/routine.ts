@@ -45,11 +45,11 @@ export const ownSteps = (block: Block): number =>
   block.reduce((sum, line) => sum + ('body' in line ? LOOP_STEPS : line.instruction.steps), TURN_STEPS);
 
 /** All steps of a block, for a person who has so many records in each table. */
-export const stepsOf = (block: Block, records: number): number =>
-  block.reduce(
-    (sum, line) => sum + ('body' in line ? line.size.at(records) * stepsOf(line.body, records) : 0),
-    ownSteps(block),
-  );
+export const stepsOf = (block: Block): ((records: number) => number) => {
+  const own = ownSteps(block);
+  const loops = block.filter((line) => 'body' in line).map(({ size, body }) => ({ size, turn: stepsOf(body) }));
+  return (records) => loops.reduce((sum, { size, turn }) => sum + size.at(records) * turn(records), own);
+};
 
 const newScope = (depth: number): Register['scope'] & { readonly block: Block } => ({ depth, block: [] });
 

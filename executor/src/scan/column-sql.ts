@@ -8,15 +8,8 @@ import { quote, SqlParameters, type Columns } from '../statement.ts';
 import { GROUP_OF } from './hash-groups.ts';
 import { INLINE_BYTES } from './vectors.ts';
 
-/** A search of so many values takes less time than a join. */
-const MAX_SEARCHED = 16;
-/**
- * A column whose values are all listed has a dictionary in its file. DuckDB then searches once for
- * each entry of the dictionary, which is faster than a join for each record.
- */
-const MAX_SEARCHED_DICTIONARY = 512;
-export const isSearched = ({ texts, isComplete }: { texts: readonly string[]; isComplete?: boolean }): boolean =>
-  texts.length <= (isComplete ? MAX_SEARCHED_DICTIONARY : MAX_SEARCHED);
+/** A search of so many texts takes less time than a join, also in a file without a dictionary. */
+export const MAX_SEARCHED = 4;
 
 /** Keys are ordered by so many of their bytes, and then by their MD5 digest. */
 const ORDERED_KEY_BYTES = 128;
@@ -122,11 +115,10 @@ export class ColumnSql {
       : `starts_with(${text}, ${this.#text(prefix)})`;
   }
 
-  #place(text: string, listed: Parameters<typeof isSearched>[0]): string {
-    const { texts } = listed;
+  #place(text: string, { texts }: { readonly texts: readonly string[] }): string {
     if (new Set(texts).size < texts.length) throw new RangeError('a text is listed twice');
     const list = `${this.parameters.add({ type: 'texts', values: texts })}::VARCHAR[]`;
-    if (isSearched(listed)) return `list_position(${list}, ${text})`;
+    if (texts.length <= MAX_SEARCHED) return `list_position(${list}, ${text})`;
     const alias = `listed${this.joins.length}`;
     const table = `SELECT unnest(${list}) AS value, CAST(unnest(range(${texts.length})) + 1 AS INTEGER) AS place`;
     this.joins.push(`LEFT JOIN (${table}) ${alias} ON ${text} = ${alias}.value`);

@@ -14,13 +14,16 @@ import { INLINE_BYTES, numbersOf } from './vectors.ts';
 
 export const isRanked = (column: ScanColumn | PublicColumn): boolean => 'view' in column && column.view.kind === 'rank';
 
-/** The room for the longest texts that so many records can have, each behind its length. */
+/** A text's length, and its entries in the arrays that sort one person's texts. */
+const OVERHEAD_BYTES = 40;
+
+/** The room for the longest texts that so many records can have. */
 export const rankingBytes = ({ columns, publicColumns }: Program, records: number): number => {
   let bytes = 0;
   for (const { column } of columns.values())
-    if (isRanked(column)) bytes += records * (4 + RANKED_BYTES[column.kind === 'key' ? 'key' : 'text']);
+    if (isRanked(column)) bytes += records * (OVERHEAD_BYTES + RANKED_BYTES[column.kind === 'key' ? 'key' : 'text']);
   for (const { column } of publicColumns.values())
-    if (isRanked(column)) bytes += column.texts.length * (4 + RANKED_BYTES.text);
+    if (isRanked(column)) bytes += column.texts.length * (OVERHEAD_BYTES + RANKED_BYTES.text);
   return bytes;
 };
 

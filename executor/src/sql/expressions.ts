@@ -14,6 +14,7 @@ import { divide, multiply, toDecimal, toInteger } from './arithmetic.ts';
 import { datePart, dateTrunc, spansBetween } from './dates.ts';
 import { identityOf, named, orderOf, TEXT_FUNCTIONS, viewOf, withSameOrigins } from './open-text.ts';
 import { exp, ln, log, power, sqrt } from './real-functions.ts';
+import { scannedEquality } from './records.ts';
 import { lookUp, mapped } from './search.ts';
 import { monthsLater, timeOfDay, toDate, toTimestamp } from './timestamps.ts';
 import { boolean, codesOf, sameKind, saturated, sortedTexts, type Value } from './values.ts';
@@ -87,8 +88,11 @@ const comparable = (op: Comparison, args: readonly Value[]): readonly Whole[] =>
 const knowns = (values: readonly Value[]): readonly Word[] => values.map(({ known }) => known);
 
 const compare = (op: Comparison, args: readonly Value[]): Value => {
-  const [a, b] = comparable(op, args);
   const known = all(...knowns(args));
+  const [first, second] = args;
+  const scanned = op === 'eq' && second!.texts?.length === 1 ? scannedEquality(first!, second!.texts[0]!) : undefined;
+  if (scanned !== undefined) return boolean(all(scanned, second!.known), known);
+  const [a, b] = comparable(op, args);
   return boolean(all(COMPARISONS[op](a!, b!), known), known);
 };
 
@@ -196,6 +200,11 @@ export const indexAmong = (given: Value, constants: readonly Constant[]): Word =
   return word.select(value.known, mapped(value, new Map(numbers), constants.length), indexOf(null));
 };
 
+const isIn = (value: Value, list: readonly Constant[]): Value => {
+  const scanned = list.length === 1 ? scannedEquality(value, String(list[0])) : undefined;
+  return boolean(scanned ?? word.isLess(indexAmong(value, list), list.length), value.known);
+};
+
 /** `results[index]` as a value. */
 const resultAt = (index: Word, results: readonly Constant[], type: ValueType): Value => {
   const texts = type === 'text' ? sortedTexts(results.filter((result) => typeof result === 'string')) : undefined;
@@ -217,7 +226,7 @@ export const compileExpression = (columns: ReadonlyMap<string, Value>, expressio
   const value = compileExpression(columns, expression.value);
   switch (expression.op) {
     case 'in':
-      return boolean(word.isLess(indexAmong(value, expression.list), expression.list.length), value.known);
+      return isIn(value, expression.list);
     case 'lookup':
       return resultAt(indexAmong(value, expression.from), [...expression.to, null], expression.type);
     case 'dateTrunc':

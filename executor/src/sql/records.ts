@@ -51,15 +51,27 @@ const labelled = (rule: ColumnSource['derivation'], index: Word, labels: readonl
 const inGroup = (rule: Rule<'threshold' | 'hash'>, group: Word, known: Word): Value =>
   labelled(rule, word.select(known, word.add(group, 1), 0), [undefined, ...groupNames(rule)]);
 
+const scanTests = new WeakMap<Value['words'], (text: string) => Word | undefined>();
+
+/**
+ * A flag from the scan for `value = text`, if the value is a record's own listed text. Most
+ * statements ask for one value of a long list, and need not find all others.
+ */
+export const scannedEquality = (value: Value, text: string): Word | undefined => scanTests.get(value.words)?.(text);
+
 const listedText = (rule: Rule<'values' | 'bucket'>, read: Read): Value => {
   const labels = new Map(
     rule.kind === 'bucket'
       ? rule.buckets.flatMap(({ name, values }) => values.map((value) => [value, name]))
       : sortedTexts(rule.values).map((value) => [value, value]),
   );
-  const isComplete = rule.kind === 'values' && rule.otherwise === undefined;
-  const place = read({ kind: 'listed', texts: [...labels.keys()], isComplete }).number;
-  return labelled(rule, place, [rule.otherwise, ...labels.values()]);
+  const placeAmong = (texts: readonly string[]): Word => read({ kind: 'listed', texts }).number;
+  const value = labelled(rule, placeAmong([...labels.keys()]), [rule.otherwise, ...labels.values()]);
+  if (rule.kind === 'values')
+    scanTests.set(value.words, (text) =>
+      labels.has(text) && text !== rule.otherwise ? placeAmong([text]) : undefined,
+    );
+  return value;
 };
 
 /** `table` is the index of the source's table. */
@@ -78,9 +90,7 @@ export const sourceValue = (person: Person, source: ColumnSource, table: number,
     case 'aggregate':
       return rule.unit === 'day' ? day(read) : integerIn(ONE_WORD, read);
     case 'boolean':
-      return boolean(
-        word.isLess(0, read({ kind: 'listed', texts: sortedTexts(rule.values), isComplete: false }).number),
-      );
+      return boolean(word.isLess(0, read({ kind: 'listed', texts: sortedTexts(rule.values) }).number));
     case 'values':
     case 'bucket':
       return listedText(rule, read);

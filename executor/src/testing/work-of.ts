@@ -19,7 +19,8 @@ interface Opened {
 export const measured = async (plan: Plan, { database, input }: Opened, compile: (plan: Plan) => Job = jobOf) => {
   const prepared = await prepare({ ...LIMITS, database, plan, files: input }, compile);
   if (!prepared.ok) throw new Error(prepared.fault.code);
-  const { finish, run, job, capacity } = prepared.value;
+  using ready = prepared.value;
+  const { finish, run, job, capacity } = ready;
   const outcome = await finish();
   if (!outcome.ok) throw new Error(outcome.fault.code);
   return {
