@@ -28,6 +28,7 @@ import { sqlCoverage } from './sql/coverage/benchmark.ts';
 import { sqlKeys } from './sql/keys.ts';
 import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
+import { tpch } from './sql/tpch.ts';
 import { sqlWait } from './sql/wait.ts';
 import { sqlYear } from './sql/year/benchmark.ts';
 import { sums } from './sums/benchmark.ts';
@@ -67,6 +68,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
   key-join     10 M order lines and orders, joined within a Vault, beside bare DuckDB
+  tpch         the error and time of TPC-H's queries over three Vaults, beside DuckDB
   sql-wait     the command sql from Enter to the answer, beside its Task (starts the embedded cluster anew)
   sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
@@ -91,7 +93,8 @@ Without names: all, in this order. The figures go into docs/reference/benchmarks
   --records N,M  vault, living, size, try: these numbers of records instead of 1000000,10000000; delivery, question, sql-speed, pods: one number
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
-  --questions N,M  sql-speed: only these recipes; writes nothing
+  --questions N,M  sql-speed, tpch: only these recipes or queries; writes nothing
+  --scale X    tpch: this scale factor instead of 1
   --runs N     sql-speed, try: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
   --no-write   print only; this also works on a busy machine
 `;
@@ -103,6 +106,7 @@ const options = {
   people: { type: 'string' },
   producers: { type: 'string' },
   questions: { type: 'string' },
+  scale: { type: 'string' },
   runs: { type: 'string' },
   'no-write': { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -158,6 +162,11 @@ const main = async (): Promise<void> => {
         questions: values.questions === undefined ? undefined : counts('--questions', values.questions, 2),
       }),
     'key-join': () => keyJoin(values.quick ? 100_000 : 10_000_000, 3),
+    tpch: () => {
+      const scale = Number(values.scale ?? (values.quick ? 0.01 : 1));
+      if (!(scale > 0)) throw new Error('--scale takes a number such as 0.1');
+      return tpch(scale, values.questions === undefined ? undefined : counts('--questions', values.questions, 2));
+    },
     'sql-wait': () => sqlWait(values.quick, values.attach),
     'sql-report': () => sqlReport(values.quick, values.attach),
     joins: () => joins(counts('--people', values.people ?? (values.quick ? '20000' : '1000000'), 8), values.quick),

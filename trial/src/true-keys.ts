@@ -18,7 +18,7 @@ const withCommonestKeys = async (report: Report, terms: LocalTerms): Promise<Rep
       const [own = []] = snapshot?.peopleByKey ? valueOf(await snapshot.peopleByKey(task.plan), vault) : [];
       for (const [key, count] of own) people.set(key, (people.get(key) ?? 0) + count);
     }
-    const keys = [...people].toSorted(([, a], [, b]) => b - a).map(([key]) => key);
+    const keys = [...people].toSorted(([x, a], [y, b]) => b - a || (x < y ? -1 : 1)).map(([key]) => key);
     found.set(
       search.key,
       keys.filter((key) => key !== OTHER_KEY && key.length <= MAX_TEXT_CHARACTERS),

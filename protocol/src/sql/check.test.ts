@@ -405,3 +405,36 @@ test('a damaged plan is refused with a reason, or it is a plan', () => {
     expect.arrayContaining([undefined, 'Malformed', 'TooFine', 'NotGroupable', 'UnknownValue']),
   );
 });
+
+describe('products on values', () => {
+  const other = project(0, { b: column('basket'), n: column('spend'), one: integer(1), first: date('2017-03-07') });
+  const frame = { start: null, end: null, peers: false };
+  const paired = (on: Record<string, string>, limit?: number, fn: 'rowNumber' | 'rank' = 'rowNumber') =>
+    planOf([
+      scan('basket', 'spend', 'day'),
+      other,
+      { op: 'window', input: 0, partition: [column('basket')], order: [], functions: [{ name: 'place', fn, frame }] },
+      {
+        op: 'product',
+        left: 2,
+        right: 1,
+        on: Object.entries(on).map(([left, right]) => ({ left, right })),
+        ...(limit && { limit }),
+      },
+    ]);
+
+  test.each([
+    ['equal numbers', paired({ spend: 'n' }, 1)],
+    ['a row number in place of a limit', paired({ basket: 'b', place: 'one' })],
+  ])('X4: version 6 brings %s', (_, plan) => {
+    expect(refusalOf(plan)).toBeUndefined();
+    expect(() => checkPlan(plan, table, 5)).toThrow(/this key comes out of another join/);
+  });
+
+  test.each([
+    ['a row number without its partition', paired({ place: 'one' }), 'WorkDependsOnData'],
+    ['a rank in place of a limit', paired({ basket: 'b', place: 'one' }, undefined, 'rank'), 'WorkDependsOnData'],
+    ['a key beside a number', paired({ basket: 'n' }, 1), 'Malformed'],
+    ['an equality that picks one day', paired({ day: 'first' }, 1), 'TooFine'],
+  ])('%s is refused', (_, plan, code) => expect(refusalOf(plan)?.code).toBe(code));
+});

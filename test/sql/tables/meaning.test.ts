@@ -149,6 +149,11 @@ test('the statements of a join follow from their text, although one adds a table
   expect(planMismatch(encodeSqlPlan(requests.at(-1)!.plan), report, tablesOf(catalogue))).toBeUndefined();
 });
 
+test("tables without declared keys keep release 5's product, and a warning names its late equality", () => {
+  const [statement] = plan('SELECT count(*) FROM visit JOIN prescription USING (subject, dose)').statements;
+  expect(statement!.warnings.join()).toContain("limits a person's rows before it compares");
+});
+
 test('a product pairs the latest rows, and the answer counts the people who had more', async () => {
   const { answer } = await asked('SELECT count(*) FROM diagnosis JOIN prescription(events => 2) USING (subject)');
   const { rows: counted } = await reference.query<{ people: number }>(

@@ -14,7 +14,7 @@ import { Chance } from '@scs/protocol/testing/sql-generator.ts';
 import { planAudience } from '@scs/client/planner';
 import { reviewRequest, useOfRows } from '@scs/client/sql';
 import type { FittedModel, ModelTerm, ModelTree } from '@scs/client/internal/fit/model-file.ts';
-import { sqlCheck } from '@scs/client/internal/verify/sql.ts';
+import { replan } from '@scs/client/internal/sql/replanning.ts';
 import { planFit } from '@scs/client/internal/fit/plan-fit.ts';
 import { aHospitalCatalogue, COLUMNS, someRows, writeTable, type TableName } from './hospital.ts';
 
@@ -187,7 +187,7 @@ const requestOf = (spec: TaskSpec): StatementRequest => {
 
 /** The objections of `verify` and of a Vault's owner to the Task's text. */
 const problemsOf = async (spec: TaskSpec): Promise<string[]> => {
-  const verified = await sqlCheck({ metadata: { name: 'it' }, spec }, catalogue);
+  const verified = await replan(spec, catalogue);
   return [verified, await reviewRequest(requestOf(spec), catalogue)].flatMap(({ problem }) => problem ?? []);
 };
 

@@ -144,7 +144,9 @@ const stored = (value: string | null, kind: ColumnKind | undefined): string | nu
   return kind.places ? Math.round(Number(value) * 10 ** kind.places) : value;
 };
 
-/** The snapshot's columns for a row's item and for the items behind it, as a Vault would add them. */
+/**
+ * The snapshot's columns for a row's item and for the items behind it, as a Vault would add them.
+ */
 const linkedFields = (catalogue: Catalogue, home: string, items: GeneratedTable) => {
   const known = tablesOf(catalogue);
   const itemOf = (row: GeneratedTable['rows'][number] | undefined, steps: number): typeof row =>

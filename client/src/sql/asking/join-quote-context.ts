@@ -111,6 +111,7 @@ const byVault = (a: { vault: string }, b: { vault: string }): number => (a.vault
 
 const joinQuoteContext = async (
   join: ReportJoin,
+  joinedTables: Report['tables'],
   policy: Policy,
   terms: Terms,
   kube: PublishedOffers | undefined,
@@ -132,7 +133,6 @@ const joinQuoteContext = async (
     ? sides.flatMap(({ table }, i) => names[i]!.map((vault) => ({ vault, domain: table.name }))).toSorted(byVault)
     : undefined;
   if (joined) checkMembers(joined, join, terms);
-  const joinedTables = sides.flatMap(({ table, further }) => [table, ...further]);
   const overlapBound = Math.max(...joinedTables.map((table) => table.overlapBound));
   const quoteContexts = await Promise.all(
     sides.map(({ table, further, choice }, i) => {
@@ -171,9 +171,11 @@ const joinQuoteContext = async (
 
 /** The report must read a table. Throws ScsError. */
 export const reportQuoteContext = (
-  { tables: [table, ...further], join }: Pick<Report, 'tables' | 'join'>,
+  { tables, join }: Pick<Report, 'tables' | 'join'>,
   policy: Policy,
   terms: Terms,
   kube: PublishedOffers | undefined,
 ): Promise<QuoteContext> =>
-  join ? joinQuoteContext(join, policy, terms, kube) : quoteContextOf(table!, policy, terms, kube, further);
+  join
+    ? joinQuoteContext(join, tables, policy, terms, kube)
+    : quoteContextOf(tables[0]!, policy, terms, kube, tables.slice(1));

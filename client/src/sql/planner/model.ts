@@ -190,7 +190,10 @@ export interface Report {
   readonly today?: string | undefined;
   /** The first table, or undefined if no statement reads one. */
   readonly table: Table | undefined;
-  /** All tables. Unless the report is a join, each of its Vaults must have them all. */
+  /**
+   * All tables of people, with the linked columns that it reads. Unless the report is a join, each
+   * of its Vaults must have them all.
+   */
   readonly tables: readonly Table[];
   /** Set if the report matches people across Vaults. */
   readonly join?: ReportJoin | undefined;

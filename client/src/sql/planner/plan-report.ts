@@ -14,7 +14,7 @@
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
-import { relationsIn } from './algebra/tables-read.ts';
+import { relationsIn, withColumnsLinkedIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from '../postgres.ts';
 import { identifierIn, joinsOnSubject, reportJoin, tablesOfSides } from './bind/join-identifier.ts';
 import { tablesNamedIn } from './bind/links.ts';
@@ -212,7 +212,10 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
     const aggregates = distinctAggregates(statements);
     if (aggregates.length > 0) checkAggregates(aggregates, over, base.tables, source.text);
     const vaults = join ? undefined : commonChoice(asking);
-    const report = { source, today: signed.today, table: tables[0], tables, join, vaults, statements };
+    const asked = statements.flatMap((one) => [one, ...(one.preliminary ?? []).map(({ statement }) => statement)]);
+    const trees = distinctAggregates(asked).map(({ relation }) => relation);
+    const read = withColumnsLinkedIn(trees, tables, base.tables);
+    const report = { source, today: signed.today, table: tables[0], tables: read, join, vaults, statements };
     return preliminariesOf(report).length > 0 ? { ...report, catalogue } : report;
   } catch (error) {
     throw error instanceof Refusal ? signed.locate(error, start) : error;

@@ -18,6 +18,7 @@ import { targetsOf } from '../syntax-tree.ts';
 import { valuesOf } from './algebra/facts.ts';
 import { hasOneRowEach, isGroupedBySubject } from './algebra/one-row.ts';
 import { aggregate, filter, project, type PersonRelation } from './algebra/relation.ts';
+import { withColumnsLinkedIn } from './algebra/tables-read.ts';
 import { overflowsIn } from './algebra/product.ts';
 import type { ValueSet } from './algebra/value-set.ts';
 import { column, keyOf, misusedIdentity, TRUE, type Value } from './algebra/value.ts';
@@ -170,7 +171,7 @@ export const planRows = (
     const targets = targetsOf(select);
     return {
       ...signed,
-      tables,
+      tables: withColumnsLinkedIn([relation], tables, context.tables),
       vaults: matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start }]),
       warnings: [...new Set([...context.warnings, ...limitWarnings(relation)])],
       columns: columns.flatMap(({ name, value }, i) => {

@@ -43,7 +43,6 @@ test.each<[string, SqlPlan, string]>([
   ['a table twice', { ...visits, tables: [VISIT, VISIT] }, 'ascend by name'],
   ["another table's column", { ...visits, relations: [{ op: 'scan', table: VISIT, columns: ['spend'] }] }, 'spend'],
   ['a product without a bound', paired({}), 'give it a limit'],
-  ['a product on numbers', paired({ limit: 4, on: [{ left: 'spend', right: 'more' }] }), 'key'],
   [
     'a single day of the right side',
     paired({ limit: 4 }, { op: 'filter', input: 2, where: call('eq', column('later'), date('2017-01-01')) }),

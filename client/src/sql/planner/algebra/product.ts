@@ -113,6 +113,7 @@ interface Limited {
   readonly limit: number;
 }
 const limitedProducts = new WeakMap<object, Limited>();
+export const isLimited = ({ operator }: PersonRelation): boolean => limitedProducts.has(operator);
 
 /** Adds a column that numbers or counts a person's rows with equal keys. */
 const overEqualKeys = (rows: PersonRelation, fn: 'rowNumber' | 'count', partition: readonly Expression[]) => {

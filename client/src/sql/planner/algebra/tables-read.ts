@@ -1,4 +1,5 @@
 /** Finds the tables under a relation, and follows the key `SUBJECT` through it. */
+import { withLinkedColumns, type Table } from '@scs/protocol/sql';
 import { SUBJECT, type PersonRelation, type RelationTree } from './relation.ts';
 import { column, TRUE } from './value.ts';
 
@@ -14,6 +15,20 @@ export const relationsIn = <Tree extends { readonly inputs: readonly Tree[] }>(t
 export const tablesUnder = (trees: readonly RelationTree[]): string[] => {
   const names = relationsIn(trees).flatMap(({ operator }) => (operator.op === 'scan' ? (operator.table ?? []) : []));
   return [...new Set(names)].toSorted();
+};
+
+/** The tables, each with the columns of tables without people that the trees scan in it. */
+export const withColumnsLinkedIn = (
+  trees: readonly RelationTree[],
+  tables: readonly Table[],
+  known: readonly Table[],
+): Table[] => {
+  const inSlices = relationsIn(trees).flatMap(({ partial }) => partial?.relation ?? []);
+  const scans = relationsIn([...trees, ...inSlices]).flatMap(({ operator }) =>
+    operator.op === 'scan' ? operator : [],
+  );
+  const linked = withLinkedColumns(known, [{ domain: '', relations: scans }]);
+  return tables.map((table) => linked.find(({ name }) => name === table.name) ?? table);
 };
 
 /** Whether the column is the key `SUBJECT`, under any name. */

@@ -1,4 +1,4 @@
-/** What the tables of a statement declare: their links, and whether they have people (ADR 0133). */
+/** Finds the links of a statement's tables, and the tables without people (ADR 0133). */
 import type { Node } from 'libpg-query';
 import type { Table, TableLink } from '@scs/protocol/sql';
 import { findTable } from '../../find-table.ts';

@@ -3,7 +3,7 @@ import type { Node, SelectStmt, SubLink } from 'libpg-query';
 import type { Expression, ValueType } from '@scs/protocol/sql';
 import { as, binaryOperation, findOwn, locationOf, targetsOf } from '../../syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
-import { factorOf, leftProduct, product, withMatches, type Equality } from '../algebra/product.ts';
+import { factorOf, isLimited, leftProduct, product, withMatches, type Equality } from '../algebra/product.ts';
 import { carriedValue, filter, type PersonRelation } from '../algebra/relation.ts';
 import {
   and,
@@ -29,6 +29,9 @@ const isPresent = ({ type, expression, source }: Value, { facts }: PersonRelatio
   if (type === 'subject') return expression;
   return !source && valuesOf(expression, facts).nullable ? isNotNull(expression) : TRUE;
 };
+
+const LATE_EQUALITY =
+  "This join limits a person's rows before it compares columns that are no keys. To compare them first, declare subject:, key: or links: in the file of one of its tables.";
 
 /** A product compares values of one type. */
 const equalityOf = (pair: Pair, left: Scope, right: Scope, at: object): Equality => {
@@ -67,6 +70,8 @@ const beside = (left: Scope, right: Scope, pairs: readonly Pair[], at: object) =
     relation: product(rows, factor),
     bindings: [...left.bindings, ...bindingsWhere(TRUE)],
   };
+  if (!left.context.hasDeclaredKeys && others.length > 0 && isLimited(both.relation))
+    left.context.warnings.add(LATE_EQUALITY);
   const compared = values.map((value, i) => carriedValue(value, carried[i]!, TRUE)).slice(right.bindings.length);
   const holds = and(
     ...tying.map((pair) => isPresent(pair.left, left.relation)),

@@ -33,18 +33,20 @@ const isAlongLink = (pair: Pair, pairs: readonly Pair[], { context }: Scope): bo
   return linksOfValue(pair.left, context).some((first) => others.some((second) => meet(first, second)));
 };
 
+/** A link holds within one Vault, and across Vaults its plain numbers would match others too. */
+export const tiesPerson = (pairs: readonly Pair[], scope: Scope): boolean =>
+  pairs.some((pair) => identifies(pair.left) || (!scope.context.report.matching && isAlongLink(pair, pairs, scope)));
+
 /** Throws unless the pairs are comparable, and one of them ties both sides to the same person. */
 export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object): void => {
-  const linked = pairs.filter((pair) => isAlongLink(pair, pairs, scope));
   for (const pair of pairs) {
     const { left, right } = pair;
-    const isOneThing = left.source === right.source || linked.includes(pair) || areKeysOfTwoTables(pair, scope);
+    const isOneThing =
+      left.source === right.source || isAlongLink(pair, pairs, scope) || areKeysOfTwoTables(pair, scope);
     if (!identifies(left) && !identifies(right)) unify([left, right], scope, at);
     else if (left.type !== right.type || !isOneThing) throw misusedIdentity(identifies(left) ? left : right, at);
   }
-  if (pairs.some(({ left }) => identifies(left))) return;
-  // A link holds within one Vault, and a plain number would also match in another.
-  if (linked.length > 0 && !scope.context.report.matching) return;
+  if (tiesPerson(pairs, scope)) return;
   const message =
     'This would combine the rows of different people. Match both sides on subject, as in USING (subject) or b.subject = a.subject, or on a key.';
   throw new Refusal('SqlMixesPeople', message, at);

@@ -4,11 +4,12 @@ import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
 import { conditionsOf } from './equalities.ts';
+import { groupResults } from './group-results.ts';
 import { selectedRows } from './linked-tables.ts';
 import { columnValues } from './evaluate.ts';
 import { checkKeyTypes, lookUpInSubquery } from './lookups.ts';
 import { overPairs } from './products.ts';
-import { checkSamePerson, type Pair } from './same-person.ts';
+import { checkSamePerson, tiesPerson, type Pair } from './same-person.ts';
 import { fromScope } from './from-clause.ts';
 import { applyConditions, joinOnPairs } from './subject-joins.ts';
 import { compare, condition, membership } from './operators.ts';
@@ -256,12 +257,14 @@ const ofSingleGroup = (
   scope: Scope,
 ): Value => {
   const inner = rows();
-  const pairs = correlations.map((one) => ({ left: translate(one.outer, scope), right: translate(one.inner, inner) }));
-  checkSamePerson(
-    pairs.filter((_, i) => correlations[i]!.operator === '='),
-    scope,
-    link,
-  );
+  const pairs = correlations.map((one) => ({
+    ...one,
+    left: translate(one.outer, scope),
+    right: translate(one.inner, inner),
+  }));
+  const equal = pairs.filter(({ operator }) => operator === '=');
+  const isAcrossPeople = equal.length === pairs.length && !tiesPerson(equal, scope);
+  if (!isAcrossPeople) checkSamePerson(equal, scope, link);
   const isPlain = correlations.every(({ operator }) => operator === '=') && subjectsPresent(pairs, 'left') === TRUE;
   const keys = keyPairs(pairs).map(({ left, right }) => ({ outer: left.expression, inner: right.expression }));
   if (
@@ -273,12 +276,14 @@ const ofSingleGroup = (
     throw tooCorrelated(link);
   checkWidth(link, targetsOf(select).length);
   const calls = aggregateCalls([select.targetList, select.havingClause], scope.context.postgres);
-  const results = joinAggregates(
-    scope,
-    { ...inner, relation: filter(inner.relation, subjectsPresent(pairs, 'right')) },
-    keys,
-    calls,
-  );
+  const results = isAcrossPeople
+    ? groupResults(link, { select, keys: pairs, calls }, scope)
+    : joinAggregates(
+        scope,
+        { ...inner, relation: filter(inner.relation, subjectsPresent(pairs, 'right')) },
+        keys,
+        calls,
+      );
   const after: Scope = {
     ...scope,
     computed: (node) => results[calls.indexOf(as('FuncCall', node)!)] ?? scope.computed?.(node),

@@ -1,0 +1,120 @@
+/** Asks TPC-H's queries as they are written, of its tables as they are, beside DuckDB. */
+import { globSync, mkdirSync, mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DuckDBInstance, version, type DuckDBConnection } from '@duckdb/node-api';
+import { ScsError } from '@scs/client/errors';
+import { OTHER_KEY } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
+import { ask, type StatementResult } from '@scs/client/sql';
+import { fileRecords, LocalGroup, productionPolicy, Trial, type TrialRecords } from '@scs/trial';
+import { digits, median, seconds } from '../figures.ts';
+import { installPythonPackages } from '../python.ts';
+import type { BenchReport } from '../report.ts';
+
+/** The other six read no customer, or list single customers or orders. */
+const ANSWERABLE = [1, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15, 17, 19, 20, 21, 22];
+const VAULTS = ['north', 'south', 'west'];
+const TOLERANCE = 1e-6;
+
+type Rows = Awaited<ReturnType<typeof rowsOf>>;
+const rowsOf = async (duckdb: DuckDBConnection, sql: string) =>
+  (await duckdb.runAndReadAll(sql)).getRows().map((row) => row.map((value) => (value === null ? null : String(value))));
+
+const progress = (text: string): void => void process.stderr.write(`${text}\n`);
+
+/** Each Vault gets a third of the customers with their orders, and all other tables whole. */
+const generate = async (duckdb: DuckDBConnection, scale: number, folders: readonly string[]): Promise<void> => {
+  const packages = await installPythonPackages('--no-deps', `duckdb-extension-tpch==${version().slice(1)}`);
+  // DuckDB loads only extensions that its makers have signed.
+  await duckdb.run(`LOAD '${globSync(join(packages, '**/tpch.duckdb_extension'))[0]}'; CALL dbgen(sf = ${scale})`);
+  for (const [i, folder] of folders.entries()) {
+    // Every third customer has no orders, so the key itself would leave one Vault without any.
+    const isOwn = (key: string): string => `hash(${key}) % ${folders.length} = ${i}`;
+    const conditions: Readonly<Record<string, string>> = {
+      customer: isOwn('c_custkey'),
+      orders: isOwn('o_custkey'),
+      lineitem: `l_orderkey IN (SELECT o_orderkey FROM orders WHERE ${isOwn('o_custkey')})`,
+    };
+    mkdirSync(folder);
+    for (const [table] of await rowsOf(duckdb, 'SHOW TABLES'))
+      await duckdb.run(`COPY (FROM ${table} WHERE ${conditions[table!] ?? true}) TO '${folder}/${table}.csv'`);
+  }
+};
+
+/** For each true row that the result has, the relative error of each of its numbers. */
+const errorsOf = ({ columns, rows }: StatementResult, truth: Rows): number[][] =>
+  truth.flatMap((expected) => {
+    const row = rows.find((cells) => cells.every(({ text }, i) => columns[i]!.noised || text === expected[i]));
+    const numbers = row?.flatMap(({ text }, i) => (columns[i]!.noised ? { text, wanted: expected[i] } : []));
+    if (!numbers || numbers.some(({ text, wanted }) => text === null && wanted !== null)) return [];
+    return [numbers.map(({ text, wanted }) => Math.abs((Number(text) - Number(wanted)) / (Number(wanted) || 1)))];
+  });
+
+const verdictOn = (exact: StatementResult, truth: Rows): string => {
+  const errors = errorsOf(exact, truth);
+  if (!errors.flat().every((error) => error <= TOLERANCE)) return 'differs';
+  if (errors.length < truth.length) return `has ${errors.length} of the rows`;
+  const rows = exact.rows.filter((row) => row.every(({ text }) => text !== OTHER_KEY));
+  return rows.length > truth.length ? 'has more rows' : 'equal';
+};
+
+const measure = async (records: TrialRecords, text: string, truth: Rows): Promise<string[]> => {
+  const postgres = await loadPostgres();
+  const begun = performance.now();
+  const { obstacle, preparation } = await new Trial(records).quote({ text, name: 'query' });
+  if (obstacle) throw obstacle;
+  return records.withSnapshots(preparation.report, async (snapshots) => {
+    const vaults = records.vaults().map(({ vault, tables: [domain = '', ...tables] }) => ({
+      vault,
+      domain,
+      tables,
+      snapshot: snapshots.get(vault),
+    }));
+    const group = new LocalGroup({ catalogue: records.catalogue, policy: productionPolicy(), vaults });
+    const { tables } = await ask(preparation, group.runner({ seed: text }), postgres);
+    const time = seconds(performance.now() - begun);
+    const [exact] = await group.truth(preparation.report, postgres);
+    const errors = errorsOf(tables[0]!.result, truth);
+    const error = errors.length > 0 ? `${digits(100 * median(errors.flat()), 2)} %` : '';
+    return [verdictOn(exact!, truth), `${errors.length} of ${truth.length}`, error, time];
+  });
+};
+
+export const tpch = async (scale: number, queries: readonly number[] = ANSWERABLE): Promise<BenchReport> => {
+  using stack = new DisposableStack();
+  const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'scs-bench-')));
+  const duckdb = await stack.adopt(await DuckDBInstance.create(), (instance) => instance.closeSync()).connect();
+  const data = VAULTS.map((vault) => join(path, vault));
+  progress(`Generating TPC-H at scale ${scale}`);
+  await generate(duckdb, scale, data);
+  progress('Reading the files');
+  const texts = await rowsOf(duckdb, `FROM tpch_queries() WHERE query_nr IN (${queries.join()})`);
+  // A trial keeps a column of phone numbers only if the statement names it.
+  const statement = texts.map(([, text]) => text).join('\n');
+  const reading = performance.now();
+  const records = stack.use(await fileRecords({ data, subject: 'customer.c_custkey', statement }));
+  const read = seconds(performance.now() - reading);
+  const rows = [];
+  for (const [number, text] of texts) {
+    const begun = performance.now();
+    const truth = await rowsOf(duckdb, text!);
+    const bare = seconds(performance.now() - begun);
+    const figures = await measure(records, text!, truth).catch((error: unknown) => {
+      if (!(error instanceof ScsError)) throw error;
+      progress(error.message);
+      return [`refused (${error.code})`, '', '', ''];
+    });
+    progress(`Q${number}: ${figures.filter(Boolean).join(', ')}`);
+    rows.push([`Q${number}`, ...figures, bare]);
+  }
+  const equal = rows.filter(([, verdict]) => verdict === 'equal').length;
+  return {
+    name: 'tpch',
+    work: [
+      `TPC-H at scale ${scale}, as CSV files of ${VAULTS.length} Vaults. A trial infers the tables and their links, and reads them in ${read}. Without noise, contribution bounds and suppression, ${equal} of ${rows.length} queries equal DuckDB to six digits.`,
+      'The other columns are of one answer at the default budget under the production policy. Its error is the median over the numbers that it shows. Its time covers all Tasks of all Vaults in one process, without timing padding. DuckDB has the tables in memory.',
+    ],
+    tables: [{ head: ['query', 'without noise', 'rows shown', 'error', 'time', 'DuckDB'], rows }],
+  };
+};
