@@ -1,11 +1,13 @@
 /**
- * The worst-case cost of a plan's person's part (rules B4, K1, ADR 0100). It follows from the plan
- * and from public sizes alone, and counts nanoseconds of the reference machine. Records are taken
- * to fall into as many groups as their attributes allow.
+ * The masters' tariff for a signed plan (rule K1, ADR 0100). It decides a price and a limit, and no
+ * time or memory of a run. Its unit is a nanosecond of a general SQL engine, over a standard table
+ * whose records fall into as many groups as they can.
+ *
+ * The tariff is a rule of the protocol. Another weight, or another order of its floating-point
+ * sums, needs another version.
  */
-import { MAX_DAY, MIN_DAY, parseDay } from './constants.ts';
 import { attributesOf, computing, costed, step, type Costed } from './expression-cost.ts';
-import { isJoin, type PartialAggregate, type ResolvedJoin } from './join/plan.ts';
+import type { PartialAggregate } from './join/plan.ts';
 import { bitCount, isKeyBits } from './key-search.ts';
 import { clippedCounts } from './layout.ts';
 import { MAX_LIST_LENGTH, type Expression } from './plan-expressions.ts';
@@ -17,29 +19,17 @@ import {
   framesOf,
   grouped,
   masked,
+  STANDARD_TABLE,
   stored,
   sumOf,
   type Frame,
   type PersonPart,
-  type PublicSizes,
 } from './relation-cost.ts';
-import type { ColumnSource, ResolvedSql } from './sources.ts';
-import { BIT_OUTPUT_COST, keyBitsCost, searchCost, TEXT_COSTS } from './text-cost.ts';
-import { givesRows, type ResolvedRows, type RowsPlan } from './rows-plan.ts';
-
-export type { PublicSizes };
-
-/** The span of records whose period nobody has declared. */
-export const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
-
-/** The days of the period that a Vault declares, or 0 if it declares none. */
-export const daysOfPeriod = (period: { readonly first: string; readonly last: string } | undefined): number => {
-  const [first, last] = period ? [parseDay(period.first), parseDay(period.last)] : [];
-  return first === undefined || last === undefined ? 0 : Math.max(0, last - first + 1);
-};
+import { BIT_OUTPUT_COST, keyBitsCost, searchCost } from './text-cost.ts';
+import type { RowsPlan } from './rows-plan.ts';
 
 /** Rows that leave the database. */
-export interface Fetched {
+interface Fetched {
   /** The index of a relation. */
   readonly input: number;
   /** Without cells, the relation's rows are not grouped again. */
@@ -62,23 +52,13 @@ export interface Fetched {
   readonly once?: number;
 }
 
-const decoding = ({ derivation: rule }: ColumnSource, records: number): number => {
-  if (rule.kind === 'listedNumbers') return records * (COSTS.number + COSTS.text) + COSTS.listed * rule.values.length;
-  if (['aggregate', 'number', 'nullableBoolean', 'timestamp'].includes(rule.kind)) return records * COSTS.number;
-  if (rule.kind === 'key') return records * COSTS.key;
-  if (rule.kind === 'text') return records * TEXT_COSTS.decode;
-  if (rule.kind === 'threshold') return records * (COSTS.text + 3 * rule.bands.length);
-  const lists = rule.kind === 'bucket' ? rule.buckets : 'values' in rule ? [rule] : [];
-  return records * COSTS.text + COSTS.listed * sumOf(lists.map(({ values }) => values.length));
-};
-
 /** A subject's countless groups are added up in the database, if they fall into few cells. */
 const isFolded = (cells: readonly Costed[], { uniqueBy }: Frame): boolean =>
   cells.length <= 2 && cells.every(({ type }) => type === 'boolean') && [...uniqueBy!.values()].includes(Infinity);
 
-const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number => {
+const fetching = (frame: Frame, fetched: Fetched): number => {
   const of = (expressions: readonly Expression[] = []): readonly Costed[] =>
-    expressions.map((expression) => costed(expression, frame.columns, sizes.days));
+    expressions.map((expression) => costed(expression, frame.columns));
   const input = { ...frame, conditions: [...frame.conditions, ...of(fetched.filters).map(masked)] };
   const [cells, counts, sums] = [of(fetched.cells), of(fetched.counts), of(fetched.sums)];
   const distinct = of(fetched.distinct);
@@ -86,18 +66,17 @@ const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number =>
   const entries = [...counts, ...sums].map(masked);
   const attributes = attributesOf(keys);
   const isGrouped = !fetched.cells || (input.uniqueBy?.keys().every((name) => attributes.has(name)) ?? false);
-  const groups = isGrouped ? input : grouped(input, keys, entries, sizes);
+  const groups = isGrouped ? input : grouped(input, keys, entries);
   const joined =
     groups.rows * COSTS.join + computing(groups.rows, isGrouped ? [...keys, ...entries, ...input.conditions] : keys);
   const folds = fetched.cells !== undefined && isFolded(cells, groups);
-  const padded = { ...groups, rows: groups.rows + sizes.subjects * 3 ** cells.length, conditions: [] };
+  const padded = { ...groups, rows: groups.rows + STANDARD_TABLE.subjects * 3 ** cells.length, conditions: [] };
   const flags = cells.map((_, i) => stored({}, new Map([[String(i), 3]]), 0));
   const { rows, tables } = folds
     ? grouped(
         padded,
         flags,
         entries.map(() => step(2, [])),
-        sizes,
       )
     : groups;
   const shape = { keys, columns: entries.length };
@@ -112,24 +91,16 @@ const fetching = (frame: Frame, fetched: Fetched, sizes: PublicSizes): number =>
     COSTS.column * (cells.length + entries.length) +
     groups.rows * searchCost(MAX_LIST_LENGTH) * [...cells, ...counts].filter(({ type }) => type === 'open').length +
     rows * (COSTS.fetch + perRow + (fetched.perRow ?? 0)) +
-    sizes.subjects * (COSTS.subject + COSTS.subjectCount * counts.length + COSTS.subjectSum * sums.length)
+    STANDARD_TABLE.subjects * (COSTS.subject + COSTS.subjectCount * counts.length + COSTS.subjectSum * sums.length)
   );
 };
 
-const fetchingAll = (part: PersonPart, fetched: readonly Fetched[], sizes: PublicSizes): number => {
-  const frames = framesOf(part, sizes);
-  return sumOf(fetched.map((rows) => fetching(frames[rows.input]!, rows, sizes)));
-};
-
-/** The cost of reading the records in each pass, and of computing and fetching these rows. */
-export const fetchCost = (part: PersonPart, fetched: readonly Fetched[], sizes: PublicSizes): number => {
-  const { records, passes = 1 } = sizes;
+/** The cost of reading the records, and of computing and fetching these rows. */
+const fetchCost = (part: PersonPart, fetched: readonly Fetched[]): number => {
   const tables = new Set(part.relations.flatMap((relation) => (relation.op === 'scan' ? [relation.table] : [])));
-  const reading =
-    records * COSTS.record * tables.size + sumOf((part.sources ?? []).map((source) => decoding(source, records)));
-  const onePass = reading + fetchingAll(part, fetched, sizes);
-  if (passes === 1) return onePass;
-  return onePass + (passes - 1) * (reading + fetchingAll(part, fetched, { ...sizes, records: 1, subjects: 1 }));
+  const frames = framesOf(part);
+  const reading = STANDARD_TABLE.records * COSTS.record * tables.size;
+  return reading + sumOf(fetched.map((rows) => fetching(frames[rows.input]!, rows)));
 };
 
 const ONE: Expression = { op: 'constant', type: 'integer', value: '1' };
@@ -159,32 +130,19 @@ const fetchedBy = (statement: Statement): Fetched => {
   };
 };
 
-export const reportCost = (plan: PersonPart & Pick<SqlPlan, 'statements'>, sizes: PublicSizes): number =>
-  fetchCost(plan, [...plan.statements, ...clippedCounts(plan)].map(fetchedBy), sizes);
+export const reportCost = (plan: PersonPart & Pick<SqlPlan, 'statements'>): number =>
+  fetchCost(plan, [...plan.statements, ...clippedCounts(plan)].map(fetchedBy));
 
-export const rowsCost = (plan: PersonPart & Pick<RowsPlan, 'rows'>, sizes: PublicSizes): number =>
-  fetchCost(plan, [{ input: plan.rows.input, counts: plan.rows.columns }], sizes);
+export const rowsCost = (plan: PersonPart & Pick<RowsPlan, 'rows'>): number =>
+  fetchCost(plan, [{ input: plan.rows.input, counts: plan.rows.columns }]);
 
 /** A side reads its records once for the identifiers, and once for each partial aggregate. */
-export const sideCost = (side: PersonPart & { readonly carries: readonly PartialAggregate[] }, sizes: PublicSizes) => {
+export const sideCost = (side: PersonPart & { readonly carries: readonly PartialAggregate[] }) => {
   const carried = side.carries.map(({ input, limit }) => {
     const relation = side.relations[input]!;
     const names = relation.op === 'aggregate' ? [...relation.keys, ...relation.aggregates.map(({ name }) => name)] : [];
     const counts = names.map((name): Expression => ({ op: 'column', name }));
-    return fetchCost(side, [{ input, counts, perRow: 5 * limit * names.length }], sizes);
+    return fetchCost(side, [{ input, counts, perRow: 5 * limit * names.length }]);
   });
-  const { records, passes = 1 } = sizes;
-  return records * (passes * (COSTS.record + COSTS.key) + COSTS.fetchCell) + sumOf(carried);
-};
-
-/** The cost of a report, of rows, or of a join's side, in a Vault of that domain. */
-export const vaultCost = (
-  plan: ResolvedSql | ResolvedJoin | ResolvedRows,
-  domain: string,
-  sizes: PublicSizes,
-): number => {
-  if (givesRows(plan)) return rowsCost(plan, sizes);
-  if (!isJoin(plan)) return reportCost(plan, sizes);
-  const side = plan.sides.find((of) => of.domain === domain)!;
-  return sideCost(side, sizes);
+  return STANDARD_TABLE.records * (COSTS.record + COSTS.key + COSTS.fetchCell) + sumOf(carried);
 };

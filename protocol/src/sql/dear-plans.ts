@@ -2,26 +2,21 @@
  * The price and the limit of a plan's cost (rule K1, ADR 0100). Both go by the signed plan alone,
  * over a table of one standard size, so a client knows them before it knows the Vaults.
  */
-import { ALL_DAYS, reportCost, rowsCost, sideCost } from './cost.ts';
+import { reportCost, rowsCost, sideCost } from './cost.ts';
 import type { SignedPlan } from './encoding.ts';
 import { isJoin } from './join/plan.ts';
 import { givesRows } from './rows-plan.ts';
 
-const STANDARD_SIZES = { records: 1_000_000, subjects: 10_000, days: ALL_DAYS };
 /** The Vaults' fees pay for so many seconds. */
 const SECONDS_PER_FEE = 30;
 const MAX_SECONDS = 300;
 
-/** Sources are left out, because a signed plan has none. */
 const standardCost = (plan: SignedPlan): number => {
-  if (isJoin(plan))
-    return Math.max(...plan.sides.map(({ relations, carries }) => sideCost({ relations, carries }, STANDARD_SIZES)));
-  return givesRows(plan)
-    ? rowsCost({ relations: plan.relations, rows: plan.rows }, STANDARD_SIZES)
-    : reportCost({ relations: plan.relations, statements: plan.statements }, STANDARD_SIZES);
+  if (isJoin(plan)) return Math.max(...plan.sides.map(sideCost));
+  return givesRows(plan) ? rowsCost(plan) : reportCost(plan);
 };
 
-/** The worst-case seconds for a million records. For a join they are those of its dearest side. */
+/** The tariff's seconds for a million records. For a join they are those of its dearest side. */
 export const standardSeconds = (plan: SignedPlan): number => Math.ceil(standardCost(plan) / 1e9);
 
 /** How many times the plan pays the Vaults' fees. The plan must have passed its checks. */

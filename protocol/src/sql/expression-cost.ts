@@ -1,11 +1,6 @@
-/**
- * The worst-case cost of a plan's expressions for each row, and the attributes that decide their
- * values (rule B4, ADR 0100). A cost counts nanoseconds of the reference machine.
- */
-import { groupNames } from '../catalogue/catalogue.ts';
-import { scaledNumber } from '../catalogue/numbers.ts';
+/** The tariff of a plan's expressions (cost.ts), and the attributes that decide their values. */
+import { MAX_DAY, MIN_DAY } from './constants.ts';
 import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from './plan-expressions.ts';
-import type { ColumnSource } from './sources.ts';
 import { searchCost, TEXT_COSTS, textFunctionCost } from './text-cost.ts';
 import { isTextFunction, type TextFunction } from './open-text.ts';
 
@@ -53,23 +48,8 @@ export const computing = (rows: number, values: readonly Costed[]): number => {
   return sum;
 };
 
-const numbersIn = ({ range, places }: Extract<ColumnSource['derivation'], { kind: 'number' }>): number =>
-  range ? Number(scaledNumber(range.high, places) - scaledNumber(range.low, places)) + 1 : Infinity;
-
-/** A column without a source may have any number of values. */
-export const scanned = (name: string, source: ColumnSource | undefined, days: number): Costed => {
-  const rule = source?.derivation;
-  if (!rule || rule.kind === 'key') return asAttribute(step(1, []), name, Infinity);
-  if (rule.kind === 'text') return asAttribute(step(TEXT_COSTS.copy, [], 'open'), name, Infinity);
-  if (rule.kind === 'timestamp') return asAttribute(step(3, []), name, Infinity);
-  if (rule.kind === 'nullableBoolean') return asAttribute(step(3, [], 'boolean'), name, 2);
-  if (rule.kind === 'number' || rule.kind === 'listedNumbers') {
-    const number = rule.places ? step(TO_DECIMAL, [], 'decimal') : step(3, []);
-    return asAttribute(number, name, rule.kind === 'number' ? numbersIn(rule) : rule.values.length);
-  }
-  if (rule.kind === 'aggregate') return asAttribute(step(3, []), name, rule.unit === 'day' ? days : Infinity);
-  return asAttribute(step(0, [], rule.kind === 'boolean' ? 'boolean' : 'text'), name, groupNames(rule).length);
-};
+/** A signed plan does not tell a column's type, or how many values it has. */
+export const scanned = (name: string): Costed => asAttribute(step(1, []), name, Infinity);
 
 /** The cost of each argument, among integers and among decimals. */
 type Costs = readonly [integers: number, decimals: number];
@@ -124,7 +104,7 @@ const LOOKUP = 15;
 const HALVING = 130;
 const searching = (keys: number): number => HALVING * (2 + keys.toString(2).length);
 /** A longer list of IN is searched. */
-export const MAX_COMPARED_NUMBERS = 128;
+const MAX_COMPARED_NUMBERS = 128;
 /** The calendar is slower for a computed date, which may lie in any century. */
 const [PERIOD, COMPUTED_PERIOD] = [25, 180];
 
@@ -173,23 +153,22 @@ const VALUES_OF_PART: Readonly<Partial<Record<DatePart, number>>> = {
   isodow: 7,
   doy: 366,
 };
-/** So many days in a row touch at most this many periods. */
-const periodsIn = (days: number, period: Period): number => Math.ceil(days / SHORTEST_DAYS[period]) + 1;
+const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
+const mostPeriods = (period: Period): number => Math.ceil(ALL_DAYS / SHORTEST_DAYS[period]) + 1;
 
-export const costed = (expression: Expression, columns: ReadonlyMap<string, Costed>, days: number): Costed => {
+export const costed = (expression: Expression, columns: ReadonlyMap<string, Costed>): Costed => {
   if (expression.op === 'column') return columns.get(expression.name)!;
   const typeOf = (type: string) => (type === 'boolean' || type === 'decimal' || type === 'text' ? type : undefined);
   if (expression.op === 'constant') return step(0, [], typeOf(expression.type));
   if ('args' in expression) {
-    const args = expression.args.map((arg) => costed(arg, columns, days));
+    const args = expression.args.map((arg) => costed(arg, columns));
     if (isTextFunction(expression.op)) return calledOnText(expression.op, expression.args, args);
     if (expression.op === 'multiply' && isScaling(expression.args, args)) return step(SCALING, args, 'decimal');
     const result = called(expression.op, args);
     const timestamp = expression.op === 'toDate' ? args[0]!.attribute : undefined;
-    // A Vault's declared period speaks of its dates, so a timestamp may fall on any day.
     return timestamp ? asAttribute(result, `day of ${timestamp}`, Infinity) : result;
   }
-  const given = costed(expression.value, columns, days);
+  const given = costed(expression.value, columns);
   const names = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];
   const value = given.type === 'open' ? step(searchCost(names.length), [given], 'text') : given;
   if (expression.op === 'lookup')
@@ -208,7 +187,7 @@ export const costed = (expression: Expression, columns: ReadonlyMap<string, Cost
   if (!value.attribute) return step(COMPUTED_PERIOD, [value]);
   const result = step(PERIOD, [value]);
   if (expression.op === 'dateTrunc')
-    return asAttribute(result, `${expression.period} of ${value.attribute}`, periodsIn(days, expression.period));
-  const values = VALUES_OF_PART[expression.part] ?? periodsIn(days, 'year') + 1;
+    return asAttribute(result, `${expression.period} of ${value.attribute}`, mostPeriods(expression.period));
+  const values = VALUES_OF_PART[expression.part] ?? mostPeriods('year') + 1;
   return asAttribute(result, `${expression.part} in ${value.attribute}`, values);
 };

@@ -21,7 +21,6 @@ export {
   parseDecimal,
   parseTimestamp,
 } from './constants.ts';
-export { ALL_DAYS, daysOfPeriod, fetchCost, rowsCost, vaultCost, type PublicSizes } from './cost.ts';
 export { costProblem, priceFactorOf } from './dear-plans.ts';
 export {
   decodeReportPlan,
@@ -31,7 +30,6 @@ export {
   type ReportPlan,
   type SignedPlan,
 } from './encoding.ts';
-export { MAX_COMPARED_NUMBERS } from './expression-cost.ts';
 export { resolveJoin } from './join/check.ts';
 export { circuitOf, joinWork, type Circuit, type CircuitStatement } from './join/circuit.ts';
 export type { Gate } from './join/gates.ts';

@@ -1,30 +1,19 @@
-/** The worst-case rows of a plan's relations, and the cost of the tables they need (ADR 0100). */
+/** The tariff of a plan's relations (cost.ts): their most rows, and the tables that they need. */
 import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
 import type { Expression } from './plan-expressions.ts';
 import type { Relation } from './plan.ts';
-import type { ColumnSource } from './sources.ts';
 import { groupedTexts, TEXT_COSTS } from './text-cost.ts';
 import { numberingCost, windowCost } from './window-cost.ts';
 
-export interface PublicSizes {
-  readonly records: number;
-  readonly subjects: number;
-  /** The days that the records span. */
-  readonly days: number;
-  /** The parts into which the executor's memory splits the subjects. Each reads all records. */
-  readonly passes?: number;
-}
+export const STANDARD_TABLE = { records: 1_000_000, subjects: 10_000 };
+
 export interface PersonPart {
   readonly relations: readonly Relation[];
-  readonly sources?: readonly ColumnSource[];
 }
 
-/** They are fitted to records whose attributes are spread as widely as they can be. */
 export const COSTS = {
-  // For each record, and for each of its columns that is read.
+  // For each record, and for its identifier in a join across Vaults.
   record: 6,
-  number: 25,
-  text: 12,
   key: 30,
   // For each row that is grouped or joined, and for each of its keys and aggregates.
   row: 5,
@@ -49,10 +38,9 @@ export const COSTS = {
   subject: 130,
   subjectCount: 120,
   subjectSum: 250,
-  // Once for each table, column and listed value.
+  // Once for each table and column.
   table: 1_000_000,
   column: 500_000,
-  listed: 2_500,
 };
 
 /** A grouping or a join. A statement pays once for each that it needs. */
@@ -85,18 +73,13 @@ export const costOfTables = (needed: readonly Table[]): number => {
 const extremesIn = ({ args }: Costed): readonly Costed[] => args.filter(({ type }) => type === 'open');
 
 /** Groups by subject and by the attributes of `keys`. The result has no columns yet. */
-export const grouped = (
-  input: Frame,
-  keys: readonly Costed[],
-  aggregated: readonly Costed[],
-  { subjects }: PublicSizes,
-): Frame => {
+export const grouped = (input: Frame, keys: readonly Costed[], aggregated: readonly Costed[]): Frame => {
   const uniqueBy = attributesOf(keys);
   // Pairs that differ only in their right side fall into one group, unless a key tells them apart.
   const merged = (input.products ?? []).filter(({ attributes }) => !attributes.some((name) => uniqueBy.has(name)));
   const rows = Math.min(
     merged.reduce((pairs, { factor }) => pairs / factor, input.rows),
-    [...uniqueBy.values()].reduce((groups, values) => groups * values, subjects),
+    [...uniqueBy.values()].reduce((groups, values) => groups * values, STANDARD_TABLE.subjects),
   );
   const columns = uniqueBy.size + aggregated.length;
   const cost =
@@ -138,9 +121,8 @@ const TOTAL = 25;
 /** A value that counts is multiplied by 1, and any other by 0. */
 export const masked = (value: Costed): Costed => step(value.type === 'decimal' ? 20 : 2, [value]);
 
-const aggregate = (relation: Extract<Relation, { op: 'aggregate' }>, input: Frame, sizes: PublicSizes): Frame => {
-  const of = (expression: Expression | undefined): Costed[] =>
-    expression ? [costed(expression, input.columns, sizes.days)] : [];
+const aggregate = (relation: Extract<Relation, { op: 'aggregate' }>, input: Frame): Frame => {
+  const of = (expression: Expression | undefined): Costed[] => (expression ? [costed(expression, input.columns)] : []);
   const keys = relation.keys.map((name) => input.columns.get(name)!);
   const parts = relation.aggregates.map(({ name, fn, value, filter }) => ({
     name,
@@ -156,8 +138,8 @@ const aggregate = (relation: Extract<Relation, { op: 'aggregate' }>, input: Fram
     }),
   ];
   const distinct = parts.flatMap(({ fn, values }) => (fn === 'countDistinct' ? values : []));
-  const inner = distinct.length > 0 ? grouped(input, [...keys, ...distinct], aggregated, sizes) : undefined;
-  const outer = grouped(inner ?? input, keys, inner ? aggregated.map(() => step(2, [])) : aggregated, sizes);
+  const inner = distinct.length > 0 ? grouped(input, [...keys, ...distinct], aggregated) : undefined;
+  const outer = grouped(inner ?? input, keys, inner ? aggregated.map(() => step(2, [])) : aggregated);
   const results = parts.map(({ name, fn, values }): readonly [string, Costed] => [
     name,
     stored(fn.startsWith('count') ? {} : values[0]!, outer.uniqueBy!, fn === 'min' || fn === 'max' ? 2 : TOTAL),
@@ -191,11 +173,11 @@ const join = ({ on, matched }: Extract<Relation, { op: 'join' }>, left: Frame, r
 };
 
 /** All rows are sorted, also those that a condition leaves out. */
-const window = (relation: Extract<Relation, { op: 'window' }>, input: Frame, { days }: PublicSizes): Frame => {
+const window = (relation: Extract<Relation, { op: 'window' }>, input: Frame): Frame => {
   if (relation.functions.length === 0) return input;
   const uniqueBy = input.uniqueBy ?? new Map([['each record', Infinity]]);
   const ties = input.scanned ?? Array.from(uniqueBy, () => step(0, []));
-  const { cost, results } = windowCost(relation, { ...input, ties }, days);
+  const { cost, results } = windowCost(relation, { ...input, ties });
   const added = results.map(({ name, type }) => [name, stored({ type }, uniqueBy, TOTAL)] as const);
   return {
     ...input,
@@ -212,7 +194,6 @@ const product = (
   left: Frame,
   right: Frame,
   prefix: string,
-  sizes: PublicSizes,
 ): Frame => {
   const ties = [left, right].flatMap(
     ({ scanned: own, uniqueBy }) => own ?? Array.from(uniqueBy ?? [], () => step(0, [])),
@@ -221,7 +202,7 @@ const product = (
   const columns = 1 + values.length + attributesOf(values).size;
   const ranking = limit === undefined ? 0 : COSTS.join + COSTS.rank + COSTS.rankColumn * columns;
   // A subject's limit follows from their number of rows on the left.
-  const counted = limit === undefined ? left : grouped(left, [], [step(0, [])], sizes);
+  const counted = limit === undefined ? left : grouped(left, [], [step(0, [])]);
   const cost =
     COSTS.table +
     COSTS.column * columns +
@@ -255,23 +236,22 @@ const product = (
 };
 
 /** The size of each table is not public, so each is taken to have all records. */
-export const framesOf = ({ relations, sources = [] }: PersonPart, sizes: PublicSizes): readonly Frame[] => {
+export const framesOf = ({ relations }: PersonPart): readonly Frame[] => {
   const frames: Frame[] = [];
   const frameOf = (relation: Relation): Frame => {
     if (relation.op === 'anybody')
-      return { rows: sizes.subjects, uniqueBy: new Map(), columns: new Map(), conditions: [], tables: [] };
+      return { rows: STANDARD_TABLE.subjects, uniqueBy: new Map(), columns: new Map(), conditions: [], tables: [] };
     if (relation.op === 'product')
-      return product(relation, frames[relation.left]!, frames[relation.right]!, `${frames.length} `, sizes);
+      return product(relation, frames[relation.left]!, frames[relation.right]!, `${frames.length} `);
     if (relation.op === 'scan') {
-      const sourceOf = new Map(sources.filter(({ table }) => table === relation.table).map((one) => [one.name, one]));
-      const columns = new Map(relation.columns.map((name) => [name, scanned(name, sourceOf.get(name), sizes.days)]));
-      return { rows: sizes.records, columns, conditions: [], tables: [], scanned: [...columns.values()] };
+      const columns = new Map(relation.columns.map((name) => [name, scanned(name)]));
+      return { rows: STANDARD_TABLE.records, columns, conditions: [], tables: [], scanned: [...columns.values()] };
     }
     if (relation.op === 'join') return join(relation, frames[relation.left]!, frames[relation.right]!);
     const input = frames[relation.input]!;
-    const of = (expression: Expression): Costed => costed(expression, input.columns, sizes.days);
-    if (relation.op === 'aggregate') return aggregate(relation, input, sizes);
-    if (relation.op === 'window') return window(relation, input, sizes);
+    const of = (expression: Expression): Costed => costed(expression, input.columns);
+    if (relation.op === 'aggregate') return aggregate(relation, input);
+    if (relation.op === 'window') return window(relation, input);
     if (relation.op === 'filter') return { ...input, conditions: [...input.conditions, of(relation.where)] };
     return { ...input, columns: new Map(relation.columns.map(({ name, value }) => [name, of(value)])) };
   };

@@ -1,14 +1,9 @@
-/**
- * The worst-case cost of steps over open text (rule B4, ADR 0115). Each is measured on texts that
- * all differ, share a long prefix, and have as many characters of four bytes as a plan sees.
- */
+/** The tariff of steps over free text (cost.ts). */
 import { runsOf, type KeyBits } from './key-search.ts';
 import { floatingPlaces, patternParts, prefixOf, type TextFunction } from './open-text.ts';
 import type { Expression } from './plan-expressions.ts';
 
 export const TEXT_COSTS = {
-  /** To cut a record's text. The hold allows for the bytes that are read beyond that. */
-  decode: 700,
   /** To copy a text into a table or out of it. */
   copy: 100,
   compare: 60,
@@ -54,7 +49,7 @@ const BITS = { fingerprint: 2500, byte: 70 };
 
 export const keyBitsCost = (of: KeyBits): number => BITS.fingerprint + BITS.byte * Math.max(...runsOf(of));
 
-/** To turn the totals of each byte into those of its bits, once in each pass. */
+/** To turn the totals of each byte into those of its bits. */
 export const BIT_OUTPUT_COST = 5000;
 
 interface Step {

@@ -1,6 +1,5 @@
 /**
- * The worst-case cost of a window (rule B4, ADR 0100, 0111), in nanoseconds of the reference
- * machine. It is that of one subject who has all rows, in random order and with the widest frames.
+ * The tariff of a window (cost.ts). It assumes one subject with all rows, and the widest frames.
  */
 import { computing, costed, type Costed } from './expression-cost.ts';
 import type { Expression } from './plan-expressions.ts';
@@ -49,9 +48,8 @@ interface SortedRows {
 export const windowCost = (
   { partition, order, functions }: Extract<Relation, { op: 'window' }>,
   { rows, columns, conditions, ties }: SortedRows,
-  days: number,
 ): { readonly cost: number; readonly results: readonly { name: string; type: Costed['type'] }[] } => {
-  const of = (expression: Expression | undefined): Costed[] => (expression ? [costed(expression, columns, days)] : []);
+  const of = (expression: Expression | undefined): Costed[] => (expression ? [costed(expression, columns)] : []);
   const keys = [...partition, ...order.map(({ value }) => value)].flatMap(of);
   const calls = functions.map((call) => ({ call, values: of(call.value), filters: of(call.filter) }));
   const computed = [...keys, ...conditions, ...calls.flatMap(({ values, filters }) => [...values, ...filters])];
