@@ -173,6 +173,8 @@ export interface AnsweringTask {
   readonly chosen: string | undefined;
   /** Present if it matched people across these Vaults. */
   readonly join?: { readonly identifier: string; readonly vaults: readonly string[] };
+  /** A noised count of the people above the record cap. SQL has it from protocol version 6. */
+  readonly capped?: Estimate;
   readonly coverage:
     | {
         readonly complete: boolean;

@@ -124,7 +124,7 @@ describe('a query, enclave by enclave', () => {
       );
       const person = unitsOf('1').bound;
       const exact = [100n, 700n].flatMap((count) => cells.map((_, cell) => (cell === 5 ? count * person : 0n)));
-      for (const vault of vaultNames) await group.slice(vault, { cells: () => exact });
+      for (const vault of vaultNames) await group.slice(vault, { cells: () => [...exact, 0n] });
       await (
         await group.aggregator()
       ).ended;

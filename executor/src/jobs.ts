@@ -10,6 +10,7 @@ import {
   rowLayout,
   sidePlan,
   tablesIn,
+  unitsOf,
   type ResolvedJoin,
   type ResolvedSql,
 } from '@scs/protocol/sql';
@@ -30,6 +31,10 @@ export interface ReportResult extends PlanResult {
   readonly unclipped?: number[][][];
 }
 
+/** A report's last number, in output units. */
+const cappedCount = ({ recordCap }: Plan, people: number): bigint[] =>
+  recordCap ? [BigInt(people) * unitsOf('1').bound] : [];
+
 export const reportJob = (report: ResolvedSql, { keepsUnclipped = false } = {}): Job<ReportResult> => {
   const program = new Program(tablesIn(report));
   // The output has a statement's count of people above a limit right after its other numbers.
@@ -40,9 +45,9 @@ export const reportJob = (report: ResolvedSql, { keepsUnclipped = false } = {}):
   );
   return {
     program,
-    collect: (memory) => ({
-      result: () => ({
-        cells: totals.flat().flatMap(({ output }) => output(memory)),
+    collect: (memory, { plan }) => ({
+      result: (capped) => ({
+        cells: [...totals.flat().flatMap(({ output }) => output(memory)), ...cappedCount(plan, capped)],
         audience: new Uint8Array(),
         ...(keepsUnclipped && { unclipped: totals.map(([own]) => own!.unclipped(memory)) }),
       }),
@@ -53,7 +58,7 @@ export const reportJob = (report: ResolvedSql, { keepsUnclipped = false } = {}):
 const KEY_PARTS = JOIN_KEY_BYTES / Uint32Array.BYTES_PER_ELEMENT;
 const FIRST_FIELD = JOIN_KEY_BYTES / Float64Array.BYTES_PER_ELEMENT;
 
-/** The rows are the result's `features`. Its numbers are zeros, to which the sidecar adds noise. */
+/** The rows are the result's `features`. Its sums are zeros, to which the sidecar adds noise. */
 const joinSideJob = (join: ResolvedJoin, domain: string): Job => {
   const side = join.sides.findIndex((one) => one.domain === domain);
   const part = sidePlan(join, side);
@@ -73,18 +78,19 @@ const joinSideJob = (join: ResolvedJoin, domain: string): Job => {
     ),
   ]);
   const width = joinRowBytes(fields.length) / Float64Array.BYTES_PER_ELEMENT;
-  const collect: Job['collect'] = (memory, { sizes }) => {
+  const collect: Job['collect'] = (memory, { plan, sizes }) => {
     const row = rowIn(memory);
     const doubles = new Float64Array(sizes.subjects * width);
     const keys = new Uint32Array(doubles.buffer);
     return {
       afterPerson: (place, isCapped) => {
+        // A row without an identifier never reaches the joiner.
         if (isCapped) return;
         for (let i = 0; i < KEY_PARTS; i++) keys[2 * place * width + i] = row[i]!;
         for (let i = 0; i < fields.length; i++) doubles[place * width + FIRST_FIELD + i] = row[KEY_PARTS + i]!;
       },
-      result: () => ({
-        cells: Array.from({ length: outputSize(join) }, () => 0n),
+      result: (capped) => ({
+        cells: [...Array.from({ length: outputSize(join) }, () => 0n), ...cappedCount(plan, capped)],
         audience: new Uint8Array(),
         features: new Uint8Array(doubles.buffer),
       }),

@@ -1,7 +1,7 @@
 /** Computes what a release costs one person, in rho, without sampling (B7; ADR 0059). */
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { hasThreshold, thresholdEpsilon, type Plan } from '@scs/protocol/plan';
+import { hasThreshold, reportOf, thresholdEpsilon, type Plan } from '@scs/protocol/plan';
 import { noisedOutput } from '@scs/enclave-sidecar/internal/slice/output.ts';
 import { runsOf, statedOutput, type NoisedRun } from './stated-noise.ts';
 
@@ -54,7 +54,8 @@ const isNoiseAsStated = (plan: Plan, vault: string, exact: readonly bigint[]): b
  * Returns Ann's loss divided by her charge, or a description of a leak. It demands that:
  * 1. the sidecar draws its noise at the stated scales;
  * 2. Ann moves no run of numbers by more than its bound;
- * 3. somebody who reached every bound would lose no more than the charge.
+ * 3. somebody who reached every bound would lose no more than the charge;
+ * 4. Ann moves the count of capped people or the other numbers, and never both.
  */
 export const exactLoss = ({ plan, vaults, difference, steps, chargedRho }: Observation): number | string => {
   const odd = vaults.find((vault) => !isNoiseAsStated(plan, vault, difference));
@@ -69,7 +70,9 @@ export const exactLoss = ({ plan, vaults, difference, steps, chargedRho }: Obser
     if (size > limit) return `one person moves the numbers from ${run.offset} on by more than their bound`;
     const runs = ofVaults.map((all) => all[i]!);
     lost += lossOf(runs, size);
-    most += lossOf(runs, limit);
+    const countsCapped = plan.recordCap && reportOf(plan) && run === ofVaults[0]!.at(-1);
+    if (countsCapped && size === limit && difference.slice(0, -1).some(Boolean)) return 'a capped person moves a sum';
+    most = countsCapped ? Math.max(most, lossOf(runs, limit)) : most + lossOf(runs, limit);
   }
   return most > chargedRho * (1 + ROUNDING)
     ? `rho is up to ${most.toPrecision(6)}, and ${chargedRho} was charged`

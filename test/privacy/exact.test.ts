@@ -59,6 +59,14 @@ test.each(kindsOfReports)('B7: SQL for $title costs Ann no more than its charge'
   expectWithinCharge((await observed(certified(task))).observations, 0.5),
 );
 
+test.each(titled('a report'))('B4, B7: above the cap, $title costs Ann exactly its charge', async ({ task }) => {
+  const { observations } = await observed({ ...certified(task), recordCap: 2 });
+  expectWithinCharge(
+    observations.filter(({ difference }) => difference.at(-1)),
+    0.999,
+  );
+});
+
 test('B7: generated SQL reports cost Ann no more than their charge', async () => {
   for (const { task } of reports(soak({ short: 4, long: 100 })))
     expect(leaksIn((await observed(certified(task))).observations.map(exactLoss))).toEqual([]);

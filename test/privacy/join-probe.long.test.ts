@@ -63,6 +63,7 @@ const probed = async (addresses: number, customers: readonly number[], { invente
     ...upTo(addresses).map((i) => (customers.includes(i) ? 1 : -1) - invented),
     0,
     shoppers.length,
+    0,
   ].map((number) => BigInt(number) * PERSON);
   return { ...joined, truth, noised: addNumbers([truth, ...joined.noises]) };
 };

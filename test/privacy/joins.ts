@@ -55,7 +55,8 @@ export class JoinAudit implements AsyncDisposable {
     }
     const messages: unknown[] = [];
     const numbers = await joinRows(joinPlanOf(plan), vaults, { onRead: (...message) => messages.push(message) });
-    return { numbers, messages };
+    // Nobody here is above the record cap.
+    return { numbers: [...numbers, 0n], messages };
   }
 
   /**

@@ -10,14 +10,14 @@ import {
   measureBound,
   measureScale,
   outputParts,
-  reportOf,
+  reportLayoutOf,
   sharedRuns,
   vectorVariance,
   type OutputPart,
   type Plan,
 } from '@scs/protocol/plan';
 import { discreteGaussian, discreteLaplace, fastGaussian, queryScale } from '@scs/protocol/privacy';
-import { isJoin, noisedVectors, replacementFactor } from '@scs/protocol/sql';
+import { noisedVectors, replacementFactor } from '@scs/protocol/sql';
 
 interface Mechanism {
   readonly sampler: keyof typeof SAMPLERS;
@@ -53,12 +53,12 @@ const mechanismOf = (plan: Plan, { measure, vector }: OutputPart): Mechanism => 
 };
 
 const mechanismsOf = (plan: Plan): readonly Mechanism[] => {
-  const sql = reportOf(plan);
+  const sql = reportLayoutOf(plan);
   if (!sql) return outputParts(plan).map((part) => mechanismOf(plan, part));
   return noisedVectors(sql, rhoOfEpsilon(plan.epsilon)).map((vector) => ({
     sampler: 'fastGaussian',
     scale: { numerator: vector.variance, denominator: 1n },
-    bound: { numbers: BigInt(isJoin(sql) ? replacementFactor(vector) : 1), most: vector.bound },
+    bound: { numbers: BigInt('sides' in sql ? replacementFactor(vector) : 1), most: vector.bound },
   }));
 };
 

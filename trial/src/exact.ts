@@ -29,7 +29,9 @@ export const exactNumbers = async (
       rows: [result?.features ?? new Uint8Array()],
     });
   }
-  return plan.join ? joinInProcess(joinPlanOf(plan), results) : addNumbers(results.map(({ cells }) => cells));
+  const sums = addNumbers(results.map(({ cells }) => cells));
+  const joined = plan.join ? await joinInProcess(joinPlanOf(plan), results) : [];
+  return [...joined, ...sums.slice(joined.length)];
 };
 
 /** Equal for two Tasks with the same exact numbers. The weights of sums only divide the budget. */

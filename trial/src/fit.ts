@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { formatEpsilon } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
+import { withRecordCap } from '@scs/protocol/plan';
 import { roundPlans } from '@scs/protocol/rules';
 import type { FitOptions } from '@scs/client';
 import {
@@ -84,7 +85,7 @@ export const trialFit = async (
     domain: plan.domain,
     snapshot: records.snapshots.get(vault),
   }));
-  const tasks = roundPlans(plan, quoteContext.policy).map((round) => ({ plan: round, vaults }));
+  const tasks = roundPlans(withRecordCap(plan), quoteContext.policy).map((round) => ({ plan: round, vaults }));
   const exact = (round: number, parameters: readonly number[]) => exactNumbers(tasks[round]!, parameters);
   const statistics = await fitInProcess(planned, noise, async (round, parameters) =>
     withNoise(tasks[round]!, await exact(round, parameters), `${seed} ${round}`),

@@ -20,7 +20,7 @@
  */
 import { createHash, hash, randomUUID } from 'node:crypto';
 import { rhoOfEpsilon } from '@scs/protocol/core';
-import { noiseDraws, noiseSharesOf, reportOf, roundedSums } from '@scs/protocol/plan';
+import { noiseDraws, noiseSharesOf, reportLayoutOf, roundedSums } from '@scs/protocol/plan';
 import { noisedVectors } from '@scs/protocol/sql';
 import {
   findingOf,
@@ -83,7 +83,7 @@ const withNormalNoise = (task: LocalTask, exact: readonly bigint[], seed: string
   const uniform = (at: number): number => (bytes.readUInt32LE(4 * at) + 0.5) / 2 ** 32;
   const normal = (at: number): number =>
     Math.sqrt(-2 * Math.log(uniform(2 * at))) * Math.cos(2 * Math.PI * uniform(2 * at + 1));
-  return noisedVectors(reportOf(task.plan)!, rhoOfEpsilon(epsilon)).flatMap(({ offset, size, variance }) =>
+  return noisedVectors(reportLayoutOf(task.plan)!, rhoOfEpsilon(epsilon)).flatMap(({ offset, size, variance }) =>
     exact
       .slice(offset, offset + size)
       .map((number, i) => number + BigInt(Math.round(Math.sqrt(draws * Number(variance)) * normal(offset + i)))),
@@ -112,8 +112,8 @@ export class LocalGroup {
   }
 
   /**
-   * Each statement's result without noise or bounds. A join still reads only the events that its rows
-   * carry, and the result's `clipped` counts the people who had more. Give the noised `answer`
+   * Each statement's result without noise or bounds. A join still reads only the events that its
+   * rows carry, and the result's `clipped` counts the people who had more. Give the noised `answer`
    * to compare with, so that both have the same keys of an open text. Throws ScsError.
    */
   async truth(report: Report, postgres: Postgres, answer?: ReportAnswer): Promise<StatementResult[]> {
@@ -151,6 +151,7 @@ export class LocalGroup {
         histograms: request.histograms,
         joined: task.plan.join?.vaults.map(({ vault }) => vault),
         numbers,
+        recordCap: task.plan.recordCap,
         ...noiseFactsOf(task),
       };
       releases.push(release);

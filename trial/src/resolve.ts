@@ -2,7 +2,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { explain, formatEpsilon } from '@scs/protocol/core';
 import type { Policy, Usage } from '@scs/protocol/governance';
-import { sharedNoiseOf, sharesNoise, withSharedNoise, type Plan } from '@scs/protocol/plan';
+import { sharedNoiseOf, sharesNoise, withRecordCap, withSharedNoise, type Plan } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { resolveTerms } from '@scs/protocol/rules';
 import { encodeSqlPlan, isJoin, tablesIn } from '@scs/protocol/sql';
@@ -79,7 +79,7 @@ export const resolveTask = (request: Pick<TaskRequest, 'text' | 'plan' | 'epsilo
   };
   const resolution = resolveTerms(spec, catalogue, policy, FIRST_EPOCH);
   if (!resolution.ok) throw new ScsError(resolution.rejection.code, explain(resolution.rejection));
-  const { plan } = resolution.value;
+  const plan = withRecordCap(resolution.value.plan);
   const adders = vaults.map((one) => ({
     vault: one.vault,
     enterprise: one.vault.split('/', 1).join(),

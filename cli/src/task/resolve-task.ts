@@ -27,6 +27,7 @@ import {
   type PlanMeasure,
   featuresToKeep,
   trainingOf,
+  withRecordCap,
 } from '@scs/protocol/plan';
 import { lossText, personLossText, privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { TaskSpec } from '@scs/protocol/resources';
@@ -137,7 +138,8 @@ export const resolveTask = (
   const resolution = resolveTerms(termsOf(spec), catalogue, policy, ANY_EPOCH, own);
   if (!resolution.ok) return refuse(resolution.rejection);
   const { warnings } = resolution.value;
-  const plan = withPriceFactor(resolution.value.plan);
+  const priced = withPriceFactor(resolution.value.plan);
+  const plan = versionHas(genesis.protocolVersion, 'recordCap') ? withRecordCap(priced) : priced;
   const { quorum } = spec.coordination;
   if (plan.vault !== undefined && quorum > 1)
     refuse({ code: 'QuorumUnreachable', quorum, possible: 1, why: singleVaultMessage(plan.vault) });

@@ -8,7 +8,7 @@ import { ownName, type CatalogueChange, type OwnAttribute } from '@scs/protocol/
 import { encodeCanonical, explain, formatSym, fromHex, hex, type CertifiedLeaf } from '@scs/protocol/core';
 import { batchKey, decodeBatch, encodeSettlementLeaf, listPath } from '@scs/protocol/economy';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
-import { outputLength, reportOf, type Plan } from '@scs/protocol/plan';
+import { outputLength, reportLayoutOf, type Plan } from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { settlementLeafOf } from '@scs/protocol/rules';
 import { suppressCells } from '@scs/protocol/sql';
@@ -77,10 +77,10 @@ const resultOf = (record: TaskRecord): TaskResult => ({
   envelope: record.envelope!,
   cells: record.plan!.group.cells.map(({ label }, i) => ({
     label,
-    ...(COUNTS[i] !== undefined && !reportOf(record.plan!) && { count: COUNTS[i] }),
+    ...(COUNTS[i] !== undefined && !reportLayoutOf(record.plan!) && { count: COUNTS[i] }),
   })),
-  ...(reportOf(record.plan!) && {
-    numbers: suppressCells(reportOf(record.plan!)!, sumOf(record).numbers, leastShown(record.plan!)),
+  ...(reportLayoutOf(record.plan!) && {
+    numbers: suppressCells(reportLayoutOf(record.plan!)!, sumOf(record).numbers, leastShown(record.plan!)),
   }),
   ...(record.plan!.compute?.output.kind === 'vector' && {
     vector: { ...record.plan!.compute.output, values: [388n, 3n] },

@@ -4,7 +4,7 @@
  */
 import { verifyStatement, versionHas } from '@scs/protocol/core';
 import { sideOf, type Policy } from '@scs/protocol/governance';
-import { noiseSharesOf, reportOf, vectorOf, type Plan } from '@scs/protocol/plan';
+import { noiseSharesOf, reportLayoutOf, vectorOf, type Plan } from '@scs/protocol/plan';
 import { outputSize, suppressCells } from '@scs/protocol/sql';
 import { blobDigest, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 import {
@@ -147,7 +147,7 @@ const vectorMatchesPlan = ({ vector, cells }: TaskResult, plan: Plan): boolean =
  * A report shows all numbers of the cells whose count reaches the minimum, and none of the others.
  */
 const reportFits = ({ numbers }: TaskResult, plan: Plan, least: bigint): boolean => {
-  const sql = reportOf(plan);
+  const sql = reportLayoutOf(plan);
   if (!sql || !numbers) return !sql && !numbers;
   const filled = numbers.map((number) => number ?? -1n);
   return numbers.length === outputSize(sql) && isCanonicallyEqual(numbers, suppressCells(sql, filled, least));

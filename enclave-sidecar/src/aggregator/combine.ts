@@ -5,7 +5,7 @@
 import {
   hasThreshold,
   outputParts,
-  reportOf,
+  reportLayoutOf,
   vectorOf,
   type OutputPart,
   type Plan,
@@ -65,7 +65,7 @@ const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[])
 
 export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], vaults: number): TaskResult => {
   const { epsilon, cellsPerSubject } = plan;
-  const report = reportOf(plan);
+  const report = reportLayoutOf(plan);
   if (report) {
     const numbers = suppressCells(report, sums, minShownCount(plan));
     return {

@@ -11,7 +11,7 @@ import { partReader, type ReadPart } from './sealed-parts.ts';
 
 export interface JoinSide extends JoinedVault {
   readonly size: JoinSideSize;
-  /** The Vault's whole noise for the answer. */
+  /** The Vault's whole noise for the answer, and then its noised count of capped people. */
   readonly noise: readonly bigint[];
   readonly read: ReadPart;
   /** It takes in exactly the bytes that are joined. */

@@ -1,12 +1,14 @@
 /** A join from the slices' start to its replay, over real gRPC, sealing and rules. */
 import { expect, test } from 'vitest';
+import { outputSize, readCapped, unitsOf } from '@scs/protocol/sql';
 import { JOIN, joinedCommitment, joinSetOf, runningReview } from '@scs/protocol/task';
 import { challenge } from '@scs/protocol/testing/challenges.ts';
 import { enterprises, MEASUREMENT, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { liftPlan } from '@scs/protocol/testing/sql-join.ts';
+import { liftPlan, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
 import type { TestGroup } from '../testing/group.ts';
-import { liftSubjects, liftTruth, openJoin, startJoin, startSide } from '../testing/join-group.ts';
+import { joinedVaults, liftSubjects, liftTruth, openJoin, startJoin, startSide } from '../testing/join-group.ts';
+import { rowsOf } from '../testing/join-rows.ts';
 
 const [alder, birch] = vaultNames as [string, string];
 const plan = liftPlan(2);
@@ -47,6 +49,24 @@ test('J3, J4, C2: a join leaves out who revoked meanwhile, and its replay matche
   const sent = group.masters.put.length;
   expect(Object.values(await replayed(group, left))).toEqual(Array.from({ length: 4 }, () => 'ReplayMatches'));
   expect(group.masters.put.slice(sent).filter((name) => name.startsWith('result/'))).toEqual([]);
+});
+
+test('B4, C2: a join counts the capped people, but not those who revoked meanwhile', async () => {
+  await using group = await startJoin(plan);
+  const brand = group.vaults.get(alder)!;
+  brand.files = { snapshot: Uint8Array.of(1), eligible: liftSubjects[0]!.map((_, i) => i + 1) };
+  brand.replies.push({ code: 'ConsentChanged' });
+  // The first run counts everybody, and the second those who revoked.
+  const counts = [900n, 400n];
+  await group.slice(alder, {
+    cells: () => [...Array.from({ length: outputSize(plan) }, () => 0n), counts.shift()! * unitsOf('1').bound],
+    features: rowsOf(resolvedJoin(plan), joinedVaults[0]!.domain, liftSubjects[0]!),
+  });
+  for (const member of [1, 2]) await startSide(group, plan, member, liftSubjects[member]!);
+  expect(await (await group.aggregator()).ended).toBe('TaskEnded');
+  const { result } = await openJoin(group);
+  const { values, deviation } = readCapped({ ...plan, recordCap: taskOf(group).plan!.recordCap }, result)!;
+  expect(Math.abs(values[0]! - 500)).toBeLessThan(6 * deviation);
 });
 
 test('J4: a replay finds out a joiner that committed to another result', async () => {

@@ -1,6 +1,7 @@
 /** For tests: a join of a brand and two retailers, dispatched by the real rules. */
 import type { Digest } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
+import { outputLength } from '@scs/protocol/plan';
 import { encodeSqlPlan, formatDay, outputSize, unitsOf, type JoinPlan } from '@scs/protocol/sql';
 import { decodeTaskResult, envelopeAad, resultBlobName, type TaskResult } from '@scs/protocol/task';
 import { enterprises, vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -10,6 +11,7 @@ import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import type { World } from '@scs/protocol/testing/world.ts';
 import { open, unpackSealed } from '@scs/proto';
+import { joinPlanOf } from '../join/side.ts';
 import { TestGroup } from './group.ts';
 import { rowsOf, type TestSubject } from './join-rows.ts';
 
@@ -49,19 +51,21 @@ export const startSide = (
 ): ReturnType<TestGroup['slice']> => {
   const { vault, domain } = joinedVaults[member]!;
   group.vaults.get(vault)!.files ??= { snapshot: Uint8Array.of(1), eligible: subjects.map((_, i) => i + 1) };
-  const cells = Array.from({ length: outputSize(plan) }, () => 0n);
+  const cells = Array.from({ length: outputLength(group.world.task(group.uid).plan!) }, () => 0n);
   return group.slice(vault, { role, cells: () => cells, features: rowsOf(resolvedJoin(plan), domain, subjects) });
 };
 
-/** The submitter's result, and its numbers without the noise that the Vaults have stored. */
+/** The submitter's result, and its sums without the noise that the Vaults have stored. */
 export const openJoin = async (group: TestGroup): Promise<{ result: TaskResult; exact: (bigint | null)[] }> => {
-  const { sealedResult, envelope } = group.world.task(group.uid);
+  const { sealedResult, envelope, plan } = group.world.task(group.uid);
   const sealed = unpackSealed(group.masters.blobs.get(resultBlobName(sealedResult as Digest<'blob'>))!);
   const result = decodeTaskResult(
     await open(group.resultKey.privateKey, 'task-result', sealed, envelopeAad(envelope!)),
   );
   const noises = [...group.vaults.values()].map(({ stored }) => stored!.output.cells);
-  const exact = result.numbers!.map((sum, i) => sum && noises.reduce((left, noise) => left - noise[i]!, sum));
+  const exact = result
+    .numbers!.slice(0, outputSize(joinPlanOf(plan!)))
+    .map((sum, i) => sum && noises.reduce((left, noise) => left - noise[i]!, sum));
   return { result, exact };
 };
 

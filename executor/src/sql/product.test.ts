@@ -85,5 +85,5 @@ test.each([
   [140_000, 0],
 ])('B4: each of %i rows of one person meets %i rows', async (rows, met) => {
   const outcome = await run(DIFFERENT, await filesOf([rows]), 512);
-  expect(outcome.ok && Math.round((128 * Number(outcome.value.cells.at(-1))) / 2 ** 24)).toBe(met);
+  expect(outcome.ok && Math.round((128 * Number(outcome.value.cells.at(-2))) / 2 ** 24)).toBe(met);
 });

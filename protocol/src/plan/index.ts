@@ -58,7 +58,14 @@ export { Feature, MAX_FEATURES, ModelSpec, TrainedModel } from './models/spec.ts
 export { ModelState, type ModelFinding, type ModelQuality } from './models/state.ts';
 export { roundOf, roundRho, roundSums, trainingStep } from './models/training.ts';
 export { treesOf, type Tree } from './models/trees.ts';
-export { MAX_OUTPUT_VALUES, outputLength, outputParts, vectorOf, type OutputPart } from './output-layout.ts';
+export {
+  MAX_OUTPUT_VALUES,
+  outputLength,
+  outputParts,
+  reportLayoutOf,
+  vectorOf,
+  type OutputPart,
+} from './output-layout.ts';
 export {
   cellsVariance,
   countEpsilon,
@@ -76,11 +83,13 @@ export {
   encodePlan,
   keepsInVault,
   MAX_CELLS,
+  RECORD_CAP,
   reportOf,
   linkedSources,
   tablesLinked,
   tablesRead,
   tablesUsed,
+  withRecordCap,
   Plan,
   planDigest,
   PlanMeasure,

@@ -4,13 +4,23 @@
  * the plan alone. Outputs of several Vaults are added element by element.
  */
 import { MAX_SQL_OUTPUT_VALUES, outputVectors } from '../sql/layout.ts';
+import type { NoisedPlan } from '../sql/mechanism.ts';
 import type { PlanVector } from './compute-plan.ts';
 import { reportOf, type Plan, type PlanMeasure } from './plan.ts';
 
-/** The most numbers in one output. The pairs of 100 items in a round of training fit, too. */
-export const MAX_OUTPUT_VALUES = MAX_SQL_OUTPUT_VALUES;
+/**
+ * The most numbers in one output: a report's, and its count of capped people. The pairs of 100
+ * items in a round of training fit, too.
+ */
+export const MAX_OUTPUT_VALUES = MAX_SQL_OUTPUT_VALUES + 1;
 
-type Shape = Pick<Plan, 'group' | 'measures' | 'compute' | 'sql'>;
+type Shape = Pick<Plan, 'group' | 'measures' | 'compute' | 'sql' | 'recordCap'>;
+
+/** Returns the plan's report with all that decides the layout and the noise of its output. */
+export const reportLayoutOf = (plan: Pick<Plan, 'sql' | 'recordCap'>): NoisedPlan | undefined => {
+  const report = reportOf(plan);
+  return report && { ...report, recordCap: plan.recordCap };
+};
 
 export const vectorOf = ({ compute }: Pick<Plan, 'compute'>): PlanVector | undefined =>
   compute?.output.kind === 'vector' ? compute.output : undefined;
@@ -29,7 +39,7 @@ const widthOf = (measure: PlanMeasure): number => (measure.kind === 'quantile' ?
 
 /** Returns the parts in output order, counts first. A round of training has only its vector. */
 export const outputParts = (plan: Shape): readonly OutputPart[] => {
-  const report = reportOf(plan);
+  const report = reportLayoutOf(plan);
   if (report) return outputVectors(report).map(({ offset, size }) => ({ offset, width: 1, length: size }));
   const { group, measures = [] } = plan;
   const vector = vectorOf(plan);

@@ -13,14 +13,14 @@
 import { addSqlNoise } from '../sql/mechanism.ts';
 import { rhoOfEpsilon, type MicroEpsilon, type MicroRho } from '../core/amounts.ts';
 import { discreteLaplace, queryScale, type Scale } from '../privacy/laplace.ts';
-import { outputParts, vectorOf, type OutputPart } from './output-layout.ts';
+import { outputParts, reportLayoutOf, vectorOf, type OutputPart } from './output-layout.ts';
 import { hasThreshold, type PlanVector } from './compute-plan.ts';
-import { reportOf, type Plan, type PlanMeasure } from './plan.ts';
+import type { Plan, PlanMeasure } from './plan.ts';
 import { sumScale } from '../privacy/laplace.ts';
 import { gaussianVariance, integerSqrt, noiseVector, type Variance } from '../privacy/gaussian.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
 
-type Noised = Pick<Plan, 'group' | 'measures' | 'cellsPerSubject' | 'epsilon' | 'compute' | 'sql'>;
+type Noised = Pick<Plan, 'group' | 'measures' | 'cellsPerSubject' | 'epsilon' | 'compute' | 'sql' | 'recordCap'>;
 
 /**
  * Epsilon of the counts and of each measure or vector, in millionths: equal shares, rounded down.
@@ -93,7 +93,7 @@ export const noiseOutput = (seed: Uint8Array, exact: readonly bigint[], plan: No
   const parts = outputParts(plan);
   const last = parts.at(-1)!;
   if (exact.length !== last.offset + last.length) throw new RangeError('not the numbers of the plan');
-  const report = reportOf(plan);
+  const report = reportLayoutOf(plan);
   if (report) return addSqlNoise(seed, exact, report, rhoOfEpsilon(plan.epsilon));
   return parts.flatMap((part) => noisePart(seed, exact.slice(part.offset, part.offset + part.length), part, plan));
 };

@@ -117,6 +117,10 @@ export const Plan = z.strictObject({
 export type Plan = z.infer<typeof Plan>;
 export type PlanMeasure = z.infer<typeof PlanMeasure>;
 
+/** Another number would need another version of the protocol. */
+export const RECORD_CAP = 100_000;
+export const withRecordCap = (plan: Plan): Plan => ({ ...plan, recordCap: RECORD_CAP });
+
 /** Returns the plan's SQL if its statements make the output. */
 export const reportOf = ({ sql }: Pick<Plan, 'sql'>): ResolvedSql | ResolvedJoin | undefined =>
   sql && !givesRows(sql) ? sql : undefined;

@@ -15,9 +15,9 @@ import { fastGaussian } from '../privacy/fast-gaussian.ts';
 import { gaussianVariance, type Variance } from '../privacy/gaussian.ts';
 import { ceilDivide } from '../privacy/interval-arithmetic.ts';
 import { noisedVectors } from '../sql/mechanism.ts';
-import { outputLength, outputParts } from './output-layout.ts';
+import { outputLength, outputParts, reportLayoutOf } from './output-layout.ts';
 import { cellsVariance, countEpsilon, epsilonShare, measureBound, noiseOutput } from './output-noise.ts';
-import { reportOf, type Plan } from './plan.ts';
+import type { Plan } from './plan.ts';
 
 export const MIN_SHARE_VARIANCE = 1n << 12n;
 /** A result holds the bits that rounding dropped in two bytes a number. */
@@ -36,7 +36,7 @@ export interface SharedRun extends Run {
 }
 
 const wholeVariances = (plan: Plan): readonly (Run & { readonly variance: Variance })[] => {
-  const report = reportOf(plan);
+  const report = reportLayoutOf(plan);
   if (report)
     return noisedVectors(report, rhoOfEpsilon(plan.epsilon)).map(({ offset, size, variance }) => ({
       offset,

@@ -3,7 +3,7 @@
  * use floats. A client needs to know neither the layout nor the units of the output.
  */
 import { rhoOfEpsilon } from '../core/amounts.ts';
-import { noisedVectors, type NoisedPlan } from './mechanism.ts';
+import { noisedVectors, type NoisedPlan, type NoisedVector } from './mechanism.ts';
 
 export interface Estimate {
   /**
@@ -32,21 +32,27 @@ export interface SqlOutput {
   readonly numbers?: readonly (bigint | null)[];
 }
 
-export const readAnswers = (
-  plan: NoisedPlan,
-  { epsilon, vaults, numbers = [] }: SqlOutput,
-): readonly StatementAnswer[] => {
-  const vectors = noisedVectors(plan, rhoOfEpsilon(epsilon));
+const estimateOf = (
+  { offset, size, shift, variance }: NoisedVector,
+  { vaults, numbers = [] }: SqlOutput,
+): Estimate => ({
+  values: numbers.slice(offset, offset + size).map((value) => (value === null ? null : Number(value) / 2 ** shift)),
+  deviation: Math.sqrt(vaults * Number(variance)) / 2 ** shift,
+});
+
+/** The people who had more records than the cap, if the plan has one. */
+export const readCapped = (plan: NoisedPlan, output: SqlOutput): Estimate | undefined => {
+  const vector = noisedVectors(plan, rhoOfEpsilon(output.epsilon)).find(({ kind }) => kind === 'capped');
+  return vector && estimateOf(vector, output);
+};
+
+export const readAnswers = (plan: NoisedPlan, output: SqlOutput): readonly StatementAnswer[] => {
+  const vectors = noisedVectors(plan, rhoOfEpsilon(output.epsilon));
   return plan.statements.map((_, index) => {
     const estimates = (wanted: string): Estimate[] =>
       vectors
         .filter(({ statement, kind }) => statement === index && kind === wanted)
-        .map(({ offset, size, shift, variance }) => ({
-          values: numbers
-            .slice(offset, offset + size)
-            .map((value) => (value === null ? null : Number(value) / 2 ** shift)),
-          deviation: Math.sqrt(vaults * Number(variance)) / 2 ** shift,
-        }));
+        .map((vector) => estimateOf(vector, output));
     const [clipped] = estimates('clipped');
     return {
       sums: estimates('sum'),

@@ -1,7 +1,7 @@
 /**
  * The typed plan of a SQL report: its schema, its checks, and the layout and noise of its output.
  */
-export { readAnswers, type Estimate, type StatementAnswer } from './answer.ts';
+export { readAnswers, readCapped, type Estimate, type StatementAnswer } from './answer.ts';
 export { checkBudget, checkPlan, checkRowsPlan } from './check.ts';
 export {
   compareTexts,

@@ -3,7 +3,7 @@
  * statement of sums has its sums in order and then its counts of people scaled down, and last any
  * count of those clipped. One of norms has its histograms. A sum goes cell by cell, with a
  * histogram's bins inside each cell. Cells are in row-major order: the last dimension changes
- * fastest.
+ * fastest. Under a record cap, the count of people above it follows the last statement.
  */
 import { bitCount, isKeyBits } from './key-search.ts';
 import type { Contribution, SqlPlan, Statement, SumsStatement } from './plan.ts';
@@ -11,10 +11,16 @@ import type { Contribution, SqlPlan, Statement, SumsStatement } from './plan.ts'
 /** A sealed result with its proof must fit into a ConfigMap. */
 export const MAX_SQL_OUTPUT_VALUES = 8192;
 
+export interface ReportLayout extends Pick<SqlPlan, 'statements'> {
+  /** The masters set it, so a signed plan has none. */
+  readonly recordCap?: number | undefined;
+}
+
 /** A run of numbers with a bound, a weight and noise of its own. */
 export interface OutputVector {
+  /** It is -1 for the count of capped people. */
   readonly statement: number;
-  readonly kind: 'sum' | 'scaledDown' | 'clipped' | 'lengths';
+  readonly kind: 'sum' | 'scaledDown' | 'clipped' | 'lengths' | 'capped';
   /** Its index in the statement's list of that kind. */
   readonly index: number;
   readonly offset: number;
@@ -50,6 +56,8 @@ export const clippedCounts = ({ statements }: Pick<SqlPlan, 'statements'>): Sums
     return [{ kind: 'sums' as const, input, dimensions: [], sums, scaledDown: [] }];
   });
 
+const PEOPLE_COUNT = { size: 1, length: '1', signed: false };
+
 const vectorsOf = (statement: Statement): Omit<OutputVector, 'statement' | 'offset'>[] => {
   if (statement.kind === 'lengths')
     return statement.histograms.map(({ edges, weight }, index) => ({
@@ -61,7 +69,6 @@ const vectorsOf = (statement: Statement): Omit<OutputVector, 'statement' | 'offs
       weight,
     }));
   const cells = cellCount(statement);
-  const ofPeople = { size: 1, length: '1', signed: false };
   return [
     ...statement.sums.map(({ of, length, weight }, index) => ({
       kind: 'sum' as const,
@@ -71,14 +78,19 @@ const vectorsOf = (statement: Statement): Omit<OutputVector, 'statement' | 'offs
       signed: isSigned(of),
       weight,
     })),
-    ...statement.scaledDown.map(({ weight }, index) => ({ kind: 'scaledDown' as const, index, weight, ...ofPeople })),
+    ...statement.scaledDown.map(({ weight }, index) => ({
+      kind: 'scaledDown' as const,
+      index,
+      weight,
+      ...PEOPLE_COUNT,
+    })),
     ...(statement.clipped
-      ? [{ kind: 'clipped' as const, index: 0, weight: statement.clipped.weight, ...ofPeople }]
+      ? [{ kind: 'clipped' as const, index: 0, weight: statement.clipped.weight, ...PEOPLE_COUNT }]
       : []),
   ];
 };
 
-export const outputVectors = ({ statements }: Pick<SqlPlan, 'statements'>): readonly OutputVector[] => {
+export const outputVectors = ({ statements, recordCap }: ReportLayout): readonly OutputVector[] => {
   const vectors: OutputVector[] = [];
   let offset = 0;
   for (const [index, statement] of statements.entries())
@@ -86,8 +98,8 @@ export const outputVectors = ({ statements }: Pick<SqlPlan, 'statements'>): read
       vectors.push({ ...vector, statement: index, offset });
       offset += vector.size;
     }
+  if (recordCap) vectors.push({ kind: 'capped', statement: -1, index: 0, offset, weight: 0, ...PEOPLE_COUNT });
   return vectors;
 };
 
-export const outputSize = (plan: Pick<SqlPlan, 'statements'>): number =>
-  outputVectors(plan).reduce((sum, { size }) => sum + size, 0);
+export const outputSize = (plan: ReportLayout): number => outputVectors(plan).reduce((sum, { size }) => sum + size, 0);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, planOf, scan, sum } from '../testing/sql.ts';
-import { readAnswers } from './answer.ts';
+import { readAnswers, readCapped } from './answer.ts';
 import { addSqlNoise, noisedVectors, suppressCells, unitsOf } from './mechanism.ts';
 
 const spend = { fn: 'sum', value: column('spend') } as const;
@@ -45,6 +45,17 @@ test('B6, B7: the noise is the same for a seed, and has the deviation that the a
   ]);
   for (const { values, deviation } of sums)
     expect(Math.hypot(...values.map(Number)) / Math.sqrt(values.length) / deviation).toBeCloseTo(1, 0.7);
+});
+
+test('B4, B7: the count of capped people costs them the rho of the task, and changes no other number', () => {
+  const plan = planOf([scan('spend')], cells(2), [sum(spend, '2500', { weight: 3 })]);
+  const capped = { ...plan, recordCap: 10 };
+  const numbers = addSqlNoise(seed, [0n, 0n, 0n, 0n, 0n], capped, 125_000n);
+  expect(numbers.slice(0, -1)).toEqual(addSqlNoise(seed, [0n, 0n, 0n, 0n], plan, 125_000n));
+  expect(numbers[4]).not.toBe(0n);
+  expect(suppressCells(capped, numbers, 1000n)).toEqual([null, null, null, null, numbers[4]]);
+  const output = { epsilon: 500_000n, vaults: 1, numbers };
+  expect([readCapped(capped, output)?.deviation, readCapped(plan, output)]).toEqual([2, undefined]);
 });
 
 test('B7: the sampler takes the smallest share of rho with the longest bound', () => {

@@ -2,13 +2,15 @@
  * The Gaussian mechanism of a report (rules B6, B7, S5). A vector that one person moves by at most
  * L, with discrete Gaussian noise of variance L^2 / (2 rho), costs rho in zCDP (Canonne, Kamath and
  * Steinke 2020, theorem 14). The vectors' shares of rho add up to the task's.
+ *
+ * A person above the record cap moves only the count of such people, and nobody else moves that
+ * count. So it takes all of rho once more, by parallel composition (ADR 0131).
  */
 import { ceilDivide } from '../privacy/interval-arithmetic.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
 import { DECIMAL_ONE, parseDecimal } from './constants.ts';
 import type { JoinPlan } from './join/plan.ts';
-import { cellCount, outputVectors, type OutputVector } from './layout.ts';
-import type { SqlPlan } from './plan.ts';
+import { cellCount, outputVectors, type OutputVector, type ReportLayout } from './layout.ts';
 
 /** A vector's bound is between 2^24 and 2^25 of its units. */
 const BOUND_BITS = 24;
@@ -35,7 +37,7 @@ export interface NoisedVector extends OutputVector, Units {
 }
 
 /** A plan, as far as its noise follows from it. A join must keep its `sides`. */
-export type NoisedPlan = Pick<SqlPlan, 'statements'> | Pick<JoinPlan, 'statements' | 'sides'>;
+export type NoisedPlan = ReportLayout | Pick<JoinPlan, 'statements' | 'sides'>;
 
 /**
  * The square of the sensitivity in a join, over that of the bound. A subject who leaves one Vault
@@ -51,7 +53,8 @@ export const noisedVectors = (plan: NoisedPlan, microRho: bigint): readonly Nois
   return vectors.map((vector) => {
     const units = unitsOf(vector.length);
     const squaredSensitivity = units.bound ** 2n * BigInt('sides' in plan ? replacementFactor(vector) : 1);
-    const variance = ceilDivide(squaredSensitivity * 1_000_000n * weights, 2n * microRho * BigInt(vector.weight));
+    const weight = vector.kind === 'capped' ? weights : BigInt(vector.weight);
+    const variance = ceilDivide(squaredSensitivity * 1_000_000n * weights, 2n * microRho * weight);
     return { ...vector, ...units, variance };
   });
 };
@@ -65,11 +68,7 @@ export const addSqlNoise = (seed: Uint8Array, exact: readonly bigint[], plan: No
   );
 
 /** Hides all numbers of each cell whose noised count of people is below `threshold` (rule S5). */
-export const suppressCells = (
-  plan: Pick<SqlPlan, 'statements'>,
-  numbers: readonly bigint[],
-  threshold: bigint,
-): (bigint | null)[] => {
+export const suppressCells = (plan: ReportLayout, numbers: readonly bigint[], threshold: bigint): (bigint | null)[] => {
   const vectors = outputVectors(plan);
   return vectors.flatMap(({ kind, statement, offset, size }) => {
     const values = numbers.slice(offset, offset + size);

@@ -98,7 +98,7 @@ export const SliceOutput = z.strictObject({
    * Set for a masked task, whose commitment is an additive curve point rather than a digest (M3).
    */
   additive: z.literal(true).exactOptional(),
-  /** In a join, the digest of the rows before their pseudonyms. The cells are then noise alone. */
+  /** In a join, the digest of the rows before their pseudonyms. The cells then hold no sums. */
   rows: digestHex.exactOptional(),
 });
 export type SliceOutput = z.infer<typeof SliceOutput>;

@@ -1,4 +1,5 @@
 /** Pools the stored rows of all Vaults as views of DuckDB. No list or range applies to them. */
+import { RECORD_CAP } from '@scs/protocol/plan';
 import { matchingVaults } from '@scs/protocol/resources';
 import type { ColumnType, TableColumn } from '@scs/protocol/sql';
 import { formatNumber } from '@scs/client/sql';
@@ -77,6 +78,17 @@ const causesIn = async (sql: Sql, { table, rows, columns }: PooledRead): Promise
   return found;
 };
 
+const capCause = async (sql: Sql, reads: readonly PooledRead[]): Promise<string[]> => {
+  const tables = new Set(reads.filter(({ table }) => !table.withoutPeople).map(({ rows }) => rows));
+  const records = Array.from(tables, (rows) => `SELECT vault, subject FROM (${rows})`).join(' UNION ALL ');
+  const count = await countOf(
+    sql,
+    `SELECT 1 FROM (${records}) GROUP BY vault, subject HAVING count(subject) > ${RECORD_CAP}`,
+  );
+  const cause = `SCS leaves out each person above the record cap of ${formatNumber(RECORD_CAP)}, here ${formatNumber(count)}.`;
+  return count > 0 ? [cause] : [];
+};
+
 const pooledTable = (
   read: PooledRead,
   { needsColumn, text }: PlainStatement,
@@ -120,7 +132,7 @@ export const poolOf = async (sql: Sql, statement: PlainStatement, stored: readon
   const causes = async (): Promise<string[]> => {
     const found = shared.map((name) => `People share values of ${name}, but as a key it belongs to one person.`);
     for (const read of reads) found.push(...(await causesIn(sql, read)));
-    return [...new Set(found)];
+    return [...(await capCause(sql, reads)), ...new Set(found)];
   };
   const rows = await countOf(sql, reads.map((read) => `SELECT 1 FROM (${read.rows})`).join(' UNION ALL '));
   return { tables: reads.map((read) => pooledTable(read, statement, ofSite)), rows, causes };

@@ -138,7 +138,7 @@ const coversNoiseOnly = ({ measures }: PrintableColumn, estimated: readonly Esti
     ),
   );
 
-const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefined => {
+export const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefined => {
   const [most] = counts.flatMap((count) => count ?? []).toSorted((a, b) => b.values[0]! - a.values[0]!);
   if (!most) return undefined;
   const count = Math.max(0, most.values[0]!);

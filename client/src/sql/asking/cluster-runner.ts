@@ -100,6 +100,7 @@ export const releaseOf = (task: Task, { record, result, histograms }: OpenedProo
     joined: plan.join?.vaults.map(({ vault }) => vault),
     noiseShares: result.noiseShares,
     numbers: result.numbers,
+    recordCap: plan.recordCap,
     histograms,
     threshold: plan.minimumResultCardinality * plan.overlapBound,
   };

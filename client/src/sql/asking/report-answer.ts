@@ -1,5 +1,6 @@
 /** Gathers answered statements and their Tasks into the form that is printed. */
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
+import { cappedPeople } from '../output/capped.ts';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
 import { intervalsCover } from '../output/sampling.ts';
@@ -29,6 +30,7 @@ const printableTask = (release: ReleasedTask, paid: readonly ReleasedTask[]): Pr
     purpose: release.purpose ?? purposeOf(plan),
     stored: !isAmong(release, paid),
     domains: (isJoin(plan) ? plan.sides : [plan]).flatMap(tablesIn),
+    capped: cappedPeople(release),
     join: identifier === undefined ? undefined : { identifier, vaults: joined },
   };
 };

@@ -29,6 +29,8 @@ export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'his
   /** Set on a stored result: the warning that a Vault has announced a later period since. */
   readonly outdated?: string | undefined;
   readonly numbers: readonly (bigint | null)[];
+  /** With a cap, the last number counts the people above it. */
+  readonly recordCap?: number | undefined;
   /** Cells with a noised count of people below this are suppressed. */
   readonly threshold: number;
 }

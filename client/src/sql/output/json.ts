@@ -56,7 +56,7 @@ const statementJson = (table: PrintableTable): Statement => {
 };
 
 const taskJson = (printable: PrintableTask, now: Date): AnsweringTask => {
-  const { task, purpose, stored, epsilon, vaults, chosen, join, coverage, privacyLoss, price } = printable;
+  const { task, purpose, stored, epsilon, vaults, chosen, join, capped, coverage, privacyLoss, price } = printable;
   return {
     name: task,
     purpose,
@@ -66,6 +66,7 @@ const taskJson = (printable: PrintableTask, now: Date): AnsweringTask => {
     vaults,
     chosen,
     ...(join?.vaults && { join: { identifier: join.identifier, vaults: join.vaults } }),
+    ...(capped && { capped: { value: capped.value, ...capped.interval } }),
     coverage,
     privacyLoss,
     price,

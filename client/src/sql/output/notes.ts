@@ -9,6 +9,7 @@ import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
 import { foundKeysIn, OTHER_KEY } from '../found-keys.ts';
+import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
@@ -146,6 +147,7 @@ export const warningsOf = ({ statements }: { readonly statements: readonly Answe
       [coverageWarning(coverage) ?? [], warning ?? [], outdated ?? []].flat(),
     ),
   ),
+  ...releasesOf(statements).flatMap(cappedWarning),
   ...guessedWarning([...new Set(statements.flatMap(guessedIn))]),
 ];
 

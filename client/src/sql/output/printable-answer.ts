@@ -7,13 +7,15 @@ import type { Constant } from '@scs/protocol/sql';
 import type { Statement } from '../../api.ts';
 import type { LookalikeDesign } from '../../fit/model-file.ts';
 import type { TaskFacts } from '../../result/facts.ts';
-import type { StatementResult } from '../answer/result.ts';
+import type { People, StatementResult } from '../answer/result.ts';
 
 export interface PrintableTask extends TaskFacts {
   readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';
   /** True if an earlier question paid for it. */
   readonly stored: boolean;
   readonly domains: readonly string[];
+  /** The people above the record cap, if the Task counted them. */
+  readonly capped?: People | undefined;
   /** Present if it matched people across these Vaults. */
   readonly join?: { readonly identifier: string; readonly vaults: readonly string[] | undefined } | undefined;
 }

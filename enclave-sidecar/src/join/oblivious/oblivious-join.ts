@@ -97,13 +97,14 @@ export class ObliviousJoin implements Disposable {
     for (let batch = starts[0]!; batch < end; batch += BATCH * this.#stride) kernels.run(...this.#steps, batch);
   }
 
-  /** Returns the output's numbers with this noise added. */
+  /** Returns the output's numbers with this noise added. Any numbers beyond them pass through. */
   finish(noise: readonly bigint[]): bigint[] {
     // A broken slice could choose a noise so large that a double would round the others' away.
-    const low = noise.map((number) => BigInt.asIntN(EXACT_BITS, number));
+    const low = noise.slice(0, this.#numbers.length).map((number) => BigInt.asIntN(EXACT_BITS, number));
     this.#numbers.set(low.map(Number));
     this.#kernels.addTotals(0, TOTAL_BYTES * this.#numbers.length, this.#numbers.byteOffset);
-    return Array.from(this.#numbers, (number, i) => BigInt(number) + noise[i]! - low[i]!);
+    const totals = Array.from(this.#numbers, (number, i) => BigInt(number) + noise[i]! - low[i]!);
+    return [...totals, ...noise.slice(totals.length)];
   }
 
   /** A warm pod's process serves other tasks afterwards. */

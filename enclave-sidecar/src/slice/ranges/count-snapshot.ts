@@ -72,7 +72,6 @@ export const countSnapshot = async (counter: RangeCounter, own: Attestation): Pr
 /** Takes the part of every counted subject who is not eligible any more out of the tally (C2). */
 export const subtractRevoked = async (counter: RangeCounter, tally: Tally, eligible: SubjectSet): Promise<void> => {
   const revoked = tally.counted.without(eligible).ids();
-  if (counter.vault.expected.plan.join) return tally.drop(revoked);
   for (let at = 0; at < revoked.length; at += MAX_SUBJECTS_READ)
     tally.subtract(await counter.subjects(revoked.subarray(at, at + MAX_SUBJECTS_READ)));
 };

@@ -9,6 +9,7 @@ import { encodePlan, outputLength, planOfVault } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import { joinRowBytes } from '@scs/protocol/task';
 import { subjectsParquet, type OpenedSegment } from '@scs/proto';
+import { addNumbers } from '../../aggregator/combine.ts';
 import { EnclaveFault } from '../../fault.ts';
 import { fieldCount } from '../../join/side.ts';
 import { parametersOf } from '../../round.ts';
@@ -96,7 +97,8 @@ export class RangeCounter {
     for (let from = 0; from === 0 || from < subjects.length; from += most)
       rounds.push(await this.#run(folder, segments, subjects.subarray(from, from + most), 0));
     const rows = rounds.map(({ features }) => features);
-    return { ...rounds[0]!, subjects, features: rows.length === 1 ? rows[0]! : Buffer.concat(rows) };
+    const cells = addNumbers(rounds.map((round) => round.cells));
+    return { ...rounds[0]!, subjects, cells, features: rows.length === 1 ? rows[0]! : Buffer.concat(rows) };
   }
 
   /** Counts the subjects on their own, from records that the Vault takes out of the snapshot. */
@@ -105,6 +107,7 @@ export class RangeCounter {
     await using folder = await subfolder(this.#folder);
     const path = join(folder.path, '0.parquet');
     await orScratchFull(writeFile(path, records, { mode: 0o400 }));
+    if (this.vault.expected.plan.join) return await this.#joinRows(folder, [{ path }], subjects);
     return await this.#run(folder, [{ path }], subjects, 0);
   }
 

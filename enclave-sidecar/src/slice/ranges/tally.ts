@@ -22,7 +22,7 @@ export interface RangeSum extends ExactSum {
   readonly range: number;
 }
 export interface ExactResult extends Omit<ExactSum, 'subjects'> {
-  /** A join has rows, and its cells are zeros. */
+  /** A join has rows, and its cells are zeros but for the count of capped people. */
   readonly rows?: SubjectRows;
 }
 
@@ -85,12 +85,7 @@ export class Tally {
     this.#apply(sum, -1n);
   }
 
-  /** The subjects of a join add nothing to its cells, so they leave without being counted again. */
-  drop(subjects: Uint32Array): void {
-    this.#apply({ subjects, cells: this.#cells.map(() => 0n), program: this.#program! }, -1n);
-  }
-
-  #apply({ subjects, cells, program }: Omit<ExactSum, 'audience' | 'features'>, sign: bigint): void {
+  #apply({ subjects, cells, program }: ExactSum, sign: bigint): void {
     if (cells.length !== this.#cells.length) throw unfit('has another number of cells than the plan');
     if (program !== (this.#program ??= program)) throw unfit('is of another executor than the others');
     const needed = ((subjects.at(-1) ?? 0) >>> 3) + 1;

@@ -4,7 +4,7 @@
  */
 import { economyOf } from '../../economy/parameters.ts';
 import { featuresOf, MAX_KEPT_VALUES, type PlanCompute, type PlanProgram } from '../../plan/compute-plan.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { withRecordCap, type Plan } from '../../plan/plan.ts';
 import { withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { programMs } from '../../plan/programs/limits.ts';
@@ -84,5 +84,7 @@ export const withPriceFactor = (plan: Plan): Plan => {
 };
 
 /** Adds what the masters add to a resolved plan, so that it can be compared with theirs. */
-export const asCertified = (own: Plan, certified: Plan | undefined): Plan =>
-  withSharedNoise(certified?.priceFactor ? withPriceFactor(own) : own, certified?.sharedNoise);
+export const asCertified = (own: Plan, certified: Plan | undefined): Plan => {
+  const priced = certified?.priceFactor ? withPriceFactor(own) : own;
+  return withSharedNoise(certified?.recordCap ? withRecordCap(priced) : priced, certified?.sharedNoise);
+};

@@ -61,10 +61,15 @@ test('X4: version 4 neither prices nor refuses a plan by its cost', () => {
   expect(ended(4, dividing(30)).charge).toBe(ended(4, dividing(1)).charge);
 });
 
-test.each([4, 5])('S6: a Vault arrives at the certified plan of version %i, and at no other factor', (version) => {
-  const { spec, plan } = ended(version, dividing(5));
-  const resolution = resolveTerms(spec, catalogue, aPolicy(), 0);
-  if (!resolution.ok) throw new Error(explain(resolution.rejection));
-  expect(encodePlan(asCertified(resolution.value.plan, plan))).toEqual(encodePlan(plan!));
-  expect(asCertified(resolution.value.plan, { ...plan!, priceFactor: 9 }).priceFactor).toBe(3);
-});
+test.each([4, 5, 6])(
+  'S6: a Vault arrives at the certified plan of version %i, and at no other factor or cap',
+  (version) => {
+    const { spec, plan } = ended(version, dividing(5));
+    const resolution = resolveTerms(spec, catalogue, aPolicy(), 0);
+    if (!resolution.ok) throw new Error(explain(resolution.rejection));
+    expect(encodePlan(asCertified(resolution.value.plan, plan))).toEqual(encodePlan(plan!));
+    expect(asCertified(resolution.value.plan, { ...plan!, priceFactor: 9 }).priceFactor).toBe(3);
+    expect(plan!.recordCap).toBe(version === 6 ? 100_000 : undefined);
+    expect(asCertified(resolution.value.plan, { ...plan!, recordCap: 9 }).recordCap).toBe(100_000);
+  },
+);

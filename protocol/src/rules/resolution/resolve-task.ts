@@ -2,7 +2,7 @@
  * Applies `task.resolve` (rules S6, B2, K1). It builds the plan, selects the Vaults, reserves their
  * budget and checks the upper quote, or rejects the task.
  */
-import type { Plan } from '../../plan/plan.ts';
+import { withRecordCap, type Plan } from '../../plan/plan.ts';
 import { sharedNoiseOf, sharesNoise, withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
@@ -99,7 +99,8 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   const pricesCost = has(draft, 'dearPlans');
   const tooDear = pricesCost ? costRejection(resolution.value.plan) : undefined;
   if (tooDear) return end(draft, task, tooDear, ctx);
-  const plan = pricesCost ? withPriceFactor(resolution.value.plan) : resolution.value.plan;
+  const priced = pricesCost ? withPriceFactor(resolution.value.plan) : resolution.value.plan;
+  const plan = has(draft, 'recordCap') ? withRecordCap(priced) : priced;
   const selection = plan.join
     ? selectJoinedVaults(draft, task, { ...plan, join: plan.join }, policy)
     : selectVaults(draft, task, plan, policy);

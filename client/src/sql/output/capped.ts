@@ -1,0 +1,23 @@
+/** The people whom a Task left out, because they had more records than the cap (rule B4). */
+import { noiseDraws } from '@scs/protocol/plan';
+import { readCapped, type Estimate } from '@scs/protocol/sql';
+import { mostPeople, type People } from '../answer/result.ts';
+import type { ReleasedTask } from '../asking/runner.ts';
+import { peopleText } from './scaling-notes.ts';
+import { formatNumber } from './values.ts';
+
+/** Noise alone passes so many standard deviations in one Task of a billion. */
+const CLEAR_DEVIATIONS = 6;
+
+const countIn = (release: ReleasedTask): Estimate | undefined =>
+  readCapped({ ...release.plan, recordCap: release.recordCap }, { ...release, vaults: noiseDraws(release) });
+
+export const cappedPeople = (release: ReleasedTask): People | undefined => mostPeople([countIn(release)]);
+
+export const cappedWarning = (release: ReleasedTask): string[] => {
+  const count = countIn(release);
+  if (!count || count.values[0]! <= CLEAR_DEVIATIONS * count.deviation) return [];
+  return [
+    `${peopleText(cappedPeople(release)!)} are left out, because each has more than ${formatNumber(release.recordCap!)} records in the tables read. The intervals leave out that bias. Ask the Vaults' owners whether one ID stands for many people.`,
+  ];
+};
