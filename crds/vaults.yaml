@@ -315,7 +315,7 @@ spec:
                   description: Public size band (price, K1); never depends on who matched.
                   format: int64
                 period:
-                  description: The days that its records cover. Submitters see it, and answers by date come sooner; nothing checks it.
+                  description: The days that its records cover. Submitters see it, and nothing checks it.
                   type: object
                   properties:
                     first:

@@ -576,9 +576,10 @@ B4:
     not. Subjects without consent or budget are left out silently, and refusals, quotes and dry runs
     follow from public figures alone. One submitter's side may use only its share of a Vault's budget,
     until that budget returns. The executor holds each answer until a time that follows from the
-    plan's worst-case cost, from padded sizes and from the machine's speed. A Vault suspends a
-    submitter whose task fails on its records, or whose tasks overrun their CPU time, until an owner
-    resumes it.
+    plan's counted steps, from padded sizes and from the machine's speed. No value changes those steps
+    or the kernel's memory. A person with more records than a public cap adds nothing, and a report
+    counts such people with noise. A Vault suspends a submitter whose task fails on its records, or
+    whose tasks overrun their CPU time, until an owner resumes it.
   code:
     - protocol/src/rules/budget/odometer.ts#headroomFor
     - vault/src/tasks/task-checks.ts#taskRefusal

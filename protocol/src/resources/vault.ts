@@ -71,7 +71,7 @@ export const VaultSpec = z.object({
   ),
   sizeBand: z.int().min(0).max(31).describe('Public size band (price, K1); never depends on who matched.'),
   period: CoveredPeriod.optional().describe(
-    'The days that its records cover. Submitters see it, and answers by date come sooner; nothing checks it.',
+    'The days that its records cover. Submitters see it, and nothing checks it.',
   ),
   labels: z
     .array(VaultLabel)
