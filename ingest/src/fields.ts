@@ -31,6 +31,8 @@ export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   readonly filter?: { readonly values: readonly string[]; readonly keeps: boolean };
   /** It is part of the table's key, so no row may lack its value. */
   readonly isRequired?: boolean;
+  /** The table's file asks for the column, and the mapping does not name it. */
+  readonly isUnmapped?: boolean;
   /** Its place in the link through which a row finds its person. */
   readonly placeInLink?: number;
   /** The reason why a file may lack the column. */
@@ -207,8 +209,8 @@ export const movesEveryOffset = ({ of, timeZone }: ImportField): boolean =>
 export const isAttribute = ({ kind }: ImportField): boolean =>
   ['string', 'integer', 'boolean', 'date', 'timestamp', 'identifier'].includes(kind);
 /** A column that the mapping does not name may have its attribute's short name or its full one. */
-const namesOf = ({ name, from, optional }: ImportField): readonly string[] =>
-  optional === 'unmapped' && from !== name ? [from, name] : [from];
+const namesOf = ({ name, from, optional, isUnmapped }: ImportField): readonly string[] =>
+  (optional === 'unmapped' || isUnmapped) && from !== name ? [from, name] : [from];
 /** Returns the names of all columns that the fields may read. */
 export const wantedColumns = (fields: readonly ImportField[]): readonly string[] => fields.flatMap(namesOf);
 

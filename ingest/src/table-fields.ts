@@ -35,7 +35,8 @@ export const tableFieldsOf = (
   const [key, link] = [fieldsCalled(domain.key), fieldsCalled(owner?.columns)];
   return plain.flatMap((field): readonly ImportField[] => {
     if ((field.name === 'subject' || field.identifier) && !hasSubject) return [];
-    if (field.name === 'subject' && !isNamed) return [{ ...field, from: domain.subject ?? field.from }];
+    if (field.name === 'subject' && !isNamed)
+      return [{ ...field, from: domain.subject ?? field.from, isUnmapped: true }];
     const needed = { ...field, optional: undefined, isRequired: key.includes(field) };
     if (link.includes(field)) return [{ ...needed, placeInLink: link.indexOf(field) }];
     if (key.includes(field)) return [needed];

@@ -1,5 +1,5 @@
 /** Every example and recipe on all of the demo's records, each beside its truth. */
-import { together } from './installation/scene.ts';
+import { inTurn, together } from './installation/scene.ts';
 import { fullScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
 import { activation } from './scenes/activation.ts';
@@ -12,11 +12,13 @@ import { ownData } from './scenes/own-data.ts';
 import { refusalsScene } from './scenes/refusals.ts';
 import { secrecy } from './scenes/secrecy.ts';
 import { settlement } from './scenes/settlement.ts';
+import { shop } from './scenes/shop.ts';
 import { ownQuestionScene, recipesScene } from './scenes/sql.ts';
 
 useSystem(fullScript);
 
 together('before any task', club, ownData, completeJourney);
+inTurn('before other tasks are planned', shop);
 // The truths are those of the files, so no scenario here may change many records.
 together(
   'questions',

@@ -38,10 +38,12 @@ const useIn = (plan: ReportPlan | RowsPlan, known: readonly Table[], domain: str
       .filter(({ name }) => tablesIn(part).includes(name))
       .flatMap((table) => {
         const held = identifier.filter((name) => table.identifiers?.some((one) => one.name === name));
-        return [...scannedColumns(part, table.name), ...held].map((column) => readOf(table, column));
+        return [...scannedColumns(part, table.name), ...held].flatMap(
+          (column) => table.columns.find(({ name }) => name === column)?.reads ?? readOf(table, column),
+        );
       }),
   );
-  return { tables: parts.flatMap(tablesIn), reads };
+  return { tables: [...parts.flatMap(tablesIn), ...reads.map(({ table }) => table)], reads };
 };
 
 const approvalWarning = ({ vault, rule, statements }: OwnRule, question: Question, now: number): string | undefined => {

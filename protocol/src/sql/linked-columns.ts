@@ -20,11 +20,7 @@ export const isLinkedName = (name: string): boolean => name.includes(STEP);
 /** The snapshot's column for a path. Its name has the form of a field's. */
 export const linkedField = (path: LinkPath): string => `linked.p${digest('link', encodeCanonical(path)).slice(0, 32)}`;
 
-export interface LinkedColumn extends TableColumn {
-  readonly linked: LinkPath;
-  /** Both ends of each link, and the column itself. A Vault's rule must allow them all. */
-  readonly reads: readonly { readonly table: string; readonly column: string }[];
-}
+type LinkedColumn = TableColumn & Required<Pick<TableColumn, 'linked' | 'reads'>>;
 
 const HAS_MATCH: TableColumn = {
   name: '',

@@ -61,6 +61,8 @@ export interface TableColumn {
   readonly unit?: string;
   readonly attribute: QueryAttribute;
   readonly linked?: LinkPath;
+  /** A linked column reads both ends of each link, and its source. A rule must allow them all. */
+  readonly reads?: readonly { readonly table: string; readonly column: string }[];
 }
 
 export interface Table {

@@ -5,9 +5,10 @@ import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { withTableFile } from '@scs/client/tables';
 import { undoImport } from '@scs/vault/internal/import/delivery/undo.ts';
-import { aFolder, copiedIn, openStore } from '@scs/vault/testing/a-store.ts';
+import { importRecords } from '@scs/vault/internal/import/import.ts';
+import { aFolder, copiedIn, openStore, parquetOf } from '@scs/vault/testing/a-store.ts';
 import { aStore } from '@scs/vault/testing/store-for-test.ts';
-import { bring, owners, SHOP } from './shop-vault.ts';
+import { bring, owners, say, SHOP } from './shop-vault.ts';
 
 const CUSTOMERS = new Map(Object.entries({ A: 'ann', B: 'ann', C: 'bob', D: 'cem', E: 'cem' }));
 const aStep = fc.oneof(
@@ -92,4 +93,27 @@ test('orders from before their table had a key are checked when the first lines 
   await bring(store, 'orders', 'A,ann', { whole: true });
   await bring(store, 'line', 'A,1,7,1');
   expect(await owners(store, 'line')).toBe('A:ann');
+});
+
+test("a file that calls its person subject still imports once the table has named the person's column", async () => {
+  const { store } = await aStore(SHOP);
+  const path = await parquetOf(store, "SELECT 'ann' AS subject, 'A' AS order_id");
+  await importRecords(store, 'shop.orders', { path, format: 'parquet' }, () => undefined);
+  expect(await owners(store, 'orders')).toBe('A:ann');
+});
+
+test("an erased person's lines stay out, and come back with the person", async () => {
+  const { store } = await aStore(SHOP);
+  const lines = 'A,1,7,1 A,2,7,1 B,1,7,1 C,1,7,1';
+  await bring(store, 'orders', 'A,ann B,bob');
+  await store.erase('ann');
+  expect((await bring(store, 'line', lines)).unmatched).toMatchObject([{ reason: 'Erased', rows: '2' }]);
+  await bring(store, 'refund', 'C,1');
+  await bring(store, 'orders', 'C,ann');
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['B:bob', '']);
+  await say(store, 'ann', 'granted');
+  await bring(store, 'refund', 'C,1');
+  await bring(store, 'line', lines);
+  for (const rows of ['A,ann B,bob', 'C,ann']) await bring(store, 'orders', rows);
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:ann A:ann B:bob C:ann', 'C:ann']);
 });

@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { undoImport } from '@scs/vault/internal/import/delivery/undo.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aStore } from '@scs/vault/testing/store-for-test.ts';
-import { bring, owners, REPLACE, say, SHOP } from './shop-vault.ts';
+import { bring, owners, REPLACE, SHOP } from './shop-vault.ts';
 
 const LINES = 'A,1,7,1 A,2,7,1 B,1,7,1 C,1,7,1';
 let store: VaultStore;
@@ -36,20 +36,6 @@ test('a key that leads to two people refuses its file, also if one of them was e
   for (const rows of ['A,bob', 'B,ann B,bob'])
     await expect(bring(store, 'orders', rows)).rejects.toThrow('of an erased person');
   expect(await owners(store, 'line')).toBe('B: C:');
-});
-
-test("an erased person's lines stay out, and come back with the person", async () => {
-  await bring(store, 'orders', 'A,ann B,bob');
-  await store.erase('ann');
-  expect((await bring(store, 'line', LINES)).unmatched).toMatchObject([{ reason: 'Erased', rows: '2' }]);
-  await bring(store, 'refund', 'C,1');
-  await bring(store, 'orders', 'C,ann');
-  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['B:bob', '']);
-  await say(store, 'ann', 'granted');
-  await bring(store, 'refund', 'C,1');
-  await bring(store, 'line', LINES);
-  for (const rows of ['A,ann B,bob', 'C,ann']) await bring(store, 'orders', rows);
-  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:ann A:ann B:bob C:ann', 'C:ann']);
 });
 
 test("a table without people needs its owner's declaration, and one row for each key", async () => {

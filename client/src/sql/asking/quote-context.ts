@@ -88,14 +88,19 @@ const MILLION = 1_000_000;
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
 export const domainObject = ({ name }: Pick<Table, 'name'>): string => name.replaceAll('_', '-');
 
-/** The slots of each table. Those of several begin with one list of all their Vaults. */
+/** The slots of each table, also of linked ones. Several begin with one list of all Vaults. */
 export const slotsOf = async (
   tables: readonly Table[],
   kube: PublishedOffers | undefined,
 ): Promise<(readonly PublishedSlot[])[]> => {
-  const slots = await Promise.all(tables.map(async (table) => (await kube?.vaultSlots(domainObject(table))) ?? []));
+  const linked = tables.flatMap(({ columns }) => columns.flatMap(({ reads = [] }) => reads.map(({ table }) => table)));
+  const names = [...new Set([...tables.map(({ name }) => name), ...linked])];
+  const slots = await Promise.all(names.map(async (name) => (await kube?.vaultSlots(domainObject({ name }))) ?? []));
   if (slots.length === 1) return slots;
-  const serving = slots.flat().filter(({ sizeBand }) => sizeBand !== undefined);
+  const serving = slots
+    .slice(0, tables.length)
+    .flat()
+    .filter(({ sizeBand }) => sizeBand !== undefined);
   return [[...new Map(serving.map((slot) => [slot.vault, slot])).values()], ...slots];
 };
 

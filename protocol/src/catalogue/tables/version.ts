@@ -1,4 +1,4 @@
-/** Finds what a release can't read, and so no genesis or block of its version may hold (rule X4). */
+/** Finds what a release can't read, and so no genesis or block of its version may hold (X4). */
 import {
   isTableRule,
   type CanonicalAttribute,

@@ -259,7 +259,6 @@ export const markJournalLost = async (sql: Sql): Promise<void> => {
 export const isJournalLost = async (sql: Sql): Promise<boolean> =>
   (await sql.rows("SELECT 1 FROM meta WHERE key = 'journal/lost'")).length > 0;
 
-/** What a replay needs to know of the Vault's records. */
 export interface ReplayedRecords {
   /** The tables beside the records from which an erasure deletes. */
   readonly tables: readonly string[];
