@@ -42,6 +42,8 @@ const STEP_NS: Readonly<Record<TextStep[0], number>> = {
   lower: 3_000,
   upper: 3_000,
   trim: 1_500,
+  split_part: 4_000,
+  replace: 4_500,
   substring: 1_700,
   right: 1_200,
 };

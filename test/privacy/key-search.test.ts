@@ -27,15 +27,17 @@ beforeAll(async () => {
 });
 afterAll(() => ending.dispose());
 
-const resolved = (of: KeyBits, length = '1', cells: Parameters<typeof planOf>[1] = []) => {
+const resolved = (of: KeyBits, length = '1', cells: Parameters<typeof planOf>[1] = [], version?: number) => {
   const plan = {
     ...planOf([scan('code', 'ward', 'cost')], cells, [sum(of, length, { weight: 1000 })]),
     domain: DIAGNOSIS,
   };
-  return resolveTerms(aTask().sql(plan).signed(genesis).spec, catalogue, genesis.policy, 0);
+  return resolveTerms(aTask().sql(plan).signed(genesis).spec, catalogue, genesis.policy, 0, undefined, version);
 };
 
 const code = column('code');
+const literal = (value: string): Expression => ({ op: 'constant', type: 'text', value });
+const firstWord = call('splitPart', code, literal(' '), integer(1));
 const fingerprints = ['hers alone', '', LONG, ...MANY.slice(0, 60)]
   .map((text) => fingerprintOf(Buffer.from(text)))
   .toSorted((a, b) => a - b);
@@ -46,6 +48,7 @@ test.each<[string, KeyBits, string]>([
   ['a sketch of one bucket', sketch(code, 1), '1'],
   ['a sketch of a prefix, under a higher bound', sketch(call('substring', code, integer(1), integer(6)), 7), '2.5'],
   ['a sketch of a computed text', sketch(call('least', code, call('upper', code)), 2), '0.001'],
+  ['a sketch of a part', sketch(firstWord, 7), '1'],
   ['a spelling', { fn: 'spelling', value: code, fingerprints }, '1'],
 ])('B7: %s costs Ann no more than its charge', async (_, of, length) => {
   const outcome = resolved(of, length);
@@ -68,6 +71,10 @@ test.each<[string, ReturnType<typeof resolved>]>([
   ['ascending order', resolved({ fn: 'spelling', value: code, fingerprints: [2, 2] })],
   ['one byte at least', resolved({ fn: 'spelling', value: code, fingerprints: [0] })],
   ['sum of one cell', resolved(sketch(code, 3), '1', [{ value: column('ward'), cells: ['east'] }])],
+  ['not a plan in canonical JSON', resolved(sketch(firstWord, 3), '1', [], 5)],
+  ['these constants', resolved(sketch(call('splitPart', code, literal(''), integer(1)), 3))],
+  ['these constants', resolved(sketch(call('replace', code, literal('a'), literal('aa')), 3))],
+  ['these constants', resolved(sketch(call('replace', code, literal('a'), code), 3))],
   ['a task has 8192', resolved(sketch(code, 205))],
 ])('the masters refuse a search with "%s"', (problem, outcome) =>
   expect(JSON.stringify(outcome.ok || outcome.rejection)).toContain(problem),

@@ -5,7 +5,10 @@
 import type { Width } from './memory.ts';
 
 /** A function from text to text, with its constants. */
-export type TextStep = readonly [name: 'lower' | 'upper' | 'trim' | 'substring' | 'right', ...counts: number[]];
+export type TextStep = readonly [
+  name: 'lower' | 'upper' | 'trim' | 'substring' | 'right' | 'split_part' | 'replace',
+  ...constants: (number | string)[],
+];
 
 /** A number that a text or a key is turned into. */
 export type TextView =

@@ -18,8 +18,16 @@ export const RANKED_BYTES = { text: 4 * MAX_TEXT_CHARACTERS, key: ORDERED_KEY_BY
 
 const MAX_BIGINT = 2n ** 63n - 1n;
 
+/** A text is written in hexadecimal, so nothing of a plan reaches the SQL as it is. */
+const constantSql = (value: number | string): string =>
+  typeof value === 'number' ? String(value) : `decode(unhex('${Buffer.from(value).toString('hex')}'))`;
+
 export const withSteps = (text: string, steps: readonly TextStep[]): string =>
-  steps.reduce((sql, [name, ...counts]) => `${name}(${[sql, ...(name === 'trim' ? ["' '"] : counts)].join()})`, text);
+  steps.reduce(
+    (sql, [name, ...constants]) =>
+      `${name}(${[sql, ...(name === 'trim' ? ["' '"] : constants.map(constantSql))].join()})`,
+    text,
+  );
 
 /** Every character is written as its number, so nothing of a plan reaches the SQL as it is. */
 const regexOf = (part: PatternPart): string => {

@@ -75,7 +75,7 @@ type Compile = (args: readonly Value[]) => Value;
 const ofText =
   (name: TextStep[0]): Compile =>
   ([text, ...constants]) => {
-    const step: TextStep = [name, ...constants.map(({ low }) => Number(low))];
+    const step: TextStep = [name, ...constants.map(({ low, texts }) => texts?.[0] ?? Number(low))];
     const { person, origins } = text!.open!;
     return { ...text!, open: { person, origins: origins.map(({ of, steps }) => ({ of, steps: [...steps, step] })) } };
   };
@@ -86,6 +86,8 @@ export const TEXT_FUNCTIONS: Readonly<Record<TextFunction, Compile>> = {
   trim: ofText('trim'),
   substring: ofText('substring'),
   right: ofText('right'),
+  splitPart: ofText('split_part'),
+  replace: ofText('replace'),
   length: ([text]) => ({
     type: 'integer',
     ...viewOf(text!, { kind: 'length' }, { low: 0n, high: BigInt(MAX_TEXT_CHARACTERS) }),

@@ -2,6 +2,7 @@
 import { bitCount, type KeyBits } from './key-search.ts';
 import type { Traced } from './lineage.ts';
 import {
+  canSeek,
   floatingPlaces,
   isOpenText,
   MAX_FLOATING_PLACES,
@@ -54,6 +55,14 @@ export const checkKeyBits = (
     throw new PlanError('NotGroupable', `${hidden.name} can't be grouped by; use it in WHERE or FILTER`, path);
 };
 
+const takes = (op: TextFunction, parameters: readonly Traced[]): boolean => {
+  const [first, second] = parameters.map(({ constant }) => constant);
+  if (op === 'like') return typeof first?.value === 'string' && isPattern(first.value);
+  if (op === 'splitPart') return canSeek(first?.value) && isCount(second?.number, 1);
+  if (op === 'replace') return canSeek(first?.value, second?.value ?? null);
+  return parameters.every(({ constant }, i) => isCount(constant?.number, op === 'substring' && i === 0 ? 1 : 0));
+};
+
 /** `result` is the value as any function of these arguments gives it. The types fit already. */
 export const checkTextCall = <Checked extends Text>(
   op: TextFunction,
@@ -64,12 +73,7 @@ export const checkTextCall = <Checked extends Text>(
   // A listed text may have a granularity, and only `in` and `lookup` tell how they cut it.
   if (!text || !isOpen(text) || text.traces.length > 0)
     throw new PlanError('Malformed', `${op} takes open text alone`, path);
-  const fits = parameters.every(({ constant }, i) =>
-    op === 'like'
-      ? typeof constant?.value === 'string' && isPattern(constant.value)
-      : isCount(constant?.number, op === 'substring' && i === 0 ? 1 : 0),
-  );
-  if (!fits) throw new PlanError('Malformed', `${op} does not take these constants`, path);
+  if (!takes(op, parameters)) throw new PlanError('Malformed', `${op} does not take these constants`, path);
   // A part of an attribute is an attribute too, as a period of a date is.
   return result.type === 'text' ? { ...result, shows: text.shows, isAttribute: text.isAttribute } : result;
 };

@@ -66,7 +66,9 @@ export {
 } from './key-search.ts';
 export { addSqlNoise, noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
 export {
+  canSeek,
   floatingPlaces,
+  MAX_SOUGHT_CHARACTERS,
   isTextFunction,
   MAX_FLOATING_PLACES,
   MAX_TEXT_CHARACTERS,

@@ -15,8 +15,20 @@ export const UNNAMED_TEXT = '\u{10FFFF}'.repeat(MAX_TEXT_CHARACTERS + 1);
  *   substring      a text, the place of the first character from 1 on, and a count
  *   right          a text and a count
  *   like           a text and a pattern, in which a backslash escapes the next character
+ *   splitPart      a text, a delimiter, and the number of a part from 1 on; '' if there is none
+ *   replace        a text, a text to seek, and one of no more characters to put in its place
  */
-export const textFunctions = ['lower', 'upper', 'trim', 'length', 'substring', 'right', 'like'] as const;
+export const textFunctions = [
+  'lower',
+  'upper',
+  'trim',
+  'length',
+  'substring',
+  'right',
+  'like',
+  'splitPart',
+  'replace',
+] as const;
 export type TextFunction = (typeof textFunctions)[number];
 
 export const isTextFunction = (op: string): op is TextFunction => textFunctions.some((name) => name === op);
@@ -34,7 +46,18 @@ export const TEXT_RESULT_TYPES = {
   substring: taking('text', 'integer', 'integer'),
   right: taking('text', 'integer'),
   like: taking('boolean', 'text'),
+  splitPart: taking('text', 'text', 'integer'),
+  replace: taking('text', 'text', 'text'),
 } satisfies Record<TextFunction, unknown>;
+
+export const MAX_SOUGHT_CHARACTERS = 16;
+
+/** The limits keep a search cheap, and let no text grow beyond what a plan sees. */
+export const canSeek = (sought: unknown, replacement: unknown = ''): boolean => {
+  if (typeof sought !== 'string' || typeof replacement !== 'string') return false;
+  const { length } = Array.from(sought);
+  return length > 0 && length <= MAX_SOUGHT_CHARACTERS && Array.from(replacement).length <= length;
+};
 
 export const isOpenText = ({ type, values }: { readonly type: string; readonly values?: unknown }): boolean =>
   type === 'text' && !values;

@@ -19,6 +19,8 @@ const OF_FUNCTION: Readonly<Record<TextFunction, number>> = {
   substring: 100,
   right: 1200,
   like: 1500,
+  splitPart: 4000,
+  replace: 4500,
 };
 /** To pass one character on the way to a part of the text. */
 const CHARACTER = 6;

@@ -76,6 +76,8 @@ const CONDITIONS = [
     'code IS NOT DISTINCT FROM cause',
   ],
   ["coalesce(code, cause, ward) LIKE 'e%'", "CASE WHEN cost > 9 THEN code ELSE 'E1' END LIKE 'E1%'"],
+  ["split_part(code, '.', 1) = 'E11'", "split_part(code, '1', 3) = ''", "split_part(code, '血', 2) = '圧'"],
+  ["replace(code, '.', '') = 'E119'", "replace(code, '''c', '🙂') LIKE 'o🙂%'", "replace(code, 'E1', 'e1') = cause"],
   ["code::varchar = 'E11'", "code::varchar(2) = 'E1'"],
   ["greatest(code, cause) = 'E11'", "least(code, cause, 'E2') = 'E2'", "nullif(code, '') IS NULL"],
 ];
@@ -122,6 +124,7 @@ test.each`
   ${'SELECT count(*) FROM diagnosis WHERE code LIKE cause'}                                | ${'each with constants'}
   ${"SELECT count(*) FROM diagnosis WHERE code LIKE 'E\\'"}                                | ${'ends with a backslash'}
   ${"SELECT count(*) FROM diagnosis WHERE code LIKE '%a____'"}                             | ${'at most 3 _ behind a %'}
+  ${"SELECT count(replace(code, '.', '..')) FROM diagnosis"}                               | ${"can't lengthen"}
   ${'SELECT count(*) FROM diagnosis WHERE code > 9'}                                       | ${'Write a text in single quotes'}
   ${'SELECT count(*) FROM diagnosis JOIN member USING (email) WHERE code = plan'}          | ${'Open text stays in its Vault'}
   ${"SELECT code LIKE 'E%', count(*) FROM diagnosis JOIN member USING (email) GROUP BY 1"} | ${'Open text stays in its Vault'}

@@ -128,6 +128,8 @@ const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
     case 'trim':
     case 'substring':
     case 'right':
+    case 'splitPart':
+    case 'replace':
       return anyOf('text', a.nullable);
     case 'length':
       return within(anyOf('integer', a.nullable), 0, MAX_TEXT_CHARACTERS);

@@ -4,8 +4,10 @@
  */
 import type { A_Expr, Node } from 'libpg-query';
 import {
+  canSeek,
   floatingPlaces,
   MAX_FLOATING_PLACES,
+  MAX_SOUGHT_CHARACTERS,
   MAX_TEXT_CHARACTERS,
   patternParts,
   type Expression,
@@ -23,7 +25,7 @@ export const isOpenValue = ({ type, expression, isVault }: Value, scope: Scope):
 export const notForOpenText = (name: string, at: object): Refusal =>
   new Refusal(
     'SqlUnsupported',
-    `${name} can't be computed on open text in this form. It takes comparisons, IN, LIKE, ILIKE, starts_with, lower, upper, trim, length, left, right and substring, each with constants. Or name the values with WHERE ... IN (...).`,
+    `${name} can't be computed on open text in this form. It takes comparisons, IN, LIKE, ILIKE, starts_with, lower, upper, trim, length, left, right, substring, split_part and replace, each with constants. The last two seek 1 to ${MAX_SOUGHT_CHARACTERS} characters, and can't lengthen a text. Or name the values with WHERE ... IN (...).`,
     at,
   );
 
@@ -53,6 +55,16 @@ export const textPart = (text: Expression, from: number, count: number): Value |
 const substring: Translation = (text, [from, count]) =>
   textPart(text, numberIn(from), count ? numberIn(count) : Infinity);
 
+const splitPart: Translation = (text, [delimiter, place]) =>
+  delimiter && canSeek(textIn(delimiter)) && numberIn(place) >= 1
+    ? asText(call('splitPart', text, delimiter.expression, asCount(numberIn(place))))
+    : undefined;
+
+const replace: Translation = (text, [sought, replacement]) =>
+  sought && replacement && canSeek(textIn(sought), textIn(replacement) ?? null)
+    ? asText(call('replace', text, sought.expression, replacement.expression))
+    : undefined;
+
 const escaped = (text: string): string => text.replaceAll(/[\\%_]/g, '\\$&');
 
 const FUNCTIONS = new Map<string, Translation>([
@@ -64,6 +76,8 @@ const FUNCTIONS = new Map<string, Translation>([
   ['character_length', plain('length')],
   ['substring', substring],
   ['substr', substring],
+  ['split_part', splitPart],
+  ['replace', replace],
   ['left', (text, [count]) => textPart(text, 1, numberIn(count))],
   [
     'right',

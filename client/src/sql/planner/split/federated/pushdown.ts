@@ -79,7 +79,7 @@ export const partition = <T>(items: readonly T[], holds: (item: T) => boolean): 
   items.filter((item) => !holds(item)),
 ];
 
-const TEXT_PARTS = new Set<string>(['lower', 'upper', 'trim', 'substring', 'right']);
+const TEXT_PARTS = new Set<string>(['lower', 'upper', 'trim', 'substring', 'right', 'splitPart', 'replace']);
 
 const isColumnOrItsDate = (expression: Expression): boolean =>
   (expression.op === 'toDate' ? expression.args[0] : expression)?.op === 'column';
