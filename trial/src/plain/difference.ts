@@ -12,15 +12,24 @@ export const isOfOthers = (row: Row): boolean => row.some(({ text }) => text ===
 const byNumbers = (a: Row, b: Row): number =>
   a.map(({ text }, i) => Number(text) - Number(b[i]!.text)).find(Boolean) ?? 0;
 
+/** Both engines write an interval like "3 days -04:30:00.5". */
+const daysIn = (interval: string): number => {
+  const [, sign, hours = 0, minutes = 0, seconds = 0] = /(-?)(\d+):(\d+):([\d.]+)/.exec(interval) ?? [];
+  const time = (Number(hours) + Number(minutes) / 60 + Number(seconds) / 3600) / 24;
+  return Number(/(-?\d+) day/.exec(interval)?.[1] ?? 0) + (sign ? -time : time);
+};
+
 /** Gives plain rows the columns of `own`, and its order where no key tells rows apart. */
 export const shapedLike = (own: StatementResult, plain: readonly PlainRow[]): StatementResult => {
   const names = own.columns.map(({ name }) => name);
-  // SCS adds a column such as p[2] for each element of an array of percentiles.
-  const elements = names.map((name) => (names.length === plain[0]?.length ? null : /^(.*)\[(\d+)\]$/.exec(name)));
+  // SCS adds a column such as p[2] for each element of an array of percentiles, and p[days]
+  // for an interval.
+  const elements = names.map((name) => (names.length === plain[0]?.length ? null : /^(.*)\[(\d+|days)\]$/.exec(name)));
   const given = [...names.keys()].filter((i) => !elements[i]);
   const rows = plain.map((row) =>
     elements.map((element, i) => {
       const text = row[given.indexOf(element ? names.lastIndexOf(element[1]!, i) : i)] ?? null;
+      if (element?.[2] === 'days') return { text: text && String(daysIn(text)) };
       return { text: element ? (text?.slice(1, -1).split(',')[Number(element[2]) - 1] ?? null) : text };
     }),
   );

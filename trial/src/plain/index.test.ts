@@ -63,6 +63,7 @@ test.for<[string, number[], RegExp]>([
   ],
   ["paid, count(*) FROM sale WHERE sent = '2024-03-01 12:30' GROUP BY 1 ORDER BY 1", [400, 800], NONE],
   ['avg(units) FROM sale', [4.5], /give 3.5 as avg, where plain SQL gives 4.5. In 480 .* units is outside of 0 to 5/],
+  ["avg(sent - sent + interval '36 hours') FROM sale", [1.5], NONE],
   ['count(kind) FROM sale', [1200], /give 900 .* In 300 .* kind is not listed/],
   ['kind, count(*) FROM sale GROUP BY 1 ORDER BY 1 LIMIT 1', [300], /lack plain SQL's row for \(fair\)/],
   ['count(DISTINCT product) FROM sale', [7], /give 1,200 .* People share values of product/],

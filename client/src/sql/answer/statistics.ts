@@ -112,6 +112,7 @@ const distinctValue = (
   { bins, most }: Extract<Statistic, { kind: 'distinct' }>,
   histograms: readonly EstimatedSum[],
   cell: number,
+  normal: Normal,
 ): NoisedValue => {
   // By the union bound, noise lifts any empty bin so far in fewer than 3 of 100 cells.
   const deviations = Math.sqrt(2 * Math.log(5 * (most + 1)));
@@ -120,7 +121,9 @@ const distinctValue = (
   );
   const low = Math.min(most, present.length);
   const high = histograms[0]!.noised.deviation > 0 ? most : low;
-  const draws = once(() => Array.from({ length: SIMULATIONS }, (_, run) => (run % 2 === 0 ? low : high)));
+  // A sum of such counts is extreme if all are at one end, and a ratio if they are at different ends.
+  const draw = (run: number): number => [low, high][run % 4] ?? (normal() < 0 ? low : high);
+  const draws = once(() => Array.from({ length: SIMULATIONS }, (_, run) => draw(run)));
   return { value: low, interval: () => ({ low, high }), draws };
 };
 
@@ -134,7 +137,7 @@ export const noisedValue = (
   const inputs = indices.map((index) => sums[index]!);
   const normal = normalsOf(seed, cell);
   if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
-  if (statistic.kind === 'distinct') return distinctValue(statistic, inputs, cell);
+  if (statistic.kind === 'distinct') return distinctValue(statistic, inputs, cell, normal);
   const values = withSquares(
     ranges,
     inputs.map((input) => input.value(cell)),
