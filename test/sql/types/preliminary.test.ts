@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { formatOf } from '@scs/client/internal/sql/answer/presentation.ts';
 import { ask, plannedRequests, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
+import { withFinding } from '@scs/client/internal/sql/asking/preliminary.ts';
 import { findingsIn, textWithFinding } from '@scs/client/internal/sql/planner/parse/findings.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
@@ -139,4 +140,19 @@ test('a mean of intervals has its confidence interval in a column of days', asyn
   const [shown, days] = result.rows[0]!;
   expect(shown!.text).toMatch(/^(29|30) days/);
   expect(days!.interval).toEqual({ low: expect.closeTo(29.5, 0), high: expect.closeTo(30.5, 0) });
+});
+
+test('the names of a vocabulary are narrowed to the common ones where the table would not fit', async () => {
+  const tables = `table: firm.term
+rows: without-people
+key: id
+columns: { id: integer, name: [${Array.from({ length: 200 }, (_, i) => `n${i}`).join()}] }
+---
+table: firm.post
+links: { code: firm.term }
+columns: { code: integer, pay: { type: integer, range: [0, 100] } }`;
+  const text = 'SELECT name, pay, count(*) FROM post JOIN term ON id = code GROUP BY 1, 2';
+  const report = planReport({ text, name: 'statement' }, withTableFile(tables, 'firm.yaml', 'UsageError'), postgres);
+  const { statements } = await withFinding(report, report.statements[0]!.preliminary![0]!.id, { rows: [['n7', 'n9']] });
+  expect(statements[0]!.aggregates[0]!.dimensions[0]!.cells).toEqual(['n7', 'n9', null]);
 });

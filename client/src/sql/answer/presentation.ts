@@ -13,7 +13,9 @@
 import * as z from 'zod';
 import { LookalikeDesign } from '../../fit/model-file.ts';
 
-/** The newest format. Format 2 adds a statement's `lookalike`, and 3 `notes` and distinct counts. */
+/**
+ * The newest format. Format 2 adds a statement's `lookalike`, and 3 `notes` and distinct counts.
+ */
 export const PRESENTATION_FORMAT = 3;
 export const MAX_SEALED_LENGTH = 64 * 1024;
 

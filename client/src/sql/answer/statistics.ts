@@ -121,7 +121,8 @@ const distinctValue = (
   );
   const low = Math.min(most, present.length);
   const high = histograms[0]!.noised.deviation > 0 ? most : low;
-  // A sum of such counts is extreme if all are at one end, and a ratio if they are at different ends.
+  // A sum of such counts is extreme if all are at one end, and a ratio if they are at different
+  // ends.
   const draw = (run: number): number => [low, high][run % 4] ?? (normal() < 0 ? low : high);
   const draws = once(() => Array.from({ length: SIMULATIONS }, (_, run) => draw(run)));
   return { value: low, interval: () => ({ low, high }), draws };

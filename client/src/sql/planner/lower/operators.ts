@@ -111,7 +111,9 @@ export const condition = (node: Node, scope: Scope): Expression => {
   );
 };
 
-/** Codes that look like numbers may be stored as free text, and are then matched by their digits. */
+/**
+ * Codes that look like numbers may be stored as free text, and are then matched by their digits.
+ */
 const asCode = (item: Value, tested: Value, scope: Scope): Value => {
   const digits = isWhole(item.type) && isOpenValue(tested, scope) ? constantIn(item.expression) : undefined;
   if (typeof digits !== 'string') return item;

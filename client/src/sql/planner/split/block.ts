@@ -53,7 +53,9 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { filter } from '../algebra/relation.ts';
-import { axisOf, hasFoundValue, MAX_FOUND_VALUES } from './found-values.ts';
+import { axisOf, hasCommonValue, hasFoundValue, MAX_FOUND_VALUES } from './found-values.ts';
+import { tableOfValue } from '../bind/links.ts';
+import { MAX_FOUND_KEYS } from '../../found-keys.ts';
 
 export interface GroupKey {
   readonly node: Node;
@@ -124,9 +126,23 @@ const narrowed = (scope: Scope, ...conditions: readonly Expression[]): Scope => 
 
 /** For each key, the condition that gives it few values. Unlimited keys share the Task's room. */
 const limitsOf = ({ keys, sets, calls }: Aggregation, scope: Scope): Expression[] => {
-  const lists = keys.map(({ value }) => pointsOf(valuesOf(value.expression, scope.relation.facts)));
-  const axes = keys.map(({ value }, i) => (lists[i] || isInterval(value.type) ? undefined : axisOf(value, scope)));
-  if (!axes.some(Boolean)) return keys.map(() => TRUE);
+  const listsIn = ({ relation }: Scope) =>
+    keys.map(({ value }) => pointsOf(valuesOf(value.expression, relation.facts)));
+  const whole = listsIn(scope);
+  const axes = keys.map(({ value }, i) => (whole[i] || isInterval(value.type) ? undefined : axisOf(value, scope)));
+  const wanted = whole.map((list, i) => list?.length ?? (axes[i] ? MAX_FOUND_KEYS : MIN_FOUND_KEYS));
+  const isCrowded = sets.some((set) => set.reduce((cells, i) => cells * wanted[i]!, 1) > MAX_SQL_OUTPUT_VALUES);
+  // A linked column lists a whole vocabulary, of which one link uses few values.
+  const common = keys.map((key, i) =>
+    isCrowded &&
+    (whole[i]?.length ?? 0) > MIN_FOUND_KEYS &&
+    tableOfValue(key.value, scope.context)?.withoutPeople &&
+    scope.context.preliminary
+      ? hasCommonValue(dimensionOf(key, scope), scope, key.node)
+      : TRUE,
+  );
+  const lists = listsIn(narrowed(scope, ...common));
+  if (!axes.some(Boolean)) return common;
   const measures = new Measures(
     { ...scope },
     MAX_SQL_OUTPUT_VALUES,
@@ -138,7 +154,7 @@ const limitsOf = ({ keys, sets, calls }: Aggregation, scope: Scope): Expression[
   const ofValue = sets.reduce((sum, set) => sum + set.reduce((product, i) => product * sizes[i]!, ofCell), 0);
   const each = Math.floor((MAX_SQL_OUTPUT_VALUES / ofValue) ** (1 / axes.filter(Boolean).length)) - 2;
   const room = Math.max(MIN_FOUND_KEYS, Math.min(each, MAX_FOUND_VALUES));
-  return axes.map((axis, i) => (axis ? hasFoundValue(axis, room, scope, keys[i]!.node) : TRUE));
+  return axes.map((axis, i) => (axis ? hasFoundValue(axis, room, scope, keys[i]!.node) : common[i]!));
 };
 
 const cellTable = (number: number, keys: readonly GroupKey[], { measures }: Block, scope: Scope): Node[] => {

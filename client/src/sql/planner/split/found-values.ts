@@ -3,7 +3,7 @@
  * become a condition, as if the user had written WHERE x IN (...).
  */
 import type { Node } from 'libpg-query';
-import type { Dimension, Expression } from '@scs/protocol/sql';
+import type { Constant, Dimension, Expression } from '@scs/protocol/sql';
 import { locationOf } from '../../syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { filter } from '../algebra/relation.ts';
@@ -65,7 +65,7 @@ export const axisOf = (
 };
 
 /** Counts people in each dimension's bins. The bound is 1, so no Task has to find it. */
-const countsIn = (dimensions: readonly Dimension[], { expression }: Axis, scope: Scope, at: Node): Block => ({
+const countsIn = (dimensions: readonly Dimension[], expression: Expression, scope: Scope, at: Node): Block => ({
   groupings: dimensions.map((dimension, i) => ({
     relation: filter(scope.relation, isNotNull(expression)),
     dimensions: [dimension],
@@ -100,7 +100,7 @@ const searched = (axis: Axis, room: number, scope: Scope, at: Node): number[] | 
   const cellsOf = (spans: readonly Span[]) => fitting(numbersIn([around(spans)])) ?? fitting(numbersIn(spans.map(cut)));
   const ask = (dimensions: readonly Dimension[], share: number) =>
     scope.context.preliminary
-      ?.answerTo(countsIn(dimensions, axis, scope, at), 'keys', share)
+      ?.answerTo(countsIn(dimensions, axis.expression, scope, at), 'keys', share)
       ?.rows.map((bins, i) => bins.filter((bin) => dimensions[i]?.cells.includes(bin)).map(Number));
   const sift = ({ dimension, spanOf }: Sieve, share: number) =>
     ask([dimension], share)?.[0]
@@ -128,33 +128,45 @@ const searched = (axis: Axis, room: number, scope: Scope, at: Node): number[] | 
   return fine ? cellsOf(fine) : placeholders;
 };
 
-const LIMIT_IT = 'Limit it with BETWEEN or IN in WHERE, or group more coarsely.';
+const noteFound = (list: readonly Constant[], { context }: Scope, at: Node): void => {
+  const some = list.length > 1 ? `${list.length} values from ${list[0]} to ${list.at(-1)}` : `only ${list[0]}`;
+  context.preliminary?.notes.add(
+    `A private search ${list.length > 0 ? `chose ${some}` : 'found no common value'} for ${context.postgres.deparse(at)}. Rows with other values are left out, also of sums over the cells. To choose the values yourself, limit them in WHERE.`,
+  );
+};
+
+const isAmong = (value: Expression, list: readonly Constant[], orNull: boolean, at: Node): Expression =>
+  or(withOrigin({ op: 'in', value, list } as const, locationOf(at)), ...(orNull ? [call('isNull', value)] : []));
 
 /** The condition that a row has one of at most `room` found values, or NULL. Throws Refusal. */
 export const hasFoundValue = (axis: Axis, room: number, scope: Scope, at: Node): Expression => {
   const { expression, set, scale } = axis;
-  const { postgres, preliminary } = scope.context;
   const declared: Span = [Math.round(set.low * scale), Math.round(set.high * scale)];
   const isDeclared = declared[1] - declared[0] < room;
   const numbers = isDeclared ? [...numbersIn([declared])] : searched(axis, room, scope, at);
   if (!numbers) {
-    const message = `A preliminary Task was paid, and could not narrow this to the ${room} values that fit into the table. ${LIMIT_IT}`;
+    const message = `A preliminary Task was paid, and could not narrow this to the ${room} values that fit into the table. Limit it with BETWEEN or IN in WHERE, or group more coarsely.`;
     throw new Refusal('SqlTooManyCells', message, at);
   }
   const list = [...new Set(numbers)].map((number) => toConstant(set.type, number / scale));
-  const found =
-    list.length > 0 ? `chose ${list.length} values from ${list[0]} to ${list.at(-1)}` : 'found no common value';
-  if (!isDeclared)
-    preliminary?.notes.add(
-      `A private search ${found} for ${postgres.deparse(at)}. Rows with other values are left out, also of sums over the cells. To choose the values yourself, limit them in WHERE.`,
-    );
-  const isListed = withOrigin({ op: 'in', value: expression, list } as const, locationOf(at));
-  return set.nullable ? or(isListed, call('isNull', expression)) : isListed;
+  if (!isDeclared) noteFound(list, scope, at);
+  return isAmong(expression, list, set.nullable, at);
+};
+
+/** The same for a key whose possible values are listed, but too many for its table. */
+export const hasCommonValue = (dimension: Dimension, scope: Scope, at: Node): Expression => {
+  const { value, cells } = dimension;
+  const bins = scope.context.preliminary?.answerTo(countsIn([dimension], value, scope, at), 'keys', SHARES.coarse)
+    ?.rows[0];
+  const list = cells.filter((cell, i) => cell !== null && (bins?.includes(String(cell)) ?? i === 0));
+  noteFound(list, scope, at);
+  return isAmong(value, list, cells.includes(null), at);
 };
 
 /**
  * Also translates a label such as to_char(day, 'YYYY-MM'), which needs the values of its arguments.
- * The scope then loses all other rows. That biases the answer unless the label `isKey` of all cells.
+ * The scope then loses all other rows. That biases the answer unless the label `isKey` of all
+ * cells.
  */
 export const translateLabel = (node: Node, scope: Scope, isKey: boolean): Value => {
   try {

@@ -220,7 +220,9 @@ export class Measures {
     throw new Refusal('SqlMixesPeople', message, functionCall);
   }
 
-  /** A Vault checks only of a table's own key, and of the link to its person, that nobody shares it. */
+  /**
+   * A Vault checks only of a table's own key, and of the link to its person, that nobody shares it.
+   */
   #warnOfSharedKey({ source }: Value): void {
     const { tables, warnings, report } = this.#scope.context;
     if (source?.type !== 'key') return;
