@@ -24,7 +24,7 @@ const SIGNS: Readonly<Record<string, string>> = {
 };
 /** A hyphen between words is no sign. */
 const SIGN = /[+−%<>≤≥$€£]|(?<=\S)-(?![\p{L}\d])/gu;
-const LATIN_LETTER = /\p{sc=Latin}\p{M}*|μ(?=[a-z])/gu;
+const LATIN_LETTER = /\p{sc=Latin}\p{M}*|μ(?=[A-Za-z])/gu;
 
 export const wordsOf = (name: string): readonly string[] =>
   normalizeName(name)
@@ -38,9 +38,12 @@ export const foldColumnName = (name: string): string =>
     .toLowerCase()
     .replaceAll(/[\s_]+/g, '_');
 
-const decomposed = (heading: string): string => normalizeName(heading).normalize('NFKD').toLowerCase();
+const decomposed = (heading: string): string => normalizeName(heading).normalize('NFKD');
 const withoutAccents = (text: string): string =>
-  text.replaceAll(/\p{M}/gu, '').replaceAll(/[^ -~]/g, (letter) => LETTERS[letter] ?? letter);
+  text
+    .toLowerCase()
+    .replaceAll(/\p{M}/gu, '')
+    .replaceAll(/[^ -~]/g, (letter) => LETTERS[letter] ?? letter);
 const joined = (words: readonly string[] | null): string => (words ?? []).join('_').replace(/^\d/, 'n$&');
 const shortened = (name: string, bytes = MAX_BYTES): string =>
   name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(bytes)).read).replace(/_$/, '');
@@ -56,12 +59,15 @@ const wholeNameOf = (heading: string): string =>
 export const asciiNameOf = (heading: string): string =>
   shortened(joined(withoutAccents(decomposed(heading)).match(/[a-z\d]+/g)));
 
-/** "Weight (kg)" becomes weight_kg, "BirthDate" becomes birthdate, and 年齢 stays. */
+/**
+ * "Weight (kg)" becomes weight_kg, and "BirthDate" birthdate, as SQL reads it without quotes. SQL
+ * folds no other script, so 年齢 and Возраст stay.
+ */
 export const sqlNameOf = (heading: string): string => shortened(wholeNameOf(heading));
 
-/** Two sites' headings are one column if these are equal: "Age" and "age", but not CD4+ and CD4-. */
+/** Two sites' headings are one column if these are equal: "Age" and "age", not CD4+ and CD4-. */
 export const signedNameOf = (heading: string): string =>
-  wholeNameOf(heading.normalize('NFKC').replaceAll(SIGN, (sign) => ` ${SIGNS[sign]} `));
+  wholeNameOf(heading.normalize('NFKC').replaceAll(SIGN, (sign) => ` ${SIGNS[sign]} `)).toLowerCase();
 
 /** No other heading has this name. */
 export const uniqueNameOf = (heading: string): string => {
@@ -88,8 +94,10 @@ export const columnFinder = <C extends { readonly name: string }>(
   const indexes: Map<string, C[]>[] = [];
   return (wanted) => {
     for (const [distance, spell] of SPELLINGS.entries()) {
-      const index = (indexes[distance] ??= Map.groupBy(columns, ({ name }) => spell(name)));
-      const found = index.get(spell === foldColumnName ? spell(wanted) : wanted);
+      const caseless = (name: string): string =>
+        distance > 0 ? name.replaceAll(/[^ -~]+/g, (word) => word.toLowerCase()) : name;
+      const index = (indexes[distance] ??= Map.groupBy(columns, ({ name }) => caseless(spell(name))));
+      const found = index.get(caseless(spell === foldColumnName ? spell(wanted) : wanted));
       if (found) return { columns: found, distance };
     }
     return undefined;

@@ -249,7 +249,7 @@ export const propose = (
       inferredReading(attribute, column, written) ?? likeliestReading(attribute, column, written);
     if (!byHeading.has(column)) questions.push(`Column ${heading} is taken for ${name}. Is that right?`);
     questions.push(...doubts.map((doubt) => `Column ${heading} ${doubt}.`));
-    const fitsAsItIs = foldColumnName(heading) === attribute.field && Object.keys(spelling).length === 0;
+    const fitsAsItIs = foldColumnName(heading) === attribute.field?.toLowerCase() && Object.keys(spelling).length === 0;
     return fitsAsItIs && !given ? [] : [{ attribute: name, column: heading, values: [], ...given, ...spelling }];
   });
   const unplaced =

@@ -27,7 +27,9 @@ const trimmed = (text: string): string => {
  * NFC.
  */
 export const normalizeName = (text: string): string =>
-  trimmed(trimmed(text).replace(formula, '$1')).replaceAll('\u00a0', ' ').normalize('NFC');
+  /^[\w.-]*$/.test(text)
+    ? text
+    : trimmed(trimmed(text).replace(formula, '$1')).replaceAll('\u00a0', ' ').normalize('NFC');
 
 /** The markers that databases and data frames write for a missing value. */
 export const MARKERS = ['\\N', 'NULL', 'null', 'NaN', 'nan', '<NA>', '#N/A'];

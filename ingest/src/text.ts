@@ -35,6 +35,7 @@ const KINDS: readonly (readonly [begins: RegExp | string, what: string, format?:
   [/^(\0{12}\xc2\xea\x81|HEADER RECORD\*{7})/, 'it is a data set of SAS; write CSV by PROC EXPORT'],
   [/^(RDX\d\n)?X\n\0/, "it is R's .rds or .RData; write CSV by write.csv"],
   ['SQLite format 3', 'it is a database of SQLite; export each table as CSV'],
+  ['```', 'it is in a code fence of Markdown; remove the lines with ```'],
   [/^%PDF/, 'it is a PDF'],
   ['Obj\x01', 'it is Avro; export it as Parquet'],
   [/^ORC[^ -~]/, 'it is ORC; export it as Parquet'],

@@ -95,3 +95,11 @@ const parsedArgs = async (command: NamedCommand, args: readonly string[]) => {
 const wrong = (command: NamedCommand, problem: string): never => {
   throw new UsageError(`${problem} See kubectl symphony ${command.words.join(' ')} --help.`);
 };
+
+/** An interrupt makes the reading of files fail in many ways, and none of them is news. */
+export const quietIfInterrupted =
+  (run: (invocation: Invocation) => Promise<void>) =>
+  (invocation: Invocation): Promise<void> =>
+    run(invocation).catch((cause: unknown) => {
+      if (!invocation.signal.aborted) throw cause;
+    });

@@ -3,7 +3,7 @@ import { UsageError } from '@scs/client/core';
 import type { SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { Trial, type TrialOptions } from '@scs/trial';
-import type { Invocation } from '../shell/command.ts';
+import { quietIfInterrupted, type Invocation } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
 import { lookupsOption } from '../sql/lookups.ts';
 import { askOptions, runsOption, sourceOption } from '../sql/options.ts';
@@ -52,8 +52,4 @@ const run = async (invocation: Invocation): Promise<void> => {
   else await runPrompt(invocation, terminal, trial, (text) => answer({ text, name: 'The statement' }));
 };
 
-/** An interrupt makes the work fail in many ways, and none of them is news. */
-export const runTry = (invocation: Invocation): Promise<void> =>
-  run(invocation).catch((cause: unknown) => {
-    if (!invocation.signal.aborted) throw cause;
-  });
+export const runTry = quietIfInterrupted(run);

@@ -4,7 +4,7 @@ import { isKeyHeading } from './person-column.ts';
 import { isPresent, type FirstRows } from './profile.ts';
 import { toYamlFlow, type MappingPreset } from './settings.ts';
 
-export const HEADER_ROWS = 100;
+export const HEADER_ROWS = 20;
 const isNumeric = (text: string): boolean => /^[-$€£]?\d[\d.,/:TZ+ -]*$/.test(text);
 const beginsWithYear = (text: string): boolean => /^(19|20)\d\d\b/.test(text);
 const shapeOf = (text: string): string => text.replace(/^\S+@\S+$|^[\da-f-]{32,}$/i, '@9').replaceAll(/\d+/g, '9');

@@ -52,7 +52,7 @@ export const isSubjectHeading = (heading: string): boolean =>
 export const isPersonHeading = (heading: string): boolean =>
   PERSON_NUMBER.test(compact(heading)) || PERSON_REFERENCE.test(compact(heading));
 
-/** Addresses, hashes, links such as Patient/7, and serial numbers after one prefix such as H7001. */
+/** Addresses, hashes, links such as Patient/7, and serial numbers with one prefix, as H7001. */
 const hasReferences = (profile: Profile): boolean => {
   const cells = examplesOf(profile).filter(isPresent);
   const prefixes = new Set(cells.map((cell) => /^(\p{L}+[-_]?|0(?=\d{5}))\d+$/u.exec(cell)?.[1]));

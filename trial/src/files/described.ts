@@ -13,7 +13,8 @@ import { fileError, type Scratch } from './scratch.ts';
 const tableFor = (file: DataFile, tables: readonly Table[]): Table => {
   const named = tables.filter(({ name }) => name.split('.').at(-1) === file.name);
   const own = columnNamesOf(file);
-  const fit = ({ columns }: Table): number => columns.filter(({ name }) => own.has(sqlNameOf(name))).length;
+  const fit = ({ columns }: Table): number =>
+    columns.filter(({ name }) => own.has(sqlNameOf(name).toLowerCase())).length;
   const [best, second] = (named.length > 0 ? named : tables).toSorted((a, b) => fit(b) - fit(a));
   if (best && (!second || fit(best) > fit(second))) return best;
   throw new ScsError(

@@ -84,10 +84,15 @@ export const openData = async (
 };
 
 export const columnNamesOf = (file: DataFile): Set<string> =>
-  new Set(withSettings(file).map(({ name, given }) => sqlNameOf(given?.attribute ?? name)));
+  new Set(withSettings(file).map(({ name, given }) => sqlNameOf(given?.attribute ?? name).toLowerCase()));
 
 const isAlike = (a: DataFile, b: DataFile): boolean => {
-  const [own, other] = [columnNamesOf(a), columnNamesOf(b)];
+  // Two sites may have different headings for the person.
+  const persons = [a, b].flatMap(({ settings: { subject } }) => (subject ? sqlNameOf(subject).toLowerCase() : []));
+  const namesOf = (file: DataFile) =>
+    new Set([...columnNamesOf(file)].map((name) => (persons.includes(name) ? 'subject' : name)));
+  const own = namesOf(a);
+  const other = namesOf(b);
   return 2 * own.intersection(other).size > own.union(other).size;
 };
 

@@ -139,10 +139,18 @@ describe('a column gets the type that its cells have', () => {
 
 test('headings become names that an import finds without a mapping', async () => {
   const flag = oneOf(0, 1);
-  const cells = { id, 'Weight (kg)': flag, Größe: flag, BirthYear: flag, '2024 sales': flag, 'a.b': flag };
+  const cells = {
+    id,
+    'Weight (kg)': flag,
+    Größe: flag,
+    BirthYear: flag,
+    '2024 sales': flag,
+    'a.b': flag,
+    'Вес (кг)': flag,
+  };
   const { definition, mappings } = await infer(cells);
   const names = definition.columns.map(({ name }) => name);
-  expect(names).toEqual(['weight_kg', 'grosse', 'birthyear', 'n2024_sales', 'a_b']);
+  expect(names).toEqual(['weight_kg', 'grosse', 'birthyear', 'n2024_sales', 'a_b', 'Вес_кг']);
   expect(mappings[0]?.attributes).toEqual([]);
   const found = matchColumns(
     names.map((name) => ({ name, from: name, kind: 'integer', markers: [] })),
@@ -203,6 +211,7 @@ test.each<[Cells[], RegExp]>([
   [[{ a: (row) => row % 10, b: (row) => (row % 7) - 3, c: (row) => row % 100, 2019: age }], /^$/],
   [[{ a: oneOf('2/22/41') }], /read as 2041-02-22.*latestYear/],
   [[{ a: oneOf('01/12/2024'), b: oneOf('25/12/2024') }], /read as 2024-12-01/],
+  [[{ a: oneOf('１２', '３') }], /digits other than 0 to 9/],
   [[{ is_deleted: oneOf(0, 1) }], /seems to mark deleted rows/],
   [[{ a: oneOf('F', 'M', 'other') }, { a: oneOf('female', 'male', 'other') }], /only .* has "F", "M", and only/],
   [[{ a: oneOf(0, 1) }, { a: oneOf(1, 2) }], /has "0", and only .* has "2"/],

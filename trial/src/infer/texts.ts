@@ -26,6 +26,8 @@ const strayNote = ({ name, heading, shapes, written, inFiles }: Evidence): strin
     const limits = cells.map((from) => ({ from, to: from.replace(CENSORED, '$1$2') }));
     const areLimits = cells.every((cell) => CENSORED.test(cell)) && strays.length < present.length;
     if (first === undefined) return `is text, because its ${type}s are too long, or written in several ways`;
+    if (cells.every((cell) => !/\p{L}/u.test(cell) && /(?!\d)\p{Nd}/u.test(cell)))
+      return 'is text, because it has digits other than 0 to 9; export it with those';
     if (/^0\d/.test(first) || (!areLimits && 2 * rowsOf(strays) > rowsOf(present))) continue;
     const advice = areLimits
       ? `to read such cells as their limit, give the mapping ${settingText(name, heading, { values: limits.slice(0, 5), keepOthers: true })}`

@@ -70,11 +70,11 @@ const lineOf = (cells: readonly string[]): string =>
  */
 export const rewriteAsStrictCsv = async function* (
   { columns, batches }: FileRows,
-  between: () => Promise<void>,
+  between: (rows: number) => Promise<void>,
 ): AsyncGenerator<string, void> {
   yield lineOf(columns.map((_, i) => `c${i}`));
   for await (const rows of batches()) {
-    await between();
+    await between(rows.length);
     yield rows.map(({ cells }) => lineOf(cells)).join('');
   }
 };

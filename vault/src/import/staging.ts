@@ -15,11 +15,13 @@ import {
   ImportError,
   isDeletionName,
   matchColumns,
+  SAMPLE_ROWS,
   unreadColumns,
   type Finding,
   type RejectedRows,
 } from '@scs/ingest';
 import { quoteLiteral, type Sql } from '../store/database/database.ts';
+import { isBatched } from './cells/batches.ts';
 import { cellNotes } from './cells/cell-notes.ts';
 import { check } from './cells/checked.ts';
 import { hasValidMarkers, inputOf, isKeptSql, tidyCell, withMarksOfFile } from './cells/inputs.ts';
@@ -122,7 +124,9 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
         !expected.some(({ optional }, i) => optional !== 'local' && found[i] === column),
     );
 
-    const first = await check(sql, table, pass, inputs.some(hasValidMarkers));
+    // A short, wide file costs more to plan twice than to tidy.
+    const isShortAndWide = isBatched(inputs) && (table.rows ?? Infinity) <= SAMPLE_ROWS;
+    const first = await check(sql, table, pass, isShortAndWide || inputs.some(hasValidMarkers));
     const checked = first.tidied || first.bad.length === 0 ? first : await check(sql, table, pass, true);
     const { tidied, faults, right, bad } = checked;
     await sql.run(

@@ -216,7 +216,9 @@ export const openTable = async (
     close: () => rm(copy, { force: true }),
   });
   let pieces = 0;
-  const between = async (): Promise<void> => {
+  let copied = 0;
+  const between = async (more: number): Promise<void> => {
+    copied += more;
     if (!(await store.hasFreeSpace())) throw storageFullError();
     if (++pieces % CHUNKS_PER_PROGRESS_LINE === 0) progress('still reading the file');
   };
@@ -225,7 +227,7 @@ export const openTable = async (
     const count = layout && (await countStrictCsv(path, layout));
     if (layout && count !== undefined) return opened(path, layout.delimiter, count);
     await writeFile(copy, rewriteAsStrictCsv(rows, between), { mode: 0o600 });
-    return opened(copy, ',');
+    return opened(copy, ',', copied);
   } catch (error) {
     await rm(copy, { force: true });
     throw await withLine(error, rows);

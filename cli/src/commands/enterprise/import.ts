@@ -5,7 +5,7 @@ import { mergedSettings, tableOfFile, type DryRunResult } from '@scs/ingest';
 import { ScsError, UsageError } from '@scs/client/core';
 import { connect, findGenesis, rulesInForce, withCatalogueHint, type RulesInForce } from '@scs/client/cluster';
 import { CATALOGUE_HELP, catalogueOption } from '../../genesis/catalogue-file.ts';
-import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { quietIfInterrupted, type CliCommand, type Invocation } from '../../shell/command.ts';
 import { readSettings, readSource, type GivenSource } from '../../import/mapping.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
 
@@ -100,7 +100,7 @@ ${KUBE_HELP}`,
     encoding: { type: 'string' },
     catalogue: { type: 'string' },
   },
-  run: async (invocation) => {
+  run: quietIfInterrupted(async (invocation) => {
     const given = invocation.text('source');
     const source = given === undefined ? undefined : await readSource(given, invocation.flag('consents'));
     const ofConsents = invocation.flag('consents') || source?.consents !== undefined;
@@ -114,5 +114,5 @@ ${KUBE_HELP}`,
       );
     if (ofConsents) await (await import('@scs/trial')).checkConsentFile(fileOf(invocation), source?.consents);
     else await checkRecords(invocation, source);
-  },
+  }),
 };

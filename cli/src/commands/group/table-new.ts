@@ -6,7 +6,7 @@ import { asciiNameOf } from '@scs/ingest';
 import { isWithoutPeople, type ColumnDefinition } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import { mappingAdvice, mappingsOption } from '../../import/mapping.ts';
-import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { quietIfInterrupted, type CliCommand, type Invocation } from '../../shell/command.ts';
 import { MAPPING_HELP } from '../../sql/shared-options.ts';
 
 /** This is the default of `inferTables`, which the help can't import without DuckDB. */
@@ -99,7 +99,7 @@ ${MAPPING_HELP}
     mapping: { type: 'string', multiple: true },
   },
   arguments: 1,
-  run: async (invocation) => {
+  run: quietIfInterrupted(async (invocation) => {
     const minimumPeople = minimumPeopleOf(invocation);
     const { tables, notes: ofDatabase } = await inferredTables(invocation, minimumPeople);
     const definitions = tables.map(({ definition }) => definition);
@@ -125,5 +125,5 @@ ${MAPPING_HELP}
       ...(ofDatabase.length > 0 ? ['', ...ofDatabase] : []),
     ];
     for (const line of lines) invocation.err(line);
-  },
+  }),
 };

@@ -1,5 +1,5 @@
 /**
- * DuckDB takes tens of milliseconds to plan the checks of one column, and more as columns are added.
+ * DuckDB takes tens of milliseconds to plan the checks of one column, and more among many.
  * In a wide file, the columns that are read alike therefore form a list, and share their SQL.
  */
 import { cellOf } from '../columns.ts';
@@ -57,7 +57,10 @@ const readingOf = ({ field, type }: FieldInput): string => {
   return isAlone ? field.name : JSON.stringify({ ...field, ...names, type, of: field.of?.field !== undefined });
 };
 
-export const batchesOf = (inputs: readonly FieldInput[], rows = 0n): readonly Batch[] =>
-  inputs.length > MAX_NARROW_FIELDS && rows <= MAX_ROWS
+export const isBatched = ({ length }: readonly FieldInput[], rows = 0n): boolean =>
+  length > MAX_NARROW_FIELDS && rows <= MAX_ROWS;
+
+export const batchesOf = (inputs: readonly FieldInput[], rows?: bigint): readonly Batch[] =>
+  isBatched(inputs, rows)
     ? Array.from(Map.groupBy(inputs, readingOf).values(), (members) => new Batch(members))
     : inputs.map((input) => new Batch([input]));

@@ -1,4 +1,4 @@
-/** `import --check`, in a Vault and in the plugin: stages a file as an import would, and drops it. */
+/** `import --check`, in a Vault or the plugin: stages a file as an import would, and drops it. */
 import { storedTables } from '@scs/protocol/catalogue';
 import type { ConsentMapping, Mapping } from '@scs/protocol/resources';
 import {

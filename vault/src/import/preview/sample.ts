@@ -132,8 +132,8 @@ export class Sample implements AsyncDisposable {
   }
 
   /**
-   * Profiles count people by this column from now on, in place of rows. Names that differ in case or
-   * padding, or lie in two files, are one person, so that no count is too high.
+   * Profiles count people by this column from now on, in place of rows. Names that differ in case
+   * or padding, or lie in two files, are one person, so that no count is too high.
    */
   async countPeopleBy(subject: SampledColumn): Promise<{ readonly people: number; readonly hasOneRowEach: boolean }> {
     const name = normalizeNameSql(this.#cell(subject));
