@@ -169,7 +169,6 @@ export {
 export { currencyColumns, isCurrencyName, lacksDecimalMark, unmovedInstants, withDecimalMark } from './remarks.ts';
 export {
   ADDRESS,
-  AMBIGUOUS,
   ambiguousPattern,
   amountPattern,
   beyondDigits,
@@ -177,7 +176,6 @@ export {
   COUNT,
   CURRENCY_SIGN,
   dayMarkers,
-  DOUBTFUL_MARKERS,
   FALSE_WORDS,
   FLOAT_ABSOLUTE_TOLERANCE,
   FLOAT_RELATIVE_TOLERANCE,

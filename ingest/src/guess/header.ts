@@ -53,7 +53,7 @@ export const secondHeaderProblem = (
   if (all.some(recurs)) return undefined;
   const numeric = all.filter(({ below }) => below.length > 2 && areNumeric(below.slice(1)));
   const [shown] = numeric;
-  if (!shown || !numeric.every(({ top }) => /^[\p{L}%([°]/u.test(top))) return undefined;
+  if (!shown || !numeric.every(({ top }) => /^[\p{L}([]|^\D+$/u.test(top))) return undefined;
   const known = [
     ...missing,
     ...attributes.flatMap((one) => [...(one.missing ?? []), ...one.values.map(({ from }) => from)]),
