@@ -142,6 +142,8 @@ test.each<[How, string, Record<string, string>]>([
     { '3/1/2024 9:30 PM': at('21:30'), '3/1/2024 12:30 PM': at('12:30'), '3/1/2024 12:30 AM': at('00:30') },
   ],
   [time('%d.%m.%Y %H:%M:%S.%f %z', BERLIN), TEXT, { '1.3.2024 15:30:05.25 -0500': at('21:30:05.25') }],
+  // Berlin's summer time begins between this clock's reading and the instant that it means.
+  [time(undefined, BERLIN), TEXT, { '2024-03-30T21:30:00-05:00': String(Date.parse('2024-03-31T04:30Z') * 1000) }],
   [time('excel'), TEXT, { '45352.8958333333': at('21:30') }],
   [time('unix-seconds', BERLIN), 'BIGINT', { 1709325000: at('21:30'), 1709325000000: RANGE }],
   [time(undefined, BERLIN), INSTANT_TYPE, { [`${DAY}T20:30:00Z`]: at('21:30') }],

@@ -213,6 +213,17 @@ describe('an enterprise', () => {
     ]);
   });
 
+  test('N3: that may only have to aggregate a task stays until that task has ended', () => {
+    const world = founded();
+    const task = world.runTo(world.submit(aTask().choosing('alder/shoppers, birch/shoppers')), 'dispatched');
+    expect(task.aggregators).toContain(world.address('cedar'));
+    left(world, 'cedar');
+    expect(stateOf(world, 'cedar')).toBe('leaving');
+    world.runTo(task.uid, 'completed');
+    closeEpoch(world);
+    expect(stateOf(world, 'cedar')).toBe('left');
+  });
+
   test('N3: that walks away from its slice holds up no task beyond its deadline', () => {
     const world = founded();
     const { uid } = world.runTo(world.submit(aTask().quorum(3)), 'dispatched');

@@ -194,6 +194,8 @@ test.each([
     await deliver(sales(0, 40));
     await expect(deliver(keeping(19))).rejects.toThrow(/^the read would remove most .* --confirm shop$/);
     await expect(deliver(keeping(39), { doubt: 'rows are hidden' })).rejects.toThrow(/^rows are hidden, and/);
+    // A doubt holds back no read that keeps the number of records.
+    await deliver(sales(0, 40).replace('tea', 'ale'), { doubt: 'rows are hidden' });
     expect(await held()).toHaveLength(90);
     await deliver(keeping(20));
     await deliver(keeping(1), { isConfirmed: true });
