@@ -3,12 +3,12 @@
  * beyond the policy's window (rule B4, ADR 0100). The executor finds out only when the budget is
  * spent.
  */
-import { runInNewContext } from 'node:vm';
 import { demandedMs } from '@scs/executor/demands';
 import type { Policy } from '@scs/protocol/governance';
 import { planOfVault } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
+import { withinCpuLimit } from './cpu-limit.ts';
 import { partOf } from './duty.ts';
 import type { TaskCheckContext } from './task-checks.ts';
 
@@ -30,11 +30,7 @@ export const timeProblem = (
   const subjects = Math.min(records, bandSubjects(policy, partOf(record, store.vault)!.sizeBand));
   let ms: unknown;
   try {
-    ms = runInNewContext(
-      'demand()',
-      { demand: () => demandedMs(plan, { records, subjects }) },
-      { timeout: COMPILING_MS },
-    );
+    ms = withinCpuLimit(COMPILING_MS, () => demandedMs(plan, { records, subjects }));
   } catch (thrown) {
     return `the report can't be compiled (${String(thrown).slice(0, 100)}): split it`;
   }
