@@ -9,7 +9,7 @@ import { modelFiles, readerModels } from '../executor/scripts/fetch-models.ts';
 import { pluginWithPackages } from '../release/plugin.ts';
 import { cacheFolder } from '../scripts/host/paths.ts';
 import type { ImageSpec } from './oci/build-image.ts';
-import { duckdbParts, moveParts, readerParts } from './oci/native-parts.ts';
+import { DUCKDB_LOADER, duckdbParts, moveParts, readerParts } from './oci/native-parts.ts';
 import { duckdbExtension, extensionNames, type ExtensionName } from '../vault/scripts/fetch-extensions.ts';
 
 /** The source folder of the subjects' page (C4). */
@@ -48,7 +48,11 @@ const makers: Readonly<Record<string, Maker>> = {
     ],
     folders: ['/var/lib/scs'],
   }),
-  'scs-plugin': () => ({ entry: 'cli/src/main.ts', bundle: pluginWithPackages }),
+  'scs-plugin': () => ({
+    entry: 'cli/src/main.ts',
+    bundle: pluginWithPackages,
+    packages: [DUCKDB_LOADER, ...duckdbParts.packages!],
+  }),
   'scs-devnet': async () => ({
     entry: 'contracts/devnet/main.ts',
     external: ['@initia/builder.js'],

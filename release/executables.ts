@@ -32,7 +32,7 @@ const platformNames = Object.keys(platforms) as Platform[];
  * package of another platform.
  */
 const fetched = (name: keyof typeof pins): string => fetchPackage(name, pins[name], toolsFolder());
-const fetchedAsLocked = (name: string): string => fetchPackage(name, lockedPin(name), toolsFolder());
+export const fetchedAsLocked = (name: string): string => fetchPackage(name, lockedPin(name), toolsFolder());
 
 /**
  * Runs in a separate process, because postject blocks the event loop and never frees its memory.

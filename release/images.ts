@@ -1,9 +1,12 @@
 /** The images that the tests run, each as an OCI archive. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { WHEEL_SHA256, WHEEL_VERSION } from '../executor/scripts/fetch-models.ts';
-import { npmComponent, type Component } from '../images/components.ts';
+import { lockedPin, npmComponent, pinnedComponent, type Component } from '../images/components.ts';
 import { imageSpec } from '../images/specs.ts';
 import { runtimeComponents } from '../images/system.ts';
-import { buildImage } from '../images/oci/build-image.ts';
+import { buildImage, type ImageSpec } from '../images/oci/build-image.ts';
+import { DUCKDB_LOADER } from '../images/oci/native-parts.ts';
 import { archiveEntries, storeIndex } from '../images/oci/oci.ts';
 import {
   DUCKDB_VERSION,
@@ -15,9 +18,22 @@ import {
   type ExtensionName,
 } from '../vault/scripts/fetch-extensions.ts';
 import { sha256Of, version, writeArtefact, type Artefact } from './artefact.ts';
+import { fetchedAsLocked } from './executables.ts';
 
-/** These have no native code but Node. */
+/** These have no native code but Node, and the plugin's DuckDB. */
 const ALSO_ON_ARM = ['scs-master', 'scs-agent', 'scs-plugin'];
+
+const ARM_DUCKDB = `${DUCKDB_LOADER}-linux-arm64`;
+
+/** npm has installed only this machine's DuckDB. */
+const withArmDuckDb = (spec: ImageSpec): ImageSpec => {
+  const folder = fetchedAsLocked(ARM_DUCKDB);
+  const files = readdirSync(folder).map((file) => ({
+    path: `/app/node_modules/${ARM_DUCKDB}/${file}`,
+    source: join(folder, file),
+  }));
+  return { ...spec, packages: [DUCKDB_LOADER], files };
+};
 
 const ofPypi = (name: string, number: string, licence: string, sha256: string, subpath = ''): Component => ({
   name,
@@ -40,6 +56,7 @@ const ofExtension = async (name: ExtensionName): Promise<Component> => {
 const sourcesOfFiles = async (name: string): Promise<Component[]> => {
   if (name === 'scs-reader') return [ofPypi('rapidocr', WHEEL_VERSION, 'Apache-2.0', WHEEL_SHA256)];
   if (name === 'scs-devnet') return [{ ...npmComponent('node_modules/@initia/builder.js'), licence: 'BUSL-1.1' }];
+  if (name === 'scs-plugin') return [pinnedComponent(ARM_DUCKDB, lockedPin(ARM_DUCKDB))];
   if (name !== 'scs-vault') return [];
   return Promise.all(extensionNames.map(ofExtension));
 };
@@ -55,7 +72,7 @@ export const releaseImage = async (out: string, name: string, commit: string | u
   const image = hasArm
     ? storeIndex([
         ['amd64', intel],
-        ['arm64', await buildImage(spec, 'arm64')],
+        ['arm64', await buildImage(name === 'scs-plugin' ? withArmDuckDb(spec) : spec, 'arm64')],
       ])
     : intel;
   const components = [

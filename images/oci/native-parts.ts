@@ -3,6 +3,9 @@ import type { ImageSpec } from './build-image.ts';
 /** The files that native libraries need next to the bundle. Spread them into an `ImageSpec`. */
 type Parts = Pick<ImageSpec, 'packages' | 'files' | 'environment'>;
 
+/** The plugin does not bundle this package, which chooses the platform's library. */
+export const DUCKDB_LOADER = '@duckdb/node-bindings';
+
 /** DuckDB: `@duckdb/node-api` itself is bundled. */
 export const duckdbParts: Parts = { packages: [`@duckdb/node-bindings-linux-${process.arch}`] };
 
