@@ -118,7 +118,7 @@ export const INTRODUCED_IN = {
   sqlRows: 5,
 
   // Version 6
-  /** A person has a public cap on records in each table. */
+  /** A person with more than `RECORD_CAP` records in a task's tables adds nothing (ADR 0131). */
   recordCap: 6,
   /** A yearly limit can carry unused quarters over, or hand out the year at once (ADR 0101). */
   budgetSchedules: 6,
