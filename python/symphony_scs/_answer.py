@@ -4,7 +4,7 @@ import base64
 import html
 import io
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
@@ -138,10 +138,12 @@ def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
     return answer
 
 
-def answers_of(report: Mapping[str, Any], warnings: Sequence[str] = ()) -> list[Answer]:
+def answers_of(
+    report: Mapping[str, Any], warnings: Sequence[str] = (), is_warning: Callable[[str], bool] = bool
+) -> list[Answer]:
     """Raises each note as a warning."""
     answers = [_answer_of(statement, [*warnings, *report["warnings"]]) for statement in report["statements"]]
-    warn(note for answer in answers for note in answer.notes)
+    warn(note for answer in answers for note in answer.notes if is_warning(note))
     return answers
 
 

@@ -83,12 +83,16 @@ def _rows(frame: pd.DataFrame) -> object:
     return json.loads(frame.assign(**days).to_json(orient="records", double_precision=15))
 
 
+def lookup_rows(lookups: Mapping[str, pd.DataFrame]) -> dict[str, object]:
+    return {name: _rows(frame) for name, frame in lookups.items()}
+
+
 def _library_options(options: Mapping[str, Any]) -> dict[str, object]:
     """The library refuses an option that it does not know."""
     given = {name: value for name, value in options.items() if value is not None}
     given |= {name: amount_text(given[name]) for name in ("epsilon", "max_fee") if name in given}
     if "lookups" in given:
-        given["lookups"] = {name: _rows(frame) for name, frame in given["lookups"].items()}
+        given["lookups"] = lookup_rows(given["lookups"])
     return {re.sub("_(.)", lambda letter: letter[1].upper(), name): value for name, value in given.items()}
 
 

@@ -1,12 +1,13 @@
 """Runs `kubectl symphony rpc`, and exchanges lines of JSON with it."""
 
+import codecs
 import contextlib
 import itertools
 import json
 import os
 import shlex
 import subprocess
-import tempfile
+import sys
 import threading
 import weakref
 from importlib.resources import files
@@ -38,9 +39,19 @@ def _plain(value: object) -> object:
     raise TypeError(f"{value!r} is no text, number or path")
 
 
-def _stop(process: "subprocess.Popen[str]", errors: IO[bytes]) -> None:
+def _forward(pipe: int, last: bytearray) -> None:
+    """A credential plugin asks to sign in on standard error, and a notebook shows only sys.stderr."""
+    decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
+    while chunk := os.read(pipe, SHOWN_ERROR_BYTES):
+        last[:] = (last + chunk)[-SHOWN_ERROR_BYTES:]
+        with contextlib.suppress(OSError, ValueError):
+            print(decoder.decode(chunk), end="", file=sys.stderr, flush=True)
+    os.close(pipe)
+
+
+def _stop(process: "subprocess.Popen[str]") -> None:
     """The plugin removes its temporary files and ends when its input does."""
-    with errors, contextlib.suppress(BrokenPipeError), process:
+    with contextlib.suppress(BrokenPipeError), process:
         try:
             process.communicate(timeout=STOP_SECONDS)
         except subprocess.TimeoutExpired:
@@ -52,25 +63,29 @@ class Plugin:
 
     def __init__(self) -> None:
         command = [*plugin_command(), "rpc"]
-        self._errors = tempfile.TemporaryFile()  # noqa: SIM115
+        errors, to_errors = os.pipe()
+        self._last_errors = bytearray()
+        self._forwarding = threading.Thread(target=_forward, args=(errors, self._last_errors), daemon=True)
+        self._forwarding.start()
         try:
             # In a session of its own it outlives Ctrl-C, and so does its count of what was spent.
             process = subprocess.Popen(
                 command,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
-                stderr=self._errors,
+                stderr=to_errors,
                 encoding="utf-8",
                 start_new_session=True,
             )
         except OSError as cause:
-            self._errors.close()
             raise PluginError("PluginFailed", f"{command[0]} can't be started: {cause.strerror}.") from None
+        finally:
+            os.close(to_errors)
         self._input = cast("IO[str]", process.stdin)
         self._output = cast("IO[str]", process.stdout)
         self._ids = itertools.count(1)
         self._lock = threading.Lock()
-        self.close = weakref.finalize(self, _stop, process, self._errors)
+        self.close = weakref.finalize(self, _stop, process)
 
     def call(self, method: str, *params: object) -> tuple[Any, list[str]]:
         """Returns the result, and the warnings that came with it. Raises ScsError."""
@@ -102,6 +117,6 @@ class Plugin:
             # The reply to an interrupted call may still come, whole or in part.
             if line.startswith(f'{{"id":{call},'):
                 return cast("dict[str, Any]", json.loads(line))
-        self._errors.seek(0)
-        said = self._errors.read()[-SHOWN_ERROR_BYTES:].decode(errors="replace")
+        self._forwarding.join(STOP_SECONDS)
+        said = self._last_errors.decode(errors="replace")
         raise PluginError("PluginFailed", f"The plugin has ended. Connect again.\n{said}".strip())

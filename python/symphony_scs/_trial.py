@@ -1,6 +1,7 @@
 """`kubectl symphony try` over DataFrames."""
 
-import os
+import json
+import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -9,12 +10,14 @@ from typing import Any, TypedDict, Unpack
 import pandas as pd
 
 from ._answer import Answer, answers_of, only_answer
-from ._client import Amount, FilePath, amount_text
-from ._errors import UsageError, warn
+from ._client import Amount, FilePath, amount_text, lookup_rows
+from ._errors import ScsError, UsageError, error_of, warn
 from ._fit import Fit, FitKind, ModelOptions, fit_of
+from ._frames import Frames, Vault
 from ._plugin import Plugin
 
-Vault = pd.DataFrame | Mapping[str, pd.DataFrame] | FilePath
+ROUTINE = re.compile(r"This is a trial|Vault \S+: [\d,]+ (person|people) |A row of \S+ finds its person|Only SCS has")
+COLUMN_TYPE = re.compile(r"Column (\w+) is (left out|free text|a key|ordered|a duration|infinite)")
 
 
 class TrialOptions(TypedDict, total=False):
@@ -28,6 +31,7 @@ class TrialOptions(TypedDict, total=False):
     today: str
     minimum: int
     runs: int
+    lookups: Mapping[str, pd.DataFrame]
 
 
 class TrialFitOptions(ModelOptions, total=False):
@@ -36,13 +40,14 @@ class TrialFitOptions(ModelOptions, total=False):
     budget: float
     epsilon: Amount
     today: str
+    lookups: Mapping[str, pd.DataFrame]
 
 
 def _flags(options: Mapping[str, Any], known: Collection[str]) -> Iterator[str]:
     for name, value in options.items():
         if name not in known:
             raise UsageError("Usage", f"A trial has no option {name}. It has {', '.join(known)}.")
-        if value is None:
+        if value is None or name == "lookups":
             continue
         if name == "bounds":
             yield from (f"--bound={total}={amount_text(bound)}" for total, bound in value.items())
@@ -50,22 +55,10 @@ def _flags(options: Mapping[str, Any], known: Collection[str]) -> Iterator[str]:
             yield f"--{name}={amount_text(value)}{'%' if name == 'budget' else ''}"
 
 
-def _write(name: str, frame: pd.DataFrame, folder: Path) -> None:
-    """An index counts as a column if it has a name."""
-    if not (isinstance(name, str) and name.isidentifier() and isinstance(frame, pd.DataFrame)):
-        raise UsageError("Usage", f"Give each table as a plain name with a DataFrame, which {name!r} is not.")
-    frame.to_csv(folder / f"{name}.csv", index=any(frame.index.names))
-
-
-def _path_of(vault: Vault, folder: Path) -> str:
-    if isinstance(vault, str | os.PathLike):
-        return os.fspath(vault)
-    if not isinstance(vault, pd.DataFrame | Mapping):
-        raise UsageError("Usage", f"A Vault is a DataFrame, a dict of them or a path, not a {type(vault).__name__}.")
-    folder.mkdir()
-    for name, frame in ({"data": vault} if isinstance(vault, pd.DataFrame) else vault).items():
-        _write(name, frame, folder)
-    return str(folder)
+def _is_warning(note: str, sql: str) -> bool:
+    """Notes that every trial has are no warnings, and neither is the type of a column that is not asked."""
+    column = COLUMN_TYPE.match(note)
+    return column[1].lower() in re.findall(r"\w+", sql.lower()) if column else not ROUTINE.match(note)
 
 
 @dataclass(frozen=True, eq=False)
@@ -81,43 +74,56 @@ class Trial:
 
     def report(self, sql: str, **options: Unpack[TrialOptions]) -> list[Answer]:
         """Asks several statements, which share one budget."""
-        report, warnings, contents = self._run("try", *_flags(options, TrialOptions.__annotations__), "--", sql)
-        answers = answers_of(report, warnings)
+        flags = _flags(options, TrialOptions.__annotations__)
+        report, notes, frames = self._run("try", options.get("lookups"), *flags, "--", sql)
+        answers = answers_of(report, notes, lambda note: _is_warning(note, sql))
         for answer in answers:
-            answer.notes += tuple(contents)
+            for name, order in frames.orders.items():
+                if name in answer and answer[name].dropna().isin(order.categories).all():
+                    answer[name] = answer[name].astype(order)
         return answers
 
     def fit(self, kind: FitKind, sql: str, **options: Unpack[TrialFitOptions]) -> Fit:
         """Fits a model to a statement with one row for each person, beside the fit without noise."""
-        fitted, warnings, _ = self._run("tryFit", *_flags(options, TrialFitOptions.__annotations__), "--", kind, sql)
-        warn([*warnings, *fitted["warnings"]])
+        flags = _flags(options, TrialFitOptions.__annotations__)
+        fitted, notes, _ = self._run("tryFit", options.get("lookups"), *flags, "--", kind, sql)
+        warn(note for note in (*notes, *fitted["warnings"]) if _is_warning(note, sql))
         return fit_of(fitted)
 
-    def _run(self, method: str, *arguments: str) -> tuple[Any, list[str], list[str]]:
-        """Returns the command's JSON, its warnings, and the lines that say what each Vault holds."""
+    def _run(
+        self, method: str, lookups: Mapping[str, pd.DataFrame] | None, *arguments: str
+    ) -> tuple[Any, list[str], Frames]:
+        """Returns the command's JSON, and its notes on the records."""
         plugin = Plugin()
+        # The plugin removes its folder however it ends, and it ends if Python is killed.
+        frames = Frames(Path(plugin.call("folder")[0]))
         try:
-            # The plugin removes its folder however it ends, and it ends if Python is killed.
-            folder = Path(plugin.call("folder")[0])
-            data = [f"--data={_path_of(one, folder / f'vault{i}')}" for i, one in enumerate(self._vaults, 1)]
-            result, said = plugin.call(method, *data, *self._flags, *arguments)
+            data = [f"--data={frames.path_of(one, i)}" for i, one in enumerate(self._vaults, 1)]
+            typed = {"types": frames.types, "lookups": lookup_rows(lookups or {})}
+            result, said = plugin.call(method, typed, *data, *self._flags, *arguments)
+        except ScsError as error:
+            raise error_of(error.code, frames.named(error.message), error.position) from None
         finally:
             plugin.close()
-        contents = [line for line in said if line.startswith("Vault ")]
-        return result, [line for line in said if line not in contents], contents
+        return result, [*frames.notes, *map(frames.named, said)], frames
 
 
 def trial(
-    *vaults: Vault, subject: str | None = None, identifier: str | None = None, table: FilePath | None = None
+    *vaults: Vault,
+    subject: str | None = None,
+    identifier: str | None = None,
+    table: FilePath | None = None,
+    mapping: Mapping[str, object] | FilePath | None = None,
 ) -> Trial:
     """Answers over your own records as a group would, beside the truth. It protects nothing.
 
     Each argument is one Vault: a DataFrame, which a statement may call by any name, a dict of
     DataFrames by their tables' names, or the path of a file or folder. `subject` is the column that
     names the person, and `identifier` one by which Vaults match people. `table` is a file that
-    describes the tables, which are inferred without it.
+    describes the tables, which are inferred without it. `mapping` says how to read the cells.
     """
     if not vaults:
         raise UsageError("Usage", "Give a DataFrame for each Vault, as in trial(north, south).")
-    named = {"subject": subject, "identifier": identifier, "table": table}
+    settings = json.dumps(dict(mapping)) if isinstance(mapping, Mapping) else mapping
+    named = {"subject": subject, "identifier": identifier, "table": table, "mapping": settings}
     return Trial(vaults, [f"--{name}={value}" for name, value in named.items() if value is not None])

@@ -1,6 +1,10 @@
+import io
+import math
+import os
 import subprocess
 import sys
 import time
+import warnings
 from pathlib import Path
 
 import pandas as pd
@@ -17,20 +21,20 @@ def temporary(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def test_the_notebook_tries_its_frames_and_leaves_no_copy(temporary: Path) -> None:
-    with pytest.warns(scs.ScsWarning, match="protects nothing"):
-        names = run_cells("trial")
+    names = run_cells("trial")
     purchases = pd.concat([names["north"], names["south"]])
     truth = purchases.groupby(purchases.day.dt.month).dollars.sum()
     sales = names["sales"]
     assert sales.dollars_truth.tolist() == pytest.approx(truth.tolist(), abs=0.5)
     assert ((sales.dollars - sales.dollars_truth).abs() < 2 * (sales.dollars_high - sales.dollars_low)).all()
     assert not sales.dollars.equals(sales.dollars_truth)
+    assert any("protects nothing" in note for note in sales.notes)
     assert any("people by customer" in note for note in sales.notes)
     assert list(temporary.iterdir()) == []
 
 
 def test_an_error_has_the_code_and_the_advice_of_the_plugin(temporary: Path) -> None:
-    with pytest.raises(scs.ScsError, match="--subject COLUMN") as error:
+    with pytest.raises(scs.ScsError, match=r"of frame 1 .*--subject COLUMN") as error:
         scs.trial(pd.DataFrame({"age": [1, 2]})).ask("SELECT count(*) FROM people")
     assert error.value.code == "NoSubjectColumn"
     assert list(temporary.iterdir()) == []
@@ -53,6 +57,37 @@ def test_a_plugin_that_does_not_run_is_named(command: str, said: str, monkeypatc
     monkeypatch.setenv("SCS_PLUGIN", command)
     with pytest.raises(scs.PluginError, match=said):
         scs.connect()
+
+
+def test_a_prompt_to_sign_in_shows_while_the_plugin_waits(temporary: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    pipe = temporary / "browser"
+    os.mkfifo(pipe)
+
+    class Screen(io.StringIO):
+        def flush(self) -> None:
+            pipe.write_text('{"id":1,"warnings":[]}\n')
+
+    monkeypatch.setattr(sys, "stderr", screen := Screen())
+    monkeypatch.setenv("SCS_PLUGIN", f"sh -c 'printf \"Enter the code AB12: \" >&2; cat {pipe}'")
+    scs.connect().close()
+    assert screen.getvalue() == "Enter the code AB12: "
+
+
+def test_a_trial_keeps_the_types_of_frames_and_lookups() -> None:
+    level = pd.Categorical(["low", "high"] * 1000, ["low", "high"], ordered=True)
+    people = pd.DataFrame({"id": range(2000), "level": level, "ward": ["7", "12"] * 1000})
+    people["word"] = ["wild", "null"] * 1000
+    stays = pd.DataFrame({"id": people.id.astype(float), "code": ["250.1", "250.10"] * 1000, "dose": 1.125})
+    stays = stays.assign(took=pd.Timedelta(minutes=2), ratio=[math.inf, 0.5] * 1000)
+    clinic = scs.trial({"person": people, "stay": stays}, subject="id")
+    sql = """SELECT level, count(word) AS words, sum(dose) AS doses, sum(took) AS seconds, count(ratio) AS ratios
+        FROM person JOIN stay USING (subject) JOIN codes USING (code) WHERE ward < '2' GROUP BY 1"""
+    answer = clinic.ask(sql, budget=90, lookups={"codes": pd.DataFrame({"code": ["250.10"]})}).dropna()
+    assert answer.filter(like="_truth").to_numpy().tolist() == [[1000, 1125, 120_000, 1000]]
+    assert answer.level.dtype == level.dtype
+    with warnings.catch_warnings(action="error"):
+        notes = clinic.ask("SELECT count(DISTINCT subject) FROM stay WHERE dose > 1").notes
+    assert "Column took is a duration, and is read as seconds." in notes
 
 
 def test_a_trial_fits_a_regression_and_curves() -> None:

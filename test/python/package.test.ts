@@ -9,7 +9,7 @@ import { pythonEnvironment } from './environment.ts';
 
 const FOLDER = 'python/tests';
 /** These plan and answer SQL in the plugin, which takes most of the time. */
-const SLOW = /test_the_notebook_tries|test_a_trial_fits/;
+const SLOW = /test_the_notebook_tries|test_a_trial_/;
 const all = readdirSync(join(repository, FOLDER))
   .filter((file) => /^test_\w+\.py$/.test(file))
   .flatMap((file) =>

@@ -16,6 +16,13 @@ import { invoke, type CliCommand, type Invocation } from '../shell/command.ts';
 const Request = z.object({ id: z.int(), method: z.string(), params: z.array(z.unknown()) });
 type Request = z.infer<typeof Request>;
 
+const byName = <T extends z.ZodType>(value: T) => z.record(z.string(), value);
+const Frames = z.object({
+  // The library checks a lookup's rows.
+  lookups: z.custom<NonNullable<AskOptions['lookups']>>(),
+  types: byName(byName(z.enum(['float', 'text']))),
+});
+
 const requestOf = (line: string): Request => {
   try {
     return Request.parse(JSON.parse(line));
@@ -50,12 +57,21 @@ class Calls implements Disposable {
     if (line.trim() !== '') this.#warnings.push(line.replace(/^(Warning|Note): /, ''));
   };
 
-  async #run(word: string, command: CliCommand, args: readonly unknown[], signal: AbortSignal): Promise<unknown> {
+  async #run(
+    word: string,
+    command: CliCommand,
+    [frames, ...args]: readonly unknown[],
+    signal: AbortSignal,
+  ): Promise<unknown> {
     const { outBytes, now } = this.#invocation;
     const lines: string[] = [];
     const io = { outBytes, now, signal, environment: process.env, input: () => Promise.resolve('') };
     const printing = { out: (line: string) => void lines.push(line), err: this.#warn };
-    await invoke({ words: [word], ...command }, ['--output=json', ...args.map(String)], { ...io, ...printing });
+    await invoke({ words: [word], ...command }, ['--output=json', ...args.map(String)], {
+      ...io,
+      ...printing,
+      frames: Frames.parse(frames),
+    });
     return JSON.parse(lines.join('\n'));
   }
 

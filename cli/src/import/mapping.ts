@@ -74,10 +74,13 @@ export const readSettings = async (given: string): Promise<Partial<Mapping>> => 
 };
 
 /** Reads each `--mapping [FILE=]MAPPING`, after `--encoding` and `--sheet`. Throws ScsError. */
-export const mappingsOption = async ({ text, texts }: Invocation): Promise<FileMapping[]> => {
+export const mappingsOption = async ({ text, texts, frames }: Invocation): Promise<FileMapping[]> => {
   const encoding = text('encoding');
   const sheet = text('sheet');
   const mappings: FileMapping[] = [{ settings: { ...(encoding && { csv: { encoding } }), ...(sheet && { sheet }) } }];
+  // A frame has its own missing values, so a text such as null is a value.
+  for (const [file, types] of Object.entries(frames?.types ?? {}))
+    mappings.push({ file, types, settings: { missing: [] } });
   for (const option of texts('mapping')) {
     const [, file, given = option] = /^([^=:{]+)=(.+)$/s.exec(option) ?? [];
     mappings.push({ file, settings: await readSettings(given) });

@@ -1,5 +1,6 @@
 /** Defines a subcommand: its help, options (for node:util parseArgs) and action. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
+import type { AskOptions } from '@scs/client';
 import { UsageError } from '@scs/client/errors';
 
 export type CommandOptions = NonNullable<ParseArgsConfig['options']>;
@@ -22,6 +23,11 @@ export interface ProcessIo {
   readonly ask?: (question: string) => Promise<string>;
   /** Absent unless standard input is a terminal. */
   readonly terminal?: Terminal;
+  /** Python hands over what no flag can say: its lookups, and the types of each file's columns. */
+  readonly frames?: {
+    readonly lookups: NonNullable<AskOptions['lookups']>;
+    readonly types: Readonly<Record<string, Readonly<Record<string, 'float' | 'text'>>>>;
+  };
 }
 export interface Invocation extends Omit<ProcessIo, 'environment'> {
   readonly positionals: readonly string[];

@@ -1,6 +1,6 @@
 /** The submitter's files that are written into a statement: `--lookup` and `--model`. */
 import { UsageError } from '@scs/client/core';
-import { lookupOfTexts, type LookupRows, type SqlSource } from '@scs/client/planner';
+import { lookupOfTexts, lookupsOfObjects, type LookupRows, type SqlSource } from '@scs/client/planner';
 import { MAX_LIST_LENGTH } from '@scs/protocol/sql';
 import { readFittedModel } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
@@ -28,7 +28,7 @@ const readLookup = async (name: string, path: string): Promise<LookupRows> => {
   }
 };
 
-type Given = Pick<Invocation, 'texts'>;
+type Given = Pick<Invocation, 'texts' | 'frames'>;
 
 const namedFiles = async <T>(
   { texts }: Given,
@@ -47,8 +47,10 @@ const namedFiles = async <T>(
 };
 
 /** Throws UsageError. */
-export const lookupsOption = (given: Given): Promise<ReadonlyMap<string, LookupRows>> =>
-  namedFiles(given, 'lookup', 'a CSV file, such as codes=codes.csv', readLookup);
+export const lookupsOption = async (given: Given): Promise<ReadonlyMap<string, LookupRows>> =>
+  given.frames
+    ? lookupsOfObjects(given.frames.lookups)
+    : namedFiles(given, 'lookup', 'a CSV file, such as codes=codes.csv', readLookup);
 
 /** Throws ScsError. */
 export const modelsOption = (given: Given): Promise<SqlSource['models']> =>

@@ -1,6 +1,6 @@
 /** Plans SQL against a catalogue. It needs no cluster. */
 export { findTable } from '../sql/find-table.ts';
-export { lookupOfTexts } from '../sql/lookup-rows.ts';
+export { lookupOfTexts, lookupsOfObjects } from '../sql/lookup-rows.ts';
 export { withConditions } from '../sql/table-conditions.ts';
 export { overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
 export { assemble } from '../sql/planner/assemble/assemble.ts';

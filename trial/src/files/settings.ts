@@ -19,6 +19,8 @@ export interface FileMapping {
   /** The path of a file or of its folder, or a file's name. Without it, all files are meant. */
   readonly file?: string | undefined;
   readonly settings: MappingPreset;
+  /** The types that a DataFrame's columns had before they became CSV, by heading. */
+  readonly types?: Readonly<Record<string, 'float' | 'text'>>;
 }
 export interface ReadOptions {
   /** A later one wins. */
@@ -71,6 +73,15 @@ const openFile = async (
   });
   const { table } = opened;
   const settings = own.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, {});
+  const types = mappings.find((mapping) => mapping.types && isFor(mapping, path))?.types;
+  if (types) {
+    const columns = table.columns.map((column) =>
+      types[column.name] === 'float'
+        ? { ...column, type: 'DOUBLE', sql: `${column.sql}::DOUBLE` }
+        : { ...column, isText: types[column.name] === 'text' },
+    );
+    return { ...opened, table: { ...table, columns }, path, settings };
+  }
   if (table.format === 'csv' || table.format === 'xlsx') {
     const first = await firstRows(scratch.sql, keptRows(table, settings), HEADER_ROWS);
     const problem = !settings.csv?.columns && lacksHeader(first) ? NO_HEADER : secondHeaderProblem(first, settings);
