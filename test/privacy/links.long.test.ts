@@ -55,7 +55,9 @@ const shops = fc.record({
 });
 const SHOPS = fc.sample(shops, { seed: 2026, numRuns: 3, unbiased: true });
 
-/** Only these people have their customer and orders. `keepsLines` leaves the others' lines behind. */
+/**
+ * Only these people have their customer and orders. `keepsLines` leaves the others' lines behind.
+ */
 const filesOf = (
   { owners, lines }: (typeof SHOPS)[number],
   people: readonly string[],

@@ -6,7 +6,10 @@ export type Row = StatementResult['rows'][number];
 
 const BOOLEAN_OID = 16;
 
-/** Engines spell one value differently: 1.50 and 1.5, t and true, a day with and without its midnight. */
+/**
+ * Engines spell one value differently: 1.50 and 1.5, t and true, a day with and without its
+ * midnight.
+ */
 const spelled = (text: string, column: StatementResult['columns'][number]): string => {
   if (isNumberColumn(column)) return Number(text).toFixed(8);
   return column.type === BOOLEAN_OID ? text.charAt(0) : text.replace(/(?<=^\d{4}-.+)( 00:00:00)?(\+00)?$/, '');

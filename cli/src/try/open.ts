@@ -35,6 +35,7 @@ const groupRules = async (invocation: Invocation) => {
 const counted = (count: number, one: string, many = `${one}s`): string =>
   `${formatNumber(count)} ${count === 1 ? one : many}`;
 
+const PROGRESS_MS = 15_000;
 const MANY_NOTES = 8;
 /** Such a note on a column says which rows or people count, so it concerns every statement. */
 const ABOUT_ROWS = /--subject|delet|: left out/;
@@ -71,6 +72,8 @@ export const openFiles = async (invocation: Invocation, statement: string | unde
     identifier: text('identifier'),
     mappings: await mappingsOption(invocation),
   };
+  // Python would show these lines as warnings, after the wait.
+  using _progress = invocation.frames ? undefined : setInterval(() => err('Still reading the files.'), PROGRESS_MS);
   const records = await fileRecords({ ...reading, data: texts('data'), catalogue, statement, signal });
   for (const line of fileLines(records, notesFor(records, statement))) err(line);
   return records;

@@ -23,7 +23,10 @@ const tableFor = (file: DataFile, tables: readonly Table[]): Table => {
   );
 };
 
-/** Whether the table file leaves out this file of a folder, whose other files are named after all its tables. */
+/**
+ * Whether the table file leaves out this file of a folder, whose other files are named after all
+ * its tables.
+ */
 export const isUndescribed = (catalogue: Catalogue, file: DataFile, files: readonly DataFile[]): boolean => {
   const names = tablesOf(catalogue).map(({ name }) => name.split('.').at(-1));
   return (

@@ -26,7 +26,9 @@ export const inferFromFiles = async (
   return await inferTables(sql, [{ name, files }], options);
 };
 
-/** Each folder is one site's database. `prefix` goes before the name of each table. Throws ScsError. */
+/**
+ * Each folder is one site's database. `prefix` goes before the name of each table. Throws ScsError.
+ */
 export const inferFromFolders = async (
   prefix: string,
   folders: readonly string[],

@@ -168,14 +168,14 @@ export const inferDatabase = async (
   const isNamed = [...given.values()].flat().some(({ settings }) => settings.subject);
   const targets = new Set(found.flatMap(({ links }) => links.map(({ target }) => target)));
   // A table that stands apart may have a heading of its own for the person.
-  const standsApart = (table: FoundTable): boolean =>
-    table.files.every(({ isAlone }) => isAlone) ||
-    (!targets.has(table) &&
-      !declared?.includes(table.name) &&
-      table.columns.some(
-        ({ heading }) =>
-          isSubjectHeading(heading) && (isPersonHeading(heading) || (!isNamed && table.links.length === 0)),
-      ));
+  const standsApart = (table: FoundTable): boolean => {
+    const { name, files, columns, links } = table;
+    if (files.every(({ isAlone }) => isAlone)) return true;
+    if (targets.has(table) || declared?.includes(name)) return false;
+    const unlinked = columns.filter((column) => !links.some((link) => link.columns.includes(column)));
+    const headings = unlinked.map(({ heading }) => heading).filter(isSubjectHeading);
+    return isNamed || links.length > 0 ? headings.some(isPersonHeading) : headings.length > 0;
+  };
   const empty = found.filter(({ count }) => count === 0);
   const unreached = found.filter((table) => !table.owned && table.count > 0 && !standsApart(table));
   const wrong = declared?.find((name) => !unreached.some((table) => table.name === name));

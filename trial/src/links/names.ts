@@ -15,7 +15,10 @@ export interface NamedTable {
   readonly columns: readonly NamedColumn[];
 }
 
-const KEY_WORD = /^(id|fk)_|(^|_)(no|nr|num|sk|fk|ref)$|(uuid|guid|id|key|number|code|reference)(_?\d)?$/;
+const KEY_WORD = /^(id|fk)_|(^|_)(no|num|sk|fk|ref|cd)$|(uuid|guid|(?<!pa)id|key|nr|num[bm]er|code|reference)(_?\d)?$/;
+const ARTICLE_NUMBER = /(^|_)(sku|ean|upc|gtin|isbn)$/;
+/** Each table may have such a column, and none refers to another. */
+export const ROW_NUMBER = /^(id|uuid|guid|row_?(id|number)?|index|unnamed_0)$/;
 const singular = (word: string): string =>
   word
     .replace(/ies$/, 'y')
@@ -30,7 +33,7 @@ export const namedColumns = <C extends { name: string; heading: string }>(
   return columns.map((column) => ({
     ...column,
     stem: singular(column.name.slice(prefix.length).replace(KEY_WORD, '').replaceAll('_', '')),
-    isKeyLike: isKeyHeading(column.heading) || KEY_WORD.test(column.name),
+    isKeyLike: isKeyHeading(column.heading) || KEY_WORD.test(column.name) || ARTICLE_NUMBER.test(column.name),
   }));
 };
 
@@ -49,8 +52,9 @@ export const LIKENESS = { none: 0, role: 1, thing: 2, name: 3 } as const;
 /** A role stands before the thing, as in gender_concept_id. */
 export const likeness = (column: NamedColumn, table: NamedTable, key: NamedColumn): number => {
   const namesake = table.columns.find(({ name }) => name === column.name);
-  if (/^(id|uuid)$/.test(column.name)) return LIKENESS.none;
+  if (ROW_NUMBER.test(column.name)) return LIKENESS.none;
   if (namesake?.name === key.name) return LIKENESS.name;
+  // The table has the column too, as a person's two ids. A parent_category_id is no such case.
   if (namesake && !namesake.stem.match(`.${thingOf(table)}$`)) return LIKENESS.none;
   const things = [key.stem, thingOf(table)].filter(Boolean);
   if (things.includes(column.stem)) return LIKENESS.thing;

@@ -1,8 +1,10 @@
-/** Finds each table's key and links, and the way to its person. Names propose, and values decide. */
+/**
+ * Finds each table's key and links, and the way to its person. Names propose, and values decide.
+ */
 import { ScsError } from '@scs/client/errors';
 import type { Scratch } from '../files/scratch.ts';
 import { namesSql, numbersOf, repeatsOf, VAULT, type Candidate, type CopiedTable } from './candidates.ts';
-import { isOwnName, likeness, LIKENESS, thingOf } from './names.ts';
+import { isOwnName, likeness, LIKENESS, ROW_NUMBER, thingOf } from './names.ts';
 
 export interface FoundLink {
   readonly columns: readonly Candidate[];
@@ -33,7 +35,12 @@ const linkSql = ({ columns, target }: Pick<FoundLink, 'columns' | 'target'>): st
   joinSql(target, [`r.${VAULT}`, ...namesSql(columns)]);
 
 const namesakes = (table: FoundTable, key: readonly Candidate[]): Candidate[] => [
-  ...new Set(key.flatMap((part) => table.columns.find(({ stem }) => stem === part.stem && stem !== '') ?? [])),
+  ...new Set(
+    key.flatMap(
+      (part) =>
+        table.columns.find(({ stem }) => stem === part.stem && stem !== '' && !ROW_NUMBER.test(part.name)) ?? [],
+    ),
+  ),
 ];
 
 /** An export puts the columns of a composite key first. */

@@ -1,4 +1,6 @@
-/** A Vault of several tables makes a snapshot for each plan, with the Vault's own code for links. */
+/**
+ * A Vault of several tables makes a snapshot for each plan, with the Vault's own code for links.
+ */
 import { rmSync } from 'node:fs';
 import { linkedSources, tablesRead, type Plan } from '@scs/protocol/plan';
 import { TABLE_COLUMN } from '@scs/protocol/sql';

@@ -23,8 +23,10 @@ const MAX_POSTGRES = { rows: 100_000, cost: 1_000_000 };
 
 const POSTGRES_TYPES: Partial<Record<ColumnType, string>> = { integer: 'bigint', key: 'bigint' };
 
-const unlimited = ({ limitCount, limitOffset, limitOption: _, ...select }: SelectStmt): Node[] =>
-  (limitCount ?? limitOffset) ? [{ SelectStmt: select }] : [];
+const unlimited = (limited: SelectStmt): Node[] => {
+  const { limitCount, limitOffset, limitOption: _, ...select } = limited;
+  return (limitCount ?? limitOffset) ? [{ SelectStmt: select }] : [];
+};
 
 /** Undefined if it would take too long. Throws PostgresError. */
 export const inPostgres: Engine<undefined> = async ({ text, select }, { tables, rows }, sql, postgres) => {

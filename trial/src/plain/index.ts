@@ -39,6 +39,8 @@ const causesIn = (planned: PlannedStatement): string[] =>
       'A many-to-many join keeps a limited number of matches for each row.',
     planned.notes?.some((note) => note.startsWith('A private search')) &&
       'The search for cells leaves out rare values.',
+    /\b(row_number|lag|lead|first_value|last_value|distinct\s+on)\b/i.test(planned.text) &&
+      'If rows tie in ORDER BY, each engine may choose another.',
     isSearched(planned) && `Rare values of a free text are grouped as ${OTHER_KEY}.`,
   ].filter((cause) => typeof cause === 'string');
 

@@ -17,7 +17,7 @@ Without --data it makes up dummy rows, for the tables of --table or else of your
 A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of a quarter's budget.
 
   --data PATH           one Vault: a file of CSV, Parquet, JSON Lines or Excel, or a folder with one for each table; repeatable
-  --subject COLUMN      the column that names the person (default: guessed)
+  --subject COLUMN      the column that names the person, also as TABLE.COLUMN (default: guessed)
   --identifier COLUMN   the column by which a join finds a person in several Vaults, such as email
   --table FILE          a description of the tables, in place of the inferred one
 ${MAPPING_HELP}
