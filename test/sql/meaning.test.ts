@@ -35,7 +35,7 @@ const exactResult = async (text: string, catalogue: Catalogue) => {
   const report = planReport({ text, name: 'statement' }, catalogue, postgres);
   // A Task is refused unless the presentation of each statement can be read back.
   for (const statement of report.statements) {
-    const presented = presentedStatement(statement, []);
+    const presented = presentedStatement(statement);
     expect(PresentedStatement.parse(JSON.parse(presentationJson(presented))), text).toEqual(presented);
   }
   return (await groupOf(catalogue, snapshot).truth(report, postgres))[0]!;

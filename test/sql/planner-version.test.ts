@@ -29,7 +29,7 @@ import { recipes } from './recipes.ts';
 const DIGESTS: Readonly<Record<number, string>> = {
   2: '219e743ec4c96f1f',
   3: '2b0b2af9b37e5612',
-  4: '2b0b2af9b37e5612',
+  4: '3ca3d89f61a33571',
 };
 
 /** The same for fits, audiences and lookalikes. */
@@ -50,18 +50,12 @@ const saved = async (file: string) => {
   return { proof, catalogue, spec: proof.task.spec };
 };
 
-/** This bound stands for a guess in a sum of whole numbers. */
-const GUESS = 10_013;
-
 /** The keys are digests of the plan, without the bounds and weights that a submitter chooses. */
 const plannedAs = async (text: string, catalogue: Catalogue) =>
-  planReport({ text, name: 'report' }, catalogue, await loadPostgres()).statements.map((statement) => {
-    const bounds = statement.aggregates.map(({ sums }) => sums.map(() => GUESS));
-    return {
-      keys: statement.aggregates.map(({ key, sumKeys }) => [key, ...sumKeys]),
-      presented: PresentedStatement.parse(JSON.parse(presentationJson(presentedStatement(statement, bounds)))),
-    };
-  });
+  planReport({ text, name: 'report' }, catalogue, await loadPostgres()).statements.map((statement) => ({
+    keys: statement.aggregates.map(({ key, sumKeys }) => [key, ...sumKeys]),
+    presented: PresentedStatement.parse(JSON.parse(presentationJson(presentedStatement(statement)))),
+  }));
 
 test("the plans and presentations of the recipes and of release 4's texts are those of the planner's number", async () => {
   const planned = [];

@@ -123,7 +123,12 @@ test.each([...reports, audience])('only holes may vary in $text', ({ text, catal
   expect(Math.min(allowed.size, refused)).toBeGreaterThan(0);
 });
 
-test.each([...reports, ...recipes().map(({ sql }) => ({ text: sql, catalogue: retail }))])(
+const WIDE_SUM = {
+  text: 'SELECT sum(longest) FROM (SELECT max(nights) AS longest FROM bill GROUP BY subject) people',
+  catalogue: hospitals,
+};
+
+test.each([...reports, WIDE_SUM, ...recipes().map(({ sql }) => ({ text: sql, catalogue: retail }))])(
   "a client's bounds fit the approval of $text",
   ({ text, catalogue }) => {
     const report = reportOf(text, catalogue);

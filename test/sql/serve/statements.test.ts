@@ -160,9 +160,14 @@ describe('questions', () => {
   });
 
   test('noise_only() says whether an interval leaves out a bias', async () => {
-    const sql =
-      'SELECT noise_only(sum(spend)), noise_only(count(DISTINCT subject)) FROM purchase WHERE spend > 1000000';
-    expect([await client.rows(sql), said()]).toEqual([[[true, false]], expect.stringContaining('It was guessed')]);
+    const sql = 'SELECT noise_only(count(DISTINCT subject)) FROM purchase';
+    expect(await client.rows(sql)).toEqual([[false]]);
+    expect(await client.rows(`${sql} WHERE spend > (SELECT avg(spend) FROM purchase)`)).toEqual([[true]]);
+  });
+
+  test('a guessed bound comes with its warning', async () => {
+    await client.rows('SELECT sum(spend) FROM purchase WHERE spend > 1000000');
+    expect(said()).toContain('It was guessed');
   });
 
   test('low() and high() select the interval, also of a ratio and through a subquery', async () => {

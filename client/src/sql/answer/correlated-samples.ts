@@ -3,16 +3,9 @@
  * errors are drawn independently, although they may come from the same people. Whatever their
  * correlation, k errors add up to at most sqrt(k) times as much, by the Cauchy-Schwarz inequality.
  */
-import { PostgresError, type Postgres, type Row } from '../postgres.ts';
-import { cellsJson, type Cell } from './cells.ts';
-import {
-  sampleFunction,
-  type PrintableBlock,
-  type PrintableColumn,
-  type PrintableMeasure,
-  type PrintableStatement,
-} from './printable.ts';
-import { rowNames, type CellsByBlock } from './simulation.ts';
+import type { Cell } from './cells.ts';
+import { sampleFunction, type PrintableBlock, type PrintableMeasure } from './printable.ts';
+import { rerun, type Evaluation } from './simulation.ts';
 
 /** A single draw may leave a rounded value as it is. */
 const PROBES = [0, 1, 2, 3];
@@ -26,32 +19,17 @@ const drawingOnly = (measure: PrintableMeasure, block: PrintableBlock, cells: re
   }));
 
 /** Gives the factor for a value of the shown rows. Each row may combine other aggregates. */
-export const correlationFactors = (
-  { blocks, postProcessing }: PrintableStatement,
-  columns: readonly PrintableColumn[],
-  cells: CellsByBlock,
-  postgres: Postgres,
-  shown: readonly Row[],
-): ((row: number, column: number) => number) => {
+export const correlationFactors = (evaluation: Evaluation): ((row: number, column: number) => number) => {
+  const { blocks } = evaluation.statement;
   const sampled = blocks.flatMap(({ measures }) => measures.filter(({ statistic }) => sampleFunction(statistic)));
   if (sampled.length < 2) return () => 1;
-  const probe = (measure: PrintableMeasure, draw: number): ReadonlyMap<string, Row | undefined> => {
-    const parameters = blocks.map((block) => cellsJson(block, drawingOnly(measure, block, cells.get(block)!), draw));
-    try {
-      const { rows } = postgres.query(postProcessing.sql, parameters);
-      return new Map(rowNames(rows, columns).map((name, i) => [name, rows[i]]));
-    } catch (error) {
-      // Every value then counts as changed.
-      if (error instanceof PostgresError) return new Map();
-      throw error;
-    }
-  };
-  const names = rowNames(shown, columns);
-  const probed = sampled.map((measure) => PROBES.map((draw) => probe(measure, draw)));
+  const probed = sampled.map((measure) => {
+    const cells = new Map([...evaluation.cells].map(([block, own]) => [block, drawingOnly(measure, block, own)]));
+    return PROBES.map((draw) => rerun({ ...evaluation, cells }, draw));
+  });
   return (row, column) => {
-    const changing = probed.filter((draws) =>
-      draws.some((rows) => rows.get(names[row]!)?.[column] !== shown[row]![column]),
-    );
+    const shown = evaluation.shown[row]![column];
+    const changing = probed.filter((runs) => runs.some((run) => run?.rows[row]?.[column] !== shown));
     return Math.sqrt(Math.max(1, changing.length));
   };
 };

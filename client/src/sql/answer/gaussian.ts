@@ -34,6 +34,9 @@ export interface Interval {
   readonly high: number;
 }
 
+export const UNBOUNDED: Interval = { low: -Infinity, high: Infinity };
+export const clamp = (value: number, { low, high }: Interval): number => Math.min(high, Math.max(low, value));
+
 /** Whether the interval can't tell the number from zero. */
 export const isMostlyNoise = ({ low, high }: Interval): boolean =>
   low < high && ((low <= 0 && high >= 0) || !Number.isFinite(high - low));
@@ -67,5 +70,5 @@ export const evenNormals = (seed: number): number[] => shuffled(QUANTILES, seed)
 export const intervalOfDraws = (draws: readonly number[]): Interval => {
   const sorted = Float64Array.from(draws.filter(Number.isFinite)).toSorted();
   const rank = RANK - (SIMULATIONS - sorted.length);
-  return rank < 1 ? { low: -Infinity, high: Infinity } : { low: sorted[rank - 1]!, high: sorted.at(-rank)! };
+  return rank < 1 ? UNBOUNDED : { low: sorted[rank - 1]!, high: sorted.at(-rank)! };
 };

@@ -13,9 +13,7 @@
 import * as z from 'zod';
 import { LookalikeDesign } from '../../fit/model-file.ts';
 
-/**
- * The newest format. Format 2 adds a statement's `lookalike`, and 3 `notes` and distinct counts.
- */
+/** The newest format. Format 2 adds a statement's `lookalike`, and 3 is that of planner 4. */
 export const PRESENTATION_FORMAT = 3;
 export const MAX_SEALED_LENGTH = 64 * 1024;
 
@@ -54,6 +52,8 @@ export const PresentedMeasure = z.strictObject({
   whole: z.boolean(),
   /** Set if its sums are centred, as centring.ts says: the range of each argument. */
   ranges: list(z.strictObject({ low: z.number(), high: z.number() })).optional(),
+  /** The values that the statement allows it. */
+  possible: z.strictObject({ low: extendedNumber, high: extendedNumber }).optional(),
   /** Set if the statistic of its sums is so many times the measure. */
   divisor: z.number().positive().optional(),
 });
@@ -66,13 +66,15 @@ export const PresentedSum = z.strictObject({
   scale: z.enum(['count', 'integer', 'decimal', 'square']),
   /** No person's vector has a larger norm. Infinite if the statement gives no limit. */
   maxNorm: extendedNumber,
+  /** The most that one row adds, if the statement or the table limits it. */
+  rowLimit: z.number().positive().optional(),
   /** One person can move the sum by this many bounds. */
   sensitivity: z.number(),
   /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
   squaresOf: index.optional(),
   /** Set if its bound is that of the sum `count`, times the most that one row adds. */
   perRow: z.strictObject({ count: index, most: z.number() }).optional(),
-  /** Whether noise hid all people from the search for its bound. */
+  /** Whether its bound is a constant, which releases 4 and 5 took where noise hid all people. */
   isGuessed: z.boolean(),
 });
 export type PresentedSum = z.infer<typeof PresentedSum>;
@@ -126,6 +128,10 @@ export const PresentedStatement = z.strictObject({
   aggregatesChosenRows: z.boolean(),
   /** Whether faint cells are hidden, and totals add up (ADR 0098). Release 4 did neither. */
   refinesCells: z.boolean().optional(),
+  /**
+   * Whether empty cells are hidden strictly, and intervals allow for that. Release 5 did neither.
+   */
+  allowsForSelection: z.boolean().optional(),
   /** Set if its sums are the moments of a lookalike model, which is printed in their place. */
   lookalike: LookalikeDesign.optional(),
   /** They say what preliminary Tasks decided. */
@@ -161,7 +167,7 @@ export const countsValues = ({ blocks }: Pick<PresentedStatement, 'blocks'>): bo
 
 /** The oldest format that holds it, so that as many releases as possible can open the result. */
 export const formatOf = ({ statements }: Presentation): number => {
-  if (statements.some((one) => one.notes !== undefined || countsValues(one))) return 3;
+  if (statements.some((one) => one.allowsForSelection)) return 3;
   return statements.some((one) => one.lookalike) ? 2 : 1;
 };
 

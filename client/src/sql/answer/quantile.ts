@@ -4,10 +4,9 @@
  */
 import type { Statistic } from './printable.ts';
 import { Z95, type Interval } from './gaussian.ts';
+import { total } from './scaling/histogram.ts';
 
 type Quantile = Extract<Statistic, { kind: 'quantile' }>;
-
-const total = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0);
 
 /** The least and the greatest value in a bin. */
 const binRange = ({ edges, whole }: Quantile, bin: number): Interval => ({
@@ -35,11 +34,8 @@ const intervalAt = (
     const noise = deviation * Math.sqrt((1 - p) ** 2 * (i + 1) + p ** 2 * (counts.length - i - 1));
     const margin = z * Math.hypot(noise, sampling) + 1;
     const excess = below - p * all;
-    return below === 0 && deviation === 0
-      ? -1
-      : below === all && deviation === 0
-        ? 1
-        : Math.sign(excess) * Number(Math.abs(excess) >= margin);
+    if (deviation === 0 && (below === 0 || below === all)) return below === 0 ? -1 : 1;
+    return Math.sign(excess) * Number(Math.abs(excess) >= margin);
   });
   const first = verdicts.findIndex((verdict) => verdict >= 0);
   const [from, to] = [first < 0 ? verdicts.length : first, verdicts.findLastIndex((verdict) => verdict <= 0) + 1];

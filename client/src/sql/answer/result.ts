@@ -6,16 +6,17 @@
 import type { Constant, Estimate } from '@scs/protocol/sql';
 import type { TrialFacts } from '../../api.ts';
 import { ScsError } from '../../errors.ts';
+import { noisedCount } from '../../fit/statistics/estimates.ts';
 import type { PrintableColumn, PrintableStatement } from './printable.ts';
 import { PostgresError, type Postgres, type Rows } from '../postgres.ts';
 import { rankingOf, type Ranking } from './breakdowns/ranking.ts';
 import { refinedAggregates, type StatementAnswers } from './breakdowns/refined-aggregates.ts';
 import { cellNumber, cellsJson, cellsOf } from './cells.ts';
 import { correlationFactors } from './correlated-samples.ts';
-import { Z95, type Interval } from './gaussian.ts';
+import { clamp, isMostlyNoise, UNBOUNDED, type Interval } from './gaussian.ts';
 import { isClipped, scalingReport, type EstimatedAggregate, type ScalingReport } from './scaling-report.ts';
-import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
-import { intervalAround, simulate, wideningFor, type CellsByBlock } from './simulation.ts';
+import type { DerivableAnswer } from './roll-up.ts';
+import { intervalAround, simulate, summarisesFewCells, wideningFor, type CellsByBlock } from './simulation.ts';
 import { rangeOf, type NoisedValue } from './statistics.ts';
 
 export interface ResultColumn {
@@ -97,31 +98,26 @@ const directValues = ({ measures }: PrintableColumn, cells: CellsByBlock): ((tex
   const known = new Map<NoisedValue, Interval>();
   return (text) => {
     const found = byNumber.get(Number(text));
-    if (!found) return { text, interval: { low: -Infinity, high: Infinity } };
+    if (!found) return { text, interval: UNBOUNDED };
     const intervals = found.map(({ noised }) => known.get(noised) ?? known.set(noised, noised.interval()).get(noised)!);
-    const { statistic, whole } = found[0]!.measure;
-    const range = rangeOf(statistic);
-    const clamp = (value: number): number => Math.min(range.high, Math.max(range.low, value));
-    const clamped = clamp(Number(text));
+    const { measure } = found[0]!;
+    const range = rangeOf(measure);
+    const clamped = clamp(Number(text), range);
     // The interval follows a clamped value. Otherwise a count of -250 ±196 would get 0 to 0.
     const shift = clamped - Number(text);
     const low = Math.min(...intervals.map((one) => one.low)) + Math.min(0, shift);
     const high = Math.max(...intervals.map((one) => one.high)) + Math.max(0, shift);
-    const interval = whole
-      ? { low: clamp(Math.floor(low)), high: clamp(Math.ceil(high)) }
-      : { low: clamp(low), high: clamp(high) };
-    return { text: shift === 0 ? text : String(clamped), interval };
+    const ends = measure.whole ? { low: Math.floor(low), high: Math.ceil(high) } : { low, high };
+    const interval = { low: clamp(ends.low, range), high: clamp(ends.high, range) };
+    const mostlyNoise = measure.possible && isMostlyNoise(ends) && !isMostlyNoise(interval);
+    return { text: shift === 0 ? text : String(clamped), interval, ...(mostlyNoise && { mostlyNoise }) };
   };
 };
 
-const runPostProcessing = (
-  { postProcessing, blocks }: PrintableStatement,
-  cells: CellsByBlock,
-  postgres: Postgres,
-): Rows => {
+const runPostProcessing = (statement: PrintableStatement, cells: CellsByBlock, postgres: Postgres): Rows => {
   try {
-    const parameters = blocks.map((block) => cellsJson(block, cells.get(block)!));
-    return postgres.query(postProcessing.sql, parameters);
+    const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!));
+    return postgres.query(statement.postProcessing.sql, parameters);
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
     const advice =
@@ -141,9 +137,8 @@ const coversNoiseOnly = ({ measures }: PrintableColumn, estimated: readonly Esti
 export const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefined => {
   const [most] = counts.flatMap((count) => count ?? []).toSorted((a, b) => b.values[0]! - a.values[0]!);
   if (!most) return undefined;
-  const count = Math.max(0, most.values[0]!);
-  const people = (deviations: number): number => Math.max(0, Math.round(count + deviations * most.deviation));
-  return { value: people(0), interval: { low: people(-Z95), high: people(Z95) } };
+  const { value, ...interval } = noisedCount(most.values[0]!, most.deviation);
+  return { value, interval };
 };
 
 /**
@@ -157,13 +152,7 @@ export const statementResult = (
   report: readonly StatementAnswers[] = [{ statement, answers }],
 ): StatementResult => {
   const { aggregates, blocks } = statement;
-  const estimated = statement.refinesCells
-    ? refinedAggregates({ statement, answers }, report)
-    : aggregates.map((aggregate, i) => ({
-        aggregate,
-        answer: answers[i]!,
-        sums: estimatedSums(aggregate, answers[i]!, i),
-      }));
+  const estimated = refinedAggregates({ statement, answers }, report);
   const cells = new Map(
     blocks.map((block) => [
       block,
@@ -174,21 +163,24 @@ export const statementResult = (
   const traced = tracedColumns(statement, fields);
   const isNoisedNumber = traced.map(({ measures }, i) => measures.length > 0 && isNumberColumn(fields[i]!));
   const hasNoise = answers.some(({ sums }) => sums.some(({ deviation }) => deviation > 0));
+  const evaluation = { statement, columns: traced, cells, postgres, shown: rows };
   let draws: ReturnType<typeof simulate> | undefined;
   let factors: ReturnType<typeof correlationFactors> | undefined;
-  const ranking = hasNoise ? rankingOf(statement, traced, cells, postgres, rows) : undefined;
+  const ranking = hasNoise ? rankingOf(evaluation) : undefined;
   const openRanks = new Set(ranking?.openRanks.map(({ row, column }) => `${row} ${column}`));
   const all = [...cells.values()].flat();
   const widening = wideningFor(statement, all.length);
+  const isOfFewCells = summarisesFewCells(statement, all);
   const readers = traced.map((column, i): ((text: string, row: number) => ResultValue) => {
     if (!isNoisedNumber[i]) return (text) => ({ text });
     if (column.direct) return directValues(column, cells);
     return (text, row) => {
-      if (openRanks.has(`${row} ${i}`)) return { text, interval: { low: -Infinity, high: Infinity } };
+      if (openRanks.has(`${row} ${i}`)) return { text, interval: UNBOUNDED };
       const value = Number(text);
       if (!hasNoise) return { text, interval: { low: value, high: value } };
-      draws ??= simulate(statement, traced, cells, postgres, rows);
-      factors ??= correlationFactors(statement, traced, cells, postgres, rows);
+      if (isOfFewCells) return { text, interval: UNBOUNDED };
+      draws ??= simulate(evaluation);
+      factors ??= correlationFactors(evaluation);
       return { text, interval: intervalAround(value, draws(row, i), widening * factors(row, i)) };
     };
   });

@@ -7,13 +7,39 @@ import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from './gaussian.ts'
 export type CellsByBlock = ReadonlyMap<PrintableBlock, readonly Cell[]>;
 
 /** Names each row by its columns without noise, and by its place among rows that agree in those. */
-export const rowNames = (rows: readonly Row[], columns: readonly PrintableColumn[]): string[] => {
+const rowNames = (rows: readonly Row[], columns: readonly PrintableColumn[]): string[] => {
   const seen = new Map<string, number>();
   return rows.map((row) => {
     const keys = JSON.stringify(row.filter((_, i) => columns[i]!.measures.length === 0));
     seen.set(keys, (seen.get(keys) ?? 0) + 1);
     return `${seen.get(keys)} ${keys}`;
   });
+};
+
+/** A statement with the cells that its post-processing read, and the rows that it gave. */
+export interface Evaluation {
+  readonly statement: PrintableStatement;
+  readonly columns: readonly PrintableColumn[];
+  readonly cells: CellsByBlock;
+  readonly postgres: Postgres;
+  readonly shown: readonly Row[];
+}
+
+/**
+ * Gives each shown row as other cells or another draw make it, or undefined where they lack it.
+ * Other numbers can make the statement fail, as by a negative root. It then gives undefined.
+ */
+export const rerun = (evaluation: Evaluation, draw?: number, choosesAnew = false, sql?: string) => {
+  const { statement, columns, cells, postgres, shown } = evaluation;
+  try {
+    const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAnew));
+    const { rows } = postgres.query(sql ?? statement.postProcessing.sql, parameters);
+    const byName = new Map(rowNames(rows, columns).map((name, i) => [name, rows[i]]));
+    return { rows: rowNames(shown, columns).map((name) => byName.get(name)), hasMoreRows: rows.length > shown.length };
+  } catch (error) {
+    if (!(error instanceof PostgresError)) throw error;
+    return undefined;
+  }
 };
 
 /** With this share of the draws on one side of the answer, chance is no explanation. */
@@ -25,6 +51,14 @@ const BIASED_SHARE = 0.65;
  */
 export const wideningFor = ({ postProcessing }: PrintableStatement, cells: number): number =>
   /\b(?:max|min)\s*\(/i.test(postProcessing.sql) ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
+
+/**
+ * The cells that survive suppression are the largest, so their mean or extreme is not that of all.
+ */
+export const summarisesFewCells = (statement: PrintableStatement, cells: readonly Cell[]): boolean =>
+  statement.allowsForSelection === true &&
+  /\b(?:avg|max|min)\s*\([^()]*\)(?!\s*OVER\b)/i.test(statement.postProcessing.sql) &&
+  cells.filter(({ values }) => values).length < cells.length / 2;
 
 /**
  * Noise pushes a maximum, or a count of cells above a limit, to one side, and the draws have noise
@@ -48,47 +82,21 @@ export const intervalAround = (value: number, draws: readonly number[], widening
 };
 
 /** Gives the draws for a value of the shown rows. NaN stands for a draw without a value. */
-export const simulate = (
-  { blocks, postProcessing, unlimitedPostProcessing, aggregatesChosenRows }: PrintableStatement,
-  columns: readonly PrintableColumn[],
-  cells: CellsByBlock,
-  postgres: Postgres,
-  shown: readonly Row[],
-): ((row: number, column: number) => number[]) => {
+export const simulate = (evaluation: Evaluation): ((row: number, column: number) => number[]) => {
+  const { statement, columns, shown } = evaluation;
   const names = rowNames(shown, columns);
   // Rows that only their order tells apart keep their LIMIT, since it decides their place.
   const isNamed =
     new Set(names.map((name) => name.replace(/^\d+/, ''))).size === names.length &&
     columns.some(({ measures }) => measures.length === 0);
-  const { sql, positiveSql } = isNamed ? unlimitedPostProcessing : postProcessing;
-  const run = (text: string, parameters: readonly string[]): (Row | undefined)[] => {
-    try {
-      const { rows } = postgres.query(text, parameters);
-      const byName = new Map(rowNames(rows, columns).map((name, i) => [name, rows[i]]));
-      return names.map((name) => byName.get(name));
-    } catch (error) {
-      // A draw that fails, as by the root of a negative number, widens the intervals.
-      if (!(error instanceof PostgresError)) throw error;
-      return [];
-    }
-  };
-  const runAll = (text: string): (Row | undefined)[][] =>
-    Array.from({ length: SIMULATIONS }, (_, draw) =>
-      run(
-        text,
-        blocks.map((block) => cellsJson(block, cells.get(block)!, draw, aggregatesChosenRows)),
-      ),
-    );
+  const { sql, positiveSql } = isNamed ? statement.unlimitedPostProcessing : statement.postProcessing;
+  const run = (text: string, draw?: number) =>
+    rerun(evaluation, draw, statement.aggregatesChosenRows, text)?.rows ?? [];
+  const runAll = (text: string) => Array.from({ length: SIMULATIONS }, (_, draw) => run(text, draw));
   // A ratio has no bound where its divisor may pass through zero, so a draw in which a divisor has
   // another sign than in the answer has no value.
   const positive = runAll(positiveSql ?? sql);
-  const asAnswered =
-    positiveSql === undefined
-      ? shown
-      : run(
-          positiveSql,
-          blocks.map((block) => cellsJson(block, cells.get(block)!)),
-        );
+  const asAnswered = positiveSql === undefined ? shown : run(positiveSql);
   let signed: (Row | undefined)[][] | undefined;
   return (row, column) => {
     const valueIn = (rows: readonly (Row | undefined)[]): number => Number(rows[row]?.[column] ?? Number.NaN);

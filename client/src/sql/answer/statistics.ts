@@ -1,7 +1,7 @@
 /** The value and the interval of one measure in one cell, from the cell's estimated sums. */
 import { centringOf } from '../centring.ts';
 import type { PrintableMeasure, Statistic } from './printable.ts';
-import { intervalOfDraws, SIMULATIONS, type Interval, type Normal } from './gaussian.ts';
+import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from './gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
 import { lostShares, normalsOf, quantilesOf } from './scaling/true-sum.ts';
 import type { EstimatedSum } from './true-sums.ts';
@@ -63,7 +63,7 @@ const uncentred = ({ kind }: OfSums, ranges: readonly Interval[], value: number,
   const [y, x] = ranges;
   if (!y) return value;
   const { middle } = centringOf(y);
-  if (kind === 'mean' || kind === 'sampleMean') return Math.min(y.high, Math.max(y.low, value + middle));
+  if (kind === 'mean' || kind === 'sampleMean') return clamp(value + middle, y);
   return x && kind === 'intercept' ? value + middle - compute({ kind: 'slope' }, sums) * centringOf(x).middle : value;
 };
 
@@ -82,7 +82,8 @@ const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => 
 };
 
 /** The values that a statistic can have at all. */
-export const rangeOf = ({ kind }: Statistic): Interval => {
+export const rangeOf = ({ statistic: { kind }, possible }: PrintableMeasure): Interval => {
+  if (possible) return possible;
   if (kind === 'correlation') return { low: -1, high: 1 };
   return { low: kind === 'count' || kind === 'variance' || kind === 'deviation' ? 0 : -Infinity, high: Infinity };
 };
@@ -97,7 +98,7 @@ const quantileValue = (
   const counts = values.slice(cell * bins, (cell + 1) * bins).map(Number);
   const lostShare = losses ? quantilesOf(lostShares(losses))(0.5) : 0;
   const interval = quantileInterval(statistic, counts, deviation, lostShare);
-  const value = Math.min(interval.high, Math.max(interval.low, quantileEstimate(statistic, counts, deviation)));
+  const value = clamp(quantileEstimate(statistic, counts, deviation), interval);
   // Nothing is known about the inside of a bin, so a draw is one of the two ends.
   const draw = (z: number): number => {
     const ends = statistic.sample ? quantileInterval(statistic, counts, deviation, lostShare, Math.abs(z)) : interval;
@@ -130,7 +131,7 @@ const distinctValue = (
 
 /** `sums` are those of the measure's grouping. The cell must not be suppressed. */
 export const noisedValue = (
-  { statistic, sums: indices, ranges = [], divisor = 1 }: PrintableMeasure,
+  { statistic, sums: indices, ranges = [], divisor = 1, possible }: PrintableMeasure,
   sums: readonly EstimatedSum[],
   cell: number,
   seed: number,
@@ -143,7 +144,11 @@ export const noisedValue = (
     ranges,
     inputs.map((input) => input.value(cell)),
   );
-  const value = uncentred(statistic, ranges, compute(statistic, values), values) / divisor;
+  const raw = uncentred(statistic, ranges, compute(statistic, values), values) / divisor;
+  // Sums stay as they are until they are shown, because a total of clamped cells would be too high.
+  const allowed = (number: number): number =>
+    possible && statistic.kind === 'mean' ? clamp(number, possible) : number;
+  const value = allowed(raw);
   const missing = ranges.length > 0 ? missingSpread(statistic, values) : 0;
   const draws = once(() => {
     const ofInputs = inputs.map((input) => input.draws(cell));
@@ -153,7 +158,9 @@ export const noisedValue = (
         ofInputs.map((ofInput, i) => ofInput[run]! + (i === 2 ? missing : 0)),
       );
       const chance = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
-      return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor;
+      return allowed(
+        uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor + (value - raw || 0),
+      );
     });
   });
   const interval = (): Interval => {

@@ -68,9 +68,9 @@ const populationAt = (
   answer: AggregateAnswer,
   index: number,
 ): Population | undefined => {
-  const { scale, squaresOf } = aggregate.sums[index]!;
+  const { squaresOf } = aggregate.sums[index]!;
   const histogram = answer.histograms?.[squaresOf ?? index];
-  const population = histogram ? populationOf(histogram, squaresOf === undefined ? scale : 'decimal') : undefined;
+  const population = histogram ? populationOf(histogram, aggregate.sums[squaresOf ?? index]!) : undefined;
   return population && squaresOf !== undefined ? squaredPopulation(population) : population;
 };
 

@@ -92,7 +92,7 @@ export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowled
     halfWidthAt(budget, unitNoise(budget.rho, setting.draws) * budget.sum.sensitivity);
   return sums.map((budget, index) => {
     const { sum, source, choice } = budget;
-    if (source === 'guessed') return Infinity;
+    if (choice?.isFaint) return Infinity;
     const size = expectedCellSize(aggregate, index, knowledge);
     if (size === undefined || source === 'unknown' || source === 'squared' || sum.of.fn === 'histogram')
       return undefined;
@@ -125,7 +125,7 @@ export const storedHalfWidth = (aggregate: PrivateAggregate, index: number, answ
   if (answer.rollUp) return derivedSum(aggregate, index, answer).halfWidth;
   const bound = answer.bounds[index]!;
   const histogram = answer.histograms?.[index];
-  const choices = histogram ? boundChoices(histogram, aggregate.sums[index]!.scale, cellsIn(aggregate)) : [];
+  const choices = histogram ? boundChoices(histogram, aggregate.sums[index]!, cellsIn(aggregate)) : [];
   const choice = choices.find((one) => boundText(one.bound) === boundText(bound));
   return halfWidthAt({ bound, choice }, answer.sums[index]!.deviation / bound);
 };

@@ -64,13 +64,8 @@ const givenBounds = ({ statements }: Report, bounds: ReadonlyMap<string, number>
             direct &&
             measures.some(({ block, measure }) => block === aggregate.block && measure.sums.join() === String(i)),
         );
-        return [
-          {
-            key: aggregate.sumKeys[i]!,
-            label: sum.label,
-            names: [sum.label, ...showing.map(({ name }) => name)].map(plain),
-          },
-        ];
+        const names = [sum.label, ...showing.map(({ name }) => name)].map(plain);
+        return [{ key: aggregate.sumKeys[i]!, label: sum.label, names }];
       }),
     ),
   );
@@ -113,28 +108,22 @@ const usableHistograms = (
   budgets: readonly AggregateBudget[],
   { draws, needsApproval }: Setting,
 ): Promise<Map<string, NormHistogram>> => {
-  const noises = new Map(
-    budgets.flatMap((budget) =>
-      unknownSums(budget).map(
-        (key, _, all) =>
-          [
-            key,
-            unitNoise((BOUNDS_SHARE * rhoOf([budget])) / all.length, draws) *
-              (budget.aggregate.isJoined ? Math.SQRT2 : 1),
-          ] as const,
-      ),
-    ),
-  );
+  const noises = new Map<string, number>();
+  for (const budget of budgets) {
+    const keys = unknownSums(budget);
+    const noise = unitNoise((BOUNDS_SHARE * rhoOf([budget])) / keys.length, draws);
+    for (const key of keys) noises.set(key, budget.aggregate.isJoined ? Math.SQRT2 * noise : noise);
+  }
   const sums = new Map(budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sum])));
   const weighable = weighableSums(needsApproval ? [] : budgets);
   const accepts = (key: string, histogram: NormHistogram): boolean => {
     if (!noises.has(key)) return true;
-    const { scale, maxNorm } = sums.get(key)!;
+    const sum = sums.get(key)!;
     return (
       (!histogram.weights || weighable.has(key)) &&
       histogram.deviation <= STALE_NOISE * noises.get(key)! + 1 &&
-      histogram.edges.length === histogramEdges(scale, maxNorm).length &&
-      populationOf(histogram, scale) !== undefined
+      histogram.edges.length === histogramEdges(sum.scale, sum.maxNorm).length &&
+      !populationOf(histogram, sum).isFaint
     );
   };
   // Any histogram will do for a count that only suppresses.
@@ -377,7 +366,7 @@ export const findBounds = async (
 export const guessedSums = (preparation: Preparation): string[] => [
   ...new Set(
     finalBudgets(preparation).flatMap(({ sums }) =>
-      sums.filter(({ source }) => source === 'guessed').map(({ sum }) => sum.label),
+      sums.filter(({ choice }) => choice?.isFaint).map(({ sum }) => sum.label),
     ),
   ),
 ];

@@ -3,7 +3,7 @@ import { boundOnGrid } from '@scs/protocol/rules';
 import { binCount, cellCount, MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../answer/gaussian.ts';
 import { chooseBound, expectedHalfWidth, type BoundChoice } from '../answer/scaling/choose-bound.ts';
-import { boundText, histogramEdges, type NormHistogram } from '../answer/scaling/histogram.ts';
+import { boundText, histogramEdges, total, type NormHistogram } from '../answer/scaling/histogram.ts';
 import { weighted, type CellWeights } from '../cell-weights.ts';
 import {
   distinctAggregates,
@@ -57,11 +57,8 @@ export interface SumBudget {
   /** The rho that it costs a person in each Vault. */
   readonly rho: number;
   readonly bound: number;
-  /**
-   * `unknown` is not found yet, and `guessed` could not be found. The bound is a stand-in for
-   * both.
-   */
-  readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'guessed' | 'squared' | 'perRow';
+  /** An `unknown` bound is not found yet, and is a placeholder for the quote. */
+  readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'squared' | 'perRow';
   /** Set if the bound was found: what the histogram says about the answer under it. */
   readonly choice?: BoundChoice | undefined;
   /** The weights of the histogram that the bound was found in. */
@@ -78,7 +75,6 @@ export interface AggregateBudget {
 }
 
 export const cellsIn = ({ dimensions }: PrivateAggregate): number => cellCount({ dimensions: [...dimensions] });
-const total = (parts: readonly number[]): number => parts.reduce((sum, part) => sum + part, 0);
 export const rhoOf = (budgets: readonly AggregateBudget[]): number =>
   total(budgets.flatMap(({ sums, scaledDown, clipped }) => [scaledDown, clipped, ...sums.map(({ rho }) => rho)]));
 
@@ -102,7 +98,7 @@ const isScaledWith = (factors: PrivateAggregate['factors'], index: number, other
 const isLimited = ({ sums, factors }: PrivateAggregate, index: number): boolean =>
   sums
     .filter((_, other) => isScaledWith(factors, index, other))
-    .every(({ of, maxNorm }) => of.fn === 'sum' && maxNorm <= MAX_BOUND);
+    .every(({ of, maxNorm, hasWideRange }) => of.fn === 'sum' && !hasWideRange && maxNorm <= MAX_BOUND);
 
 /** The index of the sum from whose bound this one's follows, if there is one. */
 export const leaderOf = ({ squaresOf, perRow }: PrivateSum): number | undefined => squaresOf ?? perRow?.count;
@@ -129,28 +125,8 @@ const scaledDownCounts = ({ aggregate: { factors }, sums, scaledDown }: Aggregat
 export const leastPart = (budget: AggregateBudget): number =>
   Math.min(...[...budget.sums, ...scaledDownCounts(budget)].map(({ rho }) => rho), budget.clipped || Infinity);
 
-/** Stands in where noise hid every person, so that the answer at least shows that. */
-const GUESSES: Readonly<Record<PrivateSum['scale'], number>> = {
-  count: 16,
-  integer: 10_000,
-  decimal: 1000,
-  square: 1e8,
-};
-
-const standIn = ({ maxNorm, scale }: PrivateSum): number => Math.min(maxNorm, GUESSES[scale]);
-/**
- * A guess is a number that is no edge of a histogram, and that nobody would give by hand. So
- * the signed plan itself tells every later reader of the answer that the bound was guessed.
- */
-const guessedBounds = (sum: PrivateSum): number[] => [standIn(sum), GUESSES[sum.scale]].map((bound) => bound * 1.0013);
-
-/** The indices of the sums whose bound was guessed, among those answered under these `bounds`. */
-export const guessedAmong = (aggregate: PrivateAggregate, bounds: readonly number[]): number[] =>
-  [...aggregate.sums.keys()].filter(
-    (index) =>
-      needsBound(aggregate, index) &&
-      guessedBounds(aggregate.sums[index]!).some((guess) => bounds[index] === Number(boundText(guess))),
-  );
+/** A quote needs a plan before the bounds are found. No Task runs with these. */
+const PLACEHOLDERS = { count: 16, integer: 10_000, decimal: 1000, square: 1e8 };
 
 const sumBudget = (
   aggregate: PrivateAggregate,
@@ -171,33 +147,24 @@ const sumBudget = (
     return { sum, rho, bound: Math.min(sum.maxNorm, bound), source: 'statement' };
   }
   if (sum.perRow) {
-    const { bound } = sumBudget(aggregate, sum.perRow.count, rho, known, setting);
-    return {
-      sum,
-      rho,
-      bound: allowed(Math.min(Number(boundText(bound)) * sum.perRow.most, MAX_BOUND)),
-      source: 'perRow',
-    };
+    const rows = Number(boundText(sumBudget(aggregate, sum.perRow.count, rho, known, setting).bound));
+    return { sum, rho, bound: allowed(Math.min(rows * sum.perRow.most, MAX_BOUND)), source: 'perRow' };
   }
   const key = aggregate.sumKeys[index]!;
   const [given, histogram] = [known.given.get(key), known.histograms.get(key)];
   if (given !== undefined) return { sum, rho, bound: allowed(given), source: 'given' };
-  if (isLimited(aggregate, index))
-    return {
-      sum,
-      rho,
-      bound: aggregate.factors[index] === undefined ? sum.maxNorm : allowed(sum.maxNorm),
-      source: 'statement',
-    };
+  if (isLimited(aggregate, index)) {
+    const bound = aggregate.factors[index] === undefined ? sum.maxNorm : allowed(sum.maxNorm);
+    return { sum, rho, bound, source: 'statement' };
+  }
   if (sum.squaresOf !== undefined) {
     const { bound } = sumBudget(aggregate, sum.squaresOf, rho / SQUARES_SHARE, known, setting);
     return { sum, rho, bound: Math.min(bound ** 2, MAX_BOUND), source: 'squared' };
   }
-  const choice = histogram && chooseBound(histogram, sum.scale, cellsIn(aggregate) * binCount(sum.of), noise);
-  if (choice) return { sum, rho, bound: allowed(choice.bound), source: 'found', choice, weights: histogram.weights };
-  if (histogram)
-    return { sum, rho, bound: guessedBounds(sum).find((guess) => allowed(guess) === guess)!, source: 'guessed' };
-  return { sum, rho, bound: standIn(sum), source: 'unknown' };
+  if (!histogram)
+    return { sum, rho, bound: allowed(Math.min(sum.maxNorm, PLACEHOLDERS[sum.scale])), source: 'unknown' };
+  const choice = chooseBound(histogram, sum, cellsIn(aggregate) * binCount(sum.of), noise);
+  return { sum, rho, bound: allowed(choice.bound), source: 'found', choice, weights: histogram.weights };
 };
 
 const spreadsPeople = ({ isJoined, sums }: PrivateAggregate): boolean =>

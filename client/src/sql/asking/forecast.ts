@@ -168,16 +168,8 @@ export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext)
  */
 export const likelyRho = (preparation: Preparation): number | undefined => {
   const { aiming, bounds, budgets } = preparation;
-  if (
-    !aiming ||
-    !bounds ||
-    preparation.search ||
-    preparation.preliminary ||
-    budgets.some(({ aggregate }) => errorAt(aggregate, 1, preparation) === undefined)
-  )
-    return undefined;
-  return [rhoFor(bounds.epsilon), rhoOf(finalBudgets(preparation))].reduce(
-    (sum, rho) => sum + Math.max(rho, aiming.leastCharge),
-    0,
-  );
+  if (!aiming || !bounds || preparation.search || preparation.preliminary) return undefined;
+  if (budgets.some(({ aggregate }) => errorAt(aggregate, 1, preparation) === undefined)) return undefined;
+  const { leastCharge } = aiming;
+  return Math.max(rhoFor(bounds.epsilon), leastCharge) + Math.max(rhoOf(finalBudgets(preparation)), leastCharge);
 };

@@ -4,51 +4,31 @@ import type { Presentation, PresentedStatement } from '../answer/presentation.ts
 import { printableStatement, type PrintableStatement } from '../answer/printable.ts';
 import { statementKey } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement } from '../planner/model.ts';
-import { guessedAmong } from './budget.ts';
 import { histogramKeys, type ReleasedAnswer } from './reuse.ts';
 
-/** `bounds` has the bounds of the sums of each aggregate. */
-export const presentedStatement = (
-  statement: PlannedStatement,
-  bounds: readonly (readonly number[])[],
-): PresentedStatement => {
+export const presentedStatement = (statement: PlannedStatement): PresentedStatement => {
   const { text, title, blocks, postProcessing, unlimitedPostProcessing, aggregatesChosenRows } = statement;
   return {
     text,
     title,
-    blocks: blocks.map(({ keyCount, measures }) => ({
-      keyCount,
-      measures: measures.map(({ statistic, sums, type, unit, whole, ranges, divisor }) => ({
-        statistic,
-        sums,
-        type,
+    blocks: blocks.map(({ keyCount, measures }) => ({ keyCount, measures })),
+    aggregates: statement.aggregates.map(({ block, keys, sums, isTopList, clipped }) => ({
+      block: blocks.indexOf(block),
+      keys,
+      sums: sums.map(({ label, unit, scale, maxNorm, rowLimit, sensitivity, squaresOf, perRow }) => ({
+        label,
         unit,
-        whole,
-        ...(ranges && { ranges }),
-        ...(divisor && { divisor }),
+        scale,
+        maxNorm,
+        rowLimit,
+        sensitivity,
+        squaresOf,
+        perRow,
+        isGuessed: false,
       })),
+      ...(isTopList && { isTopList }),
+      clipped: clipped && { partials: clipped.partials.map(({ domain, limit }) => ({ domain, limit })) },
     })),
-    aggregates: statement.aggregates.map((aggregate, i) => {
-      const guessed = guessedAmong(aggregate, bounds[i] ?? []);
-      return {
-        block: blocks.indexOf(aggregate.block),
-        keys: aggregate.keys,
-        sums: aggregate.sums.map(({ label, unit, scale, maxNorm, sensitivity, squaresOf, perRow }, index) => ({
-          label,
-          unit,
-          scale,
-          maxNorm,
-          sensitivity,
-          squaresOf,
-          ...(perRow && { perRow }),
-          isGuessed: guessed.includes(index),
-        })),
-        ...(aggregate.isTopList && { isTopList: true }),
-        clipped: aggregate.clipped && {
-          partials: aggregate.clipped.partials.map(({ domain, limit }) => ({ domain, limit })),
-        },
-      };
-    }),
     columns: statement.columns.map(({ name, measures, direct, unit, key }) => ({
       name,
       measures: measures.map(({ block, measure }) => ({
@@ -63,23 +43,19 @@ export const presentedStatement = (
     unlimitedPostProcessing,
     aggregatesChosenRows,
     refinesCells: true,
+    allowsForSelection: true,
     ...(statement.notes?.length && { notes: statement.notes, mayBeBiased: statement.mayBeBiased }),
     ...(statement.lookalike && { lookalike: statement.lookalike }),
   };
 };
 
 /** A fresh answer is printed from the same form as one that is opened later. */
-export const printableWith = (statement: PlannedStatement, answers: readonly ReleasedAnswer[]): PrintableStatement => {
-  const bounds = answers.map((answer) => answer.bounds);
-  return printableStatement(presentedStatement(statement, bounds), answers);
-};
+export const printableWith = (statement: PlannedStatement, answers: readonly ReleasedAnswer[]): PrintableStatement =>
+  printableStatement(presentedStatement(statement), answers);
 
 /** The plan must follow from the statements. */
 export const presentationOf = (statements: readonly PlannedStatement[], plan: ReportPlan): Presentation => {
   const keys = plan.statements.map((planned) => (planned.kind === 'sums' ? statementKey(plan, planned) : undefined));
-  const bounds = plan.statements.map((planned) =>
-    planned.kind === 'sums' ? planned.sums.map(({ length }) => Number(length)) : [],
-  );
   const labels = new Map(
     statements
       .flatMap(({ aggregates }) => aggregates)
@@ -87,11 +63,10 @@ export const presentationOf = (statements: readonly PlannedStatement[], plan: Re
   );
   const answered = keys.some((key) => key !== undefined) && !plan.statements.some(searchesKeys) ? statements : [];
   return {
-    statements: answered.map((statement) => {
-      const answeredBy = statement.aggregates.map(({ key }) => keys.lastIndexOf(key));
-      const ownBounds = answeredBy.map((index) => bounds[index] ?? []);
-      return { ...presentedStatement(statement, ownBounds), answeredBy };
-    }),
+    statements: answered.map((statement) => ({
+      ...presentedStatement(statement),
+      answeredBy: statement.aggregates.map(({ key }) => keys.lastIndexOf(key)),
+    })),
     histogramLabels: histogramKeys(plan)
       .flat()
       .map((key) => labels.get(key) ?? ''),

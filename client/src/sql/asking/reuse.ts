@@ -93,7 +93,10 @@ const isAccurateEnough = (
   within?: number,
 ): boolean => {
   const { aggregate, sums } = wanted;
-  const reportsScaling = scaledSums(wanted).every((index) => stored.scaledDown[0]?.sums.includes(index));
+  const reportsScaling = scaledSums(wanted).every(
+    (index) =>
+      Number(stored.sums[index]!.length) >= sums[index]!.sum.maxNorm || stored.scaledDown[0]?.sums.includes(index),
+  );
   const needsNoSum = aggregate.block.measures.length === 0;
   return (
     reportsScaling &&

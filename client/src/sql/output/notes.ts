@@ -5,6 +5,7 @@ import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
 import { dominantPart } from '../answer/breakdowns/dominant-cell.ts';
 import type { StatementResult } from '../answer/result.ts';
+import { populationOf } from '../answer/scaling/tail.ts';
 import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { PrintableStatement } from '../answer/printable.ts';
@@ -137,8 +138,13 @@ export const guessedWarning = (guessed: readonly string[]): string[] =>
       ]
     : [];
 
-const guessedIn = ({ statement }: AnsweredStatement): string[] =>
-  statement.aggregates.flatMap(({ sums }) => sums.filter(({ isGuessed }) => isGuessed).map(({ label }) => label));
+const guessedIn = ({ statement, answers }: AnsweredStatement): string[] =>
+  statement.aggregates.flatMap(({ sums }, i) =>
+    sums.flatMap((sum, index) => {
+      const histogram = answers[i]?.histograms?.[index];
+      return sum.isGuessed || (histogram && populationOf(histogram, sum).isFaint) ? [sum.label] : [];
+    }),
+  );
 
 /** A reader must see these before any number. */
 export const warningsOf = ({ statements }: { readonly statements: readonly AnsweredStatement[] }): string[] => [

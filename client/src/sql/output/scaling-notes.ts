@@ -48,7 +48,7 @@ export const estimateNotes = ({ scaling }: StatementResult): string[] =>
         ...noteAbout(
           scaling.withOutliers,
           (sums) =>
-            `Noise may hide outliers that hold part of ${sums}. The intervals are wider for that, and still hold less often than 95 % if some lie very far out. To rule them out, declare the column's range in its table, or limit each person's value, as with least(greatest(avg(x), 0), 100) in a subquery with GROUP BY subject.`,
+            `Noise may hide outliers that hold part of ${sums}. The intervals are wider for that, and still hold less often than 95 % if some lie very far out. To rule them out, declare the column's range in its table (for a sum, also give its end as --bound), or limit each person's value, as with least(greatest(avg(x), 0), 100) in a subquery with GROUP BY subject.`,
         ),
         ...addedBackNote(scaling.addedBack),
         ...noteAbout(

@@ -20,6 +20,10 @@ export interface PrivateSum {
   readonly scale: 'count' | 'integer' | 'decimal' | 'square';
   /** No person's vector has a larger L2 norm. Infinite if the statement gives no limit. */
   readonly maxNorm: number;
+  /** The most that one row adds, if the statement or the table limits it. */
+  readonly rowLimit?: number;
+  /** Whether `maxNorm` comes from a declared range that may end far above most people. */
+  readonly hasWideRange?: boolean;
   /** One person can move the sum by this many times its bound. It is above 1 only in a join. */
   readonly sensitivity: number;
   /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
@@ -63,6 +67,8 @@ export interface Measure {
   readonly whole: boolean;
   /** Set if its sums are centred: the range of each argument. */
   readonly ranges?: readonly ValueRange[];
+  /** The values that the statement allows it. */
+  readonly possible?: ValueRange;
   /** Set if the statistic of its sums is so many times the measure. */
   readonly divisor?: number;
 }

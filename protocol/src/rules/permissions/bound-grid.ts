@@ -10,7 +10,7 @@ const powers = Array.from({ length: 80 * STEPS_PER_DOUBLING }, (_, i) => 2 ** (i
 const roundNumbers = [1, 1.5, 2, 3, 4, 5, 6, 7, 8, 9].flatMap((digit) =>
   Array.from({ length: 25 }, (_, i) => Number(`${digit}e${i - 6}`)),
 );
-/** Clients fall back on these where noise hid everybody from their search. */
+/** Release 5's clients fall back on these where noise hid everybody from their search. */
 const GUESSES = [16.0208, 1001.3, 10_013, 100_130_000];
 const GRID = [...powers, ...roundNumbers, ...GUESSES].toSorted((a, b) => a - b);
 

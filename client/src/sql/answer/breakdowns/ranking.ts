@@ -6,11 +6,10 @@
  *   without the cells that are mostly noise         a row that goes is one of them
  *   the values that the truth could be              a row that goes is in the list by chance
  */
-import { PostgresError, type Postgres, type Row } from '../../postgres.ts';
-import { cellsJson, type Cell } from '../cells.ts';
+import type { Cell } from '../cells.ts';
 import { isMostlyNoise, SIMULATIONS } from '../gaussian.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
-import { rowNames, type CellsByBlock } from '../simulation.ts';
+import { rerun, type CellsByBlock, type Evaluation } from '../simulation.ts';
 import type { NoisedValue } from '../statistics.ts';
 import { rankingClauses } from './ranking-clauses.ts';
 
@@ -81,54 +80,30 @@ const withoutNoise = (cells: CellsByBlock, { measures }: PrintableColumn): Cells
   return new Map([...cells].map(([block, own]) => [block, own.filter((cell) => !isNoise(block, cell))]));
 };
 
-interface Rerun {
-  /** For each shown row, the same row in this run. Undefined where the run lacks it. */
-  readonly rows: readonly (Row | undefined)[];
-  readonly hasMoreRows: boolean;
-}
-
-const leftByChance = (rerun: (draw: number) => Rerun | undefined, rows: readonly number[]): number[] => {
+const leftByChance = (evaluation: Evaluation, rows: readonly number[]): number[] => {
   const departures = new Map(rows.map((row) => [row, 0]));
   const isUncertain = (row: number): boolean => departures.get(row)! > MAX_DEPARTURES;
   for (let draw = 0; draw < SIMULATIONS && !rows.every(isUncertain); draw++) {
-    const drawn = rerun(draw);
+    const drawn = rerun(evaluation, draw, true);
     for (const row of rows) if (!drawn?.rows[row]) departures.set(row, departures.get(row)! + 1);
   }
   return rows.filter(isUncertain);
 };
 
 /** Undefined if the statement neither ranks nor cuts its rows. */
-export const rankingOf = (
-  { aggregates, blocks, postProcessing }: PrintableStatement,
-  columns: readonly PrintableColumn[],
-  cells: CellsByBlock,
-  postgres: Postgres,
-  shown: readonly Row[],
-): Ranking | undefined => {
-  const { isRank, isTopList } = rankingClauses(postProcessing.sql, postgres);
+export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
+  const { statement, columns, cells, postgres, shown } = evaluation;
+  const { isRank, isTopList } = rankingClauses(statement.postProcessing.sql, postgres);
   const ranks = [...columns.entries()].filter(
     ([, { name, direct, measures }]) => isRank(name) && !direct && measures.length > 0,
   );
   if (ranks.length === 0 && !isTopList) return undefined;
-  const names = rowNames(shown, columns);
-  const rerun = (over: CellsByBlock, draw?: number): Rerun | undefined => {
-    try {
-      const parameters = blocks.map((block) => cellsJson(block, over.get(block)!, draw, true));
-      const { rows } = postgres.query(postProcessing.sql, parameters);
-      const byName = new Map(rowNames(rows, columns).map((name, i) => [name, rows[i]]));
-      return { rows: names.map((name) => byName.get(name)), hasMoreRows: rows.length > shown.length };
-    } catch (error) {
-      // Other numbers can make a statement fail, as by the root of a negative one.
-      if (!(error instanceof PostgresError)) throw error;
-      return undefined;
-    }
-  };
   const rows = [...shown.keys()];
-  const besideRivals = withRivals(cells, aggregates)
-    .map((filled) => rerun(filled))
+  const besideRivals = withRivals(cells, statement.aggregates)
+    .map((filled) => rerun({ ...evaluation, cells: filled }))
     .filter((run) => run !== undefined);
   const openRanks = ranks.flatMap(([column, traced]) => {
-    const clear = rerun(withoutNoise(cells, traced));
+    const clear = rerun({ ...evaluation, cells: withoutNoise(cells, traced) });
     return rows.flatMap((row): Ranking['openRanks'] => {
       if (besideRivals.some((run) => run.rows[row]?.[column] !== shown[row]![column]))
         return [{ row, column, reason: 'rival' }];
@@ -140,7 +115,7 @@ export const rankingOf = (
   // Dashboards add a large LIMIT to every statement. Where it cuts nothing, no draw is needed.
   const isCut = shown.length < [...cells.values()].flat().filter(({ values }) => values).length;
   const open = isCut ? rows.filter((row) => !isDisplaced(row)) : [];
-  const byChance = new Set(leftByChance((draw) => rerun(cells, draw), open));
+  const byChance = new Set(leftByChance(evaluation, open));
   return {
     openRanks,
     uncertainRows: rows.filter((row) => isDisplaced(row) || byChance.has(row)),

@@ -6,7 +6,7 @@ import type { PrintableAggregate, PrintableStatement } from '../printable.ts';
 import { estimatedSums, type DerivableAnswer } from '../roll-up.ts';
 import type { EstimatedAggregate } from '../scaling-report.ts';
 import { trueSumsOf, type EstimatedSum } from '../true-sums.ts';
-import { withoutFaintCells } from './faint-cells.ts';
+import { afterSelection, withoutFaintCells } from './faint-cells.ts';
 import { reconciledSums } from './reconciled-sums.ts';
 
 export interface StatementAnswers {
@@ -40,6 +40,7 @@ const addsUp = ({ block, sums, isJoined }: PrintableAggregate, index: number): b
 const tablesOf = ({ statement, answers }: StatementAnswers): NoisedTable[] =>
   statement.aggregates.map((aggregate, i) => {
     const answer = answers[i]!;
+    if (!statement.refinesCells) return { aggregate, answer, place: -1, totals: [] };
     const { release, planned, rollUp } = answer;
     // An answer that is derived from a stored table is in no plan, and has no noise of its own.
     const place = release && planned ? release.plan.statements.indexOf(planned) : -1;
@@ -48,7 +49,12 @@ const tablesOf = ({ statement, answers }: StatementAnswers): NoisedTable[] =>
     );
     // A total is better with its faint parts than without them.
     const addsCells = rollUp?.members.some(({ length }) => length > 1);
-    return { aggregate, answer: addsCells ? answer : withoutFaintCells(answer), place, totals };
+    return {
+      aggregate,
+      answer: addsCells ? answer : withoutFaintCells(answer, statement.allowsForSelection),
+      place,
+      totals,
+    };
   });
 
 /** For each total, the tables that split it. Two statements may show the same table. */
@@ -97,6 +103,8 @@ export const refinedAggregates = (own: StatementAnswers, report: readonly Statem
     const { aggregate, answer, place, totals } = table;
     const fitted = totals.map((name) => (name && families.has(name) ? reconciled(name).get(place) : undefined));
     const sums = fitted.some(Boolean) ? sumsOf(table) : estimatedSums(aggregate, answer, i);
-    return { aggregate, answer, sums: sums.map((sum, index) => fitted[index] ?? sum) };
+    const refined = sums.map((sum, index) => fitted[index] ?? sum);
+    if (!own.statement.allowsForSelection || answer.rollUp) return { aggregate, answer, sums: refined };
+    return { aggregate, answer, sums: refined.map((sum, index) => afterSelection(sum, index, own.answers[i]!)) };
   });
 };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { seededNormal } from '../gaussian.ts';
 import { chooseBound } from './choose-bound.ts';
-import { histogramEdges, total } from './histogram.ts';
+import { histogramEdges, total, visibleBins } from './histogram.ts';
 
 const edges = histogramEdges('integer', Infinity).map(Number);
 /** The deviations of a histogram and of a sum of bound one, with three Vaults at rho 0.125. */
@@ -14,8 +14,8 @@ const choices = (norms: readonly number[], cells = 1, runs = 40) => {
   for (const norm of norms) exact[edges.findIndex((edge) => norm <= edge)]!++;
   return Array.from({ length: runs }, () => {
     const values = exact.map((count) => count + DEVIATION * normal());
-    return chooseBound({ values, deviation: DEVIATION, edges }, 'integer', cells, NOISE) ?? [];
-  }).flat();
+    return chooseBound({ values, deviation: DEVIATION, edges }, { scale: 'integer' }, cells, NOISE);
+  });
 };
 const people = (count: number, normAt: (quantile: number) => number): number[] =>
   Array.from({ length: count }, (_, i) => normAt((i + 0.5) / count));
@@ -32,15 +32,16 @@ test.each([
   const restored = found.map(
     ({ bound, addedShare }) => total(norms.map((norm) => Math.min(norm, bound))) * (1 + addedShare),
   );
-  expect(found).toHaveLength(40);
+  expect(found.filter(({ isFaint }) => isFaint)).toEqual([]);
   expect(Math.abs(total(restored) / found.length / total(norms) - 1)).toBeLessThanOrEqual(bias);
   expect(found.filter(({ bound }) => bound > 8 * Math.max(...norms))).toEqual([]);
-  expect(total(found.map(({ cellSize }) => cellSize)) / found.length / total(norms)).toSatisfy(
-    (ratio: number) => ratio > 0.8 && ratio < 1.25,
-  );
 });
 
-test('noise alone gives no bound', () => expect(choices([], 1, 300).length).toBeLessThanOrEqual(1));
+test('noise alone shows no bin', () => {
+  const normal = seededNormal(7);
+  const histograms = Array.from({ length: 300 }, () => [0, ...edges].map(() => normal()));
+  expect(histograms.filter((counts) => visibleBins(counts, 1)).length).toBeLessThanOrEqual(1);
+});
 
 test('a table of many cells gets a lower bound than a single number', () => {
   const norms = people(2000, (q) => 100 / Math.sqrt(1 - q));
@@ -51,8 +52,8 @@ test('a table of many cells gets a lower bound than a single number', () => {
 test('a far bin that noise has filled moves nothing', () => {
   const choiceWith = (far: number) => {
     const values = [0, ...edges].map((_, bin) => (bin === 10 ? 2000 : bin === 40 ? far : 0));
-    return chooseBound({ values, deviation: DEVIATION, edges }, 'integer', 1, NOISE);
+    return chooseBound({ values, deviation: DEVIATION, edges }, { scale: 'integer' }, 1, NOISE);
   };
   expect(choiceWith(5 * DEVIATION)).toEqual(choiceWith(0));
-  expect(choiceWith(20 * DEVIATION)!.bound).toBeGreaterThanOrEqual(edges[40]!);
+  expect(choiceWith(20 * DEVIATION).bound).toBeGreaterThanOrEqual(edges[40]!);
 });

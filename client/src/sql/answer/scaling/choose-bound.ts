@@ -4,18 +4,16 @@
  */
 import { noiseKept } from '../../cell-weights.ts';
 import { Z95 } from '../gaussian.ts';
-import type { NormHistogram, Scale } from './histogram.ts';
+import type { NormHistogram } from './histogram.ts';
 import { lossesWithMinority, roughLosses, type Loss } from './loss.ts';
-import { populationOf, type Population } from './tail.ts';
+import { populationOf, type Population, type SumLimits } from './tail.ts';
 import { lostShares, quantilesOf, UNEVEN } from './true-sum.ts';
 
 /** A bound, and what the histogram says about the answer under it. */
 export interface BoundChoice {
   readonly bound: number;
-  /** About how many people add to the sum. */
-  readonly people: number;
-  /** The likely root mean square of the true cells. It may be off by a factor of two. */
-  readonly cellSize: number;
+  /** Whether no bin of the histogram stands out from the noise. */
+  readonly isFaint: boolean;
   /** The share of the scaled sum that will be added back. */
   readonly addedShare: number;
   /** A typical cell's noise over that of the sums in the plan. */
@@ -48,8 +46,7 @@ const choiceAt = (population: Population, bound: number, cells: number, kept: nu
     population.withMinority.length > 0 ? quantilesOf(lostShares(lossesWithMinority({ population, bound }))) : shareAt;
   return {
     bound,
-    people: population.people,
-    cellSize: keptSize * (1 + addedShare),
+    isFaint: population.isFaint === true,
     addedShare,
     noiseFactor: (1 + addedShare) * kept,
     doubt: Math.sqrt((shareDoubt * keptSize) ** 2 + uneven),
@@ -60,13 +57,12 @@ const choiceAt = (population: Population, bound: number, cells: number, kept: nu
 /** Pricing asks for the same choices many times. The inner key is the number of cells. */
 const knownChoices = new WeakMap<Population, Map<number, BoundChoice[]>>();
 
-/** Every bound that is worth a thought, lowest first. Empty if noise hides everybody. */
-export const boundChoices = (histogram: NormHistogram, scale: Scale, cells: number): BoundChoice[] => {
-  const population = populationOf(histogram, scale);
-  if (!population) return [];
+/** Every bound that is worth a thought, lowest first. */
+export const boundChoices = (histogram: NormHistogram, sum: SumLimits, cells: number): BoundChoice[] => {
+  const population = populationOf(histogram, sum);
   const bounds = histogram.edges.slice(
     population.mode,
-    population.last + BINS_ABOVE[scale === 'square' ? 'square' : 'linear'] + 1,
+    population.last + BINS_ABOVE[sum.scale === 'square' ? 'square' : 'linear'] + 1,
   );
   const known = knownChoices.get(population) ?? new Map<number, BoundChoice[]>();
   const choices =
@@ -86,11 +82,6 @@ export const expectedError = ({ bound, noiseFactor, doubt }: BoundChoice, noise:
 export const expectedHalfWidth = ({ bound, noiseFactor, doubtHalfWidth }: BoundChoice, noise: number): number =>
   Math.hypot(Z95 * noise * bound * noiseFactor, doubtHalfWidth);
 
-/** The choice with the least expected error. Undefined if noise hides everybody. */
-export const chooseBound = (
-  histogram: NormHistogram,
-  scale: Scale,
-  cells: number,
-  noise: number,
-): BoundChoice | undefined =>
-  boundChoices(histogram, scale, cells).toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise))[0];
+/** The choice with the least expected error. */
+export const chooseBound = (histogram: NormHistogram, sum: SumLimits, cells: number, noise: number): BoundChoice =>
+  boundChoices(histogram, sum, cells).toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise))[0]!;

@@ -29,11 +29,8 @@ const someShape = (uniform: Uniform): number[] => {
 };
 
 /** One person in all, spread around a bin. */
-export const bellAround = (centre: number, width: number): number[] =>
-  Array.from(
-    { length: HORIZON },
-    (_, bin) => Math.exp(-(((bin - centre) / width) ** 2) / 2) / (width * Math.sqrt(2 * Math.PI)),
-  );
+export const bellAround = (centre: number, width: number, length = HORIZON): number[] =>
+  Array.from({ length }, (_, bin) => Math.exp(-(((bin - centre) / width) ** 2) / 2) / (width * Math.sqrt(2 * Math.PI)));
 
 /** A second kind of people beyond the visible ones, such as the sick among lab values. */
 const someOutliers = (uniform: Uniform, farthestBin: number): number[] => {
@@ -59,6 +56,22 @@ export const tailShapes = candidates(600, 0, someShape);
 export const OUTLIERS = {
   linear: { chance: 0.01, groups: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 5)) },
   square: { chance: 0.2, groups: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 7)) },
+};
+
+/** The lognormal populations that are tried where no bin stands out. ADR 0096 has their errors. */
+export const FAINT = {
+  /** Standard deviations, in bins. */
+  widths: [0.6, 1.2, 2, 3, 4.2],
+  /**
+   * In units of the histogram's noise. Fewer give no answer under any bound, and more stand out.
+   */
+  people: Array.from({ length: 14 }, (_, i) => 3 * 1.25 ** i),
+  /** The median norm's prior lies around so many rows, half of a row's limit, or else 1. */
+  rows: 4,
+  /** The prior's standard deviation, in bins. */
+  prior: { limited: 5, unlimited: 20 },
+  /** One bound serves the populations whose medians lie within this many bins of it. */
+  near: 3,
 };
 
 const betweenByRatio = (uniform: Uniform, low: number, high: number): number => low * (high / low) ** uniform();

@@ -8,8 +8,9 @@
  *        # # # # # # ? ? ? ?      norm
  */
 import { seededNormal, seededUniform, type Normal, type Uniform } from '../gaussian.ts';
+import type { PresentedSum } from '../presentation.ts';
 import { total, typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
-import { bellAround, FITTED_BINS, HORIZON, MINORITIES, OUTLIERS, tailShapes } from './tail-shapes.ts';
+import { bellAround, FAINT, FITTED_BINS, HORIZON, MINORITIES, OUTLIERS, tailShapes } from './tail-shapes.ts';
 
 /** A histogram as it could be without noise. */
 export interface TrueHistogram {
@@ -31,8 +32,8 @@ export interface Population {
   readonly last: number;
   /** The norm of a typical person in each bin. */
   readonly norms: readonly number[];
-  /** About how many people add to the sum. */
-  readonly people: number;
+  /** Set if no bin stands out. `mode` and `last` are then those of the likeliest population. */
+  readonly isFaint?: boolean;
   /** Draws with a smooth tail. All have the same weight. */
   readonly smooth: readonly TrueHistogram[];
   /** Draws with a second kind of people far out. */
@@ -183,19 +184,56 @@ const drawPopulation = ({ values, edges, deviation: given }: NormHistogram, scal
     mode,
     last,
     norms,
-    people,
     smooth: drawsOf(resample(smooth, logLikelihoods, SMOOTH_DRAWS), Math.log((1 - chance) / SMOOTH_DRAWS)),
     withOutliers: drawsWith(groups(), chance),
     withMinority: mayHideMinority ? drawsWith(minorities(), MINORITIES.chance / (1 - MINORITIES.chance)) : [],
   };
 };
 
-const known = new WeakMap<NormHistogram, Population | undefined>();
+/** The facts about a sum that follow from its statement. */
+export type SumLimits = Pick<PresentedSum, 'scale' | 'rowLimit'>;
 
-/** Undefined if noise hides everybody. The same histogram always gives the same draws. */
-export const populationOf = (histogram: NormHistogram, scale: Scale): Population | undefined => {
-  if (!known.has(histogram)) known.set(histogram, drawPopulation(histogram, scale));
-  return known.get(histogram);
+/**
+ * Where no bin stands out, whole populations are weighed by how well they explain all bins. Those
+ * near the likeliest median give the estimate. Those above it widen the interval, as outliers do.
+ */
+const faintPopulation = ({ values, edges, deviation }: NormHistogram, { scale, rowLimit }: SumLimits): Population => {
+  const norms = typicalNorms(edges);
+  const usual = scale === 'count' ? FAINT.rows : rowLimit && rowLimit / 2;
+  const expected = norms.findLastIndex((norm) => norm <= (usual ?? 1));
+  const prior = usual ? FAINT.prior.limited : FAINT.prior.unlimited;
+  const candidates = norms.flatMap((_, median) =>
+    FAINT.widths.flatMap((width) => {
+      const shares = bellAround(median, width, norms.length);
+      const match = total(shares.map((share, bin) => share * values[bin]!)) / deviation;
+      const squares = total(shares.map((share) => share ** 2));
+      return FAINT.people.map((people) => {
+        const logWeight = people * match - (people ** 2 * squares + ((median - expected) / prior) ** 2) / 2;
+        return { median, shares, people, logWeight };
+      });
+    }),
+  );
+  const logWeights = candidates.map(({ logWeight }) => logWeight);
+  const draws = resample(candidates, logWeights, SMOOTH_DRAWS).map(({ median, shares, people }) => {
+    const counts = shares.map((share) => share * people * deviation);
+    const amount = total(counts.map((count, bin) => count * norms[bin]!));
+    return { median, counts, amount, stretch: 1, hasOutliers: false, logWeight: 0 };
+  });
+  const smooth = norms
+    .map((_, bin) => draws.filter(({ median }) => Math.abs(median - bin) <= FAINT.near))
+    .reduce((most, near) => (near.length >= most.length ? near : most));
+  const mode = smooth[smooth.length >> 1]!.median;
+  const withOutliers = draws.slice(draws.indexOf(smooth.at(-1)!) + 1).map((draw) => ({ ...draw, hasOutliers: true }));
+  return { scale, mode, last: mode, norms, isFaint: true, smooth, withOutliers, withMinority: [] };
+};
+
+const known = new WeakMap<NormHistogram, Population>();
+
+/** The same histogram always gives the same draws. */
+export const populationOf = (histogram: NormHistogram, sum: SumLimits): Population => {
+  if (!known.has(histogram))
+    known.set(histogram, drawPopulation(histogram, sum.scale) ?? faintPopulation(histogram, sum));
+  return known.get(histogram)!;
 };
 
 /** The population of the squares, where each person adds one value. */

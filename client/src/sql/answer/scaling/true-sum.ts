@@ -3,7 +3,7 @@
  * took, and widens the interval by the doubt about that (ADR 0096).
  */
 import type { Estimate } from '@scs/protocol/sql';
-import { evenNormals, seededNormal, shuffled, Z95, type Interval } from '../gaussian.ts';
+import { clamp, evenNormals, seededNormal, shuffled, Z95, type Interval } from '../gaussian.ts';
 import { total } from './histogram.ts';
 import type { Loss } from './loss.ts';
 
@@ -34,7 +34,7 @@ export const normalsOf = (seed: number, cell: number) => seededNormal(~seedOf(se
 
 export const quantilesOf = (numbers: readonly number[]): ((fraction: number) => number) => {
   const sorted = new Float64Array(numbers).sort();
-  return (fraction) => sorted[Math.round(fraction * (sorted.length + 1)) - 1]!;
+  return (fraction) => sorted[clamp(Math.round(fraction * (sorted.length + 1)), { low: 1, high: sorted.length }) - 1]!;
 };
 
 /** A sum from which nothing is lost, or nothing that is known. */

@@ -19,6 +19,17 @@ const declaresRanges = ({ inputs, facts }: PersonRelation): boolean =>
 export const isDeclaredRange = (set: ValueSet, relation: PersonRelation): boolean =>
   hasRange(set) && declaresRanges(relation);
 
+/** In a narrower range, a search for a bound seldom saves the budget that it costs. */
+const WIDE_RATIO = 64;
+
+/**
+ * Whether most values may lie far below the range's end. A limit by `least` is the user's choice.
+ */
+export const isWideRange = (of: Expression, set: ValueSet, relation: PersonRelation): boolean =>
+  isDeclaredRange(set, relation) &&
+  Math.max(-set.low, set.high) >= WIDE_RATIO * Math.max(1, set.low, -set.high) &&
+  !JSON.stringify(of).includes('"least"');
+
 const numberOf = (number: number): Expression => literal(decimalText(number), 'numeric', {}).expression;
 
 /** A person's mean of some values, written so that it is known to lie in their declared range. */

@@ -10,6 +10,7 @@ import { aggregateInput, meanType, numberInput, sumType, type AggregateInput } f
 import {
   centred,
   isDeclaredRange,
+  isWideRange,
   minus,
   minusText,
   type CentredFactor,
@@ -67,6 +68,13 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
 ];
 
 const isShare = ({ type, low, high }: ValueSet): boolean => type === 'integer' && low >= 0 && high <= 1;
+
+/** A mean lies among its values, and a sum has their sign. */
+const possibleValues = (name: string, { low, high }: ValueSet): Pick<Measure, 'possible'> => {
+  if (!(low <= high)) return {};
+  if (name === 'avg') return { possible: { low, high } };
+  return name === 'sum' ? { possible: { low: low < 0 ? -Infinity : 0, high: high > 0 ? Infinity : 0 } } : {};
+};
 
 /** Collects the measures of one SELECT, which share equal sums. */
 export class Measures {
@@ -140,12 +148,18 @@ export class Measures {
     return this.#sum(of, { label, unit: 'rows', scale: 'count', maxNorm: Infinity });
   }
 
-  #total(value: Value, filter: Expression, isProduct = false): Pick<PrivateSum, 'of' | 'scale' | 'maxNorm'> {
+  #total(
+    value: Value,
+    filter: Expression,
+    isProduct = false,
+  ): Pick<PrivateSum, 'of' | 'scale' | 'maxNorm' | 'rowLimit'> {
     const { type, low, high } = this.#values(value, filter);
+    const rowLimit = Math.max(-low, high, 0) || 1;
     return {
       of: { fn: 'sum', value: value.expression, ...filterField(filter) },
       scale: isProduct ? 'square' : type === 'integer' ? 'integer' : 'decimal',
-      maxNorm: this.#isPerPerson ? Math.max(-low, high, 0) || 1 : Infinity,
+      maxNorm: this.#isPerPerson ? rowLimit : Infinity,
+      ...(Number.isFinite(rowLimit) && { rowLimit }),
     };
   }
 
@@ -367,7 +381,8 @@ export class Measures {
     if (name === 'count') return this.#countMeasure(functionCall, input);
     const [value, { filter }, text] = [this.#number(input, functionCall), input, this.#text(functionCall.args![0])];
     const places = this.#scope.context.report.matching && value.source?.places;
-    if (!places) return this.#ofOne(functionCall, value, filter, text);
+    const possible = possibleValues(name, this.#values(value, filter));
+    if (!places) return { ...this.#ofOne(functionCall, value, filter, text), ...possible };
     // A join adds whole numbers only, so a decimal column counts its last digits.
     const divisor = 10 ** places;
     const expression = call('round', call('multiply', value.expression, integer(divisor)));
@@ -375,7 +390,7 @@ export class Measures {
     const { kind } = measure.statistic;
     if (kind === 'sum') this.sums[measure.sums[0]!] = { ...this.sums[measure.sums[0]!]!, divisor };
     const inUnit = kind === 'variance' ? { divisor: divisor ** 2 } : { divisor, unit: value.unit };
-    return { ...measure, ...inUnit, whole: false };
+    return { ...measure, ...inUnit, ...possible, whole: false };
   }
 
   #ofOne(functionCall: FuncCall, value: Value, filter: Expression, text: string): Measure {
@@ -386,6 +401,13 @@ export class Measures {
     const centring = isPlain ? {} : this.#rangesOf([value], filter);
     const factor = { value, text, range: centring.ranges?.[0] };
     const total = this.#moment(functionCall, filter, [factor]);
+    const { relation, context } = this.#scope;
+    if (
+      name === 'sum' &&
+      !context.report.matching &&
+      isWideRange(value.expression, this.#values(value, filter), relation)
+    )
+      this.sums[total] = { ...this.sums[total]!, hasWideRange: true };
     if (name === 'sum')
       return {
         statistic: { kind: 'sum' },
