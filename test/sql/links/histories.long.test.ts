@@ -3,12 +3,13 @@ import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
+import { Mapping } from '@scs/protocol/resources';
 import { withTableFile } from '@scs/client/tables';
 import { undoImport } from '@scs/vault/internal/import/delivery/undo.ts';
 import { importRecords } from '@scs/vault/internal/import/import.ts';
 import { aFolder, copiedIn, openStore, parquetOf } from '@scs/vault/testing/a-store.ts';
 import { aStore } from '@scs/vault/testing/store-for-test.ts';
-import { bring, owners, say, SHOP } from './shop-vault.ts';
+import { bring, owners, REPLACE, say, SHOP } from './shop-vault.ts';
 
 const CUSTOMERS = new Map(Object.entries({ A: 'ann', B: 'ann', C: 'bob', D: 'cem', E: 'cem' }));
 const aStep = fc.oneof(
@@ -116,4 +117,29 @@ test("an erased person's lines stay out, and come back with the person", async (
   await bring(store, 'line', lines);
   for (const rows of ['A,ann B,bob', 'C,ann']) await bring(store, 'orders', rows);
   expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:ann A:ann B:bob C:ann', 'C:ann']);
+});
+
+test("an erased person's row can't take another's key, and a log in which they gave it up still imports", async () => {
+  const { store } = await aStore(SHOP);
+  await bring(store, 'orders', 'A,ann B,bob');
+  await store.erase('ann');
+  await expect(bring(store, 'orders', 'B,ann')).rejects.toThrow('of an erased person');
+  const log =
+    "FROM (VALUES ('C', 'ann', 'no'), ('C', 'ann', 'yes'), ('C', 'bob', 'no')) t (order_id, customer_id, gone)";
+  const mapping = Mapping.parse({ deleted: { column: 'gone' } });
+  await importRecords(store, 'shop.orders', { path: await parquetOf(store, log), format: 'parquet' }, () => undefined, {
+    mapping,
+  });
+  expect(await owners(store, 'orders')).toBe('B:bob C:bob');
+});
+
+test("a line's replaced version follows its order, and so outlives the former owner's erasure", async () => {
+  const { store } = await aStore(SHOP);
+  await bring(store, 'orders', 'A,ann');
+  await bring(store, 'line', 'A,1,7,1');
+  await bring(store, 'line', 'A,1,7,2', REPLACE);
+  await bring(store, 'orders', 'A,bob', { whole: true });
+  await store.erase('ann');
+  await undoImport(store, 3n, () => undefined);
+  expect(await owners(store, 'line')).toBe('A:bob');
 });

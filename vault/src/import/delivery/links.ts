@@ -1,10 +1,10 @@
 /** The steps that an import adds for a table with a key or with links (ADR 0133). */
-import type { StoredTable } from '@scs/protocol/catalogue';
+import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { recordsTable } from '../../store/database/schema.ts';
-import { countRows } from '../../store/database/tables.ts';
-import { isNewSql, isParent, type Linking } from '../../store/links/follow-links.ts';
+import { countRows, dropTables, hasRows } from '../../store/database/tables.ts';
+import { isNewSql, isParent, sharedWithErased, type Linking } from '../../store/links/follow-links.ts';
 import { keyNumberSql, keyTextSql, saveKeyOwners } from '../../store/links/key-owners.ts';
-import { linksToSql } from '../../store/links/link-sql.ts';
+import { fieldsSql, linksToSql } from '../../store/links/link-sql.ts';
 import { deleteRecords } from '../../store/records.ts';
 import { isAnyErased, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import { deletedSql, type RecordStep } from './incoming.ts';
@@ -14,21 +14,36 @@ import { stagedRowsSql } from './staged-people.ts';
  * Finds the person of each value of the link, in `people`. If the parent has no such row, `id` is
  * the last person who had it, so that the erased stay out, and `waits_as` is the subject to store.
  */
-export const findOwners = async (step: RecordStep, linking: Linking, table: StoredTable): Promise<void> => {
-  const { sql, subjectKey, staged, mapping } = step;
-  const { owner } = table;
-  if (owner) {
-    await sql.run(
-      `UPDATE people SET id = p.subject FROM ${recordsTable(owner.table)} p WHERE p.subject > 0 AND nullif(people.written, '') = ${keyTextSql(owner.key)}`,
-    );
-    await sql.run(`UPDATE people SET waits_as = ${keyNumberSql(owner.table, 'written')} WHERE id < 0`, { subjectKey });
-    await sql.run('UPDATE people SET id = o.subject FROM key_owners o WHERE o.key = waits_as');
-  }
-  if (!isParent(linking, table) || step.again || !(await isAnyErased(sql))) return;
-  // The orders of erased people are left out, and their lines must be too.
-  const ofErased = `(SELECT s.* REPLACE (p.id AS subject) FROM ${stagedRowsSql(staged)} s JOIN people p USING (written)
-    WHERE p.id IN (SELECT id FROM ${STILL_ERASED}) AND NOT ${deletedSql(mapping)})`;
-  await saveKeyOwners(sql, table, ofErased, subjectKey);
+export const findOwners = async ({ sql, subjectKey }: RecordStep, owner: StoredLink): Promise<void> => {
+  await sql.run(
+    `UPDATE people SET id = p.subject FROM ${recordsTable(owner.table)} p WHERE p.subject > 0 AND nullif(people.written, '') = ${keyTextSql(owner.key)}`,
+  );
+  await sql.run(`UPDATE people SET waits_as = ${keyNumberSql(owner.table, 'written')} WHERE id < 0`, { subjectKey });
+  await sql.run('UPDATE people SET id = o.subject FROM key_owners o WHERE o.key = waits_as');
+};
+
+/**
+ * The orders of erased people are left out, and their lines must be too. Returns true if it made
+ * the table `of_erased`, with the keys that the file gives them and does not delete again.
+ */
+export const noteKeysOfErased = async (step: RecordStep, linking: Linking, table: StoredTable): Promise<boolean> => {
+  const { sql, subjectKey, staged, mapping, again } = step;
+  if (!table.key || !isParent(linking, table) || again || !(await isAnyErased(sql))) return false;
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE of_erased AS SELECT p.id AS subject, ${fieldsSql(table.key.fields, 's').join(', ')}
+       FROM ${stagedRowsSql(staged)} s JOIN people p USING (written) WHERE p.id IN (SELECT id FROM ${STILL_ERASED})
+       GROUP BY ALL HAVING NOT arg_max(${deletedSql(mapping)}, number)`,
+  );
+  await saveKeyOwners(sql, table, 'of_erased', subjectKey);
+  return true;
+};
+
+/** Throws ImportError if another person still has a key of `of_erased` after the import. */
+export const checkKeysOfErased = async ({ sql }: RecordStep, table: StoredTable): Promise<void> => {
+  const key = fieldsSql(table.key?.fields ?? []).join(', ');
+  const shared = `${recordsTable(table.name)} r JOIN of_erased e USING (${key}) WHERE r.subject > 0 AND r.subject <> e.subject`;
+  if (await hasRows(sql, shared)) throw sharedWithErased(table);
+  await dropTables(sql, 'of_erased');
 };
 
 /** A file that is read again for a returned person gives way where a later one has its key. */

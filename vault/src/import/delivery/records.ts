@@ -12,7 +12,7 @@ import { damaged, type ImportFile } from '../table.ts';
 import type { Loaded } from './import-once.ts';
 import { deletedSql, incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
-import { danglingNotes, dropOvertaken, findOwners } from './links.ts';
+import { checkKeysOfErased, danglingNotes, dropOvertaken, findOwners, noteKeysOfErased } from './links.ts';
 import { assertMostStay, countGone, type LossGuard } from './losses.ts';
 import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
@@ -120,7 +120,8 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
   const isLinked = table?.owner !== undefined;
   // Lines that had no person at an erasure are still there when their file is read again.
   const step = isLinked && given.again ? { ...given, mapping: { ...given.mapping, cumulative: true } } : given;
-  if (table) await findOwners(step, linking, table);
+  if (table?.owner) await findOwners(step, table.owner);
+  const hasKeysOfErased = table && (await noteKeysOfErased(step, linking, table));
   const { format, replacement, isReread, guard } = file;
   const { sql, staged, mapping, again, subjectKey } = step;
   const compares = step.hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
@@ -138,6 +139,7 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
   const sum = (count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
     changes.reduce((all, one) => all + (one[count] ?? 0n), 0n);
   if (guard && !again) await assertMostStay(step, sum('replaced') + sum('deleted') - stored.rows, guard);
+  if (table && hasKeysOfErased) await checkKeysOfErased(step, table);
   const overtaken = table && again ? await dropOvertaken(step, table) : 0n;
   const linkNotes = table
     ? [...(await followLinks(linking, table.name)), ...(await danglingNotes(linking, table))]

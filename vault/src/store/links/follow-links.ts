@@ -64,6 +64,11 @@ const moveToOwners = async (linking: Linking, table: string, link: StoredLink): 
   );
   await deleteRecords(sql, table, 'r.rowid IN (SELECT "move/place" FROM moves)');
   await dropTables(sql, 'moves');
+  // A line's replaced versions follow it, so that only its owner's erasure deletes them.
+  await sql.run(
+    `UPDATE ${removedTable(table)} r SET subject = p.subject FROM ${recordsTable(link.table)} p
+       WHERE ${linksToSql(link, 'r', 'p')} AND p.${isNewSql(linking, link.table)} AND p.subject > 0 AND p.subject <> r.subject`,
+  );
 };
 
 /** Their files are read again if the person returns. */
@@ -82,6 +87,12 @@ const dropWaitingOfErased = async (linking: Linking, table: StoredTable): Promis
 const ADVICE =
   'correct the file; to give a row to another person, delete it by mapping.deleted or import all rows with --replace all';
 
+export const sharedWithErased = ({ name, key }: StoredTable): ImportError =>
+  new ImportError(
+    'KeyNotUnique',
+    `${key?.columns.join(', ')} is the key of ${name}, and a value of an erased person would lead to somebody else; correct such rows, or leave them out by mapping.where`,
+  );
+
 const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean): Promise<void> => {
   const { sql, subjectKey, before } = linking;
   const { name, key } = table;
@@ -93,10 +104,7 @@ const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean)
   const rivals = isFirst ? all : `(FROM ${all} SEMI JOIN ${fresh} USING (${fieldsSql(key.fields).join(', ')}))`;
   if (refuses) await assertUniqueKey(sql, table, rivals, table.withoutPeople ? undefined : ADVICE);
   if (isParent(linking, table) && (await saveKeyOwners(sql, table, fresh, subjectKey)) && refuses)
-    throw new ImportError(
-      'KeyNotUnique',
-      `${key.columns.join(', ')} is the key of ${name}, and a value of an erased person would lead to somebody else; correct such rows, or leave them out by mapping.where`,
-    );
+    throw sharedWithErased(table);
 };
 
 /**
