@@ -12,8 +12,8 @@ import type { CompiledPackage } from './toolchain/move.ts';
 import { packageMetadata } from './toolchain/package-metadata.ts';
 import { sendTransaction } from './toolchain/send.ts';
 
-export { checkContracts, ContractsError, initializeScs, startOrder } from './initialize.ts';
-export type { ContractGenesis, ContractsFault } from './initialize.ts';
+export { checkContracts, ContractsError } from './initialize.ts';
+export type { ContractGenesis } from './initialize.ts';
 
 const folderOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 /** Returns whether this build's code is published. Throws ContractsError if other code is. */

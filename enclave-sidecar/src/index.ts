@@ -1,13 +1,5 @@
-export { simulatedMeasurement, simulatedTee, type Tee } from './attestation/tee.ts';
-export { addNumbers, combine, isSuppressed, minShownCount } from './aggregator/combine.ts';
-export { generateKeys, type EnclaveKeys } from './keys.ts';
-export { runAggregator } from './aggregator/aggregator.ts';
+export { addNumbers, combine, minShownCount } from './aggregator/combine.ts';
 export { joinInProcess } from './join/in-process.ts';
 export { joinPlanOf } from './join/side.ts';
 export { noisedOutput } from './slice/output.ts';
-export { runJoinReview } from './join/join-review.ts';
-export { runSlice, type SliceSession } from './slice/slice.ts';
-export { serveExecutor } from './slice/executor-server.ts';
-export { followTask, TaskView } from './task-view.ts';
-export { ExecutorQueue } from './slice/work-queue.ts';
-export type { EnclaveEnding, EnclaveSession } from './session.ts';
+export type { EnclaveSession } from './session.ts';

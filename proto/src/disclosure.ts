@@ -3,7 +3,6 @@
  * 0044). The submitter seals that message's HPKE secret to each master. It keeps its result key,
  * and the log holds only ciphertexts.
  */
-import { hash } from 'node:crypto';
 import { fromHex, hex } from '@scs/protocol/core';
 import {
   decodeTaskResult,
@@ -15,22 +14,18 @@ import {
   type proofFindings,
   type TaskResult,
 } from '@scs/protocol/task';
-import { open, openBySecret, packSealed, seal, SealError, unpackSealed } from './sealing.ts';
+import {
+  open,
+  openBySecret,
+  packSealed,
+  seal,
+  SealError,
+  sealKeyOf,
+  sealPrivateKeyOf,
+  unpackSealed,
+} from './sealing.ts';
 
 export type ProofFinding = (typeof proofFindings)[number];
-
-const P = 2n ** 255n - 19n;
-const power = (base: bigint, exponent: bigint): bigint =>
-  exponent === 0n ? 1n : (power((base * base) % P, exponent >> 1n) * (exponent & 1n ? base : 1n)) % P;
-
-/** Converts an Ed25519 public key to X25519: u = (1 + y) / (1 - y), by RFC 7748, section 4.1. */
-const sealKeyOf = (publicKey: string): string => {
-  const y = BigInt.asUintN(255, BigInt(`0x${hex(fromHex(publicKey).toReversed())}`));
-  const u = ((1n + y) * power(2n * P + 1n - y, P - 2n)) % P;
-  return hex(fromHex(u.toString(16).padStart(64, '0')).toReversed());
-};
-/** Returns an Ed25519 seed's secret scalar (RFC 8032, section 5.1.5). X25519 clamps it alike. */
-const sealPrivateKeyOf = (seed: string): string => hash('sha512', fromHex(seed), 'hex').slice(0, 64);
 
 /** `secret` is the `messageSecret` of the sealed result, and `master` a durable public key. */
 export const discloseTo = async (master: string, { envelope }: DispatchedTask, secret: Uint8Array): Promise<string> =>

@@ -58,12 +58,9 @@ export {
   SuccessionRequestSchema,
   WatchTasksRequestSchema,
   type CertifiedLeaf,
-  type GetBlobReply,
   type GetBlobRequest,
   type GetLeafRequest,
-  type PutBlobReply,
   type PutBlobRequest,
-  type SubmitReply,
   type SubmitRequest,
   type WatchTasksRequest,
 } from './gen/scs/v1/masters_pb.ts';
@@ -151,14 +148,7 @@ export {
   type RawHardwareEvidence,
 } from './hardware/assemble.ts';
 export { parseGuestEvidence } from './hardware/guest-evidence.ts';
-export {
-  addGroup,
-  partialShapes,
-  rowPooling,
-  type CarriedColumn,
-  type PartialShape,
-  type PoolRows,
-} from './join-rows.ts';
+export { partialShapes, rowPooling, type CarriedColumn, type PartialShape, type PoolRows } from './join-rows.ts';
 export {
   createMasters,
   MastersUnavailable,

@@ -2,26 +2,11 @@
  * Seals a Vault's note on a rule to its submitter (ADR 0119). The masters know only a submitter's
  * Ed25519 key. It is mapped to X25519 as in RFC 7748, section 4.1, and as libsodium and age do.
  */
-import { hash } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { fromHex, hex, utf8 } from '@scs/protocol/core';
+import { utf8 } from '@scs/protocol/core';
 import { MAX_SEALED_RULE_LENGTH } from '@scs/protocol/resources';
 import { RuleNote } from '@scs/protocol/rules';
-import { open, packSealed, seal, unpackSealed } from './sealing.ts';
-
-const PRIME = 2n ** 255n - 19n;
-const inverse = (value: bigint): bigint => {
-  let result = 1n;
-  for (const bit of (PRIME - 2n).toString(2)) result = (result * result * (bit === '1' ? value : 1n)) % PRIME;
-  return result;
-};
-
-const sealKeyOf = (publicKey: string): string => {
-  const y = BigInt(`0x${hex(fromHex(publicKey).toReversed())}`) % 2n ** 255n;
-  const u = ((1n + y) * inverse((2n * PRIME + 1n - y) % PRIME)) % PRIME;
-  return hex(fromHex(u.toString(16).padStart(64, '0')).toReversed());
-};
-const openingKeyOf = (seed: string): string => hash('sha512', fromHex(seed)).slice(0, 64);
+import { open, packSealed, seal, sealKeyOf, sealPrivateKeyOf, unpackSealed } from './sealing.ts';
 
 /** Everybody sees the length of a note, so it grows in steps. */
 const STEP_BYTES = 1024;
@@ -50,7 +35,7 @@ export const sealRuleNote = async (publicKey: string, vault: string, note: RuleN
 
 /** Another party wrote the note, so whatever does not open or parse gives undefined. */
 export const openRuleNote = (seed: string, vault: string, sealed: string): Promise<RuleNote | undefined> =>
-  open(openingKeyOf(seed), 'rule-note', unpackSealed(Uint8Array.from(Buffer.from(sealed, 'base64'))), utf8(vault))
+  open(sealPrivateKeyOf(seed), 'rule-note', unpackSealed(Uint8Array.from(Buffer.from(sealed, 'base64'))), utf8(vault))
     .then((packed) =>
       RuleNote.parse(JSON.parse(inflateRawSync(packed, { maxOutputLength: MAX_NOTE_BYTES }).toString())),
     )

@@ -3,7 +3,7 @@
  * HKDF-SHA256, AES-256-GCM). `info` binds the purpose. Signatures inside the payload authenticate
  * the sender. Keys are 32 bytes in hex.
  */
-import { createHmac, hkdfSync } from 'node:crypto';
+import { createHmac, hash, hkdfSync } from 'node:crypto';
 import { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '@hpke/core';
 import { fromHex, hex, utf8 } from '@scs/protocol/core';
 
@@ -172,3 +172,16 @@ export const unpackSealed = (blob: Uint8Array): Sealed => ({
   enc: blob.slice(0, ENC_BYTES),
   ciphertext: blob.slice(ENC_BYTES),
 });
+
+const P = 2n ** 255n - 19n;
+const power = (base: bigint, exponent: bigint): bigint =>
+  exponent === 0n ? 1n : (power((base * base) % P, exponent >> 1n) * (exponent & 1n ? base : 1n)) % P;
+
+/** Converts an Ed25519 public key to X25519: u = (1 + y) / (1 - y), by RFC 7748, section 4.1. */
+export const sealKeyOf = (publicKey: string): string => {
+  const y = BigInt.asUintN(255, BigInt(`0x${hex(fromHex(publicKey).toReversed())}`));
+  const u = ((1n + y) * power(2n * P + 1n - y, P - 2n)) % P;
+  return hex(fromHex(u.toString(16).padStart(64, '0')).toReversed());
+};
+/** Returns an Ed25519 seed's secret scalar (RFC 8032, section 5.1.5). X25519 clamps it alike. */
+export const sealPrivateKeyOf = (seed: string): string => hash('sha512', fromHex(seed), 'hex').slice(0, 64);

@@ -2,7 +2,6 @@
 export { Session, type QuoteOptions } from '../session.ts';
 export type { DerivableAnswer } from '../sql/answer/roll-up.ts';
 export { isMostlyNoise, Z95 } from '../sql/answer/gaussian.ts';
-export type { Presentation } from '../sql/answer/presentation.ts';
 export type { PrintableStatement } from '../sql/answer/printable.ts';
 export {
   isNumberColumn,

@@ -1,6 +1,6 @@
 /** Signs a Task, and opens, saves and verifies its result. */
 export { approvalError, waitsForOwners } from '../permissions/awaited-approval.ts';
-export { factsOf, type ResultFacts } from '../result/facts.ts';
+export type { ResultFacts } from '../result/facts.ts';
 export { openProof } from '../result/open-proof.ts';
 export { decodeSavedResult, readProof, readRound, type TaskProof } from '../result/proof.ts';
 export { readSavedResult, savedResultText, saveResult } from '../result/saved-result.ts';

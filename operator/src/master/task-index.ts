@@ -52,9 +52,6 @@ export class TaskIndex {
   unfinished(): Iterable<string> {
     return this.#unfinished;
   }
-  isUnfinished(uid: string): boolean {
-    return this.#unfinished.has(uid);
-  }
   counts(): ReadonlyMap<TaskRecord['state'], ReadonlySet<string>> {
     return this.#counts;
   }

@@ -1,6 +1,5 @@
 /** Verification of attestation reports: AMD SEV-SNP, Intel TDX and simulated enclaves. */
 export { Attestation, reportData, type EnclaveIdentity, type VirtualTpm } from './attestation.ts';
-export { AZURE_CLOUDS } from './azure-guest.ts';
 export { asChip, cloudAsChip, listedHostData, type Guest } from './guest.ts';
 export { attest, attestData, chipStatement, SimulatedChip } from './simulated-enclave.ts';
 export {

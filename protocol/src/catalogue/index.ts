@@ -13,7 +13,6 @@ export {
   fullName,
   groupNames,
   type IdentifierForm,
-  isTableRule,
   lineageOf,
   type Link,
   QueryAttribute,
@@ -32,7 +31,7 @@ export {
   type StoredLink,
   type StoredTable,
 } from './links.ts';
-export { queryAttributeOf, recordAttributesOf } from './lookup.ts';
+export { recordAttributesOf } from './lookup.ts';
 export { scaledNumber } from './numbers.ts';
 export { OwnAttribute } from './own-attribute-spec.ts';
 export {

@@ -33,7 +33,6 @@ export {
 } from './settlement-layout.ts';
 export {
   batchFault,
-  BATCH_LIMITS,
   buildBatch,
   installmentRoot,
   MAX_TRANSFERS,

@@ -16,7 +16,6 @@ export {
   EconomyReading,
   encodeCommand,
   LocalAttribute,
-  MAX_COMMAND_BYTES,
   MAX_TASK_BYTES,
   VaultAnswer,
   VaultOffer,
@@ -60,4 +59,4 @@ export {
   type TaskLeaf,
   type TaskReading,
 } from './task-leaf.ts';
-export { listsOf, partPiece, pieceKey, splitTask, type TaskHead } from './wide-task.ts';
+export { listsOf, partPiece, pieceKey, splitTask } from './wide-task.ts';

@@ -6,7 +6,6 @@ export {
   featuresToKeep,
   hasThreshold,
   keptColumn,
-  MAX_KEPT_VALUES,
   PlanCompute,
   PlanInput,
   PlanOutput,
@@ -29,7 +28,7 @@ export {
   stepsOf,
   type FitColumn,
 } from './fits/spec.ts';
-export { fromParameters, isIndicator } from './fits/standardize.ts';
+export { fromParameters } from './fits/standardize.ts';
 export { survivalSums, type LifeTable } from './fits/survival.ts';
 export {
   eigenpairs,
@@ -44,7 +43,6 @@ export {
 export { ONE, range, total } from './models/fixed-point.ts';
 export { itemWeights, recommendationCount } from './models/items.ts';
 export {
-  columnsOf,
   hasLearner,
   PlanFeature,
   PlanModel,
@@ -77,7 +75,7 @@ export {
   thresholdEpsilon,
   vectorVariance,
 } from './output-noise.ts';
-export { planOfVault, type JoinedVault, type PlanJoin } from './join.ts';
+export { planOfVault, type JoinedVault } from './join.ts';
 export {
   domainsRead,
   encodePlan,

@@ -4,7 +4,7 @@ export { fastGaussian } from './fast-gaussian.ts';
 export { discreteGaussian, gaussianVariance } from './gaussian.ts';
 export { quantileOfHistogram } from './histogram-quantile.ts';
 export { discreteLaplace, queryScale } from './laplace.ts';
-export { selectBest, selectionSeed, TIE_BITS, tieBreakersOf, type Candidates } from './noised-threshold.ts';
+export { selectBest, selectionSeed, tieBreakersOf, type Candidates } from './noised-threshold.ts';
 export {
   bestFactGuessPercent,
   bestGuessPercent,

@@ -5,7 +5,16 @@ export const GROUP = 'scp.symphony.foundation';
 export const VERSION = 'v1alpha1';
 export const API_VERSION = `${GROUP}/${VERSION}`;
 
-/** The fields of Kubernetes metadata that SCS reads. */
+export interface OwnerReference {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly controller?: boolean;
+  readonly blockOwnerDeletion?: boolean;
+}
+
+/** The fields of Kubernetes metadata that SCS reads, with RFC 3339 strings for times. */
 export interface ObjectMeta {
   readonly name: string;
   readonly namespace?: string;
@@ -16,14 +25,7 @@ export interface ObjectMeta {
   readonly deletionTimestamp?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
-  readonly ownerReferences?: readonly {
-    apiVersion: string;
-    kind: string;
-    name: string;
-    uid: string;
-    controller?: boolean;
-    blockOwnerDeletion?: boolean;
-  }[];
+  readonly ownerReferences?: readonly OwnerReference[];
   readonly finalizers?: readonly string[];
 }
 export interface Resource<Spec, Status> {

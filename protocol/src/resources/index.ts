@@ -1,6 +1,6 @@
 /** The schemas of the custom resources. */
 export { ChallengeSpec, ChallengeStatus, challengeTargets, type Challenge } from './challenge.ts';
-export { API_VERSION, Condition, GROUP, Proof, VERSION } from './common.ts';
+export { API_VERSION, Condition, GROUP, Proof, VERSION, type ObjectMeta, type OwnerReference } from './common.ts';
 export { Audience, MAX_AUDIENCE_SCORE, Compute, Program } from './compute.ts';
 export { customResourceDefinition, rootSchema, type Schema } from './crd.ts';
 export type { Definition } from './definition.ts';
@@ -22,14 +22,7 @@ export {
   type ActorObject,
   type DomainObject,
 } from './projections.ts';
-export {
-  consentKinds,
-  Matching,
-  matchingRefusal,
-  type ConsentKind,
-  type MatchingRefusal,
-  type RequestedJoin,
-} from './matching.ts';
+export { consentKinds, Matching, matchingRefusal, type ConsentKind } from './matching.ts';
 export { ProposalSpec, ProposalStatus } from './proposal.ts';
 export { ReceiptsSpec } from './receipts.ts';
 export { registrationName, RegistrationSpec, RegistrationStatus } from './registration.ts';

@@ -31,17 +31,15 @@ export {
   type SignedPlan,
 } from './encoding.ts';
 export { resolveJoin } from './join/check.ts';
-export { circuitOf, joinWork, type Circuit, type CircuitStatement } from './join/circuit.ts';
+export { circuitOf, type Circuit } from './join/circuit.ts';
 export type { Gate } from './join/gates.ts';
 export {
   isJoin,
-  joinerInputsOf,
   JoinerRelation,
   JoinPlan,
   MAX_CARRIED_GROUPS,
   MAX_JOINED_VAULTS,
   ResolvedJoin,
-  type PartialAggregate,
   type JoinMember,
   type SidePlan,
 } from './join/plan.ts';
@@ -64,12 +62,11 @@ export {
   searchesKeys,
   type KeyBits,
 } from './key-search.ts';
-export { addSqlNoise, noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
+export { noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
 export {
   canSeek,
   floatingPlaces,
   MAX_SOUGHT_CHARACTERS,
-  isTextFunction,
   MAX_FLOATING_PLACES,
   MAX_TEXT_CHARACTERS,
   patternParts,
@@ -96,7 +93,6 @@ export {
   Aggregate,
   Contribution,
   Dimension,
-  inputsOf,
   NormsStatement,
   MAX_DIMENSIONS,
   MAX_EDGES,
@@ -121,6 +117,6 @@ export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
 export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
 export { givesRows, MAX_ROW_COLUMNS, RowsPlan } from './rows-plan.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
-export { isLinkedName, linkedColumn, linkedField, linkedName, withLinkedColumns } from './linked-columns.ts';
+export { linkedColumn, linkedField, linkedName, withLinkedColumns } from './linked-columns.ts';
 export { LinkPath, tableOf, tablesOf, type Table, type TableColumn, type TableLink } from './tables.ts';
 export { caseParts, commonType, isTime, resultType } from './types.ts';

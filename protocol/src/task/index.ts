@@ -127,7 +127,6 @@ export {
   SliceRelease,
   type CountableInput,
   type RangeSumStatement,
-  type SignedRangeSum,
   type SnapshotInput,
 } from './slice-messages.ts';
 export {
@@ -154,7 +153,6 @@ export {
   survivingParts,
   wasDispatched,
   type DispatchedTask,
-  type HeldTask,
   type ParentTask,
   type ReleasedPart,
 } from './task-stages.ts';
