@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { Ed25519Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { publishPackage } from '../toolchain/publish.ts';
+import { publishPackage } from '../testing/publish-package.ts';
 import { fund } from './api/faucet.ts';
 import { fromHex, hex } from './bytes.ts';
 import { openChain } from './chain.ts';

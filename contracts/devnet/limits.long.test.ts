@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { Account, generateSignedTransaction } from '@aptos-labs/ts-sdk';
 import type { Ed25519Account, InputGenerateTransactionPayloadData } from '@aptos-labs/ts-sdk';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { publishPackage } from '../toolchain/publish.ts';
+import { publishPackage } from '../testing/publish-package.ts';
 import * as limits from './limits.ts';
 import { call, defaultGas, fundedAccount, startDevnet } from './testing/devnet.ts';
 import type { TestDevnet } from './testing/devnet.ts';

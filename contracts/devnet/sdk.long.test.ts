@@ -4,7 +4,7 @@ import type { Ed25519Account } from '@aptos-labs/ts-sdk';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildPackage } from '../toolchain/move.ts';
 import { packageMetadata } from '../toolchain/package-metadata.ts';
-import { publishPackage } from '../toolchain/publish.ts';
+import { publishPackage } from '../testing/publish-package.ts';
 import { APTOS_KEY, mapMetadata, ModuleMetadata, VM_KEY } from './vm/module-metadata.ts';
 import { advanceTime, call, fundedAccount, startDevnet } from './testing/devnet.ts';
 import type { TestDevnet } from './testing/devnet.ts';

@@ -19,7 +19,7 @@ import type {
 } from '@aptos-labs/ts-sdk';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { publishPackage } from '../toolchain/publish.ts';
+import { publishPackage } from '../testing/publish-package.ts';
 import { DevnetApiError } from './api-error.ts';
 import { defaultGas, fundedAccount, startDevnet } from './testing/devnet.ts';
 import type { TestDevnet } from './testing/devnet.ts';

@@ -6,7 +6,6 @@ import {
   batchKey,
   committeeKey,
   dividendKey,
-  dividendTree,
   encodeBatch,
   encodeCommittee,
   encodeDividendRoot,
@@ -16,6 +15,7 @@ import {
   slashKey,
   stakeMessage,
 } from '@scs/protocol/economy';
+import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
 import { fromHex, sign } from '@scs/protocol/core';
 import { encodeGovernanceLeaf, governanceKey } from '@scs/protocol/governance';
 import { aptosGas, watched, type AptosGas } from '../devnet/aptos-gas.ts';

@@ -8,12 +8,12 @@ import type { Account, Aptos, InputEntryFunctionData } from '@aptos-labs/ts-sdk'
 import {
   batchKey,
   buildBatch,
-  dividendTree,
   encodeBatch,
   MAX_TRANSFERS,
   type SettledTask,
   type Transfer,
 } from '@scs/protocol/economy';
+import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
 import { fromHex } from '@scs/protocol/core';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { fundedAccount, startDevnet } from '../../contracts/devnet/testing/devnet.ts';

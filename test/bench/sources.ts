@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { Source } from '@scs/protocol/resources';
-import { importSources } from '@scs/vault/internal/import/sources.ts';
+import { importSources } from '@scs/vault/testing/import-sources.ts';
 import { aFolder, DOMAIN, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { duckdbExtension, extensionsFolder } from '../../vault/scripts/fetch-extensions.ts';
 import { startPostgres } from '../cluster/postgres.ts';

@@ -15,7 +15,7 @@ import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { withBestPart } from '@scs/enclave-sidecar/internal/slice/output.ts';
 import { runPlan } from '@scs/executor/internal/run-plan.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { importSources } from '@scs/vault/internal/import/sources.ts';
+import { importSources } from '@scs/vault/testing/import-sources.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { taskRefusal } from '@scs/vault/internal/tasks/task-checks.ts';
 import { openSlice } from '@scs/vault/internal/tasks/open-slice.ts';

@@ -11,11 +11,11 @@ import { decideMessage, encodeHead, fromHex, hex, MerkleMap, parseSym, sign, U64
 import {
   dividendKey,
   dividendProofsJson,
-  dividendTree,
   encodeDividendRoot,
   type DividendTerms,
   type Transfer,
 } from '@scs/protocol/economy';
+import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
 import { encodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey, testKey } from '@scs/protocol/testing/keys.ts';

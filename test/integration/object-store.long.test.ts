@@ -7,7 +7,7 @@ import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { listBackups, makeBackup, pruneBackups, restoreBackup } from '@scs/vault/internal/backup/backup.ts';
 import { BucketBackupStorage } from '@scs/vault/internal/backup/storage.ts';
-import { importSources } from '@scs/vault/internal/import/sources.ts';
+import { importSources } from '@scs/vault/testing/import-sources.ts';
 import { EntrySeal } from '@scs/vault/internal/journal/copy.ts';
 import { S3Copy } from '@scs/vault/internal/journal/s3-copy.ts';
 import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';

@@ -24,7 +24,6 @@ import {
   buildBatch,
   committeeKey,
   dividendKey,
-  dividendTree,
   encodeBatch,
   encodeCommittee,
   encodeDividendRoot,
@@ -46,6 +45,7 @@ import {
   type SettlementLeaf,
   type Slash,
 } from '@scs/protocol/economy';
+import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
 
 export const digestOf = (text: string): string => hex(sha3(utf8(text)));
 export const seed = (n: number): string => digestOf(`SCS vector seed ${n}`);

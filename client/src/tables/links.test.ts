@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { connectedTables, definitionOf, semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import { connectedTables, semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import { definitionOf } from '@scs/protocol/testing/definition-of.ts';
 import { Genesis } from '@scs/protocol/governance';
 import { linkedColumn, tablesOf } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';

@@ -177,6 +177,5 @@ const documentOf = ({
   ].join('\n');
 };
 
-/** `definitionOf` gives the definition of a catalogue's table. */
 export const tableFileText = (tables: readonly TableDefinition[]): string =>
   `${tables.map(documentOf).join('\n---\n')}\n`;

@@ -3,12 +3,12 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import {
   Catalogue,
-  definitionOf,
   recordAttributesOf,
   semanticVersion,
   unapprovedJoin,
   unapprovedTables,
 } from '@scs/protocol/catalogue';
+import { definitionOf } from '@scs/protocol/testing/definition-of.ts';
 import { tableOf } from '@scs/protocol/sql';
 import { aCatalogue } from '@scs/protocol/testing/genesis.ts';
 import { tableFileText } from './print.ts';

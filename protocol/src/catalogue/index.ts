@@ -44,7 +44,6 @@ export {
   type OwnAttributesOf,
 } from './own-attributes.ts';
 export { hashGroup, semanticHashKey } from './semantic-hash.ts';
-export { definitionOf } from './tables/definition-of.ts';
 export {
   ColumnDefinition,
   FieldDefinition,

@@ -6,9 +6,7 @@ export {
   decodeDividendRoot,
   dividendKey,
   dividendLeaf,
-  dividendTree,
   encodeDividendRoot,
-  UNRESTRICTED_TERMS,
   type DividendClaim,
   type DividendTerms,
 } from './dividends.ts';

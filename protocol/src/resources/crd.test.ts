@@ -1,9 +1,23 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { stale } from '../../scripts/generate-crds.ts';
-import { customResourceDefinition, undescribed } from './crd.ts';
+import { customResourceDefinition, type Schema } from './crd.ts';
 import { definitions } from './definitions.ts';
 import { Task } from './definitions/task.ts';
+
+/** Returns the paths of all properties that lack a description for `kubectl explain`. */
+function undescribed(crd: object): string[] {
+  const missing: string[] = [];
+  const walk = (schema: Schema, path: string): void => {
+    if (schema.description === undefined && !path.endsWith('[]') && path !== 'metadata') missing.push(path);
+    for (const [name, property] of Object.entries(schema.properties ?? {}))
+      walk(property, path === '' ? name : `${path}.${name}`);
+    if (schema.items !== undefined) walk(schema.items, `${path}[]`);
+  };
+  const { spec } = crd as { spec: { versions: { schema: { openAPIV3Schema: Schema } }[] } };
+  for (const version of spec.versions) walk(version.schema.openAPIV3Schema, '');
+  return missing;
+}
 
 test('crds/ is what the schemas say', () => expect(stale()).toEqual([]));
 

@@ -128,17 +128,3 @@ export function customResourceDefinition(definition: Definition): object {
     },
   };
 }
-
-/** Returns the paths of all properties that lack a description for `kubectl explain`. */
-export function undescribed(crd: object): string[] {
-  const missing: string[] = [];
-  const walk = (schema: Schema, path: string): void => {
-    if (schema.description === undefined && !path.endsWith('[]') && path !== 'metadata') missing.push(path);
-    for (const [name, property] of Object.entries(schema.properties ?? {}))
-      walk(property, path === '' ? name : `${path}.${name}`);
-    if (schema.items !== undefined) walk(schema.items, `${path}[]`);
-  };
-  const { spec } = crd as { spec: { versions: { schema: { openAPIV3Schema: Schema } }[] } };
-  for (const version of spec.versions) walk(version.schema.openAPIV3Schema, '');
-  return missing;
-}

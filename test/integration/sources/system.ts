@@ -9,7 +9,7 @@ import { Source } from '@scs/protocol/resources';
 import { S3Bucket } from '@scs/runtime/cloud';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { SourceLoader, type ReadRequest } from '@scs/vault/internal/loading.ts';
-import { importSources } from '@scs/vault/internal/import/sources.ts';
+import { importSources } from '@scs/vault/testing/import-sources.ts';
 import { aFolder, DOMAIN, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { extensionsFolder } from '../../../vault/scripts/fetch-extensions.ts';
 import { installPythonPackages } from '../../bench/python.ts';

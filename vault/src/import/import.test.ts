@@ -6,7 +6,7 @@ import { aFolder, DOMAIN, openStore, parquetOf, PRODUCER } from '../testing/a-st
 import type { Source } from '@scs/protocol/resources';
 import type { VaultStore } from '../store/vault-store.ts';
 import { importConsents, importRecords } from './import.ts';
-import { importSources } from './sources.ts';
+import { importSources } from '../testing/import-sources.ts';
 
 let store: VaultStore;
 let folder: string;

@@ -15,7 +15,7 @@ import { aFolder, CATALOGUE, DOMAIN, openStore, parquetOf, PRODUCER } from '../t
 import { access, Moto, REGION } from '../testing/moto.ts';
 import { importRecords } from './import.ts';
 import { importReports } from './report.ts';
-import { importSources } from './sources.ts';
+import { importSources } from '../testing/import-sources.ts';
 
 const catalogue: Catalogue = {
   ...CATALOGUE,

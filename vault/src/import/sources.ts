@@ -2,7 +2,6 @@
 import type { Source } from '@scs/protocol/resources';
 import { CloudError } from '@scs/runtime/cloud';
 import { ImportError } from '@scs/ingest';
-import { removeFetched } from '../store/database/files.ts';
 import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { sourceNameOf } from './delivery/delivery.ts';
@@ -80,18 +79,4 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
   const outcome = await readerOf(source)(reading);
   if (firstEmptyError) throw firstEmptyError;
   return outcome!;
-};
-
-/** Reads each source once, and then throws the error of the first that failed. */
-export const importSources = async (
-  store: VaultStore,
-  sources: readonly Source[],
-  places: SourceLocations,
-  progress: Progress,
-): Promise<void> => {
-  const errors: unknown[] = [];
-  for (const source of sources)
-    await readSource(source, { store, places, progress }).catch((error: unknown) => errors.push(error));
-  if (errors.length > 0) throw errors[0];
-  await removeFetched(store.folders.incoming);
 };

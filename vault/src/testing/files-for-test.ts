@@ -6,7 +6,7 @@ import type { z } from 'zod';
 import { Mapping } from '@scs/protocol/resources';
 import type { FileFormat } from '@scs/ingest';
 import { importRecords } from '../import/import.ts';
-import { importSources } from '../import/sources.ts';
+import { importSources } from './import-sources.ts';
 import { keysTable, recordsTable, removedTable } from '../store/database/schema.ts';
 import { aFolder, DOMAIN, openStore, PRODUCER } from './a-store.ts';
 

@@ -5,7 +5,6 @@ import { digest, type Head } from '@scs/protocol/core';
 import {
   buildBatch,
   dividendKey,
-  dividendTree,
   encodeDividendRoot,
   encodeNodeRewards,
   encodeSlash,
@@ -13,6 +12,7 @@ import {
   slashKey,
   type Slash,
 } from '@scs/protocol/economy';
+import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
 import { ChainError } from '../chain.ts';
 import type { EconomySnapshot } from '../chain.ts';
 import {

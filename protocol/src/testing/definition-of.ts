@@ -5,8 +5,8 @@ import {
   type CanonicalAttribute,
   type Catalogue,
   type QueryAttribute,
-} from '../catalogue.ts';
-import { identifierName } from '../identifiers.ts';
+} from '../catalogue/catalogue.ts';
+import { identifierName } from '../catalogue/identifiers.ts';
 import {
   DEFAULT_OVERLAP_BOUND,
   defaultParent,
@@ -17,7 +17,7 @@ import {
   type FieldDefinition,
   type IdentifierDefinition,
   type TableDefinition,
-} from './definition.ts';
+} from '../catalogue/tables/definition.ts';
 
 const columnOf = (attribute: QueryAttribute, from: string): ColumnDefinition => {
   const { name, derivation, granularity, groupable, measure, unit, description } = attribute;

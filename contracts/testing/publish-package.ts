@@ -1,8 +1,8 @@
 import type { Account, Aptos, UserTransactionResponse } from '@aptos-labs/ts-sdk';
-import { buildPackage } from './move.ts';
-import { packageMetadata } from './package-metadata.ts';
-import type { UpgradePolicy } from './package-metadata.ts';
-import { sendTransaction } from './send.ts';
+import { buildPackage } from '../toolchain/move.ts';
+import { packageMetadata } from '../toolchain/package-metadata.ts';
+import type { UpgradePolicy } from '../toolchain/package-metadata.ts';
+import { sendTransaction } from '../toolchain/send.ts';
 
 export type PublishOptions = { readonly policy?: UpgradePolicy };
 
