@@ -171,6 +171,18 @@ test('a join to one row keeps one match, and has the usual price', () => {
 });
 
 test.each([
+  ['[a, b]', 1],
+  ['{ values: [a, b], otherwise: other }', 64],
+  ['{ groups: { both: [a, b] }, otherwise: other }', 64],
+  ['{ below: child, bands: { adult: 18 } }', 64],
+])('a join on a key with the column %s keeps %i matches', (code, limit) => {
+  const visits = withTableFile(`table: visit\nkey: [subject, code]\ncolumns: { code: ${code} }`, 'visit', 'Invalid');
+  const text = 'SELECT count(*) FROM visit a JOIN visit b USING (subject, code)';
+  const whole = wholePlan(planReport({ text, name: 'statement' }, visits, postgres)) as SqlPlan;
+  expect(whole.relations.filter(({ op }) => op === 'product')).toMatchObject([{ limit }]);
+});
+
+test.each([
   ['subject', 'customer JOIN orders USING (subject)'],
   ['buyer', 'customer JOIN orders USING (subject)'],
   ['subject', 'customer c, orders WHERE c.subject = buyer'],

@@ -96,9 +96,15 @@ export const ANYBODY: PersonRelation = {
   depth: 0,
 };
 
+/** A Vault checks a key on the stored values, of which groups and bands make several equal. */
+const mergesValues = ({ attribute: { derivation } }: Table['columns'][number]): boolean =>
+  ['bucket', 'boolean', 'threshold', 'hash'].includes(derivation.kind) ||
+  (derivation.kind === 'values' && derivation.otherwise !== undefined);
+
 export const scan = ({ name: table, columns, onePerSubject, key }: Table, use?: TableUse): PersonRelation => {
   const subject = use?.hasSubject ? [SUBJECT] : [];
   const names = [...columns.map(({ name }) => name), ...(use ? [VAULT] : []), ...subject];
+  const isKeyMerged = columns.some((one) => key?.includes(one.name) && mergesValues(one));
   const sets = columns.map((one) => [one.name, ofColumn(one)] as const);
   const vaults = use ? [[VAULT, use.vaults ? listOf('text', use.vaults, false) : anyOf('text', false)] as const] : [];
   const facts = factsOf([...sets, ...vaults, ...subject.map((name) => [name, anyOf('key', false)] as const)]);
@@ -109,7 +115,7 @@ export const scan = ({ name: table, columns, onePerSubject, key }: Table, use?: 
     facts,
     // Several subjects may share an identifier.
     uniqueBy: onePerSubject && (!use || use.hasSubject) ? subject : undefined,
-    key: key?.filter((name) => name !== 'subject'),
+    key: isKeyMerged ? undefined : key?.filter((name) => name !== 'subject'),
     depth: 0,
     use,
     events: use?.events,
