@@ -85,6 +85,59 @@ test('B8: an older volume repeats an undoing and an erasure, and both reach the 
   expect(await owners(store, 'line')).toBe('B:bob C:');
 });
 
+test('B8: an older volume erases the lines that the person had at the erasure', async () => {
+  const { folder, remove } = await aFolder();
+  onTestFinished(remove);
+  const open = () => openStore(folder, { ...SHOP, ...copiedIn(folder) });
+  const [data, older] = [join(folder, 'data'), join(folder, 'older')];
+  let store = await open();
+  const held = async () => [await owners(store, 'line'), await owners(store, 'refund')];
+  const correct = () => bring(store, 'orders', 'A,bob B,bob C,ann D,ann E,ann', { whole: true });
+  await bring(store, 'orders', 'A,ann B,bob D,bob E,ann');
+  await bring(store, 'line', 'A,1,7,1 B,1,7,1 C,1,7,1 D,1,7,1 E,1,7,1');
+  await bring(store, 'refund', 'A,1 C,1 D,1 E,1');
+  await store.close();
+  await cp(data, older, { recursive: true });
+  store = await open();
+  await correct();
+  await store.erase('ann');
+  await store.close();
+  await rm(data, { recursive: true });
+  await rename(older, data);
+  store = await open();
+  onTestFinished(() => store.close());
+  expect(await held()).toEqual(['A: B:bob', 'A:']);
+  await correct();
+  expect(await held()).toEqual(['A:bob B:bob', 'A:bob']);
+});
+
+test("an undoing returns a deleted order's lines to its person, with their replaced versions", async () => {
+  const { store } = await aStore(SHOP);
+  await bring(store, 'orders', 'A,ann B,bob');
+  await bring(store, 'line', 'A,1,7,1');
+  await bring(store, 'line', 'A,1,7,2', REPLACE);
+  await bring(store, 'orders', 'B,bob', { whole: true });
+  await bring(store, 'orders', 'A,cem');
+  await bring(store, 'refund', 'A,1');
+  await undoImport(store, 5n, () => undefined);
+  await store.erase('cem');
+  await undoImport(store, 3n, () => undefined);
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:', 'A:']);
+  await store.erase('ann');
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['', '']);
+});
+
+test('a key that comes by a vote is checked against the old rows at the next import', async () => {
+  const orders = (key: string) =>
+    withTableFile(`table: shop.orders\nsubject: customer_id\n${key}\ncolumns: { order_id: key }`, 'orders', 'Invalid');
+  const { store } = await aStore({ domains: ['shop.orders'], catalogue: orders('') });
+  await bring(store, 'orders', 'A,ann A,ann');
+  await store.learn(orders('key: order_id'), true);
+  await expect(bring(store, 'orders', 'B,bob')).rejects.toThrow(/several rows.*--replace all/);
+  await bring(store, 'orders', 'A,ann B,bob', { whole: true });
+  expect(await owners(store, 'orders')).toBe('A:ann B:bob');
+});
+
 test('orders from before their table had a key are checked when the first lines come', async () => {
   const catalogue = withTableFile('table: shop.orders\ncolumns: { order_id: key }', 'orders', 'Invalid');
   const { store } = await aStore({ ...SHOP, catalogue });

@@ -23,7 +23,10 @@ test('rows wait for their person, are counted meanwhile, and follow a correction
   await undoImport(store, 4n, () => undefined);
   expect(await owners(store, 'line')).toBe('A:ann A:ann B:bob C:');
   await store.erase('cem');
-  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:ann A:ann B:bob', ': A:ann']);
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['A:ann A:ann B:bob C:', ': A:ann C:']);
+  await bring(store, 'orders', 'C,bob');
+  await store.erase('ann');
+  expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['B:bob C:bob', ': C:bob']);
 });
 
 test('a key that leads to two people refuses its file, also if one of them was erased', async () => {

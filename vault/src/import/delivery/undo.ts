@@ -7,6 +7,7 @@ import { areStillKept, KEPT_DAYS } from '../../store/imports/removed-records.ts'
 import { applyTakeBack, importsBehind, type TakeBack } from '../../store/imports/take-back.ts';
 import { appendJournal } from '../../store/journaling/table.ts';
 import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
+import { forgetOwnersFrom } from '../../store/links/revise-owners.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { sourceNameOf, type Progress } from './delivery.ts';
 
@@ -68,6 +69,7 @@ const undo = async (
   if (dependents.length > 0)
     throw refused(`later imports build on import ${id}; take them back first, in this order: ${numbers(dependents)}`);
   const linking = await beginLinking(sql, store.catalogue, store.keys.subjectKey);
+  await forgetOwnersFrom(linking, entry);
   const { removed, restored } = await applyTakeBack(sql, entry);
   const waiting = await followLinks(linking, domain).catch((error: unknown) => {
     throw error instanceof ImportError

@@ -17,6 +17,8 @@ import type { Sql } from '../database/database.ts';
 import { dropDocument } from '../subjects/document-rows.ts';
 import { recordFeatureSet } from '../snapshots/features.ts';
 import { beginLinking, followLinks } from '../links/follow-links.ts';
+import { OwnedKey } from '../links/key-owners.ts';
+import { forgetOwnersFrom, restoreKeysOf } from '../links/revise-owners.ts';
 import { applyTakeBack, forgetTakeBack, TakeBack } from '../imports/take-back.ts';
 import { nextHead, type JournalEntry, type JournalHead } from '../../journal/chain.ts';
 import { journalRow } from './table.ts';
@@ -95,6 +97,7 @@ const Entry = z.discriminatedUnion('kind', [
     account: amount,
     time: amount.optional(),
     hashes: z.array(z.string()).optional(),
+    keys: z.array(OwnedKey).default([]),
   }),
   z.object({
     kind: z.literal('reserve'),
@@ -276,6 +279,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       return replayAccounts(sql, e.accounts);
     case 'undo': {
       const linking = await beginLinking(sql, records.catalogue, records.subjectKey);
+      await forgetOwnersFrom(linking, e);
       await applyTakeBack(sql, e);
       return void (await followLinks(linking, e.domain, { refuses: false }));
     }
@@ -301,6 +305,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
     case 'document':
       return e.added ? undefined : dropDocument(sql, e.account, e.document);
     case 'erase':
+      await restoreKeysOf(await beginLinking(sql, records.catalogue, records.subjectKey), e.account, e.keys);
       await eraseAccount(sql, e.account, records.tables, e.hashes);
       return recordErasure(sql, e.account, sequence, e.time ?? 0n);
     case 'reserve':

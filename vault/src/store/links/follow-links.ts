@@ -85,7 +85,7 @@ const dropWaitingOfErased = async (linking: Linking, table: StoredTable): Promis
 };
 
 const ADVICE =
-  'correct the file; to give a row to another person, delete it by mapping.deleted or import all rows with --replace all';
+  'correct the file; to give a row to another person, delete it by mapping.deleted or import all rows with --replace all, which also mends rows that are older than the key';
 
 export const sharedWithErased = ({ name, key }: StoredTable): ImportError =>
   new ImportError(
@@ -93,16 +93,27 @@ export const sharedWithErased = ({ name, key }: StoredTable): ImportError =>
     `${key?.columns.join(', ')} is the key of ${name}, and a value of an erased person would lead to somebody else; correct such rows, or leave them out by mapping.where`,
   );
 
+/** A key may be younger than the records, so `versions` notes how far each key was checked. */
+const checkUnique = async (sql: Sql, table: StoredTable, fields: readonly string[]): Promise<void> => {
+  const [all, version] = [recordsTable(table.name), quoteIdentifier(VERSION_COLUMN)];
+  const mark = quoteLiteral(`key/${table.name}/${fields.join()}`);
+  const [checked] = await sql.rows(`SELECT version FROM versions WHERE name = ${mark}`);
+  const rivals = checked
+    ? `(FROM ${all} SEMI JOIN (FROM ${all} WHERE ${version} > ${String(checked['version'])}) USING (${fieldsSql(fields).join(', ')}))`
+    : all;
+  await assertUniqueKey(sql, table, rivals, table.withoutPeople ? undefined : ADVICE);
+  await sql.run(`INSERT OR REPLACE INTO versions SELECT ${mark}, coalesce(max(${version}), 0) FROM ${all}`);
+};
+
 const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean): Promise<void> => {
   const { sql, subjectKey, before } = linking;
   const { name, key } = table;
   if (!key) return;
   const all = recordsTable(name);
-  // Records may be older than their table's key, and than the first link to it.
+  // Records may be older than the first link to their table.
   const isFirst = !before.has(name) || (isParent(linking, table) && !(await hasKeyOwners(sql, name)));
   const fresh = isFirst ? all : `(FROM ${all} WHERE ${isNewSql(linking, name)})`;
-  const rivals = isFirst ? all : `(FROM ${all} SEMI JOIN ${fresh} USING (${fieldsSql(key.fields).join(', ')}))`;
-  if (refuses) await assertUniqueKey(sql, table, rivals, table.withoutPeople ? undefined : ADVICE);
+  if (refuses) await checkUnique(sql, table, key.fields);
   if (isParent(linking, table) && (await saveKeyOwners(sql, table, fresh, subjectKey)) && refuses)
     throw sharedWithErased(table);
 };

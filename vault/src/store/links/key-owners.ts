@@ -5,6 +5,7 @@
  * The hash is a negative number. A record whose key leads to nobody has it as its `subject`. No
  * snapshot has such a subject, and corrections compare the record only with others of that key.
  */
+import * as z from 'zod';
 import type { StoredTable } from '@scs/protocol/catalogue';
 import { quoteLiteral, type Sql } from '../database/database.ts';
 import { KEY_SEPARATOR } from '../database/schema.ts';
@@ -26,8 +27,14 @@ export const keyNumberSql = (table: string, text: string): string =>
 
 export const ERASED_KEYS = `(SELECT key, subject AS id FROM key_owners WHERE subject IN (SELECT id FROM ${STILL_ERASED}))`;
 
+export const OwnedKey = z.object({ domain: z.string(), key: z.bigint() });
+export type OwnedKey = z.infer<typeof OwnedKey>;
+export const keysOwnedBy = async (sql: Sql, id: bigint): Promise<OwnedKey[]> =>
+  OwnedKey.array().parse(await sql.rows(`SELECT domain, key FROM key_owners WHERE subject = ${id} ORDER BY key`));
+
+/** A replay may bring the keys of erased people before any others are noted. */
 export const hasKeyOwners = (sql: Sql, table: string): Promise<boolean> =>
-  hasRows(sql, 'key_owners WHERE domain = $table', { table });
+  hasRows(sql, `key_owners WHERE domain = $table AND subject NOT IN (SELECT id FROM ${STILL_ERASED})`, { table });
 
 /**
  * Notes whose keys the rows have. A waiting row counts for the last person of its link. Returns

@@ -9,6 +9,7 @@ import { hasRows } from '../database/tables.ts';
 import { namingOf, normalFormOf } from './spellings.ts';
 import { forgetImportedObjects, recordErasure } from './erasures.ts';
 import { appendJournal } from '../journaling/table.ts';
+import { keysOwnedBy } from '../links/key-owners.ts';
 import { eraseRecords } from '../records.ts';
 import { accountReferences, NO_ACCOUNTS, subjectHashSql, type AccountRange, type NewAccounts } from './accounts.ts';
 import { accountsReachedBy } from './twins.ts';
@@ -135,7 +136,13 @@ const eraseNow = async (
   );
   const time = row!['time'] as bigint;
   await eraseAccount(sql, id, recordTables, hashes);
-  const { sequence } = await appendJournal(sql, 'erase', { account: id, time, hashes });
+  const keys = await keysOwnedBy(sql, id);
+  const { sequence } = await appendJournal(sql, 'erase', {
+    account: id,
+    time,
+    hashes,
+    ...(keys.length > 0 && { keys }),
+  });
   await recordErasure(sql, id, sequence, time);
 };
 

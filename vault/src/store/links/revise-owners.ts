@@ -1,0 +1,83 @@
+/** Corrects `key_owners` where the stored rows mislead: at an undoing, and after a restore. */
+import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
+import { quoteIdentifier } from '../database/database.ts';
+import { recordsTable, removedTable } from '../database/schema.ts';
+import { dropTables } from '../database/tables.ts';
+import { columnsToKeep } from '../imports/removed-records.ts';
+import { importsBehind, type TakeBack } from '../imports/take-back.ts';
+import { deleteRecords, insertRecords } from '../records.ts';
+import type { Linking } from './follow-links.ts';
+import { ERASED_KEYS, hasKeyOwners, keyNumberSql, keyTextSql, saveKeyOwners, type OwnedKey } from './key-owners.ts';
+import { fieldsSql, linksToSql } from './link-sql.ts';
+
+const waitsAsSql = ({ table, fields }: StoredLink): string => keyNumberSql(table, keyTextSql(fields));
+
+/** Gives the keys of the doubted rows `r` to their last person outside the import, or to nobody. */
+const revise = async (linking: Linking, table: StoredTable, isDoubted: string, isOfImport: string): Promise<void> => {
+  const { sql, subjectKey, tables } = linking;
+  const { name, key, owner } = table;
+  if (!key || !(await hasKeyOwners(sql, name))) return;
+  const fields = fieldsSql(key.fields).join(', ');
+  const versions = `(FROM ${recordsTable(name)} UNION ALL BY NAME FROM ${removedTable(name)}) r`;
+  const doubted = quoteIdentifier(`doubted/${name}`);
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE ${doubted} AS
+       FROM (SELECT ${fields}, ${keyNumberSql(name, keyTextSql(key.fields))} AS "key/number" FROM ${versions} WHERE ${isDoubted})
+       WHERE "key/number" NOT IN (SELECT key FROM ${ERASED_KEYS})`,
+    { subjectKey },
+  );
+  await sql.run(`DELETE FROM key_owners WHERE key IN (SELECT "key/number" FROM ${doubted})`);
+  const latest = `(SELECT r.* REPLACE (${owner ? waitsAsSql(owner) : 'r.subject'} AS subject)
+    FROM ${versions} SEMI JOIN ${doubted} USING (${fields}) WHERE (${isOfImport}) IS NOT TRUE
+    QUALIFY row_number() OVER (PARTITION BY ${fields} ORDER BY "import/remover" DESC NULLS FIRST) = 1)`;
+  await saveKeyOwners(sql, table, latest, subjectKey);
+  for (const child of tables) {
+    if (child.owner?.table !== name) continue;
+    const isLinked = linksToSql(child.owner, 'r', 'd');
+    await sql.run(
+      `UPDATE ${removedTable(child.name)} r SET subject = coalesce(o.subject, "key/number")
+         FROM ${doubted} d LEFT JOIN key_owners o ON o.key = "key/number" WHERE ${isLinked}`,
+    );
+    await revise(linking, child, `EXISTS (FROM ${doubted} d WHERE ${isLinked})`, isOfImport);
+  }
+  await dropTables(sql, doubted);
+};
+
+/** Call it before the import's records go. */
+export const forgetOwnersFrom = async (linking: Linking, entry: TakeBack): Promise<void> => {
+  const table = linking.tables.find(({ name }) => name === entry.domain);
+  const ids = await importsBehind(linking.sql, entry);
+  const isOfImport = `r."import/id" IN (${ids.join()})`;
+  if (table && ids.length > 0) await revise(linking, table, isOfImport, isOfImport);
+};
+
+/**
+ * Gives an account exactly the keys that it had at its erasure. Rows whose key came or went since
+ * the backup wait under that key, so the erasure reaches the former and spares the latter.
+ */
+export const restoreKeysOf = async (linking: Linking, id: bigint, owned: readonly OwnedKey[]): Promise<void> => {
+  const { sql, subjectKey, tables } = linking;
+  const keys = `(SELECT unnest([${owned.map(({ key }) => key).join()}]::BIGINT[]))`;
+  for (const { name, owner } of tables) {
+    if (!owner) continue;
+    const waitsAs = waitsAsSql(owner);
+    const moved = (
+      rows: string,
+    ): string => `rowid IN (WITH near AS MATERIALIZED (SELECT rowid AS "move/place", * FROM ${rows}
+        WHERE subject IN (SELECT ${id} UNION SELECT subject FROM key_owners WHERE key IN ${keys}))
+      SELECT "move/place" FROM near WHERE (subject = ${id}) <> (${waitsAs} IN ${keys}))`;
+    const [records, removed] = [recordsTable(name), removedTable(name)];
+    const columns = await columnsToKeep(sql, name);
+    const waiting = columns.map((column) => (column === '"subject"' ? waitsAs : column)).join(', ');
+    await insertRecords(sql, name, columns, `SELECT ${waiting} FROM ${records} WHERE ${moved(records)}`, {
+      subjectKey,
+    });
+    await deleteRecords(sql, name, moved(records), { subjectKey });
+    await sql.run(`UPDATE ${removed} SET subject = ${waitsAs} WHERE ${moved(removed)}`, { subjectKey });
+  }
+  await sql.run(`DELETE FROM key_owners WHERE subject = ${id} OR key IN ${keys}`);
+  await sql.append(
+    'key_owners',
+    owned.map(({ domain, key }) => [domain, key, id]),
+  );
+};
