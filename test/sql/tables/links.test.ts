@@ -139,7 +139,10 @@ test.each([
   'SELECT name, count(*) FROM land JOIN item ON origin = home JOIN line ON l_item = i_id GROUP BY 1',
   `WITH teas (id, place) AS (SELECT DISTINCT i_id, upper(name) FROM land, item WHERE kind = 'tea' AND home = origin)
      SELECT place, count(*) FROM line LEFT JOIN teas ON id = l_item GROUP BY 1`,
-  `SELECT count(*) FROM line WHERE l_item NOT IN (SELECT i_id FROM item WHERE origin IN (SELECT home FROM land WHERE name > 'o'))`,
+  `SELECT count(*) FROM line WHERE l_item IN (SELECT i_id FROM item WHERE origin IN (SELECT home FROM land WHERE name > 'o'))`,
+  'SELECT count(*) FROM line WHERE NOT EXISTS (SELECT FROM item WHERE i_id = l_item AND origin > units)',
+  `WITH t AS (SELECT * FROM line WHERE units = 1 OR (l_item IN (SELECT i_id FROM item WHERE origin = 1)) IS NOT TRUE)
+     SELECT count(*) FILTER (WHERE l_item IN (SELECT i_id FROM item)), sum(CASE WHEN l_item IN (SELECT i_id FROM item) THEN 2 END) FROM t`,
   'SELECT count(*) FROM line WHERE (l_item, l_land) IN (SELECT f_item, f_land FROM offer WHERE price > units)',
   `SELECT count(*) FROM line WHERE 'tea' NOT IN (SELECT kind FROM item WHERE i_id = l_item)`,
   'SELECT kind, count(*) FROM (SELECT DISTINCT l_order, l_item FROM line) t JOIN item ON i_id = l_item GROUP BY 1',
@@ -204,6 +207,10 @@ test.each([
     /shop.offer has no people/,
   ],
   ['line WHERE l_item IN (SELECT i_id FROM item LIMIT 2)', /may filter them/],
+  ['line WHERE l_item NOT IN (SELECT i_id FROM item WHERE origin > units)', /NOT EXISTS/],
+  ['line WHERE (l_item, l_land) NOT IN (SELECT f_item, f_land FROM offer)', /NOT EXISTS/],
+  ['line WHERE l_item <> ALL (SELECT i_id FROM item)', /NOT EXISTS/],
+  ['line WHERE (l_item IN (SELECT i_id FROM item)) IS FALSE', /NOT EXISTS/],
   ['line a JOIN line b USING (l_item)', /rows of different people/],
   ['line JOIN refund ON r_line = units', /rows of different people/],
   ['customer LEFT JOIN orders ON buyer = c_id WHERE subject IS NULL', /Several tables have a column subject/],

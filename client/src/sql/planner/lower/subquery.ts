@@ -2,7 +2,7 @@
 import type { Node, SelectStmt, SubLink } from 'libpg-query';
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
-import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
+import { allOf, as, binaryOperation, findAll, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
 import { conditionsOf } from './equalities.ts';
 import { groupResults } from './group-results.ts';
 import { selectedRows } from './linked-tables.ts';
@@ -121,6 +121,33 @@ const ofPublicQuery = (link: SubLink, query: PublicQuery, scope: Scope): Value =
   return values[0] ?? literal(null, 'unknown', link);
 };
 
+/** Whether the statement treats NULL and false alike where it has this IN. */
+const asksOnlyIfTrue = ({ location }: SubLink, { outermost }: Context): boolean => {
+  // The planner's own IN is a filter (`group-results.ts`).
+  if (location === undefined) return true;
+  const holds = (node: Node | undefined): boolean => {
+    const [junction, link] = [as('BoolExpr', node), as('SubLink', node)];
+    if (junction) return junction.boolop !== 'NOT_EXPR' && junction.args!.some(holds);
+    return link?.subLinkType === 'ANY_SUBLINK' && link.location === location;
+  };
+  const filters = (select: SelectStmt | undefined): (Node | undefined)[] =>
+    select ? [select.whereClause, select.havingClause, ...filters(select.larg), ...filters(select.rarg)] : [];
+  return [
+    ...[outermost, ...findAll('SelectStmt', outermost)].flatMap(filters),
+    ...findAll('JoinExpr', outermost).map(({ quals }) => quals),
+    ...findAll('FuncCall', outermost).map((one) => one.agg_filter),
+    ...findAll('CaseExpr', outermost).flatMap(({ arg, args = [] }) =>
+      arg ? [] : args.map((one) => as('CaseWhen', one)?.expr),
+    ),
+    ...findAll('BooleanTest', outermost).map(({ arg, booltesttype }) =>
+      booltesttype?.endsWith('TRUE') ? arg : undefined,
+    ),
+  ].some(holds);
+};
+
+const NULL_LINKS =
+  'For a NULL link, this depends on rows that no link leads to. Write NOT EXISTS (SELECT FROM ... WHERE key = link) for NOT IN, and EXISTS for IN. Add AND link IS NOT NULL to leave such rows out.';
+
 const ofLinkedTables = (link: SubLink, select: SelectStmt, scope: Scope, context: Context): Value => {
   const table = selectedRows(select, context);
   checkWidth(link, table.bindings.length);
@@ -139,6 +166,7 @@ const ofLinkedTables = (link: SubLink, select: SelectStmt, scope: Scope, context
     followed.used.length === tested.length
       ? []
       : tested.map((value, i) => compare('=', value, followed.values[i]!, scope, link));
+  if (!correlated && !asksOnlyIfTrue(link, context)) throw new Refusal('SqlUnsupported', NULL_LINKS, link);
   const found = booleanValue(and(call('same', followed.matched, TRUE), ...equalities));
   return correlated ? found : onlyIf(and(...tested.map(({ expression }) => isNotNull(expression))), found);
 };
