@@ -21,7 +21,8 @@ export const EMPTY_SETTINGS: SqlSettings = {
 };
 const EMPTY = { ...EMPTY_SETTINGS, name: '', asked: '' };
 
-const starterOf = (table: TableView | undefined): string => {
+const starterOf = (tables: readonly TableView[]): string => {
+  const table = tables.find(({ columns }) => columns.some(({ name }) => name === 'subject'));
   if (!table) return '';
   const key = table.columns.find(({ groupable, values }) => groupable && values)?.sqlName;
   const count = `count(DISTINCT subject) AS people\nFROM ${table.sqlName}`;
@@ -29,7 +30,7 @@ const starterOf = (table: TableView | undefined): string => {
 };
 
 export const loadDraft = (tables: readonly TableView[]): SqlDraft =>
-  (JSON.parse(sessionStorage.getItem('sql') ?? 'null') as SqlDraft | null) ?? { ...EMPTY, sql: starterOf(tables[0]) };
+  (JSON.parse(sessionStorage.getItem('sql') ?? 'null') as SqlDraft | null) ?? { ...EMPTY, sql: starterOf(tables) };
 export const storeDraft = (draft: SqlDraft): void => sessionStorage.setItem('sql', JSON.stringify(draft));
 
 /** The editor counts a line's end as one sign, and the places of refusals must agree with it. */

@@ -1,7 +1,7 @@
 /** Derives the form's options from a catalogue (rules S2, S4). */
 import { formatEpsilon } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
-import { groupNames, lineageOf, type QueryAttribute } from '@scs/protocol/catalogue';
+import { groupNames, isWithoutPeople, lineageOf, type QueryAttribute } from '@scs/protocol/catalogue';
 import { MAX_CELLS } from '@scs/protocol/plan';
 import { maxStarterEpsilon } from '../task/starter-epsilon.ts';
 import type { AttributeChoice, Choices } from './api.ts';
@@ -26,6 +26,7 @@ export const choicesOf = ({ genesis: { catalogue, policy }, domains }: ConsoleGr
   );
   return {
     domains: catalogue.domains
+      .filter((domain) => !isWithoutPeople(domain))
       .filter(({ name }) => vaultsIn(name) > 0 || !catalogue.domains.some(({ parent }) => parent === name))
       .toSorted((a, b) => vaultsIn(b.name) - vaultsIn(a.name))
       .map(({ name, description }) => {

@@ -57,7 +57,7 @@ export const tableView = ({ table, vaults, rules }: ShownTable, quoted: (name: s
   sqlName: quoted(table.name),
   description: table.description,
   columns: [
-    { ...SUBJECT, groupable: false, granularity: '' },
+    ...(table.withoutPeople ? [] : [{ ...SUBJECT, groupable: false, granularity: '' }]),
     ...(table.identifiers ?? []).map(({ name, description }) => ({
       name,
       sqlName: quoted(name),

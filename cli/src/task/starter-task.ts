@@ -1,5 +1,5 @@
 /** Generates commented starter manifests that use a catalogue's attributes. */
-import { groupNames, lineageOf, type Catalogue, type QueryAttribute } from '@scs/protocol/catalogue';
+import { groupNames, isWithoutPeople, lineageOf, type Catalogue, type QueryAttribute } from '@scs/protocol/catalogue';
 import { API_VERSION } from '@scs/protocol/resources';
 import { printYaml, ScsError } from '@scs/client/core';
 
@@ -143,6 +143,7 @@ export interface Starter {
 const domainIn = (catalogue: Catalogue, wanted: string | undefined) => {
   const askable = catalogue.queryAttributes.filter(({ state, crossDomain }) => state === 'active' && !crossDomain);
   const concrete = catalogue.domains
+    .filter((domain) => !isWithoutPeople(domain))
     .filter(({ name }) => !catalogue.domains.some(({ parent }) => parent === name))
     .map(({ name }) => ({
       name,

@@ -31,6 +31,14 @@ describe.each([
   });
 });
 
+test('it picks no table without people', async () => {
+  const tables = join(folder, 'tables.yaml');
+  const columns = Array.from({ length: 30 }, (_, i) => `c${i}: [a, b]`).join(', ');
+  writeFileSync(tables, `table: item\nrows: without-people\nkey: c0\ncolumns: { ${columns} }`);
+  const { out } = await symphony(['new', 'count', '--catalogue', tables], { environment });
+  expect(out).toContain('domain: retail.purchase');
+});
+
 test('without a cluster it writes placeholders, and says so', async () => {
   const { code, out, err } = await symphony(['new', 'mean', 'spend', '-n', 'no', '--kubeconfig', '/no/cluster']);
   expect([code, err]).toEqual([0, expect.stringContaining('Replace the words in capitals')]);
