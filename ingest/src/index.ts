@@ -138,6 +138,7 @@ export { propose, type MappingProposal, type ProposalTarget } from './propose.ts
 export { HEADER_ROWS, lacksHeader, secondHeaderProblem } from './guess/header.ts';
 export { missingCodeNotes } from './guess/missing-codes.ts';
 export {
+  doubtAbout,
   guessSubject,
   isKeyHeading,
   isPersonHeading,

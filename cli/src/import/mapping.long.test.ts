@@ -85,7 +85,7 @@ describe('one reader', { timeout: 120_000 }, () => {
     const row = (i: number): string =>
       `${i};p${i}@example.org;${i === 1400 ? '.' : i % 50};1.${100 + (i % 800)};01/12/2024;25/12/2024;1;0;x`;
     const path = put('t.csv', lines('id;email;a;b;c;d;e___9;e____9;結果', row, 1500));
-    const made = await symphony(['table', 'new', 's.t', '--from', path]);
+    const made = await symphony(['table', 'new', 's.t', '--from', path, '--subject', 'id']);
     const printed = made.err.trim().split('\n').at(-1) ?? '';
     const check = async (...more: string[]) => {
       const { out } = await symphony([

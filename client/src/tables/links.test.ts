@@ -59,6 +59,8 @@ test.each([
   ],
   ['product_id: integer', 'product_id: key', 'people share product_id'],
   ['product_id: integer', 'product_id: { below: a, bands: { b: 9 } }', 'a link shows the exact values'],
+  ['product_id: integer', 'product_id: { type: integer, range: [0, 9] }', 'write product_id without a range'],
+  ['line_number: integer', 'line_number: { type: integer, range: [0, 9] }', 'write line_number without a range'],
   ['  segment:', '  customer_id: text\n  segment:', 'leave it out of columns'],
   ['  segment:', '  体重 (kg):', 'write 体重_kg'],
 ])('%j as %j is refused', (from, to, message) => expect(() => read(SHOP.replace(from, to))).toThrow(message));

@@ -86,6 +86,13 @@ const adviceOn = (columns: readonly ProfiledColumn[], rows: number): string => {
   return `If each row is another person, ${step}`;
 };
 
+/** Returns a question if nothing but a heading such as `id` says that a column is the person. */
+export const doubtAbout = (heading: string, path: string): string | undefined =>
+  ROW_OR_PERSON.test(compact(heading)) && !PEOPLE_FILE.test(basename(path))
+    ? `Column ${heading} of ${path} may only number the rows, and one person's values could then become public. ` +
+      `If each ${heading} is another person, add --subject ${sqlNameOf(heading)}. Otherwise name the person with --subject COLUMN.`
+    : undefined;
+
 /** `path` names the file in a question. */
 export const guessSubject = <C extends ProfiledColumn>(columns: readonly C[], path: string): SubjectGuess<C> => {
   const rows = Math.max(...columns.map(({ profile }) => profile.rows));
@@ -98,8 +105,7 @@ export const guessSubject = <C extends ProfiledColumn>(columns: readonly C[], pa
       const question = `Several columns of ${path} could name the person: ${headingsOf(found)}. Choose one, as in ${option(column)}.`;
       return { question, isDoubt: true };
     }
-    const mayNameRows = pattern === ROW_OR_PERSON && !PEOPLE_FILE.test(basename(path));
-    const rivals = mayNameRows ? repeatedReferences(column, columns) : [];
+    const rivals = doubtAbout(column.heading, path) ? repeatedReferences(column, columns) : [];
     const rival = rivals.find(({ heading }) => isPersonHeading(heading)) ?? rivals[0];
     if (!rival) return { column };
     const question =

@@ -28,9 +28,12 @@ const hidesValues = ({ derivation: { kind }, granularity, groupable, crossDomain
 
 const columnProblems = function* (catalogue: Catalogue, domain: Domain, names: readonly string[]): Problems {
   if (new Set(names).size < names.length) yield `${names.join(', ')} names a column twice`;
-  for (const name of names)
-    if (name === SUBJECT ? !namesItsPerson(domain) : !servedColumn(catalogue, domain.name, name))
-      yield `it has no column ${name}; list it under columns`;
+  for (const name of names) {
+    const rule = servedColumn(catalogue, domain.name, name)?.derivation;
+    if (name === SUBJECT ? !namesItsPerson(domain) : !rule) yield `it has no column ${name}; list it under columns`;
+    if (rule?.kind === 'number' && rule.range)
+      yield `a range would make different keys equal; write ${name} without a range`;
+  }
 };
 
 const formOfColumn = (catalogue: Catalogue, table: string, name: string): string | undefined => {

@@ -32,6 +32,8 @@ export interface InferenceOptions {
   /** A column that this text names is not left out for holding names or addresses. */
   readonly statement?: string | undefined;
   readonly minimumPeople?: number | undefined;
+  /** The description is to become public, so a mere `id` is not taken for the person. */
+  readonly isProposal?: boolean;
 }
 export interface InferredTable {
   readonly definition: TableDefinition;
@@ -147,7 +149,8 @@ const inferTable = async (
       `${empty.path} has headings and no rows. Export it again, or leave it out.${layoutNotes([empty])}`,
     );
 
-  const { subject, columns, hasOneRowEach, notes: ofPeople } = await peopleOf(sample, files, readable, options.subject);
+  const found = await peopleOf(sample, files, readable, options.subject, options.isProposal);
+  const { subject, columns, hasOneRowEach, notes: ofPeople } = found;
   const matched = options.identifier === undefined ? undefined : columnCalled(columns, options.identifier);
   const others = columns.filter((column) => column !== subject || column === matched);
   const listing = withoutPeople && sample.isWhole ? { ...options, minimumPeople: 1 } : options;

@@ -1,6 +1,6 @@
 /** Settles which column names the person, and profiles the others by their people. */
 import { ScsError } from '@scs/client/errors';
-import { guessSubject, isSubjectHeading, repeatedReferences, isPersonHeading } from '@scs/ingest';
+import { doubtAbout, guessSubject, isSubjectHeading, repeatedReferences, isPersonHeading } from '@scs/ingest';
 import type { Profiled, Sample, SourceFile } from '@scs/vault/staging';
 import { columnCalled, layoutNotes, type TableColumn } from './headings.ts';
 
@@ -18,6 +18,7 @@ export const peopleOf = async (
   files: readonly SourceFile[],
   readable: readonly TableColumn[],
   option: string | undefined,
+  isProposal = false,
 ): Promise<People> => {
   const paths = files.map(({ path }) => path).join(' and ');
   const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
@@ -31,6 +32,8 @@ export const peopleOf = async (
   const guess = chosen ? { column: columns[readable.indexOf(chosen)]! } : guessSubject(columns, paths);
   if ('question' in guess) throw new ScsError('NoSubjectColumn', guess.question + layoutNotes(files));
   const { column: subject } = guess;
+  const doubt = isProposal && !chosen && doubtAbout(subject.heading, paths);
+  if (doubt) throw new ScsError('NoSubjectColumn', doubt);
   const lacking = files.find((_, i) => !subject.inFiles[i]);
   if (lacking)
     throw new ScsError(

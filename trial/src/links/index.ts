@@ -38,7 +38,7 @@ const noteOn = (named: readonly { readonly name: string }[], say: (names: string
 const foundTables = async (
   scratch: Scratch,
   given: Files,
-  { subject, identifier, statement = '' }: InferenceOptions,
+  { subject, isProposal, identifier, statement = '' }: InferenceOptions,
 ) => {
   const all = [...given.values()].flat();
   if (new Set(all.map(({ vault }) => vault)).size === all.length) return [];
@@ -64,7 +64,7 @@ const foundTables = async (
           people.some((one) => one && columnCalled([column], one)),
       ),
     );
-  const subjects = personColumns(copied, subject);
+  const subjects = personColumns(copied, subject, isProposal);
   if (subjects.size === 0) return [];
   // An identifier is stored as a digest, so it can be no key.
   const tables = copied.map((table) => ({
@@ -106,13 +106,12 @@ const keyColumn = (column: Candidate, inferred: InferredColumn, tables: readonly
   for (const end of ends) for (const other of pairs.filter((pair) => pair.includes(end)).flat()) ends.add(other);
   const homes = tables.filter(({ key }) => key.some((part) => ends.has(part)));
   const [from, kind] = [column.name, inferred.rule?.kind];
-  if (
-    homes.length === 0 ||
-    kind === 'aggregate' ||
-    kind === 'timestamp' ||
-    (kind && ends.size === 1 && homes[0]!.owned)
-  )
-    return inferred;
+  if (homes.length === 0 || kind === 'aggregate' || kind === 'timestamp') return inferred;
+  if (kind && ends.size === 1 && homes[0]!.owned) {
+    if (inferred.rule?.kind !== 'number') return inferred;
+    const { range: _range, ...rule } = inferred.rule;
+    return { ...inferred, rule };
+  }
   if (homes.every(({ owned }) => owned) && homes.some(({ key }) => key.length === 1))
     return { rule: { kind: 'key', from }, notes: [] };
   const isInteger = [...ends].every((end) => end.isInteger);

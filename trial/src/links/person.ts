@@ -1,7 +1,7 @@
 /** Finds the column that names the person, in each table of a folder that has one. */
 import { basename } from 'node:path';
 import { ScsError } from '@scs/client/errors';
-import { columnFinder, formatColumnNames, isPersonHeading, isSubjectHeading, sqlNameOf } from '@scs/ingest';
+import { columnFinder, doubtAbout, formatColumnNames, isPersonHeading, isSubjectHeading, sqlNameOf } from '@scs/ingest';
 import type { DataFile } from '../files/layout.ts';
 import { columnCalled } from '../infer/headings.ts';
 import type { Candidate, CopiedTable } from './candidates.ts';
@@ -62,6 +62,7 @@ const rootsOf = (tables: readonly CopiedTable[], option: string | undefined, num
 export const personColumns = (
   tables: readonly CopiedTable[],
   option: string | undefined,
+  isProposal = false,
 ): Map<CopiedTable, Candidate> => {
   // Where order_id refers to orders.id, an `id` numbers the rows of its table.
   const numbersRows = tables.some((table) => {
@@ -83,6 +84,8 @@ export const personColumns = (
     const places = filled.filter((column) => fit(column) === best).map((column): Place => [table, column]);
     if (places.length > 1)
       throw whichOf(places, ([, { heading }]) => `--mapping '${basename(table.files[0]!.path)}=subject: ${heading}'`);
+    const doubt = isProposal && places[0] && doubtAbout(places[0][1].heading, table.files[0]!.path);
+    if (doubt) throw new ScsError('NoSubjectColumn', doubt);
     if (places[0]) found.set(...places[0]);
   }
   return found;

@@ -9,6 +9,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const file = join(folder, 'north.csv');
 const rows = Array.from({ length: 60 }, (_, i) => `${i};Xena ${i};${i < 9 ? 'gout' : 'flu'};${20 + i},5`);
 writeFileSync(file, ['Nr;Full name;Diagnosis;Weight (kg)', ...rows].join('\n'));
+const claims = join(folder, 'claims.csv');
+writeFileSync(
+  claims,
+  ['id,insured,diagnosis', ...rows.map((_, i) => `${i},${i < 12 ? '7,gout' : `${i},flu`}`)].join('\n'),
+);
 const tableNew = (...args: string[]) => symphony(['table', 'new', ...args]);
 
 test('it prints the description, and says what becomes public and what does not', async () => {
@@ -38,6 +43,7 @@ test.each([
   [['patient'], '--from FILE'],
   [['patient', '--from', file, '--min-people', '1'], 'from 2 on'],
   [['patient', '--from', file], '--subject COLUMN'],
+  [['claim', '--from', claims], 'add --subject id'],
   [['patient', '--from', join(folder, 'south.csv')], 'south.csv'],
 ])('a wrong call says what to do, case %#', async (args, advice) => {
   const { out, err } = await tableNew(...args);

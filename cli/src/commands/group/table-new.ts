@@ -62,7 +62,14 @@ const inferredTables = async (invocation: Invocation, minimumPeople: number) => 
   if (paths.length === 0) throw new UsageError('Name the file of records with --from FILE.');
   const { inferFromFiles, inferFromFolders } = await import('@scs/trial');
   const mappings = await mappingsOption(invocation);
-  const options = { subject: text('subject'), identifier: text('identifier'), mappings, signal, minimumPeople };
+  const options = {
+    subject: text('subject'),
+    identifier: text('identifier'),
+    mappings,
+    signal,
+    minimumPeople,
+    isProposal: true,
+  };
   const withoutPeople = text('without-people')?.match(/[^\s,]+/g) ?? [];
   if (hasFolder) return inferFromFolders(name && `${name}.`, paths, { ...options, withoutPeople });
   if (withoutPeople.length > 0)
@@ -82,7 +89,7 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
   --from FILE           the records, in any format that a Vault reads; repeat it for the files of other sites
   --from FOLDER         a file for each table of a database; their keys and links are proposed too
   --without-people A,B  declares that these tables of the folder are about nobody, and that the group may know their rows
-  --subject COLUMN      the column that names the person; without it, one with a heading such as id or patient_id
+  --subject COLUMN      the column that names the person; needed unless a heading such as patient_id says so
   --identifier COLUMN   a column by which Vaults may match people, such as email
   --min-people N        list only the values that so many people have (default ${MINIMUM_PEOPLE})
 ${MAPPING_HELP}

@@ -94,6 +94,12 @@ describe('a normalised folder', { timeout: 60_000 }, () => {
     expect(out).toBe('');
   });
 
+  test('an id is not taken for the person because the table of people has one too', async () => {
+    const data = site('insurer', { patients: 'id,age\n1,30\n2,40', claims: 'id,insured\n1,2\n2,2' });
+    expect((await symphony(['table', 'new', '--from', data])).err).toMatch(/claims.csv.*add --subject id/);
+    await proposed('--from', data, '--subject', 'id');
+  });
+
   if (LONG_RUN)
     test('a proposal with declared tables reads its folder, and makes dummy data', async () => {
       const table = join(folder, 'shop.yaml');
