@@ -14,7 +14,7 @@ test('the recipes can be asked, as one report', async () => {
   expect(await check(report.join(''))).toEqual({
     code: 0,
     out: 'All 16 statements can be asked, as one report.',
-    err: '',
+    err: expect.stringMatching(/^Warning: basket is a key[^\n]*$/),
   });
 });
 

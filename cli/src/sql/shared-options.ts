@@ -41,6 +41,7 @@ export const dataOptions = {
   sheet: { type: 'string' },
   mapping: { type: 'string', multiple: true },
 } as const satisfies CommandOptions;
-export const MAPPING_HELP = `  --mapping MAPPING     settings that replace a guess: a file, or YAML such as 'timeZone: UTC'; FILE=MAPPING is for one file; repeatable
+export const MAPPING_HELP = `  --mapping MAPPING     settings that replace a guess: a file, or YAML such as 'timeZone: UTC';
+                        FILE=MAPPING is for one file; repeatable
   --encoding NAME       of a CSV file that is neither UTF-8 nor UTF-16, such as windows-1252
   --sheet NAME          the sheet of a workbook`;

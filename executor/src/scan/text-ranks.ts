@@ -65,7 +65,7 @@ export class TextRanks {
   rankPublic(columns: readonly Int32Array[]): void {
     this.#publicEnd = this.#used;
     this.#public = columns
-      .flatMap((numbers) => [...numbers.filter((_, i) => i % 2 === 0)])
+      .flatMap((numbers) => Array.from(numbers).filter((_, i) => i % 2 === 0))
       .toSorted((a, b) => this.#compare(a, b));
     for (const numbers of columns)
       for (let i = 0; i < numbers.length; i += 2) numbers.set([0, this.#amongPublic(numbers[i]!)], i);

@@ -33,10 +33,12 @@ test('B4: a report that the window is too short for reserves nothing, and is tol
   const { record, reservation } = await answered('served', policy.windows.executionMs);
   expect(reservation?.state).toBe('reserved');
   expect(timeProblem(record, context, policy, 2 ** 24)).toBeUndefined();
-  expect(timeProblem(record, context, policy, 2 ** 27)).toMatch(/memory.*activate protocol version 6/);
-  const capped = { ...record, plan: { ...record.plan!, recordCap: 100_000 } };
-  expect(timeProblem(capped, context, policy, 2 ** 27)).toBeUndefined();
-  expect(timeProblem(capped, context, policy, 2 ** 34)).toMatch(/outlast/);
+  const { recordCap: _, ...uncapped } = record.plan!;
+  expect(timeProblem({ ...record, plan: uncapped }, context, policy, 2 ** 27)).toMatch(
+    /memory.*activate protocol version 6/,
+  );
+  expect(timeProblem(record, context, policy, 2 ** 27)).toBeUndefined();
+  expect(timeProblem(record, context, policy, 2 ** 34)).toMatch(/outlast/);
 });
 
 test('B4: a free refusal goes by no finer size than a power of two', async () => {

@@ -85,9 +85,6 @@ export const unitNoise = (rho: number, draws: number): number => Math.sqrt(draws
 export const halfWidthAt = ({ bound, choice }: Pick<SumBudget, 'bound' | 'choice'>, noise: number): number =>
   choice ? expectedHalfWidth(choice, noise) : Z95 * noise * bound;
 
-const needsBound = (aggregate: PrivateAggregate, index: number): boolean =>
-  isMeasured(aggregate, index) && !hasKnownBound(aggregate.sums[index]!);
-
 const isScaledWith = (factors: PrivateAggregate['factors'], index: number, other: number): boolean =>
   other === index || (factors[index] !== undefined && factors[other] === factors[index]);
 

@@ -28,7 +28,8 @@ export const boundOnGrid = (bound: number, { fn }: Contribution, cells: number):
 /** Whether the planner might end a percentile's bin here, where all bins together span `width`. */
 export const isRoundEdge = (edge: number, width: number): boolean => {
   const size = Math.abs(edge);
-  const steps = size / 10 ** Math.floor(Math.log10(width / 128));
+  const powerOfTen = Number((width / 128).toExponential().replace(/^[1-9][^e]*/, '1'));
+  const steps = size / powerOfTen;
   return (
     size === Number(size.toPrecision(2)) ||
     Number.isInteger(Number(steps.toPrecision(12))) ||
