@@ -89,9 +89,6 @@ const knowns = (values: readonly Value[]): readonly Word[] => values.map(({ know
 
 const compare = (op: Comparison, args: readonly Value[]): Value => {
   const known = all(...knowns(args));
-  const [first, second] = args;
-  const scanned = op === 'eq' && second!.texts?.length === 1 ? scannedEquality(first!, second!.texts[0]!) : undefined;
-  if (scanned !== undefined) return boolean(all(scanned, second!.known), known);
   const [a, b] = comparable(op, args);
   return boolean(all(COMPARISONS[op](a!, b!), known), known);
 };
@@ -200,11 +197,6 @@ export const indexAmong = (given: Value, constants: readonly Constant[]): Word =
   return word.select(value.known, mapped(value, new Map(numbers), constants.length), indexOf(null));
 };
 
-const isIn = (value: Value, list: readonly Constant[]): Value => {
-  const scanned = list.length === 1 ? scannedEquality(value, String(list[0])) : undefined;
-  return boolean(scanned ?? word.isLess(indexAmong(value, list), list.length), value.known);
-};
-
 /** `results[index]` as a value. */
 const resultAt = (index: Word, results: readonly Constant[], type: ValueType): Value => {
   const texts = type === 'text' ? sortedTexts(results.filter((result) => typeof result === 'string')) : undefined;
@@ -226,7 +218,7 @@ export const compileExpression = (columns: ReadonlyMap<string, Value>, expressio
   const value = compileExpression(columns, expression.value);
   switch (expression.op) {
     case 'in':
-      return isIn(value, expression.list);
+      return boolean(word.isLess(indexAmong(value, expression.list), expression.list.length), value.known);
     case 'lookup':
       return resultAt(indexAmong(value, expression.from), [...expression.to, null], expression.type);
     case 'dateTrunc':
@@ -234,4 +226,22 @@ export const compileExpression = (columns: ReadonlyMap<string, Value>, expressio
     case 'datePart':
       return datePart(expression.part, value);
   }
+};
+
+/** The column and the constant, if the condition only compares those two. */
+const equalityIn = (condition: Expression): readonly [Expression, Constant] | undefined => {
+  if (condition.op === 'in') return condition.list.length === 1 ? [condition.value, condition.list[0]!] : undefined;
+  if (condition.op !== 'eq') return undefined;
+  const [value, other] = condition.args;
+  return other!.op === 'constant' ? [value!, other!.value] : undefined;
+};
+
+/** 1 where the condition is true. It need not tell false from NULL, which can save a column. */
+export const compileCondition = (columns: ReadonlyMap<string, Value>, condition: Expression): Word => {
+  if (condition.op === 'and' || (condition.op === 'or' && condition.args.length === 1))
+    return all(...condition.args.map((arg) => compileCondition(columns, arg)));
+  const [value, text] = equalityIn(condition) ?? [];
+  const scanned =
+    value?.op === 'column' && typeof text === 'string' ? scannedEquality(columns.get(value.name)!, text) : undefined;
+  return scanned ?? wordOf(compileExpression(columns, condition));
 };

@@ -4,7 +4,7 @@
  */
 import type { Expression } from '@scs/protocol/sql';
 import { fixedSize, resized, word, type Person, type Size, type Word } from '../kernel/for-operators.ts';
-import { compileExpression } from './expressions.ts';
+import { compileCondition, compileExpression } from './expressions.ts';
 import { boolean, type Value } from './values.ts';
 import { all, wordOf, type Range } from './whole.ts';
 
@@ -115,5 +115,5 @@ export const argumentIn = (
   { value, filter }: { readonly value?: Expression; readonly filter?: Expression },
 ): Value => {
   const given = value ? compileExpression(columns, value) : boolean(1);
-  return { ...given, known: all(live, filter ? wordOf(compileExpression(columns, filter)) : 1, given.known) };
+  return { ...given, known: all(live, filter ? compileCondition(columns, filter) : 1, given.known) };
 };

@@ -2,12 +2,12 @@
 import type { ColumnSource, Relation } from '@scs/protocol/sql';
 import type { Person } from '../kernel/for-operators.ts';
 import { compileAggregate } from './aggregate.ts';
-import { compileExpression } from './expressions.ts';
+import { compileCondition, compileExpression } from './expressions.ts';
 import { ONE_ROW, type Frame, type Row } from './frames.ts';
 import { compileJoin, compileProduct } from './joins.ts';
 import { neededAggregates, needsOf, TIES, type Reader } from './needs.ts';
 import { sourceValue } from './records.ts';
-import { all, wordOf } from './whole.ts';
+import { all } from './whole.ts';
 import { compileWindow } from './windows.ts';
 
 export interface PersonPart {
@@ -76,7 +76,7 @@ export const compileRelation = (
     switch (relation.op) {
       case 'filter':
         return changed(input, ({ columns, live }) => ({
-          live: all(live, wordOf(compileExpression(columns, relation.where))),
+          live: all(live, compileCondition(columns, relation.where)),
         }));
       case 'project':
         return changed(input, ({ columns }) => {
