@@ -11,7 +11,7 @@ import { recipeWaits } from './waits.ts';
 const EXECUTORS: readonly (Pick<Observation, 'isHeld' | 'channel'> & { readonly label: string })[] = [
   { label: 'as it is', isHeld: true },
   { label: 'not held', isHeld: false },
-  { label: 'not held, and skipping people who do not match', isHeld: false, channel: 'shortcut' },
+  { label: 'not held, with a planted slow path', isHeld: false, channel: 'slowPath' },
 ];
 /** Chance alone gives so many deviations in one of 1,000 statements. */
 const TELLING_DEVIATIONS = 3.3;

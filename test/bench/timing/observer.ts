@@ -11,10 +11,10 @@ import type { Plan } from '@scs/protocol/plan';
 
 /** The file, a text in it, and what replaces that. */
 const CHANNELS = {
-  shortcut: [
+  slowPath: [
     'kernel/batch.ts',
     'for (const routine of',
-    'if (this.columns[0].numbers[2 * this.recordsOf(person, 0)[0]] > 5000) for (const routine of',
+    'if (this.columns[0].numbers[2 * this.recordsOf(person, 0)[0]] > 5000) for (let i = 0; i < 30; i++) for (const routine of',
   ],
 } as const;
 
