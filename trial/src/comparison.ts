@@ -4,7 +4,7 @@ import { figuresOf, isNumberColumn, type ResultValue, type StatementResult } fro
 
 export type Row = StatementResult['rows'][number];
 
-const BOOLEAN_OID = 16;
+export const BOOLEAN_OID = 16;
 
 /**
  * Engines spell one value differently: 1.50 and 1.5, t and true, a day with and without its

@@ -2,10 +2,14 @@
 import { OTHER_KEY } from '@scs/client/planner';
 import type { Row as PlainRow } from '@scs/client/postgres';
 import type { StatementResult } from '@scs/client/sql';
-import { byKey, counterparts, type Row } from '../comparison.ts';
+import { BOOLEAN_OID, byKey, counterparts, type Row } from '../comparison.ts';
 
 /** SCS computes fractions with nine places, and squares of them add up the error. */
 const TOLERANCE = 1e-6;
+/** The types boolean, text and varchar. */
+const LABEL_OIDS: ReadonlySet<number> = new Set([BOOLEAN_OID, 25, 1043]);
+
+type Column = StatementResult['columns'][number];
 
 export const isOfOthers = (row: Row): boolean => row.some(({ text }) => text === OTHER_KEY);
 
@@ -37,14 +41,24 @@ export const shapedLike = (own: StatementResult, plain: readonly PlainRow[]): St
   const ordered = [...byKey({ ...own, rows })].flatMap(([key, group]) => {
     const ours = ownGroups.get(key);
     if (ours?.length !== group.length) return group;
-    const [ranked, theirs] = [ours.toSorted(byNumbers), group.toSorted(byNumbers)];
-    return ours.map((row) => theirs[ranked.indexOf(row)]!);
+    const theirs = group.toSorted(byNumbers);
+    const ofSameRank = new Map(ours.toSorted(byNumbers).map((row, rank) => [row, theirs[rank]!]));
+    return ours.map((row) => ofSameRank.get(row)!);
   });
   return { ...own, rows: ordered };
 };
 
-const shown = (text: string | null): string =>
-  text === null ? 'NULL' : Number(text).toLocaleString('en', { maximumSignificantDigits: 8 });
+const shown = (text: string | null, { type }: Column): string => {
+  if (text === null) return 'NULL';
+  if (type === BOOLEAN_OID) return String(text.startsWith('t'));
+  return Number.isNaN(Number(text)) ? text : Number(text).toLocaleString('en', { maximumSignificantDigits: 8 });
+};
+
+/** The relative difference of two numbers. Another boolean or label counts as 1. */
+const gapOf = (ours: string | null, truth: string | null, column: Column): number =>
+  LABEL_OIDS.has(column.type)
+    ? Number(shown(ours, column) !== shown(truth, column))
+    : Math.abs(Number(ours) - Number(truth)) / Math.max(1, Math.abs(Number(truth)));
 
 /**
  * The largest difference, which continues "SCS would ...". `findsAll` is false if SCS shows only
@@ -57,16 +71,14 @@ export const differenceOf = (own: StatementResult, plain: StatementResult, finds
     const keys = row.filter((_, i) => !columns[i]!.noised).map(({ text }) => text ?? 'NULL');
     return keys.length > 0 ? ` for (${keys.join(', ')})` : '';
   };
-  const numbers = [...pairs].flatMap(([row, plainRow]) =>
-    row.map(({ text }, i) => {
-      const [ours, truth] = [Number(text), Number(plainRow[i]!.text)];
-      return { row, plainRow, i, gap: Math.abs(ours - truth) / Math.max(1, Math.abs(truth)) };
-    }),
+  const values = [...pairs].flatMap(([row, plainRow]) =>
+    row.map(({ text }, i) => ({ row, plainRow, i, gap: gapOf(text, plainRow[i]!.text, columns[i]!) })),
   );
-  const [worst] = numbers.filter(({ gap }) => gap > TOLERANCE).toSorted((a, b) => b.gap - a.gap);
+  const [worst] = values.filter(({ gap }) => gap > TOLERANCE).toSorted((a, b) => b.gap - a.gap);
   if (worst) {
     const { row, plainRow, i } = worst;
-    return `give ${shown(row[i]!.text)} as ${columns[i]!.name}${keyOf(row)}, where plain SQL gives ${shown(plainRow[i]!.text)}`;
+    const column = columns[i]!;
+    return `give ${shown(row[i]!.text, column)} as ${column.name}${keyOf(row)}, where plain SQL gives ${shown(plainRow[i]!.text, column)}`;
   }
   const matched = new Set([...pairs].flat());
   // A row about nobody is always suppressed.
