@@ -7,9 +7,9 @@
  * A task that ends earlier returns its reservation (`release`), but only if no slice can have read
  * the snapshot. Otherwise the reservation is spent (`commit`).
  */
-import { mkdir, rm, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Usage } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
 import type { RightsSpec } from '@scs/protocol/resources';
@@ -32,6 +32,8 @@ import { leftoverDeletions, pruneExpired } from './retention.ts';
 import type { JournalHead } from '../journal/chain.ts';
 import { journalHead } from './journaling/table.ts';
 import type { ReplayedRecords } from './journaling/replay.ts';
+import { prepareFolders, type StoreFolders } from './folders.ts';
+import { RecordSchema } from './record-schema.ts';
 import { joinGroup } from './group.ts';
 import { membersAt } from './budget/cohorts.ts';
 import { loadOrCreateVaultKeys, type VaultKeys } from './keys.ts';
@@ -50,13 +52,9 @@ import { Mutex } from './database/mutex.ts';
 import {
   addDomain,
   columnsOf,
-  storedDomains,
-  saveCatalogue,
   loadSavedCatalogue,
-  keysTable,
   localColumnsOf,
   migrate,
-  removedTable,
   type RecordColumn,
   type LocalColumn,
 } from './database/schema.ts';
@@ -64,7 +62,7 @@ import { useNaming } from './subjects/naming.ts';
 import { recordSignInChanges } from './subjects/sign-in.ts';
 import { sealedPath } from './snapshots/sealed-file.ts';
 import { snapshotById, type DataSnapshot, type StoredSegment } from './snapshots/segment-rows.ts';
-import { RANGE_LIMITS, type SnapshotFolders } from './snapshots/segment-writer.ts';
+import { RANGE_LIMITS } from './snapshots/segment-writer.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
 import type { StoreOptions } from './store-options.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
@@ -93,7 +91,7 @@ const REVOKING_STEPS = new Set(['erase', 'import consents']);
 export class VaultStore {
   readonly database: Database;
   readonly keys: VaultKeys;
-  readonly folders: SnapshotFolders & { readonly incoming: string; readonly documents: string };
+  readonly folders: StoreFolders;
   readonly holds = new RevocationHolds();
   readonly suspensions = new Suspensions((incidents) =>
     this.#runStep('incidents', async ({ sql, journal }) => {
@@ -108,17 +106,14 @@ export class VaultStore {
   readonly #decisions: Decisions;
   /** Allows one copy of the whole database at a time. */
   readonly #copying = new Mutex(4);
-  /** Serializes catalogue updates, so that an older catalogue never replaces a newer one. */
-  readonly #learning = new Mutex();
   /** Reservations that need the whole ledger go one by one, because each outdates it. */
   readonly #readingLedger = new Mutex();
-  #catalogue: Catalogue;
-  #storedColumns: ReadonlyMap<string, readonly RecordColumn[]> = new Map();
+  readonly #schema: RecordSchema;
   #file: string;
 
-  private constructor(options: StoreOptions, database: Database, keys: VaultKeys, folders: VaultStore['folders']) {
+  private constructor(options: StoreOptions, database: Database, keys: VaultKeys, folders: StoreFolders) {
     this.#options = options;
-    this.#catalogue = options.catalogue;
+    this.#schema = new RecordSchema(options, database, (work) => this.write('learn', work));
     this.#file = options.file ?? FIRST_FILE;
     this.database = database;
     this.keys = keys;
@@ -151,14 +146,7 @@ export class VaultStore {
    * OtherGroup or JournalError.
    */
   static async open(options: StoreOptions): Promise<VaultStore> {
-    const folders = {
-      scratch: join(options.scratch, 'scs-vault'),
-      sealed: join(options.folder, 'snapshots'),
-      incoming: join(options.folder, 'incoming'),
-      documents: join(options.folder, 'documents'),
-    };
-    await rm(folders.scratch, { recursive: true, force: true });
-    for (const folder of Object.values(folders)) await mkdir(folder, { recursive: true, mode: 0o700 });
+    const folders = await prepareFolders(options);
     const readable = [
       folders.scratch,
       folders.incoming,
@@ -172,11 +160,7 @@ export class VaultStore {
       throw error;
     }
   }
-  static async #initialize(
-    options: StoreOptions,
-    database: Database,
-    folders: VaultStore['folders'],
-  ): Promise<VaultStore> {
+  static async #initialize(options: StoreOptions, database: Database, folders: StoreFolders): Promise<VaultStore> {
     await migrate(database, (options.now ?? Date.now)());
     if (options.genesisDigest !== undefined) await joinGroup(database, options.genesisDigest);
     const catalogue = (await database.read(loadSavedCatalogue)) ?? options.catalogue;
@@ -187,7 +171,7 @@ export class VaultStore {
       folders,
     );
     for (const domain of store.domains) await database.write((sql) => addDomain(sql, domain, store.columnsOf(domain)));
-    await store.#loadStoredDomains();
+    await store.#schema.load();
     await store.#syncWithJournalCopy();
     await database.read((sql) => store.suspensions.load(sql));
     await store.resumeImport();
@@ -211,26 +195,8 @@ export class VaultStore {
     // A leftover copy could later confirm an old volume as the latest.
     await former?.clear();
   }
-  async #loadStoredDomains(catalogue = this.#catalogue): Promise<void> {
-    // The database knows decimals, booleans and timestamps only as integers.
-    const known = new Map(catalogue.canonicalAttributes.map((attribute) => [attribute.name, attribute]));
-    const typed = (column: RecordColumn): RecordColumn => {
-      const { type = column.type, places } = known.get(column.name) ?? {};
-      return { ...column, type, ...(places && { places }) };
-    };
-    const stored = await this.database.read(storedDomains);
-    this.#storedColumns = new Map(Array.from(stored, ([domain, columns]) => [domain, columns.map(typed)]));
-  }
   #records(): ReplayedRecords {
-    return { tables: this.#recordTables(), catalogue: this.#catalogue, subjectKey: this.keys.subjectKey };
-  }
-  #recordTables(): readonly string[] {
-    return [
-      'documents',
-      'receipts',
-      'parse_tasks',
-      ...[...this.#storedColumns.keys()].flatMap((domain) => [removedTable(domain), keysTable(domain)]),
-    ];
+    return { tables: this.#schema.recordTables(), catalogue: this.catalogue, subjectKey: this.keys.subjectKey };
   }
 
   get vault(): string {
@@ -248,11 +214,11 @@ export class VaultStore {
   }
   /** The attributes of each domain that has records here, whether the manifest offers it or not. */
   get storedColumns(): ReadonlyMap<string, readonly RecordColumn[]> {
-    return this.#storedColumns;
+    return this.#schema.storedColumns;
   }
   /** The newest catalogue that this Vault knows. Canonical attributes are never removed. */
   get catalogue(): Catalogue {
-    return this.#catalogue;
+    return this.#schema.catalogue;
   }
   /** The local attributes whose values the manifest keeps (S3). */
   localColumns(domain: string): readonly LocalColumn[] {
@@ -260,29 +226,10 @@ export class VaultStore {
   }
   /** All columns that a record of the domain has here. */
   columnsOf(domain: string): readonly RecordColumn[] {
-    return [...columnsOf(this.#catalogue, domain), ...this.localColumns(domain)];
+    return [...columnsOf(this.catalogue, domain), ...this.localColumns(domain)];
   }
-  /**
-   * Adopts a later catalogue. Its new canonical attributes become columns of the next snapshots
-   * (S1). Without a new column it must be the one in force, since a task may bring an older one.
-   */
   learn(catalogue: Catalogue, isInForce = false): Promise<void> {
-    return this.#learning.run(async () => {
-      const gain = (domain: string): number =>
-        columnsOf(catalogue, domain).length - columnsOf(this.#catalogue, domain).length;
-      const grown = this.domains.filter((domain) => gain(domain) > 0);
-      const isMended =
-        isInForce &&
-        [...this.#storedColumns.keys()].every((domain) => gain(domain) >= 0) &&
-        semanticVersion(catalogue) !== semanticVersion(this.#catalogue);
-      if (grown.length === 0 && !isMended) return;
-      await this.write('learn', async (sql) => {
-        for (const domain of grown) await addDomain(sql, domain, columnsOf(catalogue, domain));
-        await saveCatalogue(sql, catalogue);
-      });
-      await this.#loadStoredDomains(catalogue);
-      this.#catalogue = catalogue;
-    });
+    return this.#schema.learn(catalogue, isInForce);
   }
 
   async close(): Promise<void> {
@@ -431,7 +378,7 @@ export class VaultStore {
   }
   async erase(subject: string): Promise<boolean> {
     const known = await this.write('erase', (sql) =>
-      eraseSubject(sql, subject, this.#recordTables(), this.#now(), this.keys.subjectKey),
+      eraseSubject(sql, subject, this.#schema.recordTables(), this.#now(), this.keys.subjectKey),
     );
     await this.removeOrphans();
     await removeUploads(this.folders.incoming);

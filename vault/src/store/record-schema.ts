@@ -1,0 +1,76 @@
+/** Keeps the columns of the record tables in step with the group's catalogue (S1). */
+import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import type { Database, Sql } from './database/database.ts';
+import { Mutex } from './database/mutex.ts';
+import {
+  addDomain,
+  columnsOf,
+  keysTable,
+  removedTable,
+  saveCatalogue,
+  storedDomains,
+  type RecordColumn,
+} from './database/schema.ts';
+import type { StoreOptions } from './store-options.ts';
+
+type Write = (work: (sql: Sql) => Promise<void>) => Promise<void>;
+
+export class RecordSchema {
+  catalogue: Catalogue;
+  storedColumns: ReadonlyMap<string, readonly RecordColumn[]> = new Map();
+  readonly #domains: readonly string[];
+  readonly #database: Database;
+  readonly #write: Write;
+  /** Serializes catalogue updates, so that an older catalogue never replaces a newer one. */
+  readonly #learning = new Mutex();
+
+  constructor({ catalogue, domains }: StoreOptions, database: Database, write: Write) {
+    this.catalogue = catalogue;
+    this.#domains = domains;
+    this.#database = database;
+    this.#write = write;
+  }
+
+  async load(catalogue = this.catalogue): Promise<void> {
+    // The database knows decimals, booleans and timestamps only as integers.
+    const known = new Map(catalogue.canonicalAttributes.map((attribute) => [attribute.name, attribute]));
+    const typed = (column: RecordColumn): RecordColumn => {
+      const { type = column.type, places } = known.get(column.name) ?? {};
+      return { ...column, type, ...(places && { places }) };
+    };
+    const stored = await this.#database.read(storedDomains);
+    this.storedColumns = new Map(Array.from(stored, ([domain, columns]) => [domain, columns.map(typed)]));
+  }
+
+  recordTables(): readonly string[] {
+    return [
+      'documents',
+      'receipts',
+      'parse_tasks',
+      ...[...this.storedColumns.keys()].flatMap((domain) => [removedTable(domain), keysTable(domain)]),
+    ];
+  }
+
+  /**
+   * Adopts a later catalogue. Its new canonical attributes become columns of the next snapshots
+   * (S1). Without a new column it must be the one in force, since a task may bring an older one.
+   */
+  learn(catalogue: Catalogue, isInForce: boolean): Promise<void> {
+    return this.#learning.run(async () => {
+      const gain = (domain: string): number =>
+        columnsOf(catalogue, domain).length - columnsOf(this.catalogue, domain).length;
+      const grown = this.#domains.filter((domain) => gain(domain) > 0);
+      const isCorrected =
+        isInForce &&
+        [...this.storedColumns.keys()].every((domain) => gain(domain) >= 0) &&
+        semanticVersion(catalogue) !== semanticVersion(this.catalogue);
+      if (grown.length === 0 && !isCorrected) return;
+      await this.#write(async (sql) => {
+        for (const domain of grown) await addDomain(sql, domain, columnsOf(catalogue, domain));
+        await saveCatalogue(sql, catalogue);
+      });
+      await this.load(catalogue);
+      this.catalogue = catalogue;
+    });
+  }
+}
