@@ -174,9 +174,12 @@ export const dateReading = (column: WrittenColumn): DateReading | undefined => {
   const dateFormat = fitting.find((format) => column.habits.isDayFirst && format.startsWith('%d')) ?? fitting[0];
   if (dateFormat === undefined) return undefined;
   const century = centuryReading(column, dateFormat);
-  const doubts = fitting.flatMap((other) => {
-    const example = cells.find((cell) => parse(other)(cell) !== parse(dateFormat)(cell));
-    const read = cellReader({ kind: 'date', dateFormat, ...century.spelling });
+  const parseChosen = parse(dateFormat);
+  const read = cellReader({ kind: 'date', dateFormat, ...century.spelling });
+  const rivals = fitting.filter((format) => format !== dateFormat);
+  const doubts = rivals.flatMap((other) => {
+    const parseOther = parse(other);
+    const example = cells.find((cell) => parseOther(cell) !== parseChosen(cell));
     return example === undefined ? [] : otherWay(column, example, read(example), { dateFormat: other });
   });
   return {

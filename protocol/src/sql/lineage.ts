@@ -4,7 +4,14 @@
  */
 import { compareTexts, DAY_MICROS, DECIMAL_ONE, MAX_DAY, MIN_DAY } from './constants.ts';
 import { INSTANT, tooFine, type Cut, type Origin, type Stride } from './granularity.ts';
-import type { Constant, DatePart, FunctionName, Period, ValueType } from './plan-expressions.ts';
+import {
+  MIRRORED,
+  type Constant,
+  type DatePart,
+  type FunctionName,
+  type Period,
+  type ValueType,
+} from './plan-expressions.ts';
 import type { PlanPath } from './problem.ts';
 
 /** How a value depends on an origin. */
@@ -216,8 +223,6 @@ export const equalityTest = (constants: readonly NonNullable<Traced['constant']>
   const texts = new Set(constants.map(({ value }) => value));
   return { below: numbers, above: numbers, classOf: (text) => texts.has(text) && (together || text) };
 };
-
-const MIRRORED: Readonly<Partial<Record<FunctionName, FunctionName>>> = { lt: 'gt', le: 'ge', gt: 'lt', ge: 'le' };
 
 /** Puts the constant of a comparison on the right. */
 const normalized = (op: FunctionName, a: Traced, b: Traced) =>

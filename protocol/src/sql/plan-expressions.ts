@@ -93,6 +93,13 @@ export const functions = [
   ...textFunctions,
 ] as const;
 export type FunctionName = (typeof functions)[number];
+/** The inequality that holds with its sides swapped: a < b is b > a. */
+export const MIRRORED: Readonly<Partial<Record<FunctionName, FunctionName>>> = {
+  lt: 'gt',
+  le: 'ge',
+  gt: 'lt',
+  ge: 'le',
+};
 
 export type Expression =
   | { readonly op: 'column'; readonly name: string }

@@ -13,7 +13,7 @@ import { isJoin, type JoinerRelation, type JoinPlan } from '../../sql/join/plan.
 import { isKeyBits, searchesKeys } from '../../sql/key-search.ts';
 import { cellCount } from '../../sql/layout.ts';
 import { tablesIn, type Scanning } from '../../sql/plan-tables.ts';
-import type { Constant, Expression } from '../../sql/plan-expressions.ts';
+import { MIRRORED, type Constant, type Expression } from '../../sql/plan-expressions.ts';
 import type { Contribution, Dimension, Relation, Statement, Sum, SumsStatement } from '../../sql/plan.ts';
 import { givesRows, type RowsPlan } from '../../sql/rows-plan.ts';
 import { isTime } from '../../sql/types.ts';
@@ -73,7 +73,6 @@ const allMovedTo = (source: Term, { columns }: Rows) =>
 const flag = (source: Term, meaning: string, name: string | undefined, isPaired = false) =>
   name === undefined ? [] : [[name, termOf(source, meaning).with({ selecting: source.children, isPaired })] as const];
 
-const MIRRORED: Readonly<Record<string, string>> = { gt: 'lt', ge: 'le', lt: 'gt', le: 'ge' };
 const COMPARISONS: ReadonlySet<string> = new Set(['eq', 'ne', 'lt', 'le', 'gt', 'ge']);
 const UNORDERED: ReadonlySet<string> = new Set(['or', 'eq', 'ne', 'same', 'add', 'multiply']);
 const OTHER_KEYS = '(other)';
