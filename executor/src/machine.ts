@@ -37,7 +37,8 @@ const cpuMs = (): number => {
 };
 
 const probeMs = async (database: LockedDatabase): Promise<number> => {
-  const [began, cpuBegan] = [performance.now(), cpuMs()];
+  const began = performance.now();
+  const cpuBegan = cpuMs();
   await database.rows(PROBE);
   return Math.min(performance.now() - began, MAX_LOAD * (cpuMs() - cpuBegan));
 };

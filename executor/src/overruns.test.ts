@@ -26,7 +26,8 @@ test.each`
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   onTestFinished(() => void vi.useRealTimers());
   using database = await (await StartedDatabase.start()).lock([path], LIMITS);
-  let [now, cpuMs] = [0, 7_000];
+  let now = 0;
+  let cpuMs = 7_000;
   const machine = { now: () => now, cpuMs: () => cpuMs, slowness: async () => 1 };
   const told: string[] = [];
   const given = { ...LIMITS, database, plan, files: { snapshot: path, eligible: path } };

@@ -149,7 +149,8 @@ test('B4: work of any length ends in one of a few classes, and none is before it
 });
 
 test('B4: a plan that memory splits is held for each reading of the files, whatever its groups', async () => {
-  const [few, many] = [await written('few', 400_000), await written('many', 400_000, { spread: 400_000 })];
+  const few = await written('few', 400_000);
+  const many = await written('many', 400_000, { spread: 400_000 });
   const plan = { ...distinct('basket'), recordCap: 100 };
   const memoryBytes = 6 * 2 ** 20;
   const split = await released(plan, few, { memoryBytes });

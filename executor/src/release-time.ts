@@ -22,9 +22,9 @@ const BYTE_MS = 4e-6;
 const LEAST_BYTES = 128;
 
 /**
- * A plan cuts each text and digests each key, but reads all of it.
- * Up to an average that few tables reach, no length
- * changes this time. Beyond it, the time doubles when the bytes of all records together do.
+ * A plan cuts each text and digests each key, but reads all of it. Up to an average that few tables
+ * reach, no length changes this time. Beyond it, the time doubles when the bytes of all records
+ * together do.
  */
 const readingTextsMs = async ({ database, plan, files, columns: types }: ExecutionContext, records: number) => {
   const columns = sourcesOf(plan).flatMap(({ derivation: { kind, from } }) =>
@@ -92,7 +92,8 @@ export const beginHold = async (
   const measure = () => {
     // A file's dictionary decides how many values are hashed. No condition of a plan does.
     const hashingMs = database.hashedValues && slowness * HASH_MS * paddedCount(database.hashedValues, HASH_STEP);
-    const [allowedMs, busyMs] = [publicMs + hashingMs, machine.now() - began];
+    const allowedMs = publicMs + hashingMs;
+    const busyMs = machine.now() - began;
     const cpuMs = machine.cpuMs ? machine.cpuMs() - cpuBegan : busyMs;
     return { allowedMs, busyMs, cause: overrunCause(allowedMs, busyMs, cpuMs) };
   };
@@ -100,7 +101,7 @@ export const beginHold = async (
     if (cause && !told) onOverrun?.(cause);
     told ??= cause;
   };
-  // A submitter who sees no answer at the public time can cancel, so the report can't wait.
+  // A submitter who sees no answer after the padding can cancel, so the report can't wait.
   const watch = machine.cpuMs && setInterval(() => measure().cause === 'work' && tell('work'), WATCH_MS).unref();
   const end: Hold['end'] = () => {
     clearInterval(watch);

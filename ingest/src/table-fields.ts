@@ -32,7 +32,8 @@ export const tableFieldsOf = (
   const plain = fieldsOf(table, attributes, { ...mapping, key: mapping.key ?? domain.key?.[0] });
   const fieldsCalled = (columns: readonly string[] = []): readonly ImportField[] =>
     storedFields(catalogue, table, columns).flatMap((name) => plain.find(({ of }) => of?.name === name) ?? []);
-  const [key, link] = [fieldsCalled(domain.key), fieldsCalled(owner?.columns)];
+  const key = fieldsCalled(domain.key);
+  const link = fieldsCalled(owner?.columns);
   return plain.flatMap((field): readonly ImportField[] => {
     if ((field.name === 'subject' || field.identifier) && !hasSubject) return [];
     if (field.name === 'subject' && !isNamed)

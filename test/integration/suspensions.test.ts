@@ -68,7 +68,8 @@ const overruns =
   };
 /** Starts a slice whose executor stops in that range, and later goes on with `run`. */
 const paused = async (task: string, range = 1, run = succeeds) => {
-  const [reached, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const reached = Promise.withResolvers<void>();
+  const gate = Promise.withResolvers<void>();
   let ranges = 0;
   const started = await pod(task, async (...given) => {
     if (++ranges === range) reached.resolve();
@@ -82,12 +83,10 @@ const waiting = (): string[][] => store.suspensions.waiting.map(({ task, code })
 const SUSPENDED = { code: 'SubmitterSuspended' };
 
 test('B4: one failure stops new, dispatched and running tasks, until an owner resumes them', async () => {
-  const [culprit, unopened, begun, counted] = [
-    await dispatched(),
-    await dispatched(),
-    await dispatched(),
-    await dispatched(),
-  ];
+  const culprit = await dispatched();
+  const unopened = await dispatched();
+  const begun = await dispatched();
+  const counted = await dispatched();
   const { ranges } = await store.snapshot((await store.reservation(counted))!.snapshot);
   const running = [await paused(begun), await paused(counted, ranges.length)];
   await expect((await pod(culprit, fails)).ended).rejects.toMatchObject({ code: 'MemoryExceeded' });
@@ -155,7 +154,8 @@ test('B4: cancelling a late task does not hide its overrun', async () => {
 });
 
 test("B4: a pod's crash counts against the task that it was reading for, and no other", async () => {
-  const [earlier, reading] = [await dispatched(), await dispatched()];
+  const earlier = await dispatched();
+  const reading = await dispatched();
   await pod(earlier, succeeds);
   await pods[0]!.says('release asked');
   await agent.reportIncident({ pod: hostname(), code: 'OOMKilled' });

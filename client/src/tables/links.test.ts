@@ -74,7 +74,7 @@ test.each([
   expect(() => read(SHOP.replace(from, to), shop)).toThrow(message),
 );
 
-test('a vote can mend the type of a key', () =>
+test('a vote can correct the type of a key', () =>
   expect(() => read(SHOP.replaceAll('product_id: integer', 'product_id: text'), shop)).not.toThrow());
 
 test.each(['order_id>ordered', 'quantity>price', 'product_id>country', 'product_id>>', '>', 'quantity'])(

@@ -46,7 +46,8 @@ const formOfColumn = (catalogue: Catalogue, table: string, name: string): string
 const pairProblems = function* (catalogue: Catalogue, domain: Domain, { columns }: Link, target: Domain): Problems {
   for (const [i, name] of columns.entries()) {
     const key = keyOf(target)[i] ?? '';
-    const [own, other] = [formOfColumn(catalogue, domain.name, name), formOfColumn(catalogue, target.name, key)];
+    const own = formOfColumn(catalogue, domain.name, name);
+    const other = formOfColumn(catalogue, target.name, key);
     if (own && other && own !== other)
       yield key === SUBJECT
         ? `${name} names the person; write subject: ${name}, and leave it out of columns`

@@ -16,7 +16,7 @@ const standardCost = (plan: SignedPlan): number => {
   return givesRows(plan) ? rowsCost(plan) : reportCost(plan);
 };
 
-/** The tariff's seconds for a million records. For a join they are those of its dearest side. */
+/** The tariff's seconds for a million records. For a join they are those of its slowest side. */
 export const standardSeconds = (plan: SignedPlan): number => Math.ceil(standardCost(plan) / 1e9);
 
 /** How many times the plan pays the Vaults' fees. The plan must have passed its checks. */

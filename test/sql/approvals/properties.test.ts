@@ -25,7 +25,8 @@ import { seededRandom, type Random } from '../purchases.ts';
 import { recipes } from '../recipes.ts';
 import { approving, hospitals, postgres, reportOf } from './plans.ts';
 
-const [joined, retail] = [joinCatalogue(), aSqlCatalogue()];
+const joined = joinCatalogue();
+const retail = aSqlCatalogue();
 const reports = [
   ...[
     "SELECT sex, count(*) FROM patient JOIN diagnosis USING (subject) WHERE code = 'E11' AND code <> 'B20' GROUP BY 1",

@@ -66,7 +66,8 @@ test('B8: an older volume repeats an undoing and an erasure, and both reach the 
   const { folder, remove } = await aFolder();
   onTestFinished(remove);
   const open = () => openStore(folder, { ...SHOP, ...copiedIn(folder) });
-  const [data, older] = [join(folder, 'data'), join(folder, 'older')];
+  const data = join(folder, 'data');
+  const older = join(folder, 'older');
   let store = await open();
   await bring(store, 'orders', 'A,ann B,bob');
   await bring(store, 'line', 'A,1,7,1 B,1,7,1 C,1,7,1');
@@ -89,7 +90,8 @@ test('B8: an older volume erases the lines that the person had at the erasure', 
   const { folder, remove } = await aFolder();
   onTestFinished(remove);
   const open = () => openStore(folder, { ...SHOP, ...copiedIn(folder) });
-  const [data, older] = [join(folder, 'data'), join(folder, 'older')];
+  const data = join(folder, 'data');
+  const older = join(folder, 'older');
   let store = await open();
   const held = async () => [await owners(store, 'line'), await owners(store, 'refund')];
   const correct = () => bring(store, 'orders', 'A,bob B,bob C,ann D,ann E,ann', { whole: true });

@@ -20,7 +20,9 @@ import { bring, REPLACE, say, SHOP } from './shop-vault.ts';
 
 const LIMITS = { memoryBytes: 256 * 1024 ** 2, threads: 1, timeoutMs: 60_000 };
 const OFFERS: VaultSpec['domains'] = SHOP.domains.map((name) => ({ name, usages: ['marketing'], classes: ['query'] }));
-const [FOUND, PRICE, COUNTRY] = ['product_id>', 'product_id>price', 'product_id>supplier_id>country'];
+const FOUND = 'product_id>';
+const PRICE = 'product_id>price';
+const COUNTRY = 'product_id>supplier_id>country';
 const SUMS = [
   sum({ fn: 'count' }),
   sum({ fn: 'count', filter: column(FOUND) }),

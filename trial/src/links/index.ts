@@ -105,7 +105,8 @@ const keyColumn = (column: Candidate, inferred: InferredColumn, tables: readonly
   const ends = new Set([column]);
   for (const end of ends) for (const other of pairs.filter((pair) => pair.includes(end)).flat()) ends.add(other);
   const homes = tables.filter(({ key }) => key.some((part) => ends.has(part)));
-  const [from, kind] = [column.name, inferred.rule?.kind];
+  const from = column.name;
+  const kind = inferred.rule?.kind;
   if (homes.length === 0 || kind === 'aggregate' || kind === 'timestamp') return inferred;
   if (kind && ends.size === 1 && homes[0]!.owned) {
     if (inferred.rule?.kind !== 'number') return inferred;

@@ -55,7 +55,8 @@ const independentTruth = async (planned: PlannedStatement, own: OwnResults, sour
     notes.push(`PostgreSQL fails on this statement (${cause.message}), so the truth is DuckDB's.`);
   });
   const [first = [], all = first] = small ?? (await inDuckDb(statement, pool, scratch.sql, postgres));
-  const [limited, unlimited] = [shapedLike(own[0], first), shapedLike(own[1], all)];
+  const limited = shapedLike(own[0], first);
+  const unlimited = shapedLike(own[1], all);
   const difference = differenceOf(own[1], unlimited, !isSearched(planned));
   if (difference) {
     const causes = [...(await pool.causes()), ...causesIn(planned)].join(' ');

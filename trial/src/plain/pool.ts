@@ -29,7 +29,8 @@ const firstOf = (cases: readonly (readonly [condition: string, name: string | un
 
 /** Groups and bands stay, because they are the column's definition. */
 const valueSql = (column: TableColumn): string => {
-  const [stored, rule] = [storedSql(column), column.attribute.derivation];
+  const stored = storedSql(column);
+  const rule = column.attribute.derivation;
   if (rule.kind === 'hash') throw new Error(`only SCS knows the groups of ${column.name}`);
   if (rule.kind === 'boolean') return `coalesce(${isAmong(stored, rule.values)}, false)`;
   if (rule.kind === 'values' && rule.otherwise)

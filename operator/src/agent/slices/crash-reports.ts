@@ -44,7 +44,9 @@ interface CrashContext {
 export const crashReporter = ({ report, clock, log, signal }: CrashContext) => {
   const reported = new Map<string, readonly string[]>();
   return async (changed: Pod, isDeleted: boolean): Promise<void> => {
-    const [pod, vault, crashes] = [changed.metadata.name, vaultOf(changed), crashesOf(changed)];
+    const pod = changed.metadata.name;
+    const vault = vaultOf(changed);
+    const crashes = crashesOf(changed);
     const crash = crashes.find(({ key }) => !reported.get(pod)?.includes(key));
     const keys = crashes.map(({ key }) => key);
     if (isDeleted) reported.delete(pod);

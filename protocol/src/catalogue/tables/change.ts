@@ -132,7 +132,8 @@ const checkStoredRows = (edit: TableEdit, base: Catalogue, now: TableDefinition)
       const stored = storedFields(base, table, before)[i] ?? '';
       return field === stored || field === edit.canonical.get(stored)?.successor;
     });
-  const [oldOwner, owner] = [ownerLinkOf(old), ownerLinkOf(now)];
+  const oldOwner = ownerLinkOf(old);
+  const owner = ownerLinkOf(now);
   const advice = 'keep that, or give the table another name';
   if (isWithoutPeople(old) !== isWithoutPeople(now))
     edit.refuse('rows', `its stored rows belong to ${isWithoutPeople(old) ? 'nobody' : 'people'}; ${advice}`);

@@ -146,7 +146,8 @@ class NormalForm {
       return termOf(op, all).with({ all });
     }
     const terms = values.map((value, i) => {
-      const [argument, other] = [args[i], values[1 - i]];
+      const argument = args[i];
+      const other = values[1 - i];
       if (!COMPARISONS.has(op) || argument?.op !== 'constant' || !other) return value;
       const isPeriod = op in MIRRORED && isTime(argument.type) && !isExcluding;
       return this.#hole(other, i === 0 ? (MIRRORED[op] ?? op) : op, [argument.value])?.with({ isPeriod }) ?? value;

@@ -21,7 +21,8 @@ export interface FieldInput {
   readonly type: string;
 }
 export const inputOf = (field: ExpectedField, column: TableColumn): FieldInput => {
-  const [{ sql }, type] = [column, typeFor(field, column)];
+  const { sql } = column;
+  const type = typeFor(field, column);
   if (field.replacements?.length) {
     const text = asText(sql, column.type);
     return { field, raw: meantSql(normalizeNameSql(text), field.replacements, text), type: 'VARCHAR' };

@@ -85,7 +85,7 @@ const dropWaitingOfErased = async (linking: Linking, table: StoredTable): Promis
 };
 
 const ADVICE =
-  'correct the file; to give a row to another person, delete it by mapping.deleted or import all rows with --replace all, which also mends rows that are older than the key';
+  'correct the file; to give a row to another person, delete it by mapping.deleted or import all rows with --replace all, which also corrects rows that are older than the key';
 
 export const sharedWithErased = ({ name, key }: StoredTable): ImportError =>
   new ImportError(
@@ -95,7 +95,8 @@ export const sharedWithErased = ({ name, key }: StoredTable): ImportError =>
 
 /** A key may be younger than the records, so `versions` notes how far each key was checked. */
 const checkUnique = async (sql: Sql, table: StoredTable, fields: readonly string[]): Promise<void> => {
-  const [all, version] = [recordsTable(table.name), quoteIdentifier(VERSION_COLUMN)];
+  const all = recordsTable(table.name);
+  const version = quoteIdentifier(VERSION_COLUMN);
   const mark = quoteLiteral(`key/${table.name}/${fields.join()}`);
   const [checked] = await sql.rows(`SELECT version FROM versions WHERE name = ${mark}`);
   const rivals = checked

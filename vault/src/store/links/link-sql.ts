@@ -50,7 +50,8 @@ export const assertUniqueKey = async (
        SELECT ${withoutPeople ? 'false' : 'min(subject) <> max(subject)'} AS is_shared FROM ${rows}
        WHERE ${fields.map((field) => `${field} IS NOT NULL`).join(' AND ')} GROUP BY ${fields.join(', ')} HAVING count(*) > 1)`,
   );
-  const [repeated, shared] = [Number(found?.['repeated']), Number(found?.['shared'])];
+  const repeated = Number(found?.['repeated']);
+  const shared = Number(found?.['shared']);
   if (repeated === 0) return;
   const fault =
     shared > 0

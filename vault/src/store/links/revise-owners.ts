@@ -66,7 +66,8 @@ export const restoreKeysOf = async (linking: Linking, id: bigint, owned: readonl
     ): string => `rowid IN (WITH near AS MATERIALIZED (SELECT rowid AS "move/place", * FROM ${rows}
         WHERE subject IN (SELECT ${id} UNION SELECT subject FROM key_owners WHERE key IN ${keys}))
       SELECT "move/place" FROM near WHERE (subject = ${id}) <> (${waitsAs} IN ${keys}))`;
-    const [records, removed] = [recordsTable(name), removedTable(name)];
+    const records = recordsTable(name);
+    const removed = removedTable(name);
     const columns = await columnsToKeep(sql, name);
     const waiting = columns.map((column) => (column === '"subject"' ? waitsAs : column)).join(', ');
     await insertRecords(sql, name, columns, `SELECT ${waiting} FROM ${records} WHERE ${moved(records)}`, {

@@ -26,7 +26,7 @@ const DEFAULT_PAIRED_ROWS = 64;
 export interface Factor {
   readonly relation: PersonRelation;
   readonly on: readonly { readonly left: string; readonly right: string }[];
-  /** Keys that each product computes anew, because its left rows can't be grouped by them. */
+  /** Keys that each product computes again, because its left rows can't be grouped by them. */
   readonly computed: readonly { readonly left: Expression; readonly right: string }[];
   /** A byte offset in the text. */
   readonly location: number | undefined;

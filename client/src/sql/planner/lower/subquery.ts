@@ -126,7 +126,8 @@ const asksOnlyIfTrue = ({ location }: SubLink, { outermost }: Context): boolean 
   // The planner's own IN is a filter (`group-results.ts`).
   if (location === undefined) return true;
   const holds = (node: Node | undefined): boolean => {
-    const [junction, link] = [as('BoolExpr', node), as('SubLink', node)];
+    const junction = as('BoolExpr', node);
+    const link = as('SubLink', node);
     if (junction) return junction.boolop !== 'NOT_EXPR' && junction.args!.some(holds);
     return link?.subLinkType === 'ANY_SUBLINK' && link.location === location;
   };

@@ -379,7 +379,9 @@ export class Measures {
     if (OF_TWO[name]) return this.#ofTwo(functionCall, OF_TWO[name]);
     const input = aggregateInput(functionCall, functionCall.args?.[0], this.#scope);
     if (name === 'count') return this.#countMeasure(functionCall, input);
-    const [value, { filter }, text] = [this.#number(input, functionCall), input, this.#text(functionCall.args![0])];
+    const value = this.#number(input, functionCall);
+    const { filter } = input;
+    const text = this.#text(functionCall.args![0]);
     const places = this.#scope.context.report.matching && value.source?.places;
     const possible = possibleValues(name, this.#values(value, filter));
     if (!places) return { ...this.#ofOne(functionCall, value, filter, text), ...possible };
