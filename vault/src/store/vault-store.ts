@@ -147,11 +147,7 @@ export class VaultStore {
    */
   static async open(options: StoreOptions): Promise<VaultStore> {
     const folders = await prepareFolders(options);
-    const readable = [
-      folders.scratch,
-      folders.incoming,
-      ...(options.importFolder === undefined ? [] : [options.importFolder]),
-    ];
+    const readable = [folders.scratch, folders.incoming, options.importFolder].filter((path) => path !== undefined);
     const database = await Database.open({ ...options, folders: readable });
     try {
       return await VaultStore.#initialize(options, database, folders);
