@@ -10,7 +10,7 @@ const root = join(import.meta.dirname, '..');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const documents = [
   'README.md',
-  ...globSync('docs/**/*.md', { cwd: root }).filter((file) => !file.startsWith('docs/adr/')),
+  ...globSync('docs/**/*.md', { cwd: root }),
   'charts/scs/README.md',
   'charts/scs-enterprise/README.md',
   'charts/scs/templates/NOTES.txt',
@@ -48,10 +48,7 @@ describe.each(documents)('%s', (file) => {
   });
 });
 
-const pages = [
-  ...documents.filter((file) => file.endsWith('.md')),
-  ...readdirSync(join(root, 'docs/adr')).map((name) => `docs/adr/${name}`),
-];
+const pages = documents.filter((file) => file.endsWith('.md'));
 /** As GitHub names the anchor of a heading. */
 const anchorOf = (heading: string): string =>
   heading

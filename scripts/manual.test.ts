@@ -1,6 +1,6 @@
 /** The manual's indexes are complete, and every link that a program prints leads to its text. */
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 const root = join(import.meta.dirname, '..');
@@ -31,11 +31,12 @@ const linksIn = (text: string): string[] =>
     return heading === undefined ? page : `${page}#${anchorOf(heading)}`;
   });
 
+const files = globSync('*/**/*.{ts,tsx,yaml,json,txt,wat,move,proto}', {
+  cwd: root,
+  exclude: (path) => /(^|\/)(node_modules|build|dist|docs|onnx)$|\.test\.ts$/.test(path),
+});
+
 test('each page and heading that a program, a chart or an example names exists', () => {
-  const files = globSync('*/**/*.{ts,tsx,yaml,json,txt,wat,move,proto}', {
-    cwd: root,
-    exclude: (path) => /(^|\/)(node_modules|build|dist|docs|onnx)$|\.test\.ts$/.test(path),
-  });
   const links = files.flatMap((file) => linksIn(read(file)).map((link) => ({ file, link })));
   expect(links.map(({ link }) => link)).toEqual(
     expect.arrayContaining(['docs/troubleshooting.md#agentdown', 'docs/troubleshooting.md#mastervotedtwice']),
@@ -49,28 +50,21 @@ test('each link that a released program or an installed alert prints still leads
 });
 
 test('the index lists every page', () => {
-  const pages = globSync('*/*.md', { cwd: join(root, 'docs') }).filter((page) => !page.startsWith('adr/'));
+  const pages = globSync('*/*.md', { cwd: join(root, 'docs') }).filter((page) => !page.startsWith('design/'));
   expect(pages).toContain('concepts/privacy.md');
   expect(pages.filter((page) => !read('docs/README.md').includes(`(${page})`))).toEqual([]);
 });
 
-const decisions = [...read('docs/adr/README.md').matchAll(/^\| \[(\d+)\]\((.+?)\) \| (.+) \| (.+) \|$/gm)].map(
-  ([, number, file = '', title, status = '']) => ({ number, file, title, status }),
-);
+const designIndex = read('docs/adr/README.md');
 
-test('the index of decisions lists each one under its title', () => {
-  const files = globSync('docs/adr/0*.md', { cwd: root }).toSorted();
-  expect(decisions.map(({ number, file, title }) => `${file} # ${number}: ${title}`)).toEqual(
-    files.map((file) => `${basename(file)} ${read(file).split('\n')[0]}`),
-  );
+test('the design index lists every design page', () => {
+  const pages = globSync('design/*.md', { cwd: join(root, 'docs') });
+  expect(pages).toContain('design/joins.md');
+  expect(pages.filter((page) => !designIndex.includes(`(../${page})`))).toEqual([]);
 });
 
-test('a decision is accepted, or it and the index name the same successor', () => {
-  const unclear = decisions.filter(({ file, status }) => {
-    const text = read(`docs/adr/${file}`);
-    if (status === 'accepted') return /^\*\*(Superseded|Partly superseded|\[\d+\]\(.+\) replaces)/m.test(text);
-    const successor = /^(?:partly )?superseded by \[\d+\](\(.+\))$/.exec(status)?.[1];
-    return successor === undefined || !text.includes(successor);
-  });
-  expect(unclear).toEqual([]);
+test('the design index has each decision that the code cites by number', () => {
+  const cited = files.flatMap((file) => read(file).match(/(?<=ADR )\d{4}/g) ?? []);
+  expect(cited).toContain('0074');
+  expect(cited.filter((number) => !designIndex.includes(`- ${number}: [`))).toEqual([]);
 });
