@@ -34,7 +34,7 @@ const layers = [
 const phases = ['parse', 'bind', 'lower', 'split', 'assemble'];
 const planner = '^client/src/sql/planner/';
 const pure = { path: '^protocol/src/', pathNot: tests };
-/** Where the protocol may use node:crypto (docs/adr/0002): hashing, signatures, certificates, keyed noise. */
+/** Where the protocol may use node:crypto (ADR 0002): hashing, signatures, certificates, keyed noise. */
 const cryptography = '^protocol/src/(core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts$';
 
 module.exports = {
@@ -104,7 +104,7 @@ module.exports = {
     },
     {
       name: 'printing-needs-no-planner',
-      comment: 'A result must open after the planner has changed (docs/adr/0093).',
+      comment: 'A result must open after the planner has changed (ADR 0093).',
       severity: 'error',
       from: { path: '^client/src/sql/(answer|output|legacy)/', pathNot: tests },
       to: { path: `${planner}|^client/src/sql/asking/(budget|present)\\.ts$` },
@@ -137,7 +137,7 @@ module.exports = {
     },
     {
       name: 'protocol-uses-no-node',
-      comment: 'Of Node, protocol/ uses node:crypto alone, in the files named in docs/adr/0002.',
+      comment: 'Of Node, protocol/ uses node:crypto alone, in the files named in ADR 0002.',
       severity: 'error',
       from: { path: '^protocol/src/', pathNot: `${tests}|${cryptography}` },
       to: { dependencyTypes: ['core'] },
@@ -156,7 +156,7 @@ module.exports = {
     },
     {
       name: 'libraries-import-no-program',
-      comment: 'docs/adr/0005',
+      comment: 'ADR 0005',
       severity: 'error',
       from: { path: `^(${libraries})/` },
       to: { path: `^(${programs}|contracts|charts|test)/` },
@@ -201,7 +201,7 @@ module.exports = {
     },
     {
       name: 'the-trial-borrows-computation',
-      comment: 'It runs only the executor, the sidecar and the import, through their entry points (docs/adr/0117).',
+      comment: 'It runs only the executor, the sidecar and the import, through their entry points (ADR 0117).',
       severity: 'error',
       from: { path: '^trial/', pathNot: tests },
       to: {

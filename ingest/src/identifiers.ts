@@ -1,7 +1,7 @@
 /**
  * Turns an e-mail address, a phone number or a shared code into the digest by which joins match a
  * person: the first half of the SHA-256 of its normal form, written as a UUID. Stored digests and
- * the partners' own hashes depend on these rules (docs/adr/0080, 0107).
+ * the partners' own hashes depend on these rules (ADR 0080, 0107).
  */
 import { hash } from 'node:crypto';
 import type { IdentifierForm } from '@scs/protocol/catalogue';

@@ -1,5 +1,5 @@
 /**
- * Reads phone numbers by the rules of libphonenumber (docs/adr/0107). A number must be possible: it
+ * Reads phone numbers by the rules of libphonenumber (ADR 0107). A number must be possible: it
  * has a calling code that exists, and a length that occurs there. It need not be in service.
  */
 import {

@@ -1,6 +1,6 @@
 /**
  * Patterns for the ways in which files write values. An import parses cells in SQL and a guess in
- * JavaScript, so each pattern must mean the same in RE2 and JavaScript (docs/adr/0041).
+ * JavaScript, so each pattern must mean the same in RE2 and JavaScript (ADR 0041).
  */
 import type { Mapping } from '@scs/protocol/resources';
 

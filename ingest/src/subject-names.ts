@@ -1,7 +1,7 @@
 /**
  * The normal form of a person's name, so that all its spellings are one subject (rules B5, C4).
  * E-mail addresses and phone numbers follow "Normalization and Encoding" of Unified ID 2.0. Stored
- * names and hashes depend on these rules (docs/adr/0073, 0107).
+ * names and hashes depend on these rules (ADR 0073, 0107).
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { formerPhoneNumber } from './legacy/former-phone-numbers.ts';

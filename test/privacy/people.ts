@@ -42,7 +42,7 @@ const recordsOf = (subject: string, least: number): fc.Arbitrary<readonly Purcha
 export const neighbours = (kind: Neighbours['kind'], people: number): fc.Arbitrary<Neighbours> => {
   const others = fc.tuple(...Array.from({ length: people }, (_, i) => recordsOf(`subject ${i}`, 1)));
   // Each record keeps its age, because the number of cells that a person's records fall into
-  // affects the time of every query (docs/adr/0030).
+  // affects the time of every query (ADR 0030).
   const own = fc.array(fc.tuple(values, values), { minLength: 1, maxLength: MAX_RECORDS });
   return fc.tuple(others, own).map(([all, hers]) => {
     const rest = all.flat();

@@ -1,6 +1,6 @@
 /**
  * Explores every state that three masters and the register can reach with a few blocks
- * (docs/internals/agreement.md). The real code decides what a master may do next. Messages may be
+ * (docs/design/agreement.md). The real code decides what a master may do next. Messages may be
  * lost, repeated or delayed, since any message can be used at any later step.
  */
 import type { Committee } from '@scs/protocol/core';

@@ -1,6 +1,6 @@
 /**
  * How release 4 read phone numbers. Vaults still hold the names and digests that it made, so this
- * never changes (docs/adr/0107).
+ * never changes (ADR 0107).
  */
 import { readPhoneNumber } from '../phone-numbers.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Converts a zCDP cost in micro-rho to (epsilon, delta), rounding up (rules B5, B7).
- * docs/adr/0013-accounting-in-zcdp.md explains why one number is enough. The masters' rules derive
+ * ADR 0013 explains why one number is enough. The masters' rules derive
  * limits with it, so its results must never change (rule X4).
  */
 import type { MicroEpsilon } from '../core/amounts.ts';

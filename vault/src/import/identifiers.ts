@@ -1,5 +1,5 @@
 /**
- * Reads a file's identifiers as digests (docs/adr/0080). The rules exist once, in JavaScript
+ * Reads a file's identifiers as digests (ADR 0080). The rules exist once, in JavaScript
  * (`ingest/src/identifiers.ts`). SQL hashes the cells that are plainly in their normal form.
  */
 import {

@@ -48,7 +48,7 @@ const dueAt = (state: SourceState): number | undefined => {
   return isUnread(state) ? seenAt : source.schedule && nextTime(source.schedule, history.lastRead!.time);
 };
 export const nextReadAt = (state: SourceState): number | undefined => state.failure?.retryAt ?? dueAt(state);
-/** Whether a source that was read in parts is to be compared whole (docs/adr/0106). */
+/** Whether a source that was read in parts is to be compared whole (ADR 0106). */
 export const isComparisonDue = ({ source, digest, history: { compared } }: SourceState, now: number): boolean => {
   const hours = source.schedule?.compareAfterHours ?? 24;
   if (hours === 0) return false;

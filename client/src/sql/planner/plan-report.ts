@@ -9,7 +9,7 @@
  *   split      aggregates across people -> cells, sums and post-processing
  *   assemble   trees and sums -> the plan that is signed
  *
- * docs/internals/planner.md follows one statement through them.
+ * docs/design/planner.md follows one statement through them.
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';

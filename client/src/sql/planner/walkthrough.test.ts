@@ -1,5 +1,5 @@
 /**
- * docs/internals/planner.md and the first file of each phase show what the planner makes of one
+ * docs/design/planner.md and the first file of each phase show what the planner makes of one
  * statement. This plans the page's SQL, and holds them to the result.
  */
 import { readFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ import { parseStatements } from './parse/parse.ts';
 import { contextOf, planReport } from './plan-report.ts';
 
 const read = (path: string): string => readFileSync(join(import.meta.dirname, path), 'utf8');
-const page = read('../../../../docs/internals/planner.md');
+const page = read('../../../../docs/design/planner.md');
 const catalogue = joinCatalogue();
 const BOUND = 5000;
 

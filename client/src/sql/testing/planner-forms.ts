@@ -1,4 +1,4 @@
-/** For tests: writes the planner's intermediate forms as docs/internals/planner.md shows them. */
+/** For tests: writes the planner's intermediate forms as docs/design/planner.md shows them. */
 import { aggregateText, cellLines, expressionText, indented, operatorText } from '../output/plan-text.ts';
 import type { RelationTree } from '../planner/algebra/relation.ts';
 import type { Binding } from '../planner/bind/scope.ts';

@@ -198,7 +198,7 @@ const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
       ]
     : [];
 
-/** This condition exists only while a source differs from its records (docs/adr/0106). */
+/** This condition exists only while a source differs from its records (ADR 0106). */
 const sourcesMatch = (sources: NonNullable<VaultStatus['sources']>): NewCondition[] => {
   const message = sources.flatMap(({ name, differs }) => (differs ? [`${name}: ${differs}.`] : [])).join(' ');
   return message
@@ -206,14 +206,14 @@ const sourcesMatch = (sources: NonNullable<VaultStatus['sources']>): NewConditio
     : [];
 };
 
-/** This condition exists only while statements wait for approval (docs/adr/0119). */
+/** This condition exists only while statements wait for approval (ADR 0119). */
 const requestsAnswered = ({ metadata: { name, namespace } }: Vault, waiting = 0): NewCondition[] => {
   const count = waiting === 1 ? 'A statement waits' : `${waiting} statements wait`;
   const message = `${count} for approval. See kubectl symphony vault requests ${name} -n ${namespace}.`;
   return waiting > 0 ? [{ type: 'RequestsAnswered', status: 'False', reason: 'ApprovalRequested', message }] : [];
 };
 
-/** This condition exists only while a submitter is suspended (docs/adr/0132). */
+/** This condition exists only while a submitter is suspended (ADR 0132). */
 const submittersServed = ({ vault: { metadata }, health }: VaultInput): NewCondition[] => {
   const suspended = health?.suspended?.length ?? 0;
   const count = suspended === 1 ? 'A submitter is' : `${suspended} submitters are`;

@@ -1,5 +1,5 @@
 /**
- * The masters' log, ordered by the settlement chain (docs/internals/agreement.md). This file has
+ * The masters' log, ordered by the settlement chain (docs/design/agreement.md). This file has
  * the main loop. A command passes through these steps:
  * 1. `waiting-commands` queues it.
  * 2. `block-proposer` puts it into a block.

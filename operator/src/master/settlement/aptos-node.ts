@@ -1,6 +1,6 @@
 /**
  * A read-only client of an Aptos fullnode. It needs only what a default node serves: no indexer and
- * limited history (docs/adr/0028-a-default-aptos-node.md). Every failure is a ChainError.
+ * limited history (ADR 0028). Every failure is a ChainError.
  */
 import { APTOS_COIN, Aptos, AptosApiError, AptosConfig, getAptosFullNode, Network } from '@aptos-labs/ts-sdk';
 import type {

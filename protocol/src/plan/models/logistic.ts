@@ -1,5 +1,5 @@
 /**
- * Logistic regression in a few rounds (docs/adr/0040-models-from-few-sums.md). The input x is the
+ * Logistic regression in a few rounds (ADR 0040). The input x is the
  * constant 1/2, followed by each scaled feature minus 1/2.
  *
  * - Round 0 sums x x' and +-x, and solves for Fisher's linear discriminant.

@@ -1,4 +1,4 @@
-/** Decides whether an import can be taken back, and takes it back (docs/adr/0074). */
+/** Decides whether an import can be taken back, and takes it back (ADR 0074). */
 import type { Source } from '@scs/protocol/resources';
 import { hasOneRowPerSubject, ImportError } from '@scs/ingest';
 import type { Row, Sql } from '../../store/database/database.ts';

@@ -1,5 +1,5 @@
 /**
- * Release 4 hashed some addresses and phone numbers wrongly (docs/adr/0107). A row that comes again
+ * Release 4 hashed some addresses and phone numbers wrongly (ADR 0107). A row that comes again
  * must still be a repeat of its record, or it would refuse its file or count twice.
  */
 import { quoteIdentifier } from '../../store/database/database.ts';

@@ -1,4 +1,4 @@
-/** Asks PostgreSQL for what shows that a read is incomplete or wrong (docs/adr/0106). */
+/** Asks PostgreSQL for what shows that a read is incomplete or wrong (ADR 0106). */
 import { ImportError } from '@scs/ingest';
 import { quoteLiteral } from '../../store/database/database.ts';
 import type { Engine } from './engine.ts';

@@ -1,5 +1,5 @@
 /**
- * Adopts the manifest's kind of names (docs/adr/0073). No subject is renamed or merged, so each
+ * Adopts the manifest's kind of names (ADR 0073). No subject is renamed or merged, so each
  * keeps its records, consents and spent budget (rules B5, C4).
  */
 import type { SubjectNaming } from '@scs/protocol/resources';
@@ -49,7 +49,7 @@ const carryRevocations = async (sql: Sql): Promise<void> => {
   await dropTables(sql, 'carried');
 };
 
-/** A stored number that can't exist stands for the one that release 4 misread (docs/adr/0107). */
+/** A stored number that can't exist stands for the one that release 4 misread (ADR 0107). */
 const readStored = (name: string, naming: SubjectNaming): string | undefined =>
   normalizeSubject(name, naming) ?? (naming.kind === 'phone' ? meantPhoneNumber(name, naming.countryCode) : undefined);
 

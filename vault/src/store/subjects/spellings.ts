@@ -1,7 +1,7 @@
 /**
  * Several spellings of one person's name identify one subject (rules B5, C4). New names are stored
  * in their normal form. A name that was stored in another form keeps its account, and the table
- * `spellings` leads there from its normal form (docs/adr/0073).
+ * `spellings` leads there from its normal form (ADR 0073).
  */
 import * as z from 'zod';
 import { SubjectNaming } from '@scs/protocol/resources';
@@ -40,7 +40,7 @@ const NAMING_KEY = 'subjects/naming';
 const SavedNaming = SubjectNaming.extend({
   /** Release 4 saved neither of these. */
   rules: z.string().optional(),
-  /** The accounts up to this ID may have the name that release 4 gave them (docs/adr/0107). */
+  /** The accounts up to this ID may have the name that release 4 gave them (ADR 0107). */
   formerAccounts: z.int().optional(),
 });
 type SavedNaming = z.infer<typeof SavedNaming>;
