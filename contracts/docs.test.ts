@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 
 const folder = path.join(import.meta.dirname, 'scs');
 const read = (file: string): string => readFileSync(path.join(folder, file), 'utf8');
-const document = readFileSync(path.join(import.meta.dirname, '..', 'docs', 'reference', 'contracts.md'), 'utf8');
+const document = read('../../docs/reference/contracts.md') + read('README.md');
 
 /** Cells of the table under this heading, without its head. */
 const tableUnder = (heading: string): string[][] => {
@@ -52,7 +52,7 @@ const entries = new Map(
   ),
 );
 
-describe('docs/reference/contracts.md', () => {
+describe("docs/reference/contracts.md and the package's README", () => {
   test('every Move test is read', () => {
     const all = globSync('tests/*_tests.move', { cwd: folder }).reduce(
       (n, file) => n + (read(file).match(/#\[test[,\]]/g) ?? []).length,

@@ -1,4 +1,4 @@
-;; The program of own-program.yaml, in WebAssembly's text format. docs/guides/programs.md has other languages.
+;; The program of own-program.yaml, in WebAssembly's text format. docs/guides/compute.md has other languages.
 ;; A household that began with coffee has "switched" if it ended with tea, and else it has "stayed".
 (module
   (memory (export "memory") 1)

@@ -1,4 +1,4 @@
-# Last week's sales as a CSV file, every Monday. docs/guides/weekly-report.md has the steps.
+# Last week's sales as a CSV file, every Monday. docs/guides/serve.md has the steps.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: weekly-report, namespace: roastery }

@@ -86,7 +86,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   calls        requests to the chain node for a block, a reading and an idle minute, beside a bare transaction
   chain        batches by tasks and escrows, trees of claims, claims a second
 
-Without names: all, in this order. The figures go into docs/reference/benchmarks.md, unless the machine is busy.
+Without names: all, in this order. The figures go into test/bench/results.md and the manual, unless the machine is busy.
   --quick      small sizes, to see that it works; writes nothing
   --attach     latency, sql-wait, sql-report: on the demo that runs already, instead of a cluster made anew
   --tasks N,M  throughput: these numbers of tasks instead of 100,1000; living, years: one number instead of 1000, 20000

@@ -3,17 +3,17 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { busyShare, percent, requireIdle, type LoadProbe } from './load.ts';
 import { machine } from './machine.ts';
+import { refreshPage, RELEASE, RESULTS_PAGE, ROOT, UNTIMED } from './page.ts';
 import { markdown, plain, withBlock, type BenchReport } from './report.ts';
-import { RESULTS_PAGE, SUMMARY_PAGE, summaryOf, UNTIMED } from './summary.ts';
 
 export interface Recorder {
-  /** The folder of the two pages. */
+  /** The repository's root, below which the results and the manual lie. */
   readonly folder: string;
   readonly probe: LoadProbe;
   readonly print: (text: string) => void;
 }
 export const manual: Recorder = {
-  folder: join(import.meta.dirname, '../../docs/reference'),
+  folder: ROOT,
   probe: busyShare,
   print: (text) => process.stdout.write(`${text}\n`),
 };
@@ -29,11 +29,10 @@ export const printOnly = async (benchmark: () => Promise<BenchReport>, { probe, 
 };
 
 const write = (report: BenchReport, folder: string): void => {
-  const read = (page: string): string => readFileSync(join(folder, page), 'utf8');
-  const results = withBlock(read(RESULTS_PAGE), report.name, markdown(report));
-  const summary = withBlock(read(SUMMARY_PAGE), 'summary', summaryOf(results));
-  writeFileSync(join(folder, RESULTS_PAGE), results);
-  writeFileSync(join(folder, SUMMARY_PAGE), summary);
+  const file = join(folder, RESULTS_PAGE);
+  const block = markdown({ ...report, work: [...report.work, `**Release ${RELEASE}.**`] });
+  writeFileSync(file, withBlock(readFileSync(file, 'utf8'), report.name, block));
+  refreshPage(folder);
 };
 
 export const record = async (

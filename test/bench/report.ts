@@ -13,7 +13,7 @@ export interface BenchReport {
   readonly tables: readonly BenchTable[];
 }
 
-const markdownTable = ({ head, rows }: BenchTable): string =>
+export const markdownTable = ({ head, rows }: BenchTable): string =>
   [head, head.map((_, i) => (i === 0 ? '---' : '---:')), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 export const markdown = (report: BenchReport): string =>
   [...report.work.map(wrapped), ...report.tables.map(markdownTable)].join('\n\n');

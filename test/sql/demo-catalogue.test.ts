@@ -22,7 +22,14 @@ test("the demo's report can be asked", async () => {
   expect(await check(readFileSync(at('examples/sql/report.sql'), 'utf8'))).toMatchObject({ code: 0, err: '' });
 });
 
-test.each(['README.md', 'docs/start/first-question.md'])('the statements of %s can be asked', async (page) => {
+test("the README's manifest resolves", async () => {
+  const [, input = ''] = /```yaml\n([^]+?)```/.exec(readFileSync(at('README.md'), 'utf8')) ?? [];
+  const catalogue = at('examples/demo/catalogue.yaml');
+  expect(await symphony(['resolve', '--catalogue', catalogue, '-f', '-'], { input })).toMatchObject({ code: 0 });
+});
+
+test('the statements of the first tutorial can be asked', async () => {
+  const page = 'docs/start/first-question.md';
   const statements = [...readFileSync(at(page), 'utf8').matchAll(/symphony sql [^"\n]*"([^"]+)"/g)];
   expect(statements).not.toEqual([]);
   for (const [, sql] of statements) expect(await check(sql!)).toMatchObject({ code: 0, err: '' });

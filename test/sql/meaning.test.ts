@@ -13,7 +13,7 @@ import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { generatedStatement } from './generate.ts';
-import { recipes } from './recipes.ts';
+import { allRecipes, recipes } from './recipes.ts';
 import { expectSameResult } from './same-result.ts';
 import { groupOf, referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
 
@@ -47,14 +47,14 @@ const expectSame = async (sql: string, catalogue = daily, emptySumsAreZero = fal
   return result.rows.length;
 };
 
-test('the page of recipes has sixteen questions', () => expect(recipes()).toHaveLength(16));
+test('the page of recipes has sixteen numbered questions', () => expect(recipes()).toHaveLength(16));
 
 // The test's sixty households need a lower HAVING, and a tie in an order may fall either way.
 const forFewPeople = (sql: string): string =>
   sql.replace('> 500', '> 20').replace('ORDER BY 2 DESC LIMIT', 'ORDER BY 2 DESC, 1 LIMIT');
 
 // A sum over no values is 0 and not NULL, since noise can't tell it from a small sum.
-test.each([...recipes(), ...recipes('sql-events.md')])('recipe $title', async ({ sql }) => {
+test.each(allRecipes())('recipe $title', async ({ sql }) => {
   expect(await expectSame(forFewPeople(sql), weekly, true)).toBeGreaterThan(0);
 });
 

@@ -1,12 +1,15 @@
-/** The statements of a page of recipes. */
+/** The statements of the manual's page of recipes. */
 import { readFileSync } from 'node:fs';
 
-export const recipes = (page = 'sql-recipes.md'): { title: string; sql: string }[] =>
-  [
-    ...readFileSync(new URL(`../../docs/guides/${page}`, import.meta.url), 'utf8').matchAll(
-      /^## (.+)\n[^]*?```sql\n([^]+?)```/gm,
-    ),
-  ].map(([, title, sql]) => ({
-    title: title!,
-    sql: sql!,
-  }));
+interface Recipe {
+  readonly title: string;
+  readonly sql: string;
+}
+
+export const allRecipes = (): Recipe[] => {
+  const page = readFileSync(new URL('../../docs/guides/sql-recipes.md', import.meta.url), 'utf8');
+  return [...page.matchAll(/^## (.+)\n[^]*?```sql\n([^]+?)```/gm)].map(([, title = '', sql = '']) => ({ title, sql }));
+};
+
+/** The numbered recipes, which fit into one report and have baselines in the benchmarks. */
+export const recipes = (): Recipe[] => allRecipes().filter(({ title }) => /^\d/.test(title));

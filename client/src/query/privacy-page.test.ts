@@ -1,4 +1,4 @@
-/** People choose budgets by the tables of the pages on privacy, so each number is recomputed. */
+/** People choose budgets by the tables of the page on privacy, so each number is recomputed. */
 import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
 import { periodLimits } from '@scs/protocol/governance';
 import { bestFactGuessPercent, bestGuessPercent, privacyLoss } from '@scs/protocol/privacy';
@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { noiseHalfWidth } from './interval.ts';
 
 const VAULTS = 3;
-const { rowsOf } = tablesIn('reference/privacy-units.md');
+const { rowsOf } = tablesIn('concepts/privacy.md');
 const microRhoIn = (cell: string): bigint => BigInt(cell.replaceAll(',', ''));
 const costOf = (epsilon: string): bigint => rhoOfEpsilon(parseEpsilon(epsilon));
 
@@ -28,21 +28,18 @@ test.each(rowsOf('What a budget allows', 1))('B7: a count has the cost and error
   expect(row['95 % error of a count by `spec.query`']).toBe(`±${noiseHalfWidth(1, Number(epsilon), VAULTS)}`);
 });
 
-test.each(tablesIn('concepts/privacy.md').rowsOf('What a partner can learn'))(
-  'B1: a yearly limit gives the odds that the page says: %j',
-  (row) => {
-    const epsilon = parseEpsilon(row['yearly epsilon at delta 10^-6']!);
-    const year = 4n * periodLimits({ epsilon, shares: { analytics: 10_000 } }, 6).analytics;
-    const oddsAfter = (years: bigint): string => String(bestGuessPercent((years * year) / BigInt(VAULTS)));
-    expect(row).toMatchObject({
-      'right in 100 cases, after one year': oddsAfter(1n),
-      'after three years': oddsAfter(3n),
-      'epsilon of three years': privacyLoss({ microRho: 3n * year, vaults: 1 }).epsilon,
-    });
-  },
-);
+test.each(rowsOf('What a partner can learn'))('B1: a yearly limit gives the odds that the page says: %j', (row) => {
+  const epsilon = parseEpsilon(row['yearly epsilon at delta 10^-6']!);
+  const year = 4n * periodLimits({ epsilon, shares: { analytics: 10_000 } }, 6).analytics;
+  const oddsAfter = (years: bigint): string => String(bestGuessPercent((years * year) / BigInt(VAULTS)));
+  expect(row).toMatchObject({
+    'right in 100 cases, after one year': oddsAfter(1n),
+    'after three years': oddsAfter(3n),
+    'epsilon of three years': privacyLoss({ microRho: 3n * year, vaults: 1 }).epsilon,
+  });
+});
 
-test.each(tablesIn('concepts/privacy.md').rowsOf('What a partner can learn', 1))(
+test.each(rowsOf('What a partner can learn', 1))(
   'B1: a yearly limit gives the odds for a fact that the page says: %j',
   (row) => {
     const epsilon = parseEpsilon(row['yearly epsilon at delta 10^-6']!);

@@ -1,5 +1,5 @@
 /**
- * Runs a submitter's module on one subject at a time (rules B7, X3; docs/reference/compute.md).
+ * Runs a submitter's module on one subject at a time (rules B7, X3; docs/guides/compute.md).
  * Memory and globals are reset for each subject, so its output depends only on its own records.
  */
 import { ModuleRefused, refuse } from './binary.ts';

@@ -43,7 +43,7 @@ const REFUSALS = new Set(['AccuracyUnreachable', 'BudgetExhausted', 'BudgetTooSm
 type Spending = (toCome: number) => AskOptions;
 
 const WAYS: Readonly<Record<string, Spending>> = {
-  '10 % each, as in release 4': () => ({ budget: 10 }),
+  '10 % each': () => ({ budget: 10 }),
   'the default': () => ({}),
   'with --questions': (questions) => ({ questions }),
 };
