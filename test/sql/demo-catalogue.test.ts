@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { recipes } from './recipes.ts';
 
@@ -22,10 +23,9 @@ test("the demo's report can be asked", async () => {
   expect(await check(readFileSync(at('examples/sql/report.sql'), 'utf8'))).toMatchObject({ code: 0, err: '' });
 });
 
-test("the README's manifest resolves", async () => {
-  const [, input = ''] = /```yaml\n([^]+?)```/.exec(readFileSync(at('README.md'), 'utf8')) ?? [];
-  const catalogue = at('examples/demo/catalogue.yaml');
-  expect(await symphony(['resolve', '--catalogue', catalogue, '-f', '-'], { input })).toMatchObject({ code: 0 });
+test("the statement in the README's manifest can be asked", async () => {
+  const [, yaml = ''] = /```yaml\n([^]+?)```/.exec(readFileSync(at('README.md'), 'utf8')) ?? [];
+  expect(await check(String(parse(yaml).spec.sql))).toMatchObject({ code: 0, err: '' });
 });
 
 test('the statements of the first tutorial can be asked', async () => {
