@@ -114,6 +114,7 @@ def trial(
     identifier: str | None = None,
     table: FilePath | None = None,
     mapping: Mapping[str, object] | FilePath | None = None,
+    policy: FilePath | None = None,
 ) -> Trial:
     """Answers over your own records as a group would, beside the truth. It protects nothing.
 
@@ -121,9 +122,10 @@ def trial(
     DataFrames by their tables' names, or the path of a file or folder. `subject` is the column that
     names the person, and `identifier` one by which Vaults match people. `table` is a file that
     describes the tables, which are inferred without it. `mapping` says how to read the cells.
+    `policy` is "production", "study", or the file of a policy's proposal or of `genesis build`.
     """
     if not vaults:
         raise UsageError("Usage", "Give a DataFrame for each Vault, as in trial(north, south).")
     settings = json.dumps(dict(mapping)) if isinstance(mapping, Mapping) else mapping
-    named = {"subject": subject, "identifier": identifier, "table": table, "mapping": settings}
+    named = {"subject": subject, "identifier": identifier, "table": table, "mapping": settings, "policy": policy}
     return Trial(vaults, [f"--{name}={value}" for name, value in named.items() if value is not None])

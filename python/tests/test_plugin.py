@@ -94,12 +94,13 @@ def test_a_trial_fits_a_regression_and_curves() -> None:
     people = pd.DataFrame({"id": range(20_000)})
     people = people.assign(dose=people.id % 50, treated=people.id % 3 == 0, days=people.id % 41)
     people = people.assign(effect=2 * people.dose + 10 * people.treated, gone=people.id % 7 > 0)
+    study = scs.trial(people, policy="study")
     with pytest.warns(scs.ScsWarning):
-        fit = scs.trial(people).fit("linear", "SELECT subject, effect, dose, treated FROM people", label="effect")
+        fit = study.fit("linear", "SELECT subject, effect, dose, treated FROM people", label="effect")
     assert fit.without_noise
     assert fit.without_noise.table.coef.tolist() == pytest.approx([0, 2, 10], abs=0.001)
     assert 0 < abs(fit.table.coef["dose"] - 2) < 6 * fit.table.std_err["dose"] < 1
     with pytest.warns(scs.ScsWarning):
-        fit = scs.trial(people).fit("survival", "SELECT subject, days, gone FROM people", time="days", event="gone")
+        fit = study.fit("survival", "SELECT subject, days, gone FROM people", time="days", event="gone")
     assert fit.table["median"].tolist() == [pytest.approx(22, abs=2)]
     assert fit.curves.survival.is_monotonic_decreasing

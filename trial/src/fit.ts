@@ -1,6 +1,5 @@
 /** Fits a model to a trial's files as a group would, beside the same fit without noise. */
 import { randomUUID } from 'node:crypto';
-import { formatEpsilon } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { withRecordCap } from '@scs/protocol/plan';
 import { roundPlans } from '@scs/protocol/rules';
@@ -10,7 +9,6 @@ import {
   fitInProcess,
   fitQuoteOf,
   fitTerms,
-  namesBudget,
   notesOn,
   planFit,
   planLookalike,
@@ -33,31 +31,42 @@ import { Trial, TRIAL_WARNING } from './trial.ts';
 
 type TrialFitQuote = TrainingQuote | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
 
-/** The policy for production gives training no budget. Here it has that of analytics. */
-const policyForFits = (): Policy => {
-  const policy = productionPolicy();
+const LENT = 'The policy gives training no budget, so a group would refuse this fit. The trial uses that of analytics.';
+
+const withTrainingBudget = (policy: Policy): Policy => {
   const limits = policy.privacy.subjectLimitMicroRho;
-  return { ...policy, privacy: { ...policy.privacy, subjectLimitMicroRho: { ...limits, training: limits.analytics } } };
+  const subjectLimitMicroRho = { ...limits, training: limits.training || limits.analytics };
+  return { ...policy, privacy: { ...policy.privacy, subjectLimitMicroRho } };
 };
 
-/** A trial spends nothing, so its default is the most that one Task may take. Throws ScsError. */
+/** A trial has no budget to save, so it warns of two things that a group refuses. */
+const lenient = <Quote extends FitQuote>(quote: Quote, { privacy }: Policy): Quote => {
+  const { obstacle, quoteContext, warnings } = quote;
+  const lent = privacy.subjectLimitMicroRho[quoteContext.terms.usage] === 0n ? [LENT] : [];
+  if (obstacle?.code !== 'TooFewPeople') return { ...quote, warnings: [...warnings, ...lent] };
+  return {
+    ...quote,
+    obstacle: undefined,
+    warnings: [...warnings, ...lent, `A group would refuse this fit. ${obstacle.message}`],
+  };
+};
+
+/** Throws ScsError. */
 export const quoteTrialFit = async (
   records: FileRecords,
   source: SqlSource,
   options: FitOptions,
   now: Date,
+  given = productionPolicy(),
 ): Promise<TrialFitQuote> => {
   const postgres = await loadPostgres();
-  const policy = policyForFits();
+  const policy = withTrainingBudget(given);
   const renamed = renamedBy(renamingFor(source, records.catalogue, records.unnamed, postgres));
   const catalogue = renamedCatalogue(records.catalogue, renamed);
-  const budgeted = namesBudget(options)
-    ? options
-    : { ...options, epsilon: formatEpsilon(policy.privacy.maxEpsilonPerTask) };
   const today = todayOf(options.today, now);
   const joined = planLookalike(source, options, catalogue, postgres, today);
   if (joined)
-    return { ...(await quoteLookalike(new Trial(records, policy), joined, budgeted)), joined, options: budgeted };
+    return { ...lenient(await quoteLookalike(new Trial(records, policy), joined, options), given), joined, options };
   const planned = planFit(source, options, catalogue, postgres, today);
   const vaults = records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
   const [table, ...further] = planned.tables;
@@ -65,7 +74,7 @@ export const quoteTrialFit = async (
   const context = await quoteContextOf(table!, policy, fitTerms(planned, options), offers, further);
   const asked = vaults.filter(({ vault }) => context.vaults.some((one) => one.vault === vault));
   const people = asked.reduce((sum, vault) => sum + vault.people, 0);
-  return fitQuoteOf(planned, budgeted, context, catalogue, { fewest: people, most: people });
+  return lenient(await fitQuoteOf(planned, options, context, catalogue, { fewest: people, most: people }), given);
 };
 
 /** Fits with the same seed draw the same noise. Throws ScsError. */
@@ -76,7 +85,7 @@ export const trialFit = async (
 ): Promise<FitAnswer> => {
   if ('joined' in quote) {
     const seeded = { ...quote.options, seed };
-    return askLookalike(new Trial(records, policyForFits()), quote.joined, seeded);
+    return askLookalike(new Trial(records, quote.quoteContext.policy), quote.joined, seeded);
   }
   const { planned, quoteContext, plan, noise, cost, obstacle } = quote;
   if (obstacle) throw obstacle;

@@ -8,7 +8,7 @@ export { checkConsentFile, checkRecordFile } from './files/check.ts';
 export type { FileMapping } from './files/settings.ts';
 export { fileRecords, type FileOptions, type FileRecords } from './files/file-records.ts';
 export { LocalGroup, type LocalRunner, type RunnerOptions } from './local-group.ts';
-export { productionPolicy } from './policy.ts';
+export { productionPolicy, studyPolicy } from './policy.ts';
 export type { TrialRecords } from './records.ts';
 export type { LocalTerms, LocalVault } from './resolve.ts';
 export { inferFromFiles, inferFromFolders } from './infer/from-files.ts';

@@ -1,4 +1,4 @@
-/** The policy of examples/production/genesis.yaml, under which a trial answers. */
+/** The shipped policies, under which a trial answers. */
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
 import { periodLimits, type Policy } from '@scs/protocol/governance';
 
@@ -6,6 +6,7 @@ const MINUTE_MS = 60_000;
 const DELTA_EXPONENT = 6;
 const yearlyLimit = { epsilon: parseEpsilon('5'), shares: { analytics: 6000, marketing: 4000 } };
 
+/** As in examples/production/genesis.yaml. */
 export const productionPolicy = (): Policy => ({
   version: 1,
   fees: {
@@ -38,6 +39,21 @@ export const productionPolicy = (): Policy => ({
   },
   settlement: { maxTasks: 100, maxDelayMs: 10 * MINUTE_MS, maxEscrowAgeMs: 5 * MINUTE_MS },
   epoch: { lengthMs: 24 * 60 * MINUTE_MS },
-  // A trial starts no enclave.
-  enclave: { measurements: [], minimumTcb: 0n },
+  // A trial starts no enclave, but a valid policy names an image.
+  enclave: { measurements: ['0'.repeat(96)], minimumTcb: 0n },
 });
+
+/** As after the proposal examples/governance/study.yaml. */
+export const studyPolicy = (): Policy => {
+  const policy = productionPolicy();
+  const atOnce = { ...yearlyLimit, schedule: 'atOnce', shares: { analytics: 10_000 } } as const;
+  const privacy = {
+    ...policy.privacy,
+    yearlyLimit: atOnce,
+    subjectLimitMicroRho: periodLimits(atOnce, DELTA_EXPONENT),
+    actorShareBasisPoints: 10_000,
+    maxEpsilonPerTask: parseEpsilon('0.55'),
+    leastMicroRhoPerTask: 20n,
+  };
+  return { ...policy, privacy };
+};

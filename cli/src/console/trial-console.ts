@@ -1,7 +1,9 @@
 /** The console of `try`. It has the SQL screen and the dashboard, and asks a trial. */
 import { once } from 'node:events';
 import { usages } from '@scs/protocol/governance';
+import type { FitOptions } from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/core';
+import type { SqlSource } from '@scs/client/planner';
 import { quoteTrialFit, trialFit, type FileRecords, type Trial, type TrialRecords } from '@scs/trial';
 import type { Invocation } from '../shell/command.ts';
 import type { ConsoleApi } from './api.ts';
@@ -11,15 +13,14 @@ import { sqlRoutes, type RoutesOf } from './sql-routes.ts';
 
 const areFiles = (records: TrialRecords): records is FileRecords => !records.isDummy;
 
-const fitterOf = (records: TrialRecords, { now }: Invocation): SqlSources['fitter'] => {
+const fitterOf = (trial: Trial, records: TrialRecords, { now }: Invocation): SqlSources['fitter'] => {
   const files = (): FileRecords => {
     if (areFiles(records)) return records;
     throw new UsageError('Dummy data have nothing to learn from. Start the trial with --data FILE.');
   };
-  return {
-    quoteFit: (source, options) => quoteTrialFit(files(), source, options, now()),
-    fit: async (source, options) => trialFit(files(), await quoteTrialFit(files(), source, options, now())),
-  };
+  const quoteFit = async (source: SqlSource, options: FitOptions) =>
+    quoteTrialFit(files(), source, options, now(), (await trial.rules()).policy);
+  return { quoteFit, fit: async (source, options) => trialFit(files(), await quoteFit(source, options)) };
 };
 
 /** Runs until the user interrupts. */
@@ -28,7 +29,7 @@ export const runTrialConsole = (invocation: Invocation, trial: Trial, records: T
   const sources: SqlSources = {
     invocation,
     session: trial,
-    fitter: fitterOf(records, invocation),
+    fitter: fitterOf(trial, records, invocation),
     toReply: async (work) => {
       try {
         return { value: await work() };

@@ -34,6 +34,7 @@ export const TASK_HELP = `  --keys FOLDER         the submitter's key folder (or
 /** A command that reads local files as Vaults takes these. */
 export const dataOptions = {
   data: { type: 'string', multiple: true },
+  policy: { type: 'string' },
   subject: { type: 'string' },
   identifier: { type: 'string' },
   table: { type: 'string' },

@@ -9,6 +9,7 @@ import { lookupsOption } from '../sql/lookups.ts';
 import { askOptions, runsOption, sourceOption } from '../sql/options.ts';
 import { FORMATS, printAnswer } from '../sql/print.ts';
 import { openRecords } from './open.ts';
+import { policyOption } from './policy.ts';
 import { runPrompt } from './prompt.ts';
 
 /** Undefined where the user will type. */
@@ -39,11 +40,12 @@ const run = async (invocation: Invocation): Promise<void> => {
   };
   const source = await sourceOf(invocation);
   const lookups = await lookupsOption(invocation);
+  const policy = await policyOption(invocation);
   // PostgreSQL starts here while DuckDB reads in its threads. A failure shows at its first use.
   loadPostgres().catch(() => undefined);
   const opened = await openRecords(invocation, source?.text);
   using records = opened.records;
-  const trial = new Trial(records, opened.policy, now);
+  const trial = new Trial(records, policy ?? opened.policy, now);
   const answer = async (one: SqlSource) =>
     printAnswer(invocation, format, await trial.ask({ ...one, lookups }, options));
   if (source) await answer(source);

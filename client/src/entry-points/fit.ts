@@ -10,7 +10,7 @@ export { fitExplainLines, fitExplanationOf, forecastColumns, peopleNeededText } 
 export { estimateText } from '../fit/output/figures.ts';
 export { fitLines, fitTables, fitTitle, summaryLines } from '../fit/output/text.ts';
 export { fitSpecOf, planFit } from '../fit/plan-fit.ts';
-export { fitQuoteOf, fitTerms, namesBudget, type FitQuote, type TrainingQuote } from '../fit/quote.ts';
+export { fitQuoteOf, fitTerms, type FitQuote, type TrainingQuote } from '../fit/quote.ts';
 export { fitInProcess, withoutNoise } from '../fit/rounds.ts';
 export { fitOfProof } from '../fit/task-fit.ts';
 export { extentOf, termName } from '../fit/terms.ts';

@@ -3,7 +3,7 @@ export { explainLimit, explainPolicy, oddsSentence } from './explain-policy.ts';
 export { Actor, allocationsOf, decodeGenesis, encodeGenesis, Genesis, genesisDigest } from './genesis.ts';
 export { encodeGovernanceLeaf, governanceKey, type GovernanceLeaf } from './governance-leaf.ts';
 export { Registration } from './membership.ts';
-export { withSources } from './policy-change.ts';
+export { changedPolicy, withSources } from './policy-change.ts';
 export { parameters, printedValue } from './policy-parameters.ts';
 export { challengePolicy, overlapOf, Policy, usages, type Usage, retentionMs } from './policy.ts';
 export {

@@ -64,7 +64,7 @@ FROM retail.purchase GROUP BY subject`);
     await writeFile(system.at('patient.csv'), ['id,arm,months,died', ...patients(4000)].join('\n'));
     // The plugin looks for DuckDB beside itself.
     await symlink(join(import.meta.dirname, '../../../node_modules'), system.at('node_modules'));
-    await using trial = await anotherConsole('try', '--console', '--data', system.at('patient.csv'));
+    await using trial = await anotherConsole('try', '--console', '--policy=study', '--data', system.at('patient.csv'));
     const { tab } = trial;
     await go('sql', tab);
     await write('SELECT subject, arm, months, died FROM patient', tab);

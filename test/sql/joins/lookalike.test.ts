@@ -96,6 +96,7 @@ test('with --data, the same fit without noise stands beside it', async () => {
     'fit',
     'logistic',
     '--label=buys',
+    '--policy=study',
     '--identifier=email',
     text,
     ...data,

@@ -34,7 +34,7 @@ const SURVIVAL = [
 ];
 
 const fit = async (...args: string[]): Promise<string> => {
-  const { code, out, err } = await symphony(['fit', ...args, '--data', file]);
+  const { code, out, err } = await symphony(['fit', ...args, '--data', file, '--policy', 'study']);
   expect(code, err).toBe(0);
   return out;
 };
@@ -73,6 +73,9 @@ describe('on files', { timeout: 60_000 }, () => {
       expect(await fit(...SURVIVAL)).toMatch(/^1\.00 ┤[●○][^]*hazard ratio[^]*^Without noise:[^]*df 1, p <0\.001/m);
     });
 
+  test('a trial spends what a group would', async () =>
+    expect(await json(...SURVIVAL)).toMatchObject({ trial: { budget: '10%' } }));
+
   test("a group's name stays text in CSV", async () =>
     expect(await fit(...SURVIVAL, '-o', 'csv')).toMatch(/^group,time,survival,low,high,trusted,[^]*^'=placebo,0,/m));
 
@@ -84,7 +87,7 @@ describe('on files', { timeout: 60_000 }, () => {
       }));
 
   test('--explain foretells the intervals, and says when the people are too few', async () =>
-    expect(await fit('logistic', ...LOGISTIC, '--explain', '--budget', '5%')).toMatch(
+    expect(await fit('logistic', ...LOGISTIC, '--explain', '--budget', '0.4%')).toMatch(
       /needs about [\d,]+ people, and there are at most 20,000[^]*^sex\[M\] +±[\d.]+ +±0\.0(69|7)$/m,
     ));
 });

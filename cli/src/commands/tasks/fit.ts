@@ -50,17 +50,16 @@ const warn = ({ err }: Invocation, { planned, warnings }: FitQuote): void => {
 const fitFiles = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
   // Help and a group's fits must work where DuckDB is not installed.
   const { quoteTrialFit, trialFit } = await import('@scs/trial');
+  const policy = await (await import('../../try/policy.ts')).policyOption(invocation);
   using records = await (await import('../../try/open.ts')).openFiles(invocation, source.text);
-  const quote = await quoteTrialFit(records, source, options, invocation.now());
+  const quote = await quoteTrialFit(records, source, options, invocation.now(), policy);
   if (invocation.flag('explain')) return explain(invocation, format, quote);
   warn(invocation, quote);
   printFit(invocation, format, await trialFit(records, quote));
 };
 
 const fitInGroup = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
-  const ofFiles = ['subject', 'identifier', 'table', 'encoding', 'sheet', 'mapping'].find(
-    (name) => invocation.text(name) ?? invocation.texts(name)[0],
-  );
+  const ofFiles = Object.keys(dataOptions).find((name) => invocation.text(name) ?? invocation.texts(name)[0]);
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
   if (invocation.flag('explain')) {
     const session = new Session(invocation, { offline: isOffline(invocation) });
@@ -102,12 +101,13 @@ lookalike model without intervals, for the usage training.
   -f, --file FILE       the statement; - reads standard input
 ${LOOKUP_HELP}
   --explain             pay nothing: show price, budget, the people needed and the expected intervals
-  --budget PERCENT      spend this share of your budget (default ${DEFAULT_BUDGET_PERCENT}%; with --data, the most that one Task may)
+  --budget PERCENT      spend this share of your budget (default ${DEFAULT_BUDGET_PERCENT}%)
   --epsilon E           in place of --budget: epsilon of all rounds together in each Vault
   --fresh               fit anew, although this fit is stored
   --usage USAGE         what people must have consented to: analytics (default), or training, which trees need
   -o, --output FORMAT   text, json, csv, onnx, or model: the file that an audience scores with
   --data PATH           fit to files on this machine, beside the fit without noise; one Vault, repeatable
+  --policy POLICY       with --data: production (default), study, or a file, as for try
   --subject COLUMN      with --data: the column that names the person (default: guessed)
   --identifier COLUMN   with --data: the column by which people are matched across Vaults
   --table FILE          with --data: a description of the tables, in place of the inferred one

@@ -11,10 +11,10 @@ export const tryCommand: CliCommand = {
 kubectl symphony try --data FOLDER [--console]
 kubectl symphony try [--table FILE] "SELECT ..."
 
-Answers on this machine as a group would under the policy for production, and shows the truth beside each number. It needs no
-cluster and no keys, changes no file, keeps no copy, and protects nothing. Without a statement it opens a prompt.
+Answers on this machine as a group would, and shows the truth beside each number. It needs no cluster and no keys,
+changes no file, keeps no copy, and protects nothing. Without a statement it opens a prompt.
 Without --data it makes up dummy rows, for the tables of --table or else of your group.
-A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of a quarter's budget.
+A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.
 
   --data PATH           one Vault: a file of CSV, Parquet, JSON Lines or Excel, or a folder with one for each table; repeatable
   --subject COLUMN      the column that names the person, also as TABLE.COLUMN (default: guessed)
@@ -23,6 +23,7 @@ A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most 
 ${MAPPING_HELP}
   -f, --file FILE       statements, separated by semicolons; - reads standard input
 ${LOOKUP_HELP}
+  --policy POLICY       production (default), study, or the file of a policy's proposal or of genesis build
   --runs N              answer N times, and show each number's typical error and how often its interval held the truth
   --within ERROR        spend what this takes: 2% of a typical cell, or ±100 for counts and sums; --budget is then the limit
 ${QUESTIONS_HELP}

@@ -1,0 +1,29 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { policyOption } from './policy.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'scs-policy-test-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const privacyUnder = async (name: string) => (await policyOption({ text: () => name }))!.privacy;
+
+test.each([
+  ['production', 'production/genesis.yaml'],
+  ['study', 'governance/study.yaml'],
+])('the policy %s is that of examples/%s', async (name, file) =>
+  expect(await privacyUnder(name)).toEqual(await privacyUnder(join(import.meta.dirname, '../../../examples', file))),
+);
+
+test('a misspelt name gets the choices', () => expect(privacyUnder('studdy')).rejects.toThrow('production, study, or'));
+
+test.each([
+  ['id,age', 'holds no policy'],
+  ['{ kind: policy, set: { privacy.yearlyLimit.epsilom: 2 } }', 'the nearest is privacy.yearlyLimit.epsilon'],
+  ['{ kind: policy, set: { privacy.yearlyLimit.epsilon: 50 } }', 'the ceiling is epsilon 10'],
+  ['policy: { privacy: {} }', 'maxEpsilonPerTask'],
+])('%s is refused', async (text, message) => {
+  writeFileSync(join(folder, 'policy.yaml'), text);
+  await expect(privacyUnder(join(folder, 'policy.yaml'))).rejects.toThrow(message);
+});

@@ -1,0 +1,36 @@
+/** Reads `--policy`: the name of a shipped policy, a proposal, or the config file of a genesis. */
+import * as z from 'zod';
+import { ceilingProblem, Change, changedPolicy, type Policy } from '@scs/protocol/governance';
+import { parseYamlWithSchema, readText, ScsError, UsageError } from '@scs/client/core';
+import { productionPolicy, studyPolicy } from '@scs/trial';
+import type { Invocation } from '../shell/command.ts';
+
+const CHOICES = "--policy takes production, study, or the file of a policy's proposal or of genesis build.";
+
+/** A proposal changes the policy for production. A text says why the file gives no policy. */
+const policyInFile = async (file: string): Promise<Policy | string> => {
+  const text = await readText(file, 'YAML').catch((cause: unknown) => {
+    throw cause instanceof ScsError ? new UsageError(`${cause.message} ${CHOICES}`) : cause;
+  });
+  const read = <S extends z.ZodType>(schema: S) => parseYamlWithSchema(schema, text, file, 'PolicyInvalid');
+  const { kind, policy } = read(z.looseObject({}).catch({}));
+  if (kind === 'policy') return changedPolicy(productionPolicy(), read(Change.options[0]));
+  if (policy === undefined) throw new UsageError(`${file} holds no policy. ${CHOICES}`);
+  const { GenesisConfig } = await import('../genesis/config.ts');
+  const { privacyOf } = await import('../genesis/build.ts');
+  const { fees, privacy } = GenesisConfig.shape.policy.shape;
+  const given = read(z.object({ policy: z.object({ fees: fees.exactOptional(), privacy }) })).policy;
+  return { ...productionPolicy(), ...given, privacy: privacyOf(given.privacy) };
+};
+
+/** Throws ScsError, also for a limit that the masters would refuse. */
+export const policyOption = async ({ text }: Pick<Invocation, 'text'>): Promise<Policy | undefined> => {
+  const name = text('policy');
+  if (name === undefined) return undefined;
+  if (name === 'production') return productionPolicy();
+  if (name === 'study') return studyPolicy();
+  const policy = await policyInFile(name);
+  const checked = typeof policy === 'string' ? policy : (ceilingProblem(policy) ?? policy);
+  if (typeof checked === 'string') throw new ScsError('PolicyInvalid', `${name}: ${checked}.`);
+  return checked;
+};
