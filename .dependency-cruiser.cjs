@@ -36,6 +36,14 @@ const planner = '^client/src/sql/planner/';
 const pure = { path: '^protocol/src/', pathNot: tests };
 /** Where the protocol may use node:crypto (ADR 0002): hashing, signatures, certificates, keyed noise. */
 const cryptography = '^protocol/src/(core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts$';
+/** These files serve every kind of Task, and hand `spec.query` to its own folder. */
+const usersOfSpecQuery = [
+  '^protocol/src/rules/(index|classes/query)\\.ts$',
+  '^executor/src/jobs\\.ts$',
+  '^client/src/(session|entry-points/query)\\.ts$',
+  '^cli/src/(commands/tasks/result|task/(expected-error|resolve-task|task-summary))\\.ts$',
+  '^cli/src/console/(console|result-view|result-series)\\.ts$',
+];
 
 module.exports = {
   forbidden: [
@@ -122,6 +130,13 @@ module.exports = {
       severity: 'error',
       from: { path: '^cli/', pathNot: '^cli/src/serve/engine/' },
       to: { path: '^client/src/sql/syntax-tree\\.ts$' },
+    },
+    {
+      name: 'spec-query-gets-no-new-user',
+      comment: '`spec.query` is the older way to ask. New features build on SQL.',
+      severity: 'error',
+      from: { pathNot: [tests, '/spec-query/', ...usersOfSpecQuery] },
+      to: { path: '/spec-query/|^client/src/entry-points/query\\.ts$' },
     },
     {
       name: 'runtime-stands-alone',

@@ -5,9 +5,9 @@
  */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { buildLibrary } from './build-library.ts';
-import { bundleProgram, type Bundle } from './bundle.ts';
-import { OLDEST_NODE } from './older-node-prelude.ts';
+import { buildLibrary } from './bundler/build-library.ts';
+import { bundleProgram, type Bundle } from './bundler/bundle.ts';
+import { OLDEST_NODE } from './bundler/older-node-prelude.ts';
 
 const VERSION_CHECK = `if (!process.getBuiltinModule) {
   process.stderr.write('kubectl symphony needs Node ${OLDEST_NODE}, 22.3 or later; this is ' + process.version + '.\\n');

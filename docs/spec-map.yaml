@@ -159,7 +159,7 @@ T1:
     or a program may select an audience, and a program may leave features for later tasks. Both stay
     in each Vault until they expire.
   code:
-    - protocol/src/rules/resolution/query-plan.ts#resolveQuery
+    - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
     - protocol/src/rules/resolution/compute-plan.ts#resolveCompute
     - vault/src/receipts/receipts.ts#Receipts
     - vault/src/store/snapshots/features.ts#addFeatureValues
@@ -228,7 +228,7 @@ T6:
     - protocol/src/core/rejection.ts#explain
   test:
     - protocol/src/rules/admission/admission.test.ts
-    - protocol/src/rules/resolution/query-plan.test.ts
+    - protocol/src/rules/spec-query/query-plan.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
 T7:
   says: >-
@@ -331,7 +331,7 @@ S2:
     - protocol/src/sql/granularity.ts#checkCuts
   test:
     - protocol/src/rules/resolution/derivation.test.ts
-    - protocol/src/rules/resolution/query-plan.test.ts
+    - protocol/src/rules/spec-query/query-plan.test.ts
     - executor/src/scan/hash-groups.test.ts
     - protocol/src/sql/check.test.ts
 S3:
@@ -343,7 +343,7 @@ S3:
     - vault/src/import/local-attributes.ts#localAttributes
     - protocol/src/rules/governance/catalogue-versions.ts#changeCatalogue
     - protocol/src/rules/members/own-attributes.ts#updateOwnAttributes
-    - protocol/src/rules/resolution/query-plan.ts#resolveQuery
+    - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
     - vault/src/tasks/task-checks.ts#taskRefusal
   test:
     - vault/src/import/local-attributes.test.ts
@@ -360,14 +360,14 @@ S4:
     it. An attribute of another concrete domain needs a derivation that governance has approved.
     A report reads several tables of one Vault only if governance lets them go together.
   code:
-    - protocol/src/rules/resolution/query-plan.ts#resolveQuery
+    - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
     - protocol/src/catalogue/catalogue.ts#lineageOf
     - protocol/src/catalogue/catalogue-change.ts#applyCatalogueChanges
     - vault/src/store/database/schema.ts#columnsOf
     - vault/src/store/snapshots/read-set.ts#readSetRowsSql
   test:
     - protocol/src/rules/resolution/several-tables.test.ts
-    - protocol/src/rules/resolution/query-plan.test.ts
+    - protocol/src/rules/spec-query/query-plan.test.ts
     - protocol/src/rules/resolution/cross-domain.test.ts
     - vault/src/store/database/schema.test.ts
     - vault/src/store/snapshots/cross-domain.test.ts
@@ -379,11 +379,11 @@ S5:
     the policy's minimum, times the number of Vaults that may hold one person. A task whose cells
     are suppressed pays and spends like any other.
   code:
-    - protocol/src/rules/resolution/query-plan.ts#resolveQuery
+    - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
     - enclave-sidecar/src/aggregator/combine.ts#isSuppressed
     - protocol/src/sql/mechanism.ts#suppressCells
   test:
-    - protocol/src/rules/resolution/query-plan.test.ts
+    - protocol/src/rules/spec-query/query-plan.test.ts
     - enclave-sidecar/src/aggregator/combine.test.ts
     - protocol/src/sql/mechanism.test.ts
 S6:
@@ -394,7 +394,7 @@ S6:
     A SQL report's signed terms hold a typed plan, which masters and Vaults check against the
     catalogue.
   code:
-    - protocol/src/rules/resolution/query-plan.ts#resolveQuery
+    - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
     - protocol/src/rules/governance/catalogue-versions.ts#catalogueOf
     - protocol/src/plan/plan.ts#planDigest
     - protocol/src/rules/resolution/sql-plan.ts#resolveSql
@@ -409,10 +409,10 @@ S7:
     superseded attribute are refused with the name of its successor, while tasks admitted earlier go
     on.
   code:
-    - protocol/src/rules/resolution/query-plan.ts#resolveQuery
+    - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
     - protocol/src/catalogue/catalogue-change.ts#applyCatalogueChanges
   test:
-    - protocol/src/rules/resolution/query-plan.test.ts
+    - protocol/src/rules/spec-query/query-plan.test.ts
     - protocol/src/rules/governance/catalogue-versions.test.ts
 S8:
   says: >-
@@ -425,7 +425,7 @@ S8:
     - executor/src/kernel/query-cells.ts#addQuery
     - protocol/src/sql/check.ts#checkPlan
   test:
-    - protocol/src/rules/resolution/query-plan.test.ts
+    - protocol/src/rules/spec-query/query-plan.test.ts
     - executor/src/run-plan.test.ts
     - protocol/src/sql/check.test.ts
 

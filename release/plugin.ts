@@ -1,8 +1,8 @@
 /** The plugin with its console, and the library, as an npm package. DuckDB is optional. */
-import { libraryFiles, libraryManifest } from '../cli/build-library.ts';
+import { libraryFiles, libraryManifest } from '../cli/bundler/build-library.ts';
 import { bundlePlugin, shebangFor } from '../cli/build.ts';
 import cli from '../cli/package.json' with { type: 'json' };
-import { pageInputs } from '../cli/page-files.ts';
+import { pageInputs } from '../cli/bundler/page-files.ts';
 import { bundledPackages, legalFiles, npmComponent } from '../images/components.ts';
 import { json, textEntry, version, writeArtefact, type Artefact } from './artefact.ts';
 

@@ -2,7 +2,7 @@ import { createRequire } from 'node:module';
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { build as bundle, type Plugin } from 'esbuild';
-import { leanBundle } from '../../cli/lean-bundle.ts';
+import { leanBundle } from '../../cli/bundler/lean-bundle.ts';
 import { bundledPackages, legalFiles } from '../components.ts';
 import { runtimeFiles } from '../system.ts';
 import { type Architecture, type Image, storeImage, storeLayer } from './oci.ts';

@@ -2,7 +2,7 @@
  * Tests the plugin's money commands against the real contracts in the Move VM (rules K2-K9, G3):
  * their output, dry runs, and the advice of each error.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
@@ -26,6 +26,7 @@ import { symphony, type CliRun } from '../../cli/src/testing/cli.ts';
 import { advanceTime, startDevnet, type TestDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../contracts/publish.ts';
 import { contractGenesisOf } from '../../contracts/set-up.ts';
+import { gas, hash, jsonOf, refused, some, when, type Json } from './plugin/money-output.ts';
 
 let devnet: TestDevnet;
 let folder: string;
@@ -73,21 +74,6 @@ const as =
     symphony([args[0]!, '--chain-url', `${devnet.url}/v1`, ...args.slice(1)], {
       environment: { SCS_GENESIS: join(folder, 'genesis.bin'), SCS_KEYS: join(folder, name), ...environment },
     });
-type Json = Record<string, unknown>;
-const jsonOf = async (ran: Promise<CliRun>): Promise<Json> => {
-  const { code, out, err } = await ran;
-  expect([code, err]).toEqual([0, '']);
-  return JSON.parse(out) as Json;
-};
-const refused = async (ran: Promise<CliRun>): Promise<string> => {
-  const { code, out, err } = await ran;
-  expect([code, out]).toEqual([1, '']);
-  return err;
-};
-const some = expect.stringMatching(/^\d+(\.\d+)?$/) as string;
-const hash = expect.stringMatching(/^0x[0-9a-f]{64}$/) as string;
-const when = expect.stringMatching(/^20\d\d-\d\d-\d\dT[0-9:.]+Z$/) as string;
-const gas = { units: some, price: some, fee: some };
 
 describe('account', () => {
   test("with the contracts' address, the chain alone is enough", async () => {
@@ -502,23 +488,4 @@ describe('supply', () => {
     expect([code, err]).toEqual([1, '1 of 6 checks failed: genesis. (SupplyInconsistent)']);
     expect(out).toMatch(/^FAIL +genesis/m);
   });
-});
-
-test('the help of each command names its options', async () => {
-  for (const word of [
-    'account',
-    'deposit',
-    'fund',
-    'withdraw',
-    'stake',
-    'unstake',
-    'rewards',
-    'claim',
-    'settlement',
-    'supply',
-  ]) {
-    const { code, out } = await as('roastery')(word, '--help');
-    expect([code, out.includes('--chain-url'), out.includes('-o, --output')]).toEqual([0, true, true]);
-  }
-  expect(readFileSync(join(import.meta.dirname, '../../docs/guides/money.md'), 'utf8')).toContain('`supply`');
 });

@@ -16,7 +16,7 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { certifiedLeaf } from '@scs/protocol/testing/log.ts';
 import { notFound, testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
-import { pageFiles } from '../../page-files.ts';
+import { pageFiles } from '../../bundler/page-files.ts';
 import { symphony } from '../testing/cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-console-test-'));

@@ -1,23 +1,14 @@
 /** Predicts a question's price and noise, and how often the budget allows it. */
-import { formatSym, parseSym } from '@scs/protocol/core';
 import { domainsRead } from '@scs/protocol/plan';
-import { deltaText, personText, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { availabilityOf, quorumOfAll, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
 import { vaultRequirementsOf, budgetFrom } from '../task/cluster-state.ts';
 import { resolveTask, withAvailability, type ResolvedTask } from '../task/resolve-task.ts';
 import type { BudgetView, QuestionEstimate } from './api.ts';
 import { returnOf } from './budget-view.ts';
+import { lossView, priceText } from './cost-view.ts';
 import type { ConsoleGroupView } from './in-force.ts';
 
-export const lossView = (loss: PrivacyLoss, vaults: number): QuestionEstimate['privacyLoss'] => ({
-  figure: `epsilon ${loss.epsilon}`,
-  meaning: `at delta ${deltaText(loss.delta)}, for ${personText(loss, vaults)}`,
-});
-
-/** A quote is rounded up to this. The task is charged the exact price. */
-const CENT = parseSym('0.01');
-export const priceText = (amount: bigint): string => formatSym(((amount + CENT - 1n) / CENT) * CENT);
 const noiseOf = ({ expected, forecast }: ResolvedTask): QuestionEstimate['noise'] =>
   forecast
     ? [

@@ -29,7 +29,7 @@ export const showPage = async (sources: SqlSources, options: PageOptions): Promi
   );
   // Only the page is imported dynamically. esbuild wraps every module that a dynamic import
   // reaches, which slows the start of every command.
-  const { pageFiles } = await import('../../page-files.ts');
+  const { pageFiles } = await import('../../bundler/page-files.ts');
   const files = new Map(await pageFiles());
   if (page !== undefined) files.set('index.html', files.get(page) ?? '');
   const { link, close } = await serve({ port, files, routes: new Map(replying), onDefect: defectPrinter(invocation) });

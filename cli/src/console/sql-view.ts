@@ -27,7 +27,7 @@ import {
   type ShownTable,
 } from '@scs/client/sql';
 import type { AnswerRow, AnswerValue, AnswerView, JoinStarterView, SqlEstimate, TableView, Unit } from './api-sql.ts';
-import { lossView, priceText } from './question-estimate.ts';
+import { lossView, priceText } from './cost-view.ts';
 
 const CURRENCIES = [
   ['$', /\b(dollars?|USD)\b/i],

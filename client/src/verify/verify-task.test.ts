@@ -1,5 +1,4 @@
 /** Each check of `verify` must fail when one byte of its input changes. */
-import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { OwnAttribute } from '@scs/protocol/catalogue';
 import { decodeCanonical, encodeCanonical, fromHex, sign, type CertifiedLeaf } from '@scs/protocol/core';
@@ -9,13 +8,11 @@ import type { Task } from '@scs/protocol/resources';
 import { aCatalogue, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { computing } from '@scs/protocol/testing/compute.ts';
 import { masterKey, testKey } from '@scs/protocol/testing/keys.ts';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { decodeBundle, type ProofFiles } from '../result/bundle.ts';
-import { ScsError } from '../errors.ts';
-import { openResult } from '../result/open-result.ts';
+import type { ProofFiles } from '../result/bundle.ts';
 import { settledTask, type SettledTask } from '../testing/settled-task.ts';
-import { failedChecks, type ProofCheck } from './check.ts';
-import type { ResultOpening, VerifyInput } from './context.ts';
+import { failing, inputOf, namesOf } from '../testing/verify-input.ts';
+import { failedChecks } from './check.ts';
+import type { VerifyInput } from './context.ts';
 import { verifyTask } from './verify-task.ts';
 
 let settled: SettledTask;
@@ -24,24 +21,6 @@ beforeAll(async () => {
   settled = await settledTask();
   good = await inputOf(settled);
 });
-
-const openingOf = async (files: ProofFiles, { resultKey, record }: SettledTask): Promise<ResultOpening> => {
-  try {
-    return { kind: 'opened', result: await openResult(files['result.sealed']!, resultKey.seed, record.envelope!) };
-  } catch (cause) {
-    if (cause instanceof ScsError) return { kind: 'failed', problem: cause.message };
-    throw cause;
-  }
-};
-const inputOf = async (of: SettledTask, files: ProofFiles = of.files): Promise<VerifyInput> => ({
-  task: of.task,
-  genesis: of.genesis,
-  bundle: decodeBundle(files),
-  opening: await openingOf(files, of),
-  chain: of.chain,
-});
-const namesOf = (checks: readonly ProofCheck[]): string[] => checks.map((c) => c.name);
-const failing = (input: VerifyInput): string[] => namesOf(failedChecks(verifyTask(input)));
 
 test('S6: resolved by a later catalogue: the proof brings it, and its digest is the version', async () => {
   const later = await settledTask({
@@ -407,115 +386,4 @@ describe('what is inside the seal', () => {
     });
     expect(failing(await inputOf(lie))).toEqual(['numbers']);
   });
-});
-
-describe('hostile bytes', () => {
-  const names = [
-    'evidence.json',
-    'envelope.leaf',
-    'task.leaf',
-    'batch.leaf',
-    'settlement.json',
-    'result.sealed',
-  ] as const;
-  const judged = async (bytes: ProofFiles): Promise<'refused' | readonly string[]> => {
-    try {
-      return failing(await inputOf(settled, bytes));
-    } catch (cause) {
-      if (cause instanceof ScsError) return 'refused';
-      throw cause;
-    }
-  };
-  if (LONG_RUN)
-    test('any single bit, anywhere in the proof: refused, or some line fails', () =>
-      fc.assert(
-        fc.asyncProperty(fc.constantFrom(...names), fc.nat(), fc.nat(7), async (name, at, bit) => {
-          const bytes = Uint8Array.from(settled.files[name]!);
-          bytes[at % bytes.length]! ^= 1 << bit;
-          expect(await judged({ ...settled.files, [name]: bytes })).not.toEqual([]);
-        }),
-        { numRuns: 300 },
-      ));
-  test('any file cut anywhere is refused, or some line fails', () =>
-    fc.assert(
-      fc.asyncProperty(
-        fc.constantFrom(...names),
-        fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true }),
-        async (name, part) => {
-          const whole = settled.files[name]!;
-          expect(
-            await judged({ ...settled.files, [name]: whole.subarray(0, Math.floor(whole.length * part)) }),
-          ).not.toEqual([]);
-        },
-      ),
-      { numRuns: 60 },
-    ));
-  const anyCanonical = fc.letrec((tie) => ({
-    value: fc.oneof(
-      fc.string(),
-      fc.integer(),
-      fc.bigInt(),
-      fc.boolean(),
-      fc.constant(null),
-      fc.array(tie('value'), { maxLength: 3 }),
-      tie('object'),
-    ),
-    object: fc.dictionary(
-      fc.oneof(
-        fc.constantFrom(
-          'key',
-          'value',
-          'siblings',
-          'certificate',
-          'head',
-          'votes',
-          'index',
-          'count',
-          'path',
-          '__proto__',
-        ),
-        fc.string(),
-      ),
-      tie('value'),
-      { maxKeys: 5 },
-    ),
-  })).value;
-  test('anything at all in any file: only ScsError comes out', () =>
-    fc.assert(
-      fc.asyncProperty(
-        fc.constantFrom(...names),
-        fc.oneof(
-          fc.uint8Array({ maxLength: 200 }),
-          anyCanonical.map((value) => encodeCanonical(value)),
-        ),
-        async (name, bytes) => {
-          expect(await judged({ ...settled.files, [name]: bytes })).not.toEqual([]);
-        },
-      ),
-      { numRuns: 200 },
-    ));
-  test('anything at all in place of the record: lines fail, none throws', () =>
-    fc.assert(
-      fc.asyncProperty(anyCanonical, async (value) => {
-        const input = await changedLeaf('task.leaf', (found) => ({
-          ...found,
-          value: Buffer.from(encodeCanonical(value)).toString('hex'),
-        }));
-        expect(failing(input)).toEqual(expect.arrayContaining(['task-record', 'history', 'projection']));
-      }),
-      { numRuns: 100 },
-    ));
-  test('a file over a MiB, or nested without end, is refused', async () => {
-    expect(await judged({ ...settled.files, 'evidence.json': new Uint8Array(1024 * 1024 + 1) })).toBe('refused');
-    expect(
-      await judged({ ...settled.files, 'task.leaf': Buffer.from('['.repeat(100_000) + ']'.repeat(100_000)) }),
-    ).toBe('refused');
-  });
-  test.each(['result.sealed', 'evidence.json', 'envelope.leaf', 'task.leaf'])(
-    'without %s the bundle is refused',
-    (name) => {
-      const { [name]: _gone, ...rest } = settled.files;
-      expect(() => decodeBundle(rest)).toThrow(`lacks ${name}`);
-    },
-  );
 });

@@ -84,7 +84,7 @@ export { asCertified, bandSubjects, costRejection, loadRejection, withPriceFacto
 export { itemFeature } from './resolution/model-plan.ts';
 export type { ColumnRead } from './resolution/outcome.ts';
 export { resolveTerms } from './resolution/plan-of-terms.ts';
-export { resolveQuery } from './resolution/query-plan.ts';
+export { resolveQuery } from './spec-query/query-plan.ts';
 export { sharedNoiseProblem } from './resolution/shared-noise.ts';
 export { checkResultSize } from './resolution/sql-plan.ts';
 export { singleVaultMessage } from './resolution/vault-selection.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect, ScsError, type ConnectOptions, type Estimate } from '@scs/client';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { buildLibrary } from '../../../cli/build-library.ts';
+import { buildLibrary } from '../../../cli/bundler/build-library.ts';
 import { run } from '../../../scripts/host/run.ts';
 import type { ConsoleSystem } from '../console/system.ts';
 

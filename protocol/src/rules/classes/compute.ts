@@ -4,7 +4,7 @@ import { termsOf } from '../../task/authorization.ts';
 import { epsilonPrice, fuelPrice, vaultsPrice } from '../admission/fees.ts';
 import { codeProblem } from '../admission/modules.ts';
 import { resolveAudience, resolveCompute } from '../resolution/compute-plan.ts';
-import { semanticsOf } from '../resolution/query-plan.ts';
+import { semanticsOf } from '../resolution/semantics.ts';
 import { audienceProblem, computeProblem } from './compute-spec.ts';
 import { predicatesProblem, submittedRoundProblem } from './shared-checks.ts';
 import type { TaskClassRules } from './task-class.ts';

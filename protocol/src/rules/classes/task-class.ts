@@ -6,7 +6,7 @@ import type { Policy } from '../../governance/policy.ts';
 import type { Predicate, TaskSpec } from '../../resources/task.ts';
 import type { Price, PricedPlan, PricedVault } from '../admission/fees.ts';
 import type { Resolved } from '../resolution/outcome.ts';
-import type { Resolution } from '../resolution/query-plan.ts';
+import type { Resolution } from '../resolution/semantics.ts';
 
 export interface ResolutionInputs {
   readonly catalogue: Catalogue;

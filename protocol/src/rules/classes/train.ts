@@ -7,7 +7,7 @@ import { termsOf } from '../../task/authorization.ts';
 import { MAX_PARENT_NAME } from '../../task/rounds.ts';
 import { ceilDiv, epsilonPrice, fuelPrice, totalOf, vaultsPrice } from '../admission/fees.ts';
 import { codeProblem } from '../admission/modules.ts';
-import { semanticsOf } from '../resolution/query-plan.ts';
+import { semanticsOf } from '../resolution/semantics.ts';
 import { roundPlans } from '../resolution/round-plans.ts';
 import { resolveTrain } from '../resolution/train-plan.ts';
 import { predicatesProblem, submittedRoundProblem } from './shared-checks.ts';

@@ -8,7 +8,7 @@ import { aProposal, aVote, enact } from '../../testing/proposals.ts';
 import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { World } from '../../testing/world.ts';
 import { predicateOf } from '../resolution/derivation.ts';
-import { derive, semanticsOf } from '../resolution/query-plan.ts';
+import { derive, semanticsOf } from '../resolution/semantics.ts';
 import { catalogueInForce, catalogueOf } from './catalogue-versions.ts';
 
 const setTable = (...columns: ColumnDefinition[]): CatalogueChange => ({

@@ -7,7 +7,7 @@ import type { JoinedVault } from '../../plan/join.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { TaskSpec, TaskTerms } from '../../resources/task.ts';
 import { refused, resolved, type Resolved } from '../resolution/outcome.ts';
-import type { Resolution } from '../resolution/query-plan.ts';
+import type { Resolution } from '../resolution/semantics.ts';
 
 /** The part of a typed plan that says what it joins. */
 export interface JoinedSides {

@@ -14,7 +14,7 @@ import { aCatalogue, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
-import { resolveQuery } from '../resolution/query-plan.ts';
+import { resolveQuery } from '../spec-query/query-plan.ts';
 
 const [ours, theirs] = vaultNames as [string, string, string];
 const kind = (more: object = {}): OwnAttribute =>

@@ -30,7 +30,7 @@ import {
   resolveWhere,
   type Resolution,
   type Semantics,
-} from './query-plan.ts';
+} from './semantics.ts';
 import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
 import { resolveRows, type Checking } from './sql-plan.ts';
 

@@ -18,7 +18,7 @@ import { aTask } from '../../testing/task.ts';
 import { moveToVersion } from '../../testing/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { odometerOf } from '../budget/odometer.ts';
-import { resolveQuery } from './query-plan.ts';
+import { resolveQuery } from '../spec-query/query-plan.ts';
 
 const [HOME, OTHER] = ['retail.purchase', 'bank.account'];
 const income: QueryAttribute = {

@@ -12,7 +12,7 @@ import type { Predicate, Query } from '../../resources/task.ts';
 import { semanticHashKey } from '../../catalogue/semantic-hash.ts';
 import { aCatalogue, aPolicy } from '../../testing/genesis.ts';
 import { aTask } from '../../testing/task.ts';
-import { resolveQuery } from './query-plan.ts';
+import { resolveQuery } from '../spec-query/query-plan.ts';
 
 const domain = 'retail.purchase';
 const canonical = (name: string, type: CanonicalAttribute['type'], directlyQueryable = false): CanonicalAttribute => ({

@@ -5,7 +5,7 @@ import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { TaskSpec } from '../../resources/task.ts';
 import { refused, type Resolved } from './outcome.ts';
-import type { Resolution } from './query-plan.ts';
+import type { Resolution } from './semantics.ts';
 import { rulesOfClass, sectionProblem } from '../classes/task-classes.ts';
 
 /**

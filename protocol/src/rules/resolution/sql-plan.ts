@@ -23,7 +23,7 @@ import { withSources, type ResolvedSql } from '../../sql/sources.ts';
 import { columnOf, tablesOf, type Table } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
 import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
-import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './query-plan.ts';
+import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './semantics.ts';
 import { checkTextEdits } from '../legacy/plan-words.ts';
 
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */

@@ -10,7 +10,7 @@ import type { TaskTerms } from '../../resources/task.ts';
 import type { TrainingRound, Train } from '../../resources/train.ts';
 import { computePlan, resolveModule, resolveRecords, featureResolverOf } from './compute-plan.ts';
 import { fitTraining } from './fit-plan.ts';
-import type { Resolution, Semantics } from './query-plan.ts';
+import type { Resolution, Semantics } from './semantics.ts';
 import { refused, resolved, type Resolved } from './outcome.ts';
 import { roundOutputs, roundPlans } from './round-plans.ts';
 import { resolveRows, type Checking } from './sql-plan.ts';

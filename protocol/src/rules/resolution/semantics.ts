@@ -1,9 +1,8 @@
 /**
- * Resolves a query over query attributes into a plan in canonical terms (rules S2 to S8). This is a
- * pure function of terms, catalogue, policy and epoch. The plan's digest depends neither on the
- * catalogue's order nor on the order of predicates.
+ * Resolves attributes and conditions into canonical terms, for tasks of every class (rules S1 to
+ * S7). The result is a pure function of terms, catalogue, policy and epoch. A plan's digest depends
+ * neither on the catalogue's order nor on the order of predicates.
  */
-import { parseEpsilon } from '../../core/amounts.ts';
 import {
   lineageOf,
   semanticVersion,
@@ -14,7 +13,6 @@ import {
 import { queryAttributeOf } from '../../catalogue/lookup.ts';
 import { hex } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
-import { rhoOfParts } from '../../plan/output-noise.ts';
 import {
   deriveOwnAttribute,
   ownName,
@@ -22,14 +20,13 @@ import {
   stateIn,
   type OwnAttributesOf,
 } from '../../catalogue/own-attributes.ts';
-import { domainsRead, type Plan, type PlanMeasure } from '../../plan/plan.ts';
+import { domainsRead, type Plan } from '../../plan/plan.ts';
 import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { Predicate, Query, TaskTerms } from '../../resources/task.ts';
 import { domainNamed, isWithoutPeople } from '../../catalogue/links.ts';
 import { semanticHashKey } from '../../catalogue/semantic-hash.ts';
-import { directPredicateOf, groupOf, predicateOf, type HashKeyOf } from './derivation.ts';
-import { measureOf, measuresRejection } from './measures.ts';
+import { directPredicateOf, predicateOf, type HashKeyOf } from './derivation.ts';
 import { nearestName } from '../../core/nearest-name.ts';
 import { all, refused, resolved, type ColumnRead, type Derived, type Resolved } from './outcome.ts';
 
@@ -219,30 +216,7 @@ export const resolveWhere = (
   return where.ok ? resolved({ where: where.value.toSorted(byColumn), used: used.value.flat() }) : where;
 };
 
-const resolveMeasures = (
-  semantics: Semantics,
-  { domain, measures = [] }: Query,
-): Resolved<{ measures: readonly PlanMeasure[]; used: readonly Derived[] }> => {
-  const used = all(measures.map(({ attribute }) => derive(semantics, domain, attribute)));
-  if (!used.ok) return used;
-  const found = all(measures.map((measure, i) => measureOf(used.value[i]!, measure)));
-  return found.ok ? resolved({ measures: found.value, used: used.value }) : found;
-};
-
 export const ALL: Plan['group'] = { cells: [{ label: 'all' }] };
-const resolveGroup = (
-  semantics: Semantics,
-  query: Query,
-): Resolved<{ group: Plan['group']; used: readonly Derived[] }> => {
-  if (query.groupBy === undefined) return resolved({ group: ALL, used: [] });
-  const derived = derive(semantics, query.domain, query.groupBy);
-  if (!derived.ok) return derived;
-  const { attribute } = derived.value;
-  const group = attribute
-    ? groupOf(attribute)
-    : refused<Plan['group']>({ code: 'NotGroupable', attribute: query.groupBy });
-  return group.ok ? resolved({ group: group.value, used: [derived.value] }) : group;
-};
 
 /** Lists the columns that the Vault must fetch from other domains' records (rule S4). */
 const crossedBy = (used: readonly Derived[]): NonNullable<Plan['crossed']> => {
@@ -313,43 +287,4 @@ export const resolutionOf = (
     overlapBound: overlapOf(policy, largestBound(catalogue, domainsRead({ ...asked, crossed }))),
   };
   return resolved({ plan, warnings: warningsOf(used), reads: readsOf(used) });
-};
-
-/**
- * Resolves a query that has passed `specProblem`. `epoch` is the epoch of admission, and `own`
- * returns the Vaults' own attributes. A subject counts in at most `cellsPerSubject` cells, one by
- * default; the slice keeps the first ones (rule S8).
- */
-export const resolveQuery = (
-  terms: TaskTerms,
-  catalogue: Catalogue,
-  policy: Policy,
-  epoch: number,
-  own: OwnAttributesOf = () => undefined,
-): Resolved<Resolution> => {
-  const query = terms.query!;
-  const semantics = semanticsOf(catalogue, epoch, own);
-  const where = resolveWhere(semantics, query);
-  if (!where.ok) return where;
-  const group = resolveGroup(semantics, query);
-  if (!group.ok) return group;
-  const measured = resolveMeasures(semantics, query);
-  if (!measured.ok) return measured;
-  const measures = [...measured.value.measures];
-  const budget = { epsilon: parseEpsilon(terms.privacy.epsilon), ...(measures.length > 0 && { measures }) };
-  const used = [...where.value.used, ...group.value.used, ...measured.value.used];
-  const resolution = resolutionOf(terms, semantics, policy, used, {
-    domain: query.domain,
-    where: [...where.value.where],
-    group: group.value.group,
-    ...budget,
-    ...(query.audience && { audience: { expiresSeconds: query.audience.expiresSeconds } }),
-    cellsPerSubject: Math.min(query.cellsPerSubject ?? 1, group.value.group.cells.length),
-    microRho: rhoOfParts(budget),
-  });
-  if (!resolution.ok) return resolution;
-  const rejection =
-    cutRejection(where.value.used, group.value.used[0]) ??
-    measuresRejection(resolution.value.plan, query.measures ?? []);
-  return rejection ? refused(rejection) : resolution;
 };

@@ -1,7 +1,7 @@
 /** Builds the library of client/ as the files of an npm package (docs/guides/library.md). */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import manifest from '../package.json' with { type: 'json' };
+import manifest from '../../package.json' with { type: 'json' };
 import { bundleModule } from './bundle.ts';
 import { OLDEST_NODE } from './older-node-prelude.ts';
 
@@ -25,7 +25,7 @@ export const libraryManifest = {
 /** The library has no package that the plugin lacks, so the plugin's licence files cover it. */
 export const libraryFiles = async (): Promise<Readonly<Record<string, string>>> => ({
   'index.mjs': await bundleModule('client/src/index.ts'),
-  'index.d.mts': readFileSync(join(import.meta.dirname, '../client/src/api.ts'), 'utf8') + DECLARATIONS,
+  'index.d.mts': readFileSync(join(import.meta.dirname, '../../client/src/api.ts'), 'utf8') + DECLARATIONS,
 });
 
 /** Writes a folder that `npm install` takes, and returns it. */

@@ -9,7 +9,7 @@ import { build, type Metafile, type Plugin } from 'esbuild';
 
 /** The sections of docs/troubleshooting.md, by reason. */
 const runbooks = (): string => {
-  const sections = readFileSync(join(import.meta.dirname, '../docs/troubleshooting.md'), 'utf8').split(/^#+ /m);
+  const sections = readFileSync(join(import.meta.dirname, '../../docs/troubleshooting.md'), 'utf8').split(/^#+ /m);
   return JSON.stringify(sections.map((section) => /^(\w+)\n(.+)/s.exec(section.trim())?.slice(1)).filter(Boolean));
 };
 
@@ -17,7 +17,7 @@ const OWNERS_PAGE = ['owner/owner.html', 'owner/owner.tsx', 'owner/owner.css'];
 
 const bundlePage = () =>
   build({
-    absWorkingDir: join(import.meta.dirname, 'page'),
+    absWorkingDir: join(import.meta.dirname, '../page'),
     entryPoints: ['index.html', 'icon.svg', 'main.tsx', 'style.css', ...OWNERS_PAGE],
     entryNames: '[name]',
     loader: { '.html': 'copy', '.svg': 'copy' },
@@ -44,7 +44,7 @@ export const pageFiles = async (): Promise<(readonly [string, string])[]> => {
 export const builtPage: Plugin = {
   name: 'page',
   setup: (bundle) =>
-    bundle.onLoad({ filter: /\/cli\/page-files\.ts$/ }, async () => ({
+    bundle.onLoad({ filter: /\/bundler\/page-files\.ts$/ }, async () => ({
       contents: `export const pageFiles = async () => ${JSON.stringify(await pageFiles())};`,
     })),
 };

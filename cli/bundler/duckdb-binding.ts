@@ -6,7 +6,7 @@ export const foundDuckDb: Plugin = {
   setup: (bundle) => {
     bundle.onResolve({ filter: /^@duckdb\/node-bindings$/ }, ({ path }) => ({ path, namespace: 'duckdb' }));
     bundle.onLoad({ filter: /./, namespace: 'duckdb' }, () => ({
-      contents: "import { loadDuckDb } from './src/shell/duckdb.ts'; module.exports = loadDuckDb();",
+      contents: "import { loadDuckDb } from '../src/shell/duckdb.ts'; module.exports = loadDuckDb();",
       resolveDir: import.meta.dirname,
     }));
   },

@@ -9,8 +9,8 @@ export const OLDEST_NODE = '20.16';
 /** `code` must run before the rest of a bundle or of a thread, and needs `require`. */
 export const olderNodePrelude = async (): Promise<{ code: string; output: Metafile['outputs'][string] }> => {
   const { outputFiles, metafile } = await build({
-    absWorkingDir: join(import.meta.dirname, '..'),
-    entryPoints: ['cli/older-node.cjs'],
+    absWorkingDir: join(import.meta.dirname, '../..'),
+    entryPoints: ['cli/bundler/older-node.cjs'],
     bundle: true,
     platform: 'node',
     target: `node${OLDEST_NODE}`,

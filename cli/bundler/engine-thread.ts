@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { zstdCompressSync } from 'node:zlib';
 import { build, type Plugin } from 'esbuild';
-import { embeddedPostgres } from '../client/postgres-files.ts';
+import { embeddedPostgres } from '../../client/postgres-files.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
 
-const MAIN = join(import.meta.dirname, 'src/serve/engine/main.ts');
+const MAIN = join(import.meta.dirname, '../src/serve/engine/main.ts');
 
 export const startEngineThread = (): Promise<Worker> => Promise.resolve(new Worker(MAIN, { execArgv: [] }));
 
@@ -26,7 +26,7 @@ const handedFiles: Plugin = {
 
 const embedded = async (): Promise<string> => {
   const { outputFiles } = await build({
-    absWorkingDir: join(import.meta.dirname, '..'),
+    absWorkingDir: join(import.meta.dirname, '../..'),
     entryPoints: [MAIN],
     write: false,
     bundle: true,
@@ -41,7 +41,7 @@ const embedded = async (): Promise<string> => {
   });
   return `import { Worker } from 'node:worker_threads';
     import zlib from 'node:zlib';
-    import { postgresFile } from '../client/postgres-files.ts';
+    import { postgresFile } from '../../client/postgres-files.ts';
     export const startEngineThread = async () => {
       const code = zlib.zstdDecompressSync(Buffer.from('${zstdCompressSync(outputFiles[0]!.contents).toString('base64')}', 'base64'));
       const workerData = {};
@@ -54,5 +54,5 @@ const embedded = async (): Promise<string> => {
 export const embeddedEngine: Plugin = {
   name: 'engine',
   setup: (bundle) =>
-    bundle.onLoad({ filter: /\/cli\/engine-thread\.ts$/ }, async () => ({ contents: await embedded() })),
+    bundle.onLoad({ filter: /\/bundler\/engine-thread\.ts$/ }, async () => ({ contents: await embedded() })),
 };
