@@ -759,11 +759,15 @@ A4:
   says: >-
     A simulated enclave takes the place of hardware for development. The genesis file decides for
     good whether a group uses simulated enclaves, and every certificate names that file's digest.
+    It may also name the profile `pilot`. Each Vault then trusts no attestation, runs only plans that
+    get its whole noise, and counts the yearly limit by its own clock.
   code:
+    - vault/src/tasks/pilot.ts#pilotRefusal
     - protocol/src/attestation/simulated-enclave.ts#attest
     - protocol/src/attestation/verify-attestation.ts#attestationFault
   test:
     - protocol/src/attestation/verify-attestation.test.ts
+    - test/privacy/pilot.test.ts
 A5:
   says: >-
     Each master verifies attestations and evidence by itself, down to the hardware vendor's root

@@ -188,6 +188,8 @@ export interface AnsweringTask {
   readonly price: string | undefined;
   /** True while the result can still be challenged. */
   readonly provisional: boolean;
+  /** Present in a pilot, where nothing proves that the result is correct. */
+  readonly profile?: 'pilot';
 }
 
 /** The fields of `kubectl symphony sql -o json`. */

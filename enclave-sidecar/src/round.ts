@@ -1,6 +1,14 @@
 /** The extra steps that a slice and an aggregator take in a round of training (rules I2, S5). */
 import { decodeRecord } from '@scs/protocol/log';
-import { noiseSharesOf, roundedSums, trainingOf, trainingStep, vectorOf, type ModelState } from '@scs/protocol/plan';
+import {
+  noiseSharesOf,
+  roundedSums,
+  trainingOf,
+  trainingStep,
+  vectorOf,
+  type ModelState,
+  type Plan,
+} from '@scs/protocol/plan';
 import {
   sealedModelDigest,
   withQuantileRanges,
@@ -11,6 +19,7 @@ import {
   type TaskResult,
 } from '@scs/protocol/task';
 import { combine, isSuppressed } from './aggregator/combine.ts';
+import { EnclaveFault } from './fault.ts';
 import { readLeaf } from './read-leaf.ts';
 import { openModel, sealModel, type ModelKeys } from './sealed-model.ts';
 import type { EnclaveSession } from './session.ts';
@@ -21,15 +30,19 @@ import type { EnclaveSession } from './session.ts';
  */
 const modelBefore = async (
   session: EnclaveSession,
+  { compute }: Plan,
   keys: ModelKeys,
   wanted: AbortSignal,
 ): Promise<ModelState | undefined> => {
   const round = session.view.latest?.spec.round;
-  if (round?.from === undefined) return undefined;
+  // The Vault has checked the plan. With another model, a replay would compare two exact sums.
+  const from = compute?.round?.parameters;
+  if (from === undefined) return undefined;
+  if (!round) throw new EnclaveFault('ModelUnfit', 'The plan starts from a model, and the task is no round.');
   // A master that lags still has the model of an earlier round.
   const current = (value: string): SealedModel | undefined => {
     const sealed = decodeRecord('model', value);
-    return sealedModelDigest(sealed) === round.from ? sealed : undefined;
+    return sealedModelDigest(sealed) === from ? sealed : undefined;
   };
   const sealed = await readLeaf(
     session,
@@ -43,10 +56,10 @@ const modelBefore = async (
 /** Returns the model parameters that the executor needs. */
 export const parametersOf = async (
   session: EnclaveSession,
-  { vault, modelKey }: CountableInput,
+  { vault, plan, modelKey }: Pick<CountableInput, 'vault' | 'plan' | 'modelKey'>,
   wanted: AbortSignal,
 ): Promise<number[]> =>
-  (await modelBefore(session, new Map(modelKey ? [[vault, modelKey]] : []), wanted))?.parameters ?? [];
+  (await modelBefore(session, plan, new Map(modelKey ? [[vault, modelKey]] : []), wanted))?.parameters ?? [];
 
 export interface AggregateOutcome {
   readonly result: TaskResult;
@@ -75,7 +88,7 @@ export const outcomeOf = async (
   const keys = new Map(
     payloads.flatMap(({ evidence, modelKey }) => (modelKey ? [[evidence.evidence.vault, modelKey]] : [])),
   );
-  const before = await modelBefore(session, keys, session.signal);
+  const before = await modelBefore(session, plan, keys, session.signal);
   if (session.signal.aborted) return undefined;
   const model = trainingStep(training, before, { sums, vaults, noiseShares, microRho: vector.microRho });
   const count = BigInt(model.subjects.all);

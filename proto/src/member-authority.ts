@@ -1,7 +1,7 @@
 /** TLS authorities of enterprises that joined after the genesis (rules N3, N10; ADR 0046). */
 import { X509Certificate } from 'node:crypto';
 import { addressOf } from '@scs/protocol/core';
-import type { Genesis } from '@scs/protocol/governance';
+import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { authoritiesOf, enterpriseIdentity, ownIdentity, type Authorities, type TlsFiles } from './tls.ts';
 
 /**
@@ -31,10 +31,12 @@ export const ownEnterprise = (tls: TlsFiles): string | undefined =>
 
 /**
  * Returns the authorities that an enterprise's pods trust. If the genesis lacks the enterprise, its
- * authority is taken from the pod's own certificate chain.
+ * authority is taken from the pod's own certificate chain. So it is in a pilot, whose founder could
+ * list an authority of its own under a member's address.
  */
 export const authoritiesFor = (genesis: Genesis, tls: TlsFiles): Authorities => {
-  const [known, address] = [authoritiesOf(genesis), ownEnterprise(tls)];
+  const address = ownEnterprise(tls);
+  const known = authoritiesOf(isPilot(genesis) ? { ...genesis, actors: [] } : genesis);
   if (address === undefined || known.has(enterpriseIdentity(address))) return known;
   const last = tls.certificatePem.slice(tls.certificatePem.lastIndexOf('-----BEGIN CERTIFICATE-----'));
   return isAuthorityOf(last, address) ? new Map([...known, [enterpriseIdentity(address), last]]) : known;

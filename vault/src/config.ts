@@ -9,6 +9,7 @@ import { VaultSpec } from '@scs/protocol/resources';
 import type { TlsFiles } from '@scs/proto';
 import { HOST_PORT, LISTEN } from '@scs/runtime';
 import { isKeySet } from './rights/tokens.ts';
+import { pilotManifestProblem } from './tasks/pilot.ts';
 
 const hostPort = z.string().regex(HOST_PORT, 'expected host:port');
 const listen = z.string().regex(LISTEN, 'expected address:port');
@@ -123,6 +124,8 @@ export const readManifest = ({ SCS_VAULT_SPEC: file }: Environment): VaultSpec =
 export const readConfig = (environment: Environment): VaultConfig => {
   const genesis = read('SCS_GENESIS', environment.SCS_GENESIS, (bytes) => decodeGenesisFile(Uint8Array.from(bytes)));
   const manifest = readManifest(environment);
+  const problem = pilotManifestProblem(genesis, manifest);
+  if (problem) throw new ConfigError(problem);
   const jwks = manifest.rights?.oidc?.jwks;
   if (jwks !== undefined && !isKeySet(jwks)) throw new ConfigError('SCS_VAULT_SPEC: rights.oidc.jwks is no JWK set');
   return {

@@ -48,6 +48,7 @@ import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import type { RulesReport, SourcesReport } from '@scs/protocol/resources';
 import { HelperEnclave } from '@scs/protocol/task';
 import { bindAddress, CodedError, errorCode, type Logger } from '@scs/runtime';
+import { isPilot } from '@scs/protocol/governance';
 import { localAttributes } from './import/local-attributes.ts';
 import { IncidentReports, suspensionRefusal } from './permissions/incident-reports.ts';
 import { openSlice, type OpenedSlice } from './tasks/open-slice.ts';
@@ -195,7 +196,8 @@ class VaultService {
     const isRolledBack = await refreshedRollbackRefusal(this.#options, HEALTH_MS).catch(() => undefined);
     const { sequence, head } = await peekNextJournalHead(store);
     const { publicKey, noiseKeyCommitment } = store.keys;
-    const local = await localAttributes(store);
+    // An attribute's coverage has no noise.
+    const local = isPilot(this.#options.genesis) ? [] : await localAttributes(store);
     // Nothing is awaited from here on. Otherwise new sources could seem loaded, and be offered.
     const { ready, reason, message } = isRolledBack ? ROLLED_BACK_HEALTH : health();
     return create(HealthReplySchema, {

@@ -7,7 +7,8 @@ import { aborted } from 'node:util';
 import { pino } from 'pino';
 import { authoritiesFor, createMasters, enterpriseIdentity, PolicyCache } from '@scs/proto';
 import { errorCode, logIfSlow, parseHostPort, sleep, type Logger } from '@scs/runtime';
-import { Catalogues } from './tasks/catalogues.ts';
+import { isPilot } from '@scs/protocol/governance';
+import { acceptedVersion, Catalogues } from './tasks/catalogues.ts';
 import { activationCommands } from './activation/commands.ts';
 import { socketPath, startAdmin } from './admin/socket.ts';
 import { removeAbandonedUploads } from './admin/uploads.ts';
@@ -64,13 +65,14 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const authorities = checkedAuthorities(given);
   let readiness: VaultHealthStatus = { ready: false, reason: 'Opening', message: "the Vault's file is being opened" };
   let sources: SourceLoader | undefined;
+  let catalogues: Catalogues | undefined;
   let hasServed = false;
   const broken = new AbortController();
   const ending = AbortSignal.any([signal, broken.signal]);
   let maintenance: Maintenance | undefined;
   const health = (): VaultHealthStatus => {
     if (ending.aborted) return STOPPING;
-    const problem = readiness.ready ? sources?.problem : undefined;
+    const problem = readiness.ready ? (catalogues?.problem ?? sources?.problem) : undefined;
     if (problem) return { ...problem, ready: hasServed };
     return readiness === SERVING && maintenance?.failure ? { ready: true, ...maintenance.failure } : readiness;
   };
@@ -115,7 +117,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     onFault: (master, code) => log.warn({ master, code }, 'a master did not serve'),
   });
   cleanup.defer(() => masters.close());
-  const catalogues = new Catalogues(genesis, masters, (catalogue, isInForce) => store.learn(catalogue, isInForce));
+  catalogues = new Catalogues(genesis, masters, store.learn.bind(store), acceptedVersion(genesis, manifest));
   const policies = new PolicyCache(genesis, masters);
   const pace = new ReplyDelay({ now: () => performance.now(), sleep: (ms) => sleep(ms) });
   approvals = await Approvals.open(store, manifest, now);
@@ -150,7 +152,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     onCall: probes.countCall,
   });
   cleanup.defer(() => server.close());
-  const dividends = new Dividends({ ...context, log });
+  const dividends = isPilot(genesis) ? undefined : new Dividends({ ...context, log });
   if (manifest.rights) {
     const rights = await startRights({
       ...context,
@@ -186,7 +188,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       repeat(() => maintenance.compact(), COMPACTION_MS, ending),
       notes.run(log, ending),
       uses.run(ending),
-      dividends.run(ending),
+      dividends?.run(ending),
       bucket?.run(ending),
       receipts?.run(ending),
       folders?.run(ending),

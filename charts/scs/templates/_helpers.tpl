@@ -3,7 +3,7 @@
 {{- if not .Values.genesis }}{{ fail "genesis is required: --set-file genesis=genesis.bin (kubectl symphony genesis build)" }}{{ end -}}
 {{- $g := splitList "\n" .Values.genesis | first | fromJson -}}
 {{- if or (hasKey $g "Error") (not (dig "enclave" "kind" "" $g)) }}{{ fail "genesis is not a genesis file: give the bytes that kubectl symphony genesis build wrote" }}{{ end -}}
-{{- if and (eq $g.enclave.kind "simulated") (not .Values.simulation) }}{{ fail "the genesis says simulated enclaves, which protect nothing from whoever runs the machines. Set simulation=true to accept that, for development only" }}{{ end -}}
+{{- if and (eq $g.enclave.kind "simulated") (not $g.profile) (not .Values.simulation) }}{{ fail "the genesis says simulated enclaves, which protect nothing from whoever runs the machines. Set simulation=true to accept that, for development only" }}{{ end -}}
 {{- if not (or .Values.chain.urls .Values.chain.urlsSecret .Values.chain.url .Values.devnet.enabled) }}{{ fail "chain.urls is required (Aptos fullnodes for masters 0, 1 and 2, ending in /v1), or devnet.enabled=true for development" }}{{ end -}}
 {{- if and .Values.chain.urlsSecret (or .Values.chain.urls .Values.chain.url .Values.devnet.enabled) }}{{ fail "chain.urlsSecret stands beside chain.urls, chain.url or devnet.enabled. Leave out all but one" }}{{ end -}}
 {{- if and .Values.chain.urls (ne (len .Values.chain.urls) 3) }}{{ fail (printf "chain.urls has %d entries: give three, for masters 0, 1 and 2" (len .Values.chain.urls)) }}{{ end -}}

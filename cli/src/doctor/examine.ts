@@ -41,7 +41,8 @@ export const examine = async (invocation: Invocation, namespace: string): Promis
   const genesis = async (): Promise<readonly HealthStatus[]> => {
     // $SCS_GENESIS would hide the one that is installed.
     const here = { ...withTexts(invocation, { 'system-namespace': namespace }), variable: () => undefined };
-    const { name, enclave } = (await findGenesis(here, () => kube)).genesis;
+    const { name, enclave, profile } = (await findGenesis(here, () => kube)).genesis;
+    if (profile) return [{ name: 'genesis', mood: 'good', message: `${name} is a pilot, and needs no enclaves.` }];
     return enclave.kind === 'simulated'
       ? [{ name: 'genesis', mood: 'waiting', message: `The enclaves of ${name} are simulated, and protect nothing.` }]
       : [{ name: 'genesis', mood: 'good', message: `The enclaves of ${name} run on hardware.` }];

@@ -25,7 +25,7 @@ import { DEFAULT_ECONOMY } from '@scs/protocol/economy';
 import { readAmdRevocations } from '../hardware/amd-revocations.ts';
 import { hostDataOf } from '../hardware/initdata.ts';
 import type { AllowedBuilds } from '../source/allowed.ts';
-import { checkAuthority, isIntelRoot, vendorRoot } from './certificates.ts';
+import { checkAuthority, isIntelRoot, MILAN_IS_BROKEN, trustsMilan, vendorRoot } from './certificates.ts';
 import { GenesisConfig } from './config.ts';
 
 const CODE = 'GenesisInvalid';
@@ -84,6 +84,18 @@ const checkVersion = ({ protocolVersion, policy, enterprises }: GenesisConfig): 
     (tdx || minimumTurinTcb !== undefined || enterprises.some(({ clouds }) => clouds))
   )
     throw new ScsError(CODE, `tdx, minimumTurinTcb and clouds need protocolVersion: ${INTRODUCED_IN.moreHardware}.`);
+};
+
+/** The file of a group that began with an earlier version must still give its genesis. */
+const MILAN_ON_REQUEST_FROM = 6;
+const checkMilan = ({ protocolVersion, enclave: asked }: GenesisConfig, enclave: Genesis['enclave']): void => {
+  if (
+    asked.kind === 'hardware' &&
+    !asked.allowMilan &&
+    protocolVersion >= MILAN_ON_REQUEST_FROM &&
+    trustsMilan(enclave)
+  )
+    throw new ScsError(CODE, `${MILAN_IS_BROKEN} Leave it out, or accept that with enclave.allowMilan: true.`);
 };
 
 const checkSources = (
@@ -263,6 +275,7 @@ export const buildGenesis = async (
   });
   checkVersion(config);
   const enclave = await enclaveOf(config, at);
+  checkMilan(config, enclave);
   const ofInitdata = await Promise.all(config.policy.enclave.initdata.map(at).map(hostDataOf));
   const policy = policyOf(
     config.policy,
@@ -277,6 +290,7 @@ export const buildGenesis = async (
   const genesis = {
     protocolVersion: config.protocolVersion,
     name: config.name,
+    ...(config.profile && { profile: config.profile }),
     time: config.time ? Date.parse(config.time) : Math.floor(now.getTime() / 1000) * 1000,
     masters: masters.map((m) => ({
       publicKey: m.publicKey,

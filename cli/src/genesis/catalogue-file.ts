@@ -154,10 +154,22 @@ export const catalogueOption = async (
   }
   const yaml = parseYaml(text, file, code);
   if (!isCatalogueChange(yaml.value)) return parseFullCatalogue(yaml, file, code);
-  const [{ changes, faultsOn }, before] = [readChanges(yaml), await base()];
+  return withChanges(yaml, file, await base());
+};
+
+const withChanges = (yaml: ParsedYaml, file: string, before: Catalogue): Catalogue => {
+  const { changes, faultsOn } = readChanges(yaml);
   const faults = faultsOn(before);
-  if (faults.length > 0) throw invalidFileError(file, code, faults);
+  if (faults.length > 0) throw invalidFileError(file, 'CatalogueInvalid', faults);
   return tryChanges(before, changes).catalogue;
+};
+
+/** Returns what a vote on the file makes of `before`. It asks no cluster. Throws ScsError. */
+export const changedCatalogue = async (file: string, before: Catalogue): Promise<Catalogue> => {
+  const text = await readText(file, 'a table file');
+  return isTableFile(text)
+    ? withTableFile(text, file, 'CatalogueInvalid', before)
+    : withChanges(parseYaml(text, file, 'CatalogueInvalid'), file, before);
 };
 
 /**

@@ -3,10 +3,16 @@
  * only when enclaves or masters are rejected.
  */
 import { anyCertificate, issuedBy, pemsIn } from '@scs/protocol/attestation';
+import type { Genesis } from '@scs/protocol/governance';
 import { ScsError, type PublicFile } from '@scs/client/core';
 
 export const isIntelRoot = (root: string): boolean =>
   anyCertificate(root)?.subject.includes('CN=Intel SGX Root CA') ?? false;
+
+export const MILAN_IS_BROKEN =
+  "enclave.roots has the root of EPYC Milan. A published attack forges that processor's reports for any firmware, so minimumTcb is no defence.";
+export const trustsMilan = (enclave: Genesis['enclave']): boolean =>
+  enclave.kind === 'hardware' && enclave.roots.some((root) => anyCertificate(root)?.subject.includes('CN=ARK-Milan'));
 
 /**
  * Returns the only self-signed certificate of a file, in the form that attestations are checked

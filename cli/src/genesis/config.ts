@@ -74,6 +74,7 @@ const economy = z.strictObject({
 
 export const GenesisConfig = z.strictObject({
   name: z.string().min(1).max(63),
+  profile: z.literal('pilot').exactOptional(),
   time: z.iso.datetime({ offset: true, error: 'a time is written as 2026-01-01T12:00:00Z' }).optional(),
   /** The default is version 1, so that the same file always gives the same genesis. */
   protocolVersion: z.int().min(FIRST_PROTOCOL).max(NEWEST_PROTOCOL).default(FIRST_PROTOCOL),
@@ -136,7 +137,11 @@ export const GenesisConfig = z.strictObject({
   }),
   enclave: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('simulated'), root: path }),
-    z.strictObject({ kind: z.literal('hardware'), roots: z.array(path).min(1).max(8) }),
+    z.strictObject({
+      kind: z.literal('hardware'),
+      roots: z.array(path).min(1).max(8),
+      allowMilan: z.boolean().optional(),
+    }),
   ]),
   catalogue: path,
   policy: z.strictObject({

@@ -6,6 +6,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { FIRST_PROTOCOL, INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from '@scs/protocol/core';
 import { noYearlyLimitWarning, type Genesis } from '@scs/protocol/governance';
 import { shareProblem } from '@scs/protocol/rules';
+import { MILAN_IS_BROKEN, trustsMilan } from './certificates.ts';
 
 const HARDWARE = 'The genesis asks for hardware enclaves, but';
 
@@ -76,6 +77,7 @@ const privacyWarnings = ({ policy }: Genesis): readonly string[] => {
 export const genesisWarnings = (genesis: Genesis, now: Date): readonly string[] => [
   ...oldProtocol(genesis),
   ...refusedEnclaves(genesis),
+  ...(trustsMilan(genesis.enclave) ? [MILAN_IS_BROKEN] : []),
   ...greedySubmitter(genesis),
   ...privacyWarnings(genesis),
   ...(genesis.actors.some(({ enterprise }) => enterprise?.contributesCompute)

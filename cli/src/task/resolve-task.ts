@@ -14,7 +14,7 @@ import {
   versionHas,
   type Rejection,
 } from '@scs/protocol/core';
-import { affiliationInGenesis, type Genesis, type Policy } from '@scs/protocol/governance';
+import { affiliationInGenesis, isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
   domainsRead,
   epsilonShare,
@@ -130,7 +130,7 @@ export const resolveTask = (
 ): ResolvedTask => {
   const { policy, catalogue } = genesis;
   if (!isServed(spec.class, NEWEST_PROTOCOL)) refuse({ code: 'ClassNotSupported', class: spec.class });
-  const problem = specProblem(spec, policy);
+  const problem = specProblem(spec, policy, { isFree: isPilot(genesis) });
   if (problem !== undefined) refuse({ code: 'SpecInvalid', problem });
   const asked = parseEpsilon(spec.privacy.epsilon);
   const maximum = policy.privacy.maxEpsilonPerTask;

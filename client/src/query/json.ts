@@ -41,6 +41,7 @@ export const resultJson = (result: TaskResult, catalogue?: Catalogue, facts: Res
   const warnings = resultWarnings(result, facts);
   return JSON.stringify(
     {
+      profile: facts.profile,
       coverage: facts.coverage,
       ...(warnings.length > 0 && { warnings }),
       envelope: result.envelope,

@@ -5,6 +5,7 @@ import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, unansweredWarning, type Coverage, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 
 export interface ResultFacts {
+  readonly profile?: TaskRecord['profile'];
   readonly plan?: Plan | undefined;
   /** The text of the Task's choice of Vaults, if it made one. */
   readonly chosen?: string | undefined;
@@ -22,6 +23,7 @@ export const factsOf = (record: TaskRecord | undefined, result: TaskResult): Res
     plan: record.plan,
     chosen: vaultChoiceText(record.spec.coordination.vaults) || undefined,
     coverage: coverageOf(record),
+    profile: record.profile,
     unconfirmed: unansweredWarning(record.reviews),
     privacyLoss: { ...privacyLoss(spendingOf(record.plan, vaults)), vaults },
   };
@@ -42,6 +44,7 @@ export interface TaskFacts {
   readonly price?: string | undefined;
   /** True while the result can still be challenged. */
   readonly provisional?: boolean | undefined;
+  readonly profile?: TaskRecord['profile'];
   readonly warning?: string | undefined;
 }
 
@@ -60,7 +63,8 @@ export const taskFactsOf = (
     coverage,
     privacyLoss: loss,
     price: status?.fee?.charged ?? status?.fee?.quoted,
-    provisional: status?.result?.provisional,
+    provisional: status?.result?.provisional && !record?.profile,
+    profile: record?.profile,
     warning: unconfirmed,
   };
 };

@@ -92,6 +92,7 @@ const record = {
   epoch: z.int().min(0),
   deadline: time,
   finalDeadline: time,
+  profile: z.literal('pilot').exactOptional(),
   maxFee: amount,
   locked: amount,
   quote: amount.exactOptional(),

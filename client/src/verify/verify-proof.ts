@@ -1,7 +1,7 @@
 /** Gathers what the checks of a proof need from keys, cluster and chain, and runs them. */
 import { fromHex } from '@scs/protocol/core';
 import { decodeBatch } from '@scs/protocol/economy';
-import type { Genesis } from '@scs/protocol/governance';
+import { isPilot, type Genesis } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
 import { Ledger } from '../chain/ledger.ts';
 import { findGenesis, type FoundGenesis } from '../genesis/find-genesis.ts';
@@ -15,7 +15,7 @@ import { catalogueOf } from '../sql/task-answer.ts';
 import { failedChecks, type ProofCheck } from './check.ts';
 import type { ChainFacts, ResultOpening, VerifyInput } from './context.ts';
 import { verifyTraining } from './rounds.ts';
-import { buildsOf, sourceNamed, sourceRebuilt, sourceUnknown, type AttestedBuild } from './source.ts';
+import { buildsOf, SOURCE, sourceNamed, sourceRebuilt, sourceUnknown, type AttestedBuild } from './source.ts';
 import { sqlCheck } from './sql.ts';
 import { verifyTask } from './verify-task.ts';
 
@@ -38,8 +38,14 @@ export const verifyProof = async (
   const found = await findGenesis(settings, () => connect(settings));
   const proof = await load();
   const genesis = await withMastersOfProof(settings, found.genesis, proof);
-  return { found, genesis, checks: await checksOf(settings, proof, genesis, rebuild) };
+  const checks = await checksOf(settings, proof, genesis, rebuild);
+  return { found, genesis, checks: isPilot(genesis) ? checks.map(withoutAttestation) : checks };
 };
+
+const withoutAttestation = (check: ProofCheck): ProofCheck =>
+  (check.basis === 'attestation' || check.name === SOURCE) && check.problem === undefined
+    ? { ...check, skipped: 'not proven in a pilot, where anybody can forge an attestation' }
+    : check;
 
 const withMastersOfProof = async (settings: Settings, known: Genesis, proof: TaskProof): Promise<Genesis> => {
   let genesis = known;

@@ -128,6 +128,10 @@ export const INTRODUCED_IN = {
   textEdits: 6,
   /** A product compares values of any type, and a row number can bound its pairs (ADR 0110). */
   productsOnValues: 6,
+  /** A genesis can name the profile `pilot`, whose tasks are free and can't be challenged. */
+  pilots: 6,
+  /** A Vault's offer can keep the other parties to a join from hosting its joiner. */
+  neutralHosts: 6,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -157,7 +157,7 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   JoinNotApproved: (r) =>
     `Governance has not approved matching the people of ${r.domains.join(' and ')} by ${r.identifier}. Ask each domain by itself, or propose it (approveJoin).`,
   NoJoinHost: (r) =>
-    `No enterprise may host the joiner. It must contribute compute, must not be the submitter or its enterprise, and must be in spec.matching.hosts of every Vault: ${r.allowed.map(({ vault, hosts }) => `${vault} allows ${hosts.join(', ')}`).join('; ')}.`,
+    `No enterprise may host the joiner. It must contribute compute, must not be the submitter or its enterprise, and must be in spec.matching.hosts of every Vault: ${r.allowed.map(({ vault, hosts }) => `${vault} allows ${hosts.join(', ') || 'only a neutral host, and lists none'}`).join('; ')}.`,
   EnterpriseNotActive: (r) => `The enterprise of Vault ${r.vault} is not active.`,
   AttestationInvalid: (r) => `The attestation of ${r.subject} does not hold: ${r.problem}.`,
   EvidenceInvalid: (r) => `The evidence does not hold: ${r.problem}.`,

@@ -6,6 +6,7 @@ import { ceilDivide } from '../privacy/interval-arithmetic.ts';
 import { bestFactGuessPercent, bestGuessPercent } from '../privacy/privacy-loss.ts';
 import type { PolicyRecord } from './proposal.ts';
 import { lossUnder, totalMicroRho, yearlyMicroRho } from './yearly-limit.ts';
+import { isPilot, pilotSentences } from './pilot.ts';
 
 export interface PolicySection {
   readonly heading: string;
@@ -181,13 +182,13 @@ const voters = ({ name, reason, votes }: PolicyRecord['proposals'][number]): str
 
 export const explainPolicy = (
   record: PolicyRecord,
-  genesis: Pick<Genesis, 'enclave'>,
+  genesis: Pick<Genesis, 'enclave' | 'profile' | 'policy'>,
   now?: number,
 ): readonly PolicySection[] => {
   const { policy, epoch, time, proposals } = record;
   return [
     { heading: 'What may be done with the data', sentences: uses(record, now) },
-    { heading: 'By which programs', sentences: programs(policy, genesis) },
+    { heading: 'By which programs', sentences: isPilot(genesis) ? pilotSentences(genesis) : programs(policy, genesis) },
     {
       heading: 'Since when',
       sentences: [

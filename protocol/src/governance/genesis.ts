@@ -19,6 +19,7 @@ import {
   sharesWithoutOverlap,
 } from './policy.ts';
 import { INTRODUCED_IN, versionHas } from '../core/protocol-version.ts';
+import { isPilot, pilotPolicyProblem } from './pilot.ts';
 
 const publicKey = z.string().regex(/^[0-9a-f]{64}$/);
 const address = z.string().regex(/^0x[0-9a-f]{64}$/);
@@ -85,6 +86,8 @@ export const Genesis = z
   .strictObject({
     protocolVersion: z.int().min(1),
     name: z.string().min(1).max(63),
+    /** In a pilot, each Vault protects its records without enclaves (`pilot.ts`). */
+    profile: z.literal('pilot').exactOptional(),
     /** The log time of height 0, in milliseconds. */
     time: z.int().min(0),
     masters: z.array(z.strictObject({ publicKey, tlsAuthority: authority, rewardAddress: address })).length(3),
@@ -172,6 +175,14 @@ export const Genesis = z
   .refine(({ protocolVersion, catalogue }) => versionHas(protocolVersion, 'links') || !needsLinks(catalogue), {
     path: ['protocolVersion'],
     message: `must be at least ${INTRODUCED_IN.links} where a table has subject, key or links, or a name beyond ASCII`,
+  })
+  .superRefine((genesis, context) => {
+    if (!isPilot(genesis)) return;
+    const message =
+      versionHas(genesis.protocolVersion, 'pilots') && genesis.enclave.kind === 'simulated'
+        ? pilotPolicyProblem(genesis.policy)
+        : `a pilot needs protocolVersion ${INTRODUCED_IN.pilots} or later, and enclave.kind simulated`;
+    if (message) context.addIssue({ code: 'custom', path: ['profile'], message });
   })
   .refine((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
     path: ['actors'],

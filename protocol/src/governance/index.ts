@@ -4,6 +4,7 @@ export { Actor, allocationsOf, decodeGenesis, encodeGenesis, Genesis, genesisDig
 export { encodeGovernanceLeaf, governanceKey, type GovernanceLeaf } from './governance-leaf.ts';
 export { Registration } from './membership.ts';
 export { changedPolicy, withSources } from './policy-change.ts';
+export { isPilot, PILOT_CAVEAT, pilotSentences } from './pilot.ts';
 export { parameters, printedValue } from './policy-parameters.ts';
 export { challengePolicy, overlapOf, Policy, usages, type Usage, retentionMs } from './policy.ts';
 export {
@@ -26,5 +27,6 @@ export {
   nextBudgetTime,
   noYearlyLimitWarning,
   periodLimits,
+  periodsAYear,
   yearlyMicroRho,
 } from './yearly-limit.ts';

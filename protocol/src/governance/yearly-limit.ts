@@ -13,7 +13,7 @@ const YEAR_MS = 365 * 86_400_000;
 const CEILING_EPSILON = 10n;
 
 /** Spent budget comes back with each period: a quarter, or under a schedule the year. */
-const periodsAYear = ({ schedule }: YearlyLimit): number => (schedule ? 1 : QUARTERS_A_YEAR);
+export const periodsAYear = ({ schedule }: YearlyLimit): number => (schedule ? 1 : QUARTERS_A_YEAR);
 export const periodOf = ({ schedule }: YearlyLimit, time: number): number =>
   schedule ? yearOf(time) : quarterOf(time);
 

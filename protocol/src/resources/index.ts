@@ -22,7 +22,7 @@ export {
   type ActorObject,
   type DomainObject,
 } from './projections.ts';
-export { consentKinds, Matching, matchingRefusal, type ConsentKind } from './matching.ts';
+export { consentKinds, Matching, matchingRefusal, permittedHosts, type ConsentKind } from './matching.ts';
 export { ProposalSpec, ProposalStatus } from './proposal.ts';
 export { ReceiptsSpec } from './receipts.ts';
 export { registrationName, RegistrationSpec, RegistrationStatus } from './registration.ts';

@@ -44,7 +44,11 @@ export const Matching = z.object({
     )
     .min(1)
     .max(32)
-    .describe("Enterprises that may host the joiner. With simulated enclaves, a host can read the people's rows."),
+    .describe("Enterprises that may host the joiner. A host that breaks its enclave can read the people's rows."),
+  neutralHost: z
+    .boolean()
+    .exactOptional()
+    .describe('Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it.'),
 });
 export type Matching = z.infer<typeof Matching>;
 
@@ -63,6 +67,14 @@ export interface MatchingRefusal {
   readonly message: string;
 }
 
+const namespaceOf = (vault: string): string => vault.slice(0, vault.indexOf('/'));
+
+/** A Vault's own enterprise has its rows anyway, so `neutralHost` does not exclude it. */
+export const permittedHosts = (matching: Matching | undefined, vault: string, vaults: readonly string[]): string[] => {
+  const parties = matching?.neutralHost ? vaults.map(namespaceOf) : [];
+  return matching?.hosts.filter((host) => host === namespaceOf(vault) || !parties.includes(host)) ?? [];
+};
+
 /** Refuses a join that the lists do not permit. It reads only public state (B4). */
 export const matchingRefusal = (
   matching: Matching | undefined,
@@ -79,10 +91,13 @@ export const matchingRefusal = (
       code: 'PartnerNotPermitted',
       message: `${vault} does not match its people with ${stranger}; its operator may list it in spec.matching.partners`,
     };
-  const host = hosts.find((namespace) => !matching.hosts.includes(namespace));
+  const host = hosts.find((namespace) => !permittedHosts(matching, vault, vaults).includes(namespace));
   if (host === undefined) return undefined;
+  const why = matching.hosts.includes(host)
+    ? 'it is a party to the join, and spec.matching.neutralHost is set'
+    : 'its operator may list it in spec.matching.hosts';
   return {
     code: 'HostNotPermitted',
-    message: `${vault} does not let ${host} host the joiner; its operator may list it in spec.matching.hosts`,
+    message: `${vault} does not let ${host} host the joiner; ${why}`,
   };
 };

@@ -96,6 +96,9 @@ export const VaultSpec = z.object({
     .max(32)
     .default([])
     .describe('Enclave measurements accepted, of slices and joiners; a subset of the policy; empty = the policy.'),
+  semanticVersion: DigestHex.optional().describe(
+    "The only version of the group's tables that it serves; absent = that of the genesis in a pilot, and elsewhere any.",
+  ),
   limits: z
     .array(
       z.object({

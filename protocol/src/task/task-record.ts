@@ -91,6 +91,8 @@ export interface TaskRecord {
   readonly deadline: number;
   /** Log time by which the whole task ends. */
   readonly finalDeadline: number;
+  /** Repeats the genesis, for readers of a saved result. No Vault relies on it. */
+  readonly profile?: 'pilot';
   readonly maxFee: bigint;
   readonly locked: bigint;
   readonly quote?: bigint;

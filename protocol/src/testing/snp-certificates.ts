@@ -40,10 +40,10 @@ export interface TestChip {
 export const testChip = (
   id: string,
   tcb: bigint,
-  { bits = 2048, cloud }: { bits?: number; cloud?: string } = {},
+  { bits = 2048, cloud, root = 'ARK-Test' }: { bits?: number; cloud?: string; root?: string } = {},
 ): TestChip => {
   const rsa = (name: string): Party => ({ name, serial: 1, ...generateKeyPairSync('rsa', { modulusLength: bits }) });
-  const [ark, ask] = [rsa('ARK-Test'), rsa('SEV-Test')];
+  const [ark, ask] = [rsa(root), rsa('SEV-Test')];
   const vcek = { name: 'SEV-VCEK', serial: 1, ...generateKeyPairSync('ec', { namedCurve: 'secp384r1' }) };
   const ids = [
     ...tcbExtensions(tcb, id.length === 16),

@@ -22,6 +22,7 @@ import { computing } from '@scs/protocol/testing/compute.ts';
 import { aGenesis, aPolicy, enterprises } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { assembled } from '@scs/protocol/testing/modules.ts';
+import { asPilotPolicy } from '@scs/protocol/testing/pilot.ts';
 import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { importConsents, importRecords } from '@scs/vault/internal/import/import.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
@@ -102,6 +103,7 @@ export interface SystemOptions extends ServingOptions {
   /** A person's limit for the usage training, over all Vaults. */
   readonly trainingMicroRho?: bigint;
   readonly challengeMs?: number;
+  readonly isPilot?: boolean;
   readonly extend?: (demo: Catalogue) => Catalogue;
 }
 
@@ -113,6 +115,7 @@ export const startSystem = async (
     extend = (demo) => demo,
     trainingMicroRho,
     challengeMs = 10_000,
+    isPilot,
     ...serving
   }: SystemOptions = {},
 ) => {
@@ -132,6 +135,7 @@ export const startSystem = async (
       actors,
       catalogue,
       policy: { ...policy, privacy, windows },
+      ...(isPilot && { profile: 'pilot', policy: asPilotPolicy({ ...policy, windows }) }),
     }),
     buildPlugin(at('kubectl-symphony')),
   ]);

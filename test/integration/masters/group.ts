@@ -105,7 +105,7 @@ export class InProcessGroup {
     );
     this.register.start();
     this.nodes = [0, 1, 2].map(() => new SimulatedNode(this.register, () => realClock.sleep(5)));
-    this.chain.deposit(actorKey('roastery').address, parseSym('100'));
+    if (!genesis.profile) this.chain.deposit(actorKey('roastery').address, parseSym('100'));
   }
 
   static async start(

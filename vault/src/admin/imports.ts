@@ -100,7 +100,7 @@ const groundOf = ({ grant, basis = '' }: z.infer<typeof FileQuery>): Ground | un
 
 export interface ImportServices {
   readonly store: VaultStore;
-  readonly catalogues?: Pick<Catalogues, 'learnInForce'> | undefined;
+  readonly catalogues?: Pick<Catalogues, 'learnInForce' | 'problem'> | undefined;
 }
 const MASTERS_WAIT_MS = 2000;
 const TABLE_POLL_MS = 5000;
@@ -115,7 +115,10 @@ const awaitTable = async ({ store, catalogues }: ImportServices, domain: string,
     const learnt = catalogues.learnInForce().catch(() => undefined);
     await Promise.race([learnt, sleep(MASTERS_WAIT_MS, undefined, { ref: false })]);
     if (knowsTable(store, domain)) return;
-    say(`waiting for table ${domain} to come into force, which a vote does at the end of its epoch`);
+    say(
+      catalogues.problem?.message ??
+        `waiting for table ${domain} to come into force, which a vote does at the end of its epoch`,
+    );
     await sleep(TABLE_POLL_MS, undefined, { ref: false });
   }
 };

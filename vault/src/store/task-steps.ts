@@ -22,6 +22,7 @@ import {
 import { isBitmapOfSize, recordAudience, type AudienceToKeep } from './audiences.ts';
 import type { FlushedSql } from './writer-cache.ts';
 import { coversAllSubjects, recordFeatureSet, type FeaturesToKeep } from './snapshots/features.ts';
+import { yearProblem } from './budget/own-year.ts';
 import { quotaUseRow } from './budget/quota-uses.ts';
 import { quotaProblem } from './budget/quotas.ts';
 import {
@@ -51,6 +52,8 @@ export interface ReserveRequest {
   readonly limit: bigint;
   /** The task's admission time in the masters' log, in milliseconds. Quotas use it. */
   readonly time?: number;
+  /** A pilot's limit on all tasks of a year, in micro-rho. `time` is then the Vault's own. */
+  readonly yearLimit?: bigint;
   readonly quotas?: readonly Quota[];
   /** The part of `limit` that the submitter's rule gives it, in micro-rho (C5). */
   readonly share?: bigint;
@@ -63,7 +66,7 @@ export type ReserveOutcome =
   | { readonly ok: false; readonly code: 'BudgetExhausted'; readonly left: bigint }
   /** The request exceeds the manifest's quota or share for the actor (C5). */
   | { readonly ok: false; readonly code: 'QuotaExceeded' | 'ShareExhausted'; readonly message: string }
-  | { readonly ok: false; readonly code: 'ReportTooSlow'; readonly message: string }
+  | { readonly ok: false; readonly code: 'ReportTooSlow' | 'YearExhausted'; readonly message: string }
   | { readonly ok: false; readonly code: 'NonceReused' };
 export interface OutputToStore {
   readonly task: string;
@@ -122,6 +125,9 @@ const reservationRefusal = async (
   const beyondShare =
     request.share === undefined ? undefined : await shareProblem(await flushed(), request, request.share);
   if (beyondShare !== undefined) return { ok: false, code: 'ShareExhausted', message: beyondShare };
+  const { ask, yearLimit } = request;
+  const beyondYear = yearLimit === undefined ? undefined : await yearProblem(await flushed(), ask, yearLimit, time);
+  if (beyondYear !== undefined) return { ok: false, code: 'YearExhausted', message: beyondYear };
   const left = request.limit - cache.odometer(request.usage, request.domain);
   return request.ask > left ? { ok: false, code: 'BudgetExhausted', left: left > 0n ? left : 0n } : undefined;
 };

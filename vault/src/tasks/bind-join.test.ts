@@ -77,7 +77,7 @@ test('J2, J6: a Vault accepts one binding, for a joiner on a machine of a host t
 
   const honest = world.state;
   /** The masters seat a joiner that names `host`, whose record says `namespace`, on that chip. */
-  const seated = (host: string, namespace: string, chip: string): Promise<string> => {
+  const seated = (host: string, namespace: string, chip: string, given = context): Promise<string> => {
     const { address } = actorKey(host);
     const { statement } = readyCommand(world, world.task(uid), 'aggregator', address, chip);
     const actor = honest.must('actor', actorKey('cedar').address);
@@ -85,13 +85,23 @@ test('J2, J6: a Vault accepts one binding, for a joiner on a machine of a host t
     world.state = honest
       .put('task', uid, { ...honest.must('task', uid), aggregatorEnclave: statement })
       .put('actor', address, { ...actor, address, enterprise: { ...actor.enterprise!, namespace, chips } });
-    return bind('rows');
+    return bind('rows', given);
   };
   expect(await seated('cedar', 'cedar', 'cedar')).toBe('HostNotPermitted');
   expect(await seated('cedar', 'birch', 'cedar')).toBe('HostNotPermitted');
   expect(await seated('elm', 'birch', 'elm')).toBe('HostNotPermitted');
   expect(await seated('birch', 'birch', 'cedar')).toBe('AttestationInvalid');
   expect(await seated('dogwood', 'dogwood', 'cedar')).toBe('AttestationInvalid');
+  const neutral = { ...context, manifest: manifestFor(matchingOf({ hosts: HOSTS, neutralHost: true })) };
+  expect(await seated('birch', 'birch', 'birch', neutral)).toBe('HostNotPermitted');
+  const declared = async (changes: object, host: string): Promise<string> => {
+    await seated(host, host, host, neutral);
+    world.state = world.state.put('task', uid, { ...world.task(uid), joinHosts: ['dogwood'], ...changes });
+    return bind('rows', neutral);
+  };
+  expect(await declared({}, 'birch')).toBe('HostNotPermitted');
+  expect(await declared({ affiliation: actorKey('dogwood').address }, 'dogwood')).toBe('HostNotPermitted');
+  expect(await declared({}, 'dogwood')).toBe('bound');
   expect(await seated('dogwood', 'dogwood', 'dogwood')).toBe('bound');
   world.state = honest;
   expect([await bind('other rows'), await bind('rows')]).toEqual(['JoinChanged', 'bound']);

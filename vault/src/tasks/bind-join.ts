@@ -4,8 +4,9 @@
  * depends on who matches.
  */
 import { isDigest } from '@scs/protocol/core';
-import type { Actor } from '@scs/protocol/governance';
+import { affiliationInGenesis, sideOf, type Actor } from '@scs/protocol/governance';
 import { joinSetOf, type JoinSet, type TaskRecord } from '@scs/protocol/task';
+import { permittedHosts } from '@scs/protocol/resources';
 import { bindingOfTask } from '../store/join-bindings.ts';
 import { certifiedActor } from './certified.ts';
 import { joinerRefusal } from './enclave-check.ts';
@@ -44,11 +45,15 @@ const hostRefusal = async (
   context: ReleaseContext,
 ): Promise<Refusal | undefined> => {
   const { subject } = set.joiner;
+  const { submitter } = record.spec;
+  const affiliation = affiliationInGenesis(context.genesis, submitter) ?? record.affiliation;
+  if (context.manifest.matching?.neutralHost && sideOf(submitter, { affiliation }).includes(subject))
+    return refusal('HostNotPermitted', "the joiner runs at the submitter's enterprise, which is not neutral");
   const host = await enterpriseAt(subject, context);
   const namespace = host?.enterprise?.namespace;
   return host && namespace !== undefined && hosts.includes(namespace)
     ? joinerRefusal(record, set, host, context)
-    : refusal('HostNotPermitted', `the joiner runs at ${namespace ?? subject}, which is not in spec.matching.hosts`);
+    : refusal('HostNotPermitted', `the joiner runs at ${namespace ?? subject}, which spec.matching does not permit`);
 };
 
 /** Returns undefined if the slice may go on. Throws MastersUnavailable and StoreError. */
@@ -65,7 +70,8 @@ export const bindJoin = async (
   if (set?.mailbox !== mailbox)
     return refusal('NotReady', 'the masters have not shown this set of enclaves to the Vault');
   if (!stored) return INPUTS_GONE;
-  const hosts = manifest.matching?.hosts ?? [];
+  const vaults = record.plan?.join?.vaults.map(({ vault }) => vault) ?? [];
+  const hosts = permittedHosts(manifest.matching, store.vault, vaults);
   // A Vault that has dropped a partner or a host since still answers a challenge (H5).
   const replayed = set.isReplay ? await store.database.read((sql) => bindingOfTask(sql, task)) : undefined;
   const refused =

@@ -4,26 +4,45 @@
  * A catalogue that does not match its digest is ignored, whoever sent it.
  */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
-import type { Genesis } from '@scs/protocol/governance';
+import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { decodeRecord } from '@scs/protocol/log';
+import type { VaultSpec } from '@scs/protocol/resources';
 import type { MastersPort } from '@scs/proto';
+import { refusal } from './refusal.ts';
 
 /** Governance seldom changes the catalogue, so all versions seen since startup fit in memory. */
 const MAX_CATALOGUES = 1_000;
 const READ_OPTIONS = { timeoutMs: 8_000 } as const;
 
+/**
+ * A table's definition says whose a row is, which field a column reads, and which files are
+ * imported. So a pilot's Vault takes none on the masters' word. Returns undefined if any will do.
+ */
+export const acceptedVersion = (genesis: Genesis, manifest: VaultSpec): string | undefined =>
+  manifest.semanticVersion ?? (isPilot(genesis) ? semanticVersion(genesis.catalogue) : undefined);
+
+export const NOT_ACCEPTED = refusal(
+  'CatalogueNotAccepted',
+  `the group's tables are not those that this Vault's owner has accepted: the owner reads the changed table files, and sets spec.semanticVersion to what "kubectl symphony genesis show --catalogue FILE" prints`,
+);
+
 export class Catalogues {
   readonly #known = new Map<string, Catalogue>();
   readonly #masters: Pick<MastersPort, 'getLeaf'>;
   readonly #onLearnt: (catalogue: Catalogue, isInForce: boolean) => Promise<void>;
+  readonly #accepted: string | undefined;
   #inForce: string | undefined;
+  /** Present while the version in force is not the accepted one. */
+  problem: { readonly reason: string; readonly message: string } | undefined;
 
   /** `onLearnt` lets the store add the new catalogue's columns (`VaultStore.learn`). */
   constructor(
     genesis: Genesis,
     masters: Pick<MastersPort, 'getLeaf'>,
     onLearnt: (catalogue: Catalogue, isInForce: boolean) => Promise<void>,
+    accepted?: string,
   ) {
+    this.#accepted = accepted;
     this.#masters = masters;
     this.#onLearnt = onLearnt;
     this.#known.set(semanticVersion(genesis.catalogue), genesis.catalogue);
@@ -57,7 +76,9 @@ export class Catalogues {
   async learnInForce(): Promise<void> {
     const leaf = await this.#masters.getLeaf('meta/', READ_OPTIONS);
     if (!leaf) return;
-    const { semanticVersion: version } = decodeRecord('meta', leaf.value);
+    const { semanticVersion: voted } = decodeRecord('meta', leaf.value);
+    const version = this.#accepted ?? voted;
+    this.problem = version === voted ? undefined : { reason: NOT_ACCEPTED.code, message: NOT_ACCEPTED.message };
     await this.learn(version);
     const catalogue = this.of(version);
     if (!catalogue || version === this.#inForce) return;
@@ -69,6 +90,7 @@ export class Catalogues {
    * Asks the masters for a version that is not known yet. Throws MastersUnavailable and StoreError.
    */
   async learn(version: string): Promise<void> {
+    if (version !== (this.#accepted ?? version)) return;
     if (this.#known.has(version) || this.#known.size >= MAX_CATALOGUES) return;
     const leaf = await this.#masters.getLeaf(`catalogue/${version}`, READ_OPTIONS);
     if (!leaf) return;

@@ -12,6 +12,7 @@ import type { TaskRecord } from '@scs/protocol/task';
 import { replenishmentText } from '@scs/protocol/rules';
 import type { MastersPort } from '@scs/proto';
 import { errorCode, sleep, type Logger } from '@scs/runtime';
+import { isPilot } from '@scs/protocol/governance';
 import { withdrawAudience } from '../activation/activate.ts';
 import { NOT_APPROVED } from '../permissions/approvals.ts';
 import { HeldTasks } from '../permissions/held-tasks.ts';
@@ -31,6 +32,7 @@ import type { ReserveOutcome, ReserveRequest } from '../store/task-steps.ts';
 import { sendAnswer, type ReservationAnswer } from './statements.ts';
 import { timeProblem } from './time-check.ts';
 import { versionRefusal } from './version-check.ts';
+import { pilotYearLimit } from './pilot.ts';
 
 export interface TaskFollowerOptions extends ReleaseContext {
   readonly masters: Pick<MastersPort, 'getLeaf' | 'submit' | 'watchTasks'>;
@@ -127,7 +129,7 @@ export class TaskFollower {
   }
 
   async #decide(record: TaskRecord): Promise<ReservationAnswer | undefined> {
-    const { store, manifest, log } = this.#options;
+    const { store, genesis, manifest, log } = this.#options;
     if (partOf(record, store.vault)!.key !== store.keys.publicKey) {
       log.error(
         { task: record.uid, vault: store.vault },
@@ -159,6 +161,7 @@ export class TaskFollower {
       ask: plan.microRho,
       limit,
       time: record.resumedAt ?? record.history[0]?.time ?? 0,
+      ...(isPilot(genesis) && { time: Date.now(), yearLimit: pilotYearLimit(genesis, manifest) }),
       quotas: this.#options.manifest.quotas,
       ...(percent !== undefined && { share: (limit * BigInt(percent)) / 100n }),
       timeProblem: (records) => timeProblem(record, this.#options, policy, records),

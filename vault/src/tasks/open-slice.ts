@@ -17,6 +17,7 @@ import {
   type SubjectSet,
   type TaskRecord,
 } from '@scs/protocol/task';
+import { isPilot } from '@scs/protocol/governance';
 import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { certifiedEnvelope, certifiedTask } from './certified.ts';
 import { enclaveRefusal, reviewerRefusal } from './enclave-check.ts';
@@ -31,6 +32,8 @@ import { decodeReadSet, encodeReadSet, withoutKept } from '../store/snapshots/re
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
 import { mustBind } from '../store/join-bindings.ts';
 import { commitmentsOf } from '../store/task-steps.ts';
+import { NOT_IN_PILOT } from './pilot.ts';
+import { hasOpeningsLeft, MAX_OPENINGS_A_YEAR } from '../store/budget/own-year.ts';
 
 export type { SealedPart };
 export type OpenedSlice =
@@ -100,6 +103,8 @@ const admitReviewer = async (
   helper: HelperEnclave | undefined,
 ): Promise<Admitted | Refusal> => {
   const { store } = context;
+  // A replay reads the records without a charge.
+  if (isPilot(context.genesis)) return NOT_IN_PILOT;
   const denied = await reviewerRefusal(record, sealKey, context, store.vault, helper);
   if (denied) return denied;
   const [reservation, stored] = [await store.reservation(record.uid), await store.output(record.uid)];
@@ -170,6 +175,8 @@ export const openSlice = async (
       ? refusedSlice(INPUTS_GONE)
       : serve(reservation, await store.eligible(reservation));
   }
+  if (isPilot(context.genesis) && !(await store.database.read((sql) => hasOpeningsLeft(sql, Date.now()))))
+    return refusedSlice(refusal('YearExhausted', `slices have read this Vault ${MAX_OPENINGS_A_YEAR} times this year`));
   if (hold && !helper) store.holds.begin(task);
   for (let reads = 0; reads < LIST_READS; reads++) {
     const reservation = await store.refresh(task, !held && reads === 0);

@@ -275,6 +275,22 @@ test('B5: what left is charged as it was reserved, whatever charge is certified'
   expect(await charged()).toBe(2n * 125_000n);
 });
 
+test('B3: an output does not leave if the masters had its budget given back before they showed its release', async () => {
+  const { uid, enclave } = await opening();
+  const opened = await openSlice(uid, enclave.sealKey, context);
+  if (!opened.ok) throw new Error(opened.refusal.code);
+  const { input } = await enclave.receive(opened.parts, masters.world.task(uid).envelope!);
+  if (input.kind !== 'snapshot') throw new Error('stored');
+  const absent = ourPart(masters.world.task(uid), ({ enclave: _, ...part }) => ({ ...part, state: 'absent' }));
+  const submit: ReleaseContext['masters']['submit'] = async (command) => {
+    await new TaskFollower({ ...context, masters, log: silent }).reconcile(absent);
+    return masters.submit(command);
+  };
+  const request = await enclave.compute(uid, input, [1n, 2n, 3n]);
+  const outcome = await storeAndRelease(request, { ...context, masters: { ...context.masters, submit } });
+  expect([outcome.ok, await charged()]).toEqual([false, 0n]);
+});
+
 test.each([...narrowed, ['the measurement', 'AttestationInvalid', { measurements: [OTHER_MEASUREMENT] }] as const])(
   'C5: %s taken from the manifest after the answer: nothing is opened, nothing leaves (%s)',
   async (_, code, more) => {

@@ -204,7 +204,10 @@ export const decideRelease = async (
   if (decided?.evidence === evidence && decided.outputCommitment === commitment) {
     // The Vault charges the amount in its own statement, whatever charge was certified (B5).
     await store.commit(task, reservation.ask, decided.height);
-    return { ok: true, height: decided.height };
+    // Lying masters may have had the budget given back meanwhile, and then nothing was charged.
+    return (await store.reservation(task))?.state === 'committed'
+      ? { ok: true, height: decided.height }
+      : refusedRelease('NotReserved', STORE_REFUSAL_MESSAGES.NotReserved);
   }
   const duty = record && dutyOf(record, store.vault, reservation, true);
   if (duty?.kind === 'commit' || duty?.kind === 'give back') {

@@ -5,7 +5,7 @@
  */
 import { identifiersOf, ownOfManifest, parseOwnName } from '@scs/protocol/catalogue';
 import { addressOf, equalBytes, instantMs, NEWEST_PROTOCOL, verifySignature } from '@scs/protocol/core';
-import type { Genesis, Policy } from '@scs/protocol/governance';
+import { isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
   domainsRead,
   encodePlan,
@@ -33,8 +33,9 @@ import {
 import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
 import type { PolicyCache } from '@scs/proto';
 import { NOT_APPROVED, type Approvals } from '../permissions/approvals.ts';
-import type { Catalogues } from './catalogues.ts';
+import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from './catalogues.ts';
 import { refusal, type Refusal } from './refusal.ts';
+import { pilotRefusal } from './pilot.ts';
 
 export interface TaskCheckContext {
   readonly genesis: Genesis;
@@ -214,7 +215,10 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
   const { genesis, catalogues, manifest, store } = context;
   const policy = taskPolicy(record, context);
   if (!policy) return policyUnknown(record);
+  const outsidePilot = isPilot(genesis) && pilotRefusal(record, policy);
+  if (outsidePilot) return outsidePilot;
   const version = record.semanticVersion;
+  if (version !== (acceptedVersion(genesis, manifest) ?? version)) return NOT_ACCEPTED;
   const catalogue = catalogues ? catalogues.of(version) : genesis.catalogue;
   if (!catalogue)
     return refusal(

@@ -7,6 +7,8 @@ import { parseSym } from '@scs/protocol/core';
 import { decodeGenesis, genesisDigest } from '@scs/protocol/governance';
 import { testChip } from '@scs/protocol/testing/snp-certificates.ts';
 import { readPublicFile } from '@scs/client/internal/keys/key-folder.ts';
+import { semanticVersion, tryChanges } from '@scs/protocol/catalogue';
+import { parseTableFile } from '@scs/client/tables';
 import { NOW, symphony } from '../../testing/cli.ts';
 import { genesisOf, keyGroup, MEASUREMENT } from '../../testing/key-group.ts';
 
@@ -44,6 +46,28 @@ test('N3: a genesis needs nobody but the masters, and holders get its SYM', asyn
   );
   expect([code, out]).toEqual([0, expect.stringContaining(`${address}, 7 SYM`)]);
   expect(decodeGenesis(readFileSync(join(folder, 'changed.bin'))).actors).toEqual([]);
+});
+
+test('A4: a pilot states its promise, and the policy of the demo is refused for one', async () => {
+  const demo = `profile: pilot\n${text()}`;
+  expect((await build(demo)).err).toContain('a pilot needs privacy.yearlyLimit');
+  const pilot = demo
+    .replace(/query: .*/, 'query: { base: 0, perVault: 0, perSizeBand: [0], perEpsilon: 0 }')
+    .replace('demo: true', 'yearlyLimit: { epsilon: 5, shares: { analytics: 10000 } }')
+    .replaceAll(/^ *(subjectLimitMicroRho|colludingEnterprises|replenishEpochs):.*$/gm, '');
+  expect((await build(pilot)).out).toContain('a person in up to 3 Vaults loses at most epsilon 5 ');
+});
+
+test('A4: show computes the semantic version that votes on table files lead to', async () => {
+  const file = await genesisOf(config);
+  let { catalogue } = decodeGenesis(readFileSync(file));
+  const flags = ['age', 'weight'].flatMap((column) => {
+    const table = `table: study.patient\ncolumns:\n  ${column}: integer\n`;
+    ({ catalogue } = tryChanges(catalogue, parseTableFile(table).changes));
+    writeFileSync(join(folder, `${column}.yaml`), table);
+    return ['--catalogue', join(folder, `${column}.yaml`)];
+  });
+  expect((await symphony(['genesis', 'show', file, ...flags])).out.trim()).toBe(semanticVersion(catalogue));
 });
 
 test("G7: the demo's genesis: canonical bytes that say what the files say", async () => {
@@ -261,6 +285,16 @@ describe('what nobody is likely to mean is said when the file is built, and the 
     const genesis = decodeGenesis(readFileSync(join(folder, 'changed.bin')));
     expect(genesis.enclave).toEqual({ kind: 'hardware', roots: [snp.root] });
     expect(genesis.actors[0]?.enterprise?.chips).toEqual([snp.chipId]);
+  });
+  test("A5: a new group takes Milan's root only on request, and an older group's file still builds", async () => {
+    writeFileSync(join(folder, 'milan.pem'), testChip('c1'.repeat(64), 0n, { root: 'ARK-Milan' }).root);
+    const milan = hardware('ark.pem, milan.pem');
+    expect(await build(milan)).toMatchObject({ code: 1, err: expect.stringContaining('allowMilan') });
+    for (const given of [
+      milan.replace('roots:', 'allowMilan: true, roots:'),
+      milan.replace('Version: 6', 'Version: 5'),
+    ])
+      expect(await build(given)).toMatchObject({ code: 0, err: expect.stringContaining('root of EPYC Milan') });
   });
   test('A5: hardware without the least firmware that counts is refused', async () => {
     const { code, err } = await build(hardware('ark.pem').replace(/minimumTcb: "0x\w+"/, 'minimumTcb: 0'));

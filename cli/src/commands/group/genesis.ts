@@ -2,13 +2,21 @@
 import { writeFile } from 'node:fs/promises';
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { formatEpsilon, formatSym } from '@scs/protocol/core';
-import { encodeGenesis, genesisDigest, lossUnder, yearlyMicroRho, type Genesis } from '@scs/protocol/governance';
+import {
+  encodeGenesis,
+  genesisDigest,
+  lossUnder,
+  pilotSentences,
+  yearlyMicroRho,
+  type Genesis,
+} from '@scs/protocol/governance';
 import { ScsError } from '@scs/client/core';
 import { loadGenesis } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { buildGenesis } from '../../genesis/build.ts';
 import { genesisWarnings } from '../../genesis/warnings.ts';
 import { ALLOW_HELP, parseAllowOption } from '../../source/allowed.ts';
+import { changedCatalogue } from '../../genesis/catalogue-file.ts';
 
 const withCommit = (value: string, { policy }: Genesis): string =>
   policy.enclave.sources?.[value] ? `${value}, from commit ${policy.enclave.sources[value]}` : value;
@@ -18,6 +26,7 @@ const describe = (genesis: Genesis): string[] => [
   `name              ${genesis.name} (protocol version ${genesis.protocolVersion})`,
   `chain             id ${genesis.chain.chainId}, contract ${genesis.chain.contract}`,
   `enclaves          ${genesis.enclave.kind}${genesis.enclave.kind === 'simulated' ? ': NOT private against whoever runs the machines' : ''}`,
+  ...pilotSentences(genesis).map((sentence) => `profile           ${sentence}`),
   ...genesis.policy.enclave.measurements.map((m) => `measurement       ${withCommit(m, genesis)}`),
   ...(genesis.policy.enclave.hostData ?? []).map((digest) => `host data         ${withCommit(digest, genesis)}`),
   `semantic version  ${semanticVersion(genesis.catalogue)}`,
@@ -69,14 +78,21 @@ ${ALLOW_HELP}; repeatable
 };
 
 export const genesisShow: CliCommand = {
-  help: `kubectl symphony genesis show FILE
+  help: `kubectl symphony genesis show FILE [--catalogue FILE ...]
 
-FILE is a genesis file (default: $SCS_GENESIS).`,
-  options: {},
+FILE is a genesis file (default: $SCS_GENESIS).
+
+  --catalogue FILE      print only the semantic version that this table file leads to; repeat it for each vote, in order`,
+  options: { catalogue: { type: 'string', multiple: true } },
   arguments: 1,
   run: async (invocation) => {
     const file = invocation.positionals[0] ?? invocation.variable('SCS_GENESIS');
     if (!file) throw new ScsError('GenesisMissing', 'Which genesis? Give its FILE or set SCS_GENESIS.');
-    print(await loadGenesis(file), invocation);
+    const genesis = await loadGenesis(file);
+    const changes = invocation.texts('catalogue');
+    if (changes.length === 0) return print(genesis, invocation);
+    let { catalogue } = genesis;
+    for (const change of changes) catalogue = await changedCatalogue(change, catalogue);
+    invocation.out(semanticVersion(catalogue));
   },
 };

@@ -7,6 +7,7 @@ import { openProof, saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs
 import { fitOfProof } from '@scs/client/fit';
 import { queryAnswer } from '@scs/client/query';
 import { PROVISIONAL, releaseOf } from '@scs/client/sql';
+import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { printFit } from '../../model/print-fit.ts';
 import { showModel } from '../../model/show.ts';
@@ -99,6 +100,7 @@ ${KUBE_HELP}`,
     }
     if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
     showModel(invocation, format, proof, opened);
-    if (format === 'text' && task.status?.result?.provisional) invocation.out(PROVISIONAL);
+    if (record && isPilot(record)) invocation.err(PILOT_CAVEAT);
+    else if (format === 'text' && task.status?.result?.provisional) invocation.out(PROVISIONAL);
   },
 };

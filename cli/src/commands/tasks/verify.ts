@@ -2,6 +2,7 @@
 import { ScsError, UsageError } from '@scs/client/core';
 import { connect, generationOf, type FoundGenesis } from '@scs/client/cluster';
 import { failedChecks, passedChecks, SOURCE, verifyProof, type ProofCheck } from '@scs/client/tasks';
+import { pilotSentences } from '@scs/protocol/governance';
 import { proofLoader, SAVED_HELP, savedOption } from '../../task/proof-option.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
@@ -50,11 +51,18 @@ ${KUBE_HELP}`,
     const [from, to] = [generationOf(found.genesis), generationOf(genesis)];
     const source =
       to > from ? `${found.source}, followed from generation ${from} to generation ${to} of the masters` : found.source;
+    const { profile } = genesis;
     if (format === 'json')
       invocation.out(
-        JSON.stringify({ genesis: found.source, pinned: found.pinned, generation: Number(to), checks }, null, 2),
+        JSON.stringify(
+          { genesis: found.source, pinned: found.pinned, profile, generation: Number(to), checks },
+          null,
+          2,
+        ),
       );
-    else for (const line of formatChecks(checks, { ...found, source })) invocation.out(line);
+    else
+      for (const line of [...formatChecks(checks, { ...found, source }), ...pilotSentences(genesis)])
+        invocation.out(line);
     const problems = failedChecks(checks);
     if (problems.length > 0)
       throw new ScsError(

@@ -71,6 +71,7 @@ const taskJson = (printable: PrintableTask, now: Date): AnsweringTask => {
     privacyLoss,
     price,
     provisional: printable.provisional ?? false,
+    ...(printable.profile && { profile: printable.profile }),
   };
 };
 

@@ -3,6 +3,7 @@ import { identifierName } from '@scs/protocol/catalogue';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
+import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
 import { dominantPart } from '../answer/breakdowns/dominant-cell.ts';
 import type { StatementResult } from '../answer/result.ts';
 import { populationOf } from '../answer/scaling/tail.ts';
@@ -201,4 +202,5 @@ export const taskNotes = (answer: PrintableAnswer, now: Date): string[] => [
   ...unsampledNote(answer),
   ...(answer.trial ? [trialNote(answer.trial)] : answer.tasks.map((task) => taskNote(task, now))),
   ...(answer.tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
+  ...(answer.tasks.some(isPilot) ? [PILOT_CAVEAT] : []),
 ];

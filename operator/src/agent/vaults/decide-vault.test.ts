@@ -125,7 +125,7 @@ test.each<[string, Partial<VaultRecord>]>([
 test('a revision above the generation is no reason to register again', () =>
   expect(decide({ certified: { ...certified, revision: 9 } }).register).toBeUndefined());
 
-test('A4, J2: a Vault that allows joins in a simulated group says what its partners could read', () => {
+test('A4, J2: a Vault that allows joins says what its partners could read', () => {
   const matching = { identifiers: ['person.email'], partners: ['birch/shoppers'], hosts: ['cedar'] };
   const said = (simulated: boolean, spec: Vault['spec']) =>
     decide({ simulated, vault: { ...vault, spec } }).status.conditions?.find(({ type }) => type === 'JoinsPrivate');
@@ -134,6 +134,9 @@ test('A4, J2: a Vault that allows joins in a simulated group says what its partn
     message: expect.stringContaining('which named people') as unknown,
   });
   expect([said(false, { ...vault.spec, matching }), said(true, vault.spec)]).toEqual([undefined, undefined]);
+  const atPartner = (neutralHost: boolean) =>
+    said(false, { ...vault.spec, matching: { ...matching, hosts: ['birch'], neutralHost } })?.reason;
+  expect([atPartner(false), atPartner(true)]).toEqual(['PartnerHosts', undefined]);
 });
 
 test('a source that differs from its records is a condition, until it is repaired', () => {

@@ -4,6 +4,7 @@ import type { LocalAttribute, VaultOffer, VaultRecord } from '@scs/protocol/log'
 import {
   permittedActors,
   VaultSpec,
+  type Matching,
   type RestoreOutcome,
   type RulesReport,
   type SourcesReport,
@@ -74,6 +75,7 @@ export interface VaultDecision {
 export const DEGRADED_REASONS: ReadonlySet<string> = new Set([
   // A Vault of release 3 reports this until it is upgraded.
   'SnapshotTooLarge',
+  'CatalogueNotAccepted',
   'CompactionFailed',
   'SourceFailed',
   'BackupFailed',
@@ -171,19 +173,19 @@ const subjectsServed = ({ vault, subjectRights, hasCertificate }: VaultInput): N
   return [{ type, status: 'True', reason: 'Configured', message }];
 };
 
-/** This condition exists only where simulated enclaves would hold the rows of joins (A4, J2). */
-const joinsPrivate = ({ vault: { spec }, simulated }: VaultInput): NewCondition[] =>
-  simulated && spec.matching
-    ? [
-        {
-          type: 'JoinsPrivate',
-          status: 'False',
-          reason: 'SimulatedJoiner',
-          message:
-            "This group's enclaves are simulated. An enterprise in spec.matching.hosts can read, under pseudonyms, the exact row of each person who consents to matching. A partner that hosts the joiner, or works with its host, can also tell which named people this Vault knows, and read their rows. List only those whom you trust with that.",
-        },
-      ]
-    : [];
+const SIMULATED_JOINER =
+  "This group's enclaves are simulated. An enterprise in spec.matching.hosts can read, under pseudonyms, the exact row of each person who consents to matching. A partner that hosts the joiner, or works with its host, can also tell which named people this Vault knows, and read their rows. List only those whom you trust with that.";
+
+/** This condition exists only where a partner could read the rows of joins (A4, J2). */
+const joinsPrivate = ({ vault: { metadata, spec }, simulated }: VaultInput): NewCondition[] => {
+  const type = 'JoinsPrivate';
+  if (!spec.matching) return [];
+  if (simulated) return [{ type, status: 'False', reason: 'SimulatedJoiner', message: SIMULATED_JOINER }];
+  const { hosts, partners, neutralHost } = spec.matching;
+  const party = hosts.find((host) => host !== metadata.namespace && partners.some((one) => one.startsWith(`${host}/`)));
+  const message = `The partner ${party} may host the joiner. With physical access to that machine, it could tell which named people this Vault knows, and read their rows. Set spec.matching.neutralHost, and list a third enterprise in spec.matching.hosts.`;
+  return party && !neutralHost ? [{ type, status: 'False', reason: 'PartnerHosts', message }] : [];
+};
 
 /** This condition exists only while part of the manifest has no effect. */
 const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
@@ -340,7 +342,8 @@ const offerOf = (
     ...(spec.attributes.length > 0 && { attributes: spec.attributes }),
     ...(versionHas(protocolVersion, 'offeredPrograms') && publicPrograms(spec)),
     ...(versionHas(protocolVersion, 'offeredPeriod') && spec.period && { period: spec.period }),
-    ...(versionHas(protocolVersion, 'joins') && spec.matching && { matching: spec.matching }),
+    ...(versionHas(protocolVersion, 'joins') &&
+      spec.matching && { matching: publicMatching(spec.matching, protocolVersion) }),
     ...(versionHas(protocolVersion, 'chosenVaults') && spec.labels && { labels: spec.labels }),
     ...(versionHas(protocolVersion, 'sharedNoise') && spec.sharedNoise && { sharedNoise: spec.sharedNoise }),
     ...(rules && { rules }),
@@ -349,6 +352,9 @@ const offerOf = (
   const isDecided = certified === undefined || (certified.removedAt === undefined && sameOffer(certified, offer));
   return { ...offer, revision: Math.max(vault.metadata.generation ?? 0, offer.revision + (isDecided ? 0 : 1)) };
 };
+/** Under an older version the masters don't know of `neutralHost`, and the Vault alone refuses. */
+const publicMatching = ({ neutralHost, ...lists }: Matching, version: number): Matching =>
+  neutralHost && versionHas(version, 'neutralHosts') ? { ...lists, neutralHost } : lists;
 const publicPrograms = ({ programs }: VaultSpec): Pick<VaultOffer, 'programs'> => {
   if (programs?.allow === 'all') return { programs: 'all' };
   return programs?.allow === 'listed' ? { programs: programs.digests ?? [] } : {};

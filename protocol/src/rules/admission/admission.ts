@@ -29,6 +29,7 @@ import { enqueue } from '../common/queue.ts';
 import { isServed, rowsSectionOf, rulesOfClass } from '../classes/task-classes.ts';
 import { specProblem } from './task-spec.ts';
 import { beginRound, nextRound, parentOf } from '../execution/training.ts';
+import { isPilot } from '../../governance/pilot.ts';
 
 type Admit = Extract<Command, { type: 'task.admit' }>;
 /** The longest validity of an authorization, whose nonce is stored until it expires (rule N5). */
@@ -49,8 +50,8 @@ type AdmissionPolicy = (input: AdmissionInput) => Rejection | undefined;
 
 const classSupported: AdmissionPolicy = ({ task: { spec }, meta }) =>
   isServed(spec.class, meta.protocolVersion) ? undefined : { code: 'ClassNotSupported', class: spec.class };
-const specValid: AdmissionPolicy = ({ task: { spec }, policy }) => {
-  const problem = specProblem(spec, policy);
+const specValid: AdmissionPolicy = ({ task: { spec }, policy, ctx }) => {
+  const problem = specProblem(spec, policy, { isFree: isPilot(ctx.genesis) });
   return problem === undefined ? undefined : { code: 'SpecInvalid', problem };
 };
 const nameValid: AdmissionPolicy = ({ task: { spec, name } }) => {
@@ -100,8 +101,11 @@ const escrowReadingFresh: AdmissionPolicy = ({ meta, policy, ctx }) => {
   const limitMs = policy.settlement.maxEscrowAgeMs;
   return meta.chain && ageMs <= limitMs ? undefined : { code: 'EscrowReadingStale', ageMs, limitMs };
 };
-const escrowCoversMaxFee: AdmissionPolicy = ({ task, escrow }) => {
-  const needed = parseSym(task.spec.maxFee);
+/** A pilot locks nothing, so a manifest that names a fee runs there too. */
+const feeToLock = ({ spec }: Admit, { genesis }: RuleContext): bigint =>
+  isPilot(genesis) ? 0n : parseSym(spec.maxFee);
+const escrowCoversMaxFee: AdmissionPolicy = ({ task, escrow, ctx }) => {
+  const needed = feeToLock(task, ctx);
   const free = escrow ? freeBalanceOf(escrow) : 0n;
   return needed <= free ? undefined : { code: 'EscrowInsufficient', free, locked: escrow?.locked ?? 0n, needed };
 };
@@ -141,7 +145,6 @@ export const finalDeadlineOf = ({ deadlineSeconds }: TaskRecord['spec'], policy:
 const newRecord = (task: Admit, meta: MetaRecord, policy: Policy, ctx: RuleContext): TaskRecord => {
   const { uid, namespace, name, spec } = task;
   const finalDeadline = finalDeadlineOf(spec, policy, ctx.time);
-  const maxFee = parseSym(spec.maxFee);
   return {
     uid,
     namespace,
@@ -154,9 +157,10 @@ const newRecord = (task: Admit, meta: MetaRecord, policy: Policy, ctx: RuleConte
     epoch: meta.epoch,
     deadline: deadlineOf('accepted', finalDeadline, policy, ctx.time),
     finalDeadline,
-    maxFee,
+    maxFee: feeToLock(task, ctx),
     locked: 0n,
     parts: [],
+    ...(isPilot(ctx.genesis) && { profile: 'pilot' }),
   };
 };
 

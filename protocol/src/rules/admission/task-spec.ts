@@ -9,11 +9,11 @@ import type { TaskSpec } from '../../resources/task.ts';
 import { joinSpecProblem } from '../joins/join-plan.ts';
 import { rulesOfClass, sectionProblem } from '../classes/task-classes.ts';
 
-type Check = (spec: TaskSpec, policy: Policy) => string | undefined;
+type Check = (spec: TaskSpec, policy: Policy, isFree: boolean) => string | undefined;
 
-const isDecimal = (parse: (text: string) => bigint, text: string): boolean => {
+const isDecimal = (parse: (text: string) => bigint, text: string, least = 1n): boolean => {
   try {
-    return parse(text) > 0n;
+    return parse(text) >= least;
   } catch (error) {
     if (error instanceof RangeError) return false;
     throw error;
@@ -22,8 +22,8 @@ const isDecimal = (parse: (text: string) => bigint, text: string): boolean => {
 const validForClass: Check = (spec) => rulesOfClass(spec.class)?.validate(spec);
 const epsilonPositive: Check = ({ privacy }) =>
   isDecimal(parseEpsilon, privacy.epsilon) ? undefined : 'privacy.epsilon must be above 0, with at most six decimals';
-const feeInRange: Check = ({ maxFee }) =>
-  isDecimal(parseSym, maxFee) && parseSym(maxFee) <= U64_MAX
+const feeInRange: Check = ({ maxFee }, _, isFree) =>
+  isDecimal(parseSym, maxFee, isFree ? 0n : 1n) && parseSym(maxFee) <= U64_MAX
     ? undefined
     : 'maxFee must be above 0 and below 184467440737 SYM';
 const deadlineWithinPolicy: Check = ({ deadlineSeconds }, { windows }) =>
@@ -45,10 +45,10 @@ const checks: readonly Check[] = [
   expiryReadable,
 ];
 
-/** Returns the first problem as a sentence, or undefined. */
-export const specProblem = (spec: TaskSpec, policy: Policy): string | undefined => {
+/** Returns the first problem as a sentence, or undefined. A pilot's task is free. */
+export const specProblem = (spec: TaskSpec, policy: Policy, { isFree = false } = {}): string | undefined => {
   for (const check of checks) {
-    const problem = check(spec, policy);
+    const problem = check(spec, policy, isFree);
     if (problem !== undefined) return problem;
   }
   return undefined;

@@ -19,6 +19,7 @@ import { isReplayable } from './review-inputs.ts';
 import { askForReviews, type ChallengedStep } from './reviews.ts';
 import { joinStep } from '../joins/join-reviews.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
+import { isPilot } from '../../governance/pilot.ts';
 
 type Open = Extract<Command, { type: 'challenge.open' }>;
 interface ChallengeRefusal {
@@ -47,6 +48,7 @@ const taskOf = (
 
 const inWindow = (task: TaskRecord, now: number): DispatchedTask | ChallengeRefusal => {
   const { name, state } = task;
+  if (isPilot(task)) return no('NotReplayable', 'A pilot has no enclaves, so a replay would prove nothing.');
   if (!wasDispatched(task) || task.evidence === undefined)
     return no('NoResult', `Task ${name} is ${state} and has no verified result to challenge.`);
   if (state === 'rejected')

@@ -21,6 +21,7 @@ import { bondedBy, economyIn } from '../settlement/chain-leaves.ts';
 import { vaultLimit } from '../budget/odometer.ts';
 import { has } from '../common/versions.ts';
 import { AGGREGATORS } from '../common/members.ts';
+import { isPilot, pilotPolicyProblem } from '../../governance/pilot.ts';
 
 /** Lists the policy's problems in one area. */
 type Check = (policy: Policy, group: GroupState) => readonly (string | false)[];
@@ -105,6 +106,10 @@ const enclaves: Check = ({ enclave }, { genesis }) => [
     'simulated enclaves have no host data, so each would be refused; allow a measurement',
 ];
 
+const pilot: Check = (policy, { genesis }) => [
+  isPilot(genesis) && (pilotPolicyProblem(policy, genesis.policy) ?? false),
+];
+
 const bandsOf = (policy: Policy): string =>
   `${policy.fees.query.perSizeBand.length} prices, and subjectBits ${economyOf(policy).dividends.subjectBits.join(',')}`;
 const bands: Check = (policy, { genesis }) => [
@@ -113,7 +118,7 @@ const bands: Check = (policy, { genesis }) => [
 ];
 
 const problemsOf = (policy: Policy, group: GroupState): readonly string[] =>
-  [stakes, amounts, times, privacy, share, capacity, noise, enclaves, bands]
+  [pilot, stakes, amounts, times, privacy, share, capacity, noise, enclaves, bands]
     .flatMap((check) => check(policy, group))
     .filter((found) => found !== false);
 

@@ -8,7 +8,7 @@ import { sideOf } from '../../governance/side.ts';
 import type { VaultRecord } from '../../log/state.ts';
 import { planOfVault, type PlanJoin } from '../../plan/join.ts';
 import { tablesRead, tablesUsed, type Plan } from '../../plan/plan.ts';
-import { matchingRefusal } from '../../resources/matching.ts';
+import { matchingRefusal, permittedHosts } from '../../resources/matching.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { useRefusal } from '../budget/consent.ts';
 import { minHeadroom } from '../budget/odometer.ts';
@@ -44,14 +44,13 @@ export const offerRefusal = (
   );
 };
 
-const hostsOf = (state: ReadableState, vaults: readonly VaultRecord[], task: Asking, policy: Policy): string[] =>
+const hostsOf = (state: ReadableState, task: Asking, policy: Policy): string[] =>
   state
     .must('index', AGGREGATORS)
     .filter(
       (address) => !sideOf(task.spec.submitter, task).includes(address) && isActiveEnterprise(state, address, policy),
     )
     .map((address) => state.must('actor', address).enterprise!.namespace)
-    .filter((host) => vaults.every(({ matching }) => matching?.hosts.includes(host)))
     .toSorted();
 
 const no = (rejection: Rejection): VaultSelectionResult => ({ ok: false, rejection });
@@ -77,12 +76,9 @@ export const selectJoinedVaults = (
   if (refusals.length > 0) return no({ code: 'VaultRefused', vaults: refusals });
   const inactive = vaults.find(({ enterprise }) => !isActiveEnterprise(state, enterprise, policy));
   if (inactive) return no({ code: 'EnterpriseNotActive', vault: inactive.vault });
-  const joinHosts = hostsOf(state, vaults, task, policy);
-  if (joinHosts.length === 0)
-    return no({
-      code: 'NoJoinHost',
-      allowed: vaults.map(({ vault, matching }) => ({ vault, hosts: matching!.hosts })),
-    });
+  const allowed = vaults.map(({ vault, matching }) => ({ vault, hosts: permittedHosts(matching, vault, names) }));
+  const joinHosts = hostsOf(state, task, policy).filter((host) => allowed.every(({ hosts }) => hosts.includes(host)));
+  if (joinHosts.length === 0) return no({ code: 'NoJoinHost', allowed });
 
   // An overlap bound that was raised after the task's admission applies too (rule B1).
   const tables = names.flatMap((vault) => tablesRead(planOfVault(plan, vault)));

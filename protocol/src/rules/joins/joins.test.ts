@@ -197,3 +197,12 @@ test('J4: the evidence of a join commits to its result, and that of a sum does n
   const command = aggregateCommand(world, { ...task, plan: ofSum }, world.aggregator(uid).address);
   expect(world.faultOf(command)).toBe('EvidenceInvalid');
 });
+
+test('J2: a Vault that asks for a neutral host keeps the other parties from hosting, from version 6 on', () => {
+  const neutral = { matching: matchingOf({ hosts: ['birch', 'cedar'], neutralHost: true }) };
+  const world = joiningWorld();
+  offer(world, ALDER, neutral);
+  expect(world.task(world.submit(aJoin([ALDER, BIRCH]))).joinHosts).toEqual(['cedar']);
+  expect(reasonOf(world, world.submit(aJoin()))).toMatch(/^NoJoinHost.*only a neutral host/);
+  expect(() => offer(joiningWorld({ protocolVersion: 5 }), ALDER, neutral)).toThrow('version 6');
+});

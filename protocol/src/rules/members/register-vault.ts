@@ -78,6 +78,8 @@ const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | 
     return fault('OfferInvalid', `${offer.vault} names its period, which takes version 4 of the protocol`);
   if (offer.matching && !has(draft, 'joins'))
     return fault('OfferInvalid', `${offer.vault} names partners for joins, which takes version 4 of the protocol`);
+  if (offer.matching?.neutralHost !== undefined && !has(draft, 'neutralHosts'))
+    return fault('OfferInvalid', `${offer.vault} asks for a neutral host, which takes version 6 of the protocol`);
   if (offer.labels && !has(draft, 'chosenVaults'))
     return fault('OfferInvalid', `${offer.vault} has labels, which takes version 4 of the protocol`);
   if (offer.sharedNoise && !has(draft, 'sharedNoise'))

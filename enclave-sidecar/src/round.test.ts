@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { sealedModelDigest } from '@scs/protocol/task';
+import { digestOf } from '@scs/protocol/testing/keys.ts';
+import { aTrainTask, aWorldForTraining, roundCommand } from '@scs/protocol/testing/rounds.ts';
+import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { parametersOf } from './round.ts';
+import { sealModel } from './sealed-model.ts';
+import type { EnclaveSession } from './session.ts';
+import { startEnclave } from './testing/enclave.ts';
+
+const unused = (): never => expect.unreachable();
+
+test('I2, H3: a slice starts from the model that its plan names, although the certified spec names none', async () => {
+  const world = aWorldForTraining();
+  const parent = world.submit(aTrainTask());
+  const { uid: task, plan: first, spec } = world.task(world.submit(roundCommand(world, parent)));
+  const input = { vault: 'alder/shoppers', modelKey: digestOf('key') };
+  const state = { rounds: 1, parameters: [7], memory: [], subjects: { all: 900 }, findings: [] };
+  const model = sealModel(state, spec.round!, new Map([[input.vault, input.modelKey]]));
+  world.state = world.state.put('model', parent, model);
+  const plan = {
+    ...first!,
+    compute: { ...first!.compute!, round: { index: 1, parameters: sealedModelDigest(model) } },
+  };
+  const run = async (session: EnclaveSession) => {
+    await session.view.until(() => true, session.signal);
+    expect(await parametersOf(session, { ...input, plan }, session.signal)).toEqual([7]);
+    return 'TaskEnded' as const;
+  };
+  const { genesis, genesisDigest } = world;
+  const group = { genesis, genesisDigest, mastersFor: () => new WorldMasters(world), tlsOf: unused };
+  await using slice = await startEnclave(group, { task, role: 'slice', vault: { ...input, port: unused }, run });
+  await slice.ended;
+});

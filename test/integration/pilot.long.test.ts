@@ -1,0 +1,43 @@
+/** A pilot through the plugin, with real masters and three Vaults of 300 households each. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { PlainAnswer, PlainFit } from '@scs/client';
+import { PILOT_CAVEAT } from '@scs/protocol/governance';
+import { startSystem, type ConsoleSystem } from './console/system.ts';
+import { until } from './masters/group.ts';
+import { HOUSEHOLDS } from './sql/fit.ts';
+
+const ending = new AsyncDisposableStack();
+let system: ConsoleSystem;
+beforeAll(async () => {
+  system = await startSystem(ending, { isPilot: true });
+  const described = async () => JSON.parse(await system.command(['describe', 'purchase', '-o', 'json']));
+  await until('the Vaults are shown', async () => (await described()).vaults?.length === 3, 60_000);
+});
+afterAll(() => ending.disposeAsync());
+
+test('A4: an answer is free and names the pilot, and verify counts no attestation as proof', async () => {
+  const { command, settled } = system;
+  const count = 'SELECT count(DISTINCT subject) AS people FROM retail.purchase';
+  const text = await command(['sql', count, '--usage', 'marketing', '--budget', '20%', '--name', 'people']);
+  console.log(text);
+  expect(text).toContain(PILOT_CAVEAT);
+  expect(Math.abs(Number(/^ *(\d+) +±/m.exec(text)?.[1]) - 900)).toBeLessThan(80);
+  const { tasks } = JSON.parse(await command(['result', 'people', '-o', 'json'])) as PlainAnswer;
+  expect(tasks).toMatchObject([{ profile: 'pilot', price: '0', provisional: false }]);
+  await settled('people');
+  const proof = await command(['verify', 'people']);
+  console.log(proof, await command(['explain-policy']).catch(String), await command(['status', 'people']));
+  expect(proof).toMatch(/^- +slice alder\/shoppers +attestation +not proven in a pilot[^]*^This group is a pilot/m);
+  expect(proof).not.toMatch(/^ok .* attestation {2}/m);
+});
+
+test('A4, I1: a regression runs its rounds, settles and verifies', async () => {
+  const { command, settled } = system;
+  const fit = ['fit', 'linear', '--label', 'cents', '--usage', 'training', '--budget', '90%', '--name', 'cents'];
+  const { coefficients, tasks } = JSON.parse(await command([...fit, '-o', 'json', HOUSEHOLDS])) as PlainFit;
+  const young = coefficients[1]!;
+  expect(Math.abs(young.value + 600)).toBeLessThan(5 * young.standardError);
+  expect(tasks).toMatchObject([{ profile: 'pilot' }]);
+  await settled('cents');
+  expect(JSON.parse(await command(['verify', 'cents', '-o', 'json']))).toMatchObject({ profile: 'pilot' });
+});

@@ -1,0 +1,78 @@
+/**
+ * What a Vault allows in a pilot (rules A4, C5). Anybody can forge an attestation there, and the
+ * masters may certify anything. So the Vault believes only its genesis, manifest, clock and journal.
+ * It knows its own pods by their TLS certificates.
+ */
+import { isPilot, periodsAYear, Policy, usages, type Genesis } from '@scs/protocol/governance';
+import { Plan } from '@scs/protocol/plan';
+import { TaskSpec, type VaultSpec } from '@scs/protocol/resources';
+import { specProblem, subjectLimit, wholeMicroRho } from '@scs/protocol/rules';
+import type { TaskRecord } from '@scs/protocol/task';
+import * as z from 'zod';
+import { refusal, type Refusal } from './refusal.ts';
+
+/** The allow-list. A field that plans gain later is refused until it is listed here. */
+const PilotPlan = Plan.pick({
+  domain: true,
+  usage: true,
+  crossed: true,
+  vault: true,
+  count: true,
+  where: true,
+  group: true,
+  measures: true,
+  sql: true,
+  cellsPerSubject: true,
+  epsilon: true,
+  microRho: true,
+  minimumResultCardinality: true,
+  overlapBound: true,
+  priceFactor: true,
+}).extend({
+  // Without the cap, one person's records could decide whether a slice fails.
+  recordCap: z.int(),
+  compute: z
+    .strictObject({
+      program: z.looseObject({ kind: z.literal('training') }),
+      output: z.looseObject({ kind: z.literal('vector') }),
+      round: z.looseObject({}).optional(),
+    })
+    .optional(),
+});
+
+/** Elsewhere the masters have checked these, and the resolution of a plan relies on that. */
+const Certified = z.object({ uid: z.string().regex(/^[0-9a-f-]{1,64}$/), spec: TaskSpec, policy: Policy });
+
+export const NOT_IN_PILOT = refusal(
+  'NotInPilot',
+  "a pilot's Vault answers only queries and built-in models, with its whole noise: joins across Vaults, audiences, programs and challenges need a group with enclaves",
+);
+
+export const pilotRefusal = ({ uid, spec, plan }: TaskRecord, policy: Policy): Refusal | undefined => {
+  if (!PilotPlan.safeParse(plan).success) return NOT_IN_PILOT;
+  const { round: _, ...submitted } = spec;
+  const problem = Certified.safeParse({ uid, spec, policy }).success
+    ? specProblem(submitted, policy, { isFree: true })
+    : 'the task or its policy is malformed';
+  return problem === undefined ? undefined : refusal('SpecInvalid', problem);
+};
+
+/** Returns what all tasks of a calendar year may take together, in micro-rho. */
+export const pilotYearLimit = ({ policy }: Genesis, { limits }: VaultSpec): bigint => {
+  const { yearlyLimit, vaultsPerPerson = 1 } = policy.privacy;
+  const ofUsages = usages.map((usage) => {
+    const own = limits.find((limit) => limit.usage === usage)?.microRho;
+    return subjectLimit(policy, usage, vaultsPerPerson, own === undefined ? undefined : wholeMicroRho(own));
+  });
+  return BigInt(yearlyLimit ? periodsAYear(yearlyLimit) : 0) * ofUsages.reduce((sum, limit) => sum + limit);
+};
+
+const NEEDS_ENCLAVES = ['matching', 'sharedNoise', 'receipts', 'activation'] as const;
+
+export const pilotManifestProblem = (genesis: Genesis, manifest: VaultSpec): string | undefined => {
+  const fields: string[] = NEEDS_ENCLAVES.filter((field) => manifest[field] !== undefined);
+  if (manifest.programs && manifest.programs.allow !== 'none') fields.push('programs');
+  return isPilot(genesis) && fields.length > 0
+    ? `this group is a pilot, and has no enclaves: remove spec.${fields.join(' and spec.')}`
+    : undefined;
+};
