@@ -471,7 +471,10 @@ spec:
                               maxLength: 63
                               pattern: ^[a-z0-9-]{1,63}$
                               description: Namespace of an enterprise.
-                            description: Enterprises that may host the joiner. With simulated enclaves, a host can read the people's rows.
+                            description: Enterprises that may host the joiner. A host that breaks its enclave can read the people's rows.
+                          neutralHost:
+                            description: Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it.
+                            type: boolean
                         required:
                           - identifiers
                           - partners

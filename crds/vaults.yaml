@@ -303,7 +303,10 @@ spec:
                         maxLength: 63
                         pattern: ^[a-z0-9-]{1,63}$
                         description: Namespace of an enterprise.
-                      description: Enterprises that may host the joiner. With simulated enclaves, a host can read the people's rows.
+                      description: Enterprises that may host the joiner. A host that breaks its enclave can read the people's rows.
+                    neutralHost:
+                      description: Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it.
+                      type: boolean
                   required:
                     - identifiers
                     - partners
@@ -366,6 +369,12 @@ spec:
                       - rule: self.size() == 96
                         message: "a measurement has 48 bytes: 96 hexadecimal digits"
                   x-kubernetes-list-type: set
+                semanticVersion:
+                  description: The only version of the group's tables that it serves; absent = that of the genesis in a pilot, and
+                    elsewhere any.
+                  type: string
+                  maxLength: 64
+                  pattern: ^[0-9a-f]{64}$
                 limits:
                   default: []
                   description: Limits of privacy loss, narrower than the policy.

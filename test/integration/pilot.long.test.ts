@@ -19,14 +19,12 @@ test('A4: an answer is free and names the pilot, and verify counts no attestatio
   const { command, settled } = system;
   const count = 'SELECT count(DISTINCT subject) AS people FROM retail.purchase';
   const text = await command(['sql', count, '--usage', 'marketing', '--budget', '20%', '--name', 'people']);
-  console.log(text);
   expect(text).toContain(PILOT_CAVEAT);
   expect(Math.abs(Number(/^ *(\d+) +±/m.exec(text)?.[1]) - 900)).toBeLessThan(80);
   const { tasks } = JSON.parse(await command(['result', 'people', '-o', 'json'])) as PlainAnswer;
   expect(tasks).toMatchObject([{ profile: 'pilot', price: '0', provisional: false }]);
   await settled('people');
   const proof = await command(['verify', 'people']);
-  console.log(proof, await command(['explain-policy']).catch(String), await command(['status', 'people']));
   expect(proof).toMatch(/^- +slice alder\/shoppers +attestation +not proven in a pilot[^]*^This group is a pilot/m);
   expect(proof).not.toMatch(/^ok .* attestation {2}/m);
 });

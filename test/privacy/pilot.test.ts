@@ -3,6 +3,7 @@
  * others: it certifies any state with the masters' keys, signs as the submitter, and attests any
  * key under the simulated root.
  */
+import { Readable } from 'node:stream';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { attest } from '@scs/protocol/attestation';
 import { semanticVersion } from '@scs/protocol/catalogue';
@@ -39,6 +40,7 @@ import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { openSlice } from '@scs/vault/internal/tasks/open-slice.ts';
 import { pilotManifestProblem } from '@scs/vault/internal/tasks/pilot.ts';
 import type { ReleaseContext } from '@scs/vault/internal/tasks/release.ts';
+import { taskRefusal } from '@scs/vault/internal/tasks/task-checks.ts';
 import { ENTERPRISE, manifestOf, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
 import { serveVault } from '@scs/vault/testing/a-server.ts';
 import { SliceEnclave } from '@scs/vault/testing/a-slice.ts';
@@ -206,7 +208,9 @@ test.each([
         vault.address,
         clientCredentials(tls, authoritiesOf(group.genesis), identity),
       );
-      const chunks = await Array.fromAsync(client.openSlice({ task, sealKey, readsRanges: true })).catch(() => []);
+      const chunks = await Readable.from(client.openSlice({ task, sealKey, readsRanges: true }))
+        .toArray()
+        .catch(() => []);
       client.close();
       return chunks.length > 0;
     };
@@ -239,7 +243,7 @@ test('A4: only the allow-list runs, whatever is certified and whatever the manif
     world.task(submit(keeping)),
   ];
   for (const forged of outside) expect(await show(forged, { manifest })).toBe('NotInPilot');
-  expect(await show({ ...record, uid: 'no uid' })).toBe('SpecInvalid');
+  expect(taskRefusal({ ...record, uid: 'no uid' }, context)?.code).toBe('SpecInvalid');
   const round = world.submit(roundCommand(world, submit(aTrainTask().epsilon('0.1'))));
   expect(await show(world.task(round))).toBe('reserved');
 

@@ -101,8 +101,8 @@ test('J2, J6: a Vault accepts one binding, for a joiner on a machine of a host t
   };
   expect(await declared({}, 'birch')).toBe('HostNotPermitted');
   expect(await declared({ affiliation: actorKey('dogwood').address }, 'dogwood')).toBe('HostNotPermitted');
-  expect(await declared({}, 'dogwood')).toBe('bound');
   expect(await seated('dogwood', 'dogwood', 'dogwood')).toBe('bound');
+  expect(await declared({}, 'dogwood')).toBe('bound');
   world.state = honest;
   expect([await bind('other rows'), await bind('rows')]).toEqual(['JoinChanged', 'bound']);
 
