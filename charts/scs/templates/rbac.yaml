@@ -30,6 +30,7 @@ rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [registrations, proposals]
     verbs: [get, list, watch, create]
+  {{- include "scs.readerRules" . | nindent 2 }}
 ---
 # In each listed submitter namespace, and nowhere else (N10).
 apiVersion: rbac.authorization.k8s.io/v1
@@ -86,8 +87,9 @@ rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [proposals]
     verbs: [create, update, patch, delete]
+  {{- include "scs.readerRules" . | nindent 2 }}
 ---
-# Everyone may read what is public by protocol.
+# The group's readers may read what is public by protocol.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -106,8 +108,7 @@ metadata:
   name: scs-public-reader
   labels: {{- include "scs.labels" . | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: scs-public-reader }
-subjects:
-  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
+subjects: {{ include "scs.readers" . }}
 ---
 # The genesis is public, too, and kubectl symphony reads it here. Nothing else of this namespace is.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -127,8 +128,7 @@ metadata:
   name: scs-genesis-reader
   labels: {{- include "scs.labels" . | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-genesis-reader }
-subjects:
-  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
+subjects: {{ include "scs.readers" . }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
