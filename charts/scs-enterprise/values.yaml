@@ -94,8 +94,13 @@ agent:
 vaults:
   # Make a second claim for the journal's copy of each Vault without `spec.journal`. Turn it off only where no volume can be had for it: a volume that is put back may then undo revocations unnoticed, and backups can't be restored.
   journalClaims: true
+  # The part of its `spec.resources.memoryMiB` that each Vault requests of its node. A Vault that uses more than it requests is evicted early, so lower this only for small data.
+  # @schema {type: integer, minimum: 1, maximum: 100}
+  memoryRequestPercent: 75
 
 slices:
+  # Let simulated enclaves run on nodes that are not labelled as confidential. In a pilot they always may.
+  anyNode: false
   # Memory-backed scratch of a slice. Two ranges of a Vault's snapshot must fit, and a snapshot of release 3 must fit whole.
   # @schema {pattern: "^[0-9]+([KMGT]i?)?$"}
   scratch: 512Mi

@@ -12,6 +12,7 @@ export { allowHeapToDouble } from './heap-growth.ts';
 export { GUEST_ANNOTATIONS, guestAnnotations, guestResources, isPeerPod, PEER_POD_ANNOTATIONS } from './kata-guest.ts';
 export { errorCode, errorFields, type Logger } from './logger.ts';
 export { agentProxy, proxyFor } from './proxy.ts';
+export { reachMaster } from './reach-master.ts';
 export { close, listen } from './server.ts';
 export { logIfSlow } from './slow-operations.ts';
 export { writeTerminationMessage } from './termination-message.ts';

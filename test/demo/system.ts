@@ -162,7 +162,7 @@ export const installEnterprise = (
     '--set-file',
     `genesis=${group.genesisFile}`,
     '--set',
-    'simulation=true',
+    'simulation=true,vaults.memoryRequestPercent=10',
     '--set',
     `image.agent=${images.agent},image.vault=${images.vault},image.sidecar=${images.sidecar},image.executor=${images.executor},image.reader=${images.reader}`,
     ...more,

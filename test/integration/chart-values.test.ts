@@ -359,3 +359,26 @@ type PodSpec = {
   readonly containers: readonly { readonly env: readonly { readonly name: string; readonly value?: string }[] }[];
   readonly volumes: readonly { readonly secret?: { readonly secretName: string } }[];
 };
+
+test.each([
+  [5, [], true],
+  [5, ['readers[0].kind=Group', 'readers[0].name=analysts'], false],
+  [6, [], false],
+])('a group founded at version %i with %j is open to all users: %s', async (protocolVersion, readers, isOpen) => {
+  const objects = await helm.template('scs', { genesis: aGenesis({ protocolVersion }), set: [...scs, ...readers] });
+  expect(JSON.stringify(objects).includes('system:authenticated')).toBe(isOpen);
+  const binding = JSON.stringify(theOne(objects, 'ClusterRoleBinding', 'scs-public-reader'));
+  expect(binding.includes('analysts')).toBe(readers.length > 0);
+});
+
+test.each<[string, Chart, string]>([
+  ['examples/clouds/aks/scs.yaml', 'scs', 'managed-csi-premium'],
+  ['examples/clouds/eks/scs.yaml', 'scs', 'internet-facing'],
+  ['examples/clouds/gke/scs.yaml', 'scs', 'node-local-dns'],
+  ['examples/clouds/aks/scs-enterprise.yaml', 'scs-enterprise', '169.254.10.11/32'],
+  ['examples/clouds/eks/scs-enterprise.yaml', 'scs-enterprise', '172.20.0.10/32'],
+  ['examples/clouds/gke/scs-enterprise.yaml', 'scs-enterprise', 'SCS_ANY_NODE'],
+])('%s reaches the objects of %s', async (values, chart, word) => {
+  const set = chart === 'scs' ? [...scs, 'masters.loadBalancers.enabled=true'] : ['simulation=true'];
+  expect(JSON.stringify(await helm.template(chart, { values, set }))).toContain(word);
+});

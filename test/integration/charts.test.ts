@@ -236,7 +236,7 @@ describe('N10: rights', () => {
     },
   );
 
-  test('an agent writes no Vault, no role, no Task, and changes no Secret; it reads what is public', async () => {
+  test('an agent writes no Vault, no role, no Task, and changes no Secret', async () => {
     const passed = await allowedOf(api, agent, attemptsOf(allVerbs, everything, ['alder']));
     const wrong = [
       'create vaults',
@@ -259,17 +259,20 @@ describe('N10: rights', () => {
       'create secrets alder',
       'update secrets alder',
     ]);
-    expect(
-      await allowedOf(
-        api,
-        agent,
-        attemptsOf(
-          allVerbs,
-          projections.map((p) => `${p}.${scp}`),
-          [undefined],
-        ),
-      ),
-    ).toEqual(projections.flatMap((plural) => ['get', 'list', 'watch'].map((verb) => `${verb} ${plural}.${scp}`)));
+  });
+
+  test('submitters, their pods, applicants and proposers read the group, and no other user does', async () => {
+    const reads = [
+      ...projections.map((plural) => ({ verb: 'list', resource: `${plural}.${scp}` })),
+      { verb: 'get', resource: 'configmaps', namespace: 'scs', name: 'scs-genesis' },
+    ];
+    const signedIn = (user: string) => ({ user, groups: ['system:authenticated'] });
+    const roles = ['scs-applicant', 'scs-proposer'];
+    for (const role of roles)
+      await installed.kubectl('create', 'clusterrolebinding', role, `--clusterrole=${role}`, `--user=${role}`);
+    for (const reader of [serviceAccount(SUBMITTERS, 'report'), ...['roastery', ...roles].map(signedIn)])
+      await expect.poll(() => allowedOf(api, reader, reads), { timeout: 30_000 }).toHaveLength(reads.length);
+    expect(await allowedOf(api, signedIn('anybody'), reads)).toEqual([]);
   });
 
   test.each([
@@ -325,6 +328,7 @@ describe('N10: rights', () => {
 // A part declares its tests and hooks when it is imported.
 describe.each([
   ['the CRDs through kubectl', () => import('./crds/kubectl-tests.ts')],
+  ['doctor, before installing', () => import('./charts/doctor-tests.ts')],
   ["N5: a submitter's way", () => import('./charts/submitter-tests.ts')],
   ['N5: admission', () => import('./charts/admission-tests.ts')],
   ['B4: resolve --budget', () => import('./charts/budget-tests.ts')],

@@ -203,8 +203,9 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
   });
   await step('helm upgrade scs-enterprise, three times', async () => {
     const known = `--set-json=image.measurements={"sidecar:next":"${measurement}"}`;
+    const small = '--set=vaults.memoryRequestPercent=10';
     for (const name of enterprises)
-      await helm('scs-enterprise', name, ...images('agent', 'vault', 'sidecar', 'executor'), known, '--wait');
+      await helm('scs-enterprise', name, ...images('agent', 'vault', 'sidecar', 'executor'), known, small, '--wait');
     await allRun('scs-vault');
     submitter.plugin = plugin;
     await submitter.another();

@@ -169,6 +169,10 @@ spec:
             - { name: SCS_JOIN_BUCKETS, value: {{ join "," . | quote }} }
             {{- end }}
             - { name: SCS_JOURNAL_CLAIMS, value: {{ ne (toString (.Values.vaults).journalClaims) "false" | quote }} }
+            - { name: SCS_VAULT_REQUEST_PERCENT, value: {{ (.Values.vaults).memoryRequestPercent | default 75 | quote }} }
+            {{- if or .Values.slices.anyNode (splitList "\n" .Values.genesis | first | fromJson | dig "profile" "" | eq "pilot") }}
+            - { name: SCS_ANY_NODE, value: "true" }
+            {{- end }}
             - { name: SCS_SUBJECT_RIGHTS, value: {{ .Values.subjectRights.enabled | quote }} }
             - { name: SCS_RIGHTS_SERVICE, value: {{ .Values.subjectRights.serviceType | quote }} }
             - { name: SCS_DNS, value: {{ include "enterprise.dns" . | quote }} }

@@ -2,25 +2,23 @@
 import { CoreV1Api, CustomObjectsApi, type CoreV1Event } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol/resources';
-import { ScsError, withTexts } from '@scs/client/core';
+import { withTexts } from '@scs/client/core';
 import { apiCaller, connect, findGenesis, kubeConfig } from '@scs/client/cluster';
 import { findMasters } from '../commands/group/masters.ts';
 import type { HealthStatus } from '../console/api.ts';
 import { groupStanding, settlementAlarms, ShownVault, vaultStanding } from '../console/health.ts';
 import type { Invocation } from '../shell/command.ts';
+import { attempt } from './attempt.ts';
 import { workloadFindings } from './workloads.ts';
 
-/** A check that can't be made is a finding too, so that the others are still shown. */
-const attempt = (name: string, check: () => Promise<readonly HealthStatus[]>): Promise<readonly HealthStatus[]> =>
-  check().catch((cause: unknown) => {
-    if (!(cause instanceof ScsError) || cause.code === 'Interrupted') throw cause;
-    return [{ name, mood: 'bad', message: cause.message }];
-  });
 const timeOf = ({ lastTimestamp, eventTime }: CoreV1Event): number =>
   new Date(lastTimestamp ?? eventTime ?? 0).getTime();
 
-/** Throws ScsError if the namespace can't be read, or has no installation. */
-export const examine = async (invocation: Invocation, namespace: string): Promise<readonly HealthStatus[]> => {
+/** Returns undefined if the namespace has no installation. Throws ScsError if it can't be read. */
+export const examine = async (
+  invocation: Invocation,
+  namespace: string,
+): Promise<readonly HealthStatus[] | undefined> => {
   const [config, kube] = [kubeConfig(invocation), connect(invocation)];
   const [core, ask] = [config.makeApiClient(CoreV1Api), apiCaller(invocation.signal, config)];
   const ours = { namespace, labelSelector: 'app.kubernetes.io/part-of=symphony' };
@@ -32,11 +30,7 @@ export const examine = async (invocation: Invocation, namespace: string): Promis
   ]);
   const names = new Set(accounts.items.map(({ metadata }) => metadata?.name));
   const has = { masters: names.has('scs-master-0'), agent: names.has('scs-agent') };
-  if (!has.masters && !has.agent)
-    throw new ScsError(
-      'NotFound',
-      `Neither chart of SCS is installed in namespace ${namespace}. Name another by -n NAMESPACE.`,
-    );
+  if (!has.masters && !has.agent) return undefined;
 
   const genesis = async (): Promise<readonly HealthStatus[]> => {
     // $SCS_GENESIS would hide the one that is installed.

@@ -12,11 +12,11 @@ export interface Workloads {
 const programOf = ({ metadata }: V1Pod): string | undefined => metadata?.labels?.['app.kubernetes.io/name'];
 const isReady = ({ status }: V1Pod): boolean =>
   status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ?? false;
-const lastWarning = ({ events }: Workloads, uid: string | undefined): string | undefined =>
+const lastWarning = ({ events }: Pick<Workloads, 'events'>, uid: string | undefined): string | undefined =>
   events.findLast(({ involvedObject }) => involvedObject.uid === uid)?.message;
 
 /** Returns undefined if Kubernetes knows of nothing that keeps the pod from running. */
-const troubleOf = (pod: V1Pod, all: Workloads): string | undefined => {
+export const troubleOf = (pod: V1Pod, all: Pick<Workloads, 'events'>): string | undefined => {
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const unscheduled = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
   const said = [...initContainerStatuses, ...containerStatuses]

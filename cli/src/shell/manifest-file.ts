@@ -8,9 +8,9 @@ export interface ManifestText {
   readonly yaml: string;
 }
 /** Throws UsageError without -f, ScsError when the file can't be read. */
-export const readManifestFile = async (invocation: Invocation): Promise<ManifestText> => {
+export const readManifestFile = async (invocation: Invocation, what = 'a Task manifest'): Promise<ManifestText> => {
   const file = invocation.required('file');
   return file === '-'
     ? { file: 'standard input', yaml: await invocation.input() }
-    : { file, yaml: await readText(file, 'a Task manifest') };
+    : { file, yaml: await readText(file, what) };
 };

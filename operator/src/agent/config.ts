@@ -66,6 +66,8 @@ const Environment = z.object({
     .enum(['true', 'false'])
     .default('false')
     .transform((text) => text === 'true'),
+  SCS_ANY_NODE: z.stringbool().default(false),
+  SCS_VAULT_REQUEST_PERCENT: z.coerce.number().int().min(1).max(100).default(75),
   SCS_JOURNAL_CLAIMS: z
     .enum(['true', 'false'])
     .default('true')
@@ -132,6 +134,10 @@ export interface AgentConfig {
   readonly subjectRights: boolean;
   /** Whether the agent creates a claim for the journal's copy if the manifest names none (B8). */
   readonly journalClaims: boolean;
+  /** Whether simulated enclaves may run on nodes that are not labelled as confidential. */
+  readonly anyNode: boolean;
+  /** The part of its memory limit that a Vault requests. */
+  readonly vaultRequestPercent: number;
   readonly rightsServiceType: 'ClusterIP' | 'NodePort' | 'LoadBalancer';
   /** The DNS servers, as NetworkPolicy peers. A Vault may reach DNS only on these. */
   readonly dns: readonly object[];
@@ -176,6 +182,8 @@ export const readConfig = (environment: Readonly<Record<string, string | undefin
     ...(env.SCS_JOIN_BUCKETS && { joinBuckets: env.SCS_JOIN_BUCKETS }),
     subjectRights: env.SCS_SUBJECT_RIGHTS,
     journalClaims: env.SCS_JOURNAL_CLAIMS,
+    anyNode: env.SCS_ANY_NODE,
+    vaultRequestPercent: env.SCS_VAULT_REQUEST_PERCENT,
     rightsServiceType: env.SCS_RIGHTS_SERVICE,
     dns: env.SCS_DNS,
     ...(env.SCS_OPENSHIFT && { isOpenShift: true }),

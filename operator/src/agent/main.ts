@@ -23,7 +23,7 @@ import {
   Worker,
   type TlsFiles,
 } from '@scs/proto';
-import { realClock } from '@scs/runtime';
+import { reachMaster, realClock } from '@scs/runtime';
 import { createCluster, type Cluster } from '../kube/client.ts';
 import { createEventRecorder, type EventRecorder } from '../kube/events.ts';
 import { startHealth, type Health } from '../kube/health.ts';
@@ -31,6 +31,7 @@ import { startInformer, type Informer } from '../kube/informer.ts';
 import * as kinds from '../kube/kinds.ts';
 import { informerMetrics, queueMetrics } from '../kube/metrics.ts';
 import type { OwnerReference, Pod } from '../kube/objects.ts';
+import { probe, type Check } from '../kube/probe.ts';
 import { createWorkQueue, type Requeue, type WorkQueue } from '../kube/work-queue.ts';
 import { markVaultsUnknown } from './vaults/agent-stopped.ts';
 import { checkAgentKey, readAgentKey, ENTERPRISE_KEY_WARNING, type AgentKey } from './agent-key.ts';
@@ -420,11 +421,17 @@ const run = async (signal: AbortSignal): Promise<void> => {
   await health.close();
 };
 
+const runProbe = ([mode, ...authorities]: readonly string[]): Promise<void> => {
+  const { masters } = readConfig(process.env);
+  const checks = authorities.map((ca, i): Check => [`master ${i}`, () => reachMaster(masters[i]!, ca)]);
+  return probe(mode, checks);
+};
+
 const abort = new AbortController();
 process.once('SIGTERM', () => abort.abort());
 process.once('SIGINT', () => abort.abort());
 try {
-  await run(abort.signal);
+  await (process.argv[2] === 'probe' ? runProbe(process.argv.slice(3)) : run(abort.signal));
 } catch (cause) {
   if (!abort.signal.aborted) {
     log.fatal({ cause: cause instanceof Error ? cause.message : String(cause) }, 'the agent stops');

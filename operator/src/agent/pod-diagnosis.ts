@@ -22,7 +22,7 @@ const otherClaimsHint = (spec: Pod['spec']): string => {
   return claims.length === 0 ? '' : `; look at ${claims.join(' and ')} too`;
 };
 const adviceFor = ({ metadata: { name, labels }, spec }: Pod, message: string): string => {
-  if (labels?.['app.kubernetes.io/name'] === 'scs-slice') return ` ${TEE_ADVICE}`;
+  if (labels?.['app.kubernetes.io/name'] === 'scs-slice' && spec?.affinity?.nodeAffinity) return ` ${TEE_ADVICE}`;
   return message.includes('unbound')
     ? ` "kubectl describe pvc data-${name}" says why its volume isn't bound${otherClaimsHint(spec)}.`
     : '';

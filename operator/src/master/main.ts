@@ -1,6 +1,7 @@
 /**
  * The master's entry point. `main.js log [HEIGHT]` and `main.js state` print those of the running
  * master instead, and `main.js rollout NAMESPACE MARK` restarts the masters after an upgrade.
+ * `main.js probe MODE [CHAIN_ID]` tries its connections.
  */
 import { mkdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -15,6 +16,7 @@ import { committeeOf, decodeGenesisFile } from '@scs/protocol/log';
 import { parseHostPort, realClock } from '@scs/runtime';
 import { createCluster } from '../kube/client.ts';
 import { createRegistry, startHealth } from '../kube/health.ts';
+import { probe, type Check } from '../kube/probe.ts';
 import { readConfig, type MasterConfig } from './config.ts';
 import { printLog, printState, serveLog } from './log/log-socket.ts';
 import { crossCheckedRegister } from './log/cross-checked-register.ts';
@@ -152,10 +154,18 @@ const runRollout = ([namespace = '', mark = '']: readonly string[]): Promise<voi
   return rollOut({ cluster: createCluster(kubeConfig), namespace, mark, clock: realClock, log });
 };
 
+const runProbe = ([mode, chainId]: readonly string[]): Promise<void> => {
+  const { SCS_CHAIN_URL: urls, SCS_CHAIN_API_KEY: keys, SCS_MASTER_INDEX: index } = readConfig(process.env);
+  const nodes = urls.map((url, i) => new AptosNode({ url, chainId: Number(chainId), ...apiKeyOf(keys, urls, i) }));
+  const chain: Check = [`chain node ${index}`, () => Promise.all(nodes.map((node) => node.ledger()))];
+  return probe(mode, chainId === undefined ? [] : [chain]);
+};
+
 try {
   const { SCS_DATA: data } = process.env;
   if (process.argv[2] === 'log') await printLog(data ?? '/var/lib/scs', BigInt(process.argv[3] ?? 1), process.stdout);
   else if (process.argv[2] === 'rollout') await runRollout(process.argv.slice(3));
+  else if (process.argv[2] === 'probe') await runProbe(process.argv.slice(3));
   else if (process.argv[2] === 'state') await printState(data ?? '/var/lib/scs', process.stdout);
   else await run(readConfig(process.env));
 } catch (error) {

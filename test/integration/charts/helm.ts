@@ -26,6 +26,8 @@ export type ChartOptions = {
   readonly genesis?: Genesis | string | null;
   /** `--set` arguments. */
   readonly set?: readonly string[];
+  /** A file of values, from the repository's root. */
+  readonly values?: string;
   /** Kubernetes that `template` renders for. */
   readonly kubeVersion?: string;
   /** The version that `template` gives the chart, as Flux does. */
@@ -76,8 +78,9 @@ export const openHelm = async (): Promise<Helm> => {
     (await promisify(execFile)(command, [...args], { env: { ...env, ...more }, maxBuffer: 32 * 1024 * 1024 })).stdout;
   const releases = new Set<string>();
   let files = 0;
-  const valuesOf = ({ genesis = aGenesis(), set = ['simulation=true'] }: ChartOptions): string[] => {
+  const valuesOf = ({ genesis = aGenesis(), set = ['simulation=true'], values }: ChartOptions): string[] => {
     const flags = set.flatMap((value) => ['--set', value]);
+    if (values) flags.push('--values', resolve(import.meta.dirname, '../../..', values));
     if (genesis === null) return flags;
     const file = join(folder, `genesis-${(files += 1)}.bin`);
     mkdirSync(folder, { recursive: true });

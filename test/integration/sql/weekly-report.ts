@@ -34,11 +34,11 @@ const [configMap, cronJob] = parseAllDocuments(manifest).map((document): unknown
 const pod = cronJob.spec.jobTemplate.spec.template.spec;
 const [{ args, volumeMounts }] = pod.containers;
 
-/** Applies the example beside the chart's rights for everybody, and returns the pod's token. */
+/** Applies the example beside the chart's rights for readers, and returns the pod's token. */
 const install = async ({ group: { plane } }: ConsoleSystem): Promise<string> => {
   const [kubectl, helm] = await Promise.all([kubectlOf(plane.kubeconfig), openHelm()]);
   onTestFinished(() => helm.close());
-  const chart = await helm.template('scs', scsValues);
+  const chart = await helm.template('scs', { set: [...scsValues.set, 'submitterNamespaces={roastery}'] });
   await kubectl.apply(...['ClusterRole', 'ClusterRoleBinding'].map((kind) => theOne(chart, kind, 'scs-public-reader')));
   await kubectl('label', 'namespace', 'roastery', 'pod-security.kubernetes.io/warn=restricted');
   expect(await kubectl.attemptText(manifest)).toMatchObject({ code: 0, stderr: '' });

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { testApiServer } from '@scs/client/testing/api-server.ts';
+import { forbidden, testApiServer } from '@scs/client/testing/api-server.ts';
 import { symphony } from '../../testing/cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-doctor-'));
@@ -68,4 +68,24 @@ test("the masters' own alarms are shown", async () => {
   expect((await doctor(aMaster(2), [], 'scs_settlement_stuck 1\n')).out).toMatch(
     /^wrong +Master 0 .*\(SettlementStuck\)$/m,
   );
+});
+
+test.each([
+  ['v1.33.9-eks-1', 'wrong'],
+  ['v1.34.1-gke.2', 'ok'],
+])('without an installation the cluster itself is checked: %s is %s', async (gitVersion, verdict) => {
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+  await using server = await testApiServer((path) => {
+    if (path.endsWith('leases')) return forbidden('no leases for you');
+    const items = path.endsWith('storageclasses') ? [{ metadata: { name: 'disk', annotations } }] : [];
+    return { body: { gitVersion, items } };
+  });
+  writeFileSync(join(folder, 'kubeconfig'), server.kubeconfig);
+  const { code, out, err } = await symphony(['doctor', '--kubeconfig', join(folder, 'kubeconfig')]);
+  expect(out).toMatch(new RegExp(`^${verdict} +version.*\nok +storage.*disk.*\nnote +clocks.*not allowed`));
+  expect([code, err]).toEqual([1, expect.stringContaining('Neither chart of SCS is installed')]);
+});
+
+test.each(['', 'simulation: true', '{ [', 'a: *b'])('-f says what it takes in place of %j', async (input) => {
+  expect((await symphony(['doctor', '-f', '-'], { input })).err).toContain('-f takes the output of helm template');
 });

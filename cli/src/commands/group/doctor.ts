@@ -1,25 +1,51 @@
-/** `doctor` says what is wrong with an installation of either chart. `helm test` runs it too. */
+/** `doctor` checks a cluster before or after either chart is installed. `helm test` runs it too. */
 import { ScsError } from '@scs/client/core';
-import type { CliCommand } from '../../shell/command.ts';
+import { attempt } from '../../doctor/attempt.ts';
+import { clusterFindings } from '../../doctor/cluster.ts';
+import { examine } from '../../doctor/examine.ts';
+import { probeFindings } from '../../doctor/probes.ts';
+import { readRenderedChart } from '../../doctor/rendered-chart.ts';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { readManifestFile } from '../../shell/manifest-file.ts';
 import { formatOf, kubeOptions } from '../../shell/options.ts';
 
 const VERDICTS = { good: 'ok', idle: 'ok', waiting: 'note', bad: 'wrong' } as const;
 
+const beforeInstalling = async (invocation: Invocation, namespace: string) => {
+  const chart = readRenderedChart(await readManifestFile(invocation, 'the output of helm template'));
+  return [
+    ...(await clusterFindings(invocation, chart)),
+    ...(await attempt('probes', () => probeFindings(invocation, namespace, chart))),
+  ];
+};
+
 export const doctor: CliCommand = {
-  help: `kubectl symphony doctor [-n NAMESPACE]
+  help: `kubectl symphony doctor [-n NAMESPACE] [-f FILE]
 
 Looks at the genesis, pods, volumes, masters and Vaults in a namespace, and ends with 1 if something is wrong. It changes
 nothing, and reads no Secret. It needs the role "view" there, and for the masters "get" on pods/proxy.
 
+With -f it checks the cluster before you install: version, storage class and clocks. Short-lived pods in the namespace
+then try the images, DNS, the masters and the chain, under the chart's NetworkPolicies.
+
+  helm template scs CHART -n scs -f values.yaml --kube-version 1.34.0 | kubectl symphony doctor -n scs -f -
+
+  -f, --file FILE       output of helm template for either chart; - is standard input
   -o, --output FORMAT   text or json
   -n, --namespace NS    namespace of the masters or of an enterprise (default: scs)
   --context NAME        kubeconfig context
   --kubeconfig FILE     kubeconfig file`,
-  options: { ...kubeOptions, output: { type: 'string', short: 'o', default: 'text' } },
+  options: {
+    ...kubeOptions,
+    file: { type: 'string', short: 'f' },
+    output: { type: 'string', short: 'o', default: 'text' },
+  },
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
-    const { examine } = await import('../../doctor/examine.ts');
-    const findings = (await examine(invocation, invocation.text('namespace') ?? 'scs')).map(({ mood, ...finding }) => ({
+    const namespace = invocation.text('namespace') ?? 'scs';
+    const check = invocation.text('file') === undefined ? examine : beforeInstalling;
+    const found = await check(invocation, namespace);
+    const findings = (found ?? (await clusterFindings(invocation))).map(({ mood, ...finding }) => ({
       verdict: VERDICTS[mood],
       ...finding,
     }));
@@ -30,6 +56,11 @@ nothing, and reads no Secret. It needs the role "view" there, and for the master
         const code = verdict !== 'ok' && reason ? ` (${reason})` : '';
         invocation.out(`${verdict.padEnd(7)}${name.padEnd(width + 2)}${message.replaceAll(/\s+/g, ' ')}${code}`);
       }
+    if (!found)
+      throw new ScsError(
+        'NotFound',
+        `Neither chart of SCS is installed in namespace ${namespace}. Name another by -n NAMESPACE. To try images and connections before you install, give the output of helm template by -f.`,
+      );
     const { length } = findings.filter(({ verdict }) => verdict === 'wrong');
     if (length > 0)
       throw new ScsError(

@@ -115,6 +115,11 @@ const config = readConfig({
   SCS_IMAGE_EXECUTOR: 'e',
 });
 
+test.each([true, false])('A2: anyNode frees only simulated enclaves of TEE nodes (simulated: %s)', (simulated) => {
+  const { spec } = slicePod(slice(), 1, { config: { ...config, anyNode: true }, enterprise, simulated });
+  expect(spec?.affinity?.nodeAffinity === undefined).toBe(simulated);
+});
+
 test('A2: a slice pod holds no token, no privilege and memory only, and runs on TEE nodes', () => {
   const { spec } = slicePod(slice(), 1, { config, enterprise, simulated: true });
   expect(spec?.automountServiceAccountToken).toBe(false);

@@ -185,7 +185,10 @@ export const slicePodSpec = (
     // Kata's policy names the user, and one policy serves all enterprises.
     securityContext: podSecurity(config.isOpenShift && simulated)!,
     ...config.placement,
-    affinity: { ...teeAffinity(), ...(part.role === 'helper' && apartFromTask(part.task!)) },
+    affinity: {
+      ...(!(simulated && config.anyNode) && teeAffinity()),
+      ...(part.role === 'helper' && apartFromTask(part.task!)),
+    },
     ...(config.runtimeClass && { runtimeClassName: config.runtimeClass }),
     ...(config.guest && { resources: guestSize([sidecar, ...executors]) }),
     ...(part.vault !== undefined

@@ -26,11 +26,14 @@ const vaultOf = (more: object): Vault => ({
   }),
 });
 const config = {
+  vaultRequestPercent: 75,
   masters: ['m0:7444', 'm1:7444', 'm2:7444'],
   dns: [{ podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }],
   images: { vault: 'v', sidecar: 's', executor: 'e', reader: 'r', pullPolicy: 'IfNotPresent' },
   genesisFileDigest: 'ab'.repeat(32),
-} as const satisfies Pick<AgentConfig, 'masters' | 'images' | 'dns'> & { genesisFileDigest: string };
+} as const satisfies Pick<AgentConfig, 'masters' | 'images' | 'dns' | 'vaultRequestPercent'> & {
+  genesisFileDigest: string;
+};
 const podOf = (more: object) => vaultStatefulSet(vaultOf(more), config).spec!.template.spec!;
 
 test('P5, N9: a later genesis file starts the Vault again', () => {
@@ -59,12 +62,13 @@ test('memory and scratch are what the manifest says, and without a word what the
   const roomOf = (more: object) => {
     const { containers, volumes } = podOf(more);
     return [
+      containers[0]!.resources!.requests!['memory'],
       containers[0]!.resources!.limits!['memory'],
       volumes!.find(({ name }) => name === 'tmp')!.emptyDir!.sizeLimit,
     ];
   };
-  expect(roomOf({})).toEqual(['2048Mi', '256Mi']);
-  expect(roomOf({ resources: { memoryMiB: 8192, scratchMiB: 1024 } })).toEqual(['8192Mi', '1024Mi']);
+  expect(roomOf({})).toEqual(['1536Mi', '2048Mi', '256Mi']);
+  expect(roomOf({ resources: { memoryMiB: 8192, scratchMiB: 1024 } })).toEqual(['6144Mi', '8192Mi', '1024Mi']);
 });
 
 test('buckets need a Secret, backups a claim: mounted read-only and apart', () => {

@@ -183,7 +183,10 @@ const extraVolumesOf = ({ journal, backup, cloudSecret, importVolumeClaim, recei
  */
 export const vaultStatefulSet = (
   vault: Vault,
-  config: Pick<AgentConfig, 'masters' | 'images' | 'placement' | 'isOpenShift' | 'proxy' | 'trustedCa'> & {
+  config: Pick<
+    AgentConfig,
+    'masters' | 'images' | 'placement' | 'isOpenShift' | 'proxy' | 'trustedCa' | 'vaultRequestPercent'
+  > & {
     readonly genesisFileDigest: string;
   },
   own: OwnClaims = {},
@@ -191,6 +194,7 @@ export const vaultStatefulSet = (
   const labels = labelsOf(vault);
   const spec = VaultSpec.parse(vault.spec);
   const { storage, resources } = spec;
+  const requestMiB = Math.ceil((resources.memoryMiB * config.vaultRequestPercent) / 100);
   const places = extraVolumesOf(spec, own);
   const restoreRequest = vault.metadata.annotations?.[RESTORE_REQUEST];
   const rights = rightsParts(spec);
@@ -242,7 +246,10 @@ export const vaultStatefulSet = (
               ],
               ports: [{ name: 'grpc', containerPort: VAULT_PORT }, HEALTH_PORT, ...rights.ports],
               securityContext: containerSecurity()!,
-              resources: { requests: { cpu: '50m', memory: '192Mi' }, limits: { memory: `${resources.memoryMiB}Mi` } },
+              resources: {
+                requests: { cpu: '50m', memory: `${requestMiB}Mi` },
+                limits: { memory: `${resources.memoryMiB}Mi` },
+              },
               startupProbe: httpProbe('/livez', { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }),
               livenessProbe: httpProbe('/livez', { periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }),
               readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }),

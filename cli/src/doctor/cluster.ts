@@ -1,0 +1,64 @@
+/** Checks what the API server can tell of a cluster in which nothing is installed yet. */
+import { CoordinationV1Api, StorageV1Api, VersionApi, type V1Lease } from '@kubernetes/client-node';
+import { apiCaller, kubeConfig } from '@scs/client/cluster';
+import type { HealthStatus } from '../console/api.ts';
+import type { Invocation } from '../shell/command.ts';
+import { attempt } from './attempt.ts';
+import type { RenderedChart } from './rendered-chart.ts';
+
+type Verdict = Omit<HealthStatus, 'name'>;
+
+const OLDEST_MINOR_VERSION = 34;
+const IS_DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
+/** The API server notes times in whole seconds, and a request takes some time to reach it. */
+const CLOCK_RESOLUTION_MS = 2_000;
+
+/** A kubelet writes its own time into its Lease, and the API server notes when that arrived. */
+const clockOffsetMs = ({ metadata, spec }: V1Lease): number => {
+  const arrived = metadata?.managedFields?.find(({ manager }) => manager === 'kubelet')?.time;
+  return Math.abs(new Date(spec?.renewTime ?? NaN).getTime() - new Date(arrived ?? NaN).getTime());
+};
+
+export const clusterFindings = async (invocation: Invocation, chart?: RenderedChart): Promise<HealthStatus[]> => {
+  const config = kubeConfig(invocation);
+  const ask = apiCaller(invocation.signal, config);
+
+  const version = async (): Promise<Verdict> => {
+    const { gitVersion } = await ask('its version', () => config.makeApiClient(VersionApi).getCode());
+    return Number(gitVersion.split('.')[1]) >= OLDEST_MINOR_VERSION
+      ? { mood: 'good', message: `Kubernetes is at ${gitVersion}.` }
+      : { mood: 'bad', message: `Kubernetes is at ${gitVersion}. Upgrade it to 1.${OLDEST_MINOR_VERSION} or later.` };
+  };
+  const storage = async (): Promise<Verdict> => {
+    const { items } = await ask('the storage classes', () => config.makeApiClient(StorageV1Api).listStorageClass());
+    const claim = chart?.workloads[0]?.spec?.volumeClaimTemplates?.[0];
+    const wanted = claim?.spec?.storageClassName;
+    const found = items.find(({ metadata }) =>
+      wanted ? metadata?.name === wanted : metadata?.annotations?.[IS_DEFAULT_CLASS] === 'true',
+    );
+    if (found) return { mood: 'good', message: `The storage class ${found.metadata?.name} exists.` };
+    const lack = wanted ? `There is no storage class ${wanted}.` : 'There is no default storage class.';
+    const field = claim ? 'masters.storageClassName' : "each Vault's spec.storage.storageClassName";
+    const names = items.map(({ metadata }) => metadata?.name).join(', ') || 'none';
+    return { mood: claim ? 'bad' : 'waiting', message: `${lack} Name one in ${field}. The cluster has: ${names}.` };
+  };
+  const clocks = async (): Promise<Verdict> => {
+    const list = () => config.makeApiClient(CoordinationV1Api).listNamespacedLease({ namespace: 'kube-node-lease' });
+    const leases = (await ask("the nodes' leases", list)).items.filter((lease) => clockOffsetMs(lease) >= 0);
+    if (leases.length === 0) return { mood: 'waiting', message: 'No node has told its time.' };
+    const limitMs = CLOCK_RESOLUTION_MS + (chart?.genesis.policy.windows.clockBoundMs ?? 0);
+    const off = leases
+      .filter((lease) => clockOffsetMs(lease) > limitMs)
+      .map((lease) => `${lease.metadata?.name} by ${Math.round(clockOffsetMs(lease) / 1000)} s`);
+    const agree = `The nodes are within ${limitMs / 1000} s of the API server. Smaller errors don't show here.`;
+    return off.length === 0
+      ? { mood: 'good', message: agree }
+      : { mood: 'bad', message: `Nodes differ from the API server: ${off.join(', ')}. Run NTP on them.` };
+  };
+  // An unreachable cluster ends the command here, with one message.
+  return [
+    { name: 'version', ...(await version()) },
+    ...(await attempt('storage', async () => [{ name: 'storage', ...(await storage()) }], 'waiting')),
+    ...(await attempt('clocks', async () => [{ name: 'clocks', ...(await clocks()) }], 'waiting')),
+  ];
+};

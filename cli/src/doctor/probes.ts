@@ -1,0 +1,88 @@
+/** Runs the pods that try a chart's images and connections, and removes them again. */
+import { randomUUID } from 'node:crypto';
+import { CoreV1Api, NetworkingV1Api, type CoreV1Event, type V1Pod } from '@kubernetes/client-node';
+import * as z from 'zod';
+import { sleep } from '@scs/runtime';
+import { ScsError } from '@scs/client/core';
+import { apiCaller, kubeConfig } from '@scs/client/cluster';
+import type { HealthStatus } from '../console/api.ts';
+import type { Invocation } from '../shell/command.ts';
+import { PROBE_SECONDS, probeObjects, RUN_LABEL } from './probe-objects.ts';
+import type { RenderedChart } from './rendered-chart.ts';
+import { troubleOf } from './workloads.ts';
+
+const Problems = z.record(z.string(), z.string());
+/** The next step after a failed check, by the first word of its name. */
+const ADVICE: Readonly<Record<string, string>> = {
+  DNS: 'Name those who answer DNS queries in networkPolicy.dns.',
+  API: 'Name its port in networkPolicy.apiServerPorts.',
+  chain: 'Check chain.urls, chain.apiKeySecret, proxy.url and your firewall.',
+  master: "Check proxy.url, your firewall, and that masters lists this group's addresses in their order.",
+  isolation: 'Let the CNI enforce NetworkPolicies, or only TLS separates the parties.',
+};
+
+const stateOf = ({ status }: V1Pod) => status?.containerStatuses?.[0]?.state;
+const isOver = (pod: V1Pod): boolean =>
+  /Succeeded|Failed/.test(pod.status?.phase ?? '') || /Err|BackOff|Invalid/.test(stateOf(pod)?.waiting?.reason ?? '');
+
+const checkFinding = ([name, problem]: [string, string]): HealthStatus => {
+  const isIsolation = name === 'isolation';
+  if (problem)
+    return { name, mood: isIsolation ? 'waiting' : 'bad', message: `${problem}. ${ADVICE[name.split(' ')[0]!]}` };
+  return { name, mood: 'good', message: isIsolation ? 'A NetworkPolicy cuts a pod off.' : 'A pod reaches it.' };
+};
+
+const podFindings = (pod: V1Pod, events: readonly CoreV1Event[]): HealthStatus[] => {
+  const image = pod.spec?.containers[0]?.image?.replace(/@.*/, '');
+  if (pod.status?.phase !== 'Succeeded') {
+    const trouble = troubleOf(pod, { events }) ?? `It did not end in ${PROBE_SECONDS} s.`;
+    return [{ name: 'image', mood: 'bad', message: `${image} does not run: ${trouble}` }];
+  }
+  const problems = Problems.parse(JSON.parse(stateOf(pod)?.terminated?.message ?? '{}'));
+  return [{ name: 'image', mood: 'good', message: `${image} runs.` }, ...Object.entries(problems).map(checkFinding)];
+};
+
+/** Throws ScsError if the API server refuses a pod. */
+export const probeFindings = async (
+  invocation: Invocation,
+  namespace: string,
+  chart: RenderedChart,
+): Promise<HealthStatus[]> => {
+  const config = kubeConfig(invocation);
+  const core = config.makeApiClient(CoreV1Api);
+  const networking = config.makeApiClient(NetworkingV1Api);
+  const ask = apiCaller(invocation.signal, config);
+  const run = randomUUID();
+  const ours = { namespace, labelSelector: `${RUN_LABEL}=${run}` };
+  const { policies, pods } = probeObjects(chart, run);
+  const what = `the probes in ${namespace}`;
+
+  const endedPods = async (): Promise<readonly V1Pod[]> => {
+    for (let seconds = 0; ; seconds++) {
+      const { items } = await ask(what, () => core.listNamespacedPod(ours));
+      if (items.length < pods.length) throw new ScsError('Refused', `One of ${what} was deleted. Try again.`);
+      const open = items.filter((pod) => !isOver(pod));
+      if (open.length === 0 || seconds === PROBE_SECONDS) return items;
+      const why = troubleOf(open[0]!, { events: [] }) ?? '';
+      if (seconds % 10 === 0) invocation.err(`Waiting for ${open.length} of ${what}. ${why}`.trim());
+      await sleep(1000, invocation.signal);
+    }
+  };
+  try {
+    for (const body of policies) await ask(what, () => networking.createNamespacedNetworkPolicy({ namespace, body }));
+    for (const body of pods) await ask(what, () => core.createNamespacedPod({ namespace, body }));
+    const ended = await endedPods();
+    const events = await ask(what, () => core.listNamespacedEvent({ namespace, fieldSelector: 'type=Warning' }));
+    const findings = ended.flatMap((pod) => podFindings(pod, events.items));
+    const distinct = new Map(findings.map((finding) => [finding.name + finding.message, finding]));
+    return [...distinct].toSorted(([a], [b]) => a.localeCompare(b)).map(([, finding]) => finding);
+  } catch (cause) {
+    if (!(cause instanceof ScsError) || cause.code !== 'NotFound') throw cause;
+    throw new ScsError('NotFound', `They need their namespace. Run: kubectl create namespace ${namespace}`);
+  } finally {
+    // The user's interrupt must not stop this.
+    await apiCaller(new AbortController().signal, config)(what, () =>
+      Promise.all([core.deleteCollectionNamespacedPod(ours), networking.deleteCollectionNamespacedNetworkPolicy(ours)]),
+    ).catch(() => invocation.err(`Probes may be left: kubectl delete pods,netpol -n ${namespace} -l ${RUN_LABEL}`));
+  }
+};
