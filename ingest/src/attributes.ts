@@ -35,6 +35,8 @@ export interface ImportAttribute {
   /** All columns that read it have left the table. It is still stored if a file has it. */
   readonly isDropped?: boolean;
   readonly limits?: readonly ValueLimit[];
+  /** The columns that read it and are never NULL. */
+  readonly notNull?: readonly string[];
 }
 
 const limitsOf = ({ name: column, derivation: rule }: QueryAttribute): readonly ValueLimit[] => {
@@ -72,6 +74,7 @@ export const importAttributesOf = (catalogue: Catalogue, domain: string): readon
     isReplaced: state === 'superseded',
     isDropped: !directlyQueryable && hasLostItsColumns(name),
     limits: columns.filter(({ derivation }) => derivation.from === name).flatMap(limitsOf),
+    notNull: columns.filter((one) => one.derivation.from === name && one.nullable === false).map((one) => one.name),
   }));
 };
 

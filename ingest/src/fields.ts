@@ -29,6 +29,8 @@ export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   readonly kind: Exclude<ImportAttribute['type'], 'decimal'> | 'name' | 'part' | 'address' | 'time' | 'filter';
   /** The values of a filter in lower case, and whether they keep a row or leave it out. */
   readonly filter?: { readonly values: readonly string[]; readonly keeps: boolean };
+  /** Set for the column that marks a row as a deletion. */
+  readonly deleted?: Mapping['deleted'];
   /** It is part of the table's key, so no row may lack its value. */
   readonly isRequired?: boolean;
   /** The table's file asks for the column, and the mapping does not name it. */
@@ -193,7 +195,7 @@ export const fieldsOf = (
     ...(producer === undefined ? producerFields() : []),
     ...(mapping?.key === undefined ? [] : [field('key', mapping.key, 'name')]),
     ...(mapping?.keyWith ?? []).map((from, i) => field(`key/${i}`, from, 'part')),
-    ...(mapping?.deleted ? [field('deleted', mapping.deleted.column, 'part')] : []),
+    ...(mapping?.deleted ? [{ ...field('deleted', mapping.deleted.column, 'part'), deleted: mapping.deleted }] : []),
     ...(mapping?.where ?? []).map(({ column, is, isNot }, i): ImportField => ({
       ...field(`where/${i}`, column, 'filter'),
       filter: { values: (is ?? isNot!).map((value) => normalizeName(value).toLowerCase()), keeps: is !== undefined },

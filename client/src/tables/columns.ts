@@ -83,13 +83,14 @@ export const readColumn = (name: string, item: Item): ColumnDefinition | Identif
     const given = settings.get(key);
     if (!given) continue;
     const { rule, keys } = read(given, settings, from);
-    refuseOthers(settings, [key, ...keys, 'from', 'description']);
+    refuseOthers(settings, [key, ...keys, 'nullable', 'from', 'description']);
     const finest = settings.get('finest');
     const column = {
       ...common,
       derivation: rule,
       ...(finest && { granularity: granularityOf(finest, rule) }),
       ...(isTrue(settings, 'groupable') === false && { groupable: false }),
+      ...(isTrue(settings, 'nullable') === false && { nullable: false }),
       ...optional(settings, 'measure', measureOf),
       ...optional(settings, 'unit', (unit) => textOf(unit, 'unit: mg/dl')),
     };

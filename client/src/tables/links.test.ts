@@ -20,6 +20,7 @@ columns: { bill: key, line: integer }`;
 
 test.each([
   ['links', SHOP],
+  ['a column that is never NULL', 'table: t\ncolumns: { x: { type: text, nullable: false } }'],
   ['a link of two columns', REFUND],
   ['such a link as a list', REFUND.replace('bill, line:', '[bill, line]:')],
   ['the person as a key', 'table: t\nsubject: id\nkey: id\ncolumns: { x: text }'],

@@ -94,6 +94,7 @@ const columnLine = ({
   derivation,
   granularity = {},
   groupable,
+  nullable,
   measure,
   unit,
   description,
@@ -105,6 +106,7 @@ const columnLine = ({
     ['from', derivation.from === name ? undefined : derivation.from],
     ['finest', period ?? minimumDays ?? minimumBuckets],
     ['groupable', groupable],
+    ['nullable', nullable],
     textEntry('unit', unit),
     [
       'measure',

@@ -60,6 +60,7 @@ describe('a table file', () => {
     ['[0.5, 1]', { type: 'decimal', values: ['0.5', '1'], places: 6 }],
     ['{ type: decimal, places: 2, range: [-0.50, 100.0] }', { type: 'decimal', range: { low: '-0.5', high: '100' } }],
     ['boolean', { type: 'boolean', nullable: true }],
+    ['{ values: [a, b], nullable: false }', { type: 'text', nullable: false }],
     ['timestamp', { type: 'timestamp', minimumDays: 0 }],
     ['{ type: date, finest: month }', { type: 'date', minimumDays: 28 }],
     ['text', { type: 'text', groupable: true }],
@@ -198,4 +199,23 @@ describe('a table that is set again', () => {
     expect(columnOf(family, 'study.diagnosis', 'site')?.values).toEqual(['north', 'south']);
     expect(() => mended('died: boolean', 'site: text', family)).toThrow('both have a column site');
   });
+});
+
+const FILLED = 'x: { values: [a, b], nullable: false }';
+
+test.each([
+  ['x: [a, b]', FILLED],
+  ['y: [a, b]', FILLED],
+  ['x: { type: text, nullable: false }', FILLED],
+  ['x: { values: [a, b], otherwise: a, nullable: false }', FILLED],
+  [FILLED, FILLED.replace('b]', 'c]')],
+])('rows that were stored under %s may be NULL under %s', (before, after) => {
+  expect(() => read(oneColumn(after), read(oneColumn(before)))).toThrow('x may be NULL in stored rows');
+});
+
+test.each([
+  [FILLED.replace('b]', 'b, c]'), false],
+  ['x: [a]', true],
+])('a column that is never NULL can become %s', (after, nullable) => {
+  expect(columnOf(read(oneColumn(after), read(oneColumn(FILLED))), 't', 'x')).toMatchObject({ nullable });
 });

@@ -144,6 +144,7 @@ const withChange = (catalogue: Catalogue, change: ObjectChange): CatalogueChange
       };
     case 'addQuery':
       if (change.attribute.state !== 'proposed') return no(`attribute ${change.attribute.name} begins as proposed`);
+      if (change.attribute.nullable === false) return no('only the file of a new table can say nullable: false');
       if (change.attribute.crossDomain)
         return no(`attribute ${change.attribute.name} begins unapproved: approveCrossDomain is a change of its own`);
       return {

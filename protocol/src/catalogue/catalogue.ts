@@ -232,6 +232,8 @@ export const QueryAttribute = z.strictObject({
     minimumBuckets: z.int().min(1).max(100).optional(),
   }),
   groupable: z.boolean(),
+  /** Vaults refuse a row in which it would be NULL. Neither privacy nor cost may rely on that. */
+  nullable: z.literal(false).exactOptional(),
   /** Only numbers have bounds. */
   measure: MeasureBounds.optional(),
   /** Shown beside a number, such as "cents". */
@@ -243,6 +245,8 @@ export const QueryAttribute = z.strictObject({
   successor: name.optional(),
   description: z.string().max(500),
 });
+/** Vaults fill this table from the pictures of receipts. */
+export const RECEIPT_DOMAIN = 'retail.receipt';
 export const MAX_DOMAINS = 200;
 export const MAX_ATTRIBUTES = 2000;
 export const Catalogue = z.strictObject({

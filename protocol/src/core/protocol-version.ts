@@ -124,6 +124,8 @@ export const INTRODUCED_IN = {
   budgetSchedules: 6,
   /** Tables have keys and links, some have no people, and columns have any script (ADR 0133). */
   links: 6,
+  /** A table can say that a column is never NULL. */
+  notNull: 6,
   /** A plan can split free text, and replace parts of it. */
   textEdits: 6,
   /** A product compares values of any type, and a row number can bound its pairs (ADR 0110). */

@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { U64_MAX } from '../core/amounts.ts';
 import { Catalogue } from '../catalogue/catalogue.ts';
-import { needsLinks, needsTables } from '../catalogue/tables/version.ts';
+import { needsLinks, needsNotNull, needsTables } from '../catalogue/tables/version.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from '../economy/inflation.ts';
@@ -183,6 +183,10 @@ export const Genesis = z
         ? pilotPolicyProblem(genesis.policy)
         : `a pilot needs protocolVersion ${INTRODUCED_IN.pilots} or later, and enclave.kind simulated`;
     if (message) context.addIssue({ code: 'custom', path: ['profile'], message });
+  })
+  .refine((one) => versionHas(one.protocolVersion, 'notNull') || !needsNotNull(one.catalogue.queryAttributes), {
+    path: ['protocolVersion'],
+    message: `must be at least ${INTRODUCED_IN.notNull} where a column has nullable: false`,
   })
   .refine((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
     path: ['actors'],

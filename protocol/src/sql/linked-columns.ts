@@ -68,7 +68,8 @@ export const linkedColumn = (tables: readonly Table[], home: string, name: strin
   const linked = { steps, ...(field && { field }) };
   const derivation = { ...column.attribute.derivation, from: linkedField(linked) };
   const attribute = { ...column.attribute, name, domain: home, qualified: true, derivation } as const;
-  return { ...column, name, attribute, linked, reads };
+  // A link may find no row.
+  return { ...column, nullable: column.nullable || attribute.nullable === false, name, attribute, linked, reads };
 };
 
 /** Returns the tables, each with the linked columns that the parts scan in it. */

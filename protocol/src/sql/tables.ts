@@ -116,6 +116,7 @@ export const columnOf = (attribute: QueryAttribute, crossesDomains: boolean): Ta
   return {
     name,
     ...shape,
+    nullable: shape.nullable && (crossesDomains || attribute.nullable !== false),
     groupable: attribute.groupable || isTime(shape.type) || (isNumber(shape.type) && !shape.values),
     minimumDays: granularity.minimumDays ?? (shape.type === 'timestamp' ? 0 : 1),
     minimumValues: granularity.minimumBuckets ?? 1,

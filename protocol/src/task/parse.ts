@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { Attestation, type EnclaveIdentity } from '../attestation/attestation.ts';
 import type { Policy } from '../governance/policy.ts';
 
-export const RECEIPT_DOMAIN = 'retail.receipt';
+export { RECEIPT_DOMAIN } from '../catalogue/catalogue.ts';
 export const MAX_PARSE_BATCH_TASKS = 256;
 /** An older receipt earns nothing, so the masters may forget that they saw it. */
 export const REWARDED_DAYS = 90;

@@ -20,12 +20,13 @@ import {
 } from '../catalogue/tables/definition.ts';
 
 const columnOf = (attribute: QueryAttribute, from: string): ColumnDefinition => {
-  const { name, derivation, granularity, groupable, measure, unit, description } = attribute;
+  const { name, derivation, granularity, groupable, nullable, measure, unit, description } = attribute;
   return {
     name,
     derivation: { ...derivation, from },
     ...((granularity.minimumDays ?? granularity.minimumBuckets) !== undefined && { granularity }),
     ...(!groupable && canBeGroupable(derivation) && { groupable }),
+    ...(nullable === false && { nullable }),
     ...(measure && { measure }),
     ...(unit !== undefined && { unit }),
     ...(description !== '' && { description }),

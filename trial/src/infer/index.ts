@@ -3,8 +3,18 @@
  * public, so it holds no value of fewer than `minimumPeople` people.
  */
 import { parseWithSchema, ScsError } from '@scs/client/core';
-import { deletionNote, examplesOf, INSTANT_TYPE, isDeletionName, problemOf, settingText, sqlNameOf } from '@scs/ingest';
-import { isWithoutPeople, type IdentifierDefinition, type TableDefinition } from '@scs/protocol/catalogue';
+import {
+  deletionNote,
+  examplesOf,
+  INSTANT_TYPE,
+  isDeletionName,
+  isPresent,
+  problemOf,
+  rowsOf,
+  settingText,
+  sqlNameOf,
+} from '@scs/ingest';
+import { groupNames, isWithoutPeople, type IdentifierDefinition, type TableDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
 import { Sample, type Profiled, type SourceFile, type Sql } from '@scs/vault/staging';
 import { inferColumn } from './column.ts';
@@ -44,14 +54,14 @@ export interface InferredTable {
   /** Whether it follows all rows, and not a sample. */
   readonly isWhole: boolean;
 }
-interface Described extends TableColumn, InferredColumn {
+interface Described extends Evidence, InferredColumn {
   readonly identifier?: IdentifierDefinition;
 }
 
 /** PostgreSQL reserves these words, and people like them as headings. */
 const RESERVED = /^(group|order|user|end|from|to|table|column|default|desc|case|when|limit|offset|check|left|right)$/;
 
-const asIdentifier = ({ name, written, values }: Evidence): Omit<Described, keyof TableColumn> => {
+const asIdentifier = ({ name, written, values }: Evidence): Omit<Described, keyof Evidence> => {
   const cells = written.map((_, file) =>
     values
       .filter(({ rowsByFile }) => rowsByFile[file])
@@ -87,6 +97,15 @@ const evidenceOf = (
     const isWanted = asked.has(name.toLowerCase()) || column.inFiles.some((own) => own?.given);
     return { ...column, ...profile, name, written, minimumPeople, isWanted };
   });
+};
+
+/** Whether each of so many rows has one of the column's few values, whatever a mapping does. */
+const isNeverNull = ({ rule, values, inFiles }: Described, rows: number): boolean => {
+  if (!rule || groupNames(rule).length === 0 || inFiles.some((own) => !own || own.given)) return false;
+  const listed = values.filter(
+    ({ value }) => isPresent(value) && (rule.kind !== 'values' || rule.values.includes(value)),
+  );
+  return rowsOf(listed) === rows;
 };
 
 const mappingOf = (
@@ -163,13 +182,18 @@ const inferTable = async (
 
   const kept = described.filter((column) => column.rule ?? column.identifier);
   const identifiers = kept.flatMap((column) => column.identifier ?? []);
+  const rows = sample.rows.reduce((a, b) => a + b);
+  const hasMarkers = files.some(({ settings }) => settings.missing);
+  const filled = kept.filter((column) => sample.isWhole && !withoutPeople && !hasMarkers && isNeverNull(column, rows));
+  // A proposal also binds later deliveries and other sites, so its author decides.
+  const declared = options.isProposal ? [] : filled;
+  const advice = `No row lacks ${filled.map((column) => column.name).join(', ')}. If that holds at every site, give each nullable: false, so that answers need no cell for NULL.`;
   const notes = [
     ...ofPeople,
     ...all.filter(problemIn).map((column) => `Column ${column.heading} is left out: it ${problemIn(column)}.`),
     ...described.flatMap((column) => notesOf(column, files)),
-    ...(sample.isWhole
-      ? []
-      : [`Types, lists and ranges follow a sample of ${sample.rows.reduce((a, b) => a + b)} rows.`]),
+    ...(sample.isWhole ? [] : [`Types, lists and ranges follow a sample of ${rows} rows.`]),
+    ...(filled.length > declared.length ? [advice] : []),
   ];
   if (kept.length === 0)
     throw new ScsError('NoRecords', [`Beside the person, ${paths} has no column to ask about.`, ...notes].join(' '));
@@ -179,7 +203,11 @@ const inferTable = async (
       ...(hasOneRowEach && { rows: 'one-per-subject' }),
       ...(withoutPeople && { rows: 'without-people' }),
       ...(subject.name !== 'subject' && subject !== matched && { subject: subject.name }),
-      columns: kept.flatMap((column) => (column.rule ? { name: column.name, derivation: column.rule } : [])),
+      columns: kept.flatMap((column) =>
+        column.rule
+          ? { name: column.name, derivation: column.rule, ...(declared.includes(column) && { nullable: false }) }
+          : [],
+      ),
       ...(identifiers.length > 0 && { identifiers }),
     },
     mappings: files.map((file, i) => mappingOf(file, i, subject, kept)),

@@ -1,5 +1,4 @@
 /** Counts the values that questions will not see as they are stored (`ingest/src/findings.ts`). */
-import { scaledNumber } from '@scs/protocol/catalogue';
 import {
   COMMONEST_VALUES,
   foldValue,
@@ -14,6 +13,7 @@ import {
 import { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
 import { MAX_NARROW_FIELDS } from './cells/batches.ts';
 import { preciseColumn } from './cells/checked.ts';
+import { storedSql } from './cells/not-null.ts';
 
 /**
  * Counts the values of `column` in the table expression `from`. The condition `counts` is tested
@@ -32,10 +32,6 @@ const tallyOf = async (sql: Sql, from: string, column: string, counts = 'true'):
 };
 
 const listSql = (texts: readonly string[]): string => `(SELECT unnest([${texts.join(', ')}]))`;
-const storedSql =
-  ({ type, places }: ImportAttribute) =>
-  (value: string): string =>
-    type === 'string' ? quoteLiteral(value) : String(scaledNumber(value, places));
 export const findingOf = async (
   sql: Sql,
   from: string,

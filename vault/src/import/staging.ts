@@ -108,7 +108,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       input.field.identifier ? [{ ...input, cell: tidyCell(input) }] : [],
     );
     const digests = await digestReaders(sql, table.source, identifiers);
-    const pass = { inputs, isKept, currencies: currencyColumns(fields, unread), digests };
+    const pass = { expected, inputs, isKept, currencies: currencyColumns(fields, unread), digests };
     const notes = [
       ...table.notes,
       ...absentNotes(expected, found),

@@ -9,11 +9,13 @@ import {
   isServed,
   MAX_ATTRIBUTES,
   MAX_DOMAINS,
+  RECEIPT_DOMAIN,
   type Catalogue,
   type QueryAttribute,
 } from '../catalogue.ts';
 import { sourceProblem, type CatalogueFault } from '../catalogue-problem.ts';
 import { domainNamed, isWithoutPeople, ownerLinkOf, storedFields } from '../links.ts';
+import { staysFilled } from './column-difference.ts';
 import {
   DEFAULT_OVERLAP_BOUND,
   defaultParent,
@@ -147,6 +149,17 @@ const checkStoredRows = (edit: TableEdit, base: Catalogue, now: TableDefinition)
     edit.refuse('key', `links rely on its key ${old.key?.join(', ')}; ${advice}`);
 };
 
+/** Questions would silently miss a stored row that is NULL, and only imports check rows. */
+const checkNotNull = (edit: TableEdit, isNew: boolean, before: ReadonlyMap<string, QueryAttribute>): void => {
+  const hasReceipts = `${RECEIPT_DOMAIN}.`.startsWith(`${edit.table}.`);
+  for (const column of edit.query.values()) {
+    const { name, domain, nullable = true } = column;
+    if (nullable || domain !== edit.table || !isServed(column)) continue;
+    if (hasReceipts || !(isNew || staysFilled(column, before.get(name))))
+      edit.refuse(name, `${name} may be NULL in stored rows; leave out nullable, or give the table another name`);
+  }
+};
+
 const checkSize = (edit: TableEdit): void => {
   if (edit.domains.size > MAX_DOMAINS)
     edit.refuse('table', `a catalogue has at most ${MAX_DOMAINS} tables and families`);
@@ -176,6 +189,7 @@ export const withTable = (
   for (const old of before.values()) if (isServed(old)) edit.query.set(fullName(old), { ...old, state: 'retired' });
   for (const column of columns) setColumn(edit, column, before.get(column.name));
   checkStoredRows(edit, base, definition);
+  checkNotNull(edit, !domainNamed(base, table), before);
   checkSize(edit);
   return { catalogue: edit.catalogue, faults: edit.faults };
 };

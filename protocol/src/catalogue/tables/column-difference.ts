@@ -1,5 +1,5 @@
 /** Tells those who vote what columns make public, and what a mended one does (rule G5). */
-import { groupNames, type DerivationRule, type QueryAttribute } from '../catalogue.ts';
+import { groupNames, isServed, type DerivationRule, type QueryAttribute } from '../catalogue.ts';
 
 const MAX_NAMED_VALUES = 10;
 
@@ -26,6 +26,14 @@ const someOf = (values: readonly string[]): string => {
 
 export const publishesValues = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
   valuesBeyond(column.derivation, old?.derivation).length > 0;
+
+/** Whether each row that Vaults took under the old column has a value under the new one. */
+export const staysFilled = ({ derivation: now }: QueryAttribute, old: QueryAttribute | undefined): boolean =>
+  old?.nullable === false &&
+  isServed(old) &&
+  old.derivation.kind === now.kind &&
+  old.derivation.from === now.from &&
+  ('otherwise' in now || (!('otherwise' in old.derivation) && valuesBeyond(old.derivation, now).length === 0));
 
 export const publishesRange = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
   ![undefined, rangeOf(old?.derivation)].includes(rangeOf(column.derivation));

@@ -18,6 +18,7 @@ export const ColumnDefinition = QueryAttribute.pick({ name: true, derivation: tr
     granularity: QueryAttribute.shape.granularity.exactOptional(),
     /** Without it, a column can be grouped by if its kind allows that. */
     groupable: z.literal(false).exactOptional(),
+    nullable: QueryAttribute.shape.nullable,
     description: description.exactOptional(),
   },
 );

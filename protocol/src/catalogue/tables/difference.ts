@@ -18,6 +18,9 @@ const statementsOn = (catalogue: Catalogue, table: string): readonly string[] =>
     ...(domain.rows === 'without-people' ? ['has no people, so a Vault that offers it discloses its columns'] : []),
     ...(domain.subject ? [`names its person in ${domain.subject}`] : []),
     ...(domain.key ? [`has the key ${domain.key.join(', ')}`] : []),
+    ...catalogue.queryAttributes
+      .filter((column) => column.domain === table && column.nullable === false && isServed(column))
+      .map(({ name }) => `refuses rows in which ${name} is NULL`),
     ...(domain.links ?? []).map(
       (link) => `${link.owner ? 'finds its person in' : 'links to'} ${link.table} by ${link.columns.join(', ')}`,
     ),

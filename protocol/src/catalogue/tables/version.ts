@@ -37,3 +37,9 @@ export const changeNeedsLinks = (change: CatalogueChange): boolean => {
   const { columns, fields = [], identifiers = [] } = change.table;
   return isLinked(change.table) || [...columns, ...fields, ...identifiers].some(hasOtherScript);
 };
+
+export const needsNotNull = (columns: readonly Pick<QueryAttribute, 'nullable'>[]): boolean =>
+  columns.some(({ nullable }) => nullable === false);
+
+export const changeNeedsNotNull = (change: CatalogueChange): boolean =>
+  change.kind === 'setTable' && needsNotNull(change.table.columns);

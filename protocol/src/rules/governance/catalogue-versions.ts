@@ -6,7 +6,7 @@
  */
 import { fullName, semanticVersion, sortedCatalogue, type Catalogue } from '../../catalogue/catalogue.ts';
 import { applyCatalogueChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
-import { changeNeedsLinks, changeNeedsTables } from '../../catalogue/tables/version.ts';
+import { changeNeedsLinks, changeNeedsNotNull, changeNeedsTables } from '../../catalogue/tables/version.ts';
 import type { Command } from '../../log/commands.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { State, VaultRecord } from '../../log/state.ts';
@@ -108,6 +108,8 @@ export const stageCatalogue = (
     return featureInactiveFault('a table file, and each type that came with it,', 'tables');
   if (changes.some(changeNeedsLinks) && !has(draft, 'links'))
     return featureInactiveFault('a table with subject, key or links, or a name beyond ASCII,', 'links');
+  if (changes.some(changeNeedsNotNull) && !has(draft, 'notNull'))
+    return featureInactiveFault('a column with nullable: false', 'notNull');
   if (changes.some(({ kind }) => kind === 'raiseBound') && !has(draft, 'raisedBounds'))
     return featureInactiveFault('raiseBound', 'raisedBounds');
   if (changes.some(needsSql) && !has(draft, 'sqlReports'))

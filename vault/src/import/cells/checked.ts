@@ -6,6 +6,7 @@ import type { DigestReader } from '../identifiers.ts';
 import { damaged, type FileTable, type TableColumn } from '../table.ts';
 import { batchesOf, type Batch } from './batches.ts';
 import { needsSecondPass, tidyCell, type FieldInput } from './inputs.ts';
+import { notNullChecks } from './not-null.ts';
 import { plainValueSql } from './plain-cells.ts';
 import { currencyRemark, remarksOn, tooPreciseSql } from './remarks.ts';
 
@@ -18,6 +19,7 @@ const FILTERED = -1;
 /** Those rows, with the columns of `staged`. Their cells are not checked. */
 export const FILTERED_ROWS = `checked WHERE wrong = ${FILTERED}`;
 export interface Pass {
+  readonly expected: readonly ExpectedField[];
   readonly inputs: readonly FieldInput[];
   readonly isKept: string;
   /** The unread columns that name a currency. */
@@ -78,14 +80,16 @@ const batchSql = (batch: Batch, digests: Pass['digests'], tidied: boolean) => {
 export const check = async (
   sql: Sql,
   table: FileTable,
-  { inputs, isKept, currencies, digests }: Pass,
+  { expected, inputs, isKept, currencies, digests }: Pass,
   tidied: boolean,
 ) => {
   const batches = batchesOf(inputs, table.rows).map((batch) => batchSql(batch, digests, tidied));
   const reads = batches
     .flatMap(({ members }) => members)
     .toSorted((a, b) => inputs.indexOf(a.input) - inputs.indexOf(b.input));
-  const faults = reads.flatMap((read) => read.faults);
+  const notNull = notNullChecks(expected, new Map(reads.map(({ name, value }) => [name, value])));
+  const faults = [...reads.flatMap((read) => read.faults), ...notNull];
+  const firstFault = ['wrong', ...notNull.map((one) => `CASE WHEN ${one.wrong} THEN ${faults.indexOf(one)} END`)];
   const firstFaultOf = ({ field }: FieldInput): number =>
     Math.max(
       0,
@@ -117,7 +121,7 @@ export const check = async (
   // A view of a wide file would parse a whole batch for each column that is read from it.
   const isView = table.format === 'parquet' && batches.length === inputs.length;
   await sql.run(
-    `CREATE OR REPLACE TEMP ${isView ? 'VIEW' : 'TABLE'} checked AS SELECT ${values.join(', ')}, wrong, number FROM (
+    `CREATE OR REPLACE TEMP ${isView ? 'VIEW' : 'TABLE'} checked AS SELECT ${values.join(', ')}, coalesce(${firstFault.join(', ')}) AS wrong, number FROM (
        SELECT ${layer('remarks')} FROM (
          SELECT ${layer('values')}, CASE WHEN NOT is_kept THEN ${FILTERED} ELSE least(${['NULL::INT', ...wrong].join(', ')}) END AS wrong
          FROM (SELECT ${layer('plain')}

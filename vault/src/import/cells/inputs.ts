@@ -103,3 +103,11 @@ export const keptRows = (table: FileTable, { where, missing }: Partial<Mapping>)
   const { rows: _, ...uncounted } = table;
   return { ...uncounted, source: `(FROM ${table.source} WHERE ${isKeptSql(inputs)})` };
 };
+
+/** A flag's cells have a value in every row, and must not all delete. */
+const UNSET_FLAGS = "'false', 'f', 'no', 'n', '0'";
+export const deletedSql = ({ deleted }: Partial<Mapping>, column = 'deleted'): string => {
+  if (!deleted) return 'false';
+  const listed = deleted.values?.map((value) => `lower(${quoteLiteral(value.trim())})`).join(', ');
+  return `coalesce(lower(${column}) ${listed ? `IN (${listed})` : `NOT IN (${UNSET_FLAGS})`}, false)`;
+};

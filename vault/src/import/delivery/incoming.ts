@@ -6,9 +6,10 @@
  */
 import type { Mapping } from '@scs/protocol/resources';
 import { isAttribute } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
+import { quoteIdentifier } from '../../store/database/database.ts';
 import { KEY_SEPARATOR } from '../../store/database/schema.ts';
 import { keyHashSql, keyRangeSql, shortHashSql } from '../../store/imports/record-keys.ts';
+import { deletedSql } from '../cells/inputs.ts';
 import type { StagedFile } from '../staging.ts';
 import type { ImportStep } from './import-once.ts';
 import { stagedRowsSql } from './staged-people.ts';
@@ -39,14 +40,6 @@ export const wholeKeySql = (staged: StagedFile): string =>
 /** Compares the quoted columns of two tables, where NULL equals NULL. */
 export const equalSql = (a: string, b: string, columns: readonly string[]): string =>
   columns.map((name) => `${a}.${name} IS NOT DISTINCT FROM ${b}.${name}`).join(' AND ');
-
-/** A flag's cells have a value in every row, and must not all delete. */
-const UNSET_FLAGS = "'false', 'f', 'no', 'n', '0'";
-export const deletedSql = ({ deleted }: Partial<Mapping>): string => {
-  if (!deleted) return 'false';
-  const listed = deleted.values?.map((value) => `lower(${quoteLiteral(value.trim())})`).join(', ');
-  return `coalesce(lower(deleted) ${listed ? `IN (${listed})` : `NOT IN (${UNSET_FLAGS})`}, false)`;
-};
 
 export const KEY_COLUMNS = ['"import/key"', '"import/line"', '"import/range"'];
 export const storedColumns = (staged: StagedFile): readonly string[] => [

@@ -7,7 +7,8 @@ import { amongSql, countRows, deleteRows, dropTables, hasRows } from '../../stor
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import { dropFormerRepeats } from '../legacy/former-keys.ts';
 import type { StagedFile } from '../staging.ts';
-import { attributesOf, deletedSql, equalSql, wholeKeySql, type Changes, type RecordStep } from './incoming.ts';
+import { deletedSql } from '../cells/inputs.ts';
+import { attributesOf, equalSql, wholeKeySql, type Changes, type RecordStep } from './incoming.ts';
 import { columnOf } from './staged-people.ts';
 
 type ChangeRule = NonNullable<Mapping['changed']>;

@@ -7,7 +7,8 @@ import { keyNumberSql, keyTextSql, saveKeyOwners } from '../../store/links/key-o
 import { fieldsSql, linksToSql } from '../../store/links/link-sql.ts';
 import { deleteRecords } from '../../store/records.ts';
 import { isAnyErased, STILL_ERASED } from '../../store/subjects/erasures.ts';
-import { deletedSql, type RecordStep } from './incoming.ts';
+import { deletedSql } from '../cells/inputs.ts';
+import type { RecordStep } from './incoming.ts';
 import { stagedRowsSql } from './staged-people.ts';
 
 /**

@@ -12,7 +12,8 @@ import { removeRecords } from '../../store/imports/removed-records.ts';
 import type { Days } from '../report.ts';
 import { FILTERED_ROWS } from '../cells/checked.ts';
 import type { Delivery, Origin } from './delivery.ts';
-import { deletedSql, equalSql, KEY_COLUMNS, storedColumns, type Changes, type RecordStep } from './incoming.ts';
+import { deletedSql } from '../cells/inputs.ts';
+import { equalSql, KEY_COLUMNS, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { LEAST_GUARDED } from './losses.ts';
 import { columnOf } from './staged-people.ts';
 
