@@ -114,7 +114,7 @@ export interface Estimate extends Partial<TrialFacts> {
   readonly high: number;
   /** Present if the interval can't tell the number from zero. */
   readonly mostlyNoise?: true;
-  /** Present if the interval leaves out a bias that can't be estimated. The notes say which. */
+  /** Present if the number may be biased. The notes say why, and SQL leaves that side open. */
   readonly noiseOnly?: true;
 }
 

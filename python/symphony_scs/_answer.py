@@ -15,7 +15,7 @@ from ._errors import UsageError, warn
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-UNSAMPLED = "Intervals cover noise, not sampling: they are about these people alone."
+UNSAMPLED = "Confidence intervals cover noise, not sampling: they are about these people alone."
 MAX_DRAWN_COLUMNS = 4
 MAX_DRAWN_BARS = 40
 MAX_DRAWN_LINES = 10

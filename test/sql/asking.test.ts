@@ -279,12 +279,12 @@ describe('output', () => {
     const answer = await asked(newVaults(), SERIES, { rho: 0.5, bounds: new Map([['sum', 2000]]) });
     const text = answerLines(answer, NOW).join('\n');
     expect(text).toMatch(
-      /^month +sum \(cents\) +95 %\n2017-01-01 +[\d,]+ +±[\d,]+ noise only\n2017-02-01 .*\n2017-03-01 +suppressed\n2017-04-01 /,
+      /^month +sum \(cents\) +95 %\n2017-01-01 +[\d,]+ +at least [\d,]+, may be biased \(else ±[\d,]+\)\n2017-02-01 .*\n2017-03-01 +suppressed\n2017-04-01 /,
     );
     expect(text).toContain('0 │█████ █████       █████ █████ █████\n');
     expect(text).toContain('1 of 6 cells is suppressed (2017-03-01)');
     const [{ rows, suppressed, scaledDown, columns }] = JSON.parse(answerJson(answer, NOW)).statements;
-    expect(text).toContain(`- Noise only: about ${scaledDown.value} people`);
+    expect(text).toContain(`- May be biased: about ${scaledDown.value} people`);
     expect([rows.length, suppressed, columns[1].unit]).toEqual([5, [['2017-03-01']], 'cents']);
     const { value, low, high } = rows[0].sum;
     const [drawn] = answerView(answer, catalogue, NOW).tables;

@@ -6,7 +6,7 @@ import { symphony } from '@scs/cli/testing/cli.ts';
 import type { Estimate } from '@scs/client';
 import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { noisedSum } from '@scs/client/internal/sql/answer/scaling/true-sum.ts';
-import { intervalAround } from '@scs/client/internal/sql/answer/simulation.ts';
+import { intervalAround } from '@scs/client/internal/sql/answer/intervals/simulation.ts';
 import { noisedValue } from '@scs/client/internal/sql/answer/statistics.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { cohortStarter } from '@scs/client/internal/sql/cohort-starter.ts';

@@ -109,14 +109,16 @@ test('a limit for each person is the bound, so no Task seeks one and nobody is s
   expect([tables[0]!.notes, tables[0]!.result.scaledDown]).toEqual([[], undefined]);
 });
 
-test('with a bound by hand, every format says that the interval covers noise only', async () => {
+test('with a bound by hand, every format says that the number may be biased', async () => {
   const text = 'SELECT sum(cost) AS cost, sum(cost) / 100.0 AS euros, count(DISTINCT subject) AS people FROM patient';
   const answer = await asked(text, group.runner({ seed: 1 }), { bounds: new Map([['cost', 2000]]) });
   const { rows, notes } = answerOf(answer, NOW).statements[0]!;
-  expect(rows).toMatchObject([{ cost: { noiseOnly: true }, euros: { noiseOnly: true } }]);
+  expect(rows).toMatchObject([
+    { cost: { noiseOnly: true, high: Infinity }, euros: { noiseOnly: true, high: Infinity } },
+  ]);
   expect(rows[0]!['people']).not.toHaveProperty('noiseOnly');
-  expect(notes[0]).toMatch(/^Noise only: about [\d,]+ people .* given by hand/);
-  expect(answerLines(answer, NOW)[1]).toMatch(/noise only .* noise only .*\d$/);
+  expect(notes[0]).toMatch(/^May be biased: about [\d,]+ people .* given by hand/);
+  expect(answerLines(answer, NOW)[1]).toMatch(/at least .* may be biased .* at least .* may be biased .*\d$/);
   expect(answerCsv(answer)).toMatch(/,noise_only\n.*,cost;euros$/);
 });
 
@@ -125,7 +127,7 @@ test('a histogram that the data have outgrown gives no estimate, and a fresh que
   await asked(BY_WARD, earlier);
   const later = { ...grownGroup.runner({ seed: 2 }), stored: () => earlier.stored() };
   const stale = await asked(BY_WARD, later, { fresh: true, keepsBounds: true });
-  expect(stale.tables[0]!.notes[0]).toMatch(/^Noise only: .* --fresh finds a new one/);
+  expect(stale.tables[0]!.notes[0]).toMatch(/^May be biased: .* --fresh finds a new one/);
   const fresh = await asked(BY_WARD, later, { fresh: true });
   expect(later.requests.map(({ purpose }) => purpose)).toEqual(['answer', 'bounds', 'answer']);
   expect(fresh.tables[0]!.result.columns[1]!.noiseOnly).toBe(false);

@@ -120,7 +120,7 @@ test.each<[NoisedNumber, AnswerColumn, string]>([
   [{ value: 350.4, low: -10.2, high: 711.1, decimals: 1 }, DOLLARS, '$3.50; −$0.11 to $7.12'],
   [{ value: 0.25, low: 0.2, high: null, decimals: 2 }, PEOPLE, '0.25; at least 0.20'],
   [{ value: 3, low: null, high: null, decimals: 0 }, PEOPLE, '3; unbounded'],
-  [{ value: 5, low: 4, high: 6, decimals: 0, noiseOnly: true }, PEOPLE, '5; 4 to 6, noise only'],
+  [{ value: 5, low: 4, high: 6, decimals: 0, noiseOnly: true }, PEOPLE, '5; 4 to 6, may be biased'],
   [{ value: 1.234 }, PEOPLE, '1.23; '],
 ])('%j is written with its interval rounded outward', (number, column, text) => {
   const write = numberWriter(

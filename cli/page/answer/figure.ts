@@ -178,7 +178,7 @@ const readingOf = (kind: ChartKind, measure: AnswerColumn, points: readonly Poin
     kind === 'Heat map'
       ? errors.length > 0 && `The 95 % intervals reach up to ${errorText(Math.max(...errors), measure)}.`
       : numbers.some(({ low }) => low !== undefined) &&
-        `${kind === 'Line' ? 'The band is' : 'The lines span'} the 95 % interval${numbers.some(({ noiseOnly }) => noiseOnly) ? ' of the noise only' : ''}.`;
+        `${kind === 'Line' ? 'The band is' : 'The lines span'} the 95 % interval${numbers.some(({ noiseOnly }) => noiseOnly) ? ', and the numbers may be biased' : ''}.`;
   return [
     intervals,
     kind !== 'Heat map' &&
@@ -223,9 +223,9 @@ export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Fi
   return { kind, measure, key, group, points, notes };
 };
 
-/** A number whose interval has no end says nothing, so no chart gives it a place. */
+/** A number that noise leaves unbounded says nothing, so no chart gives it a place. */
 export const drawnValue = ({ number }: Pick<Point, 'number'>): number | undefined =>
-  number?.low === null && number.high === null ? undefined : number?.value;
+  number?.low === null && number.high === null && (number.mostlyNoise || !number.noiseOnly) ? undefined : number?.value;
 
 /** The range of the value axis. It holds zero and every end of an interval. */
 export const extentOf = (points: readonly Point[]): readonly [number, number] => {

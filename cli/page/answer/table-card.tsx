@@ -159,7 +159,7 @@ export const Notes = ({ notes }: Pick<AnswerTable, 'notes'>) =>
   notes.length === 0 ? null : (
     <ul class="notes quiet" aria-label="Notes">
       {notes.map((note) => (
-        <li class={note.startsWith('Noise only') ? 'grave' : ''}>{note}</li>
+        <li class={note.startsWith('May be biased') ? 'grave' : ''}>{note}</li>
       ))}
     </ul>
   );

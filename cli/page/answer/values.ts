@@ -73,7 +73,7 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
   return {
     value: (number) => write(number.value, number, 'halfExpand'),
     truth: (number) => (typeof number.truth === 'number' ? write(number.truth, number, 'halfExpand') : 'none'),
-    interval: (number) => (number.noiseOnly ? `${ends(number)}, noise only` : ends(number)),
+    interval: (number) => (number.noiseOnly ? `${ends(number)}, may be biased` : ends(number)),
   };
 };
 

@@ -4,6 +4,7 @@
  */
 import { personLossText } from '@scs/protocol/privacy';
 import type { MeasureDisplay } from '@scs/client/query';
+import { nearestPossible, plusOrMinus } from '@scs/client/sql';
 import type { ResultFacts } from '@scs/client/tasks';
 import type { ModelCard } from '../model/card.ts';
 import type { ChartPoint, ChartSeries, ResultView } from './api.ts';
@@ -34,10 +35,11 @@ const counts = ({ cells, halfWidth95: width }: Printed): ChartSeries => ({
   unit: 'people',
   note: noiseNote(width),
   range: INTERVAL,
-  points: cells.map(({ label, count }) => ({
-    label,
-    ...(count !== undefined && { value: count, from: Math.max(0, count - width), to: Math.max(0, count) + width }),
-  })),
+  points: cells.map(({ label, count }) => {
+    if (count === undefined) return { label };
+    const { value, low, high } = nearestPossible(count, plusOrMinus(count, width));
+    return { label, value, from: low, to: high };
+  }),
 });
 const quantileSeries = (hasInterval: boolean): Pick<ChartSeries, 'range' | 'note'> =>
   hasInterval

@@ -176,7 +176,7 @@ export class Answerer {
   #noticesOf(answer: ReportAnswer, display: Display): Notice[] {
     const table = answer.tables[0]!;
     const notes = [...table.notes, ...errorNotes(table.result, display), ...taskNotes(answer, this.#terminal.now())];
-    const withSeverity = (note: string): Notice => (note.startsWith('Noise only') ? warning(note) : notice(note));
+    const withSeverity = (note: string): Notice => (note.startsWith('May be biased') ? warning(note) : notice(note));
     return [...answer.warnings.map(inSettings).map(warning), ...notes.map(inSettings).map(withSeverity)];
   }
 

@@ -4,7 +4,7 @@ import type { ScsError } from '@scs/client/core';
 import {
   figuresOf,
   formatRoughly,
-  isMostlyNoise,
+  isMarked,
   isNumberColumn,
   percentOfEpoch,
   type Quote,
@@ -57,16 +57,17 @@ const farthestEnd = ({ text, interval }: ResultValue): number =>
 export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): string[] =>
   columns.flatMap(({ name, unit, noiseOnly }, i) => {
     const values = ends[i] ? [] : rows.map((row) => row[i]!);
-    const intervals = values.flatMap(({ interval }) => interval ?? []);
-    if (intervals.length === 0) return [];
+    if (!values.some(({ interval }) => interval)) return [];
     const widest = values.reduce((most, value) => Math.max(most, farthestEnd(value)), 0);
     const size = `±${formatRoughly(widest)}${unit === undefined ? '' : ` ${unit}`}`;
-    const bounded = `is noised by up to ${size}, in 95 of 100 cases${noiseOnly ? ' (noise only)' : ''}`;
+    const bounded = `is noised by up to ${size}, in 95 of 100 cases`;
     const error = Number.isFinite(widest) ? bounded : 'is noised, and has no bounded interval in some rows';
-    const drowned = intervals.filter(isMostlyNoise).length;
+    const drowned = values.filter(isMarked).length;
     const hiding = hidesNoise ? ', and is NULL there' : ', which scs.hide_noise = on would make NULL';
     const noise = drowned > 0 ? ` In ${drowned} of ${rows.length} rows it may be all noise${hiding}.` : '';
-    return [`${name} ${error}.${noise} low() and high() select the ends of the interval.`];
+    return [
+      `${name} ${error}.${noiseOnly ? ' It may be biased.' : ''}${noise} low() and high() select the ends of the interval.`,
+    ];
   });
 
 /** As in CSV, digits that are all noise are dropped, and an open end is NULL. */
@@ -84,7 +85,7 @@ export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }:
       const end = ends[i];
       if (end === 'noise_only') return column.noiseOnly ? 't' : 'f';
       if (!isNumberColumn(column)) return value.text;
-      if (hidesNoise && !end && value.interval && isMostlyNoise(value.interval)) return null;
+      if (hidesNoise && !end && isMarked(value)) return null;
       return cellOf(value, WHOLE_TYPES.has(column.type), end);
     }),
   );

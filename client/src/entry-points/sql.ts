@@ -1,7 +1,8 @@
 /** Quotes and asks a planned report, and prints its answer. */
 export { Session, type QuoteOptions } from '../session.ts';
 export type { DerivableAnswer } from '../sql/answer/roll-up.ts';
-export { isMostlyNoise, Z95 } from '../sql/answer/gaussian.ts';
+export { Z95 } from '../sql/answer/gaussian.ts';
+export { nearestPossible, plusOrMinus } from '../sql/answer/intervals/possible.ts';
 export type { PrintableStatement } from '../sql/answer/printable.ts';
 export {
   isNumberColumn,

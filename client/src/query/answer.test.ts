@@ -23,7 +23,7 @@ test('S5: counts have intervals, and a suppressed cell has no row', () => {
     - Noise: 3 Vaults, each with discrete Laplace at epsilon 0.5. It moves a count by at most ±10 in 95 of 100 cases.
     - Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
 
-    Intervals cover noise, not sampling: they are about these people alone.
+    Confidence intervals cover noise, not sampling: they are about these people alone.
     task/coffee was answered by 3 of 3 Vaults."
   `);
 });
@@ -90,7 +90,7 @@ test('B7: sums, means and quantiles stand beside the counts', () => {
     - Noise: 3 Vaults, each with discrete Laplace at epsilon 0.2. It moves a count by at most ±25 in 95 of 100 cases.
     - Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
 
-    Intervals cover noise, not sampling: they are about these people alone.
+    Confidence intervals cover noise, not sampling: they are about these people alone.
     task/coffee was answered by 3 of 3 Vaults."
   `);
   // An open end alone does not make a quantile mostly noise.
@@ -237,7 +237,7 @@ test('a vector is a table of its own, and its intervals are not said to hold tog
     - Noise: 4 Vaults, each with discrete Laplace at epsilon 0.25. It moves a count by at most ±23 in 95 of 100 cases.
     - Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.
 
-    Intervals cover noise, not sampling: they are about these people alone.
+    Confidence intervals cover noise, not sampling: they are about these people alone.
     task/coffee was answered by 4 of 4 Vaults."
   `);
   expect(JSON.parse(resultJson(opened))).toMatchObject({ vector: { values: [-3, 412, null], halfWidth95: 16 } });

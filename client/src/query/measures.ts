@@ -2,6 +2,7 @@
 import { attributeLabelOf, type AttributeLabel, type Catalogue } from '@scs/protocol/catalogue';
 import type { PlanMeasure } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
+import { nearestPossible, plusOrMinus } from '../sql/answer/intervals/possible.ts';
 import { countHalfWidth, clampInterval, rankHalfWidth, sumHalfWidth } from './interval.ts';
 import type { AdditiveMeasure, NoiseParameters, QuantileMeasure } from './interval.ts';
 
@@ -41,16 +42,9 @@ export interface MeasureDisplay {
   readonly note?: string;
 }
 
-/** A noisy count may be negative. It then gets the interval of a count of 0. */
 export const displayCount = (result: NoiseParameters, count: bigint): MeasureDisplay => {
-  const width = BigInt(countHalfWidth(result));
-  const atLeastZero = (people: bigint): bigint => (people < 0n ? 0n : people);
-  return {
-    value: String(count),
-    from: String(atLeastZero(count - width)),
-    to: String(atLeastZero(count) + width),
-    ...(count <= width && { mostlyNoise: true }),
-  };
+  const { low, high } = nearestPossible(Number(count), plusOrMinus(Number(count), countHalfWidth(result)));
+  return { value: String(count), from: String(low), to: String(high), ...(low === 0 && { mostlyNoise: true }) };
 };
 
 export const clippingOf = ({ low, high }: AdditiveMeasure): string => `each subject's total clipped to ${low}..${high}`;

@@ -75,3 +75,13 @@ export const PACING = {
   /** It is refused above so many times the target. A paid histogram should seldom refuse it. */
   useless: { byForecast: 2.5, byHistogram: 2.75 },
 };
+
+/**
+ * The minority that an interval allows for, unless it lacks so many `deviations` in the histogram.
+ */
+export const FAR_MINORITY = { share: 0.05, timesMean: 36, deviations: 1.5 };
+
+/**
+ * A percentile's end this many times beyond its estimate is one of the grid, and so is left open.
+ */
+export const OPEN_PERCENTILE = 100;

@@ -11,10 +11,7 @@ const HALF_WIDTHS = 4;
 /** No interval allows for a few people far above all others. They may hold this much of a cell. */
 const UNSEEN_SHARE = 0.05;
 
-/**
- * An interval that is marked as noise only leaves out a bias. `bias` is the share of the truth that
- * is allowed for it.
- */
+/** `bias` is the share of the truth that is allowed for a number that may be biased. */
 export const expectNearTruth = async (data: DemoData, answers: readonly SqlAnswer[], bias: number, tables?: TruthTables): Promise<void> => {
   const faults: string[] = [];
   for (const [i, numbers] of (await compareWithTruth(data, answers, tables)).entries()) {
@@ -25,7 +22,7 @@ export const expectNearTruth = async (data: DemoData, answers: readonly SqlAnswe
     );
     if (!isInformative) faults.push(`${name} says nothing: ${JSON.stringify(numbers)}`);
     const far = numbers.filter(({ value, low, high, noiseOnly, truth = 0 }) => {
-      const halfWidth = Math.max((high ?? Infinity) - value, value - (low ?? -Infinity));
+      const halfWidth = (noiseOnly ? Math.min : Math.max)((high ?? Infinity) - value, value - (low ?? -Infinity));
       return !(Math.abs(value - truth) <= HALF_WIDTHS * halfWidth + (noiseOnly ? bias : UNSEEN_SHARE) * Math.abs(truth));
     });
     if (far.length > 0) faults.push(`${name} is far from the truth: ${JSON.stringify(far)}`);

@@ -10,7 +10,7 @@ import { NO_PARAMETERS } from '@scs/cli/internal/serve/wire/messages.ts';
 import type { AskOptions } from '@scs/client/internal/api.ts';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { intervalAround } from '@scs/client/internal/sql/answer/simulation.ts';
+import { intervalAround } from '@scs/client/internal/sql/answer/intervals/simulation.ts';
 import { noisedSum } from '@scs/client/internal/sql/answer/scaling/true-sum.ts';
 import { noisedValue } from '@scs/client/internal/sql/answer/statistics.ts';
 import { ask, plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
@@ -86,7 +86,7 @@ describe('an answer', () => {
     expect(low).toBeGreaterThan(50);
     expect(answerLines(answer, NOW).join('\n')).toMatch(
       new RegExp(
-        `Noise only: about ${value} people .* the latest 1 event of retail.purchase .* retail.purchase\\(events => 2\\)`,
+        `May be biased: about ${value} people .* the latest 1 event of retail.purchase .* retail.purchase\\(events => 2\\)`,
       ),
     );
     expect(answerCsv(answer)).toMatch(

@@ -83,6 +83,7 @@ test.each([
     expect(Math.abs(Number(result.rows[i]![1]!.text) - count)).toBeLessThan(25);
   expect(notes[0]).toMatch(note);
   expect(result.columns[1]!.noiseOnly).toBe(purposes.includes('subquery'));
+  expect(result.rows[0]![1]!.interval!.high === Infinity).toBe(purposes.includes('subquery'));
   for (const list of [tasks, quoted]) expect(list.map(({ purpose }) => purpose)).toEqual(purposes);
   expect(requests.reduce((sum, { epsilon }) => sum + rhoFor(epsilon), 0)).toBeLessThanOrEqual(BUDGET.rho + 1e-9);
   for (const { text, plan, presentation } of requests) {

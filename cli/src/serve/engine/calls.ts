@@ -79,7 +79,7 @@ export interface Shape {
   readonly copy?: CopyStmt | undefined;
 }
 
-/** `noise_only` is no end, but says whether the ends leave out a bias. */
+/** `noise_only` is no end, but says whether the number may be biased. */
 export type IntervalEnd = 'low' | 'high' | 'noise_only';
 
 /** A statement that only the Vaults can answer. */

@@ -109,7 +109,7 @@ const SETUP = `
   CREATE FUNCTION pg_catalog.low(x float8) RETURNS float8 IMMUTABLE RETURN x;
   CREATE FUNCTION pg_catalog.high(x float8) RETURNS float8 IMMUTABLE RETURN x;
   CREATE FUNCTION pg_catalog.noise_only(x float8) RETURNS boolean IMMUTABLE RETURN x IS NULL;
-  COMMENT ON FUNCTION noise_only IS 'Whether the interval of a noised number leaves out a bias.';
+  COMMENT ON FUNCTION noise_only IS 'Whether a noised number may be biased.';
   COMMENT ON FUNCTION low IS 'The lower end of the 95 % interval of a noised number.';
   COMMENT ON FUNCTION high IS 'The upper end of the 95 % interval of a noised number.';
   CREATE SCHEMA scs;

@@ -74,10 +74,10 @@ export const withDesignOf = <Planned extends Statements>(
 
 export type Reading = (value: ResultValue) => Noised;
 
-export const asAnswered: Reading = ({ text, interval }) => ({
-  value: Number(text ?? Number.NaN),
-  deviation: interval ? (interval.high - interval.low) / (2 * Z95) : 0,
-});
+export const asAnswered: Reading = ({ text, interval }) => {
+  const { low = 0, high = 0 } = interval?.unbiased ?? interval ?? {};
+  return { value: Number(text ?? Number.NaN), deviation: (high - low) / (2 * Z95) };
+};
 export const withoutNoise: Reading = ({ trial }) => ({ value: trial?.truth ?? Number.NaN, deviation: 0 });
 
 /** Scales each term to lie between 0 and 1. Undefined if one of the sums is suppressed. */

@@ -2,6 +2,8 @@
 import type { Estimate } from '../../api.ts';
 import { Z95 } from '../../sql/answer/gaussian.ts';
 
+export { noisedCount } from '../../sql/answer/intervals/possible.ts';
+
 export const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
 export const around = (value: number, deviation: number): Estimate => ({
@@ -16,10 +18,6 @@ export const mapped = ({ value, low, high }: Estimate, change: (number: number) 
   low: change(low),
   high: change(high),
 });
-
-/** A negative count becomes 0 first, so that its interval keeps its width. */
-export const noisedCount = (value: number, noise: number): Estimate =>
-  mapped(around(Math.max(0, value), noise), (count) => Math.max(0, Math.round(count)));
 
 /** No approximation here is good for a smaller p-value. */
 const LEAST_P = 1e-12;

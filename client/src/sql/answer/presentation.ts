@@ -19,7 +19,7 @@ export const MAX_SEALED_LENGTH = 64 * 1024;
 
 const index = z.int().min(0);
 /** JSON has no infinite numbers, so `presentationJson` writes them as texts. */
-const extendedNumber = z.union([z.number(), z.enum(['Infinity', '-Infinity']).transform(Number)]);
+export const extendedNumber = z.union([z.number(), z.enum(['Infinity', '-Infinity']).transform(Number)]);
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
 
 export const Statistic = z.discriminatedUnion('kind', [
@@ -128,15 +128,13 @@ export const PresentedStatement = z.strictObject({
   aggregatesChosenRows: z.boolean(),
   /** Whether faint cells are hidden, and totals add up (ADR 0098). Release 4 did neither. */
   refinesCells: z.boolean().optional(),
-  /**
-   * Whether empty cells are hidden strictly, and intervals allow for that. Release 5 did neither.
-   */
+  /** Whether intervals allow for suppression and bias, as those of release 5 did not. */
   allowsForSelection: z.boolean().optional(),
   /** Set if its sums are the moments of a lookalike model, which is printed in their place. */
   lookalike: LookalikeDesign.optional(),
   /** They say what preliminary Tasks decided. */
   notes: list(z.string()).optional(),
-  /** Set if the intervals leave out the error of a preliminary Task. */
+  /** Set if the error of a preliminary Task may bias all its numbers. */
   mayBeBiased: z.boolean().optional(),
 });
 export type PresentedStatement = z.infer<typeof PresentedStatement>;
@@ -171,6 +169,6 @@ export const formatOf = ({ statements }: Presentation): number => {
   return statements.some((one) => one.lookalike) ? 2 : 1;
 };
 
-/** The stored form of a presentation, or of one of its statements. */
-export const presentationJson = (presented: Presentation | PresentedStatement): string =>
+/** The stored form of a presentation, of one of its statements, or of printed numbers. */
+export const presentationJson = (presented: object): string =>
   JSON.stringify(presented, (_, value: unknown) => (value === Infinity || value === -Infinity ? String(value) : value));

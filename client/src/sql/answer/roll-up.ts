@@ -69,12 +69,17 @@ const rolledUp = (
   };
 };
 
-/** The true sums in the cells of the aggregate, whether it was asked itself or is derived. */
-export const estimatedSums = (aggregate: PrintableAggregate, answer: DerivableAnswer, seed: number): EstimatedSum[] => {
+/** The true sums of an aggregate that was asked or is derived. `widen` gets the released cells. */
+export const estimatedSums = (
+  aggregate: PrintableAggregate,
+  answer: DerivableAnswer,
+  seed: number,
+  widen = (sums: EstimatedSum[]) => sums,
+): EstimatedSum[] => {
   const { rollUp, bounds } = answer;
-  if (!rollUp) return trueSumsOf(aggregate, answer, seed);
+  if (!rollUp) return widen(trueSumsOf(aggregate, answer, seed));
   const asStored = { ...aggregate, sums: aggregate.sums.map((sum, i) => ({ ...sum, maxNorm: rollUp.maxNorms[i]! })) };
-  return trueSumsOf(asStored, answer, seed).map((stored, i) => {
+  return widen(trueSumsOf(asStored, answer, seed)).map((stored, i) => {
     const most = rollUp.hiddenPeople * bounds![i]!;
     const hidden = { low: aggregate.sums[i]!.of.fn === 'sum' ? -most : 0, high: most };
     return rolledUp(stored, rollUp, hidden, 1000 * seed + i);

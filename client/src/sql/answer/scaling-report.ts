@@ -10,6 +10,8 @@ export interface EstimatedAggregate {
   readonly aggregate: PrintableAggregate;
   readonly answer: AggregateAnswer;
   readonly sums: readonly EstimatedSum[];
+  /** The most people that its suppressed cells are likely to hold, on average. */
+  readonly hiddenPeople: number;
 }
 
 export interface AddedBack {
@@ -63,7 +65,7 @@ export const scalingReport = (estimated: readonly EstimatedAggregate[]): Scaling
     .filter(({ squaresOf }) => squaresOf === undefined);
   const once = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
     items.filter((item, i) => items.findIndex(({ label }) => label === item.label) === i);
-  const restored = all.flatMap(({ label, scale, perRow, of, released, losses, mayHideMinority }) => {
+  const restored = all.flatMap(({ label, scale, perRow, of, released, losses, mayHideMinority, hasFarMinority }) => {
     if (!losses || of.fn === 'histogram') return [];
     const shareAt = quantilesOf(lostShares(losses));
     const share = shareAt(estimateFraction(losses));
@@ -74,7 +76,7 @@ export const scalingReport = (estimated: readonly EstimatedAggregate[]): Scaling
       scale === 'square'
         ? !perRow && shareAt(0.975) - share > NOTABLE_OUTLIERS
         : mayHideMinority && shareAt(0.975) - ofSmooth > NOTABLE_MINORITY;
-    return [{ label, hasOutliers, share, shareAt, people, cancelled }];
+    return [{ label, hasOutliers: hasFarMinority ?? hasOutliers, share, shareAt, people, cancelled }];
   });
   const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE_SHARE && shareAt(0.1) >= NOTABLE_SHARE / 2);
   const labelsOf = (sums: readonly { readonly label: string }[]): string[] => once(sums).map(({ label }) => label);

@@ -3,6 +3,7 @@ import { centringOf } from '../centring.ts';
 import type { PrintableMeasure, Statistic } from './printable.ts';
 import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from './gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
+import { once } from './remembered.ts';
 import { lostShares, normalsOf, quantilesOf } from './scaling/true-sum.ts';
 import type { EstimatedSum } from './true-sums.ts';
 
@@ -12,12 +13,15 @@ export interface NoisedValue {
   readonly interval: () => Interval;
   /** Values that the truth could be, given noise, scaling and, for a sample's mean, chance. */
   readonly draws: () => readonly number[];
+  /** The sides on which it may be biased, as intervals/bias.ts gives them. */
+  readonly openSides?: readonly number[];
 }
 
-const once = <Value>(make: () => Value): (() => Value) => {
-  let value: Value | undefined;
-  return () => (value ??= make());
-};
+export const exactly = (value: number): NoisedValue => ({
+  value,
+  interval: () => ({ low: value, high: value }),
+  draws: () => Array.from({ length: SIMULATIONS }, () => value),
+});
 
 type OfSums = Exclude<Statistic, { kind: 'quantile' | 'distinct' }>;
 
@@ -63,7 +67,7 @@ const uncentred = ({ kind }: OfSums, ranges: readonly Interval[], value: number,
   const [y, x] = ranges;
   if (!y) return value;
   const { middle } = centringOf(y);
-  if (kind === 'mean' || kind === 'sampleMean') return clamp(value + middle, y);
+  if (kind === 'mean' || kind === 'sampleMean') return value + middle;
   return x && kind === 'intercept' ? value + middle - compute({ kind: 'slope' }, sums) * centringOf(x).middle : value;
 };
 
@@ -82,8 +86,9 @@ const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => 
 };
 
 /** The values that a statistic can have at all. */
-export const rangeOf = ({ statistic: { kind }, possible }: PrintableMeasure): Interval => {
+export const rangeOf = ({ statistic: { kind }, possible, ranges }: PrintableMeasure): Interval => {
   if (possible) return possible;
+  if (ranges?.[0] && (kind === 'mean' || kind === 'sampleMean')) return ranges[0];
   if (kind === 'correlation') return { low: -1, high: 1 };
   return { low: kind === 'count' || kind === 'variance' || kind === 'deviation' ? 0 : -Infinity, high: Infinity };
 };
@@ -144,12 +149,8 @@ export const noisedValue = (
     ranges,
     inputs.map((input) => input.value(cell)),
   );
-  const raw = uncentred(statistic, ranges, compute(statistic, values), values) / divisor;
-  // Sums stay as they are until they are shown, because a total of clamped cells would be too high.
-  const allowed = (number: number): number =>
-    possible && statistic.kind === 'mean' ? clamp(number, possible) : number;
-  const value = allowed(raw);
-  const missing = ranges.length > 0 ? missingSpread(statistic, values) : 0;
+  const value = uncentred(statistic, ranges, compute(statistic, values), values) / divisor;
+  const missing = possible || ranges.length > 0 ? missingSpread(statistic, values) : 0;
   const draws = once(() => {
     const ofInputs = inputs.map((input) => input.draws(cell));
     return ofInputs[0]!.map((_, run) => {
@@ -158,9 +159,7 @@ export const noisedValue = (
         ofInputs.map((ofInput, i) => ofInput[run]! + (i === 2 ? missing : 0)),
       );
       const chance = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
-      return allowed(
-        uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor + (value - raw || 0),
-      );
+      return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor;
     });
   });
   const interval = (): Interval => {

@@ -4,7 +4,7 @@
  *
  *   nobody can be scaled down     its interval is that of the noise
  *   its histogram is known        the loss is added back, and the interval holds the doubt too
- *   no estimate is possible       the interval covers noise only, and the answer must say so
+ *   no estimate is possible       it may be biased, and the answer must say so
  */
 import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
 import { weightAt, type CellWeights } from '../cell-weights.ts';
@@ -26,6 +26,8 @@ export interface AggregateAnswer {
   readonly scaledDownUnderFound?: Estimate | undefined;
   /** How many people had more events than a join's row carries. Absent if nobody can. */
   readonly clipped?: Estimate | undefined;
+  /** Whether its Task clearly left out people above the record cap. */
+  readonly hasCappedPeople?: boolean;
   /** The bound of each sum. Absent where the sums were added up without bounds. */
   readonly bounds?: readonly number[] | undefined;
   /** For each sum, the histogram that its bound was chosen from, if there was one. */
@@ -51,7 +53,9 @@ export interface EstimatedSum extends TrueSum {
   readonly losses?: readonly Loss[];
   /** Whether the losses allow for a minority far above the mean. */
   readonly mayHideMinority?: boolean;
-  /** Set if the interval covers noise only. */
+  /** Whether the interval reaches out to one that lies beyond all of `losses`. */
+  readonly hasFarMinority?: boolean;
+  /** Set if the sum may be biased. */
   readonly noEstimate?: NoEstimate;
 }
 

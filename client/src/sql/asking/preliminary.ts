@@ -15,7 +15,7 @@ const binsOf = ({ rows }: StatementResult, sieve: number): (string | null)[] => 
     const { text, interval } = row.at(-1)!;
     const people = Number(text);
     const bin = row[sieve]!.text;
-    return bin === null ? [] : { bin, people, deviation: (interval!.high - people) / Z95 };
+    return bin === null ? [] : { bin, people, deviation: ((interval!.unbiased ?? interval!).high - people) / Z95 };
   });
   const most = Math.max(...bins.map(({ people }) => people));
   return bins.filter(({ people, deviation }) => people >= Math.min(most, STANDS_OUT * deviation)).map(({ bin }) => bin);

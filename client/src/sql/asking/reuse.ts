@@ -5,6 +5,7 @@ import type { DerivableAnswer } from '../answer/roll-up.ts';
 import { Z95 } from '../answer/gaussian.ts';
 import { boundText, type NormHistogram } from '../answer/scaling/histogram.ts';
 import type { AggregateSource } from '../answer/printable.ts';
+import { hasCappedPeople } from '../output/capped.ts';
 import { withoutWeights } from '../cell-weights.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import { statementKey, sumKey } from '../planner/assemble/assemble.ts';
@@ -37,6 +38,7 @@ export const answersByIndex = (release: ReleasedTask): (ReleasedAnswer | undefin
       scaledDown: scaledDown[0],
       scaledDownUnderFound: scaledDown[1],
       clipped,
+      hasCappedPeople: hasCappedPeople(release),
       bounds,
       histograms: release.histograms?.[i],
     };

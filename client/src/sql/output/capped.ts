@@ -14,10 +14,14 @@ const countIn = (release: ReleasedTask): Estimate | undefined =>
 
 export const cappedPeople = (release: ReleasedTask): People | undefined => mostPeople([countIn(release)]);
 
-export const cappedWarning = (release: ReleasedTask): string[] => {
+export const hasCappedPeople = (release: ReleasedTask): boolean => {
   const count = countIn(release);
-  if (!count || count.values[0]! <= CLEAR_DEVIATIONS * count.deviation) return [];
+  return count !== undefined && count.values[0]! > CLEAR_DEVIATIONS * count.deviation;
+};
+
+export const cappedWarning = (release: ReleasedTask): string[] => {
+  if (!hasCappedPeople(release)) return [];
   return [
-    `${peopleText(cappedPeople(release)!)} are left out, because each has more than ${formatNumber(release.recordCap!)} records in the tables read. The intervals leave out that bias. Ask the Vaults' owners whether one ID stands for many people.`,
+    `${peopleText(cappedPeople(release)!)} are left out, because each has more than ${formatNumber(release.recordCap!)} records in the tables read. So the numbers may be biased. Ask the Vaults' owners whether one ID stands for many people.`,
   ];
 };

@@ -15,7 +15,7 @@ import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
-import { estimateNotes, noiseOnlyNotes, peopleText } from './scaling-notes.ts';
+import { estimateNotes, biasNotes, peopleText } from './scaling-notes.ts';
 import { countsValues } from '../answer/presentation.ts';
 
 const MAX_NAMED_CELLS = 6;
@@ -37,11 +37,16 @@ export const suppressedCellsNote = (
   return `${suppressed.length} of ${cells} cells ${suppressed.length === 1 ? 'is' : 'are'} suppressed${which}, because ${why}.`;
 };
 
-const suppressionNote = ({ answers, result }: AnsweredStatement): string[] => {
+const suppressionNote = ({ statement, answers, result }: AnsweredStatement): string[] => {
   if (result.suppressed.length === 0) return [];
   const note = suppressedCellsNote(result, Math.max(...answers.map(({ release }) => release.threshold)));
-  if (result.cells === 1) return [note];
-  return [`${note} Totals and ranks leave them out. Noise can also lift a nearly empty cell into view.`];
+  const withheld = result.columns.filter((_, i) => result.rows.some((row) => row[i]!.isWithheld));
+  if (withheld.length > 0)
+    return [
+      `${note} The others would mislead, so ${withheld.map(({ name }) => name).join(', ')} is withheld. Group more coarsely, or list the common values in WHERE.`,
+    ];
+  const isComputed = statement.columns.some(({ direct, measures }) => !direct && measures.length > 0);
+  return [isComputed && result.cells > 1 ? `${note} Totals and ranks leave them out.` : note];
 };
 
 /** Such as "the latest 16 events of retail.purchase". Undefined if rows have room for all. */
@@ -61,7 +66,7 @@ const clippingNote = ({ statement, answers, result: { clipped, scaling } }: Answ
   const advice = clipped.interval.low > 0 ? ` Narrow WHERE${more}.` : '';
   const room = answers.some(({ release }) => isJoin(release.plan)) ? 'carries' : 'is joined with';
   return [
-    `Noise only: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault. The intervals leave out that bias.${advice}`,
+    `May be biased: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault.${advice}`,
   ];
 };
 
@@ -118,7 +123,7 @@ const DISTINCT_NOTE =
 
 /** The gravest note comes first. */
 export const statementNotes = (answered: AnsweredStatement): string[] => [
-  ...noiseOnlyNotes(answered.result),
+  ...biasNotes(answered.result),
   ...clippingNote(answered),
   ...(answered.statement.notes ?? []).map((note) => note.replaceAll(/[\s\p{C}]+/gu, ' ')),
   ...(countsValues(answered.statement) ? [DISTINCT_NOTE] : []),

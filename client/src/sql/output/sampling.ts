@@ -29,6 +29,7 @@ export const samplingNotes = (statement: PrintableStatement): string[] => {
 export const unsampledNote = ({ tables }: PrintableAnswer): string[] => {
   const unsampled = tables.filter((table) => (table.intervalsCover ?? 'noise') === 'noise');
   if (!unsampled.some(({ result }) => result.rows.flat().some(({ interval }) => interval))) return [];
-  const which = unsampled.length === tables.length ? 'Intervals' : 'Unless a note says otherwise, intervals';
+  const which =
+    unsampled.length === tables.length ? 'Confidence intervals' : 'Unless a note says otherwise, confidence intervals';
   return [`${which} cover noise, not sampling: they are about these people alone.`];
 };

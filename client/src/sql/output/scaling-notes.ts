@@ -1,4 +1,4 @@
-/** The sentences that say what scaling did to an answer, and how much (ADR 0096). */
+/** The sentences that say what clipping did to an answer, and how much (ADR 0096). */
 import type { People, StatementResult } from '../answer/result.ts';
 import type { AddedBack } from '../answer/scaling-report.ts';
 import type { NoEstimate } from '../answer/true-sums.ts';
@@ -10,17 +10,17 @@ export const peopleText = ({ value, interval }: People): string =>
     : `Up to ${formatNumber(Math.max(2, interval.high))} people`;
 
 const REASONS: Readonly<Record<NoEstimate, string>> = {
-  guessed: 'The bound was guessed.',
-  noHistogram: 'The bound was given by hand, or the result is of an earlier release.',
+  guessed: 'The contribution bound was guessed.',
+  noHistogram: 'The contribution bound was given by hand, or the result is of an earlier release.',
   outgrown: 'The data have outgrown the stored bound, and --fresh finds a new one.',
 };
 
-/** The gravest note: these intervals are not about the true value. */
-export const noiseOnlyNotes = ({ scaling, scaledDown }: StatementResult): string[] => {
+/** This is the gravest note. */
+export const biasNotes = ({ scaling, scaledDown }: StatementResult): string[] => {
   const reasons = (scaling?.withoutEstimate ?? []).map((reason) => REASONS[reason]);
   if (reasons.length === 0) return [];
   const who = scaledDown ? peopleText(scaledDown).toLowerCase() : 'some people';
-  return [`Noise only: ${who} were scaled down, and the marked intervals leave out that bias. ${reasons.join(' ')}`];
+  return [`May be biased: ${who} were clipped, and nothing is added back for them. ${reasons.join(' ')}`];
 };
 
 /** Estimates of people have one significant digit, or two from a hundred on. */
@@ -35,7 +35,7 @@ const addedBackNote = (sums: readonly AddedBack[]): string[] => {
   const subject = sums.length === 1 ? `${first.sum} includes` : 'The sums include';
   const people = roughPeople(Math.max(...sums.map((sum) => sum.people)));
   return [
-    `${subject} an estimated ${range} % for about ${people} people who add far more than most. The intervals allow for that, but not for a few unseen people far above all others.`,
+    `${subject} an estimated ${range} % for about ${people} people who were clipped. No interval allows for a few people far above all others.`,
   ];
 };
 
@@ -48,7 +48,7 @@ export const estimateNotes = ({ scaling }: StatementResult): string[] =>
         ...noteAbout(
           scaling.withOutliers,
           (sums) =>
-            `Noise may hide outliers that hold part of ${sums}. The intervals are wider for that, and still hold less often than 95 % if some lie very far out. To rule them out, declare the column's range in its table (for a sum, also give its end as --bound), or limit each person's value, as with least(greatest(avg(x), 0), 100) in a subquery with GROUP BY subject.`,
+            `Noise may hide outliers that hold part of ${sums}, so the intervals reach further out. More budget narrows them, and so does a tight range in the table file, or least(x, LIMIT) around each person's value.`,
         ),
         ...addedBackNote(scaling.addedBack),
         ...noteAbout(

@@ -41,7 +41,16 @@ const intervalText = ({ value, low, high, decimals }: Figures): string => {
   return isSymmetric ? `±${shown(Math.max(high - value, value - low))}` : `${shown(low)} to ${shown(high)}`;
 };
 
-const valueText = (column: ResultColumn, { text, interval }: ResultValue): string => {
+const markedInterval = ({ noiseOnly }: ResultColumn, value: ResultValue): string => {
+  const { text, interval } = value;
+  if (text === null || !interval) return '';
+  const otherwise = interval.unbiased ? ` (else ${intervalText(figuresOf(text, interval.unbiased))})` : '';
+  const bias = noiseOnly ? `, may be biased${otherwise}` : '';
+  return `${intervalText(figuresOf(text, interval))}${bias}${isMarked(value) ? ' *' : ''}`;
+};
+
+const valueText = (column: ResultColumn, { text, interval, isWithheld }: ResultValue): string => {
+  if (isWithheld) return 'withheld';
   if (text === null || !interval) return text === null ? 'NULL' : plainText(column, text);
   const { value, decimals } = figuresOf(text, interval);
   return formatNumber(value, decimals);
@@ -73,7 +82,7 @@ const textColumns = (
   rows: readonly ShownRow[],
   trial: PrintableTrial | undefined,
 ): TextColumn[] => {
-  const { name, unit, noised, noiseOnly, key } = column;
+  const { name, unit, noised, key } = column;
   const values = rows.map(({ values: { [index]: value }, suppressed }) =>
     suppressed && key === undefined && value!.text === null ? (noised ? 'suppressed' : '') : valueText(column, value!),
   );
@@ -82,17 +91,9 @@ const textColumns = (
     alignRight: isNumberColumn(column),
   };
   if (!noised || !isNumberColumn(column)) return [main];
-  const intervals = rows.map(({ values: { [index]: value } }) =>
-    value!.interval
-      ? `${intervalText(figuresOf(value!.text!, value!.interval))}${noiseOnly ? ' noise only' : ''}${isMarked(value!) ? ' *' : ''}`
-      : '',
-  );
-  const compared = trial
-    ? trialColumns(
-        rows.map((row) => row.values[index]!),
-        trial,
-      )
-    : [];
+  const own = rows.map((row) => row.values[index]!);
+  const intervals = own.map((value) => markedInterval(column, value));
+  const compared = trial ? trialColumns(own, trial) : [];
   return [main, { cells: ['95 %', ...intervals] }, ...compared];
 };
 
@@ -102,7 +103,11 @@ export const headingOf = ({ title, text }: { readonly title: string | undefined;
   return `-- ${line.length > 100 ? `${line.slice(0, 97)}...` : line}`;
 };
 
-const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined): string[] => {
+/** Nothing in a table shows that it lacks rows or has wrong ones, so each table says that. */
+const ABOUT_ROWS = /suppressed|top list|private search/;
+
+/** `said` holds the notes of the earlier tables, which a report does not repeat. */
+const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined, said: Set<string>): string[] => {
   const { columns } = table.result;
   const rows = shownRows(table);
   const chart = chartLines(table);
@@ -114,7 +119,8 @@ const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined): stri
       ? [`- These columns follow from noised numbers and have no interval: ${unbounded.join(', ')}.`]
       : []),
     ...table.notes.map((note) => `- ${note}`),
-  ];
+  ].filter((note) => !said.has(note) || ABOUT_ROWS.test(note));
+  for (const note of notes) said.add(note);
   return [
     ...tableLines(columns.flatMap((column, i) => textColumns(column, i, rows, trial))),
     ...(rows.length === 0 ? ['(no rows)'] : []),
@@ -125,11 +131,12 @@ const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined): stri
 
 export const answerLines = (answer: PrintableAnswer, now: Date): string[] => {
   const { warnings, tables } = answer;
+  const said = new Set<string>();
   const sections = [
     warnings,
     ...tables.map((table) => [
       ...(tables.length > 1 ? [headingOf({ title: table.title, text: table.sql })] : []),
-      ...linesOf(table, answer.trial),
+      ...linesOf(table, answer.trial, said),
     ]),
     taskNotes(answer, now),
   ];

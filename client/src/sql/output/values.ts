@@ -1,6 +1,7 @@
 /** The values of a result as people and programs read them. */
 import type { Constant } from '@scs/protocol/sql';
 import { isMostlyNoise, type Interval } from '../answer/gaussian.ts';
+import type { ShownInterval } from '../answer/intervals/columns.ts';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
 import type { PrintableTable } from './printable-answer.ts';
 
@@ -30,7 +31,8 @@ export interface Figures extends Interval {
 }
 
 /** Drops the digits that are all noise, and rounds the interval outward. */
-export const figuresOf = (text: string, { low, high }: Interval): Figures => {
+export const figuresOf = (text: string, interval: ShownInterval): Figures => {
+  const { low, high } = interval.unbiased ?? interval;
   const value = Number(text);
   const scale = Number.isFinite(high - low) && high > low ? (high - low) / 2 : Math.abs(value) / 100;
   const written = /e/i.test(text) ? Infinity : (text.split('.')[1]?.length ?? 0);
@@ -40,7 +42,12 @@ export const figuresOf = (text: string, { low, high }: Interval): Figures => {
   const decimals = Math.max(0, Math.min(needed, 12, isWhole ? written : Infinity));
   const rounded = (round: (x: number) => number, x: number): number =>
     round(Number((x * 10 ** decimals).toPrecision(15))) / 10 ** decimals + 0;
-  return { value: rounded(Math.round, value), low: rounded(Math.floor, low), high: rounded(Math.ceil, high), decimals };
+  return {
+    value: rounded(Math.round, value),
+    low: rounded(Math.floor, interval.low),
+    high: rounded(Math.ceil, interval.high),
+    decimals,
+  };
 };
 
 export const formatNumber = (value: number, decimals = 0): string =>

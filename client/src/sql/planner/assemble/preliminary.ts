@@ -57,7 +57,7 @@ const rounded = (number: string | number | null | undefined): string =>
 const subqueryNote = ({ rows, intervals }: Finding): string => {
   const values = intervals?.map(([low, high], i) => `${rounded(rows[0]?.[i])} (${rounded(low)} to ${rounded(high)})`);
   const result = values?.join(' and ') ?? `${rows.length} cells that were not suppressed`;
-  return `May be biased: a subquery across people was answered first, with noise, and gave ${result}. The intervals take that result as exact.`;
+  return `May be biased: a subquery across people was answered first, with noise, and gave ${result}. Its error leaves the intervals open. To close them, write that result into the statement.`;
 };
 
 export class PreliminaryQuestions implements Preliminaries {

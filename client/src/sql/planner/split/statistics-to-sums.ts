@@ -69,11 +69,14 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
 
 const isShare = ({ type, low, high }: ValueSet): boolean => type === 'integer' && low >= 0 && high <= 1;
 
-/** A mean lies among its values, and a sum has their sign. */
+/** A mean or a percentile lies among its values, and a sum has their sign. */
 const possibleValues = (name: string, { low, high }: ValueSet): Pick<Measure, 'possible'> => {
   if (!(low <= high)) return {};
-  if (name === 'avg') return { possible: { low, high } };
-  return name === 'sum' ? { possible: { low: low < 0 ? -Infinity : 0, high: high > 0 ? Infinity : 0 } } : {};
+  if (name === 'sum') return { possible: { low: low < 0 ? -Infinity : 0, high: high > 0 ? Infinity : 0 } };
+  if (!SPREADS[name]) return { possible: { low, high } };
+  // A sample of the two ends has the largest variance.
+  const variance = (high - low) ** 2 / (name.endsWith('_pop') ? 4 : 2);
+  return { possible: { low: 0, high: SPREADS[name].kind === 'variance' ? variance : Math.sqrt(variance) } };
 };
 
 /** Collects the measures of one SELECT, which share equal sums. */
@@ -304,6 +307,7 @@ export class Measures {
       type: isDiscrete ? value.type : 'float8',
       unit: value.unit,
       whole: isDiscrete && set.type === 'integer',
+      ...possibleValues('percentile', set),
     };
   }
 

@@ -1,8 +1,9 @@
-/** Runs the post-processing of a statement again and again, with the noise drawn anew. */
-import type { PrintableBlock, PrintableColumn, PrintableStatement } from './printable.ts';
-import { PostgresError, type Postgres, type Row } from '../postgres.ts';
-import { cellsJson, type Cell } from './cells.ts';
-import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from './gaussian.ts';
+/** Runs the post-processing of a statement again and again, over other cells or other noise. */
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
+import { PostgresError, type Postgres, type Row } from '../../postgres.ts';
+import { cellsJson, type Cell } from '../estimate/cells.ts';
+import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../gaussian.ts';
+import type { Clauses } from './clauses.ts';
 
 export type CellsByBlock = ReadonlyMap<PrintableBlock, readonly Cell[]>;
 
@@ -21,6 +22,7 @@ export interface Evaluation {
   readonly statement: PrintableStatement;
   readonly columns: readonly PrintableColumn[];
   readonly cells: CellsByBlock;
+  readonly clauses: Clauses;
   readonly postgres: Postgres;
   readonly shown: readonly Row[];
 }
@@ -53,14 +55,6 @@ export const wideningFor = ({ postProcessing }: PrintableStatement, cells: numbe
   /\b(?:max|min)\s*\(/i.test(postProcessing.sql) ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
 
 /**
- * The cells that survive suppression are the largest, so their mean or extreme is not that of all.
- */
-export const summarisesFewCells = (statement: PrintableStatement, cells: readonly Cell[]): boolean =>
-  statement.allowsForSelection === true &&
-  /\b(?:avg|max|min)\s*\([^()]*\)(?!\s*OVER\b)/i.test(statement.postProcessing.sql) &&
-  cells.filter(({ values }) => values).length < cells.length / 2;
-
-/**
  * Noise pushes a maximum, or a count of cells above a limit, to one side, and the draws have noise
  * twice. If that bias grows like the noise's deviation, the draws lie 2 + sqrt(2) times as far from
  * the truth as from the answer, so the interval is stretched back by that much.
@@ -81,15 +75,18 @@ export const intervalAround = (value: number, draws: readonly number[], widening
   return { low: Math.min(value, low, low - bias) - margin, high: Math.max(value, high, high - bias) + margin };
 };
 
+/** Whether the columns without noise tell the rows apart, and not only their order. */
+export const hasNamedRows = ({ columns, shown }: Evaluation): boolean =>
+  rowNames(shown, columns).every((name) => name.startsWith('1 ')) && columns.some(({ measures }) => !measures.length);
+
+/** Rows that only their order tells apart keep their LIMIT, since it decides their place. */
+export const textToRerun = (evaluation: Evaluation): PrintableStatement['postProcessing'] =>
+  evaluation.statement[hasNamedRows(evaluation) ? 'unlimitedPostProcessing' : 'postProcessing'];
+
 /** Gives the draws for a value of the shown rows. NaN stands for a draw without a value. */
 export const simulate = (evaluation: Evaluation): ((row: number, column: number) => number[]) => {
-  const { statement, columns, shown } = evaluation;
-  const names = rowNames(shown, columns);
-  // Rows that only their order tells apart keep their LIMIT, since it decides their place.
-  const isNamed =
-    new Set(names.map((name) => name.replace(/^\d+/, ''))).size === names.length &&
-    columns.some(({ measures }) => measures.length === 0);
-  const { sql, positiveSql } = isNamed ? statement.unlimitedPostProcessing : statement.postProcessing;
+  const { statement, shown } = evaluation;
+  const { sql, positiveSql } = textToRerun(evaluation);
   const run = (text: string, draw?: number) =>
     rerun(evaluation, draw, statement.aggregatesChosenRows, text)?.rows ?? [];
   const runAll = (text: string) => Array.from({ length: SIMULATIONS }, (_, draw) => run(text, draw));

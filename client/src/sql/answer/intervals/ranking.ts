@@ -6,12 +6,11 @@
  *   without the cells that are mostly noise         a row that goes is one of them
  *   the values that the truth could be              a row that goes is in the list by chance
  */
-import type { Cell } from '../cells.ts';
+import type { Cell } from '../estimate/cells.ts';
 import { isMostlyNoise, SIMULATIONS } from '../gaussian.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
-import { rerun, type CellsByBlock, type Evaluation } from '../simulation.ts';
-import type { NoisedValue } from '../statistics.ts';
-import { rankingClauses } from './ranking-clauses.ts';
+import { rerun, type CellsByBlock, type Evaluation } from './simulation.ts';
+import { exactly, type NoisedValue } from '../statistics.ts';
 
 /** Rows and columns are named by their indices. */
 export interface Ranking {
@@ -25,12 +24,6 @@ export interface Ranking {
 
 /** A row is certain if it leaves the list in at most this many draws, which are 2 % of all. */
 const MAX_DEPARTURES = 4;
-
-const fixed = (value: number): NoisedValue => ({
-  value,
-  interval: () => ({ low: value, high: value }),
-  draws: () => [],
-});
 
 /** A suppressed cell has fewer people than any that is shown, but for the noise. */
 const mostHiddenPeople = (shown: readonly NoisedValue[]): number => {
@@ -51,7 +44,7 @@ const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isU
     return 100 * shown.reduce((most, { value }) => Math.max(most, Math.abs(value || 0)), 100);
   });
   return [large.map(() => 1), large].flatMap((others) =>
-    large.flatMap((extreme, i) => [1, -1].map((sign) => others.with(i, sign * extreme).map(fixed))),
+    large.flatMap((extreme, i) => [1, -1].map((sign) => others.with(i, sign * extreme).map(exactly))),
   );
 };
 
@@ -59,14 +52,14 @@ const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isU
 const hasOneCellEach = (block: PrintableBlock, aggregates: PrintableStatement['aggregates']): boolean =>
   aggregates.every((one) => one.block !== block || (!one.isJoined && one.sums[0]!.maxNorm <= 1));
 
-const withRivals = (cells: CellsByBlock, aggregates: PrintableStatement['aggregates']): CellsByBlock[] =>
+export const withRivals = (cells: CellsByBlock, aggregates: PrintableStatement['aggregates']): CellsByBlock[] =>
   [...cells]
     .filter(([, own]) => own.some(({ values }) => !values))
     .flatMap(([block, own]) =>
       extremeValues(block, own, hasOneCellEach(block, aggregates)).map((extreme) =>
         new Map(cells).set(
           block,
-          own.map(({ keys, values }) => ({ keys, values: values ?? extreme })),
+          own.map((cell) => ({ ...cell, values: cell.values ?? extreme })),
         ),
       ),
     );
@@ -92,8 +85,8 @@ const leftByChance = (evaluation: Evaluation, rows: readonly number[]): number[]
 
 /** Undefined if the statement neither ranks nor cuts its rows. */
 export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
-  const { statement, columns, cells, postgres, shown } = evaluation;
-  const { isRank, isTopList } = rankingClauses(statement.postProcessing.sql, postgres);
+  const { statement, columns, cells, clauses, shown } = evaluation;
+  const { isRank, isTopList } = clauses;
   const ranks = [...columns.entries()].filter(
     ([, { name, direct, measures }]) => isRank(name) && !direct && measures.length > 0,
   );

@@ -2,11 +2,13 @@
  * Estimates the aggregates of a statement beside those of its report (ADR 0098). Faint cells are
  * hidden, and tables of one Task that split the same total are made to add up.
  */
+import { withFarMinority } from '../intervals/minority.ts';
 import type { PrintableAggregate, PrintableStatement } from '../printable.ts';
+import { remembered } from '../remembered.ts';
 import { estimatedSums, type DerivableAnswer } from '../roll-up.ts';
 import type { EstimatedAggregate } from '../scaling-report.ts';
 import { trueSumsOf, type EstimatedSum } from '../true-sums.ts';
-import { afterSelection, withoutFaintCells } from './faint-cells.ts';
+import { afterSelection, hiddenPeople, levelsOf, withoutFaintCells, type Levels } from './suppression.ts';
 import { reconciledSums } from './reconciled-sums.ts';
 
 export interface StatementAnswers {
@@ -18,6 +20,7 @@ export interface StatementAnswers {
 interface NoisedTable {
   readonly aggregate: PrintableAggregate;
   readonly answer: DerivableAnswer;
+  readonly levels?: Levels;
   /** Its index in its Task's plan. Tables with different places have independent noise. */
   readonly place: number;
   /** For each sum whose cells add up, the name of their total. */
@@ -49,12 +52,8 @@ const tablesOf = ({ statement, answers }: StatementAnswers): NoisedTable[] =>
     );
     // A total is better with its faint parts than without them.
     const addsCells = rollUp?.members.some(({ length }) => length > 1);
-    return {
-      aggregate,
-      answer: addsCells ? answer : withoutFaintCells(answer, statement.allowsForSelection),
-      place,
-      totals,
-    };
+    const levels = addsCells ? undefined : levelsOf(answer, statement.allowsForSelection === true, answers.length);
+    return { aggregate, answer: withoutFaintCells(answer, levels), levels, place, totals };
   });
 
 /** For each total, the tables that split it. Two statements may show the same table. */
@@ -67,13 +66,11 @@ const familiesOf = (tables: readonly NoisedTable[]): Map<string, NoisedTable[]> 
   return new Map(families.filter(([, members]) => members.length > 1));
 };
 
-const remembered = <Key, Value>(make: (key: Key) => Value): ((key: Key) => Value) => {
-  const known = new Map<Key, Value>();
-  return (key) => known.get(key) ?? known.set(key, make(key)).get(key)!;
-};
-
 /** `report` holds `own`, and the statements that were asked with it. */
-export const refinedAggregates = (own: StatementAnswers, report: readonly StatementAnswers[]): EstimatedAggregate[] => {
+export const estimateAggregates = (
+  own: StatementAnswers,
+  report: readonly StatementAnswers[],
+): EstimatedAggregate[] => {
   const families = familiesOf(report.flatMap(tablesOf));
   const familyNames = [...families.keys()].toSorted();
   const sumsOf = remembered(({ aggregate, answer, place, totals }: NoisedTable) =>
@@ -90,7 +87,7 @@ export const refinedAggregates = (own: StatementAnswers, report: readonly Statem
       sum: sumsOf(table)[table.totals.indexOf(name)]!,
       scale: table.aggregate.sums[table.totals.indexOf(name)]!.scale,
     }));
-    // A bias that is marked "noise only" must not reach a table without that mark.
+    // A bias must not reach a table that is not marked for it.
     const alike = Map.groupBy(members, ({ sum }) => sum.noEstimate === undefined);
     return new Map(
       [...alike.values()].flatMap((group) => {
@@ -100,11 +97,16 @@ export const refinedAggregates = (own: StatementAnswers, report: readonly Statem
     );
   });
   return tablesOf(own).map((table, i) => {
-    const { aggregate, answer, place, totals } = table;
+    const { aggregate, answer, levels, place, totals } = table;
+    const released = own.answers[i]!;
+    const facts = { aggregate, answer, hiddenPeople: hiddenPeople(released, answer) };
+    const widen = (sums: EstimatedSum[]): EstimatedSum[] => {
+      if (!own.statement.allowsForSelection) return sums;
+      const selected = sums.map((sum, index) => afterSelection(sum, index, released, levels));
+      return selected.map((_, index) => withFarMinority({ ...facts, sums: selected }, index));
+    };
     const fitted = totals.map((name) => (name && families.has(name) ? reconciled(name).get(place) : undefined));
-    const sums = fitted.some(Boolean) ? sumsOf(table) : estimatedSums(aggregate, answer, i);
-    const refined = sums.map((sum, index) => fitted[index] ?? sum);
-    if (!own.statement.allowsForSelection || answer.rollUp) return { aggregate, answer, sums: refined };
-    return { aggregate, answer, sums: refined.map((sum, index) => afterSelection(sum, index, own.answers[i]!)) };
+    if (!fitted.some(Boolean)) return { ...facts, sums: estimatedSums(aggregate, answer, i, widen) };
+    return { ...facts, sums: widen(sumsOf(table).map((sum, index) => fitted[index] ?? sum)) };
   });
 };

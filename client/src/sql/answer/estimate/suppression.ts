@@ -5,11 +5,9 @@
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { Z95 } from '../gaussian.ts';
+import { widened } from '../intervals/possible.ts';
 import { total } from '../scaling/histogram.ts';
 import type { AggregateAnswer, EstimatedSum } from '../true-sums.ts';
-
-/** The share of tables that may still show an empty cell. */
-const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
 
 /** The chance that a normal draw is above `z` (Abramowitz and Stegun, 26.2.17). */
 const normalTail = (z: number): number => {
@@ -33,23 +31,42 @@ const scoreOf = ({ values, deviation }: Estimate, cell: number, cells: number): 
 };
 
 /** For each sum, the tail beyond which it stands out. Undefined if the minimum alone is enough. */
-const levelsOf = ({ sums, release }: AggregateAnswer, isStrict: boolean): number[] | undefined => {
-  const { values: counts, deviation } = sums[0]!;
-  const passes = release ? normalTail(release.threshold / deviation) : 0;
+export type Levels = readonly number[] | undefined;
+
+/** The share of answers that may still show an empty cell. */
+const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
+
+export const levelsOf = ({ sums, release }: AggregateAnswer, isStrict = true, tables = 1): Levels => {
+  const passes = release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
   // If a table's only empty cell is shown, none is suppressed. So one more is assumed.
-  const empty = (counts.filter((count) => count === null).length + Number(isStrict)) / (1 - passes);
-  const shown = EMPTY_CELLS_SHOWN[isStrict ? 'strict' : 'release5'];
-  if (counts.length === 1 || !(empty * passes > shown)) return undefined;
+  const empty = (sums[0]!.values.filter((count) => count === null).length + Number(isStrict)) / (1 - passes);
+  const shown = isStrict ? EMPTY_CELLS_SHOWN.strict / tables : EMPTY_CELLS_SHOWN.release5;
+  if (!(empty * passes > shown)) return undefined;
   // The count may let half of the empty cells through, and the other sums share the other half.
   return sums.map((_, i) => shown / 2 / empty / (i === 0 ? 1 : 2 * passes * (sums.length - 1)));
+};
+
+/** In deviations, the least number of this sum that gets a cell shown. */
+const cutoffOf = ({ sums, release }: AggregateAnswer, index: number, levels: Levels): number =>
+  Math.max(
+    release && index === 0 ? release.threshold / sums[0]!.deviation : 0,
+    levels ? leastZ((z) => normalTail(z) <= levels[index]!) : 0,
+  );
+
+/**
+ * A cell that the aggregator suppressed counted less than the minimum. A faint one has its count.
+ */
+export const hiddenPeople = ({ sums: [all], release }: AggregateAnswer, shown: AggregateAnswer): number => {
+  const hidden = all!.values.filter((_, cell) => shown.sums[0]!.values[cell] === null);
+  const counted = total(hidden.map((count) => count ?? release?.threshold ?? 0));
+  return (counted + Z95 * all!.deviation * Math.sqrt(hidden.length)) / hidden.length;
 };
 
 const standingOut = (sums: readonly Estimate[], levels: readonly number[], cell: number): number[] =>
   [...sums.keys()].filter((i) => normalTail(scoreOf(sums[i]!, cell, sums[0]!.values.length)) <= levels[i]!);
 
 /** The answer as if the aggregator had suppressed its faint cells too. */
-export const withoutFaintCells = <Answer extends AggregateAnswer>(answer: Answer, isStrict = false): Answer => {
-  const levels = levelsOf(answer, isStrict);
+export const withoutFaintCells = <Answer extends AggregateAnswer>(answer: Answer, levels: Levels): Answer => {
   const counts = answer.sums[0]!.values;
   const faint = counts.map((count, cell) => levels && count !== null && !standingOut(answer.sums, levels, cell).length);
   if (!faint.includes(true)) return answer;
@@ -64,21 +81,30 @@ export const withoutFaintCells = <Answer extends AggregateAnswer>(answer: Answer
  * A number that barely got its cell shown probably had luck. So the end of its interval that is
  * nearer to zero is that of a normal distribution truncated at the cutoff. `answer` has all cells.
  */
-export const afterSelection = (sum: EstimatedSum, index: number, answer: AggregateAnswer): EstimatedSum => {
-  const { sums, release } = answer;
-  const levels = levelsOf(answer, true);
-  const minimum = release && index === 0 ? release.threshold / sums[0]!.deviation : 0;
-  const level = levels ? leastZ((z) => normalTail(z) <= levels[index]!) : 0;
-  const interval = (cell: number) => {
-    const { low, high } = sum.interval(cell);
+export const afterSelection = (
+  sum: EstimatedSum,
+  index: number,
+  answer: AggregateAnswer,
+  levels: Levels,
+): EstimatedSum => {
+  const { sums } = answer;
+  const cutoffs = { alone: cutoffOf(answer, index, levels), besideOthers: cutoffOf(answer, index, undefined) };
+  /** How much further the end lies than without suppression. */
+  const shiftAt = (cell: number): number => {
     const score = scoreOf(sums[index]!, cell, sums[0]!.values.length);
     const isAlone = levels && standingOut(sums, levels, cell).every((other) => other === index);
-    const cutoff = Math.max(minimum, isAlone ? level : 0);
+    const cutoff = isAlone ? cutoffs.alone : cutoffs.besideOthers;
     const lead = score - cutoff;
-    if (cutoff === 0 || !(lead < 2 * Z95)) return { low, high };
+    if (cutoff === 0 || !Number.isFinite(score) || lead >= 2 * Z95) return 0;
     const luck = leastZ((z) => normalTail(z) <= normalTail(Z95) * normalTail(z - lead), score);
-    const end = sum.noised.values[cell]! * Math.max(0, 1 - luck / score);
-    return { low: Math.min(low, end), high: Math.max(high, end) };
+    return (-sum.value(cell) * Math.max(0, Math.min(luck, score) - Z95)) / score;
   };
-  return { ...sum, interval };
+  const draws = (cell: number): number[] => {
+    const value = sum.value(cell);
+    const { low, high } = sum.interval(cell);
+    const shift = shiftAt(cell);
+    const reach = (shift < 0 ? low : high) - value;
+    return sum.draws(cell).map((draw) => draw + (shift && shift * Math.max(0, (draw - value) / reach)));
+  };
+  return { ...sum, draws, interval: (cell) => widened(sum.interval(cell), [shiftAt(cell)]) };
 };

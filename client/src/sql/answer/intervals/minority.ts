@@ -1,0 +1,57 @@
+/**
+ * Noise can hide a small minority that holds most of a sum, and no smooth tail leads to it. So an
+ * interval reaches as far as the heaviest minority that the noised counts do not rule out.
+ */
+import { FAR_MINORITY } from '../../tuning.ts';
+import { evenNormals, Z95 } from '../gaussian.ts';
+import type { EstimatedAggregate } from '../scaling-report.ts';
+import { total } from '../scaling/histogram.ts';
+import { populationOf } from '../scaling/tail.ts';
+import { lostShares, quantilesOf } from '../scaling/true-sum.ts';
+import type { EstimatedSum } from '../true-sums.ts';
+import { widened } from './possible.ts';
+
+/** The minority lies in so many adjoining bins. */
+const BINS = 3;
+/** It is in the draws above this quantile, which are a few more than an interval leaves out. */
+const Z96 = 1.75;
+
+/** The part that the minority would have lost, as a share of what all others add. */
+const hiddenShare = ({ aggregate, answer }: EstimatedAggregate, index: number): number => {
+  const sum = aggregate.sums[index]!;
+  const histogram = answer.histograms?.[index];
+  if (!histogram || sum.scale === 'square' || sum.of.fn === 'people' || sum.of.fn === 'histogram') return 0;
+  const { smooth, last } = populationOf(histogram, sum);
+  const people = quantilesOf(smooth.map(({ counts }) => total(counts)))(0.5);
+  const mean = quantilesOf(smooth.map(({ amount }) => amount))(0.5) / people;
+  const minority = FAR_MINORITY.share * people;
+  const { scaledDown, bounds } = answer;
+  if (scaledDown && scaledDown.values[0]! + Z95 * scaledDown.deviation < minority) return 0;
+  const { values, edges, deviation } = histogram;
+  const ofOneRow = sum.scale === 'count' ? 1 : (sum.rowLimit ?? Infinity);
+  const reach = Math.min(FAR_MINORITY.timesMean * mean, minority < deviation ? Infinity : ofOneRow);
+  const margin = FAR_MINORITY.deviations * deviation * Math.sqrt(BINS);
+  const edge = edges.findLast(
+    (_, bin) =>
+      bin > last &&
+      edges[bin - 1]! < reach &&
+      total(values.slice(bin - 1, bin - 1 + BINS).map(Number)) + margin > minority,
+  );
+  return edge ? (FAR_MINORITY.share * (Math.min(edge, reach) - bounds![index]!)) / mean : 0;
+};
+
+export const withFarMinority = (estimated: EstimatedAggregate, index: number): EstimatedSum => {
+  const sum = estimated.sums[index]!;
+  const share = sum.losses ? hiddenShare(estimated, index) : 0;
+  if (!sum.losses || !(share > quantilesOf(lostShares(sum.losses))(0.975))) return sum;
+  // More rows of a person also add to the sums that share their factor, so ratios stay as they are.
+  const { sums, factors } = estimated.aggregate;
+  const isDivisor = sums[index]!.scale === 'count' && factors[index] !== undefined;
+  const isInDraw = evenNormals(index).map((z) => z > Z96 && !isDivisor);
+  return {
+    ...sum,
+    hasFarMinority: true,
+    interval: (cell) => widened(sum.interval(cell), [share * sum.value(cell)]),
+    draws: (cell) => sum.draws(cell).map((draw, run) => draw + (isInDraw[run] ? share * sum.value(cell) : 0)),
+  };
+};
