@@ -16,7 +16,7 @@ from ._fit import Fit, FitKind, ModelOptions, fit_of
 from ._frames import Frames, Vault
 from ._plugin import Plugin
 
-ROUTINE = re.compile(r"This is a trial|Vault \S+: [\d,]+ (person|people) |A row of \S+ finds its person|Only SCS has")
+ROUTINE = re.compile(r"This is a trial|Read [\d,]+ row(?!.*a guess)|A row of \S+ finds its person|Only SCS has")
 COLUMN_TYPE = re.compile(r"Column (\w+) is (left out|free text|a key|ordered|a duration|infinite)")
 
 

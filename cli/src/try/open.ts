@@ -32,36 +32,38 @@ const groupRules = async (invocation: Invocation) => {
   });
 };
 
-const counted = (count: number, one: string, many = `${one}s`): string =>
-  `${formatNumber(count)} ${count === 1 ? one : many}`;
-
 const PROGRESS_MS = 15_000;
-const MANY_NOTES = 8;
 /** Such a note on a column says which rows or people count, so it concerns every statement. */
 const ABOUT_ROWS = /--subject|delet|: left out/;
 
-/** In a database, the notes on columns that are not asked would hide the others. */
+const GUESSED_PERSON = /^Column .* is taken to name the person;/;
+
+/** A heading and its name in SQL differ in case, spaces and punctuation. */
+const folded = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '');
+const columnIn = (note: string): string => /(?:^column|: column|^SQL reserves the word) (\w+)/i.exec(note)?.[1] ?? '';
+
+/** Leaves out the notes on columns that the statement does not ask. */
 const notesFor = ({ notes, files }: FileRecords, statement: string | undefined): readonly string[] => {
-  if (statement === undefined || notes.length <= MANY_NOTES || new Set(files.map(({ table }) => table)).size === 1)
-    return notes;
-  const named = [statement, ...files.map(({ subject }) => subject)].join(' ').toLowerCase();
-  const shown = notes.filter(
-    (note) => ABOUT_ROWS.test(note) || named.includes(/(?:^|: )column (\w+)/.exec(note.toLowerCase())?.[1] ?? ''),
-  );
-  const hidden = notes.length - shown.length;
-  return hidden > 1 ? [...shown, `${hidden} notes on other columns show if you give no statement.`] : notes;
+  if (statement === undefined || /(select|[.,])\s*\*/i.test(statement)) return notes;
+  const named = folded([statement, ...files.map(({ subject }) => subject)].join());
+  const asked = notes.filter((note) => named.includes(folded(/ is called (.+)/.exec(note)?.[1] ?? columnIn(note))));
+  const columns = new Set(asked.map(columnIn));
+  return notes.filter((note) => ABOUT_ROWS.test(note) || columns.has(columnIn(note)));
 };
 
-const fileLines = (records: FileRecords, notes: readonly string[]): string[] => [
-  ...records.vaults().map(({ vault, people }) => {
-    const files = records.files.filter((file) => file.vault === vault);
-    const subjects = [...new Set(files.flatMap(({ subject }) => subject ?? []))].join(' and ');
-    const tables = files.map(({ table, rows }) => `${counted(rows, 'row')} in table ${table}`).join(', ');
-    return `Vault ${vault}: ${counted(people, 'person', 'people')} by ${subjects}, ${tables}.`;
-  }),
-  ...notes.map((note) => `Note: ${note}`),
-  ...mappingAdvice(notes),
-];
+const readLine = (records: FileRecords, hasStatement: boolean): string => {
+  const { files, notes } = records;
+  const tables = Map.groupBy(files, ({ table }) => table);
+  // A statement may call the only table by any name.
+  const sizes = [...tables].map(([table, own]) => {
+    const size = own.reduce((sum, { rows }) => sum + rows, 0);
+    return `${formatNumber(size)} ${size === 1 ? 'row' : 'rows'}${hasStatement && tables.size === 1 ? '' : ` in table ${table}`}`;
+  });
+  const subjects = [...new Set(files.flatMap(({ subject }) => subject ?? []))].join(' and ');
+  const guess = notes.some((note) => GUESSED_PERSON.test(note)) ? ' (a guess; see --subject)' : '';
+  const vaults = records.vaults().map(({ vault, people }) => `${formatNumber(people)} in ${vault}`);
+  return `Read ${sizes.join(', ')}, and people by ${subjects}${guess}: ${vaults.join(', ')}.`;
+};
 
 /** Opens the files of `--data`. The caller closes the records. Throws ScsError. */
 export const openFiles = async (invocation: Invocation, statement: string | undefined): Promise<FileRecords> => {
@@ -75,7 +77,9 @@ export const openFiles = async (invocation: Invocation, statement: string | unde
   // Python would show these lines as warnings, after the wait.
   using _progress = invocation.frames ? undefined : setInterval(() => err('Still reading the files.'), PROGRESS_MS);
   const records = await fileRecords({ ...reading, data: texts('data'), catalogue, statement, signal });
-  for (const line of fileLines(records, notesFor(records, statement))) err(line);
+  const notes = notesFor(records, statement).filter((note) => !GUESSED_PERSON.test(note));
+  err(readLine(records, statement !== undefined));
+  for (const line of [...notes.map((note) => `Note: ${note}`), ...mappingAdvice(notes)]) err(line);
   return records;
 };
 

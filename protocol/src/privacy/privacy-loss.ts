@@ -71,7 +71,7 @@ export const bestFactGuessPercent = (microRho: bigint): number => bestGuessPerce
 /** Says whose loss it is, where `vaults` answer. */
 export const personText = ({ upToVaults }: PrivacyLoss, vaults: number): string => {
   if (upToVaults !== undefined) return `a person in up to ${upToVaults} of the ${vaults} Vaults`;
-  return `a person in ${vaults === 1 ? 'the one Vault' : `all ${vaults} Vaults`}`;
+  return `a person in ${['the one Vault', 'both Vaults'][vaults - 1] ?? `all ${vaults} Vaults`}`;
 };
 
 export const personLossText = (loss: PrivacyLoss, vaults: number): string =>

@@ -63,13 +63,25 @@ describe('files', { timeout: 30_000 }, () => {
       const [, options = '', sql = ''] = /symphony try ([^"]+)"([^"]+)"/.exec(readme) ?? [];
       const paths = options.match(/examples\S+/g)?.map((path) => join(root, path)) ?? [];
       const { out } = await symphony(['try', ...data(...paths), '--runs', '20', '-o', 'csv', sql]);
-      const [head = [], ...all] = out.split('\n').map((line) => line.split(','));
-      // Noise now and then lifts the empty cell of NULL into view.
-      const rows = all.filter(([sex]) => sex !== '');
+      const [head = [], ...rows] = out.split('\n').map((line) => line.split(','));
       expect(rows).toHaveLength(2);
       const field = (row: string[], name: string): number => Number(row[head.indexOf(name)]);
       for (const row of rows) expect(field(row, 'avg_typical_error')).toBeLessThan(field(row, 'avg_truth') / 10);
     });
+
+  test('a plain answer has four lines beside its table, and none about another column or NULL', async () => {
+    const { out, err } = await symphony([
+      'try',
+      ...data(north, south),
+      '--budget',
+      '90%',
+      'SELECT sex, avg(age) FROM patient GROUP BY 1',
+    ]);
+    expect(err).toBe(
+      'Read 2,000 rows, and people by id (a guess; see --subject): 1,000 in north/main, 1,000 in south/main.',
+    );
+    expect(out).toMatch(/^This is a trial.*\n\nsex .*\nF .*\nM .*\n\nConfidence intervals.*\n.* in both Vaults\.$/);
+  });
 
   test('each number has its truth and coverage, and the input stays as it was', async () => {
     const before = readFileSync(north);
