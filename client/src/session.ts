@@ -47,7 +47,7 @@ import { planReport } from './sql/planner/plan-report.ts';
 import { todayOf } from './sql/planner/parse/today.ts';
 import { loadPostgres } from './sql/postgres.ts';
 import { uncheckedWarning, withPlanForText } from './sql/foreign-answer.ts';
-import { answerOfTask, catalogueOf, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
+import { answerOfProof, catalogueOf, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
 import { verifyProof, type VerifiedProof } from './verify/verify-proof.ts';
 
 export interface SessionOptions {
@@ -339,7 +339,7 @@ export class Session {
         `The catalogue of task/${metadata.name} is not in this genesis or its proof.`,
       );
     });
-    const answer = await answerOfTask(presentation, release);
+    const answer = await answerOfProof(proof, presentation, release, keys);
     const warning = await uncheckedWarning(proof.task, keys, findCatalogue);
     return warning === undefined ? answer : withPlanForText(answer, proof.task, warning);
   }

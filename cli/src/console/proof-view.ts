@@ -1,13 +1,16 @@
 /** Checks a Task's proof for the page, as `verify` does. */
 import { connect } from '@scs/client/cluster';
 import { withTexts } from '@scs/client/core';
-import { Session } from '@scs/client/sql';
+import { Session, withPrinted } from '@scs/client/sql';
 import { readProof, savedResultText } from '@scs/client/tasks';
+import { keysIfGiven } from '../shell/options.ts';
 import type { ProofView, TaskName } from './api.ts';
 import { problemOf, valueOf, type ConsoleSources } from './sources.ts';
 
-export const sealedResult = async ({ invocation }: ConsoleSources, { namespace, name }: TaskName): Promise<string> =>
-  savedResultText(await readProof(connect(withTexts(invocation, { namespace })), name, invocation.signal));
+export const sealedResult = async ({ invocation }: ConsoleSources, { namespace, name }: TaskName): Promise<string> => {
+  const proof = await readProof(connect(withTexts(invocation, { namespace })), name, invocation.signal);
+  return savedResultText(await withPrinted(proof, keysIfGiven(invocation)));
+};
 
 /** If the chain is unreachable, all other checks still run. */
 export const proofView = async (sources: ConsoleSources, named: TaskName): Promise<ProofView> => {

@@ -1,11 +1,10 @@
 /** Prints the result of a SQL Task that has run. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import type { Task } from '@scs/protocol/resources';
 import { searchesKeys } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '@scs/client/core';
 import { lookalikeOf } from '@scs/client/fit';
 import {
-  answerOfTask,
+  answerOfProof,
   findingsIn,
   formatNumber,
   formatRoughly,
@@ -18,6 +17,7 @@ import {
   Z95,
   type ReleasedTask,
 } from '@scs/client/sql';
+import type { TaskProof } from '@scs/client/tasks';
 import { printFit, type FitFormat } from '../model/print-fit.ts';
 import type { Invocation } from '../shell/command.ts';
 import { keysOf } from '../shell/options.ts';
@@ -69,10 +69,11 @@ const tableFormat = (given: FitFormat): (typeof FORMATS)[number] => {
 export const printSqlResult = async (
   invocation: Invocation,
   given: FitFormat,
-  task: Task,
+  proof: TaskProof,
   release: ReleasedTask,
   findCatalogue: () => Promise<Catalogue | undefined>,
 ): Promise<void> => {
+  const { task } = proof;
   const presentation = await presentationOfTask(task, async () => {
     const catalogue = await findCatalogue();
     if (catalogue) return catalogue;
@@ -87,7 +88,7 @@ export const printSqlResult = async (
     if (release.plan.statements.some(searchesKeys)) return printKeys(invocation, tableFormat(given), release);
     return printNorms(invocation, tableFormat(given), release, presentation.histogramLabels);
   }
-  const answer = await answerOfTask(presentation, release);
+  const answer = await answerOfProof(proof, presentation, release, keysOf(invocation));
   const fit = warning === undefined && lookalikeOf(answer);
   if (fit) return printFit(invocation, given, fit);
   printAnswer(invocation, tableFormat(given), warning === undefined ? answer : withPlanForText(answer, task, warning));

@@ -1,26 +1,22 @@
 /** Loads a task with its result and proof, from the cluster or from a file of `result --save`. */
 import type { Task } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
-import { decodeBundle, readFiles, readResultMap, type ProofBundle, type ProofFiles } from './bundle.ts';
+import { decodeBundle, readFiles, readResultMap, type ProofBundle } from './bundle.ts';
 import { ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import { roundResultName, roundTaskOf } from '../task/round-task.ts';
 import type { SavedResult } from './saved-result.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 
-export interface TaskProof {
-  readonly task: Task;
-  /** The raw content of the ConfigMap. */
-  readonly files: ProofFiles;
+export interface TaskProof extends SavedResult {
   readonly bundle: ProofBundle;
   /** A training's proof is that of its last verified round, plus its parent and earlier rounds. */
   readonly training?: { readonly parent: Task; readonly earlier: readonly TaskProof[] };
 }
 
-export const decodeSavedResult = ({ task, files, training }: SavedResult): TaskProof => ({
-  task,
-  files,
-  bundle: decodeBundle(files),
+export const decodeSavedResult = ({ training, ...saved }: SavedResult): TaskProof => ({
+  ...saved,
+  bundle: decodeBundle(saved.files),
   ...(training && { training: { parent: training.parent, earlier: training.earlier.map(decodeSavedResult) } }),
 });
 

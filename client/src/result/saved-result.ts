@@ -18,10 +18,13 @@ const text = z.record(z.string(), z.string()).optional();
 const SavedList = z.looseObject({
   kind: z.literal('List'),
   items: z.array(z.looseObject({ kind: z.string(), data: text, binaryData: text })).max(100),
+  printed: z.string().optional(),
 });
 export interface SavedResult {
   readonly task: Task;
   readonly files: ProofFiles;
+  /** The encrypted numbers of an answer to SQL (printed.ts). Null if a file has none. */
+  readonly printed?: string | null | undefined;
   /**
    * Present if `task` is the last round of a training. In the file, the earlier rounds follow it,
    * and then the parent.
@@ -31,12 +34,12 @@ export interface SavedResult {
 
 /** Throws ScsError when the file is not what `saveResult` writes. */
 export const readSavedResult = async (path: string): Promise<SavedResult> => {
-  const { items } = parseYamlWithSchema(SavedList, await readText(path, 'a saved result'), path, CODE);
+  const { items, printed = null } = parseYamlWithSchema(SavedList, await readText(path, 'a saved result'), path, CODE);
   const [task, ...tasks] = items.filter(({ kind }) => kind === 'Task');
   const [map, ...maps] = items.filter(({ kind }) => kind === 'ConfigMap');
   if (!task || !map)
     throw new ScsError(CODE, `${path} is no saved result: it lacks the ${task ? "result's ConfigMap" : 'Task'}.`);
-  const saved = { task: taskFrom(task, path), files: configMapFiles(map) };
+  const saved = { task: taskFrom(task, path), files: configMapFiles(map), printed };
   const parent = saved.task.spec.round && tasks[maps.length];
   if (!parent) return saved;
   const earlier = maps.map((files, i) => ({ task: taskFrom(tasks[i], path), files: configMapFiles(files) }));
@@ -66,9 +69,14 @@ const itemsOf = ({ task, files }: SavedResult): object[] => {
   return [taskItem(task), { apiVersion: 'v1', kind: 'ConfigMap', metadata, binaryData }];
 };
 
-export const savedResultText = ({ task, files, training }: SavedResult): string => {
+export const savedResultText = ({ task, files, training, printed }: SavedResult): string => {
   const others = training ? [...training.earlier.flatMap(itemsOf), taskItem(training.parent)] : [];
-  const list = { apiVersion: 'v1', kind: 'List', items: [...itemsOf({ task, files }), ...others] };
+  const list = {
+    apiVersion: 'v1',
+    kind: 'List',
+    items: [...itemsOf({ task, files }), ...others],
+    ...(printed && { printed }),
+  };
   return `${JSON.stringify(list, null, 2)}\n`;
 };
 

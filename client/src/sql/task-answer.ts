@@ -4,11 +4,16 @@ import type { Genesis } from '@scs/protocol/governance';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
 import { searchesKeys } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
+import { readSeed } from '../keys/key-folder.ts';
 import type { ProofBundle } from '../result/bundle.ts';
+import { openProof } from '../result/open-proof.ts';
+import { asPrinted, openPrinted, printedOf, sealPrinted } from '../result/printed.ts';
+import type { TaskProof } from '../result/proof.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
-import type { Presentation } from './answer/presentation.ts';
+import { formatOf, PRESENTATION_FORMAT, type Presentation } from './answer/presentation.ts';
 import { itemAt, printableStatement } from './answer/printable.ts';
 import { statementResult } from './answer/result.ts';
+import { releaseOf } from './asking/cluster-runner.ts';
 import { reportAnswer, type ReportAnswer } from './asking/report-answer.ts';
 import { answersByIndex } from './asking/reuse.ts';
 import type { ReleasedTask } from './asking/runner.ts';
@@ -76,4 +81,37 @@ export const answerOfTask = async (presentation: Presentation, release: Released
     result: statementResult(statement, answers, postgres, answered),
   }));
   return reportAnswer(statements, [release]);
+};
+
+/** Whether an earlier release may have printed the result otherwise. */
+const mayBeOlder = ({ printed }: TaskProof, presentation: Presentation): boolean =>
+  printed !== undefined || formatOf(presentation) < PRESENTATION_FORMAT;
+
+/** The answer with the numbers that its file has kept, if any. Throws ScsError. */
+export const answerOfProof = async (
+  proof: TaskProof,
+  presentation: Presentation,
+  release: ReleasedTask,
+  keys: string,
+) => {
+  const answer = await answerOfTask(presentation, release);
+  if (!mayBeOlder(proof, presentation)) return answer;
+  const seed = await readSeed(keys, 'result.key');
+  return asPrinted(answer, proof.printed ? openPrinted(proof.printed, seed, proof.bundle.sealed) : undefined);
+};
+
+/** The proof as it is saved. One that these keys don't open is still worth saving, as evidence. */
+export const withPrinted = async (proof: TaskProof, keys: string | undefined): Promise<TaskProof> => {
+  const carried = presentationIn(proof.task);
+  if (keys === undefined || carried.kind !== 'valid' || mayBeOlder(proof, carried.presentation)) return proof;
+  try {
+    const answer = await answerOfTask(carried.presentation, releaseOf(proof.task, await openProof(proof, keys)));
+    return {
+      ...proof,
+      printed: sealPrinted(printedOf(answer), await readSeed(keys, 'result.key'), proof.bundle.sealed),
+    };
+  } catch (error) {
+    if (error instanceof ScsError) return proof;
+    throw error;
+  }
 };

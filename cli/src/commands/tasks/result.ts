@@ -6,7 +6,7 @@ import { connect, hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
 import { openProof, saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { fitOfProof } from '@scs/client/fit';
 import { queryAnswer } from '@scs/client/query';
-import { PROVISIONAL, releaseOf } from '@scs/client/sql';
+import { PROVISIONAL, releaseOf, withPrinted } from '@scs/client/sql';
 import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { printFit } from '../../model/print-fit.ts';
@@ -52,7 +52,7 @@ export const result: CliCommand = {
 kubectl symphony result -f FILE --keys FOLDER
 
 The result goes when its Task is deleted, and when spec.ttlSecondsAfterFinished is over. What --save writes stays: the Task and
-its result with the whole proof, sealed as in the cluster. Without --keys it is saved and not opened.
+its result with the whole proof, sealed as in the cluster. With --keys it is opened, and an answer to SQL keeps its printed numbers.
 
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --save FILE           keep the result and its proof in this file
@@ -84,7 +84,7 @@ ${KUBE_HELP}`,
     const record = tryDecodeTaskRecord(proof.bundle.task);
     const incomplete = keys === undefined ? coverageWarning(record && coverageOf(record)) : undefined;
     if (incomplete) invocation.err(incomplete);
-    if (path !== undefined) await save(invocation, path, proof);
+    if (path !== undefined) await save(invocation, path, await withPrinted(proof, keys));
     if (keys === undefined) return;
     const { task } = proof;
     const openedProof = await openProof(proof, keys);
@@ -92,7 +92,7 @@ ${KUBE_HELP}`,
     if (task.spec.fit) return printFit(invocation, format, fitOfProof(proof, openedProof));
     if (task.spec.sql !== undefined && task.spec.class === 'query') {
       const release = releaseOf(task, openedProof);
-      return printSqlResult(invocation, format, task, release, () => catalogueFor(invocation, proof));
+      return printSqlResult(invocation, format, proof, release, () => catalogueFor(invocation, proof));
     }
     if (!task.spec.train && format !== 'model' && format !== 'onnx') {
       const catalogue = opened.measures && (await catalogueFor(invocation, proof));
