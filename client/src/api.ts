@@ -116,6 +116,8 @@ export interface Estimate extends Partial<TrialFacts> {
   readonly mostlyNoise?: true;
   /** Present if the number may be biased. The notes say why, and SQL leaves that side open. */
   readonly noiseOnly?: true;
+  /** Where a side is open for that reason, the interval that holds if there is no bias. */
+  readonly unbiased?: { readonly low: number; readonly high: number };
 }
 
 /** A day is a text such as '2017-01-31'. */

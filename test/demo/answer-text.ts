@@ -28,10 +28,9 @@ const cellsOf = (number: ComparedNumber, isMoney: boolean): readonly string[] =>
     if (!isMoney) return formatNumber(figure, decimals);
     return `${figure < 0 ? '-' : ''}$${formatNumber(Math.abs(figure), decimals > 0 ? 2 : 0)}`;
   };
-  const ends = high === Infinity && low > -Infinity ? `at least ${shown(low)}` : `${shown(low)} to ${shown(high)}`;
   return [
     shown(value),
-    `${ends}${number.noiseOnly ? ', may be biased' : ''}`,
+    `${shown(low)} to ${shown(high)}${number.noiseOnly ? ' unless biased' : ''}`,
     shown(number.truth === undefined ? undefined : number.truth / scale),
     holds(number) ? '' : 'missed',
   ];

@@ -11,6 +11,7 @@ export interface NoisedNumber {
   readonly high: number | null;
   /** Present if the interval leaves out a bias. */
   readonly noiseOnly?: true;
+  readonly unbiased?: { readonly low: number | null; readonly high: number | null };
 }
 /** A statement's answer, as `-o json` prints it. */
 export interface SqlAnswer {

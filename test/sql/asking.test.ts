@@ -228,7 +228,7 @@ describe('computed numbers', () => {
     const few = 'count(DISTINCT subject) FILTER (WHERE spend > 1000000)';
     const all = 'count(DISTINCT subject)';
     const row = await firstRow(
-      `SELECT ${all} / (${few} + 0.5), ${all} / -(${few} + 0.5), 1e6 / ${all}, 1e6 / -${all} FROM purchase`,
+      `SELECT ${all} / (${few} - 0.5), ${all} / -(${few} - 0.5), 1e6 / ${all}, 1e6 / -${all} FROM purchase`,
     );
     expect(row.map(({ interval }) => Number.isFinite(interval!.high - interval!.low))).toEqual([
       false,
@@ -279,14 +279,15 @@ describe('output', () => {
     const answer = await asked(newVaults(), SERIES, { rho: 0.5, bounds: new Map([['sum', 2000]]) });
     const text = answerLines(answer, NOW).join('\n');
     expect(text).toMatch(
-      /^month +sum \(cents\) +95 %\n2017-01-01 +[\d,]+ +at least [\d,]+, may be biased \(else ±[\d,]+\)\n2017-02-01 .*\n2017-03-01 +suppressed\n2017-04-01 /,
+      /^month +sum \(cents\) +95 %\n2017-01-01 +[\d,]+ +unbounded, may be biased \(else ±[\d,]+\)\n2017-02-01 .*\n2017-03-01 +suppressed\n2017-04-01 /,
     );
     expect(text).toContain('0 │█████ █████       █████ █████ █████\n');
     expect(text).toContain('1 of 6 cells is suppressed (2017-03-01)');
     const [{ rows, suppressed, scaledDown, columns }] = JSON.parse(answerJson(answer, NOW)).statements;
     expect(text).toContain(`- May be biased: about ${scaledDown.value} people`);
     expect([rows.length, suppressed, columns[1].unit]).toEqual([5, [['2017-03-01']], 'cents']);
-    const { value, low, high } = rows[0].sum;
+    const { value, low, high, unbiased } = rows[0].sum;
+    expect([unbiased.low < value, value < unbiased.high]).toEqual([true, true]);
     const [drawn] = answerView(answer, catalogue, NOW).tables;
     expect(drawn!.columns[1]).toMatchObject({ unit: 'cents', currency: '' });
     expect(drawn!.rows.slice(0, 3)).toMatchObject([
@@ -297,7 +298,7 @@ describe('output', () => {
     expect([drawn!.notes[1], drawn!.csv]).toEqual([expect.stringContaining('1 of 6 cells'), answerCsv(answer)]);
     expect(answerCsv(answer).split('\n').slice(0, 4)).toEqual([
       'month,sum,sum_low,sum_high,sum_unit,suppressed,cells_suppressed,people_scaled_down,vaults_answered,vaults_total,noise_only',
-      `2017-01-01,${value},${low},${high},cents,false,1,${scaledDown.value},3,3,sum`,
+      `2017-01-01,${value},,,cents,false,1,${scaledDown.value},3,3,sum`,
       expect.stringMatching(/^2017-02-01,/),
       `2017-03-01,,,,cents,true,1,${scaledDown.value},3,3,sum`,
     ]);

@@ -118,7 +118,7 @@ test('with a bound by hand, every format says that the number may be biased', as
   ]);
   expect(rows[0]!['people']).not.toHaveProperty('noiseOnly');
   expect(notes[0]).toMatch(/^May be biased: about [\d,]+ people .* given by hand/);
-  expect(answerLines(answer, NOW)[1]).toMatch(/at least .* may be biased .* at least .* may be biased .*\d$/);
+  expect(answerLines(answer, NOW)[1]).toMatch(/unbounded, may be biased .* unbounded, may be biased .*\d$/);
   expect(answerCsv(answer)).toMatch(/,noise_only\n.*,cost;euros$/);
 });
 

@@ -29,7 +29,7 @@ import { recipes } from './recipes.ts';
 const DIGESTS: Readonly<Record<number, string>> = {
   2: '219e743ec4c96f1f',
   3: '2b0b2af9b37e5612',
-  4: '3ca3d89f61a33571',
+  4: 'dc53159735142047',
 };
 
 /** The same for fits, audiences and lookalikes. */

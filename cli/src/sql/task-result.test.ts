@@ -45,14 +45,15 @@ const opened = async (printed: typeof proof.printed) => {
 };
 
 test('only a file without printed numbers says that its intervals are recomputed', async () => {
-  const [warning, , ...table] = (await opened(undefined)).out.split('\n');
-  expect(warning).toContain('Its intervals are recomputed');
-  expect((await opened(proof.printed)).out).toBe(table.join('\n'));
+  const warning = /.*Its intervals are recomputed.*\n/;
+  const { out } = await opened(undefined);
+  expect(out).toMatch(warning);
+  expect((await opened(proof.printed)).out).toBe(out.replace(warning, ''));
 });
 
 test('the numbers of another estimator stay, with a warning', async () => {
   const { out } = await opened(sealPrinted(earlier, seed, sealed));
-  expect(out).toMatch(/^These are the numbers that were saved.* 58 +at least 4.*- Old\./s);
+  expect(out).toMatch(/These are the numbers that were saved.* 58 +at least 4.*- Old\./s);
 });
 
 test.each([

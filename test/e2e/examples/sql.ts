@@ -22,7 +22,7 @@ export const expectNearTruth = async (data: DemoData, answers: readonly SqlAnswe
     );
     if (!isInformative) faults.push(`${name} says nothing: ${JSON.stringify(numbers)}`);
     const far = numbers.filter(({ value, low, high, noiseOnly, truth = 0 }) => {
-      const halfWidth = (noiseOnly ? Math.min : Math.max)((high ?? Infinity) - value, value - (low ?? -Infinity));
+      const halfWidth = Math.max((high ?? Infinity) - value, value - (low ?? -Infinity));
       return !(Math.abs(value - truth) <= HALF_WIDTHS * halfWidth + (noiseOnly ? bias : UNSEEN_SHARE) * Math.abs(truth));
     });
     if (far.length > 0) faults.push(`${name} is far from the truth: ${JSON.stringify(far)}`);

@@ -69,6 +69,15 @@ const rolledUp = (
   };
 };
 
+/**
+ * Suppression drops the counts whose noise is low, so those that stay add up to too much. This
+ * bounds the excess for each suppressed cell, by the mean of a truncated normal distribution.
+ */
+const survivorsExcess = ({ sums: [people], release }: AggregateAnswer): number =>
+  people!.deviation *
+  Math.sqrt(2 / Math.PI) *
+  Math.exp(-(((release?.threshold ?? Infinity) / people!.deviation) ** 2) / 2);
+
 /** The true sums of an aggregate that was asked or is derived. `widen` gets the released cells. */
 export const estimatedSums = (
   aggregate: PrintableAggregate,
@@ -81,7 +90,7 @@ export const estimatedSums = (
   const asStored = { ...aggregate, sums: aggregate.sums.map((sum, i) => ({ ...sum, maxNorm: rollUp.maxNorms[i]! })) };
   return widen(trueSumsOf(asStored, answer, seed)).map((stored, i) => {
     const most = rollUp.hiddenPeople * bounds![i]!;
-    const hidden = { low: aggregate.sums[i]!.of.fn === 'sum' ? -most : 0, high: most };
-    return rolledUp(stored, rollUp, hidden, 1000 * seed + i);
+    const least = aggregate.sums[i]!.of.fn === 'sum' ? -most : 0;
+    return rolledUp(stored, rollUp, { low: i === 0 ? -survivorsExcess(answer) : least, high: most }, 1000 * seed + i);
   });
 };

@@ -85,6 +85,8 @@ const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => 
   return Math.sqrt((share * (1 - share)) / (n - 1));
 };
 
+export const isAdditive = ({ statistic: { kind } }: PrintableMeasure): boolean => kind === 'count' || kind === 'sum';
+
 /** The values that a statistic can have at all. */
 export const rangeOf = ({ statistic: { kind }, possible, ranges }: PrintableMeasure): Interval => {
   if (possible) return possible;

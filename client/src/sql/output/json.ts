@@ -11,12 +11,14 @@ const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
   if (text === null) return null;
   if (interval) {
     const { value, low, high } = figuresOf(text, interval);
+    const unbiased = interval.unbiased && figuresOf(text, interval.unbiased);
     return {
       value,
       low,
       high,
       ...(isMarked(shown) && { mostlyNoise: true }),
       ...(column.noiseOnly && { noiseOnly: true }),
+      ...(unbiased && { unbiased: { low: unbiased.low, high: unbiased.high } }),
       ...shown.trial,
     };
   }

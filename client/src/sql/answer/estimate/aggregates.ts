@@ -44,15 +44,13 @@ const tablesOf = ({ statement, answers }: StatementAnswers): NoisedTable[] =>
   statement.aggregates.map((aggregate, i) => {
     const answer = answers[i]!;
     if (!statement.refinesCells) return { aggregate, answer, place: -1, totals: [] };
-    const { release, planned, rollUp } = answer;
+    const { release, planned } = answer;
     // An answer that is derived from a stored table is in no plan, and has no noise of its own.
     const place = release && planned ? release.plan.statements.indexOf(planned) : -1;
     const totals = aggregate.sums.map(({ of }, index) =>
       place >= 0 && addsUp(aggregate, index) ? JSON.stringify([release?.task, planned?.input, of]) : undefined,
     );
-    // A total is better with its faint parts than without them.
-    const addsCells = rollUp?.members.some(({ length }) => length > 1);
-    const levels = addsCells ? undefined : levelsOf(answer, statement.allowsForSelection === true, answers.length);
+    const levels = levelsOf(answer, statement.allowsForSelection === true, answers.length);
     return { aggregate, answer: withoutFaintCells(answer, levels), levels, place, totals };
   });
 

@@ -1,13 +1,12 @@
 /** The noised cells of a block, as the table that the post-processing reads. */
 import type { Constant } from '@scs/protocol/sql';
-import { clamp, type Interval } from '../gaussian.ts';
+import type { Interval } from '../gaussian.ts';
 import { BOTH_SIDES, openSides } from '../intervals/bias.ts';
-import { widened } from '../intervals/possible.ts';
+import { keptWithin, notNegativeInTotal } from '../intervals/possible.ts';
 import type { PrintableAggregate, PrintableBlock, PrintableMeasure, PrintableStatement } from '../printable.ts';
-import { once } from '../remembered.ts';
 import type { EstimatedAggregate } from '../scaling-report.ts';
 import { total } from '../scaling/histogram.ts';
-import { noisedValue, rangeOf, type NoisedValue } from '../statistics.ts';
+import { isAdditive, noisedValue, rangeOf, type NoisedValue } from '../statistics.ts';
 
 export interface Cell {
   /** One for each key of the block. Undefined where the cell's grouping set leaves the key out. */
@@ -18,8 +17,6 @@ export interface Cell {
   readonly ifSuppressed: readonly Interval[];
 }
 
-const isAdditive = ({ statistic: { kind } }: PrintableMeasure): boolean => kind === 'count' || kind === 'sum';
-
 /** The index of the count that the measure is a part of, as count(*) is for a count with FILTER. */
 const wholeOf = (part: PrintableMeasure, { block, sums }: PrintableAggregate): number => {
   const { of, maxNorm, rowLimit = Infinity } = sums[part.sums[0]!]!;
@@ -28,16 +25,6 @@ const wholeOf = (part: PrintableMeasure, { block, sums }: PrintableAggregate): n
     const countsAll = whole.statistic.kind === 'count' && Object.keys(conditions).length === 0;
     return countsAll && isAdditive(part) && (of.fn === fn || (fn === 'people' ? maxNorm : rowLimit) <= 1);
   });
-};
-
-/** The draws follow a value that is moved, as its interval does. */
-const keptWithin = (noised: NoisedValue, range: Interval, whole?: NoisedValue): NoisedValue => {
-  const value = clamp(Math.min(noised.value, whole?.value ?? Infinity), range);
-  const shift = value - noised.value || 0;
-  const draws = once(() =>
-    noised.draws().map((draw, run) => clamp(Math.min(draw + shift, whole?.draws()[run] ?? Infinity), range)),
-  );
-  return { value, draws, interval: () => widened(noised.interval(), [shift]) };
 };
 
 /** Suppressed people are taken to be like those of the cells that are shown. */
@@ -60,21 +47,25 @@ const keysAt = ({ block, dimensions, keys: places }: PrintableAggregate, cell: n
   return keys;
 };
 
-/** Where the statement `addsCells`, a negative count stays, because the total would be too high. */
 export const cellsOf = (statement: PrintableStatement, estimated: EstimatedAggregate, addsCells: boolean): Cell[] => {
   const { aggregate, sums } = estimated;
   const { measures } = aggregate.block;
   const seed = 1000 * statement.aggregates.indexOf(aggregate) + 500;
-  const valuesAt = (cell: number): NoisedValue[] => {
-    const noised = measures.map((measure, i) => noisedValue(measure, sums, cell, seed + i));
-    return measures.map((measure, i) => {
-      const stays = isAdditive(measure) && (addsCells || !statement.allowsForSelection);
-      const kept = stays ? noised[i]! : keptWithin(noised[i]!, rangeOf(measure), noised[wholeOf(measure, aggregate)]);
-      if (!statement.allowsForSelection) return kept;
-      return { ...kept, openSides: statement.mayBeBiased ? BOTH_SIDES : openSides(estimated, measure, cell) };
+  const shown = sums[0]!.noised.values.flatMap((people, cell) => (people === null ? [] : [cell]));
+  const noised = measures.map((measure, i) => {
+    const values = shown.map((cell) => noisedValue(measure, sums, cell, seed + i));
+    const keepsTotal = addsCells && statement.allowsForSelection && isAdditive(measure) && rangeOf(measure).low === 0;
+    return keepsTotal ? notNegativeInTotal(values) : values;
+  });
+  const valuesAt = (at: number): NoisedValue[] =>
+    measures.map((measure, i) => {
+      const own = noised[i]![at]!;
+      const kept = keptWithin(own, rangeOf(measure), noised[wholeOf(measure, aggregate)]?.[at]);
+      if (!statement.allowsForSelection) return isAdditive(measure) ? own : kept;
+      return { ...kept, openSides: statement.mayBeBiased ? BOTH_SIDES : openSides(estimated, measure) };
     });
-  };
-  const cells = sums[0]!.noised.values.map((people, cell) => (people === null ? undefined : valuesAt(cell)));
+  const byCell = new Map(shown.map((cell, at) => [cell, valuesAt(at)]));
+  const cells = sums[0]!.noised.values.map((_, cell) => byCell.get(cell));
   const ifSuppressed = suppressedRanges(estimated, cells);
   return cells.map((values, cell) => ({ keys: keysAt(aggregate, cell), values, ifSuppressed }));
 };

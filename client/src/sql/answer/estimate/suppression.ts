@@ -6,6 +6,7 @@
 import type { Estimate } from '@scs/protocol/sql';
 import { Z95 } from '../gaussian.ts';
 import { widened } from '../intervals/possible.ts';
+import type { DerivableAnswer } from '../roll-up.ts';
 import { total } from '../scaling/histogram.ts';
 import type { AggregateAnswer, EstimatedSum } from '../true-sums.ts';
 
@@ -66,9 +67,14 @@ const standingOut = (sums: readonly Estimate[], levels: readonly number[], cell:
   [...sums.keys()].filter((i) => normalTail(scoreOf(sums[i]!, cell, sums[0]!.values.length)) <= levels[i]!);
 
 /** The answer as if the aggregator had suppressed its faint cells too. */
-export const withoutFaintCells = <Answer extends AggregateAnswer>(answer: Answer, levels: Levels): Answer => {
+export const withoutFaintCells = (answer: DerivableAnswer, levels: Levels): DerivableAnswer => {
   const counts = answer.sums[0]!.values;
   const faint = counts.map((count, cell) => levels && count !== null && !standingOut(answer.sums, levels, cell).length);
+  // A total that stands out is better with its faint parts than without them.
+  const clearTotals = answer.rollUp?.members.filter((cells) =>
+    cells.some((cell) => counts[cell] !== null && !faint[cell]),
+  );
+  for (const cell of clearTotals?.flat() ?? []) faint[cell] = false;
   if (!faint.includes(true)) return answer;
   const sums = answer.sums.map(({ values, deviation }) => ({
     values: values.map((value, i) => (faint[Math.floor(i / (values.length / counts.length))] ? null : value)),

@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { withTableFile } from '../../../tables/table-file.ts';
 import { planReport } from '../../planner/plan-report.ts';
 import { loadPostgres } from '../../postgres.ts';
+import { seededNormal } from '../gaussian.ts';
 import { statementResult } from '../result.ts';
+import type { DerivableAnswer } from '../roll-up.ts';
 
 const catalogue = withTableFile(
   `table: visit
@@ -19,7 +21,12 @@ const postgres = await loadPostgres();
 type Cells = readonly (number | null)[];
 
 /** `cellsOf` takes a sum's label. With a `bound`, no histogram says what was clipped. */
-const firstValue = (text: string, cellsOf: (label: string) => Cells, bound = Infinity) => {
+const firstValue = (
+  text: string,
+  cellsOf: (label: string) => Cells,
+  bound = Infinity,
+  more: Partial<DerivableAnswer> = {},
+) => {
   const statement = planReport({ text, name: 'statement' }, catalogue, postgres).statements[0]!;
   const { sums } = statement.aggregates[0]!;
   const answer = {
@@ -27,6 +34,7 @@ const firstValue = (text: string, cellsOf: (label: string) => Cells, bound = Inf
     bounds: sums.map(() => bound),
     scaledDown: undefined,
     release: { task: 'answer', threshold: 100, plan: { statements: [] } },
+    ...more,
   };
   const { interval, ...value } = statementResult({ ...statement, allowsForSelection: true }, [answer], postgres)
     .rows[0]![0]!;
@@ -71,7 +79,7 @@ const near = (number: number): unknown => expect.closeTo(number, -2);
 test.each([
   ['count(*)', 980, Infinity],
   ['sum(age)', 49_980, Infinity],
-  ['sum(cost)', 49_980, Infinity],
+  ['sum(cost)', -Infinity, Infinity],
   ['sum(margin)', -Infinity, Infinity],
   ['avg(age)', 18, 110],
   ['sum(age) / 10.0', near(5000), Infinity],
@@ -119,4 +127,49 @@ test("a median's interval has an open end in place of one of its grid", () => {
     .map((edge) => ({ 1024: 250, [-(2 ** 28)]: 40 })[edge] ?? 0);
   const shown = firstValue(text, (label) => (label.startsWith('histogram') ? bins : [1000]));
   expect(shown).toMatchObject({ low: -Infinity, high: 1023 });
+});
+
+test('events that a join left out may lower a count or raise it', () => {
+  const clipped = { values: [300], deviation: 10 };
+  expect(firstValue('SELECT count(*) FROM visit', () => [1000], Infinity, { clipped })).toMatchObject({
+    low: 0,
+    high: Infinity,
+  });
+});
+
+test.each([
+  ['sum(n)', { value: 60 }],
+  ['min(n) - 1, sum(n)', { value: -1 }],
+  ['100.0 * n / sum(n) OVER ()', { value: 100 }],
+])('%s reads no negative cell, and their total stays', (column, expected) => {
+  const text = `SELECT ${column} FROM (SELECT ward, count(cost) AS n FROM visit GROUP BY 1) wards`;
+  expect(firstValue(text, (label) => (label.includes('cost') ? [75, 5, -20] : [500, 500, 500]))).toMatchObject(
+    expected,
+  );
+});
+
+test('a division by a count that was raised to zero gives NULL', () => {
+  const shown = firstValue('SELECT count(*) / count(cost) FROM visit', (label) => [label.includes('cost') ? -5 : 500]);
+  expect(shown.text).toBeNull();
+});
+
+/** Adds one cell of so many people and 99 empty ones, of which noise lifts a third into view. */
+const rollUps = (people: number) =>
+  Array.from({ length: 50 }, (_, seed) => {
+    const noise = seededNormal(seed);
+    const noised = Array.from({ length: 100 }, (_cell, i) => (i === 0 ? people : 0) + 10 * noise());
+    return firstValue(
+      'SELECT count(DISTINCT subject) FROM visit',
+      () => noised.map((count) => (count < 5 ? null : count)),
+      1,
+      {
+        release: { task: 'stored', threshold: 5, plan: { statements: [] } },
+        rollUp: { members: [[...noised.keys()]], maxNorms: [1], hiddenPeople: 25 },
+      },
+    );
+  });
+
+test('a roll-up allows for the empty cells that survived suppression', () => {
+  expect(rollUps(1000).filter(({ low, high }) => low <= 1000 && high >= 1000).length).toBeGreaterThanOrEqual(47);
+  expect(rollUps(0).filter(({ text }) => text !== null).length).toBeLessThanOrEqual(1);
 });

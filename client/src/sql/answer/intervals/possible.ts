@@ -1,5 +1,8 @@
 /** Keeps numbers among their possible values. This is the only rule for a negative count. */
 import { clamp, Z95, type Interval } from '../gaussian.ts';
+import { once, remembered } from '../remembered.ts';
+import { total } from '../scaling/histogram.ts';
+import type { NoisedValue } from '../statistics.ts';
 
 export const NOT_NEGATIVE: Interval = { low: 0, high: Infinity };
 
@@ -24,4 +27,35 @@ export const nearestPossible = (noised: number, interval: Interval, range = NOT_
 export const noisedCount = (noised: number, deviation: number) => {
   const { value, low, high } = nearestPossible(noised, plusOrMinus(noised, Z95 * deviation));
   return { value: Math.round(value), low: Math.round(low), high: Math.round(high) };
+};
+
+/** The draws follow a value that is moved, as its interval does. */
+export const keptWithin = (noised: NoisedValue, range: Interval, whole?: NoisedValue): NoisedValue => {
+  const value = clamp(Math.min(noised.value, whole?.value ?? Infinity), range);
+  const shift = value - noised.value || 0;
+  const draws = once(() =>
+    noised.draws().map((draw, run) => clamp(Math.min(draw + shift, whole?.draws()[run] ?? Infinity), range)),
+  );
+  return { value, draws, interval: () => widened(noised.interval(), [shift]) };
+};
+
+/** The nearest numbers that have the same total and are not negative (Michelot 1986). */
+const ontoSimplex = (numbers: readonly number[]): readonly number[] => {
+  const debt = total(numbers.filter((number) => number < 0));
+  const payers = numbers.filter((number) => number > 0).length;
+  return debt < 0 ? ontoSimplex(numbers.map((number) => (number > 0 ? number + debt / payers : 0))) : numbers;
+};
+
+/**
+ * Raising each negative cell to zero would raise their total, so the other cells make up for it.
+ */
+export const notNegativeInTotal = (cells: readonly NoisedValue[]): NoisedValue[] => {
+  const noised = cells.map(({ value }) => value);
+  const lift = Math.max(0, -total(noised)) / cells.length;
+  const drawn = remembered((run: number) => ontoSimplex(cells.map(({ draws }) => draws()[run]! + lift)));
+  return ontoSimplex(noised).map((value, i) => ({
+    value,
+    interval: () => widened(cells[i]!.interval(), [value - noised[i]!]),
+    draws: once(() => cells[i]!.draws().map((_, run) => drawn(run)[i]!)),
+  }));
 };
