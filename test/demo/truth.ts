@@ -9,7 +9,7 @@ export interface NoisedNumber {
   /** An open end of the 95 % interval is null. */
   readonly low: number | null;
   readonly high: number | null;
-  /** Present if the interval leaves out a bias. */
+  /** Present if the number may be biased. */
   readonly noiseOnly?: true;
   readonly unbiased?: { readonly low: number | null; readonly high: number | null };
 }
@@ -91,7 +91,10 @@ export const compareOnTables = (creation: string, answers: readonly SqlAnswer[])
           return columns.flatMap(({ name: column }, i) => {
             const [number, exact] = [row[column], truth.get(cell)?.[i]];
             if (typeof number !== 'object' || number === null) return [];
-            return [{ ...number, cell, column, truth: exact === undefined ? undefined : Number(exact) }];
+            // An open interval would hold any truth.
+            return [
+              { ...number, ...number.unbiased, cell, column, truth: exact === undefined ? undefined : Number(exact) },
+            ];
           });
         }),
       );

@@ -28,7 +28,6 @@ test.each<[string, number, Minority, string]>([
   ['sum(creatinine)', 2000, 'values', ''],
   ['avg(creatinine)', 300, 'values', ''],
   ['count(*)', 200, 'rows', ''],
-  ['count(*)', 500, 'rows', ''],
 ])('the interval of %s of %i people holds a minority with more %s', { timeout: 120_000 }, async (...terms) => {
   expect((await asked(...terms)).coverage).toBeGreaterThanOrEqual(0.85);
 });

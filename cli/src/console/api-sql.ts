@@ -87,7 +87,7 @@ export interface NoisedNumber {
   readonly high?: number | null | undefined;
   readonly decimals?: number;
   readonly mostlyNoise?: boolean;
-  /** Whether the interval leaves out a bias. */
+  /** Whether the number may be biased. */
   readonly noiseOnly?: boolean;
   /** Only a trial knows it. */
   readonly truth?: number | null | undefined;

@@ -63,7 +63,7 @@ describe('a column gets the type that its cells have', () => {
   test.each<[string, Cells[string], string, object?]>([
     ['sex', oneOf('M', 'F', ' F', ''), 'sex: [F, M]'],
     ['grade', oneOf(10, 8, 9, 'NA'), 'grade: [8, 9, 10]'],
-    ['dose', oneOf('0.5', '1.25'), 'dose: { values: [0.5, 1.25], places: 2 }'],
+    ['dose', oneOf('0.5', '1.25'), 'dose: { values: [0.5, 1.25], places: 2, nullable: false }'],
     ['age', (row) => 18 + (row % 76), 'age: { type: integer, range: [0, 100] }'],
     ['age', (row) => `${18 + (row % 76)}.0`, 'age: { type: integer, range: [0, 100] }'],
     ['year', (row) => 1951 + (row % 70), 'year: { type: integer, range: [1940, 2040] }'],
@@ -74,28 +74,28 @@ describe('a column gets the type that its cells have', () => {
     ['price', (row) => `${row},50`, 'price: { type: decimal, places: 2, range: [0, 150] }', { decimal: 'comma' }],
     ['pay', (row) => `$${row + 1},200`, 'pay: { type: integer, range: [0, 150000] }', { decimal: 'point' }],
     ['died', oneOf('True', 'False', ''), 'died: boolean'],
-    ['email', oneOf('yes', 'no'), 'email: ["no", "yes"]'],
+    ['email', oneOf('yes', 'no'), 'email: { values: ["no", "yes"], nullable: false }'],
     ['day', oneOf('2024-03-01', '2024-03-02 00:00:00'), 'day: date'],
     ['day', (row) => `03/${10 + (row % 19)}/2024`, 'day: date', { dateFormat: '%m/%d/%Y' }],
     ['day', (row) => `${10 + (row % 19)}/03/2024`, 'day: date', { dateFormat: '%d/%m/%Y' }],
     ['seen', oneOf('2024-03-01 00:00:00', '2024-03-01T09:30:00'), 'seen: timestamp'],
-    ['district', oneOf('01', '02', '10'), 'district: ["01", "02", "10"]'],
+    ['district', oneOf('01', '02', '10'), 'district: { values: ["01", "02", "10"], nullable: false }'],
     ['code', (row) => String(row).padStart(4, '0'), 'code: text'],
     ['Order ID', (row) => 5000 + row, 'order_id: key'],
-    ['store_id', oneOf(3, 4), 'store_id: [3, 4]'],
+    ['store_id', oneOf(3, 4), 'store_id: { values: [3, 4], nullable: false }'],
     ['l_orderkey', (row) => 5000 + row, 'l_orderkey: key'],
     ['product_id', (row) => (row < 100 ? row % 2 : row), 'product_id: text'],
     ['drug_id', (row) => `d${row < 119 ? row % 2 : row}`, 'drug_id: text'],
     ['visit_no', (row) => 1 + (row % 15), 'visit_no: { type: integer, range: [0, 20] }'],
     ['town', (row) => (row < 110 ? 'Ulm' : `Ys${row}`), 'town: text'],
-    ['cause', oneOf('250.1', '250.10'), 'cause: ["250.1", "250.10"]'],
-    ['icd9', oneOf('250.10', '401.9'), 'icd9: ["250.10", "401.9"]'],
-    ['price', oneOf('2.5', '2.50'), 'price: { values: [2.5], places: 2 }'],
-    ['ward', oneOf('1E5', '2E1'), 'ward: [1E5, 2E1]'],
-    ['share', oneOf('12%', '5 %'), 'share: [5, 12]', { currency: '%' }],
+    ['cause', oneOf('250.1', '250.10'), 'cause: { values: ["250.1", "250.10"], nullable: false }'],
+    ['icd9', oneOf('250.10', '401.9'), 'icd9: { values: ["250.10", "401.9"], nullable: false }'],
+    ['price', oneOf('2.5', '2.50'), 'price: { values: [2.5], places: 2, nullable: false }'],
+    ['ward', oneOf('1E5', '2E1'), 'ward: { values: [1E5, 2E1], nullable: false }'],
+    ['share', oneOf('12%', '5 %'), 'share: { values: [5, 12], nullable: false }', { currency: '%' }],
     ['seen', oneOf('01MAR2024'), 'seen: date', { dateFormat: '%d%b%Y' }],
     ['dob', oneOf('2/22/41'), 'dob: date', { dateFormat: '%m/%d/%y', latestYear: new Date().getUTCFullYear() }],
-    ['product name', oneOf('Tea', 'Coffee'), 'product_name: [Coffee, Tea]'],
+    ['product name', oneOf('Tea', 'Coffee'), 'product_name: { values: [Coffee, Tea], nullable: false }'],
   ])('%s, case %#', async (heading, cell, line, spelling) => {
     const table = await infer({ id, [heading]: cell }, { subject: 'id' });
     expect(linesOf(table)).toEqual([line]);
@@ -240,7 +240,9 @@ describe('the description holds nothing of few people', () => {
     expect(linesOf(table)).toEqual(['drug: [common]']);
     expect(table.notes.join()).toContain('NULL in 40 of 240 rows');
     expect(table.definition.rows).toBeUndefined();
-    expect(linesOf(await infer(cells, { minimumPeople: 4 }))).toEqual(['drug: [common, rare]']);
+    expect(linesOf(await infer(cells, { minimumPeople: 4 }))).toEqual([
+      'drug: { values: [common, rare], nullable: false }',
+    ]);
   });
 
   test.each<[string, Cells[string], 'left out' | 'free text']>([

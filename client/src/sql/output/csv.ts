@@ -27,7 +27,7 @@ const FACTS = ['suppressed', 'cells_suppressed', 'people_scaled_down', 'vaults_a
 const JOIN_FACTS = ['people_clipped', 'matched_by'];
 /** A top list says for each row whether it may not belong there. */
 const UNCERTAIN = 'row_uncertain';
-/** It names the columns whose intervals leave out a bias, with semicolons between them. */
+/** It names the columns that may be biased, with semicolons between them. */
 const NOISE_ONLY = 'noise_only';
 
 /** A trial's fields come last, so that all others are where a group's answer has them. */

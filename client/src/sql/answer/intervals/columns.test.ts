@@ -36,8 +36,11 @@ const firstValue = (
     release: { task: 'answer', threshold: 100, plan: { statements: [] } },
     ...more,
   };
-  const { interval, ...value } = statementResult({ ...statement, allowsForSelection: true }, [answer], postgres)
-    .rows[0]![0]!;
+  const { interval, ...value } = statementResult(
+    { ...statement, refinesCells: true, allowsForSelection: true },
+    [answer],
+    postgres,
+  ).rows[0]![0]!;
   return { ...value, value: Number(value.text), ...interval! };
 };
 
