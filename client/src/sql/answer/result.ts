@@ -1,7 +1,7 @@
 /**
  * Turns the noised sums of a statement into its result, in three steps:
  *
- *   estimate/     hides faint cells, adds back what clipping took, and computes each cell's measures
+ *   estimate/     hides faint cells, adds back what clipping took, and computes the measures
  *   PostgreSQL    runs the statement's post-processing over those cells
  *   intervals/    gives each number its confidence interval, and finds the uncertain ranks
  */
