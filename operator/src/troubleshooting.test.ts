@@ -23,6 +23,7 @@ const files = [
   'operator/src/agent/slices/decide-slice.ts',
   'operator/src/agent/vaults/decide-vault.ts',
   'operator/src/agent/pod-diagnosis.ts',
+  'operator/src/agent/vaults/rule-names.ts',
   'operator/src/agent/vaults/vault-claims.ts',
   'operator/src/agent/vaults/vault-reconciler.ts',
   'operator/src/master/admission-probe.ts',

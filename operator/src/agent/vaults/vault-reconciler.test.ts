@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { World } from '@scs/protocol/testing/world.ts';
+import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { ApiError } from '../../kube/errors.ts';
 import type { ObjectRef } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
@@ -219,4 +222,46 @@ test.each([
 ])('B4: with %j suspended, it is %s that an event warns', async (suspended, warns) => {
   const healthOf = async () => ({ ...healthy, ready: true, reason: 'Serving', suspended });
   expect((await told({ healthOf }, {})).includes('Warning SubmitterSuspended')).toBe(warns);
+});
+
+/** Reconciles a new or a running Vault whose rule allows `table`. */
+const withRuleOn = async (table: object, { protocolVersion = 6, isRunning = false } = {}) => {
+  const genesis = aGenesis({ protocolVersion });
+  const world = isRunning ? World.ready(genesis) : new World(genesis);
+  world.observe();
+  const made: KubeObject[] = [];
+  const statuses: KubeObject[] = [];
+  const journal = { sequence: 1n, head: '' };
+  const health = { ready: false, reason: 'Opening', message: '', publicKey: '', noiseKeyCommitment: '', journal };
+  const context = contextOf(
+    {
+      apply: async (object) => (made.push(object), object),
+      create: async (object) => (made.push(object), object),
+      applyStatus: async (object) => (statuses.push(object), object),
+    },
+    { masters: new WorldMasters(world), healthOf: async () => (isRunning ? health : undefined) },
+  );
+  const spec = VaultSpec.parse({ ...vault.spec, rules: [{ actor: world.address('roastery'), tables: [table] }] });
+  await reconcileVault(context, { ...vault, spec }, new Map(), new AbortController().signal);
+  const conditions = (statuses[0] as Vault).status?.conditions;
+  return { isMade: made.length > 0, said: conditions?.find(({ reason }) => reason === 'RuleInvalid') };
+};
+
+test.each([
+  [{ name: 'retail.purchases' }, 'the group has no table retail.purchases. Did you mean retail.purchase?'],
+  [{ name: 'retail.purchase', columns: ['age_gruop'] }, 'has no column age_gruop. Did you mean age_group?'],
+  [{ name: 'retail.purchase', columns: ['age_group', '*'] }, 'has no column *. Correct or remove it.'],
+])('C5: a rule on %j keeps a new Vault from starting, and a running one reports it', async (table, text) => {
+  const message = expect.stringContaining(text);
+  expect(await withRuleOn(table)).toMatchObject({ isMade: false, said: { type: 'Ready', message } });
+  expect(await withRuleOn(table, { isRunning: true })).toMatchObject({
+    isMade: true,
+    said: { type: 'ManifestApplied', message },
+  });
+  expect(await withRuleOn(table, { protocolVersion: 5 })).toMatchObject({ isMade: true });
+});
+
+test("C5: a rule may name the person's column, a column and a canonical attribute", async () => {
+  const columns = ['subject', 'age_group', 'purchase.day'];
+  expect(await withRuleOn({ name: 'retail.purchase', columns })).toEqual({ isMade: true, said: undefined });
 });

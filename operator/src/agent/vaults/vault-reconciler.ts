@@ -19,6 +19,7 @@ import type { Diagnosis } from '../pod-diagnosis.ts';
 import { withFields } from './offered-fields.ts';
 import { readerStatefulSet } from './reader-objects.ts';
 import { withAllowedRights } from './rights-objects.ts';
+import { unknownRuleName } from './rule-names.ts';
 import { ensureSourceSecret, sourceSecretName } from './source-objects.ts';
 import { isStale } from './stale-pod.ts';
 import { ensureClaims } from './vault-claims.ts';
@@ -57,6 +58,8 @@ const NOT_READY_MS = 2_000;
 const READY_MS = 30_000;
 /** Owners and submitters wait for each other's news. */
 const APPROVING_MS = 5_000;
+/** Under earlier protocol versions, a new Vault starts even if its rules have unknown names. */
+const STRICT_RULES_FROM = 6;
 
 export const reconcileVault = async (
   context: VaultContext,
@@ -81,9 +84,11 @@ export const reconcileVault = async (
     isOurs ? context.healthOf(vaultAddress(config.namespace, vault.metadata.name), signal) : undefined,
     certifiedVault(context, key, vault, signal),
   ]);
+  const misnamed = await unknownRuleName(context.masters, known.semanticVersion, written, signal);
+  const isStrict = (known.protocolVersion ?? 0) >= STRICT_RULES_FROM && !pod;
   const ahead =
     isOurs && known.mastersReachable && (!known.certified || known.certified.removedAt !== undefined)
-      ? await predictRegistrationFailure(context, vault, signal)
+      ? ((await predictRegistrationFailure(context, vault, signal)) ?? (isStrict ? misnamed : undefined))
       : undefined;
   // Do not start a Vault that cannot be registered. A running one still follows its manifest.
   const unapplied = isOurs && (!ahead || pod) ? await ensureObjects(context, vault, pod, signal) : undefined;
@@ -96,7 +101,7 @@ export const reconcileVault = async (
       ...known,
       refusal: refusals.get(key),
       refusalAhead: ahead,
-      unapplied: unapplied ?? (health && unknownActors(actors)),
+      unapplied: unapplied ?? (health && (unknownActors(actors) ?? misnamed)),
       hasJournalClaim: hasJournalClaim(vault, pod, config.journalClaims && unapplied?.reason !== 'ClaimRefused'),
       subjectRights: config.subjectRights,
       simulated: context.simulated,
@@ -284,8 +289,13 @@ const certifiedVault = async (
         spec.sharedNoise ??
         withFields(spec).find(({ fields }) => fields)) &&
       (await masters.getLeaf('meta/', { signal, timeoutMs: 5_000 }));
-    const protocolVersion = meta && decodeRecord('meta', meta.value).protocolVersion;
-    return { mastersReachable: true, certified: leaf && decodeRecord('vault', leaf.value), protocolVersion };
+    const { protocolVersion, semanticVersion } = (meta && decodeRecord('meta', meta.value)) ?? {};
+    return {
+      mastersReachable: true,
+      certified: leaf && decodeRecord('vault', leaf.value),
+      protocolVersion,
+      semanticVersion,
+    };
   } catch (thrown) {
     if (thrown instanceof MastersUnavailable) return { mastersReachable: false, certified: undefined };
     throw thrown;
@@ -295,6 +305,7 @@ interface CertifiedVault {
   readonly mastersReachable: boolean;
   readonly certified: VaultRecord | undefined;
   readonly protocolVersion?: number | undefined;
+  readonly semanticVersion?: string | undefined;
 }
 
 const register = async (
