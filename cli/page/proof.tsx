@@ -15,8 +15,8 @@ const countOf = (checks: ProofView['checks']): string => {
     return `${bad.length} of ${formatCount(checks.length, 'check')} failed. Do not rely on this result.`;
   return `${good.length} of ${formatCount(checks.length, 'check')} hold${idle.length > 0 ? `; ${idle.length} could not be made` : ''}.`;
 };
-export const verdictOf = ({ checks, simulated }: ProofView, caveat = 'The enclaves are simulated.'): string =>
-  `${countOf(checks)}${simulated ? ` ${caveat}` : ''}`;
+export const verdictOf = ({ checks, simulated, pilot }: ProofView, caveat = 'The enclaves are simulated.'): string =>
+  `${countOf(checks)}${simulated ? ` ${pilot ?? caveat}` : ''}`;
 const hasFailed = (checks: ProofView['checks']): boolean => checks.some(({ mood }) => mood === 'bad');
 
 export const CheckList = (proof: ProofView) => {

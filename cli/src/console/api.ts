@@ -182,6 +182,8 @@ export interface ProofView {
   readonly pinned: boolean;
   /** Whether the enclaves are simulated, so that the checks on them prove nothing. */
   readonly simulated: boolean;
+  /** Says what a pilot does not prove. */
+  readonly pilot?: string;
   readonly checks: readonly (HealthStatus & { readonly basis: string; readonly round?: number | undefined })[];
   /** The reason why the chain was not checked. */
   readonly problem?: ApiProblem | undefined;

@@ -3,6 +3,7 @@ import { connect } from '@scs/client/cluster';
 import { withTexts } from '@scs/client/core';
 import { Session, withPrinted } from '@scs/client/sql';
 import { readProof, savedResultText } from '@scs/client/tasks';
+import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
 import { keysIfGiven } from '../shell/options.ts';
 import type { ProofView, TaskName } from './api.ts';
 import { problemOf, valueOf, type ConsoleSources } from './sources.ts';
@@ -21,6 +22,7 @@ export const proofView = async (sources: ConsoleSources, named: TaskName): Promi
   return {
     pinned: found.pinned,
     simulated: genesis.enclave.kind === 'simulated',
+    ...(isPilot(genesis) && { pilot: PILOT_CAVEAT }),
     problem: away,
     checks: checks.map(({ name, basis, round, proves, problem, skipped }) => ({
       name,

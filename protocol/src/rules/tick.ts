@@ -10,6 +10,7 @@
  * - awaiting_settlement: It is queued for a batch, which waits for the chain without a limit.
  * - challenged: Its reviews advance (`reviews.ts`).
  */
+import { isPilot } from '../governance/pilot.ts';
 import type { TaskState } from '../resources/task.ts';
 import type { TaskRecord } from '../task/task-record.ts';
 import {
@@ -110,7 +111,10 @@ const verified: OnDeadline = (draft, task, ctx) => {
   const record = draft.must('epoch', String(epoch));
   draft.put('epoch', String(epoch), { ...record, tasks: record.tasks + 1 });
   recordWork(draft, task, epoch, ctx);
-  saveTask(draft, transitioned({ ...task, verifiedEpoch: epoch }, 'awaiting_settlement', ctx));
+  const waiting = transitioned({ ...task, verifiedEpoch: epoch }, 'awaiting_settlement', ctx);
+  // Nobody can challenge a pilot's result, so it waits for no window.
+  if (isPilot(task)) readyToSettle(draft, { ...waiting, verifiedEpoch: epoch }, ctx);
+  else saveTask(draft, waiting);
 };
 
 const onDeadline: { readonly [S in TaskState]?: OnDeadline<TaskIn<S>> } = {

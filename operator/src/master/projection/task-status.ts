@@ -63,7 +63,7 @@ const suppressionOf = ({ minimumResultCardinality, overlapBound }: Plan): TaskSt
 const resultOf = (record: TaskRecord): TaskStatus['result'] => {
   if (isParent(record) && record.rejection) return undefined;
   const of = isParent(record) ? finalRound(record) : record;
-  const provisional = isParent(record) ? record.state !== 'completed' : record.readyAt === undefined;
+  const provisional = isParent(record) ? record.state !== 'completed' && !record.profile : record.readyAt === undefined;
   return of?.sealedResult === undefined
     ? undefined
     : {

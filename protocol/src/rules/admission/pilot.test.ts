@@ -1,4 +1,4 @@
-/** What honest masters do in a pilot. test/privacy/pilot.test.ts has hostile ones. */
+/** Honest masters in a pilot. test/privacy/pilot.test.ts has hostile ones. */
 import { expect, test } from 'vitest';
 import { Genesis } from '../../governance/genesis.ts';
 import { challenge } from '../../testing/challenges.ts';
@@ -30,7 +30,7 @@ test.each(['0', '10'])('A4: a new submitter without a coin gets a result with ma
   world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { actors }))));
   world.observe();
   const uid = world.submit(aTask().by('analyst').epsilon('0.1').maxFee(fee));
-  world.runTo(uid, 'awaiting_settlement');
+  expect(world.runTo(uid, 'awaiting_settlement').readyAt).toBeDefined();
   const id = challenge(world, uid, {}, 'analyst');
   expect(world.state.must('challenge', id).history.at(-1)).toMatchObject({ reason: 'NotReplayable' });
   expect(world.runTo(uid, 'completed')).toMatchObject({ state: 'completed', charge: 0n, profile: 'pilot' });
