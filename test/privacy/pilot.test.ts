@@ -34,6 +34,8 @@ import {
 import { startEnclave } from '@scs/enclave-sidecar/testing/enclave.ts';
 import { realExecutor } from '@scs/executor/testing/real-executor.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
+import { Dividends } from '@scs/vault/internal/dividends/dividends.ts';
+import { openEpochs } from '@scs/vault/internal/store/dividends/tables.ts';
 import { MAX_OPENINGS_A_YEAR } from '@scs/vault/internal/store/budget/own-year.ts';
 import { acceptedVersion, Catalogues } from '@scs/vault/internal/tasks/catalogues.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
@@ -109,7 +111,7 @@ const stolenOutput = async ({ group, world, masters, listening, certify }: Hosti
   const { address: subject, name } = world.aggregator(task);
   const keys: EnclaveRecord = { task, role: 'aggregator', subject, sealKey, signKey: testKey('forged').publicKey };
   const attestation = attest(chipOf(name), identityOf(keys, world.genesisDigest), MEASUREMENT);
-  certify(task, ({ masked: _, ...record }) => ({ ...record, aggregatorEnclave: { ...keys, attestation } }));
+  certify(task, ({ masked: _masked, ...record }) => ({ ...record, aggregatorEnclave: { ...keys, attestation } }));
   const before = masters.put.length;
   await using slice = await startEnclave(group, { task, role: 'slice', vault: listening, executor: realExecutor() });
   await Promise.race([group.until(() => masters.put.length > before), slice.failed]);
@@ -265,22 +267,45 @@ test('A4: one charge buys no replay, and no endless restarts', async () => {
   expect(await opening()).toBe('NotInPilot');
 });
 
-test("A4: other tables reach neither a task nor the imports, until the Vault's owner names them", async () => {
-  const { world, masters, context, submit, show } = await aHostileGroup();
-  const catalogue = { ...aCatalogue(), domains: aCatalogue().domains.map((table) => ({ ...table, subject: 'ward' })) };
-  const version = semanticVersion(catalogue);
-  const outcome = async (accepted: string | undefined, asked = version) => {
-    const record = { ...world.task(submit(asking('0.1'))), semanticVersion: asked };
+test("A4: a changed table reaches neither a task nor the imports, until the Vault's owner names it", async () => {
+  const { world, masters, context, show } = await aHostileGroup();
+  const first = aCatalogue();
+  const queryAttributes = first.queryAttributes.map((column) =>
+    column.name === 'age_group'
+      ? { ...column, derivation: { ...column.derivation, from: 'purchase.commodity' } }
+      : column,
+  );
+  const redefined = { ...first, queryAttributes };
+  const extended = { ...first, domains: [...first.domains, { ...first.domains.at(-1)!, name: 'study' }] };
+  const afterVote = async (catalogue: Genesis['catalogue'], isAccepted: boolean) => {
+    const version = semanticVersion(catalogue);
     const meta = { ...world.state.must('meta'), semanticVersion: version };
     world.state = world.state.put('catalogue', version, catalogue).put('meta', '', meta);
-    const manifest = { ...context.manifest, semanticVersion: accepted };
+    const manifest = { ...context.manifest, ...(isAccepted && { semanticVersion: version }) };
     const learnt: string[] = [];
     const learn = async (one: Genesis['catalogue']) => void learnt.push(semanticVersion(one));
     const catalogues = new Catalogues(world.genesis, masters, learn, acceptedVersion(world.genesis, manifest));
     await catalogues.learnInForce();
-    return [await show(record, { manifest, catalogues }), learnt.includes(version), catalogues.problem?.reason];
+    const record = world.task(world.submit(asking('0.05').asking({ where: [] })));
+    const answer = await show(record, { manifest, catalogues });
+    expect(learnt.includes(version)).toBe(isAccepted);
+    expect(catalogues.problemWith(['retail.purchase'])).toBeUndefined();
+    expect(catalogues.problemWith(['study'])?.reason).toBe(isAccepted ? undefined : 'CatalogueNotAccepted');
+    return answer;
   };
-  expect(await outcome(undefined)).toEqual(['CatalogueNotAccepted', false, 'CatalogueNotAccepted']);
-  expect(await outcome(version)).toEqual(['reserved', true, undefined]);
-  expect(await outcome(version, semanticVersion(aCatalogue()))).toEqual(['CatalogueNotAccepted', true, undefined]);
+  expect(await afterVote(redefined, false)).toBe('CatalogueNotAccepted');
+  expect(await afterVote(redefined, true)).toBe('reserved');
+  expect(await afterVote(extended, false)).toBe('reserved');
+});
+
+test.each([
+  ['a pilot', aPilot(), false],
+  ['a group without the profile', WITHOUT_PROFILE, true],
+])('A4, K6: masters certify a dividend, in %s', async (_, genesis, isTaken) => {
+  const { store, context, certify, withForgedSlice } = await aHostileGroup(genesis);
+  const { uid } = await withForgedSlice(asking('0.1'));
+  await store.commit(uid, 1n, 1n);
+  certify(uid, (record) => ({ ...record, dividend: { epoch: 0, share: 1000n } }));
+  await new Dividends({ ...context, log: silent }).runOnce();
+  expect(await store.database.read(openEpochs)).toEqual(isTaken ? [0] : []);
 });

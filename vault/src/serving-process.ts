@@ -7,7 +7,6 @@ import { aborted } from 'node:util';
 import { pino } from 'pino';
 import { authoritiesFor, createMasters, enterpriseIdentity, PolicyCache } from '@scs/proto';
 import { errorCode, logIfSlow, parseHostPort, sleep, type Logger } from '@scs/runtime';
-import { isPilot } from '@scs/protocol/governance';
 import { acceptedVersion, Catalogues } from './tasks/catalogues.ts';
 import { activationCommands } from './activation/commands.ts';
 import { socketPath, startAdmin } from './admin/socket.ts';
@@ -66,13 +65,14 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   let readiness: VaultHealthStatus = { ready: false, reason: 'Opening', message: "the Vault's file is being opened" };
   let sources: SourceLoader | undefined;
   let catalogues: Catalogues | undefined;
+  const tables = manifest.domains.map(({ name }) => name);
   let hasServed = false;
   const broken = new AbortController();
   const ending = AbortSignal.any([signal, broken.signal]);
   let maintenance: Maintenance | undefined;
   const health = (): VaultHealthStatus => {
     if (ending.aborted) return STOPPING;
-    const problem = readiness.ready ? (catalogues?.problem ?? sources?.problem) : undefined;
+    const problem = readiness.ready ? (catalogues?.problemWith(tables) ?? sources?.problem) : undefined;
     if (problem) return { ...problem, ready: hasServed };
     return readiness === SERVING && maintenance?.failure ? { ready: true, ...maintenance.failure } : readiness;
   };
@@ -152,7 +152,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     onCall: probes.countCall,
   });
   cleanup.defer(() => server.close());
-  const dividends = isPilot(genesis) ? undefined : new Dividends({ ...context, log });
+  const dividends = new Dividends({ ...context, log });
   if (manifest.rights) {
     const rights = await startRights({
       ...context,
@@ -188,7 +188,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       repeat(() => maintenance.compact(), COMPACTION_MS, ending),
       notes.run(log, ending),
       uses.run(ending),
-      dividends?.run(ending),
+      dividends.run(ending),
       bucket?.run(ending),
       receipts?.run(ending),
       folders?.run(ending),

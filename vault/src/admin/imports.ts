@@ -100,7 +100,7 @@ const groundOf = ({ grant, basis = '' }: z.infer<typeof FileQuery>): Ground | un
 
 export interface ImportServices {
   readonly store: VaultStore;
-  readonly catalogues?: Pick<Catalogues, 'learnInForce' | 'problem'> | undefined;
+  readonly catalogues?: Pick<Catalogues, 'learnInForce' | 'problemWith'> | undefined;
 }
 const MASTERS_WAIT_MS = 2000;
 const TABLE_POLL_MS = 5000;
@@ -116,7 +116,7 @@ const awaitTable = async ({ store, catalogues }: ImportServices, domain: string,
     await Promise.race([learnt, sleep(MASTERS_WAIT_MS, undefined, { ref: false })]);
     if (knowsTable(store, domain)) return;
     say(
-      catalogues.problem?.message ??
+      catalogues.problemWith([domain])?.message ??
         `waiting for table ${domain} to come into force, which a vote does at the end of its epoch`,
     );
     await sleep(TABLE_POLL_MS, undefined, { ref: false });

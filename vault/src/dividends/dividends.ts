@@ -8,7 +8,7 @@ import { createHmac } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { fromHex, signStatement } from '@scs/protocol/core';
 import { dividendRate, economyOf, pointsOf, type DividendProofs, type Transfer } from '@scs/protocol/economy';
-import type { Genesis } from '@scs/protocol/governance';
+import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { isTerminal, leavesUnderRoot, subjectsOfBand } from '@scs/protocol/rules';
@@ -80,6 +80,8 @@ export class Dividends {
    * MastersUnavailable and StoreError.
    */
   async runOnce(): Promise<void> {
+    // Shares follow from records without noise, and a pilot's masters could invent a pot.
+    if (isPilot(this.#options.genesis)) return;
     const { database } = this.#options.store;
     for (const task of await database.read((sql) => tasksWithoutShare(sql, MAX_TASKS))) await this.#fetchShare(task);
     for (const epoch of await database.read(openEpochs)) await this.#publish(epoch);

@@ -32,8 +32,7 @@ export class Catalogues {
   readonly #onLearnt: (catalogue: Catalogue, isInForce: boolean) => Promise<void>;
   readonly #accepted: string | undefined;
   #inForce: string | undefined;
-  /** Present while the version in force is not the accepted one. */
-  problem: { readonly reason: string; readonly message: string } | undefined;
+  #voted: string | undefined;
 
   /** `onLearnt` lets the store add the new catalogue's columns (`VaultStore.learn`). */
   constructor(
@@ -48,8 +47,20 @@ export class Catalogues {
     this.#known.set(semanticVersion(genesis.catalogue), genesis.catalogue);
   }
 
+  /**
+   * The accepted version takes the place of any other. So a task runs if its plan is the same under
+   * both, and a vote on another table stops nothing.
+   */
   of(version: string): Catalogue | undefined {
-    return this.#known.get(version);
+    return this.#known.get(this.#accepted ?? version);
+  }
+
+  /** Says that the owner must accept a vote before the Vault can serve these tables. */
+  problemWith(tables: readonly string[]): { readonly reason: string; readonly message: string } | undefined {
+    if (!this.#accepted || !this.#voted || this.#accepted === this.#voted) return undefined;
+    const known = this.of(this.#accepted)?.domains.map(({ name }) => name) ?? [];
+    const { code: reason, message } = NOT_ACCEPTED;
+    return tables.every((table) => known.includes(table)) ? undefined : { reason, message };
   }
 
   /**
@@ -76,9 +87,8 @@ export class Catalogues {
   async learnInForce(): Promise<void> {
     const leaf = await this.#masters.getLeaf('meta/', READ_OPTIONS);
     if (!leaf) return;
-    const { semanticVersion: voted } = decodeRecord('meta', leaf.value);
-    const version = this.#accepted ?? voted;
-    this.problem = version === voted ? undefined : { reason: NOT_ACCEPTED.code, message: NOT_ACCEPTED.message };
+    this.#voted = decodeRecord('meta', leaf.value).semanticVersion;
+    const version = this.#accepted ?? this.#voted;
     await this.learn(version);
     const catalogue = this.of(version);
     if (!catalogue || version === this.#inForce) return;
@@ -89,8 +99,8 @@ export class Catalogues {
   /**
    * Asks the masters for a version that is not known yet. Throws MastersUnavailable and StoreError.
    */
-  async learn(version: string): Promise<void> {
-    if (version !== (this.#accepted ?? version)) return;
+  async learn(asked: string): Promise<void> {
+    const version = this.#accepted ?? asked;
     if (this.#known.has(version) || this.#known.size >= MAX_CATALOGUES) return;
     const leaf = await this.#masters.getLeaf(`catalogue/${version}`, READ_OPTIONS);
     if (!leaf) return;

@@ -1,7 +1,7 @@
 /**
- * What a Vault allows in a pilot (rules A4, C5). Anybody can forge an attestation there, and the
- * masters may certify anything. So the Vault believes only its genesis, manifest, clock and journal.
- * It knows its own pods by their TLS certificates.
+ * The limits of a Vault in a pilot (rules A4, C5). Anybody can forge an attestation there, and the
+ * masters may certify anything. So the Vault believes only its genesis, manifest, clock and
+ * journal. It knows its own pods by their TLS certificates.
  */
 import { isPilot, periodsAYear, Policy, usages, type Genesis } from '@scs/protocol/governance';
 import { Plan } from '@scs/protocol/plan';

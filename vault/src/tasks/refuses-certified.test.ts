@@ -281,7 +281,7 @@ test('B3: an output does not leave if the masters had its budget given back befo
   if (!opened.ok) throw new Error(opened.refusal.code);
   const { input } = await enclave.receive(opened.parts, masters.world.task(uid).envelope!);
   if (input.kind !== 'snapshot') throw new Error('stored');
-  const absent = ourPart(masters.world.task(uid), ({ enclave: _, ...part }) => ({ ...part, state: 'absent' }));
+  const absent = ourPart(masters.world.task(uid), ({ enclave: _enclave, ...part }) => ({ ...part, state: 'absent' }));
   const submit: ReleaseContext['masters']['submit'] = async (command) => {
     await new TaskFollower({ ...context, masters, log: silent }).reconcile(absent);
     return masters.submit(command);

@@ -218,7 +218,6 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
   const outsidePilot = isPilot(genesis) && pilotRefusal(record, policy);
   if (outsidePilot) return outsidePilot;
   const version = record.semanticVersion;
-  if (version !== (acceptedVersion(genesis, manifest) ?? version)) return NOT_ACCEPTED;
   const catalogue = catalogues ? catalogues.of(version) : genesis.catalogue;
   if (!catalogue)
     return refusal(
@@ -242,8 +241,10 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
       'AttributeNotOffered',
       `this Vault serves no attribute ${own.rejection.attribute}; its operator may, in spec.attributes`,
     );
-  return own?.ok && equalBytes(encodePlan(asCertified(own.value.plan, plan)), encodePlan(plan))
-    ? noiseRefusal(record, policy, context)
+  if (own?.ok && equalBytes(encodePlan(asCertified(own.value.plan, plan)), encodePlan(plan)))
+    return noiseRefusal(record, policy, context);
+  return version !== (acceptedVersion(genesis, manifest) ?? version)
+    ? NOT_ACCEPTED
     : refusal(
         'PlanMismatch',
         'the certified plan does not follow from the task’s terms by this Vault’s own resolution: do masters and Vault run the same version?',

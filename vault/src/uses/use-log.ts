@@ -24,7 +24,7 @@ import { proofsOf, wholeLogProblem } from '../store/uses/use-journal.ts';
 import { openUses, readUses, type UseKey } from '../store/uses/use-queries.ts';
 import { hasUse, lastLoggedMiss, setLastLoggedMiss } from '../store/uses/use-table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { Catalogues } from '../tasks/catalogues.ts';
+import { acceptedVersion, Catalogues } from '../tasks/catalogues.ts';
 import type { CertifiedLeafReader } from '../tasks/certified.ts';
 import { partOf } from '../tasks/duty.ts';
 import { cachedRollbackRefusal, rollbackRefusal } from '../tasks/rollback-check.ts';
@@ -66,7 +66,12 @@ export class UseLog {
   constructor(options: UseLogOptions) {
     const { genesis, masters } = options;
     // The caches are bounded, so the versions of old tasks must not fill those that new tasks need.
-    const catalogues = new Catalogues(genesis, masters, () => Promise.resolve());
+    const catalogues = new Catalogues(
+      genesis,
+      masters,
+      () => Promise.resolve(),
+      acceptedVersion(genesis, options.manifest),
+    );
     this.#context = { ...options, catalogues, policies: new PolicyCache(genesis, masters) };
   }
 
