@@ -8,6 +8,7 @@ import { challenge, replay, slashesOf } from '@scs/protocol/testing/challenges.t
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { aWorldOfEnterprises, releaseAll } from '@scs/protocol/testing/many-vaults.ts';
+import { aPilot } from '@scs/protocol/testing/pilot.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { approveVersion } from '@scs/protocol/testing/version-change.ts';
@@ -26,23 +27,23 @@ const DEPOSIT = parseSym('1000');
 
 let devnet: TestDevnet;
 let contract: string;
-beforeAll(async () => {
-  devnet = await startDevnet();
+const publishFor = async (holders: readonly string[]): Promise<string> => {
   const genesis = {
     digest: genesisOfModel,
     masters: committeeKeys(0),
     recoveryKeys,
     simulated: true,
-    allocations: accounts.toSorted().map((address) => ({ address, amount: 2n * DEPOSIT })),
+    allocations: holders.toSorted().map((address) => ({ address, amount: 2n * DEPOSIT })),
     treasuryReserve: 0n,
     escrowDelaySeconds: 3600n,
     escrowWindowSeconds: 600n,
   };
-  ({ contract } = await publishScs({
-    aptos: devnet.aptos,
-    publisher: await fundedAccount(devnet.aptos, 10_000_000_000),
-    genesis,
-  }));
+  const publisher = await fundedAccount(devnet.aptos, 10_000_000_000);
+  return (await publishScs({ aptos: devnet.aptos, publisher, genesis })).contract;
+};
+beforeAll(async () => {
+  devnet = await startDevnet();
+  contract = await publishFor(accounts);
 });
 afterAll(() => devnet.stop());
 
@@ -114,4 +115,13 @@ test('P1, X4: a task of version 3 that pays 254 enterprises settles under versio
   for (const { vault } of others) expect(rewardOf(vault.split('/')[0]!) - share).toBeOneOf([-1n, 0n, 1n, 2n]);
   const leaf = bcsBytes(encodeSettlementLeaf(settlementLeafOf(world.task(wide))));
   expect(vm.view('settlement', 'proves_task', u64Bytes(2n), u64Bytes(0n), leaf, bcsVector([]))).toEqual([1n]);
+});
+
+test("A4: contracts without any SYM settle a pilot's task, whose submitter never touched the chain", async () => {
+  const world = World.ready(aPilot());
+  const task = world.runTo(world.submit(aTask().epsilon('0.1').maxFee('0')), 'completed');
+  const vm = vmContracts(devnet.chain, await publishFor([]), accounts, BigInt(Math.ceil(Date.now() / 1000)));
+  expect(vm.step({ kind: 'settle', votes, batch: decodeBatch(world.state.map.get(batchKey(1n))!) })).toBeUndefined();
+  const leaf = bcsBytes(encodeSettlementLeaf(settlementLeafOf(task)));
+  expect(vm.view('settlement', 'proves_task', u64Bytes(1n), u64Bytes(0n), leaf, bcsVector([]))).toEqual([1n]);
 });

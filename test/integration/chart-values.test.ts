@@ -3,6 +3,7 @@ import { encodeGenesis } from '@scs/protocol/governance';
 import { readConfig } from '@scs/operator/internal/master/config.ts';
 import { S3Location } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { aPilot } from '@scs/protocol/testing/pilot.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Chart, type ChartOptions, type Helm, openHelm, theOne } from './charts/helm.ts';
 import { configOf, podsOf } from './charts/pods.ts';
@@ -122,6 +123,14 @@ test.each<[string, Chart, ChartOptions, string]>([
   ['a master without a port', 'scs-enterprise', { set: ['simulation=true', 'masters={a,b:2,c:3}'] }, '/masters/0'],
 ])('refused: %s (%s)', async (_, chart, options, sentence) => {
   expect(await helm.refusal(chart, options)).toContain(sentence);
+});
+
+test.each<[Chart, string[]]>([
+  ['scs', real],
+  ['scs-enterprise', []],
+])('A4: the chart %s takes a pilot without simulation=true', async (chart, set) => {
+  const objects = await helm.template(chart, { genesis: aPilot(), set });
+  expect(objects.map(({ metadata }) => metadata.name)).toContain('scs-genesis');
 });
 
 test.each([

@@ -6,6 +6,8 @@ import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
 import { HOUSEHOLDS } from './sql/fit.ts';
 
+const numberIn = (text: string, place: RegExp): number => Number(place.exec(text)?.[1]?.replaceAll(',', ''));
+
 const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
 beforeAll(async () => {
@@ -20,7 +22,7 @@ test('A4: an answer is free and names the pilot, and verify counts no attestatio
   const count = 'SELECT count(DISTINCT subject) AS people FROM retail.purchase';
   const text = await command(['sql', count, '--usage', 'marketing', '--budget', '20%', '--name', 'people']);
   expect(text).toContain(PILOT_CAVEAT);
-  expect(Math.abs(Number(/^ *(\d+) +±/m.exec(text)?.[1]) - 900)).toBeLessThan(80);
+  expect(Math.abs(numberIn(text, /^ *(\d+) +±/m) - 900)).toBeLessThan(80);
   const { tasks } = JSON.parse(await command(['result', 'people', '-o', 'json'])) as PlainAnswer;
   expect(tasks).toMatchObject([{ profile: 'pilot', price: '0', provisional: false }]);
   await settled('people');
@@ -31,11 +33,24 @@ test('A4: an answer is free and names the pilot, and verify counts no attestatio
 
 test('A4, I1: a regression runs its rounds, settles and verifies', async () => {
   const { command, settled } = system;
-  const fit = ['fit', 'linear', '--label', 'cents', '--usage', 'training', '--budget', '90%', '--name', 'cents'];
+  const fit = ['fit', 'linear', '--label', 'cents', '--usage', 'training', '--budget', '50%', '--name', 'cents'];
   const { coefficients, tasks } = JSON.parse(await command([...fit, '-o', 'json', HOUSEHOLDS])) as PlainFit;
   const young = coefficients[1]!;
   expect(Math.abs(young.value + 600)).toBeLessThan(5 * young.standardError);
   expect(tasks).toMatchObject([{ profile: 'pilot' }]);
   await settled('cents');
   expect(JSON.parse(await command(['verify', 'cents', '-o', 'json']))).toMatchObject({ profile: 'pilot' });
+});
+
+test("A4: a study's search for a bound and its survival curve run, and name the pilot", async () => {
+  const { command } = system;
+  const survival = ['fit', 'survival', '--time', 'cents', '--event', 'young', '--until', '1800'];
+  const [mean, curve] = await Promise.all([
+    command(['sql', 'SELECT avg(spend) FROM retail.purchase', '--usage', 'marketing', '--budget', '50%']),
+    command([...survival, HOUSEHOLDS, '--usage', 'training', '--budget', '45%']),
+  ]);
+  expect(mean).toContain('found the bounds in 3 of 3 Vaults');
+  expect(Math.abs(numberIn(mean, /^ *([\d,]+) /m) - 1198)).toBeLessThan(300);
+  expect(Math.abs(numberIn(curve, /over ([\d,]+) ±/) - 900)).toBeLessThan(250);
+  expect(curve).toContain(PILOT_CAVEAT);
 });

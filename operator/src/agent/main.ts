@@ -8,7 +8,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
-import { genesisDigest, isPilot, type Genesis } from '@scs/protocol/governance';
+import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
 import { type Slice, type Vault } from '@scs/protocol/resources';
 import { bandSubjects } from '@scs/protocol/rules';
@@ -168,9 +168,7 @@ const connectAgent = async (): Promise<Agent> => {
     reading: { vaults: [`${config.namespace}/*`] },
     onFault: throttled(30_000, (master, code) => log.warn({ master, code }, 'a master did not answer well')),
   });
-  const installed = await readReleases(cluster, config, owner.uid);
-  // A pilot's masters must not bring back an earlier release, with a leak that is fixed since.
-  const releases: Releases = isPilot(identity.genesis) ? [installed[0]] : installed;
+  const releases = await readReleases(cluster, config, owner.uid, identity.genesis);
   const policies = new PolicyCache(identity.genesis, masters);
   // Without the masters' answer it goes by the genesis, until `CHECK_POLICY_KEY` has one.
   if (releases.length > 1) await policies.learnInForce().catch(() => undefined);

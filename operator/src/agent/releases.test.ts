@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { guestAnnotations } from '@scs/runtime';
 import type { ReplicaSet } from '../kube/objects.ts';
 import { readConfig } from './config.ts';
-import { configUnder, earlierReleases } from './releases.ts';
+import { configUnder, earlierReleases, readReleases } from './releases.ts';
 
 const config = readConfig({
   SCS_NAMESPACE: 'alder',
@@ -79,3 +79,19 @@ test.each([3, 5])('X4: on hardware the images of release %i run with the earlier
   expect(under(undefined, [hostData])).toBe(newest.config);
   expect(under(now, [hostData])).toBe(newest.config);
 });
+
+test.each([
+  [{}, 'sidecar:4'],
+  [{ profile: 'pilot' }, 'sidecar:5'],
+] as const)(
+  'A4: if masters allow only an earlier release, the agent of the group %j runs %s',
+  async (genesis, runs) => {
+    const ownerReferences = [
+      { apiVersion: 'apps/v1', kind: 'Deployment', name: 'agent', uid: 'own', controller: true },
+    ];
+    const items = history.map((one) => ({ ...one, metadata: { ...one.metadata, ownerReferences } }));
+    const list = async <T>() => ({ items: items as T[], resourceVersion: '1' });
+    const releases = await readReleases({ list }, { ...config, measurement: 'm5' }, 'own', genesis);
+    expect(configUnder(releases, allowing(['m4'])).images.sidecar).toBe(runs);
+  },
+);

@@ -5,7 +5,7 @@
  */
 import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { Policy } from '@scs/protocol/governance';
+import { isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
 import { guestAnnotations } from '@scs/runtime';
 import type { Cluster } from '../kube/client.ts';
 import * as kinds from '../kube/kinds.ts';
@@ -76,10 +76,12 @@ export const readReleases = async (
   cluster: Pick<Cluster, 'list'>,
   config: AgentConfig,
   deployment: string,
+  genesis: Pick<Genesis, 'profile'>,
 ): Promise<Releases> => {
   const initdata = await readIfNamed(config.initdataFile);
   const newest = { identity: initdata ? hostDataOf(initdata) : config.measurement, config };
-  if (newest.identity === undefined) return [newest];
+  // A pilot's masters must not bring back an earlier release, with a leak that is fixed since.
+  if (newest.identity === undefined || isPilot(genesis)) return [newest];
   const { items } = await cluster.list<ReplicaSet>(kinds.ReplicaSet, {
     namespace: config.namespace,
     labelSelector: 'app.kubernetes.io/name=scs-agent',

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { fitTraining } from '../../rules/resolution/fit-plan.ts';
 import { widestModel } from '../../task/rounds.ts';
+import { expectSafeUnderForgedModels } from '../../testing/forged-models.ts';
 import { dot, range } from '../models/fixed-point.ts';
 import { columnsOf, type PlanTraining } from '../models/plan.ts';
 import { ModelState } from '../models/state.ts';
@@ -57,6 +58,9 @@ describe.each([LINEAR, LOGISTIC, SURVIVAL])('$kind', (fit) => {
       }),
     );
   });
+
+  test('B4, B7: under a forged model, no row decides a failure or exceeds the bound', () =>
+    expectSafeUnderForgedModels(training));
 
   test('B7: under any model, no row adds more than the bound', () => {
     const anyRow = fc.tuple(...columnsOf(training).map(({ most }) => fc.nat(most)));

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.ts';
+import { expectSafeUnderForgedModels } from '../../testing/forged-models.ts';
 import { aFeature, aTraining, exactAuc, itemRows, labelledRows, trainOn } from '../../testing/training.ts';
 import { sigmoid, dot, log2, ONE, range, total } from './fixed-point.ts';
 import { itemWeights } from './items.ts';
@@ -56,6 +57,9 @@ describe.each([
       }),
       { numRuns: 50 },
     ));
+
+  test('B4, B7: under a forged model, no row decides a failure or exceeds the bound', () =>
+    expectSafeUnderForgedModels(training));
 
   test('B5: the rounds spend the budget and no more', () => {
     const { least, most } = learners[training.kind].rounds;
