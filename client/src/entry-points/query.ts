@@ -1,12 +1,6 @@
 /** Reads the results of `spec.query` and `spec.compute`, and foretells their noise. */
-export { queryAnswer } from '../query/answer.ts';
-export {
-  countHalfWidth,
-  rankHalfWidth,
-  sumHalfWidth,
-  vectorHalfWidth,
-  type NoiseParameters,
-} from '../query/interval.ts';
+export * from '../query/answer.ts';
+export * from '../query/interval.ts';
 export { measureName, type MeasureDisplay } from '../query/measures.ts';
-export { suppressionOf, type Suppression } from '../query/suppression.ts';
+export * from '../query/suppression.ts';
 export { clippingNote, featureBounds } from '../query/vector.ts';

@@ -5,13 +5,4 @@ export { discreteGaussian, gaussianVariance } from './gaussian.ts';
 export { quantileOfHistogram } from './histogram-quantile.ts';
 export { discreteLaplace, queryScale } from './laplace.ts';
 export { selectBest, selectionSeed, tieBreakersOf, type Candidates } from './noised-threshold.ts';
-export {
-  bestFactGuessPercent,
-  bestGuessPercent,
-  deltaText,
-  lossText,
-  personLossText,
-  personText,
-  privacyLoss,
-  type PrivacyLoss,
-} from './privacy-loss.ts';
+export * from './privacy-loss.ts';

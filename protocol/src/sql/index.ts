@@ -3,118 +3,22 @@
  */
 export { readAnswers, readCapped, type Estimate, type StatementAnswer } from './answer.ts';
 export { checkBudget, checkPlan, checkRowsPlan } from './check.ts';
-export {
-  compareTexts,
-  constantNumber,
-  DAY_MICROS,
-  DECIMAL_DIGITS,
-  DECIMAL_ONE,
-  formatDay,
-  formatTimestamp,
-  MAX_DAY,
-  MAX_MAGNITUDE,
-  MAX_TIMESTAMP,
-  MIN_DAY,
-  MIN_TIMESTAMP,
-  monthsBetween,
-  parseDay,
-  parseDecimal,
-  parseTimestamp,
-} from './constants.ts';
+export * from './constants.ts';
 export { costProblem, priceFactorOf } from './dear-plans.ts';
-export {
-  decodeReportPlan,
-  decodeSignedPlan,
-  decodeSqlPlan,
-  encodeSqlPlan,
-  type ReportPlan,
-  type SignedPlan,
-} from './encoding.ts';
-export { resolveJoin } from './join/check.ts';
+export * from './encoding.ts';
+export * from './join/check.ts';
 export { circuitOf, type Circuit } from './join/circuit.ts';
 export type { Gate } from './join/gates.ts';
-export {
-  isJoin,
-  JoinerRelation,
-  JoinPlan,
-  MAX_CARRIED_GROUPS,
-  MAX_JOINED_VAULTS,
-  ResolvedJoin,
-  type JoinMember,
-  type SidePlan,
-} from './join/plan.ts';
+export * from './join/plan.ts';
 export { rowLayout, sidePlan, type RowField } from './join/row.ts';
-export {
-  binCount,
-  cellCount,
-  clippedCounts,
-  isSigned,
-  MAX_SQL_OUTPUT_VALUES,
-  outputSize,
-  outputVectors,
-} from './layout.ts';
-export {
-  FINGERPRINT_BYTES,
-  fingerprintOf,
-  isKeyBits,
-  lengthInFingerprint,
-  runsOf,
-  searchesKeys,
-  type KeyBits,
-} from './key-search.ts';
+export * from './layout.ts';
+export * from './key-search.ts';
 export { noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
-export {
-  canSeek,
-  floatingPlaces,
-  MAX_SOUGHT_CHARACTERS,
-  MAX_FLOATING_PLACES,
-  MAX_TEXT_CHARACTERS,
-  patternParts,
-  prefixOf,
-  UNNAMED_TEXT,
-  type PatternPart,
-  type TextFunction,
-} from './open-text.ts';
-export {
-  Constant,
-  dateParts,
-  Expression,
-  isRealFunction,
-  MAX_LIST_LENGTH,
-  periods,
-  type ColumnType,
-  type DatePart,
-  type FunctionName,
-  type Period,
-  type RealFunction,
-  type ValueType,
-} from './plan-expressions.ts';
-export {
-  Aggregate,
-  Contribution,
-  Dimension,
-  NormsStatement,
-  MAX_DIMENSIONS,
-  MAX_EDGES,
-  MAX_EXPRESSION_DEPTH,
-  MAX_EXPRESSION_NODES,
-  MAX_RELATION_DEPTH,
-  MAX_SQL_TEXT_LENGTH,
-  MAX_STATEMENTS,
-  MAX_SUMS,
-  MAX_SUBJECT_PAIRS,
-  MAX_TABLES,
-  MAX_WEIGHT,
-  MAX_WINDOW_OFFSET,
-  Relation,
-  SqlPlan,
-  Statement,
-  Sum,
-  SumsStatement,
-  WindowFunction,
-} from './plan.ts';
+export * from './open-text.ts';
+export * from './plan-expressions.ts';
+export * from './plan.ts';
 export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
-export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
+export * from './problem.ts';
 export { givesRows, MAX_ROW_COLUMNS, RowsPlan } from './rows-plan.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { linkedColumn, linkedField, linkedName, withLinkedColumns } from './linked-columns.ts';

@@ -3,23 +3,15 @@ export { quoteIdentifier, quoteLiteral, sqlOn, type Sql } from '../store/databas
 export { withStatementCallback } from '../store/database/sql.ts';
 export { sqlType } from '../store/database/schema.ts';
 export { assertUniqueKey, withLinkedSql, withOwnersSql } from '../store/links/link-sql.ts';
-export { unstage } from '../store/staged.ts';
+export * from '../store/staged.ts';
 export { countRows } from '../store/database/tables.ts';
 export { asText } from './columns.ts';
 export { secondRowIn } from './delivery/one-row.ts';
 export { stagedRowsSql } from './delivery/staged-people.ts';
 export { repeatedKeys } from './delivery/keys.ts';
-export { dryRunConsents, dryRunRecords, recordsSql, type DryRun, type RecordCheck } from './preview/dry-run.ts';
-export { proposeMapping } from './preview/proposal.ts';
-export { Sample, withSettings, type Profiled, type SourceColumn, type SourceFile } from './preview/sample.ts';
+export * from './preview/dry-run.ts';
+export * from './preview/proposal.ts';
+export * from './preview/sample.ts';
 export { keptRows } from './cells/inputs.ts';
 export { stage, type StagedFile, type StagingRules } from './staging.ts';
-export {
-  firstRows,
-  openTable,
-  withFormatErrors,
-  type FileTable,
-  type OpenTable,
-  type TableRequest,
-  type TableHost,
-} from './table.ts';
+export * from './table.ts';
