@@ -5,8 +5,8 @@
  */
 import { status } from '@grpc/grpc-js';
 import type { Enclave, FinishReply, GrpcClient, Work } from '@scs/proto';
+import { decodeCanonical, unlessMalformed } from '@scs/protocol/core';
 import { backoffMs, logIfSlow, type Logger } from '@scs/runtime';
-import { decodeCanonical } from '@scs/protocol/core';
 import { Plan } from '@scs/protocol/plan';
 import { failed, type ExecutorFault, type ExecutorOutcome } from './fault.ts';
 import { realTimer, type Timer } from './locked-database.ts';
@@ -37,21 +37,13 @@ const MAX_MEMORY_BYTES = 64 * 1024 ** 3;
 const statusOf = (error: unknown): unknown =>
   typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
 
-const decodePlan = (bytes: Uint8Array): Plan | undefined => {
-  try {
-    return Plan.parse(decodeCanonical(bytes));
-  } catch {
-    return undefined; // The caller reports PlanUnfit.
-  }
-};
-
 const evaluate = async (
   work: Work,
   { plans }: ExecutorPorts,
   timer: Timer,
   onOverrun: OnOverrun,
 ): Promise<ExecutorOutcome<PlanResult>> => {
-  const plan = decodePlan(work.plan);
+  const plan = unlessMalformed(() => Plan.parse(decodeCanonical(work.plan)));
   if (!plan) return failed('PlanUnfit', 'The plan is not in its one canonical form.');
   const memoryBytes = Number(work.memoryLimitBytes);
   if (!(memoryBytes > 0 && memoryBytes <= MAX_MEMORY_BYTES) || work.timeoutMs === 0)

@@ -3,7 +3,7 @@
  * 0044). The submitter seals that message's HPKE secret to each master. It keeps its result key,
  * and the log holds only ciphertexts.
  */
-import { fromHex, hex } from '@scs/protocol/core';
+import { fromHex, hex, unlessMalformed } from '@scs/protocol/core';
 import {
   decodeTaskResult,
   envelopeAad,
@@ -12,7 +12,6 @@ import {
   verifyResultOpening,
   type DispatchedTask,
   type proofFindings,
-  type TaskResult,
 } from '@scs/protocol/task';
 import {
   open,
@@ -31,13 +30,6 @@ export type ProofFinding = (typeof proofFindings)[number];
 export const discloseTo = async (master: string, { envelope }: DispatchedTask, secret: Uint8Array): Promise<string> =>
   hex(packSealed(await seal(sealKeyOf(master), 'disclosure', secret, envelopeAad(envelope))));
 
-const resultIn = (plain: Uint8Array): TaskResult | undefined => {
-  try {
-    return decodeTaskResult(plain);
-  } catch {
-    return undefined; // The aggregator sealed something else.
-  }
-};
 const ignoreSealError = (error: unknown): undefined => {
   if (!(error instanceof SealError)) throw error;
 };
@@ -55,7 +47,9 @@ export const checkResult = async (
     ignoreSealError,
   );
   if (!plain) return 'DisclosureUnfit';
-  const [result, commitment, { cells }] = [resultIn(plain), releasedSum(task), task.plan.group];
+  const result = unlessMalformed(() => decodeTaskResult(plain));
+  const commitment = releasedSum(task);
+  const { cells } = task.plan.group;
   if (task.plan.join) return result && joinedCommitment(result) === task.joined ? 'ProofHolds' : 'ProofFails';
   const isLabelled =
     result?.cells.length === cells.length && cells.every(({ label }, i) => result.cells[i]?.label === label);

@@ -2,6 +2,7 @@
  * Judges the policy of Kata's agent before its digest enters a genesis, where a mistake takes a
  * vote to mend (ADR 0088). It reads the data that genpolicy appends to Kata's rules.
  */
+import { parseJsonAs } from '@scs/protocol/core';
 import * as z from 'zod';
 import { GUEST_ANNOTATIONS } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
@@ -109,14 +110,6 @@ const doors = (data: PolicyData): readonly (string | false)[] => {
   ];
 };
 
-const dataIn = (json: string): PolicyData | undefined => {
-  try {
-    return PolicyData.safeParse(JSON.parse(json)).data;
-  } catch {
-    return undefined; // The caller reports what it expected.
-  }
-};
-
 /** Judges a policy for new initdata, and returns warnings. Throws ScsError. */
 export const judgePolicy = (text: string, path: string, images: readonly string[]): readonly string[] => {
   checkAnyPolicy(text, path);
@@ -126,7 +119,7 @@ export const judgePolicy = (text: string, path: string, images: readonly string[
   if (json === undefined && !rules.includes('policy_data.'))
     return [`${path} is not from genpolicy, so the plugin can't tell whether it admits the enclaves' pods.`];
   checkKataVersion(rules, path);
-  const data = dataIn(json ?? '');
+  const data = parseJsonAs(PolicyData, json ?? '');
   if (!data) throw refusal(`${path} does not end with the policy_data of genpolicy. ${ADVICE}`);
   const listed = (problems: readonly (string | false)[]): string =>
     [...new Set(problems.filter(Boolean))].join(';\n  ');

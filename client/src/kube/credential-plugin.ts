@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { isatty } from 'node:tty';
+import { parseJsonAs } from '@scs/protocol/core';
 import * as z from 'zod';
 import { ScsError } from '../errors.ts';
 import { describeCause } from './api-errors.ts';
@@ -29,14 +30,6 @@ const clusterInfo = ({ extensions, 'certificate-authority': file, ...cluster }: 
   ...(file && { 'certificate-authority-data': readFileSync(file, 'base64') }),
   config: extensions.find(({ name }) => name === 'client.authentication.k8s.io/exec')?.extension,
 });
-
-const credentialIn = (output: string): Credential | undefined => {
-  try {
-    return z.object({ status: Credential }).parse(JSON.parse(output)).status;
-  } catch {
-    return undefined; // The parser's message would quote the output, which may hold a token.
-  }
-};
 
 const run = async (exec: Exec, cluster: ClusterEntry): Promise<Credential> => {
   const failure = (problem: string) =>
@@ -63,7 +56,8 @@ const run = async (exec: Exec, cluster: ClusterEntry): Promise<Credential> => {
     .finally(() => process.off('exit', stop));
   if (child.exitCode !== 0)
     throw failure(`ended with ${child.signalCode ?? `exit code ${child.exitCode}`}. It says why on standard error.`);
-  const credential = credentialIn(output);
+  // The parser's message would quote the output, which may hold a token.
+  const credential = parseJsonAs(z.object({ status: Credential }), output)?.status;
   if (!credential) throw failure('printed no ExecCredential with a token or a certificate.');
   return credential;
 };

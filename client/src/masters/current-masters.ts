@@ -2,7 +2,7 @@
  * Follows the succession of masters from an older genesis file (rules P5, N9). A succession may
  * come from anywhere, because each link is checked against the masters before it.
  */
-import type { CertifiedLeaf } from '@scs/protocol/core';
+import { unlessMalformed, type CertifiedLeaf } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import {
   applySuccession,
@@ -15,10 +15,9 @@ import {
 } from '@scs/protocol/log';
 import { longerSuccession } from '@scs/proto';
 import { Ledger } from '../chain/ledger.ts';
-import type { Settings } from '../settings.ts';
+import { chainUrlOf, type Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
 import { tryCluster } from '../kube/optional-cluster.ts';
-import { chainUrlOf } from '../settings.ts';
 import { recoveryStatus } from './recovery.ts';
 
 export const generationOf = (genesis: Genesis): bigint => committeeOf(genesis).generation;
@@ -30,14 +29,6 @@ export const latestGeneration = (genesis: Genesis, leaves: readonly (CertifiedLe
       leaf?.certificate.head.genesis === genesisDigest(genesis) ? [leaf.certificate.head.generation] : [],
     )
     .reduce((latest, generation) => (generation > latest ? generation : latest), generationOf(genesis));
-
-const unlessMalformed = <T>(decode: () => T): T | undefined => {
-  try {
-    return decode();
-  } catch {
-    return undefined;
-  }
-};
 
 /**
  * Recovery keys can sign a claim that the masters then cancel on the chain. So a recovery counts

@@ -7,8 +7,8 @@
  * The key that signed the Task signs the other three fields, with the Task's terms and nonce.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import { encodeCanonical, sign, unlessMalformed, utf8, verifySignature } from '@scs/protocol/core';
 import * as z from 'zod';
-import { encodeCanonical, sign, utf8, verifySignature } from '@scs/protocol/core';
 import { GROUP, type Task, type TaskSpec } from '@scs/protocol/resources';
 import { termsOf } from '@scs/protocol/task';
 import { ScsError } from '../errors.ts';
@@ -79,13 +79,8 @@ export type CarriedPresentation =
   | { readonly kind: 'later'; readonly planner: number }
   | { readonly kind: 'valid'; readonly planner: number; readonly presentation: Presentation };
 
-const decoded = <Schema extends z.ZodType>(schema: Schema, json: () => string): z.infer<Schema> | undefined => {
-  try {
-    return schema.parse(JSON.parse(json()));
-  } catch {
-    return undefined;
-  }
-};
+const decoded = <Schema extends z.ZodType>(schema: Schema, json: () => string): z.infer<Schema> | undefined =>
+  unlessMalformed(() => schema.parse(JSON.parse(json())));
 
 const contentIn = ({ content }: Annotation): Presentation | undefined =>
   decoded(Presentation, () =>

@@ -2,7 +2,7 @@
  * Checks of the cost and its settlement: fee, Merkle path in the batch, certificate, shares and
  * chain (rules K1, K3, P1-P4).
  */
-import { fromHex, hex, leafFault } from '@scs/protocol/core';
+import { fromHex, hex, leafFault, unlessMalformed } from '@scs/protocol/core';
 import {
   batchFault,
   batchKey,
@@ -85,12 +85,8 @@ const checkOnceSettled = (
 };
 const claimsToBeSettled = ({ task, record }: VerifyContext): boolean => {
   if (task.status?.state === 'completed') return true;
-  try {
-    return record().state === 'completed';
-  } catch {
-    // An unreadable record claims nothing. The record's own check reports it.
-    return false;
-  }
+  // An unreadable record claims nothing. The record's own check reports it.
+  return unlessMalformed(record)?.state === 'completed';
 };
 
 export const settlementLeafCheck = (subject: VerifyContext): ProofCheck =>

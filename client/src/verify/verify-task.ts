@@ -3,6 +3,7 @@
  * Every check recomputes its value or verifies a signature. The API server and the masters are
  * trusted only as far as two masters have signed.
  */
+import { unlessMalformed } from '@scs/protocol/core';
 import { failedChecks, type ProofCheck } from './check.ts';
 import {
   envelopeCheck,
@@ -87,10 +88,4 @@ const vaultChecks = (subject: VerifyContext): readonly ProofCheck[] => {
 };
 
 /** An unreadable record has no survivors. The record's own check reports it. */
-const survivorsOf = ({ record }: VerifyContext): readonly string[] => {
-  try {
-    return record().survivors ?? [];
-  } catch {
-    return [];
-  }
-};
+const survivorsOf = ({ record }: VerifyContext): readonly string[] => unlessMalformed(record)?.survivors ?? [];

@@ -4,9 +4,9 @@
  * of the Rust crate `sev` 6 and is reassembled here. Its signature confirms the reassembly.
  * On Azure either comes with the evidence of a virtual TPM (`az_snp_vtpm` and `az_tdx_vtpm`).
  */
+import { hex, parseJsonAs } from '@scs/protocol/core';
 import * as z from 'zod';
 import { Attestation, encodeSnpReport } from '@scs/protocol/attestation';
-import { hex } from '@scs/protocol/core';
 import type { RawHardwareEvidence } from './assemble.ts';
 
 const byte = z.int().min(0).max(255);
@@ -120,17 +120,10 @@ const Answer = z.union([
   z.object({ quote: z.base64() }),
   z.object({ attestation_report: Report, cert_chain: z.array(z.object({ data: z.array(byte) })).nullish() }),
 ]);
-const json = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // The caller reports the expected format.
-  }
-};
 
 /** Returns undefined for text in any other format. It never throws. */
 export const parseGuestEvidence = (text: string): RawHardwareEvidence | undefined => {
-  const answer = Answer.safeParse(json(text)).data;
+  const answer = parseJsonAs(Answer, text);
   if (!answer) return undefined;
   if ('tpm_quote' in answer) return ofAzure(answer);
   if ('quote' in answer) return { raw: Buffer.from(answer.quote, 'base64'), certificates: [] };

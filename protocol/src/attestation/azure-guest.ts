@@ -7,6 +7,7 @@
 import * as z from 'zod';
 import { fromHex, utf8 } from '../core/encoding/bytes.ts';
 import { sha256Hex, sha384Hex } from '../core/encoding/hash.ts';
+import { parseJsonAs } from '../core/encoding/malformed.ts';
 import type { Attestation, VirtualTpm } from './attestation.ts';
 import { cloudAsChip, type Guest } from './guest.ts';
 import { verifyRsa } from './x509.ts';
@@ -33,13 +34,6 @@ const Claims = z.object({
   keys: z.array(z.object({ kid: z.string(), n: z.string().optional(), e: z.string().optional() })),
   'vm-configuration': z.object({ 'tpm-persisted': z.boolean().optional() }).optional(),
 });
-const claimsIn = (text: string): z.infer<typeof Claims> | undefined => {
-  try {
-    return Claims.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined; // The caller reports what it expected.
-  }
-};
 
 /** Returns the guest, or a sentence if the evidence can't be read. Never throws. */
 export const azureGuest = (machine: Guest, kind: Attestation['kind'], tpm: VirtualTpm): Guest | string => {
@@ -47,7 +41,7 @@ export const azureGuest = (machine: Guest, kind: Attestation['kind'], tpm: Virtu
   const [, length = '', nonce = '', pcrDigest] = QUOTE.exec(tpm.quote) ?? [];
   if (!pcrDigest || nonce.length !== 2 * Number.parseInt(length, 16) || nonce.length > 128)
     return "the TPM's quote is no quote of all 24 PCRs of SHA-256";
-  const claims = claimsIn(tpm.claims);
+  const claims = parseJsonAs(Claims, tpm.claims);
   const { n, e } = claims?.keys.find(({ kid }) => kid === 'HCLAkPub') ?? {};
   if (!n || !e) return "the paravisor's runtime claims name no attestation key";
   const pcr = (index: number): string => tpm.pcrs.slice(64 * index, 64 * (index + 1));

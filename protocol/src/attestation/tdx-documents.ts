@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { fromHex, utf8 } from '../core/encoding/bytes.ts';
+import { parseJsonAs } from '../core/encoding/malformed.ts';
 import { verifyEcdsa, keyOf, P256, type ParsedCertificate } from './x509.ts';
 
 const digits = (bytes: number) =>
@@ -60,11 +61,7 @@ const reader =
   (text: string, signer: ParsedCertificate): T | undefined => {
     const [, key, body = '', signature = ''] = SIGNED.exec(text) ?? [];
     if (key !== name || !verifyEcdsa(P256, keyOf(signer), utf8(body), fromHex(signature))) return undefined;
-    try {
-      return schema.safeParse(JSON.parse(body)).data;
-    } catch {
-      return undefined; // The body is signed, but is not JSON.
-    }
+    return parseJsonAs(schema, body);
   };
 export const readTcbInfo = reader('tcbInfo', TcbInfo);
 export const readQeIdentity = reader('enclaveIdentity', QeIdentity);

@@ -4,19 +4,11 @@
 import { constants, createPublicKey, verify, X509Certificate, type KeyObject } from 'node:crypto';
 import { concat, equalBytes, fromHex, hex } from '../core/encoding/bytes.ts';
 import { derNodes, type DerNode } from '../core/encoding/der.ts';
+import { unlessMalformed } from '../core/encoding/malformed.ts';
 import { RecentCache } from '../core/recent-cache.ts';
 import type { ValidityPeriod } from './guest.ts';
 
 export type ParsedCertificate = X509Certificate;
-
-/** OpenSSL throws on malformed keys, certificates and signatures. */
-const unlessMalformed = <T>(work: () => T): T | undefined => {
-  try {
-    return work();
-  } catch {
-    return undefined; // The caller reports what it expected.
-  }
-};
 
 /** Parses DER, or PEM in any formatting. */
 export const anyCertificate = (content: string | Uint8Array): ParsedCertificate | undefined =>

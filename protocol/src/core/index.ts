@@ -5,6 +5,7 @@ export * from './dates.ts';
 export * from './encoding/bytes.ts';
 export { decodeCanonical, decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';
 export { digest, isDigest, sha256Hex, sha3, taggedHash, type Digest } from './encoding/hash.ts';
+export * from './encoding/malformed.ts';
 export { addressOf, publicKeyOf, sign, signerOf, verifySignature } from './keys.ts';
 export * from './leaf-kinds.ts';
 export * from './merkle-parts.ts';

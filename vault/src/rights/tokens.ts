@@ -2,6 +2,7 @@
  * Verifies tokens of the manifest's OpenID Connect issuer with its published keys, and maps them to
  * subjects.
  */
+import { parseJsonAs } from '@scs/protocol/core';
 import { createLocalJWKSet, createRemoteJWKSet, customFetch, errors, jwtVerify, type JWTVerifyGetKey } from 'jose';
 import * as z from 'zod';
 import type { RightsSpec } from '@scs/protocol/resources';
@@ -29,14 +30,7 @@ const JwkSet = z.object({
     .min(1)
     .max(64),
 });
-export const isKeySet = (text: string): boolean => {
-  try {
-    return JwkSet.safeParse(JSON.parse(text)).success;
-  } catch {
-    // Invalid JSON is not a key set.
-    return false;
-  }
-};
+export const isKeySet = (text: string): boolean => parseJsonAs(JwkSet, text) !== undefined;
 /** Throws if the text is not a JWK set. */
 const localKeys = (text: string): JWTVerifyGetKey => createLocalJWKSet(JwkSet.parse(JSON.parse(text)));
 

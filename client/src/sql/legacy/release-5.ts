@@ -1,4 +1,5 @@
 /** Reads what the Tasks of release 5 keep outside of a presentation (ADR 0093). */
+import { parseJsonAs } from '@scs/protocol/core';
 import { LookalikeDesign } from '../../fit/model-file.ts';
 
 /** Release 5 signed fits and audiences without a presentation, and this was its planner. */
@@ -9,9 +10,5 @@ const HEADER = '-- lookalike ';
 /** Release 5 wrote a lookalike's design as JSON into the first line of its statement. */
 export const designInComment = (sql: string): LookalikeDesign | undefined => {
   if (!sql.startsWith(HEADER)) return undefined;
-  try {
-    return LookalikeDesign.parse(JSON.parse(sql.slice(HEADER.length, sql.indexOf('\n'))));
-  } catch {
-    return undefined;
-  }
+  return parseJsonAs(LookalikeDesign, sql.slice(HEADER.length, sql.indexOf('\n')));
 };

@@ -1,5 +1,5 @@
 /** Signs blocks for the register, and answers peers' requests for the second signature (N7, N8). */
-import type { Committee } from '@scs/protocol/core';
+import { unlessMalformed, type Committee } from '@scs/protocol/core';
 import {
   blockDigest,
   decodeBlock,
@@ -116,12 +116,8 @@ export class BlockSigner {
 
   /** Runs the checks that do not depend on the log's height. */
   #checkStatement(from: number, statement: AnchorStatement, bytes: Uint8Array): SignResult | undefined {
-    let block: Block;
-    try {
-      block = decodeBlock(bytes);
-    } catch {
-      return decline('BlockMalformed', 'the proposal is not a block');
-    }
+    const block = unlessMalformed(() => decodeBlock(bytes));
+    if (!block) return decline('BlockMalformed', 'the proposal is not a block');
     const own = this.statement(block, statement.expires);
     const isSame = (Object.keys(own) as (keyof AnchorStatement)[]).every((key) => own[key] === statement[key]);
     if (!isSame || block.proposer !== from)

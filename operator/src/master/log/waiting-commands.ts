@@ -2,6 +2,7 @@
  * The pool of commands that wait for a block, from local callers and from other masters. Each
  * master has its own limit, so that one cannot crowd out the others.
  */
+import { unlessMalformed } from '@scs/protocol/core';
 import type { Block, Command } from '@scs/protocol/log';
 import { commandId, commandOfBytes, bytesOfCommand, idOfBytes } from './command-bytes.ts';
 import { evidenceFor } from './evidence.ts';
@@ -68,7 +69,7 @@ export class WaitingCommands {
    */
   addFromPeer(bytes: Uint8Array, from: number): boolean {
     if (this.#entries.has(idOfBytes(bytes)) || this.#isFull(from, bytes)) return false;
-    const command = commandIn(bytes);
+    const command = unlessMalformed(() => commandOfBytes(bytes)); // A faulty peer may send any bytes.
     if (command) this.#add(command, bytes, from);
     return command !== undefined;
   }
@@ -163,12 +164,3 @@ export class WaitingCommands {
     entry.caller?.resolve(decision);
   }
 }
-
-/** Returns undefined for malformed bytes, which a faulty peer may send. */
-const commandIn = (bytes: Uint8Array): Command | undefined => {
-  try {
-    return commandOfBytes(bytes);
-  } catch {
-    return undefined;
-  }
-};

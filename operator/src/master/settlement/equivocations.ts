@@ -1,8 +1,8 @@
 /**
  * Converts stored double votes for the contract (rule G4), skipping proofs that it would reject.
  */
+import { committeeIn, decodeCanonicalAs, unlessMalformed, type Committee } from '@scs/protocol/core';
 import * as z from 'zod';
-import { committeeIn, decodeCanonicalAs, type Committee } from '@scs/protocol/core';
 import { equivocationFault, type Equivocation } from '@scs/protocol/economy';
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/);
@@ -31,12 +31,8 @@ export const equivocationIn = (
   genesis: string,
   committee: Committee,
 ): Equivocation | undefined => {
-  let sides: z.infer<typeof Proof>;
-  try {
-    sides = decodeCanonicalAs((value) => Proof.parse(value), proof);
-  } catch {
-    return undefined; // An old or invalid format stays on disk for operators.
-  }
+  const sides = unlessMalformed(() => decodeCanonicalAs((value) => Proof.parse(value), proof));
+  if (!sides) return undefined; // An old or invalid format stays on disk for operators.
   const [first, second] = [voteIn(sides.first, master), voteIn(sides.second, master)];
   if (!first || !second) return undefined;
   const found: Equivocation = { master, votes: [first, second] };

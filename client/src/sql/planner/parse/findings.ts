@@ -2,6 +2,7 @@
  * The answers to a statement's preliminary questions (ADR 0065). They stand in a comment at its
  * end, so the signed text alone decides the plan, and is still the user's SQL.
  */
+import { parseJsonAs } from '@scs/protocol/core';
 import * as z from 'zod';
 
 const Finding = z.strictObject({
@@ -15,13 +16,8 @@ export type Finding = z.infer<typeof Finding>;
 const COMMENT = /\s?\/\* found first: (\{[^*]*\}) \*\/$/;
 
 /** By the ids of their questions. Any other comment holds none. */
-export const findingsIn = (text: string): Readonly<Record<string, Finding>> => {
-  try {
-    return z.record(z.string(), Finding).parse(JSON.parse(COMMENT.exec(text)?.[1] ?? '{}'));
-  } catch {
-    return {};
-  }
-};
+export const findingsIn = (text: string): Readonly<Record<string, Finding>> =>
+  parseJsonAs(z.record(z.string(), Finding), COMMENT.exec(text)?.[1] ?? '{}') ?? {};
 
 export const hasFindings = (text: string): boolean => COMMENT.test(text);
 export const withoutFindings = (text: string): string => text.replace(COMMENT, '');
