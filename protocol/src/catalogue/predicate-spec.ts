@@ -1,11 +1,8 @@
 /** A condition on records, in the catalogue's words (rule S2). */
 import * as z from 'zod';
+import { Day } from '../core/schemas.ts';
 
 export const attribute = z.string().min(1).max(100).describe('Name of a query attribute of the semantic catalogue.');
-const day = z
-  .string()
-  .regex(/^[0-9]{4}-[0-9]{2}-[0-9]{2}$/)
-  .max(10);
 
 export const Predicate = z.object({
   attribute,
@@ -15,7 +12,7 @@ export const Predicate = z.object({
     .max(100)
     .optional()
     .describe('Buckets that match; for bucketed attributes.'),
-  from: day.optional().describe('First day that matches; for dates.'),
-  until: day.optional().describe('First day that no longer matches; for dates.'),
+  from: Day.optional().describe('First day that matches; for dates.'),
+  until: Day.optional().describe('First day that no longer matches; for dates.'),
 });
 export type Predicate = z.infer<typeof Predicate>;

@@ -15,5 +15,6 @@ export * from './nearest-name.ts';
 export { FIRST_PROTOCOL, INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from './protocol-version.ts';
 export * from './recent-cache.ts';
 export { explain, rejectionCodes, type Rejection } from './rejection.ts';
+export { Hex32 } from './schemas.ts';
 export * from './size-class.ts';
 export { signStatement, verifyStatement, type StatementKind } from './statements.ts';

@@ -10,26 +10,22 @@ export const ActorReference = z
   .string()
   .regex(/^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$/)
   .max(66);
-export const PublicKey = z
-  .string()
-  .regex(/^[0-9a-f]{64}$/)
-  .max(64);
+/** A key or a digest. A resource needs `PublicKey` or `DigestHex`, which state their length. */
+export const Hex32 = z.string().regex(/^[0-9a-f]{64}$/);
+export const PublicKey = Hex32.max(64);
 export const Hex = (maxBytes: number) =>
   z
     .string()
     .regex(/^([0-9a-f]{2})*$/)
     .max(2 * maxBytes);
-export const DigestHex = z
-  .string()
-  .regex(/^[0-9a-f]{64}$/)
-  .max(64);
+export const DigestHex = Hex32.max(64);
 /** Money and privacy budgets travel as decimal strings, never as floats. */
 export const Decimal = z
   .string()
   .regex(/^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$/)
   .max(21);
 export const Timestamp = z.string().max(40).meta({ format: 'date-time' });
-const Day = z
+export const Day = z
   .string()
   .regex(/^[0-9]{4}-[0-9]{2}-[0-9]{2}$/)
   .max(10);

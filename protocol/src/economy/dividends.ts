@@ -4,7 +4,8 @@
  * decided elsewhere.
  */
 import { bcs } from '@mysten/bcs';
-import { fromHex, hex } from '../core/encoding/bytes.ts';
+import { Bytes32, U64 } from '../core/encoding/bcs.ts';
+import { fromHex } from '../core/encoding/bytes.ts';
 import type { Transfer } from './settlement-layout.ts';
 
 /**
@@ -31,10 +32,9 @@ export interface DividendClaim {
 }
 
 const ADDRESS_BYTES = 32;
-const U64 = bcs.u64().transform({ input: (n: bigint) => n, output: (text) => BigInt(text) });
 const Root = bcs.struct('DividendRoot', {
   number: U64,
-  root: bcs.fixedArray(32, bcs.u8()),
+  root: Bytes32,
   count: U64,
   total: U64,
   least: U64,
@@ -43,12 +43,8 @@ const Root = bcs.struct('DividendRoot', {
 });
 
 export const dividendKey = (number: bigint): string => `dividends/${number}`;
-export const encodeDividendRoot = (root: DividendRoot): Uint8Array =>
-  Root.serialize({ ...root, root: [...fromHex(root.root)] }).toBytes();
-export const decodeDividendRoot = (bytes: Uint8Array): DividendRoot => {
-  const { root, ...figures } = Root.parse(bytes);
-  return { ...figures, root: hex(Uint8Array.from(root)) };
-};
+export const encodeDividendRoot = (root: DividendRoot): Uint8Array => Root.serialize(root).toBytes();
+export const decodeDividendRoot = (bytes: Uint8Array): DividendRoot => Root.parse(bytes);
 /** Encodes (address, u64) in BCS. It is written by hand for speed, as there may be a million. */
 export const dividendLeaf = ({ account, amount }: Transfer): Uint8Array => {
   const leaf = new Uint8Array(ADDRESS_BYTES + 8);

@@ -5,8 +5,8 @@
  * `scs::inflation`.
  */
 import { bcs } from '@mysten/bcs';
-import { fromHex, hex } from '../core/encoding/bytes.ts';
-import type { Transfer } from './settlement-layout.ts';
+import { U64 } from '../core/encoding/bcs.ts';
+import { TransferBcs, type Transfer } from './settlement-layout.ts';
 
 export const YEAR_SECONDS = 31_536_000n;
 /** The rate of each year, in basis points. */
@@ -36,22 +36,11 @@ export interface NodeRewards {
   readonly number: bigint;
   readonly transfers: readonly Transfer[];
 }
-const U64 = bcs.u64().transform({ input: (n: bigint) => n, output: (text) => BigInt(text) });
 const Payout = bcs.struct('NodeRewards', {
   number: U64,
-  transfers: bcs.vector(bcs.struct('Transfer', { account: bcs.fixedArray(32, bcs.u8()), amount: U64 })),
+  transfers: bcs.vector(TransferBcs),
 });
 
 export const nodeRewardsKey = (number: bigint): string => `node-rewards/${number}`;
-export const encodeNodeRewards = ({ number, transfers }: NodeRewards): Uint8Array =>
-  Payout.serialize({
-    number,
-    transfers: transfers.map(({ account, amount }) => ({ account: [...fromHex(account.slice(2))], amount })),
-  }).toBytes();
-export const decodeNodeRewards = (bytes: Uint8Array): NodeRewards => {
-  const { number, transfers } = Payout.parse(bytes);
-  return {
-    number,
-    transfers: transfers.map(({ account, amount }) => ({ account: `0x${hex(Uint8Array.from(account))}`, amount })),
-  };
-};
+export const encodeNodeRewards = (rewards: NodeRewards): Uint8Array => Payout.serialize(rewards).toBytes();
+export const decodeNodeRewards = (bytes: Uint8Array): NodeRewards => Payout.parse(bytes);

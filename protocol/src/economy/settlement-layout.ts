@@ -3,18 +3,9 @@
  * the state leaf `batch/<number>`, and a committee is the leaf `committee/<generation>`.
  */
 import { bcs } from '@mysten/bcs';
-import { fromHex, hex } from '../core/encoding/bytes.ts';
+import { Address, Bytes32, U64 } from '../core/encoding/bcs.ts';
+import { hex } from '../core/encoding/bytes.ts';
 import { sha3, taggedHash } from '../core/encoding/hash.ts';
-
-const Bytes32 = bcs.fixedArray(32, bcs.u8()).transform({
-  input: (text: string) => [...fromHex(text.replace(/^0x/, ''))],
-  output: (bytes) => hex(Uint8Array.from(bytes)),
-});
-const Address = bcs.fixedArray(32, bcs.u8()).transform({
-  input: (text: string) => [...fromHex(text.slice(2))],
-  output: (bytes) => `0x${hex(Uint8Array.from(bytes))}`,
-});
-const U64 = bcs.u64().transform({ input: (n: bigint) => n, output: (text) => BigInt(text) });
 
 /** Base units of SYM (10^-8). */
 export interface Transfer {
@@ -44,7 +35,7 @@ export interface SettlementLeaf {
   readonly evidence: string;
 }
 
-const TransferBcs = bcs.struct('Transfer', { account: Address, amount: U64 });
+export const TransferBcs = bcs.struct('Transfer', { account: Address, amount: U64 });
 export const BatchBcs = bcs.struct('Batch', {
   number: U64,
   epoch: U64,
@@ -65,8 +56,7 @@ export const SettlementLeafBcs = bcs.struct('SettlementLeaf', {
 });
 export const CommitteeBcs = bcs.struct('Committee', { generation: U64, keys: bcs.vector(Bytes32) });
 
-export const encodeBatch = (batch: Batch): Uint8Array =>
-  BatchBcs.serialize({ ...batch, debits: [...batch.debits], credits: [...batch.credits] }).toBytes();
+export const encodeBatch = (batch: Batch): Uint8Array => BatchBcs.serialize(batch).toBytes();
 export const decodeBatch = (bytes: Uint8Array): Batch => BatchBcs.parse(bytes);
 export const encodeSettlementLeaf = (leaf: SettlementLeaf): Uint8Array => SettlementLeafBcs.serialize(leaf).toBytes();
 export const encodeCommittee = (c: { generation: bigint; keys: readonly string[] }): Uint8Array =>

@@ -3,7 +3,8 @@
  * `scs::staking`.
  */
 import { bcs } from '@mysten/bcs';
-import { concat, fromHex, hex, utf8 } from '../core/encoding/bytes.ts';
+import { Address, Bytes32, U64 } from '../core/encoding/bcs.ts';
+import { concat, fromHex, utf8 } from '../core/encoding/bytes.ts';
 
 /** The contract's numbers for roles and offences. */
 export const stakeRoles = { master: 0, enterprise: 1, producer: 2 } as const;
@@ -48,44 +49,24 @@ export interface Slash {
   readonly share: bigint;
 }
 
-const U64 = bcs.u64().transform({ input: (n: bigint) => n, output: (text) => BigInt(text) });
-const Bytes32 = bcs.fixedArray(32, bcs.u8());
 const SlashBcs = bcs.struct('Slash', {
   number: U64,
   role: bcs.u8(),
-  offender: Bytes32,
+  offender: Address,
   grade: bcs.u8(),
   case: Bytes32,
-  challenger: Bytes32,
+  challenger: Address,
   share: U64,
 });
-const bytes32 = (text: string): number[] => [...fromHex(text.replace(/^0x/, ''))];
 
 export const slashKey = (number: bigint): string => `slash/${number}`;
 export const encodeSlash = (slash: Slash): Uint8Array =>
-  SlashBcs.serialize({
-    number: slash.number,
-    role: stakeRoles[slash.role],
-    offender: bytes32(slash.offender),
-    grade: offences[slash.offence],
-    case: bytes32(slash.case),
-    challenger: bytes32(slash.challenger),
-    share: slash.share,
-  }).toBytes();
+  SlashBcs.serialize({ ...slash, role: stakeRoles[slash.role], grade: offences[slash.offence] }).toBytes();
 
 /** Throws RangeError on an unknown role or grade. */
 export const decodeSlash = (bytes: Uint8Array): Slash => {
-  const { number, role, offender, grade, case: digest, challenger, share } = SlashBcs.parse(bytes);
-  const text = (found: readonly number[]): string => hex(Uint8Array.from(found));
-  return {
-    number,
-    role: nameOf(stakeRoles, role),
-    offender: `0x${text(offender)}`,
-    offence: nameOf(offences, grade),
-    case: text(digest),
-    challenger: `0x${text(challenger)}`,
-    share,
-  };
+  const { role, grade, ...slash } = SlashBcs.parse(bytes);
+  return { ...slash, role: nameOf(stakeRoles, role), offence: nameOf(offences, grade) };
 };
 const nameOf = <N extends string>(table: Readonly<Record<N, number>>, number: number): N => {
   const found = (Object.keys(table) as N[]).find((name) => table[name] === number);

@@ -3,7 +3,7 @@
  * `governance/<number>` with the versions in force after it. This mirrors `scs::governance`.
  */
 import { bcs } from '@mysten/bcs';
-import { fromHex } from '../core/encoding/bytes.ts';
+import { Bytes32, U64 } from '../core/encoding/bcs.ts';
 
 export interface GovernanceLeaf {
   /** Numbers start at 1, which is the leaf of epoch 0. */
@@ -17,10 +17,6 @@ export interface GovernanceLeaf {
   readonly protocolVersion: bigint;
 }
 
-const U64 = bcs.u64().transform({ input: (n: bigint) => n, output: (text) => BigInt(text) });
-const Bytes32 = bcs
-  .fixedArray(32, bcs.u8())
-  .transform({ input: (text: string) => [...fromHex(text)], output: (bytes) => bytes });
 const Leaf = bcs.struct('GovernanceLeaf', {
   number: U64,
   digest: Bytes32,

@@ -4,6 +4,7 @@
  * of log time.
  */
 import * as z from 'zod';
+import { Hex32 } from '../core/schemas.ts';
 import { Economy } from '../economy/parameters.ts';
 
 const sym = z
@@ -175,10 +176,7 @@ export const Policy = z.strictObject({
        * The SHA-256 of the key with which the Vaults fingerprint receipts (K4). Without it,
        * receipts earn no rewards.
        */
-      digestKey: z
-        .string()
-        .regex(/^[0-9a-f]{64}$/)
-        .exactOptional(),
+      digestKey: Hex32.exactOptional(),
     })
     .exactOptional(),
   enclave: z.strictObject({
@@ -255,11 +253,7 @@ export const Policy = z.strictObject({
      * The allowed HOST_DATA values, 32 bytes each in hex, which cover the agent policy and image
      * digests (A2). Hardware needs a listed value. Without a list, a simulated enclave's is zero.
      */
-    hostData: z
-      .array(z.string().regex(/^[0-9a-f]{64}$/))
-      .min(1)
-      .max(32)
-      .optional(),
+    hostData: z.array(Hex32).min(1).max(32).optional(),
   }),
 });
 export type Policy = z.infer<typeof Policy>;

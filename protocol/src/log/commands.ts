@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { CoveredPeriod } from '../core/schemas.ts';
 import { decodeCanonicalAs, encodeCanonical } from '../core/encoding/canonical.ts';
 import { CatalogueChange } from '../catalogue/catalogue-change.ts';
-import { ReleaseStatement, SignedAggregateEvidence, SignedSliceEvidence } from '../task/evidence.ts';
+import { EnclaveReady, ReleaseStatement, SignedAggregateEvidence, SignedSliceEvidence } from '../task/evidence.ts';
 import { Departure, Registration } from '../governance/membership.ts';
 import { ParseBatch } from '../task/parse.ts';
 import { taskClasses, usages } from '../governance/policy.ts';
@@ -21,7 +21,6 @@ import { MAX_RULES, SealedRule } from '../resources/vault-rules.ts';
 import { VaultLabel } from '../resources/vault-choice.ts';
 import { proofFindings, ReplayReport } from '../task/challenge.ts';
 import { ChallengeSpec } from '../resources/challenge.ts';
-import { EnclaveReady } from '../task/evidence.ts';
 import { CounterStatement } from './legacy/counter.ts';
 
 const uid = z.string().regex(/^[0-9a-f-]{1,64}$/);
@@ -34,6 +33,11 @@ const vault = z.string().regex(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/);
 const address = z.string().regex(/^0x[0-9a-f]{64}$/);
 const key = z.string().regex(/^[0-9a-f]{64}$/);
 const signature = z.string().regex(/^[0-9a-f]{128}$/);
+/** The signatures of two or three masters. */
+const majority = z
+  .array(z.strictObject({ master: z.int().min(0).max(2), signature }))
+  .min(2)
+  .max(3);
 
 /** Another party's text that may be shown on a terminal. It must be printable and one line. */
 const sentence = z
@@ -271,18 +275,12 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('budget.replenish'),
     statement: ReplenishStatement,
-    approvals: z
-      .array(z.strictObject({ master: z.int().min(0).max(2), signature }))
-      .min(2)
-      .max(3),
+    approvals: majority,
   }),
   z.strictObject({
     type: z.literal('catalogue.change'),
     statement: CatalogueStatement,
-    approvals: z
-      .array(z.strictObject({ master: z.int().min(0).max(2), signature }))
-      .min(2)
-      .max(3),
+    approvals: majority,
   }),
   /** Accepted once all three masters support version 3 of the protocol. */
   z.strictObject({ type: z.literal('proposal.vote'), statement: Ballot, signature }),
@@ -290,28 +288,19 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('version.activate'),
     statement: VersionActivation,
-    approvals: z
-      .array(z.strictObject({ master: z.int().min(0).max(2), signature }))
-      .min(2)
-      .max(3),
+    approvals: majority,
   }),
   /** Replaces one master's key at the end of the epoch (G5, P5). */
   z.strictObject({
     type: z.literal('master.replace'),
     statement: Seat,
-    approvals: z
-      .array(z.strictObject({ master: z.int().min(0).max(2), signature }))
-      .min(2)
-      .max(3),
+    approvals: majority,
   }),
   /** Withdraws the replacement that was approved last, before its epoch ends (G5). */
   z.strictObject({
     type: z.literal('replacement.withdraw'),
     statement: Seat,
-    approvals: z
-      .array(z.strictObject({ master: z.int().min(0).max(2), signature }))
-      .min(2)
-      .max(3),
+    approvals: majority,
   }),
   /** Handles the deadlines, windows and epochs that the block's time has passed. */
   z.strictObject({ type: z.literal('tick') }),

@@ -4,7 +4,8 @@
  * height. This mirrors `scs::recovery`.
  */
 import { bcs } from '@mysten/bcs';
-import { concat, fromHex, utf8 } from '../core/encoding/bytes.ts';
+import { Bytes32, U64 } from '../core/encoding/bcs.ts';
+import { concat, utf8 } from '../core/encoding/bytes.ts';
 
 export interface RecoveryClaim {
   /** The digest of the genesis. */
@@ -23,10 +24,6 @@ export interface RecoveryClaim {
   readonly keys: readonly string[];
 }
 
-const U64 = bcs.u64().transform({ input: (n: bigint) => n, output: (text) => BigInt(text) });
-const Bytes32 = bcs
-  .fixedArray(32, bcs.u8())
-  .transform({ input: (text: string) => [...fromHex(text)], output: (bytes) => bytes });
 const Claim = bcs.struct('RecoveryClaim', {
   genesis: Bytes32,
   round: U64,
@@ -37,7 +34,6 @@ const Claim = bcs.struct('RecoveryClaim', {
 });
 const TAG = utf8('SCS::recover::v1');
 
-export const encodeRecoveryClaim = (claim: RecoveryClaim): Uint8Array =>
-  Claim.serialize({ ...claim, keys: [...claim.keys] }).toBytes();
+export const encodeRecoveryClaim = (claim: RecoveryClaim): Uint8Array => Claim.serialize(claim).toBytes();
 /** Returns the bytes that each recovery key signs. */
 export const recoveryMessage = (claim: RecoveryClaim): Uint8Array => concat(TAG, encodeRecoveryClaim(claim));

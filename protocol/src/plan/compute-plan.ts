@@ -4,13 +4,13 @@
  * subject a row of integers, and the output says how the rows are used.
  */
 import * as z from 'zod';
+import { Hex32 } from '../core/schemas.ts';
 import { columnsOf, PlanFeature, PlanModel, PlanTraining } from './models/plan.ts';
 import { PlanPredicate } from './predicate.ts';
 import { ProgramLimits } from './programs/limits.ts';
 
 const column = z.string().max(100);
 const name = z.string().max(64);
-const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
 
 /** One integer that a module sees of each record, no finer than the catalogue allows (S2). */
 export const PlanInput = z.discriminatedUnion('kind', [
@@ -27,7 +27,7 @@ export const PlanProgram = z.discriminatedUnion('kind', [
   /** The submitter's WebAssembly module, by `moduleDigest`. */
   z.strictObject({
     kind: z.literal('module'),
-    digest: digestHex,
+    digest: Hex32,
     inputs: z.array(PlanInput).min(1).max(16),
     parameters: z.array(z.int32()).max(1024),
     ...ProgramLimits.shape,
@@ -89,7 +89,7 @@ export const PlanCompute = z.strictObject({
   /** The training whose sums a module computes. */
   training: PlanTraining.exactOptional(),
   /** Present in a round of training, whose output is only the vector, without a count. */
-  round: z.strictObject({ index: z.int().min(0), parameters: digestHex.exactOptional() }).exactOptional(),
+  round: z.strictObject({ index: z.int().min(0), parameters: Hex32.exactOptional() }).exactOptional(),
 });
 export type PlanInput = z.infer<typeof PlanInput>;
 export type PlanProgram = z.infer<typeof PlanProgram>;

@@ -1,17 +1,12 @@
 /** The parts of a Vault's spec that say how deliveries name people, correct records and consent. */
 import * as z from 'zod';
+import { Day } from '../core/schemas.ts';
 import { consentKinds } from './matching.ts';
 
 export const column = (what: string) => z.string().min(1).max(200).describe(what);
 const cells = (what: string) => z.array(z.string().max(200).describe('A value.')).max(50).optional().describe(what);
 const columns = (what: string) => z.array(column('Name of a column.')).min(1).max(4).optional().describe(what);
-const day = (what: string) =>
-  z
-    .string()
-    .regex(/^[0-9]{4}-[0-9]{2}-[0-9]{2}$/)
-    .max(10)
-    .optional()
-    .describe(what);
+const day = (what: string) => Day.optional().describe(what);
 
 export const subjectKinds = ['email', 'phone', 'digest', 'code'] as const;
 export const SubjectNaming = z.object({

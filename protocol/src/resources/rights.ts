@@ -6,24 +6,19 @@ const HttpsUrl = z
   .string()
   .regex(/^https:\/\/[A-Za-z0-9.-]{1,253}(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/=?&+-]{0,512})?$/)
   .max(800);
+const OidcName = z
+  .string()
+  .regex(/^[A-Za-z0-9_.:/-]{1,128}$/)
+  .max(128);
+const SecretName = z.string().min(1).max(253);
 
 const Login = z.object({
   clientId: z.string().min(1).max(256).describe('Client that the page signs in as (authorization code with PKCE).'),
-  clientSecret: z
-    .string()
-    .min(1)
-    .max(253)
-    .optional()
-    .describe(
-      "Secret with the client's secret under `clientSecret`, for issuers that demand one. The Vault then fetches the token, and no browser sees the secret.",
-    ),
+  clientSecret: SecretName.optional().describe(
+    "Secret with the client's secret under `clientSecret`, for issuers that demand one. The Vault then fetches the token, and no browser sees the secret.",
+  ),
   scopes: z
-    .array(
-      z
-        .string()
-        .regex(/^[A-Za-z0-9_.:/-]{1,128}$/)
-        .max(128),
-    )
+    .array(OidcName)
     .max(16)
     .optional()
     .describe('Scopes to ask for beside `openid`, such as `email` or `profile`, so that the token has `subjectClaim`.'),
@@ -48,12 +43,9 @@ const Oidc = z.object({
     .max(16_384)
     .optional()
     .describe("The issuer's public keys as JSON text (a JWK set), instead of `jwksUrl`."),
-  subjectClaim: z
-    .string()
-    .regex(/^[A-Za-z0-9_.:/-]{1,128}$/)
-    .max(128)
-    .default('sub')
-    .describe('Claim that names the subject. The issuer must never let people choose or reuse it.'),
+  subjectClaim: OidcName.default('sub').describe(
+    'Claim that names the subject. The issuer must never let people choose or reuse it.',
+  ),
   subjectPrefix: z
     .string()
     .max(128)
@@ -65,11 +57,9 @@ const Oidc = z.object({
 });
 
 export const RightsSpec = z.object({
-  tlsSecret: z
-    .string()
-    .min(1)
-    .max(253)
-    .describe('Secret of type kubernetes.io/tls with a certificate that browsers trust. Renewals are picked up.'),
+  tlsSecret: SecretName.describe(
+    'Secret of type kubernetes.io/tls with a certificate that browsers trust. Renewals are picked up.',
+  ),
   subjectKeys: z
     .boolean()
     .default(false)

@@ -3,6 +3,7 @@
  */
 import * as z from 'zod';
 import { DerivationRule } from '../catalogue/catalogue.ts';
+import { Hex32 } from '../core/schemas.ts';
 import { scannedColumns, tableNamed, tablesIn, type KnownTables, type Scanning } from './plan-tables.ts';
 import { SqlPlan } from './plan.ts';
 import { LinkPath } from './tables.ts';
@@ -26,10 +27,7 @@ export const ColumnSource = z.strictObject({
   /** The Vault joins the column in from a table without people (ADR 0133). */
   linked: LinkPath.exactOptional(),
   /** The key of a hashed attribute in the epoch of admission. */
-  hashKey: z
-    .string()
-    .regex(/^[0-9a-f]{64}$/)
-    .exactOptional(),
+  hashKey: Hex32.exactOptional(),
 });
 export type ColumnSource = z.infer<typeof ColumnSource>;
 

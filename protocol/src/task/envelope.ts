@@ -3,16 +3,11 @@
  * leaves and contract calls carry its SHA3-256 digest.
  */
 import { bcs } from '@mysten/bcs';
+import { Address, Bytes32, U64 } from '../core/encoding/bcs.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import type { Usage, TaskClass } from '../governance/policy.ts';
 
-const Bytes32 = bcs.fixedArray(32, bcs.u8()).transform({
-  input: (text: string) => [...fromHex(text.replace(/^0x/, ''))],
-  output: (bytes) => hex(Uint8Array.from(bytes)),
-});
-const Address = Bytes32.transform({ input: (a: string) => a.slice(2), output: (h) => `0x${h}` });
-const U64 = bcs.u64().transform({ input: (n: bigint) => n, output: (text) => BigInt(text) });
 const Bytes = bcs
   .vector(bcs.u8())
   .transform({ input: (h: string) => [...fromHex(h)], output: (b) => hex(Uint8Array.from(b)) });
@@ -88,12 +83,7 @@ const EnvelopeBcs = bcs.struct('TaskEnvelope', {
   aggregators: bcs.vector(Address),
 });
 
-export const encodeEnvelope = (envelope: TaskEnvelope): Uint8Array =>
-  EnvelopeBcs.serialize({
-    ...envelope,
-    vaults: [...envelope.vaults],
-    aggregators: [...envelope.aggregators],
-  }).toBytes();
+export const encodeEnvelope = (envelope: TaskEnvelope): Uint8Array => EnvelopeBcs.serialize(envelope).toBytes();
 export const decodeEnvelope = (bytes: Uint8Array): TaskEnvelope => EnvelopeBcs.parse(bytes) as TaskEnvelope;
 export const envelopeDigest = (envelope: TaskEnvelope): Digest<'envelope'> =>
   digest('envelope', encodeEnvelope(envelope));

@@ -3,10 +3,11 @@
  * subjects or counts, and no unsalted digest of a small set.
  */
 import * as z from 'zod';
-import { Attestation } from '../attestation/attestation.ts';
+import { Attestation, enclaveRoles } from '../attestation/attestation.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { taggedHash, digest, type Digest } from '../core/encoding/hash.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
+import { Hex32 } from '../core/schemas.ts';
 import { ModelState } from '../plan/models/state.ts';
 import { MAX_OUTPUT_VALUES } from '../plan/output-layout.ts';
 import { PlanVector } from '../plan/compute-plan.ts';
@@ -17,30 +18,28 @@ import { commitTo, type BlindedVector } from './masked-sums/curve.ts';
 import { SumOpening } from './masked-sums/opening.ts';
 import { drawScalar } from './masked-sums/scalars.ts';
 import { SumProof } from './masked-sums/statements.ts';
-import { enclaveRoles } from '../attestation/attestation.ts';
 
-const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
 const signature = z.string().regex(/^[0-9a-f]{128}$/);
 const vaultName = z.string().min(3).max(128);
 
 /** The slice's sidecar signs this with the key that `attestation` binds. */
 export const SliceEvidence = z.strictObject({
-  envelope: digestHex,
+  envelope: Hex32,
   vault: vaultName,
   round: z.int().min(0),
   attestation: Attestation,
-  signKey: digestHex,
-  sealKey: digestHex,
+  signKey: Hex32,
+  sealKey: Hex32,
   /** Digest of the executor program and of the plan it ran. */
-  program: digestHex,
-  snapshotCommitment: digestHex,
-  consentCommitment: digestHex,
-  outputCommitment: digestHex,
+  program: Hex32,
+  snapshotCommitment: Hex32,
+  consentCommitment: Hex32,
+  outputCommitment: Hex32,
   /**
    * Commits to the selected subjects if the plan keeps an audience (T1). Only the Vault can open
    * it.
    */
-  audienceCommitment: digestHex.exactOptional(),
+  audienceCommitment: Hex32.exactOptional(),
 });
 export type SliceEvidence = z.infer<typeof SliceEvidence>;
 export const SignedSliceEvidence = z.strictObject({ evidence: SliceEvidence, signature });
@@ -51,37 +50,37 @@ export type SignedSliceEvidence = z.infer<typeof SignedSliceEvidence>;
  * `slice.release`.
  */
 export const ReleaseStatement = z.strictObject({
-  envelope: digestHex,
+  envelope: Hex32,
   task: z.string().max(64),
   vault: vaultName,
-  evidence: digestHex,
-  outputCommitment: digestHex,
+  evidence: Hex32,
+  outputCommitment: Hex32,
   committedMicroRho: z.bigint().min(0n),
   /** Last acknowledged journal sequence and its hiding head (B8). */
-  journal: z.strictObject({ sequence: z.bigint().min(0n), head: digestHex }),
+  journal: z.strictObject({ sequence: z.bigint().min(0n), head: Hex32 }),
 });
 export type ReleaseStatement = z.infer<typeof ReleaseStatement>;
 
 /** Signed by the aggregator's sidecar. */
 export const AggregateEvidence = z.strictObject({
-  envelope: digestHex,
+  envelope: Hex32,
   attestation: Attestation,
-  signKey: digestHex,
-  sealKey: digestHex,
+  signKey: Hex32,
+  sealKey: Hex32,
   enterprise: z.string().regex(/^0x[0-9a-f]{64}$/),
   /** Output commitments of the survivors, in the envelope's order. */
   inputs: z
-    .array(z.strictObject({ vault: vaultName, outputCommitment: digestHex }))
+    .array(z.strictObject({ vault: vaultName, outputCommitment: Hex32 }))
     .min(1)
     .max(1000),
   /** SHA3 digest (`blobDigest`) of the sealed result. */
-  sealedResult: digestHex,
+  sealedResult: Hex32,
   /** The model for the next round of training, if one follows (I2). */
   next: SealedModel.exactOptional(),
   /** The proof of a masked sum (M3). */
   sum: SumProof.exactOptional(),
   /** A join has no such proof, and commits to its result so that it can be replayed (J4). */
-  joined: digestHex.exactOptional(),
+  joined: Hex32.exactOptional(),
 });
 export type AggregateEvidence = z.infer<typeof AggregateEvidence>;
 export const SignedAggregateEvidence = z.strictObject({ evidence: AggregateEvidence, signature });
@@ -93,13 +92,13 @@ export type SignedAggregateEvidence = z.infer<typeof SignedAggregateEvidence>;
  */
 export const SliceOutput = z.strictObject({
   cells: z.array(z.bigint()).min(1).max(MAX_OUTPUT_VALUES),
-  nonce: digestHex,
+  nonce: Hex32,
   /**
    * Set for a masked task, whose commitment is an additive curve point rather than a digest (M3).
    */
   additive: z.literal(true).exactOptional(),
   /** In a join, the digest of the rows before their pseudonyms. The cells then hold no sums. */
-  rows: digestHex.exactOptional(),
+  rows: Hex32.exactOptional(),
 });
 export type SliceOutput = z.infer<typeof SliceOutput>;
 export const openingOf = ({ cells, nonce }: SliceOutput): BlindedVector => ({
@@ -115,7 +114,7 @@ export const outputCommitment = (output: SliceOutput): string =>
  * quantiles.
  */
 export const TaskResult = z.strictObject({
-  envelope: digestHex,
+  envelope: Hex32,
   cells: z
     .array(
       z.strictObject({
@@ -129,7 +128,7 @@ export const TaskResult = z.strictObject({
   /** For a masked task, proves the numbers shown (M3). It is null if none is shown. */
   opening: SumOpening.nullable().exactOptional(),
   /** For a join, opens `AggregateEvidence.joined`. */
-  nonce: digestHex.exactOptional(),
+  nonce: Hex32.exactOptional(),
   vaults: z.int().min(1),
   /** Set if the plan shares noise (B9). All noise is Gaussian then. */
   noiseShares: NoiseShares.exactOptional(),

@@ -6,16 +6,16 @@ import * as z from 'zod';
 import { fromHex } from '../core/encoding/bytes.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, sha256Hex } from '../core/encoding/hash.ts';
+import { Hex32 } from '../core/schemas.ts';
 import { dayOf, ParseEvidence, REWARDED_DAYS, type QualityClaim } from './parse.ts';
 import { ReceiptReading, type ReadReceipt } from './receipt-reading.ts';
 
-const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 /** The request, which is sealed to the enclave ahead of the picture. */
 export const ParseOrder = z.strictObject({
-  nonce: hex32,
+  nonce: Hex32,
   day: z.int().min(0),
   /** X25519 key to which the answer is sealed. */
-  replyKey: hex32,
+  replyKey: Hex32,
   /** The key, in hex, that the group's Vaults share to fingerprint receipts. */
   digestKey: z.hex().exactOptional(),
 });

@@ -5,13 +5,13 @@
 import * as z from 'zod';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest } from '../core/encoding/hash.ts';
+import { Hex32 } from '../core/schemas.ts';
 import { MAX_ROUNDS } from '../plan/models/spec.ts';
 import type { ModelState } from '../plan/models/state.ts';
 import type { TaskSpec } from '../resources/task.ts';
 import { TrainingRound, stopRules } from '../resources/train.ts';
 import { WIDEST_SUM } from '../core/size-class.ts';
 
-const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
 const vaultName = z.string().min(3).max(128);
 const base64 = z.string().regex(/^[A-Za-z0-9+/]+={0,2}$/);
 
@@ -30,14 +30,14 @@ export const Training = z.strictObject({
         uid: TrainingRound.shape.of,
         name: z.string().max(63),
         charge: z.bigint().exactOptional(),
-        sealedResult: digestHex.exactOptional(),
+        sealedResult: Hex32.exactOptional(),
       }),
     )
     .max(MAX_ROUNDS),
   /** The number of rounds whose batch is not yet on the chain. */
   unsettled: z.int().min(0),
   /** Digest of the sealed model that the next round starts from. */
-  from: digestHex.exactOptional(),
+  from: Hex32.exactOptional(),
   stoppedBy: z.enum(stopRules).exactOptional(),
 });
 export type Training = z.infer<typeof Training>;

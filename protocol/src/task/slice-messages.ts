@@ -20,6 +20,7 @@ import * as z from 'zod';
 import { concat, fromHex, hex, utf8 } from '../core/encoding/bytes.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, sha3, taggedHash, type Digest } from '../core/encoding/hash.ts';
+import { Hex32 } from '../core/schemas.ts';
 import { commit, EnclaveReady, SignedSliceEvidence, SliceOutput, TaskResult } from './evidence.ts';
 import { MAX_KEPT_VALUES } from '../plan/compute-plan.ts';
 import { MAX_OUTPUT_VALUES } from '../plan/output-layout.ts';
@@ -29,7 +30,6 @@ import { SnapshotRange } from './snapshot.ts';
 import { SUBJECT_ID_LIMIT } from './subject-set.ts';
 import { encodePadded, stripPadding, WIDEST_SUM } from '../core/size-class.ts';
 
-const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
 const vaultName = z.string().min(3).max(128);
 
 /** The maximum number of plaintext bytes in one chunk. */
@@ -41,12 +41,12 @@ const MAX_HEADER_BYTES = 16 * 1024 * 1024;
 export const MAX_SUBJECTS_READ = 4096;
 
 /** In a round of training, this Vault's secret key for the model between rounds (I2). */
-const modelKey = digestHex.exactOptional();
+const modelKey = Hex32.exactOptional();
 const fileBytes = z.int().min(0).max(MAX_FILE_BYTES);
 
 /** An enclave needs this to count. The file that follows is the `SubjectSet` of the eligible. */
 const countable = {
-  envelope: digestHex,
+  envelope: Hex32,
   vault: vaultName,
   plan: Plan,
   /**
@@ -54,8 +54,8 @@ const countable = {
    * `ranges` is left out if the enclave has said that it holds them.
    */
   snapshot: z.strictObject({
-    commitment: digestHex,
-    nonce: digestHex,
+    commitment: Hex32,
+    nonce: Hex32,
     ranges: z.array(SnapshotRange).min(1).readonly().exactOptional(),
   }),
   /**
@@ -63,8 +63,8 @@ const countable = {
    * receipt in hex (C3).
    */
   consent: z.strictObject({
-    commitment: digestHex,
-    nonce: digestHex,
+    commitment: Hex32,
+    nonce: Hex32,
     receipt: z
       .string()
       .regex(/^([0-9a-f]{2})*$/)
@@ -79,9 +79,9 @@ export const SliceInput = z.discriminatedUnion('kind', [
     kind: z.literal('snapshot'),
     ...countable,
     /** A secret that the Vault derives from the envelope, the snapshot and the eligible (B6). */
-    noiseSeed: digestHex,
+    noiseSeed: Hex32,
     /** X25519 key of the Vault process that `Release` seals to. */
-    vaultSealKey: digestHex,
+    vaultSealKey: Hex32,
     /** The measurements to which the Vault's manifest narrows the policy's, for a joiner (C5). */
     joinerMeasurements: z.array(z.hex().length(96)).min(1).max(32).exactOptional(),
     /** The slice sends a joiner nothing to work with before the Vault has bound the join (J6). */
@@ -92,11 +92,11 @@ export const SliceInput = z.discriminatedUnion('kind', [
   /** A helper only counts, so it gets no seed. */
   z.strictObject({ kind: z.literal('helper'), ...countable }),
   /** The file that follows is Parquet, with the snapshot's records of some subjects (C2). */
-  z.strictObject({ kind: z.literal('records'), envelope: digestHex, vault: vaultName, fileBytes }),
+  z.strictObject({ kind: z.literal('records'), envelope: Hex32, vault: vaultName, fileBytes }),
   /** The Vault has already stored an output (B3). It is sent again and never recomputed (B6). */
   z.strictObject({
     kind: z.literal('stored'),
-    envelope: digestHex,
+    envelope: Hex32,
     vault: vaultName,
     output: SliceOutput,
     evidence: SignedSliceEvidence,
@@ -113,9 +113,9 @@ export type HelperEnclave = z.infer<typeof HelperEnclave>;
 
 /** The exact, not yet noised result of one range. Its binary fields are in Base64. */
 export const RangeSumStatement = z.strictObject({
-  envelope: digestHex,
+  envelope: Hex32,
   vault: vaultName,
-  snapshotCommitment: digestHex,
+  snapshotCommitment: Hex32,
   range: z.int().min(0),
   /** The `SubjectSet` of those who were counted, with IDs relative to the start of the range. */
   subjects: z.string(),
@@ -123,7 +123,7 @@ export const RangeSumStatement = z.strictObject({
   audience: z.string(),
   features: z.string(),
   /** The digest of the executor. */
-  program: digestHex,
+  program: Hex32,
 });
 export type RangeSumStatement = z.infer<typeof RangeSumStatement>;
 export const SignedRangeSum = z.strictObject({
@@ -151,7 +151,7 @@ export const KeptAudience = z.strictObject({
     .max(4 * Math.ceil((4 * MAX_KEPT_VALUES) / 3))
     .exactOptional(),
   /** Opens `SliceEvidence.audienceCommitment`. */
-  nonce: digestHex,
+  nonce: Hex32,
 });
 export type KeptAudience = z.infer<typeof KeptAudience>;
 /** The message that a slice seals to its Vault: the output, and data that stays in the Vault. */

@@ -7,22 +7,21 @@ import * as z from 'zod';
 import { fromHex } from '../core/encoding/bytes.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { sha3 } from '../core/encoding/hash.ts';
+import { Hex32 } from '../core/schemas.ts';
 import { commit } from './evidence.ts';
 import { SUBJECT_ID_LIMIT } from './subject-set.ts';
-
-const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
 
 export const SEGMENT_TAG_BYTES = 16;
 
 export const Segment = z.strictObject({
   /** The size of the plaintext. */
   bytes: z.int().min(1),
-  key: digestHex,
+  key: Hex32,
   /**
    * SHA-256 of the plaintext. A snapshot of release 3 or earlier is a single file without it, whose
    * commitment is `wholeFileCommitment`.
    */
-  digest: digestHex.exactOptional(),
+  digest: Hex32.exactOptional(),
   /** The file has the one column `subject`. These subjects' rows in earlier segments are void. */
   removes: z.literal(true).exactOptional(),
 });
@@ -56,7 +55,7 @@ export const snapshotCommitment = (nonce: string, ranges: readonly SnapshotRange
 /** `digest` is the SHA3-256 of the file. */
 export const wholeFileCommitment = (nonce: string, digest: Uint8Array): string => commit('snapshot', nonce, digest);
 
-const Receipt = z.looseObject({ list: digestHex.optional() });
+const Receipt = z.looseObject({ list: Hex32.optional() });
 /**
  * Returns the digest of the eligible subjects that a consent receipt in hex names (C3). Receipts of
  * release 3 and earlier name none.

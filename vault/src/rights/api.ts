@@ -2,6 +2,7 @@
  * The schemas of the HTTPS API for subjects (rule C4) and auditors (B4). The OpenAPI document is
  * generated from them, and the server validates both requests and responses against them.
  */
+import { Hex32 } from '@scs/protocol/core';
 import * as z from 'zod';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
@@ -20,10 +21,7 @@ const Amount = z
   .string()
   .regex(/^\d{1,30}$/)
   .meta({ description: 'Privacy loss in micro-rho (zCDP), a whole number as text.' });
-const PublicKey = z
-  .string()
-  .regex(/^[0-9a-f]{64}$/)
-  .meta({ description: 'Ed25519 public key, hex.' });
+const PublicKey = Hex32.meta({ description: 'Ed25519 public key, hex.' });
 const Empty = z.strictObject({});
 
 /** RFC 9457. `code` is stable; `detail` says what to change. */
@@ -67,10 +65,7 @@ const DomainHoldings = z.strictObject({
   columns: z.array(z.string()),
   records: z.array(z.record(z.string(), z.string().nullable())),
 });
-const DocumentId = z
-  .string()
-  .regex(/^[0-9a-f]{64}$/)
-  .meta({ description: 'Names a document; hex.' });
+const DocumentId = Hex32.meta({ description: 'Names a document; hex.' });
 const Documents = z.array(
   z.strictObject({
     document: DocumentId,
@@ -201,13 +196,12 @@ const BaseUnits = z
   .regex(/^\d{1,20}$/)
   .meta({ description: 'Base units of SYM (10^-8), a whole number as text.' });
 const Address = z.string().regex(/^0x[0-9a-f]{64}$/);
-const Hash = z.string().regex(/^[0-9a-f]{64}$/);
 export const Earnings = z
   .strictObject({
     proofs: z
       .strictObject({
         account: Address,
-        claims: z.array(z.strictObject({ number: BaseUnits, index: z.int(), amount: BaseUnits, path: z.array(Hash) })),
+        claims: z.array(z.strictObject({ number: BaseUnits, index: z.int(), amount: BaseUnits, path: z.array(Hex32) })),
       })
       .meta({ description: 'As a file, what kubectl symphony claim --dividends takes (K6).' }),
     receipts: z.array(

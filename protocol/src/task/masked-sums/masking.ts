@@ -8,9 +8,10 @@
 import * as z from 'zod';
 import { fromHex, hex, utf8 } from '../../core/encoding/bytes.ts';
 import { digest, taggedHash } from '../../core/encoding/hash.ts';
+import { Hex32 } from '../../core/schemas.ts';
 import { keyedBytes } from '../../privacy/keyed-random.ts';
 import { commitTo, negateBlinded, addBlinded, zeros, type BlindedVector } from './curve.ts';
-import { drawScalar, Hex32, packIntegers, scalarBytes, scalarHex, unpackIntegers } from './scalars.ts';
+import { drawScalar, packIntegers, scalarBytes, scalarHex, unpackIntegers } from './scalars.ts';
 import { dealShares } from './shares.ts';
 
 /**

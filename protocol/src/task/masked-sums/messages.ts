@@ -6,11 +6,11 @@
 import * as z from 'zod';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';
+import { Hex32 } from '../../core/schemas.ts';
 import { joinSetOf } from '../join.ts';
 import { SlicePayload } from '../slice-messages.ts';
 import type { TaskRecord } from '../task-record.ts';
 import { Masked, MAX_MEMBERS } from './masking.ts';
-import { Hex32 } from './scalars.ts';
 import { Signature, type SignedMasks } from './statements.ts';
 
 export const MaskedOutputMessage = z.strictObject({

@@ -9,9 +9,10 @@
 import * as z from 'zod';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { taggedHash } from '../../core/encoding/hash.ts';
+import { Hex32 } from '../../core/schemas.ts';
 import { MAX_OUTPUT_VALUES } from '../../plan/output-layout.ts';
 import { addPoints, commitTo, multiplyPoint, type BlindedVector } from './curve.ts';
-import { drawScalar, drawScalars, Hex32, ORDER, scalarHex, scalarOf } from './scalars.ts';
+import { drawScalar, drawScalars, ORDER, scalarHex, scalarOf } from './scalars.ts';
 
 /** The proof's first message, and its answers for the blinding and for each hidden number. */
 export const SumOpening = z.strictObject({

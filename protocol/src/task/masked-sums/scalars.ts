@@ -1,12 +1,9 @@
 /** Arithmetic modulo the order of ristretto255, and little-endian encoding of integers. */
-import * as z from 'zod';
 import { fromHex, hex } from '../../core/encoding/bytes.ts';
 import { keyedBytes } from '../../privacy/keyed-random.ts';
 
 /** RFC 9496, section 4. */
 export const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
-/** A point, a scalar or a digest. */
-export const Hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 
 export const reduceScalar = (n: bigint): bigint => ((n % ORDER) + ORDER) % ORDER;
 

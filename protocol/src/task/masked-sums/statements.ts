@@ -1,7 +1,7 @@
 /** The public parts of a masked sum (rule M3): the set, the aggregator's reports, and the proof. */
 import * as z from 'zod';
+import { Hex32 } from '../../core/schemas.ts';
 import { MAX_MEMBERS } from './masking.ts';
-import { Hex32 } from './scalars.ts';
 
 const vault = z.string().min(3).max(128);
 const setNumber = z.int().min(1);

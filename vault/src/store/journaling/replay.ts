@@ -4,9 +4,9 @@
  * imported again. A replayed reservation finds its snapshot if the database has it, and otherwise
  * gets one when it is needed.
  */
+import { decodeCanonical, fromHex, Hex32 } from '@scs/protocol/core';
 import * as z from 'zod';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { decodeCanonical, fromHex } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
 import { Incident } from '@scs/protocol/rules';
@@ -82,7 +82,7 @@ const Entry = z.discriminatedUnion('kind', [
     kind: z.literal('subject-key'),
     accounts,
     account: amount,
-    publicKey: z.string().regex(/^[0-9a-f]{64}$/),
+    publicKey: Hex32,
     added: z.boolean(),
     time: amount,
   }),
@@ -157,10 +157,7 @@ const Entry = z.discriminatedUnion('kind', [
     kind: z.literal('dividends'),
     epoch: amount,
     from: amount.exactOptional(),
-    root: z
-      .string()
-      .regex(/^[0-9a-f]{64}$/)
-      .exactOptional(),
+    root: Hex32.exactOptional(),
     bits: amount.exactOptional(),
     leaves: z.string(),
   }),
