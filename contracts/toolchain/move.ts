@@ -43,24 +43,20 @@ const timeoutMs = 120_000;
 
 /** Sends the output to a file, because the library dies when a pipe is full. */
 const runCompiler = async (request: CompilerRequest): Promise<{ ok: boolean; output: string }> => {
-  const log = await open(path.join(request.installDir, 'output.txt'), 'w+');
-  try {
-    const child = spawn(
-      process.execPath,
-      ['--disable-warning=ExperimentalWarning', processFile, JSON.stringify(request)],
-      {
-        stdio: ['ignore', log.fd, log.fd],
-        timeout: timeoutMs,
-      },
-    );
-    const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
-    const output = Buffer.alloc(Math.min((await log.stat()).size, outputLimitBytes));
-    await log.read(output, 0, output.length, 0);
-    const died = code === 0 || code === 1 ? '' : `\nThe compiler process ended with ${signal ?? code}.`;
-    return { ok: code === 0, output: stripVTControlCharacters(output.toString('utf8')).trim() + died };
-  } finally {
-    await log.close();
-  }
+  await using log = await open(path.join(request.installDir, 'output.txt'), 'w+');
+  const child = spawn(
+    process.execPath,
+    ['--disable-warning=ExperimentalWarning', processFile, JSON.stringify(request)],
+    {
+      stdio: ['ignore', log.fd, log.fd],
+      timeout: timeoutMs,
+    },
+  );
+  const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
+  const output = Buffer.alloc(Math.min((await log.stat()).size, outputLimitBytes));
+  await log.read(output, 0, output.length, 0);
+  const died = code === 0 || code === 1 ? '' : `\nThe compiler process ended with ${signal ?? code}.`;
+  return { ok: code === 0, output: stripVTControlCharacters(output.toString('utf8')).trim() + died };
 };
 
 const readModules = async (folder: string): Promise<Map<string, Uint8Array>> => {

@@ -2,21 +2,12 @@
  * Replaces a small file atomically and durably, so a crash leaves either the old or the new
  * content.
  */
-import { open, rename } from 'node:fs/promises';
+import { open, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-const flushed = async (path: string, bytes?: string | Uint8Array): Promise<void> => {
-  const file = await open(path, bytes === undefined ? 'r' : 'w', 0o600);
-  try {
-    if (bytes !== undefined) await file.writeFile(bytes);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-};
-
 export const writeDurably = async (path: string, bytes: string | Uint8Array): Promise<void> => {
-  await flushed(`${path}.partial`, bytes);
+  await writeFile(`${path}.partial`, bytes, { mode: 0o600, flush: true });
   await rename(`${path}.partial`, path);
-  await flushed(dirname(path));
+  await using folder = await open(dirname(path));
+  await folder.sync();
 };

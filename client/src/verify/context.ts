@@ -1,5 +1,5 @@
 /** The context that all checks of `verify` share: the input, and values decoded from it once. */
-import { encodeCanonical, equalBytes, fromHex, leafFault, type Committee } from '@scs/protocol/core';
+import { fromHex, leafFault, type Committee } from '@scs/protocol/core';
 import { decodeBatch, type Batch } from '@scs/protocol/economy';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { committeeOf, State } from '@scs/protocol/log';
@@ -82,8 +82,6 @@ export const verifyContextOf = (input: VerifyInput): VerifyContext => {
   };
 };
 
-export const isCanonicallyEqual = (a: unknown, b: unknown): boolean =>
-  equalBytes(encodeCanonical(a), encodeCanonical(b));
 export const mismatchProblem = (what: string, equal: boolean): string | undefined =>
   equal ? undefined : `${what} differs`;
 export const firstProblem = (...problems: readonly (string | undefined)[]): string | undefined =>

@@ -2,7 +2,7 @@
  * Checks of the execution: release statements, slices, aggregator and sealed result (rules B3,
  * A1-A5, M2, M4, M5, S5).
  */
-import { verifyStatement, versionHas } from '@scs/protocol/core';
+import { isCanonicallyEqual, verifyStatement, versionHas } from '@scs/protocol/core';
 import { sideOf, type Policy } from '@scs/protocol/governance';
 import { noiseSharesOf, reportLayoutOf, vectorOf, type Plan } from '@scs/protocol/plan';
 import { outputSize, suppressCells } from '@scs/protocol/sql';
@@ -17,7 +17,7 @@ import {
 } from '@scs/protocol/rules';
 import { economyOf } from '@scs/protocol/economy';
 import { check, skipCheck, type ProofCheck } from './check.ts';
-import { mismatchProblem, firstProblem, partOf, isCanonicallyEqual, type VerifyContext } from './context.ts';
+import { mismatchProblem, firstProblem, partOf, type VerifyContext } from './context.ts';
 
 /**
  * The bundle doesn't say who was a member at the time, or what each had staked. If either can

@@ -9,9 +9,10 @@ import {
   fromHex,
   hex,
   instantMs,
+  INTRODUCED_IN,
+  isCanonicallyEqual,
   leafFault,
   parseSym,
-  INTRODUCED_IN,
   verifySignature,
   versionHas,
   type CertifiedLeaf,
@@ -37,7 +38,7 @@ import {
   type TaskRecord,
 } from '@scs/protocol/task';
 import { check, type ProofCheck } from './check.ts';
-import { mismatchProblem, firstProblem, partOf, isCanonicallyEqual, type VerifyContext } from './context.ts';
+import { mismatchProblem, firstProblem, partOf, type VerifyContext } from './context.ts';
 
 export const manifestCheck = ({ task, genesis, digest }: VerifyContext): ProofCheck =>
   check('manifest', 'signature', 'the submitter signed this spec, under this name, for this group and chain', () => {

@@ -1,19 +1,12 @@
 /**
  * Checks of a training: each round, the links between rounds, and each model update (rules I1, I2).
  */
-import { parseSym } from '@scs/protocol/core';
+import { isCanonicallyEqual, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { sealedModelDigest, signedName, termsOf, type TaskResult } from '@scs/protocol/task';
 import { trainingOf, trainingStep } from '@scs/protocol/plan';
 import { check, skipCheck, type ProofCheck } from './check.ts';
-import {
-  mismatchProblem,
-  firstProblem,
-  isCanonicallyEqual,
-  verifyContextOf,
-  type VerifyContext,
-  type VerifyInput,
-} from './context.ts';
+import { mismatchProblem, firstProblem, verifyContextOf, type VerifyContext, type VerifyInput } from './context.ts';
 import { verifyTask } from './verify-task.ts';
 
 const linkProblem = (

@@ -23,13 +23,7 @@ const inNamespace = (group: string, version: string, plural: string, kind: strin
   kind,
   namespaced: true,
 });
-const inCluster = (group: string, version: string, plural: string, kind: string): ResourceKind => ({
-  group,
-  version,
-  plural,
-  kind,
-  namespaced: false,
-});
+const inCluster: typeof inNamespace = (...names) => ({ ...inNamespace(...names), namespaced: false });
 
 export const Pod = inNamespace('', 'v1', 'pods', 'Pod');
 export const ConfigMap = inNamespace('', 'v1', 'configmaps', 'ConfigMap');

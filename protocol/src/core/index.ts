@@ -3,7 +3,7 @@ export { formatEpsilon, formatSym, parseEpsilon, parseSym, percentText, rhoOfEps
 export * from './certificate.ts';
 export * from './dates.ts';
 export * from './encoding/bytes.ts';
-export { decodeCanonical, decodeCanonicalAs, encodeCanonical } from './encoding/canonical.ts';
+export { decodeCanonical, decodeCanonicalAs, encodeCanonical, isCanonicallyEqual } from './encoding/canonical.ts';
 export { digest, isDigest, sha256Hex, sha3, taggedHash, type Digest } from './encoding/hash.ts';
 export * from './encoding/malformed.ts';
 export { addressOf, publicKeyOf, sign, signerOf, verifySignature } from './keys.ts';

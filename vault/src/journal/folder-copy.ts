@@ -23,13 +23,9 @@ interface FolderTail {
   readonly bytes: number;
 }
 const flush = async (path: string, bytes?: Uint8Array): Promise<void> => {
-  const file = await open(path, bytes ? 'a' : 'r', 0o600);
-  try {
-    if (bytes) await file.appendFile(bytes);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, bytes ? 'a' : 'r', 0o600);
+  if (bytes) await file.appendFile(bytes);
+  await file.sync();
 };
 
 export class FolderCopy implements JournalCopy {

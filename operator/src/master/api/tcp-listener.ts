@@ -3,7 +3,7 @@
  * costs about 80 KB even when idle, and gRPC has no limit of its own.
  */
 import { createServer, type Socket } from 'node:net';
-import { parseHostPort } from '@scs/runtime';
+import { listen, parseHostPort } from '@scs/runtime';
 
 export interface TcpListener {
   readonly port: number;
@@ -14,7 +14,7 @@ export interface TcpListener {
 }
 
 /** Listens on `host:port`, where port 0 picks a free one. Rejects if the port is in use. */
-export const listenWithLimit = (
+export const listenWithLimit = async (
   address: string,
   maxConnectionsPerIp: number,
   onConnection: (socket: Socket) => void,
@@ -31,19 +31,14 @@ export const listenWithLimit = (
     });
     onConnection(socket);
   });
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(parseHostPort(address), () => {
-      // Running out of file descriptors emits an error, which would end the process if unhandled.
-      server.off('error', reject).on('error', (error) => process.emitWarning(error));
-      const bound = server.address();
-      resolve({
-        port: typeof bound === 'object' && bound ? bound.port : 0,
-        close: () => void server.close(),
-        end: () => {
-          for (const sockets of open.values()) for (const socket of sockets) socket.destroy();
-        },
-      });
-    });
-  });
+  const port = await listen(server, parseHostPort(address));
+  // Running out of file descriptors emits an error, which would end the process if unhandled.
+  server.on('error', (error) => process.emitWarning(error));
+  return {
+    port,
+    close: () => void server.close(),
+    end: () => {
+      for (const sockets of open.values()) for (const socket of sockets) socket.destroy();
+    },
+  };
 };

@@ -122,7 +122,7 @@ export const packArchiveBatch = (plain: Uint8Array): Promise<Uint8Array> => prom
 export const unpackArchiveBatch = async (id: ArchiveBatchId, content: Uint8Array): Promise<ArchiveBatch> => {
   const plain = await promisify(gunzip)(content, { maxOutputLength: MAX_ARCHIVE_BATCH_BYTES }).catch(
     (cause: unknown) => {
-      throw new ArchiveError('ArchiveDamaged', `${batchFileName(id)} does not unpack`, { cause });
+      throw new ArchiveError('ArchiveDamaged', `${batchFileName(id)} does not unpack`, cause);
     },
   );
   return decodeArchiveBatch(id, plain);

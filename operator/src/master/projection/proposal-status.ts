@@ -1,4 +1,5 @@
 /** Decides the next step for a Proposal object: submit a vote or write a status (rules G5, N6). */
+import { isCanonicallyEqual } from '@scs/protocol/core';
 import type { Command } from '@scs/protocol/log';
 import {
   apply,
@@ -6,7 +7,6 @@ import {
   isPending,
   nameTaken,
   proposalNames,
-  sameProposal,
   simulateProposal,
   type RuleContext,
 } from '@scs/protocol/rules';
@@ -72,7 +72,7 @@ const statusOfRecord = (record: ProposalRecord, at: ProposalInputs): ProposalSta
 const currentStatus = (proposal: Proposal, at: ProposalInputs): ProposalStatusFields => {
   const record = at.state.get('proposal', proposal.name);
   if (record)
-    return sameProposal(record.proposal, proposal) ? statusOfRecord(record, at) : refused(nameTaken(proposal));
+    return isCanonicallyEqual(record.proposal, proposal) ? statusOfRecord(record, at) : refused(nameTaken(proposal));
   const outcome = simulateProposal(at.state, proposal, at);
   return typeof outcome === 'string'
     ? refused(outcome)

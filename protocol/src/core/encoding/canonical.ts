@@ -3,7 +3,7 @@
  * is written "#123", and a string that starts with "#" gets a second one. State, commands and
  * blocks use it. Data that Move also reads uses BCS instead (E3).
  */
-import { fromUtf8, utf8 } from './bytes.ts';
+import { equalBytes, fromUtf8, utf8 } from './bytes.ts';
 
 export type Canonical =
   | null
@@ -131,3 +131,6 @@ export const decodeTrusted = (bytes: Uint8Array): unknown => revive(parseJson(fr
 
 /** Inverts `encodeCanonical`. Throws RangeError or SyntaxError on non-canonical input. */
 export const decodeCanonical = (bytes: Uint8Array): unknown => decodeCanonicalAs((value) => value, bytes);
+
+export const isCanonicallyEqual = (a: unknown, b: unknown): boolean =>
+  equalBytes(encodeCanonical(a), encodeCanonical(b));

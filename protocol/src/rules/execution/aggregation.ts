@@ -5,10 +5,17 @@
  */
 import type { EnclaveIdentity } from '../../attestation/attestation.ts';
 import { attestationFault } from '../../attestation/verify-attestation.ts';
-import { periodOf } from '../../task/task-stages.ts';
+import { encodeCanonical, isCanonicallyEqual } from '../../core/encoding/canonical.ts';
+import {
+  aggregatorOf,
+  isIn,
+  isReleased,
+  periodOf,
+  survivingParts,
+  wasDispatched,
+  type DispatchedTask,
+} from '../../task/task-stages.ts';
 import type { Command } from '../../log/commands.ts';
-import { equalBytes } from '../../core/encoding/bytes.ts';
-import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { sliceEvidenceDigest, type SignedAggregateEvidence, type SignedSliceEvidence } from '../../task/evidence.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import { keepsInVault } from '../../plan/plan.ts';
@@ -16,14 +23,6 @@ import { evidenceDigest } from '../../economy/settlement-layout.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { attestedProgramDigest } from '../../task/join.ts';
 import { masksProblem, sumProblem } from '../../task/masked-sums/public-check.ts';
-import {
-  aggregatorOf,
-  isIn,
-  isReleased,
-  survivingParts,
-  wasDispatched,
-  type DispatchedTask,
-} from '../../task/task-stages.ts';
 import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { slotTime } from '../common/due-index.ts';
@@ -54,7 +53,6 @@ export const taskEvidenceDigest = (
   return evidenceDigest(encodeCanonical({ aggregate, slices: covered }));
 };
 
-const same = (a: unknown, b: unknown): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
 const invalid = (problem: string): Fault => fault('EvidenceInvalid', problem);
 
 const attested = (
@@ -128,7 +126,8 @@ export const aggregateFault = (
     vault,
     outputCommitment: release.outputCommitment,
   }));
-  if (!same(evidence.inputs, inputs)) return invalid("the aggregate's inputs are not the survivors' released outputs");
+  if (!isCanonicallyEqual(evidence.inputs, inputs))
+    return invalid("the aggregate's inputs are not the survivors' released outputs");
   if (!verifyStatement(signKey, 'aggregate.evidence', ctx.genesisDigest, evidence, signature))
     return invalid('the aggregate is not signed by its enclave');
   const identity = {

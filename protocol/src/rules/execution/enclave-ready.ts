@@ -5,14 +5,12 @@
  */
 import type { EnclaveIdentity } from '../../attestation/attestation.ts';
 import { attestationFault } from '../../attestation/verify-attestation.ts';
-import { periodOf } from '../../task/task-stages.ts';
+import { isCanonicallyEqual } from '../../core/encoding/canonical.ts';
+import { aggregatorOf, isIn, mayAggregate, periodOf, type DispatchedTask } from '../../task/task-stages.ts';
 import type { Command } from '../../log/commands.ts';
 import type { EnclaveReady } from '../../task/evidence.ts';
-import { equalBytes } from '../../core/encoding/bytes.ts';
-import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { EnclaveRecord, TaskRecord, VaultPart } from '../../task/task-record.ts';
-import { aggregatorOf, isIn, mayAggregate, type DispatchedTask } from '../../task/task-stages.ts';
 import { takeTurn } from './aggregator-turns.ts';
 import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
@@ -36,16 +34,13 @@ export const identityOf = (ready: Omit<EnclaveReady, 'attestation'>, genesis: st
   return { genesis, task, role, subject, signKey, sealKey };
 };
 
-const sameStatement = (a: EnclaveRecord, b: EnclaveReady): boolean =>
-  equalBytes(encodeCanonical(a), encodeCanonical(b));
-
 const replacementFault = (
   current: EnclaveRecord | undefined,
   former: readonly string[],
   restarts: number,
   next: EnclaveReady,
 ): Fault | undefined => {
-  if (current && sameStatement(current, next))
+  if (current && isCanonicallyEqual(current, next))
     return fault('AlreadyDecided', `this enclave of ${next.subject} is decided`);
   if (current?.sealKey === next.sealKey)
     return fault('Conflicts', `another statement with this seal key of ${next.subject} is decided`);

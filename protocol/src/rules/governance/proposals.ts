@@ -7,9 +7,8 @@
  *
  * Proposals of one epoch apply in the order in which they were accepted.
  */
+import { encodeCanonical, isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import type { Command } from '../../log/commands.ts';
-import { equalBytes } from '../../core/encoding/bytes.ts';
-import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { Proposal, ProposalRecord, ProposalVote } from '../../governance/proposal.ts';
 import type { State } from '../../log/state.ts';
@@ -37,7 +36,6 @@ export const proposalNames = (state: ReadableState, of: Pending): readonly strin
   state.get('index', `proposals/${of}`) ?? [];
 export const proposalsIn = (state: ReadableState, of: Pending): readonly ProposalRecord[] =>
   proposalNames(state, of).map((name) => state.must('proposal', name));
-export const sameProposal = (a: Proposal, b: Proposal): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
 
 const save = (draft: Draft, record: ProposalRecord): void => {
   const { name } = record.proposal;
@@ -145,7 +143,8 @@ export const castVote = (draft: Draft, { statement, signature }: Cast, ctx: Rule
   if (!verifyStatement(key, 'proposal.vote', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `master ${master} did not sign this vote on this proposal`);
   const known = draft.get('proposal', proposal.name);
-  const unopened = known && sameProposal(known.proposal, proposal) ? undefined : open(draft, proposal, master, ctx);
+  const unopened =
+    known && isCanonicallyEqual(known.proposal, proposal) ? undefined : open(draft, proposal, master, ctx);
   if (unopened) return unopened;
   const record = draft.must('proposal', proposal.name);
   const before = record.votes.find((cast) => cast.key === key);

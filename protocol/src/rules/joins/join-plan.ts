@@ -6,7 +6,7 @@ import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { JoinedVault } from '../../plan/join.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { TaskSpec, TaskTerms } from '../../resources/task.ts';
-import { refused, resolved, type Resolved } from '../resolution/outcome.ts';
+import { invalid, refused, resolved, type Resolved } from '../resolution/outcome.ts';
 import type { Resolution } from '../resolution/semantics.ts';
 
 /** The part of a typed plan that says what it joins. */
@@ -41,8 +41,6 @@ const sidesProblem = (plan: Plan, vaults: readonly JoinedVault[], { tables }: Jo
   const [crossed] = plan.crossed ?? [];
   return crossed && `a join can't use ${crossed.column}, which is derived across domains`;
 };
-
-const invalid = (problem: string): Resolved<Resolution> => refused({ code: 'SpecInvalid', problem });
 
 /** Completes the resolution of a report. `sides` is undefined if it is no join. */
 export const withJoin = (

@@ -20,6 +20,7 @@ import { encodePlan, type Plan } from '../../plan/plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { MAX_AUDIENCE_SCORE, type Audience, type Compute, type Program } from '../../resources/compute.ts';
 import type { Predicate, Query, TaskTerms } from '../../resources/task.ts';
+import { all, invalid, refused, resolved, type Derived, type Resolved } from './outcome.ts';
 import { inputOf, MAX_INPUT } from './program-inputs.ts';
 import {
   ALL,
@@ -31,7 +32,6 @@ import {
   type Resolution,
   type Semantics,
 } from './semantics.ts';
-import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
 import { resolveRows, type Checking } from './sql-plan.ts';
 
 interface Using<T> {
@@ -45,7 +45,6 @@ export interface RecordSelection {
   readonly where: Plan['where'];
   readonly used: readonly Derived[];
 }
-const invalid = <T>(problem: string): Resolved<T> => refused({ code: 'SpecInvalid', problem });
 
 export const resolveRecords = (
   semantics: Semantics,

@@ -7,7 +7,7 @@ import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { PlanPredicate, PlanWhere } from '../../plan/predicate.ts';
 import type { Predicate } from '../../catalogue/predicate-spec.ts';
 import { measureOf } from './measures.ts';
-import { refused, resolved, type Derived, type Resolved } from './outcome.ts';
+import { invalid, resolved, type Derived, type Resolved } from './outcome.ts';
 import { learners } from '../../plan/models/learners.ts';
 import type { PlanFeature, PlanModel, PlanTraining } from '../../plan/models/plan.ts';
 import type { Feature, ModelSpec, TrainedModel } from '../../plan/models/spec.ts';
@@ -21,7 +21,6 @@ export interface FeatureResolver {
 }
 type Found<T> = Resolved<{ readonly value: T; readonly used: readonly Derived[] }>;
 
-const invalid = <T>(problem: string): Resolved<T> => refused({ code: 'SpecInvalid', problem });
 const text = (value: unknown): string => hex(encodeCanonical(value));
 const daysOf = (where: PlanWhere): Extract<PlanPredicate, { op: 'days' }>[] =>
   where.flat().filter((p) => p.op === 'days');

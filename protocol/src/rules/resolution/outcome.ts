@@ -8,6 +8,7 @@ export type Resolved<T> =
   | { readonly ok: false; readonly rejection: Rejection };
 export const resolved = <T>(value: T): Resolved<T> => ({ ok: true, value });
 export const refused = <T>(rejection: Rejection): Resolved<T> => ({ ok: false, rejection });
+export const invalid = <T>(problem: string): Resolved<T> => refused({ code: 'SpecInvalid', problem });
 /** Returns all values, or the first rejection. */
 export const all = <T>(results: readonly Resolved<T>[]): Resolved<readonly T[]> => {
   const values: T[] = [];

@@ -10,12 +10,10 @@ import type { TaskTerms } from '../../resources/task.ts';
 import type { TrainingRound, Train } from '../../resources/train.ts';
 import { computePlan, resolveModule, resolveRecords, featureResolverOf } from './compute-plan.ts';
 import { fitTraining } from './fit-plan.ts';
+import { invalid, resolved, type Resolved } from './outcome.ts';
 import type { Resolution, Semantics } from './semantics.ts';
-import { refused, resolved, type Resolved } from './outcome.ts';
 import { roundOutputs, roundPlans } from './round-plans.ts';
 import { resolveRows, type Checking } from './sql-plan.ts';
-
-const invalid = (problem: string): Resolved<Resolution> => refused({ code: 'SpecInvalid', problem });
 
 const tooManyRounds = (rounds: number): Resolved<Resolution> =>
   invalid(`privacy.epsilon is too small to be shared among ${rounds} rounds`);

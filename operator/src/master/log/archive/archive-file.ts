@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
+import { CodedError } from '@scs/runtime';
 import * as z from 'zod';
 import { decodeCanonical, decodeCanonicalAs, digest, encodeCanonical, type Certificate } from '@scs/protocol/core';
 import type { StoredBlock } from '../storage/disk.ts';
@@ -30,14 +31,7 @@ export interface ArchivedRange {
   readonly head: string;
 }
 export type ArchiveErrorCode = 'ArchiveMissing' | 'ArchiveDamaged';
-export class ArchiveError extends Error {
-  readonly code: ArchiveErrorCode;
-  constructor(code: ArchiveErrorCode, detail: string, options?: ErrorOptions) {
-    super(detail, options);
-    this.name = 'ArchiveError';
-    this.code = code;
-  }
-}
+export class ArchiveError extends CodedError<ArchiveErrorCode> {}
 
 /** Returns whether a file ends with this block. */
 export const endsFile = (height: bigint, bytes: number): boolean => height % FILE_BLOCKS === 0n || bytes >= FILE_BYTES;
@@ -104,7 +98,7 @@ export const orArchiveDamaged = <T>(name: string, work: () => T): T => {
     throw new ArchiveError(
       'ArchiveDamaged',
       `${name}: ${cause instanceof Error ? cause.message : 'does not read back'}`,
-      { cause },
+      cause,
     );
   }
 };
@@ -137,7 +131,7 @@ export const unpackFile = async (
   content: Uint8Array,
 ): Promise<{ readonly range: ArchivedRange; readonly blocks: readonly StoredBlock[] }> => {
   const plain = await promisify(gunzip)(content, { maxOutputLength: MAX_BYTES }).catch((cause: unknown) => {
-    throw new ArchiveError('ArchiveDamaged', `${name} does not unpack`, { cause });
+    throw new ArchiveError('ArchiveDamaged', `${name} does not unpack`, cause);
   });
   return orArchiveDamaged(name, () => {
     const [about, ...parts] = [...unframed(plain)];

@@ -1,6 +1,6 @@
 /** The port `ArchiveStore` keeps files of the archive. A folder and a bucket implement it. */
 import { mkdirSync } from 'node:fs';
-import { open, opendir, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { open, opendir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { asDiskError } from '../storage/disk.ts';
 
@@ -15,12 +15,8 @@ export interface ArchiveStore {
 
 const DRAFT = '.new';
 const syncFolder = async (folder: string): Promise<void> => {
-  const handle = await open(folder, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(folder, 'r');
+  await handle.sync();
 };
 const isAbsent = (error: unknown): boolean => error instanceof Error && 'code' in error && error.code === 'ENOENT';
 
@@ -52,13 +48,7 @@ class Folder implements ArchiveStore {
   put(name: string, content: Uint8Array): Promise<void> {
     return this.#guarded(async () => {
       const path = join(this.#folder, name);
-      const handle = await open(path + DRAFT, 'w');
-      try {
-        await handle.writeFile(content);
-        await handle.sync();
-      } finally {
-        await handle.close();
-      }
+      await writeFile(path + DRAFT, content, { flush: true });
       await rename(path + DRAFT, path);
       await syncFolder(this.#folder);
     });
