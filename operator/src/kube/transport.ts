@@ -26,7 +26,6 @@ export interface Transport {
 export interface TransportOptions {
   readonly userAgent: string;
   readonly requestTimeoutMs: number;
-  readonly maxBodyBytes?: number;
   readonly clock: Clock;
 }
 
@@ -145,7 +144,7 @@ export function createTransport(kubeConfig: KubeConfig, options: TransportOption
     send: (request) =>
       bounded(request, async (signal) => {
         const response = await accepted(await start(request, agentForRequests, signal));
-        return parseJson(await readAll(response, options.maxBodyBytes ?? MAX_BODY_BYTES));
+        return parseJson(await readAll(response, MAX_BODY_BYTES));
       }),
     open: async (request) => {
       const stop = new AbortController();

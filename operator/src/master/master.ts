@@ -23,7 +23,6 @@ import { watchInputs, type MasterInputs } from './inputs.ts';
 
 export interface Master {
   readonly log: AnchoredLog;
-  readonly publicPort: number;
   /** Registers the master's liveness and readiness checks. */
   reportTo(health: Health): void;
   /** Ends all calls and loops, then closes the disk. */
@@ -106,7 +105,6 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
 
   return {
     log,
-    publicPort: servers.public.port,
     reportTo: (health) => report({ log, world: inputs, after: consumers }, health),
     stop: async () => {
       stopping.abort();

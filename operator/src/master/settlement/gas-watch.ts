@@ -8,22 +8,18 @@ import type { Chain } from './chain.ts';
 
 export interface GasWatchOptions {
   readonly chain: Pick<Chain, 'gas'>;
-  /**
-   * The minimum threshold, in base units (10^-8 APT). The default of 1 APT covers a few hundred
-   * batches without first-time payees.
-   */
-  readonly lowBelow?: bigint;
-  readonly everyMs?: number;
   readonly isIdle?: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called on each check that finds a low balance. */
   readonly onLow: (why: ConditionReason) => void;
 }
-const DEFAULT_LOW_BALANCE = 100_000_000n;
+/** In base units (10^-8 APT). 1 APT covers a few hundred batches without first-time payees. */
+const LOW_BALANCE = 100_000_000n;
 /** The balance must cover this many of the most expensive transaction so far. */
 const TRANSACTIONS_LEFT = 20n;
 
+const EVERY_MS = 60_000;
 /**
  * An empty account is read more often, so that the master's condition clears soon after it is
  * funded.
@@ -45,9 +41,8 @@ export class GasWatch {
   }
   /** The balance below which the account counts as nearly empty. */
   lowBelow(): bigint {
-    const { lowBelow = DEFAULT_LOW_BALANCE } = this.#options;
     const needed = this.#highestCost * TRANSACTIONS_LEFT;
-    return needed > lowBelow ? needed : lowBelow;
+    return needed > LOW_BALANCE ? needed : LOW_BALANCE;
   }
   /** Returns a warning if the balance is low. */
   low(): ConditionReason | undefined {
@@ -60,7 +55,7 @@ export class GasWatch {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, isIdle, everyMs = 60_000 } = this.#options;
+    const { clock, isIdle } = this.#options;
     let polledAt = -Infinity;
     while (!signal.aborted) {
       const isKnownToSuffice = this.#balance !== undefined && !this.low();
@@ -68,7 +63,7 @@ export class GasWatch {
         polledAt = monotonic(clock);
         await this.#poll();
       }
-      await clock.sleep(this.#balance === 0n ? Math.min(everyMs, EMPTY_EVERY_MS) : everyMs, signal);
+      await clock.sleep(this.#balance === 0n ? EMPTY_EVERY_MS : EVERY_MS, signal);
     }
   }
 

@@ -62,18 +62,13 @@ const filesIn = (folder: string): readonly string[] => readdirSync(join(folder, 
 
 describe('moving', () => {
   test('whole files of the oldest blocks, and from archive and live log together the same log as before', async () => {
-    const { archive, disk } = open(folderWith(all));
+    const { archive } = open(folderWith(all));
     await moveAll(archive, 550n);
     expect(archive.ranges().map(({ first, last }) => [first, last])).toEqual([
       [1n, 256n],
       [257n, 512n],
     ]);
-    expect([archive.live(), disk.contiguousFrom(), archive.figures().blocks, archive.holes(600n)]).toEqual([
-      513n,
-      513n,
-      512,
-      [],
-    ]);
+    expect([archive.live(), archive.figures().blocks, archive.holes(600n)]).toEqual([513n, 512, []]);
     expect(await read(archive)).toEqual(all);
     expect(await read(archive, 300n)).toEqual(all.slice(299));
     expect((await archive.block(256n))?.height).toBe(256n);
@@ -271,8 +266,7 @@ describe('damage', () => {
     expect((await read(archive)).map(({ height }) => height)).toEqual(all.map(({ height }) => height));
   });
   test('a log with a gap goes into the archive around it', async () => {
-    const { archive, disk } = open(folderWith([...all.slice(0, 100), ...all.slice(300)]));
-    expect(disk.contiguousFrom()).toBe(301n);
+    const { archive } = open(folderWith([...all.slice(0, 100), ...all.slice(300)]));
     expect(archive.holes(600n)).toEqual([{ first: 101n, last: 300n }]);
     await moveAll(archive, 600n);
     expect(archive.ranges().map(({ first, last }) => [first, last])).toEqual([

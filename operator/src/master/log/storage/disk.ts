@@ -65,8 +65,6 @@ export interface Disk {
   truncate(first: bigint, last: bigint): void;
   /** Returns the greatest height whose votes were deleted, or 0. */
   votesBelow(): bigint;
-  /** Returns the height from which no block is missing, or 0 if there are no blocks. */
-  contiguousFrom(): bigint;
   /** Replaces all entries, for a state rebuilt from the blocks. */
   replaceEntries(entries: Iterable<readonly [string, Uint8Array]>): void;
   vote(generation: bigint, height: bigint): StoredVote | undefined;

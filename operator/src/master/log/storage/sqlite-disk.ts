@@ -139,12 +139,6 @@ class SqliteDisk implements Disk {
     const row = this.#file.get("SELECT value FROM about WHERE key = 'votes-below'");
     return (this.#votesBelow ??= row ? BigInt(textOf(row, 'value')) : 0n);
   }
-  contiguousFrom(): bigint {
-    const row = this.#file.get(
-      'SELECT max(height) AS height FROM blocks AS b WHERE NOT EXISTS (SELECT 1 FROM blocks WHERE height = b.height - 1)',
-    );
-    return typeof row?.['height'] === 'bigint' ? row['height'] : 0n;
-  }
   #setAbout(key: string, value: bigint): void {
     this.#file.run(
       'INSERT INTO about (key, value) VALUES (?, ?) ON CONFLICT (key) DO UPDATE SET value = excluded.value',
