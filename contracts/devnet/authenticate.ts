@@ -1,5 +1,4 @@
-import { createPublicKey, verify } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import {
   AccountAuthenticatorEd25519,
   AccountAuthenticatorMultiEd25519,
@@ -13,8 +12,10 @@ import {
   TransactionAuthenticatorMultiAgent,
   TransactionAuthenticatorMultiEd25519,
   TransactionAuthenticatorSingleSender,
+  type AccountAddress,
+  type AccountAuthenticator,
+  type PublicKey,
 } from '@aptos-labs/ts-sdk';
-import type { AccountAddress, AccountAuthenticator, PublicKey } from '@aptos-labs/ts-sdk';
 import { bcsVector, concat, keyOf, sha3 } from './bytes.ts';
 import { invalidInput, invalidTransaction } from './api-error.ts';
 import type { SignedTransaction } from './transaction.ts';

@@ -3,13 +3,11 @@ import { aptosGas, isState, watched, type AptosGas } from './aptos-gas.ts';
 import type { Signers } from './authenticate.ts';
 import * as limits from './limits.ts';
 import { callForVm } from './vm/module-metadata.ts';
-import { overlay } from './overlay.ts';
-import type { Overlay } from './overlay.ts';
+import { overlay, type Overlay } from './overlay.ts';
 import { invalidTransaction } from './api-error.ts';
 import type { SignedTransaction } from './transaction.ts';
 import type { VmEnvironment, RawEvent, Vm } from './vm/vm.ts';
-import { parseVmError } from './vm/vm-status.ts';
-import type { VmFailure } from './vm/vm-status.ts';
+import { parseVmError, type VmFailure } from './vm/vm-status.ts';
 
 /** A transaction that was executed and goes into a block, whether or not it succeeded. */
 export type ExecutedTransaction = {

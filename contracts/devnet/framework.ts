@@ -1,8 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import * as z from 'zod';
-import { buildPackage } from '../toolchain/move.ts';
-import type { CompiledPackage } from '../toolchain/move.ts';
+import { buildPackage, type CompiledPackage } from '../toolchain/move.ts';
 import { packageMetadata } from '../toolchain/package-metadata.ts';
 
 /** The framework for a genesis: bytecode in link order, and metadata that names abort codes. */

@@ -1,6 +1,5 @@
 import { addressBytes, bcsString, concat, keyOf } from './bytes.ts';
-import { MoveTypeError, parseType } from './vm/move-types.ts';
-import type { StructType } from './vm/move-types.ts';
+import { MoveTypeError, parseType, type StructType } from './vm/move-types.ts';
 import { structTagBytes } from './vm/type-tags.ts';
 
 /** The VM's access paths have an address, one byte for the kind of entry, and then its name. */

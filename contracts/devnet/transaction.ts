@@ -1,8 +1,7 @@
 import { Deserializer, TransactionAuthenticator } from '@aptos-labs/ts-sdk';
 import { BcsReader } from './bcs-reader.ts';
 import { sha3 } from './bytes.ts';
-import { isIdentifier } from './vm/move-types.ts';
-import type { MoveType } from './vm/move-types.ts';
+import { isIdentifier, type MoveType } from './vm/move-types.ts';
 import { DevnetApiError, invalidInput, invalidTransaction } from './api-error.ts';
 import { readTypeTag, typeTagBytes } from './vm/type-tags.ts';
 import type { FunctionCall } from './vm/vm.ts';

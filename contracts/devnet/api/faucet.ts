@@ -13,8 +13,7 @@ import { addressBytes } from '../bytes.ts';
 import type { DevnetChain } from '../chain.ts';
 import { faucetAccount } from '../faucet-key.ts';
 import { invalidInput } from '../api-error.ts';
-import { jsonBody } from './request.ts';
-import type { ApiRequest, ApiResponse, Route } from './request.ts';
+import { jsonBody, type ApiRequest, type ApiResponse, type Route } from './request.ts';
 
 /** This is a million whole coins. */
 const maxAmount = 100_000_000_000_000;

@@ -3,8 +3,7 @@ import { hex } from '../bytes.ts';
 import { minGasUnitPrice } from '../limits.ts';
 import { notFound } from '../api-error.ts';
 import { renderStored } from './transactions.ts';
-import { numberParam } from './request.ts';
-import type { ApiRequest, ApiResponse, Route } from './request.ts';
+import { numberParam, type ApiRequest, type ApiResponse, type Route } from './request.ts';
 import type { BlockRow } from '../store.ts';
 
 /** Returns the ledger info. `git_hash` identifies the devnet. */

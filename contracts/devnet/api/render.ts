@@ -1,10 +1,8 @@
 import { addressText, hex, sha3 } from '../bytes.ts';
 import type { ExecutedTransaction } from '../execute.ts';
 import type { Modules, ReadEntry } from '../vm/modules.ts';
-import { decodeValue, fromVmJson } from '../vm/move-json.ts';
-import type { Json, Layouts } from '../vm/move-json.ts';
-import { parseType, substitute, typeText } from '../vm/move-types.ts';
-import type { MoveType } from '../vm/move-types.ts';
+import { decodeValue, fromVmJson, type Json, type Layouts } from '../vm/move-json.ts';
+import { parseType, substitute, typeText, type MoveType } from '../vm/move-types.ts';
 import { renderSignature } from './render-signature.ts';
 import type { SignedTransaction } from '../transaction.ts';
 import type { RawEvent } from '../vm/vm.ts';

@@ -4,10 +4,8 @@ import { addressBytes } from '../bytes.ts';
 import type { DevnetChain } from '../chain.ts';
 import { viewGas } from '../limits.ts';
 import type { FunctionAbi, ReadEntry } from '../vm/modules.ts';
-import { MoveJsonError, encodeValue, fromVmJson } from '../vm/move-json.ts';
-import type { Json, Layouts } from '../vm/move-json.ts';
-import { MoveTypeError, isIdentifier, parseType, substitute } from '../vm/move-types.ts';
-import type { MoveType } from '../vm/move-types.ts';
+import { encodeValue, fromVmJson, MoveJsonError, type Json, type Layouts } from '../vm/move-json.ts';
+import { isIdentifier, MoveTypeError, parseType, substitute, type MoveType } from '../vm/move-types.ts';
 import { overlay } from '../overlay.ts';
 import { invalidInput } from '../api-error.ts';
 import { layoutsOf } from './render.ts';
@@ -15,8 +13,7 @@ import { readFunctionCall } from '../transaction.ts';
 import { typeTagBytes } from '../vm/type-tags.ts';
 import type { FunctionCall } from '../vm/vm.ts';
 import { parseVmError } from '../vm/vm-status.ts';
-import { jsonBody, readerOf } from './request.ts';
-import type { ApiRequest, ApiResponse, Route } from './request.ts';
+import { jsonBody, readerOf, type ApiRequest, type ApiResponse, type Route } from './request.ts';
 
 const bcsView = 'application/x.aptos.view_function+bcs';
 const JsonView = z.object({

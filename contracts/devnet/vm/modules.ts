@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { addressBytes, keyOf, sha3 } from '../bytes.ts';
-import { parseType, substitute } from './move-types.ts';
-import type { MoveType, StructType } from './move-types.ts';
+import { parseType, substitute, type MoveType, type StructType } from './move-types.ts';
 import { moduleKey } from '../state-keys.ts';
 import type { Vm } from './vm.ts';
 

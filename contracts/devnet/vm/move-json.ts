@@ -1,7 +1,6 @@
 import { BcsReader } from '../bcs-reader.ts';
 import { addressBytes, addressText, bcsString, bcsVector, concat, fromHex, hex, uleb128 } from '../bytes.ts';
-import { typeText } from './move-types.ts';
-import type { MoveType, Primitive, StructType } from './move-types.ts';
+import { typeText, type MoveType, type Primitive, type StructType } from './move-types.ts';
 import type { StructField } from './modules.ts';
 
 /**

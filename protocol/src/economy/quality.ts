@@ -3,8 +3,7 @@
  * pot is divided by score, and each producer's reward is capped. Rewards are claimed with the
  * dividends, so the contract halves them for a producer without a stake (K5).
  */
-import type { Economy, QualityCriterion } from './parameters.ts';
-import { qualities } from './parameters.ts';
+import { qualities, type Economy, type QualityCriterion } from './parameters.ts';
 import { mergeTransfers } from './settlement.ts';
 import type { Transfer } from './settlement-layout.ts';
 

@@ -6,8 +6,7 @@
 import { hex } from '../core/encoding/bytes.ts';
 import { isDigest } from '../core/encoding/hash.ts';
 import { isAddress } from '../core/keys.ts';
-import { encodeSettlementLeaf, listRoot } from './settlement-layout.ts';
-import type { Batch, SettlementLeaf, Transfer } from './settlement-layout.ts';
+import { encodeSettlementLeaf, listRoot, type Batch, type SettlementLeaf, type Transfer } from './settlement-layout.ts';
 
 /** Basis points of a charge; the five sum to 10,000 (K3). */
 export interface FeeShares {

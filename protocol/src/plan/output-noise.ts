@@ -12,11 +12,10 @@
  */
 import { addSqlNoise } from '../sql/mechanism.ts';
 import { rhoOfEpsilon, type MicroEpsilon, type MicroRho } from '../core/amounts.ts';
-import { discreteLaplace, queryScale, type Scale } from '../privacy/laplace.ts';
+import { discreteLaplace, queryScale, sumScale, type Scale } from '../privacy/laplace.ts';
 import { outputParts, reportLayoutOf, vectorOf, type OutputPart } from './output-layout.ts';
 import { hasThreshold, type PlanVector } from './compute-plan.ts';
 import type { Plan, PlanMeasure } from './plan.ts';
-import { sumScale } from '../privacy/laplace.ts';
 import { gaussianVariance, integerSqrt, noiseVector, type Variance } from '../privacy/gaussian.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
 

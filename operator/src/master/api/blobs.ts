@@ -8,8 +8,7 @@ import { MAX_OUTPUT_VALUES } from '@scs/protocol/plan';
 import { blobDigest, mailboxOf, MAX_JOIN_BLOB_BYTES, MAX_JOIN_CHUNKS, type TaskRecord } from '@scs/protocol/task';
 import { errorFields, type Logger } from '@scs/runtime';
 import type { Disk, StoredBlob } from '../log/storage/disk.ts';
-import type { TaskIndex } from '../task-index.ts';
-import { involvesEnterprise } from '../task-index.ts';
+import { involvesEnterprise, type TaskIndex } from '../task-index.ts';
 import { denied, invalid, unavailableError, resourceExhausted } from './call-error.ts';
 
 /** The blob API of another master. */

@@ -1,5 +1,5 @@
 /** The Masters service (port 7444) for agents, Vaults and sidecars. Mutual TLS identifies them. */
-import type { ServerWritableStream } from '@grpc/grpc-js';
+import type { ServerWritableStream, UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   CertifiedLeafSchema,
   GetBlobReplySchema,
@@ -22,7 +22,6 @@ import {
 import { hex } from '@scs/protocol/core';
 import { encodeSuccession, piecesToSend, type Command, type Succession } from '@scs/protocol/log';
 import { itemOf } from '@scs/protocol/rules';
-import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { errorCode } from '@scs/runtime';
 import { viewNow, type CertifiedView, type ArchiveBatches } from '../forgetting/archive-batches.ts';
 import { commandOfBytes } from '../log/command-bytes.ts';

@@ -3,16 +3,14 @@
  * batches. Each leaf is looked up before it is sent, and an "already done" abort counts as success.
  * A crash at any point therefore repeats nothing.
  */
-import { AccountAddress, MoveVector, U8 } from '@aptos-labs/ts-sdk';
-import type { MoveValue, ViewFunctionABI } from '@aptos-labs/ts-sdk';
+import { AccountAddress, MoveVector, U8, type MoveValue, type ViewFunctionABI } from '@aptos-labs/ts-sdk';
 import { stakeRoles, type Equivocation } from '@scs/protocol/economy';
 import { encodeHead, fromHex, hex, leafKinds, type CertifiedLeaf, type LeafKind } from '@scs/protocol/core';
 import { appointedBy, committeeLeaf, type ReplacementLink } from '@scs/protocol/log';
 import { parseAptosInteger, parseAptosIntegers, requirePresent, parseAptosBoolean } from './aptos-answers.ts';
 import type { ViewArgument } from './aptos-node.ts';
 import type { EntryArgument, EntryCall, SendResult } from './aptos-sender.ts';
-import { ChainError } from './chain.ts';
-import type { ChainFault, ChainPoint, EconomySnapshot, EconomyQuery } from './chain.ts';
+import { ChainError, type ChainFault, type ChainPoint, type EconomyQuery, type EconomySnapshot } from './chain.ts';
 import {
   committeeAbi,
   doneAbi,

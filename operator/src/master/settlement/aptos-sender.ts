@@ -2,20 +2,21 @@
  * Sends the gas account's transactions. Each is simulated, signed, submitted and awaited (rule P4).
  * A failure is either a ChainError or a fault of the transaction itself.
  */
-import { Account, Ed25519PrivateKey, generateUserTransactionHash } from '@aptos-labs/ts-sdk';
-import type {
-  CommittedTransactionResponse,
-  EntryFunctionABI,
-  EntryFunctionArgumentTypes,
-  SimpleEntryFunctionArgumentTypes,
-  SimpleTransaction,
+import {
+  Account,
+  Ed25519PrivateKey,
+  generateUserTransactionHash,
+  type CommittedTransactionResponse,
+  type EntryFunctionABI,
+  type EntryFunctionArgumentTypes,
+  type SimpleEntryFunctionArgumentTypes,
+  type SimpleTransaction,
 } from '@aptos-labs/ts-sdk';
 import { fromHex } from '@scs/protocol/core';
 import { parseAptosInteger, invalidAnswerError } from './aptos-answers.ts';
 import { contractOf, type AptosNode, type FunctionName } from './aptos-node.ts';
 import { asChainError, faultOfStatus } from './chain-fault.ts';
-import { ChainError } from './chain.ts';
-import type { ChainFault, GasReading } from './chain.ts';
+import { ChainError, type ChainFault, type GasReading } from './chain.ts';
 
 export interface AptosSenderConfig {
   /** The seed of the gas account's Ed25519 key: 32 bytes in hex. */

@@ -5,8 +5,7 @@
 import { AptosApiError } from '@aptos-labs/ts-sdk';
 import { moveAbort } from '@scs/protocol/core';
 import { RateLimited, TransportError } from '@scs/proto';
-import { ChainError } from './chain.ts';
-import type { ChainFault } from './chain.ts';
+import { ChainError, type ChainFault } from './chain.ts';
 
 /** The addresses that a call involves. */
 export interface CallAddresses {

@@ -1,6 +1,5 @@
 /** The ABIs of the functions that masters call, so that the SDK need not fetch the modules. */
-import { parseTypeTag } from '@aptos-labs/ts-sdk';
-import type { EntryFunctionABI, ViewFunctionABI } from '@aptos-labs/ts-sdk';
+import { parseTypeTag, type EntryFunctionABI, type ViewFunctionABI } from '@aptos-labs/ts-sdk';
 
 export const entry = (...parameters: string[]): EntryFunctionABI => ({
   typeParameters: [],

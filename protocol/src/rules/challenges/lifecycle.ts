@@ -4,8 +4,7 @@
  *   opened -> reviewing -> confirmed -> approved -> penalty_recorded
  *                      `-> not_confirmed -> closed_without_penalty
  */
-import type { ChallengeRecord, ChallengeStep, NamedChallenge } from '../../task/challenge.ts';
-import { challengeId } from '../../task/challenge.ts';
+import { challengeId, type ChallengeRecord, type ChallengeStep, type NamedChallenge } from '../../task/challenge.ts';
 import type { ChallengeState } from '../../resources/challenge.ts';
 import type { RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';

@@ -4,8 +4,7 @@
  * vote for it, but the records that it wrote are part of the certified state, so a replay must
  * write them too.
  */
-import type { CounterIdentity } from '../../attestation/legacy/counter.ts';
-import { counterAttestationFault } from '../../attestation/legacy/counter.ts';
+import { counterAttestationFault, type CounterIdentity } from '../../attestation/legacy/counter.ts';
 import type { Command } from '../../log/commands.ts';
 import type { CounterStatement } from '../../log/legacy/counter.ts';
 import { verifyStatement } from '../../core/statements.ts';

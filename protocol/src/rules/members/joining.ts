@@ -16,8 +16,7 @@ import type { Records } from '../../log/state.ts';
 import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { bondedBy } from '../settlement/chain-leaves.ts';
-import { AGGREGATORS } from '../common/members.ts';
-import { ADMITTED, enterprisesIn, REGISTERED } from '../common/members.ts';
+import { ADMITTED, AGGREGATORS, enterprisesIn, REGISTERED } from '../common/members.ts';
 import { enqueue, queueLength } from '../common/queue.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
