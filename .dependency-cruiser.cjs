@@ -178,10 +178,14 @@ module.exports = {
     },
     {
       name: 'programs-share-libraries-only',
-      comment: 'A Vault also asks the executor what a plan needs, so that the two can never differ.',
+      comment:
+        'A Vault also asks the executor what a plan needs, so that the two can never differ. The plugin publishes the contracts.',
       severity: 'error',
       from: { path: `^(${programs})/` },
-      to: { path: `^(${programs}|contracts|charts|test)/`, pathNot: '^$1/|^executor/src/demands\\.ts$' },
+      to: {
+        path: `^(${programs}|contracts|charts|test)/`,
+        pathNot: '^$1/|^(executor/src/demands|contracts/(initialize|packages))\\.ts$',
+      },
     },
     {
       name: 'the-kernel-imports-no-operator',

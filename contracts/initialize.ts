@@ -1,6 +1,5 @@
 /**
- * Initialises published SCS contracts with one transaction from the publisher (rules G7, K7). It
- * needs no compiler, so it works on every network. `publish.ts` also publishes, for the devnet.
+ * The publisher's transactions (rules G7, K7). They need no compiler, so the plugin sends them too.
  */
 import {
   AptosApiError,
@@ -11,7 +10,9 @@ import {
   parseTypeTag,
   U64,
 } from '@aptos-labs/ts-sdk';
-import type { Account, Aptos, EntryFunctionABI, MoveModuleBytecode, MoveValue } from '@aptos-labs/ts-sdk';
+import type { Account, Aptos, EntryFunctionABI, HexInput, MoveModuleBytecode, MoveValue } from '@aptos-labs/ts-sdk';
+import { allocationsOf, genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { successionOf } from '@scs/protocol/log';
 import { sendTransaction } from './toolchain/send.ts';
 
 /** The genesis values for the chain. Amounts are base units of SYM. Keys and digest are hex. */
@@ -30,6 +31,18 @@ export interface ContractGenesis {
   /** How long a matured withdrawal may wait before it expires. */
   readonly escrowWindowSeconds: bigint;
 }
+
+/** The contracts start with the first masters, who report their successors themselves. */
+export const contractGenesisOf = (genesis: Genesis): ContractGenesis => ({
+  digest: genesisDigest(genesis),
+  masters: successionOf(genesis).first.masters.map((master) => master.publicKey),
+  recoveryKeys: genesis.recoveryKeys,
+  simulated: genesis.enclave.kind === 'simulated',
+  treasuryReserve: genesis.chain.treasuryReserve,
+  escrowDelaySeconds: genesis.chain.escrowDelaySeconds,
+  escrowWindowSeconds: genesis.chain.escrowWindowSeconds,
+  allocations: allocationsOf(genesis),
+});
 
 export type ContractsFault =
   /** The contracts belong to another genesis, so the address or the genesis file is wrong. */
@@ -117,11 +130,11 @@ export const publishedModule = async (aptos: Aptos, contract: string, name: stri
  * Throws ContractsError unless contracts of this genesis are published and initialised at
  * `contract`.
  */
-export const checkContracts = async (aptos: Aptos, contract: string, genesisDigest: string): Promise<void> => {
+export const checkContracts = async (aptos: Aptos, contract: string, expected: string): Promise<void> => {
   if ((await publishedModule(aptos, contract, 'committee')) === undefined)
     throw new ContractsError({ code: 'NotPublished', contract });
   const got = (await isInitialized(aptos, contract)) ? await genesisOf(aptos, contract) : 'none';
-  if (got !== genesisDigest) throw new ContractsError({ code: 'WrongGenesis', contract, expected: genesisDigest, got });
+  if (got !== expected) throw new ContractsError({ code: 'WrongGenesis', contract, expected, got });
 };
 
 /**
@@ -178,4 +191,36 @@ export const startOrder = async (
   await sendTransaction(aptos, sender, (options) =>
     aptos.transaction.build.simple({ sender: sender.accountAddress, data, options }),
   );
+};
+
+/** Returns the transaction's hash. */
+export const publishCode = async (
+  aptos: Aptos,
+  publisher: Account,
+  code: { readonly metadataBytes: HexInput; readonly moduleBytecode: HexInput[] },
+): Promise<string> => {
+  const { hash } = await sendTransaction(aptos, publisher, (options) =>
+    aptos.publishPackageTransaction({ account: publisher.accountAddress, ...code, options }),
+  );
+  return hash;
+};
+
+export const sendCoins = async (aptos: Aptos, sender: Account, recipient: string, amount: number): Promise<void> => {
+  await sendTransaction(aptos, sender, (options) =>
+    aptos.transferCoinTransaction({ sender: sender.accountAddress, recipient, amount, options }),
+  );
+};
+
+const DEVNET_GAS = 1_000_000_000;
+
+/** The devnet's faucet gives gas to every account that the genesis names. */
+export const fundOnDevnet = async (aptos: Aptos, { chain, masters, actors }: Genesis): Promise<void> => {
+  const payers = [
+    chain.contract,
+    ...masters.map(({ rewardAddress }) => rewardAddress),
+    ...[...actors, ...(chain.holders ?? [])].map(({ address }) => address),
+  ];
+  Object.assign(aptos.config, { faucet: aptos.config.fullnode?.replace(/\/v1\/?$/, '') });
+  for (const accountAddress of new Set(payers))
+    await aptos.fundAccount({ accountAddress, amount: DEVNET_GAS, options: { waitForIndexer: false } });
 };

@@ -5,22 +5,29 @@
  */
 import { fileURLToPath } from 'node:url';
 import type { Account, Aptos } from '@aptos-labs/ts-sdk';
-import { ContractsError, initializeScs, publishedModule, startOrder } from './initialize.ts';
+import { ContractsError, initializeScs, publishCode, publishedModule, startOrder } from './initialize.ts';
 import type { ContractGenesis } from './initialize.ts';
+import { PLACEHOLDER_ADDRESS, type PackageName } from './packages.ts';
 import { buildPackage } from './toolchain/move.ts';
 import type { CompiledPackage } from './toolchain/move.ts';
 import { packageMetadata } from './toolchain/package-metadata.ts';
-import { sendTransaction } from './toolchain/send.ts';
 
 export { checkContracts, ContractsError } from './initialize.ts';
 export type { ContractGenesis } from './initialize.ts';
 
 const folderOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+const hexOf = (bytes: Uint8Array): string => `0x${Buffer.from(bytes).toString('hex')}`;
+const codeOf = (compiled: CompiledPackage) => ({
+  // Not even the publisher can change the code afterwards.
+  metadataBytes: hexOf(packageMetadata(compiled, 'immutable')),
+  moduleBytecode: compiled.modules.map(({ bytecode }) => hexOf(bytecode)),
+});
+
 /** Returns whether this build's code is published. Throws ContractsError if other code is. */
 const isPublished = async (aptos: Aptos, contract: string, compiled: CompiledPackage): Promise<boolean> => {
   const found = await Promise.all(compiled.modules.map(({ name }) => publishedModule(aptos, contract, name)));
   if (found.every((bytecode) => bytecode === undefined)) return false;
-  const other = compiled.modules.find(({ bytecode }, i) => found[i] !== `0x${Buffer.from(bytecode).toString('hex')}`);
+  const other = compiled.modules.find(({ bytecode }, i) => found[i] !== hexOf(bytecode));
   if (other !== undefined) throw new ContractsError({ code: 'CodeDiffers', contract, module: other.name });
   return true;
 };
@@ -67,19 +74,22 @@ export const publishRegister = async (input: {
 /** Returns the publishing transaction, or undefined if the package was already published. */
 export const publishOnce = async (
   { aptos, publisher }: { aptos: Aptos; publisher: Account },
-  name: 'scs' | 'order',
+  name: PackageName,
   namedAddresses: Readonly<Record<string, string>>,
 ): Promise<string | undefined> => {
   const compiled = await buildPackage(folderOf(name), { namedAddresses });
   if (await isPublished(aptos, publisher.accountAddress.toStringLong(), compiled)) return undefined;
-  const { hash } = await sendTransaction(aptos, publisher, (options) =>
-    aptos.publishPackageTransaction({
-      account: publisher.accountAddress,
-      // Not even the publisher can change the code afterwards.
-      metadataBytes: packageMetadata(compiled, 'immutable'),
-      moduleBytecode: compiled.modules.map(({ bytecode }) => bytecode),
-      options,
-    }),
-  );
-  return hash;
+  return publishCode(aptos, publisher, codeOf(compiled));
+};
+
+/** Compiles a package for a publisher that is not known yet. */
+export const compileForRelease = (name: PackageName): Promise<CompiledPackage> =>
+  buildPackage(folderOf(name), {
+    namedAddresses: { scs: PLACEHOLDER_ADDRESS, ...(name === 'order' && { scs_order: PLACEHOLDER_ADDRESS }) },
+  });
+
+/** Returns the package as `group publish` reads it, which is how the Aptos CLI writes one. */
+export const payloadOf = (compiled: CompiledPackage): string => {
+  const { metadataBytes, moduleBytecode } = codeOf(compiled);
+  return JSON.stringify({ args: [{ value: metadataBytes }, { value: moduleBytecode }] });
 };

@@ -12,8 +12,9 @@ import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fundedAccount, startDevnet, type TestDevnet } from './devnet/testing/devnet.ts';
+import { contractGenesisOf } from './initialize.ts';
 import { publishOnce, publishScs } from './publish.ts';
-import { contractGenesisOf, setUp } from './set-up.ts';
+import { setUp } from './set-up.ts';
 
 let devnet: TestDevnet;
 beforeAll(async () => {

@@ -1,5 +1,5 @@
 /**
- * Sets up the contracts from a genesis file (docs/operate/install.md, "4. The chain"):
+ * Sets up the contracts from a genesis file, as `kubectl symphony group publish` does:
  *
  *     node contracts/set-up.ts --genesis genesis.bin --keys keys/publisher \
  *       --chain-url http://127.0.0.1:8080/v1 --devnet
@@ -12,35 +12,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';
-import { allocationsOf, genesisDigest, type Genesis } from '@scs/protocol/governance';
-import { decodeGenesisFile, successionOf } from '@scs/protocol/log';
-import { initializeScs, publishedModule, startOrder, type ContractGenesis } from './initialize.ts';
+import type { Genesis } from '@scs/protocol/governance';
+import { decodeGenesisFile } from '@scs/protocol/log';
+import { contractGenesisOf, fundOnDevnet, initializeScs, publishedModule, startOrder } from './initialize.ts';
 import { publishScs } from './publish.ts';
-
-/** Devnet gas for one account. */
-const GAS = 1_000_000_000;
-
-/** The contracts start with the first masters, who report their successors themselves. */
-export const contractGenesisOf = (genesis: Genesis): ContractGenesis => ({
-  digest: genesisDigest(genesis),
-  masters: successionOf(genesis).first.masters.map((master) => master.publicKey),
-  recoveryKeys: genesis.recoveryKeys,
-  simulated: genesis.enclave.kind === 'simulated',
-  treasuryReserve: genesis.chain.treasuryReserve,
-  escrowDelaySeconds: genesis.chain.escrowDelaySeconds,
-  escrowWindowSeconds: genesis.chain.escrowWindowSeconds,
-  allocations: allocationsOf(genesis),
-});
-
-const fund = async (aptos: Aptos, genesis: Genesis, publisher: Account): Promise<void> => {
-  const payers = [
-    publisher.accountAddress.toStringLong(),
-    ...genesis.masters.map((m) => m.rewardAddress),
-    ...[...genesis.actors, ...(genesis.chain.holders ?? [])].map((a) => a.address),
-  ];
-  for (const accountAddress of new Set(payers))
-    await aptos.fundAccount({ accountAddress, amount: GAS, options: { waitForIndexer: false } });
-};
 
 /** Throws an Error if the key is not the publisher's, and ContractsError or the SDK's errors. */
 export const setUp = async (input: {
@@ -62,10 +37,9 @@ export const setUp = async (input: {
     // Given a URL, the constructor prints a note to the standard output.
     Object.assign(new AptosConfig({ network: Network.CUSTOM, ...(apiKey && { clientConfig: { API_KEY: apiKey } }) }), {
       fullnode: chainUrl,
-      faucet: new URL('..', `${chainUrl}/`).href.replace(/\/$/, ''),
     }),
   );
-  if (devnet) await fund(aptos, genesis, publisher);
+  if (devnet) await fundOnDevnet(aptos, genesis);
   const what = { aptos, publisher, genesis: contractGenesisOf(genesis) };
   if (devnet) return publishScs(what);
   const initialized = await initializeScs(what);
@@ -75,7 +49,7 @@ export const setUp = async (input: {
 };
 
 const required = (value: string | undefined, name: string): string => {
-  if (value === undefined) throw new Error(`--${name} is required. docs/operate/install.md has an example.`);
+  if (value === undefined) throw new Error(`--${name} is required. Give --genesis FILE --keys FOLDER --chain-url URL.`);
   return value;
 };
 

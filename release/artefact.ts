@@ -40,7 +40,8 @@ export const textEntry = (path: string, text: string, mode = 0o644): TarEntry =>
  */
 export const folderEntries = (folder: string, at: string): TarEntry[] =>
   readdirSync(join(repository, folder))
-    .filter((name) => !/^\.|^build$|\.(ts|log)$/.test(name))
+    .filter((name) => !/^\.|^build$|\.log$/.test(name))
+    .filter((name) => !name.endsWith('.ts') || folder.startsWith('examples/'))
     .flatMap((name) => {
       const [file, path] = [join(repository, folder, name), `${at}/${name}`];
       return statSync(file).isDirectory() ? folderEntries(join(folder, name), path) : [{ path, mode: 0o644, file }];

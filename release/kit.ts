@@ -1,28 +1,26 @@
 /**
  * The installation kit: the contracts with their set-up program, the CRDs, examples and documents.
  */
-import { hash } from 'node:crypto';
-import { join } from 'node:path';
-import { buildPackage } from '../contracts/toolchain/move.ts';
+import { PLACEHOLDER_ADDRESS } from '../contracts/packages.ts';
+import { compileForRelease, payloadOf } from '../contracts/publish.ts';
+import type { CompiledPackage } from '../contracts/toolchain/move.ts';
 import { legalFiles, npmComponent } from '../images/components.ts';
 import { bundleWithPackages } from '../images/oci/build-image.ts';
-import { folderEntries, repository, version, writeArtefact, type Artefact } from './artefact.ts';
+import { folderEntries, textEntry, version, writeArtefact, type Artefact } from './artefact.ts';
 import type { Template } from './compiled-contracts.ts';
 
-const PLACEHOLDER = hash('sha256', 'the address of the publisher');
-
-const template = async (folder: string, addresses: readonly string[]): Promise<Template> => {
-  const namedAddresses = Object.fromEntries(addresses.map((name) => [name, `0x${PLACEHOLDER}`]));
-  const compiled = await buildPackage(join(repository, 'contracts', folder), { namedAddresses });
+const template = (compiled: CompiledPackage): Template => {
   const modules = compiled.modules.map(({ name, bytecode }) => ({
     name,
-    parts: Buffer.from(bytecode).toString('hex').split(PLACEHOLDER),
+    parts: Buffer.from(bytecode).toString('hex').split(PLACEHOLDER_ADDRESS.slice(2)),
   }));
   return { ...compiled, modules };
 };
 
 export const releaseKit = async (out: string): Promise<Artefact> => {
-  const templates = { scs: await template('scs', ['scs']), order: await template('order', ['scs', 'scs_order']) };
+  const scs = await compileForRelease('scs');
+  const order = await compileForRelease('order');
+  const templates = { scs: template(scs), order: template(order) };
   const { program, packages } = await bundleWithPackages({
     name: 'set-up',
     entry: 'contracts/set-up.ts',
@@ -32,6 +30,8 @@ export const releaseKit = async (out: string): Promise<Artefact> => {
   });
   const entries = [
     { path: 'kit/contracts/set-up.mjs', mode: 0o644, bytes: program },
+    textEntry('kit/contracts/scs.devnet.json', payloadOf(scs)),
+    textEntry('kit/contracts/order.devnet.json', payloadOf(order)),
     ...['contracts/scs', 'contracts/order', 'crds', 'docs', 'examples'].flatMap((folder) =>
       folderEntries(folder, `kit/${folder}`),
     ),

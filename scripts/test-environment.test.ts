@@ -14,7 +14,11 @@ test("the user's cluster and group are dropped, and the tests' own settings stay
     HELM_KUBECONTEXT: 'live',
   };
   isolateEnvironment(environment);
-  expect(environment).toEqual({ ...kept, KUBECONFIG: devNull });
+  expect(environment).toEqual({
+    ...kept,
+    KUBECONFIG: devNull,
+    XDG_CONFIG_HOME: expect.stringContaining('scs-test') as unknown,
+  });
 });
 
 test('a program that a test starts inherits the isolated environment', () => {

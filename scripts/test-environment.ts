@@ -1,7 +1,8 @@
 /**
  * Keeps the user's cluster, group and keys away from the tests and from the programs they start.
  */
-import { devNull } from 'node:os';
+import { devNull, tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 /** These variables steer the tests or locate their tools. Every other SCS_* variable is dropped. */
 const TEST_SETTINGS = /^SCS_(SEED|PICTURES|STARTERS|MOVE_LIBRARY_DIR|DEVNET_FRAMEWORK|(TEST|DIFFERENTIAL|BENCH)_\w+)$/;
@@ -13,4 +14,6 @@ export const isolateEnvironment = (environment: NodeJS.ProcessEnv): void => {
     if ((name.startsWith('SCS_') && !TEST_SETTINGS.test(name)) || CLUSTER_SETTINGS.test(name)) delete environment[name];
   // Clients read ~/.kube/config when KUBECONFIG is unset, so it names an empty file.
   environment['KUBECONFIG'] = devNull;
+  // The plugin keeps the remembered group there.
+  environment['XDG_CONFIG_HOME'] = join(tmpdir(), 'scs-test-configuration');
 };

@@ -18,7 +18,7 @@ import { findGenesis } from './genesis/find-genesis.ts';
 import { rulesInForce, type RulesInForce } from './governance/in-force.ts';
 import { readPublicFile } from './keys/key-folder.ts';
 import { connect, taskName } from './kube/client.ts';
-import { kubeConfig } from './kube/kubeconfig.ts';
+import { pinned } from './kube/pinned.ts';
 import { tryCluster } from './kube/optional-cluster.ts';
 import { withOwnRules } from './permissions/ruled-quote.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
@@ -98,13 +98,9 @@ export class Session {
 
   /** Sends no request. */
   constructor(settings: Settings, options: SessionOptions = {}) {
-    // "kubectl config use-context" in another terminal must not move a session to another cluster.
     this.#settings = options.offline
       ? settings
-      : withTexts(settings, {
-          context: kubeConfig(settings).getCurrentContext(),
-          namespace: connect(settings).namespace,
-        });
+      : withTexts(pinned(settings), { namespace: connect(settings).namespace });
     this.#options = options;
     this.#tally = new Tally(options.cap ?? {});
   }

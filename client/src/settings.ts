@@ -1,5 +1,6 @@
 import { ScsError } from './errors.ts';
 import type { Kubeconfig } from './kube/kubeconfig.ts';
+import { rememberedGroup, type GroupChoice } from './remembered-group.ts';
 
 /** The plugin's options that say where a group is, by the names of their flags. */
 export type SettingName =
@@ -12,7 +13,7 @@ export type SettingName =
   | 'keys';
 
 /** How to reach a group. The plugin fills it from its flags, and `connect` from its options. */
-export interface Settings {
+export interface Settings extends GroupChoice {
   readonly text: (name: SettingName) => string | undefined;
   /** Reads an environment variable. An empty one counts as unset. */
   readonly variable: (name: string) => string | undefined;
@@ -26,13 +27,17 @@ export interface Settings {
   readonly kubeConfig?: Kubeconfig;
 }
 
-/** `--chain-url` or $SCS_CHAIN_URL. */
-export const chainUrlOf = (settings: Settings): string | undefined =>
-  settings.text('chain-url') ?? settings.variable('SCS_CHAIN_URL');
+/** `--genesis`, $SCS_GENESIS, or the remembered group's. */
+export const genesisFileOf = (settings: Settings): string | undefined =>
+  settings.text('genesis') ?? settings.variable('SCS_GENESIS') ?? rememberedGroup(settings).genesis;
 
-/** `--keys FOLDER` or $SCS_KEYS. */
+/** `--chain-url`, $SCS_CHAIN_URL, or the remembered group's. */
+export const chainUrlOf = (settings: Settings): string | undefined =>
+  settings.text('chain-url') ?? settings.variable('SCS_CHAIN_URL') ?? rememberedGroup(settings)['chain-url'];
+
+/** `--keys FOLDER`, $SCS_KEYS, or the remembered group's. */
 export const keysIfGiven = (settings: Settings): string | undefined =>
-  settings.text('keys') ?? settings.variable('SCS_KEYS');
+  settings.text('keys') ?? settings.variable('SCS_KEYS') ?? rememberedGroup(settings).keys;
 
 /** Throws ScsError when no folder is named. */
 export const keysOf = (settings: Settings): string => {

@@ -25,7 +25,7 @@ import { writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
 import { symphony, type CliRun } from '../../cli/src/testing/cli.ts';
 import { advanceTime, startDevnet, type TestDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../contracts/publish.ts';
-import { contractGenesisOf } from '../../contracts/set-up.ts';
+import { contractGenesisOf } from '../../contracts/initialize.ts';
 import { gas, hash, jsonOf, refused, some, when, type Json } from './plugin/money-output.ts';
 
 let devnet: TestDevnet;

@@ -84,6 +84,7 @@ test.each(chartNames)(
 if (LONG_RUN)
   test('the kit publishes the very code that the compiler gives, and holds no compiler', async () => {
     await there('tar', '-xzf', (await releaseKit(out)).path);
+    expect(read('kit/examples/hospitals/generate.ts')).toContain('study.');
     expect(read('kit/contracts/set-up.mjs').match(/@initia|libcompiler|koffi/)).toBeNull();
     const devnet = await startDevnet();
     onTestFinished(() => devnet.stop());

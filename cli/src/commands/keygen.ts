@@ -1,151 +1,42 @@
 /** `keygen` generates the keys of one identity of any kind. */
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { chipStatement } from '@scs/protocol/attestation';
-import { addressOf, publicKeyOf, sign } from '@scs/protocol/core';
-import { createAuthority, enterpriseIdentity, issueCertificate, masterIdentity } from '@scs/proto';
-import { PublicFile, readPublicFile, readSeed, readText, ScsError, UsageError, writeKeyFolder } from '@scs/client/core';
+import { PublicFile, readSeed, UsageError, writeKeyFolder } from '@scs/client/core';
+import {
+  agentKeys,
+  enterpriseKeys,
+  keyFolderName,
+  masterKeys,
+  nameOf,
+  simulatedChip,
+  singleKey,
+  submitterKeys,
+} from '../keys/generate.ts';
 import type { CliCommand, Invocation } from '../shell/command.ts';
-
-const CERTIFICATE_YEARS = 10;
-const newSeed = (): string => randomBytes(32).toString('hex');
-const publicOf = (kind: PublicFile['kind'], name: string, seed: string): PublicFile => ({
-  kind,
-  name,
-  publicKey: publicKeyOf(seed),
-  address: addressOf(publicKeyOf(seed)),
-});
-
-const tlsOf = async (seed: string, identity: string, from: Date) => {
-  const authority = await createAuthority(seed, identity, from, CERTIFICATE_YEARS);
-  return {
-    authority: authority.certificatePem,
-    tls: await issueCertificate(authority, seed, identity, from, CERTIFICATE_YEARS),
-  };
-};
-
-const master = async (index: number, from: Date) => {
-  const durable = newSeed();
-  const gas = newSeed();
-  const { authority, tls } = await tlsOf(durable, masterIdentity(index), from);
-  return {
-    public: {
-      ...publicOf('master', `master-${index}`, durable),
-      tlsAuthority: authority,
-      gasAddress: addressOf(publicKeyOf(gas)),
-    },
-    secrets: { 'durable.key': durable, 'gas.key': gas, 'tls.key': tls.keyPem },
-    certificatePem: tls.certificatePem,
-  };
-};
-
-const enterprise = async (name: string, from: Date, simulatedRoot: string | undefined) => {
-  const actor = newSeed();
-  const identity = publicOf('enterprise', name, actor);
-  const { authority, tls } = await tlsOf(actor, enterpriseIdentity(identity.address), from);
-  return {
-    public: { ...identity, tlsAuthority: authority },
-    secrets: {
-      'actor.key': actor,
-      'tls.key': tls.keyPem,
-      ...(simulatedRoot && { 'chip.json': simulatedChip(simulatedRoot) }),
-    },
-    certificatePem: tls.certificatePem,
-  };
-};
-
-/** Generates an agent's keys. They exclude the key that moves the enterprise's money (ADR 0032). */
-const agent = async (name: string | undefined, from: Date, folder: string) => {
-  const enterprise = await readPublicFile(folder);
-  if (enterprise.kind !== 'enterprise' || !enterprise.tlsAuthority)
-    throw new ScsError('KeyFolderKind', `${folder} is not the key folder of an enterprise.`);
-  const own = newSeed();
-  const authority = { certificatePem: enterprise.tlsAuthority };
-  const tls = await issueCertificate(
-    authority,
-    await readSeed(folder, 'actor.key'),
-    enterpriseIdentity(enterprise.address),
-    from,
-    CERTIFICATE_YEARS,
-  );
-  const chip = join(folder, 'chip.json');
-  return {
-    public: publicOf('agent', nameOf(name ?? enterprise.name), own),
-    secrets: {
-      'agent.key': own,
-      'tls.key': tls.keyPem,
-      ...(existsSync(chip) && { 'chip.json': await readText(chip, 'a chip') }),
-    },
-    certificatePem: tls.certificatePem,
-  };
-};
-
-/** Generates a simulated enclave's chip, certified by the simulated root of the genesis (A4). */
-const simulatedChip = (rootSeed: string): string => {
-  const chipId = randomBytes(64).toString('hex');
-  const seed = newSeed();
-  const certificate = sign(rootSeed, chipStatement(chipId, publicKeyOf(seed)));
-  return `${JSON.stringify({ chipId, seed, certificate }, null, 2)}\n`;
-};
-
-const submitter = (kind: 'submitter' | 'producer', name: string) => {
-  const actor = newSeed();
-  const result = generateKeyPairSync('x25519');
-  const resultKey = result.publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('hex');
-  const resultSeed = result.privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32).toString('hex');
-  return {
-    public: { ...publicOf(kind, name, actor), resultKey },
-    secrets: { 'actor.key': actor, 'result.key': resultSeed },
-  };
-};
-
-const single = (
-  kind: 'publisher' | 'recovery' | 'simulated-root',
-  name: string,
-  file: 'account.key' | 'recovery.key' | 'root.key',
-) => {
-  const seed = newSeed();
-  return { public: publicOf(kind, name, seed), secrets: { [file]: seed } };
-};
 
 const kinds: readonly string[] = PublicFile.shape.kind.options;
 
 const make = async (kind: string | undefined, name: string | undefined, invocation: Invocation) => {
-  const yesterday = new Date(invocation.now().getTime() - 86_400_000);
-  const chipRoot = invocation.text('simulated-root');
-  const root = async (): Promise<string | undefined> =>
-    chipRoot === undefined ? undefined : readSeed(chipRoot, 'root.key');
+  const root = invocation.text('simulated-root');
   switch (kind) {
     case 'master': {
       if (!/^[012]$/.test(name ?? '')) throw new UsageError('keygen master needs the index 0, 1 or 2.');
-      return master(Number(name), yesterday);
+      return masterKeys(Number(name), invocation.now());
     }
     case 'enterprise':
-      return enterprise(nameOf(name), yesterday, await root());
+      return enterpriseKeys(nameOf(name), invocation.now(), root && simulatedChip(await readSeed(root, 'root.key')));
     case 'agent':
-      return agent(name, yesterday, invocation.required('enterprise'));
+      return agentKeys(name, invocation.now(), invocation.required('enterprise'));
     case 'submitter':
     case 'producer':
-      return submitter(kind, nameOf(name));
+      return submitterKeys(kind, nameOf(name));
     case 'publisher':
-      return single('publisher', nameOf(name ?? 'publisher'), 'account.key');
-    case 'recovery':
-      return single('recovery', nameOf(name), 'recovery.key');
     case 'simulated-root':
-      return single('simulated-root', nameOf(name ?? 'simulated-root'), 'root.key');
+      return singleKey(kind, nameOf(name ?? kind));
+    case 'recovery':
+      return singleKey(kind, nameOf(name));
     default:
       throw new UsageError(`${kind ? `There is no keygen ${kind}.` : 'Keys of what?'} Kinds: ${kinds.join(', ')}.`);
   }
-};
-
-const nameOf = (name: string | undefined): string => {
-  if (!name || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
-    throw new ScsError(
-      'NameInvalid',
-      `${name ?? '(none)'} is not a name: use lowercase letters, digits and dashes, at most 63.`,
-    );
-  return name;
 };
 
 export const keygen: CliCommand = {
@@ -171,10 +62,7 @@ Example: kubectl symphony keygen enterprise acme --out keys
   run: async (invocation) => {
     const content = await make(invocation.positionals[0], invocation.positionals[1], invocation);
     const { kind, name, address, publicKey } = content.public;
-    const folder = join(
-      invocation.required('out'),
-      ['master', 'publisher', 'simulated-root'].includes(kind) ? name : `${kind}-${name}`,
-    );
+    const folder = join(invocation.required('out'), keyFolderName(content.public));
     await writeKeyFolder(folder, content);
     // An agent's address is not shown, because money sent to it could not be spent.
     invocation.out(`${folder}: ${kind} ${name}, ${kind === 'agent' ? `key ${publicKey}` : `address ${address}`}`);

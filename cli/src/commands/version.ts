@@ -4,6 +4,8 @@ import manifest from '../../../package.json' with { type: 'json' };
 import type { CliCommand } from '../shell/command.ts';
 import { formatOf } from '../shell/output-format.ts';
 
+export const VERSION = manifest.version;
+
 export const version: CliCommand = {
   help: `kubectl symphony version
 
@@ -12,7 +14,7 @@ Asks no cluster. "masters" shows what the masters run.
   -o, --output FORMAT   text or json`,
   options: { output: { type: 'string', short: 'o', default: 'text' } },
   run: async (invocation) => {
-    const shown = { version: manifest.version, newestProtocol: NEWEST_PROTOCOL, node: process.versions.node };
+    const shown = { version: VERSION, newestProtocol: NEWEST_PROTOCOL, node: process.versions.node };
     if (formatOf(invocation, ['text', 'json']) === 'json') invocation.out(JSON.stringify(shown, null, 2));
     else
       invocation.out(

@@ -8,7 +8,15 @@ import { setTimeout } from 'node:timers/promises';
 import { CustomObjectsApi } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol/resources';
-import { apiCaller, connect, findGenesis, kubeConfig, withCurrentMasters, type Kubeconfig } from '@scs/client/cluster';
+import {
+  apiCaller,
+  connect,
+  findGenesis,
+  kubeConfig,
+  pinned,
+  withCurrentMasters,
+  type Kubeconfig,
+} from '@scs/client/cluster';
 import { keysOf, readPublicFile, ScsError, withTexts } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../shell/command.ts';
 import { Session } from '@scs/client/sql';
@@ -69,10 +77,7 @@ export class ConsoleSources {
 
   /** Throws ScsError when the kubeconfig can't be read. */
   constructor(invocation: Invocation) {
-    // "kubectl config use-context" in another terminal must not move a running console to another
-    // cluster.
-    const context = kubeConfig(invocation).getCurrentContext();
-    this.invocation = withTexts(invocation, { context });
+    this.invocation = pinned(invocation);
     // The page says what is wrong with the cluster, so the terminal need not repeat it.
     this.session = new Session({ ...this.invocation, err: () => undefined });
     this.fitter = this.session;

@@ -240,18 +240,21 @@ const actorsOf = async ({ enterprises, submitters }: GenesisConfig, at: (path: s
   )),
 ];
 
+export const readGenesisConfig = async (file: string): Promise<GenesisConfig> =>
+  parseYamlWithSchema(GenesisConfig, await readText(file, 'YAML'), file, CODE);
+
 /**
  * Builds the genesis. `measurements` and `more` are allowed in addition to the config's own values.
  * Throws a ScsError that names the problem and its location.
  */
 export const buildGenesis = async (
+  config: GenesisConfig,
   file: string,
   measurements: readonly string[],
   more: AllowedBuilds,
   now: Date,
 ): Promise<Genesis> => {
   const at = (path: string) => resolve(dirname(file), path);
-  const config = parseYamlWithSchema(GenesisConfig, await readText(file, 'YAML'), file, CODE);
   const [masters, recovery, publisher, actors] = await Promise.all([
     readKeysOfKind(config.masters.map(at), 'master', 'masters'),
     readKeysOfKind(config.recoveryKeys.map(at), 'recovery', 'recoveryKeys'),

@@ -80,7 +80,8 @@ export const genesisWarnings = (genesis: Genesis, now: Date): readonly string[] 
   ...(trustsMilan(genesis.enclave) ? [MILAN_IS_BROKEN] : []),
   ...greedySubmitter(genesis),
   ...privacyWarnings(genesis),
-  ...(genesis.actors.some(({ enterprise }) => enterprise?.contributesCompute)
+  // A group without members has yet to invite those who will aggregate.
+  ...(genesis.actors.length === 0 || genesis.actors.some(({ enterprise }) => enterprise?.contributesCompute)
     ? []
     : [
         'No enterprise has contributesCompute: true, so nobody may aggregate, and every task will be rejected until one joins.',

@@ -20,7 +20,11 @@ const LOOK_MS = 250;
 /** The number of polls before a progress line, and before the command gives up. */
 const POLL_LIMITS = { quiet: 8, most: 240 };
 
-const waitFor = async <T>(invocation: Invocation, what: string, look: () => Promise<T | undefined>): Promise<T> => {
+export const waitFor = async <T>(
+  invocation: Invocation,
+  what: string,
+  look: () => Promise<T | undefined>,
+): Promise<T> => {
   for (let looks = 0; looks < POLL_LIMITS.most; looks++) {
     const found = await look();
     if (found !== undefined) return found;
@@ -35,7 +39,7 @@ const waitFor = async <T>(invocation: Invocation, what: string, look: () => Prom
 
 /** Makes a `catch` handler that returns undefined for errors with this code. */
 export const ignoreErrorCode =
-  (code: 'NotFound' | 'AlreadyExists') =>
+  (code: 'NotFound' | 'AlreadyExists' | 'Forbidden') =>
   (cause: unknown): undefined => {
     if (!(cause instanceof ScsError) || cause.code !== code) throw cause;
   };
@@ -48,6 +52,13 @@ export const currentUserName = async (invocation: Invocation): Promise<string> =
 
 export type ActorStanding = z.infer<typeof ActorStatus>;
 const Actors = z.object({ items: z.array(z.object({ spec: ActorSpec, status: ActorStatus.optional() })) });
+
+export const actorCalled = async (invocation: Invocation, name: string) => {
+  const { items } = await requestClusterObject(invocation, 'the actors', Actors, (api) =>
+    api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors' }),
+  );
+  return items.find(({ spec }) => spec.displayName === name);
+};
 
 /** Returns the actor's status as the masters show it. After a rename, two objects exist briefly. */
 export const readActorStanding = async (

@@ -1,7 +1,7 @@
 /**
  * Chooses the signing key. No other file decides between these sources:
  *
- * - `--keys FOLDER` or $SCS_KEYS: a folder made by keygen.
+ * - `--keys FOLDER`, $SCS_KEYS or the remembered group's: a folder made by keygen.
  * - `--wallet-secret [NAMESPACE/]NAME[:KEY]`: a Secret with a seed in hex. KEY defaults to
  *   actor.key.
  * - $SCS_WALLET_KEY: the seed itself, in hex or in Aptos' form ed25519-priv-0x...
@@ -10,7 +10,15 @@
  */
 import { join } from 'node:path';
 import { addressOf, publicKeyOf } from '@scs/protocol/core';
-import { kindWithArticle, readPublicFile, readSeed, ScsError, UsageError, type PublicFile } from '@scs/client/core';
+import {
+  keysIfGiven,
+  kindWithArticle,
+  readPublicFile,
+  readSeed,
+  ScsError,
+  UsageError,
+  type PublicFile,
+} from '@scs/client/core';
 import type { KubeAccess } from '@scs/client/cluster';
 import type { Invocation, CommandOptions } from '../shell/command.ts';
 
@@ -49,7 +57,8 @@ export const openWallet = async (invocation: Invocation, kube: () => KubeAccess)
   if (key && keys)
     throw new ScsError('WalletAmbiguous', '$SCS_WALLET_KEY and $SCS_KEYS name two wallets. Unset one, or give --keys.');
   if (key) return fromSeed(seedOf(key, '$SCS_WALLET_KEY'));
-  if (keys) return fromFolder(keys);
+  const found = keysIfGiven(invocation);
+  if (found) return fromFolder(found);
   throw new ScsError(
     'KeysMissing',
     'Which account? Give --keys FOLDER (made by kubectl symphony keygen), --wallet-secret [NAMESPACE/]NAME, or set SCS_KEYS or SCS_WALLET_KEY.',

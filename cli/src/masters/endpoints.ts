@@ -10,7 +10,7 @@ export const mastersOptions = { ...keysOptions, masters: { type: 'string' } } as
 export const MASTERS_HELP = `  --keys FOLDER         key folder of a master or an enterprise: whose certificate opens the connection
   --masters ADDRESSES   public ports of the three masters, in the order of the genesis; kubectl port-forward makes them reachable`;
 
-const addressesOf = (invocation: Invocation): readonly string[] => {
+export const addressesOf = (invocation: Invocation): readonly string[] => {
   const addresses = invocation.required('masters').split(',');
   if (addresses.length !== 3 || addresses.some((address) => !HOST_PORT.test(address)))
     throw new UsageError('--masters takes three addresses in the order of the genesis, such as a:7444,b:7444,c:7444.');

@@ -34,7 +34,7 @@ export interface OpenedChain {
   readonly ledger: Ledger;
   readonly found: FoundGenesis;
 }
-const requiredUrl = (invocation: Invocation): string => {
+export const requiredUrl = (invocation: Invocation): string => {
   const url = chainUrlOf(invocation);
   if (!url)
     throw new ScsError('ChainUrlMissing', 'Which chain? Give --chain-url URL (ending in /v1) or set SCS_CHAIN_URL.');

@@ -5,10 +5,10 @@ import type { Invocation, CommandOptions } from './command.ts';
 export { keysIfGiven, keysOf } from '@scs/client/core';
 export { formatOf } from './output-format.ts';
 
+export const clusterOptions = { kubeconfig: { type: 'string' }, context: { type: 'string' } } as const;
 /** Options of every command that talks to a cluster. */
 export const kubeOptions = {
-  kubeconfig: { type: 'string' },
-  context: { type: 'string' },
+  ...clusterOptions,
   namespace: { type: 'string', short: 'n' },
 } as const satisfies CommandOptions;
 export const KUBE_HELP = `  -n, --namespace NS    namespace of the task (default: the context's)

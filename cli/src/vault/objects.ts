@@ -3,7 +3,7 @@ import { CoreV1Api, CustomObjectsApi, PatchStrategy, setHeaderOptions, type V1Po
 import * as z from 'zod';
 import { GROUP, VaultStatus, VERSION } from '@scs/protocol/resources';
 import { ScsError } from '@scs/client/core';
-import { apiCaller, kubeConfig } from '@scs/client/cluster';
+import { apiCaller, ownKubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 import { currentVaultStatus } from './current-status.ts';
 
@@ -23,7 +23,7 @@ const absent = (cause: unknown): undefined => {
 };
 
 export const vaultObjects = (invocation: Invocation, name: string): VaultObjects => {
-  const config = kubeConfig(invocation);
+  const config = ownKubeConfig(invocation);
   const namespace =
     invocation.text('namespace') ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default';
   const [objects, core] = [config.makeApiClient(CustomObjectsApi), config.makeApiClient(CoreV1Api)];

@@ -125,6 +125,11 @@ export class Ledger {
     this.#signal = caller.signal;
   }
 
+  /** The SDK's client, for transactions that call none of our contracts. */
+  get aptos(): Aptos {
+    return this.#aptos;
+  }
+
   chainId(): Promise<number> {
     return this.#ask('the ledger', async () => (await this.#info()).chain_id);
   }
@@ -340,7 +345,7 @@ const rejectOnTimeout = (what: string, signal: AbortSignal | undefined): Promise
     else limit.addEventListener('abort', stop, { once: true });
   });
 
-const accountOf = (seed: string): Account =>
+export const accountOf = (seed: string): Account =>
   Account.fromPrivateKey({ privateKey: new Ed25519PrivateKey(fromHex(seed)) });
 
 /** Throws ScsError if the value is not an integer, which our contracts never return. */

@@ -1,6 +1,8 @@
 /** Reads the group: its cluster, genesis, masters, rules in force and chain. */
 export { describeAccountEvent, formatChainTime, type AccountEvent } from '../chain/account-events.ts';
+export { toChainError } from '../chain/chain-errors.ts';
 export {
+  accountOf,
   Ledger,
   parseChainInteger,
   type CallOutcome,
@@ -14,7 +16,7 @@ export { certifiedPolicy } from '../governance/policy.ts';
 export { describeCause } from '../kube/api-errors.ts';
 export { apiCaller, connect, MAX_TASKS, taskName, type KubeAccess } from '../kube/client.ts';
 export { requestClusterObject } from '../kube/cluster-object.ts';
-export { kubeConfig, type Kubeconfig } from '../kube/kubeconfig.ts';
+export { Kubeconfig, kubeConfig, ownKubeConfig } from '../kube/kubeconfig.ts';
 export { leafOf, tasksFrom, type SettlementObject, type TaskEvent } from '../kube/objects.ts';
 export {
   hasClusterOption,
@@ -24,6 +26,7 @@ export {
   tryFindGenesis,
   withShortTimeout,
 } from '../kube/optional-cluster.ts';
+export { besideVault, pinned } from '../kube/pinned.ts';
 export { generationOf, withCurrentMasters, withMastersOf } from '../masters/current-masters.ts';
 export {
   appendCompletedRecovery,

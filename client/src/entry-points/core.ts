@@ -11,4 +11,5 @@ export {
   type ParsedYaml,
 } from '../files/yaml-file.ts';
 export { kindWithArticle, PublicFile, readPublicFile, readSeed, writeKeyFolder } from '../keys/key-folder.ts';
-export { chainUrlOf, keysIfGiven, keysOf, withTexts } from '../settings.ts';
+export { groupPointer, rememberedFolder, SETTINGS_FILE, type GroupSettings } from '../remembered-group.ts';
+export { chainUrlOf, genesisFileOf, keysIfGiven, keysOf, withTexts } from '../settings.ts';

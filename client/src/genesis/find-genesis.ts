@@ -1,11 +1,11 @@
 /**
- * Finds the genesis: in `--genesis FILE`, then in $SCS_GENESIS, then in the ConfigMap scs-genesis
- * of the system namespace.
+ * Finds the genesis: in `--genesis FILE`, then in $SCS_GENESIS, then in the remembered group, then
+ * in the ConfigMap scs-genesis of the system namespace.
  */
 import { readFile } from 'node:fs/promises';
 import type { Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
-import type { Settings } from '../settings.ts';
+import { genesisFileOf, type Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
 
@@ -31,7 +31,7 @@ export const loadGenesis = async (path: string): Promise<Genesis> => {
 
 /** Asks the cluster only if no file is named. */
 export const findGenesis = async (settings: Settings, kube: () => KubeAccess): Promise<FoundGenesis> => {
-  const file = settings.text('genesis') ?? settings.variable('SCS_GENESIS');
+  const file = genesisFileOf(settings);
   if (file) return { genesis: await loadGenesis(file), source: file, pinned: true };
   const namespace = settings.text('system-namespace') ?? 'scs';
   const source = `ConfigMap ${namespace}/scs-genesis`;

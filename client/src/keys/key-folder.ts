@@ -3,12 +3,12 @@
  * mode 0600. `public.json` is the only file that other parties, the genesis and chart values need.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdtemp, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { addressOf } from '@scs/protocol/core';
 import { ScsError } from '../errors.ts';
-import { isErrno, readText } from '../files/text-file.ts';
+import { readText } from '../files/text-file.ts';
 
 const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 export const PublicFile = z.strictObject({
@@ -46,7 +46,7 @@ export const SECRET_FILES = [
 ] as const;
 type SecretFile = (typeof SECRET_FILES)[number];
 
-/** Writes a folder that must not exist yet, so that a key is never overwritten. */
+/** Writes a folder whole or not at all. It must not exist yet, so no key is ever overwritten. */
 export const writeKeyFolder = async (
   folder: string,
   content: {
@@ -55,25 +55,23 @@ export const writeKeyFolder = async (
     readonly certificatePem?: string;
   },
 ): Promise<void> => {
-  try {
-    await mkdir(folder, { recursive: false, mode: 0o700 });
-  } catch (cause) {
-    if (isErrno(cause, 'ENOENT'))
-      throw new ScsError(
-        'FolderMissing',
-        `There is no folder ${dirname(folder)} to put ${basename(folder)} in. Make it first.`,
-      );
-    if (isErrno(cause, 'EEXIST'))
-      throw new ScsError(
-        'KeyFolderExists',
-        `${folder} exists already. Keys are never overwritten: choose another --out, or delete the folder if you mean it.`,
-      );
-    throw cause;
-  }
+  if (!existsSync(dirname(folder)))
+    throw new ScsError(
+      'FolderMissing',
+      `There is no folder ${dirname(folder)} to put ${basename(folder)} in. Make it first.`,
+    );
+  if (existsSync(folder))
+    throw new ScsError(
+      'KeyFolderExists',
+      `${folder} exists already. Keys are never overwritten: choose another --out, or delete the folder if you mean it.`,
+    );
+  const partial = await mkdtemp(join(dirname(folder), '.partial-'));
   for (const [name, text] of Object.entries(content.secrets))
-    await writeFile(join(folder, name), text, { mode: 0o600, flag: 'wx' });
-  if (content.certificatePem) await writeFile(join(folder, 'tls.crt'), content.certificatePem);
-  await writeFile(join(folder, 'public.json'), `${JSON.stringify(content.public, null, 2)}\n`);
+    await writeFile(join(partial, name), text, { mode: 0o600, flush: true });
+  if (content.certificatePem) await writeFile(join(partial, 'tls.crt'), content.certificatePem);
+  await writeFile(join(partial, 'public.json'), `${JSON.stringify(content.public, null, 2)}\n`);
+  // This fails if another process has put keys there meanwhile.
+  await rename(partial, folder);
 };
 
 export const readPublicFile = async (folder: string): Promise<PublicFile> => {

@@ -18,7 +18,7 @@ export const toCliError = (what: string, cause: unknown): ScsError => {
   if (cause.code === 401)
     return new ScsError(
       'Forbidden',
-      `The API server does not know you, so it refused ${what}: log in again, or give another --context.`,
+      `The API server does not know you, so it refused ${what}: log in again, or give another --context. If you were invited, ask for a new invitation.`,
     );
   if (cause.code === 403)
     return new ScsError('Forbidden', `The API server refused ${what}: not allowed. ${message ?? ''}`);

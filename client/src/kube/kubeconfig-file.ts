@@ -98,3 +98,6 @@ export const readKubeconfigs = (paths: readonly string[]): KubeconfigFile => {
     contexts: files.flatMap(({ contexts }) => contexts),
   };
 };
+
+/** Takes a kubeconfig that a program has built, and that no file holds yet. */
+export const parseKubeconfig = (content: object): KubeconfigFile => schemaFor('.').parse(content);

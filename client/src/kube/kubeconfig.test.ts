@@ -71,7 +71,7 @@ const aFile = (user: object, cluster: object = {}) => ({
   users: [{ name: 'one', user }],
 });
 const settings = (texts: Record<string, string> = {}) =>
-  ({ text: (name) => texts[name], signal: new AbortController().signal }) as Settings;
+  ({ text: (name) => texts[name], variable: (_name) => undefined, signal: new AbortController().signal }) as Settings;
 /** Returns the headers that the API server saw. */
 const ask = async (...files: string[]) => {
   vi.stubEnv('KUBECONFIG', files.join(':'));

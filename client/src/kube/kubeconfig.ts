@@ -6,9 +6,11 @@ import tls from 'node:tls';
 import { KubeConfig, type Cluster, type RequestContext, type User } from '@kubernetes/client-node';
 import { proxyFor } from '@scs/runtime';
 import { ScsError } from '../errors.ts';
+import { rememberedGroup, type GroupChoice } from '../remembered-group.ts';
 import { credentialOf, forgetCredential } from './credential-plugin.ts';
 import {
   hasContent,
+  parseKubeconfig,
   readKubeconfigs,
   type ClusterEntry,
   type KubeconfigFile,
@@ -38,14 +40,16 @@ export class Kubeconfig extends KubeConfig {
   #problem: ScsError | undefined;
   #entries: { readonly cluster: ClusterEntry; readonly user: UserEntry } | undefined;
 
-  /** Throws ScsError. */
-  constructor(file: string | undefined, context: string | undefined) {
+  /** Takes a file's path or its content. Throws ScsError. */
+  constructor(file: string | object | undefined, context: string | undefined) {
     super();
     const listed = process.env['KUBECONFIG'];
-    const paths = file
-      ? [file]
-      : (listed ? listed.split(delimiter) : [join(homedir(), '.kube/config')]).filter(hasContent);
-    if (paths.length > 0) this.#load(readKubeconfigs(paths), context);
+    const paths =
+      file && typeof file === 'string'
+        ? [file]
+        : (listed ? listed.split(delimiter) : [join(homedir(), '.kube/config')]).filter(hasContent);
+    if (typeof file === 'object') this.#load(parseKubeconfig(file), context);
+    else if (paths.length > 0) this.#load(readKubeconfigs(paths), context);
     else this.#loadWithoutFile(Boolean(listed), context);
     this.#keepConnections();
   }
@@ -185,8 +189,18 @@ const noContext = (): ScsError =>
     'The kubeconfig has no current context. Give --context NAME, or run kubectl config use-context.',
   );
 
-/** Throws ScsError if the named context or file is missing. */
-export const kubeConfig = (settings: {
-  readonly text: (name: 'kubeconfig' | 'context') => string | undefined;
+interface ClusterChoice extends GroupChoice {
   readonly kubeConfig?: Kubeconfig;
-}): Kubeconfig => settings.kubeConfig ?? new Kubeconfig(settings.text('kubeconfig'), settings.text('context'));
+}
+
+/** The cluster that kubectl would take. Throws ScsError if the named context or file is missing. */
+export const ownKubeConfig = (settings: ClusterChoice): Kubeconfig =>
+  settings.kubeConfig ?? new Kubeconfig(settings.text('kubeconfig'), settings.text('context'));
+
+/**
+ * The masters' cluster. A member's $KUBECONFIG names its own, so the remembered one comes first.
+ */
+export const kubeConfig = (settings: ClusterChoice): Kubeconfig => {
+  const remembered = settings.kubeConfig ? undefined : rememberedGroup(settings).kubeconfig;
+  return remembered ? new Kubeconfig(remembered, undefined) : ownKubeConfig(settings);
+};

@@ -1,7 +1,8 @@
 /** Helpers for commands that work without a cluster, but show more if one is reachable. */
 import { devNull } from 'node:os';
 import type { Genesis } from '@scs/protocol/governance';
-import type { Settings } from '../settings.ts';
+import { rememberedGroup } from '../remembered-group.ts';
+import { genesisFileOf, type Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
 import { findGenesis } from '../genesis/find-genesis.ts';
 import { connect, type KubeAccess } from './client.ts';
@@ -10,11 +11,11 @@ const SHORT_TIMEOUT_MS = 5_000;
 /** Vaults that don't fit the question are the cluster's answer, and no sign that it is away. */
 const ABOUT_VAULTS = /^(ChoiceFitsNoVault|QuorumUnreachable|MatchingNotOffered|PartnerNotPermitted|Usage)$/;
 
-export const hasClusterOption = ({ text, variable }: Settings): boolean =>
-  (text('namespace') ?? text('context') ?? text('kubeconfig')) !== undefined ||
-  (variable('KUBECONFIG') ?? devNull) !== devNull;
-export const hasGenesisOption = ({ text, variable }: Settings): boolean =>
-  (text('genesis') ?? variable('SCS_GENESIS')) !== undefined;
+export const hasClusterOption = (settings: Settings): boolean =>
+  (settings.text('namespace') ?? settings.text('context') ?? settings.text('kubeconfig')) !== undefined ||
+  (settings.variable('KUBECONFIG') ?? devNull) !== devNull ||
+  rememberedGroup(settings).kubeconfig !== undefined;
+export const hasGenesisOption = (settings: Settings): boolean => genesisFileOf(settings) !== undefined;
 /** `--genesis` without a named cluster means offline. $SCS_GENESIS only pins the group. */
 export const isOffline = (settings: Settings): boolean =>
   settings.text('genesis') !== undefined &&

@@ -13,6 +13,7 @@ export type StatementKind =
   | 'agent.appoint'
   | 'actor.register'
   | 'enterprise.leave'
+  | 'member.invite'
   | 'vault.answer'
   | 'slice.release'
   | 'slice.evidence'

@@ -276,10 +276,13 @@ export class InProcessGroup {
   tlsOf(enterprise: string): TlsIdentity {
     return this.#tls.get(enterpriseIdentity(actorKey(enterprise).address))!;
   }
+  get addresses(): string[] {
+    return this.#publicPorts.map((port) => `127.0.0.1:${port}`);
+  }
   /** The masters as a process of that enterprise sees them. */
   mastersFor(enterprise: string) {
     return createMasters({
-      addresses: this.#publicPorts.map((port) => `127.0.0.1:${port}`),
+      addresses: this.addresses,
       tls: this.tlsOf(enterprise),
       genesis: this.genesis,
       genesisDigest: this.genesisDigest,

@@ -2,7 +2,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
 import { isCovered, partsOf, stateAt, type Parameter, type StatementRequest } from '@scs/protocol/rules';
-import { connect, findGenesis, rulesInForce } from '@scs/client/cluster';
+import { besideVault, connect, findGenesis, rulesInForce } from '@scs/client/cluster';
 import { readText, ScsError, UsageError } from '@scs/client/core';
 import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -26,7 +26,8 @@ import { vaultName } from '../../vault/verb.ts';
 
 const VAULT_HELP = KUBE_HELP.replace('the task', 'the Vault');
 
-const groupOf = async (invocation: Invocation) => {
+const groupOf = async (given: Invocation) => {
+  const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   const [{ catalogue, policy }, members] = await Promise.all([
     rulesInForce(invocation, genesis),

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RESTORE_BACKUP, RESTORE_REQUEST } from '@scs/protocol/resources';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { confirm } from '../../shell/confirm.ts';
 import { vaultObjects, type VaultObjects } from '../../vault/objects.ts';
 import { vaultCommand } from '../../vault/verb.ts';
 
@@ -14,14 +15,13 @@ const POLL_MS = 1_000;
 /** A progress line is printed after at most this many polls. */
 const MAX_SILENT_POLLS = 15;
 
-const confirm = async ({ flag, ask }: Invocation, question: string): Promise<void> => {
-  if (flag('yes')) return;
-  if (!ask)
+const confirmRestore = async (invocation: Invocation, question: string): Promise<void> => {
+  if (invocation.flag('yes')) return;
+  if (!invocation.ask)
     throw new UsageError(
       'A restore drops the records that came after the backup, and there is no terminal to ask you. Add --yes.',
     );
-  if (!/^y(es)?$/i.test((await ask(`${question} [y/N] `)).trim()))
-    throw new ScsError('NotConfirmed', 'Nothing was restored.');
+  await confirm(invocation, question, 'Nothing was restored.');
 };
 
 /** The Vault reports a failure as `Code: sentence`. */
@@ -89,7 +89,7 @@ const run = async (invocation: Invocation, name: string): Promise<void> => {
   const lost = newVolume
     ? 'Its volume is deleted first, for good.'
     : 'Records and documents that came later are dropped.';
-  await confirm(invocation, `Restore Vault ${name} from ${from}? ${lost}`);
+  await confirmRestore(invocation, `Restore Vault ${name} from ${from}? ${lost}`);
   const request = randomUUID();
   // The claim is deleted once the pod ends, which the request triggers.
   if (newVolume) await objects.deleteDataClaim();

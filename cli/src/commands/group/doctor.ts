@@ -1,4 +1,5 @@
 /** `doctor` checks a cluster before or after either chart is installed. `helm test` runs it too. */
+import { ownKubeConfig } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import { attempt } from '../../doctor/attempt.ts';
 import { clusterFindings } from '../../doctor/cluster.ts';
@@ -40,7 +41,8 @@ then try the images, DNS, the masters and the chain, under the chart's NetworkPo
     file: { type: 'string', short: 'f' },
     output: { type: 'string', short: 'o', default: 'text' },
   },
-  run: async (invocation) => {
+  run: async (given) => {
+    const invocation = { ...given, kubeConfig: ownKubeConfig(given) };
     const format = formatOf(invocation, ['text', 'json']);
     const namespace = invocation.text('namespace') ?? 'scs';
     const check = invocation.text('file') === undefined ? examine : beforeInstalling;

@@ -10,10 +10,10 @@ import {
   yearlyMicroRho,
   type Genesis,
 } from '@scs/protocol/governance';
-import { ScsError } from '@scs/client/core';
+import { genesisFileOf, ScsError } from '@scs/client/core';
 import { loadGenesis } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { buildGenesis } from '../../genesis/build.ts';
+import { buildGenesis, readGenesisConfig } from '../../genesis/build.ts';
 import { genesisWarnings } from '../../genesis/warnings.ts';
 import { ALLOW_HELP, parseAllowOption } from '../../source/allowed.ts';
 import { changedCatalogue } from '../../genesis/catalogue-file.ts';
@@ -38,7 +38,7 @@ const describe = (genesis: Genesis): string[] => [
 ];
 
 /** Prints the genesis to standard output, and its warnings to standard error. */
-const print = (genesis: Genesis, { out, err, now }: Invocation): void => {
+export const printGenesis = (genesis: Genesis, { out, err, now }: Invocation): void => {
   for (const line of describe(genesis)) out(line);
   for (const warning of genesisWarnings(genesis, now())) err(`Warning: ${warning}`);
 };
@@ -61,8 +61,10 @@ ${ALLOW_HELP}; repeatable
   },
   run: async (invocation) => {
     const out = invocation.required('out');
+    const file = invocation.required('file');
     const genesis = await buildGenesis(
-      invocation.required('file'),
+      await readGenesisConfig(file),
+      file,
       invocation.texts('measurement'),
       parseAllowOption(invocation.texts('allow')),
       invocation.now(),
@@ -73,24 +75,24 @@ ${ALLOW_HELP}; repeatable
         `${out} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`,
       );
     });
-    print(genesis, invocation);
+    printGenesis(genesis, invocation);
   },
 };
 
 export const genesisShow: CliCommand = {
   help: `kubectl symphony genesis show FILE [--catalogue FILE ...]
 
-FILE is a genesis file (default: $SCS_GENESIS).
+FILE is a genesis file (default: $SCS_GENESIS, or the remembered group's).
 
   --catalogue FILE      print only the semantic version that this table file leads to; repeat it for each vote, in order`,
   options: { catalogue: { type: 'string', multiple: true } },
   arguments: 1,
   run: async (invocation) => {
-    const file = invocation.positionals[0] ?? invocation.variable('SCS_GENESIS');
+    const file = invocation.positionals[0] ?? genesisFileOf(invocation);
     if (!file) throw new ScsError('GenesisMissing', 'Which genesis? Give its FILE or set SCS_GENESIS.');
     const genesis = await loadGenesis(file);
     const changes = invocation.texts('catalogue');
-    if (changes.length === 0) return print(genesis, invocation);
+    if (changes.length === 0) return printGenesis(genesis, invocation);
     let { catalogue } = genesis;
     for (const change of changes) catalogue = await changedCatalogue(change, catalogue);
     invocation.out(semanticVersion(catalogue));

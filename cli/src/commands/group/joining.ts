@@ -4,7 +4,7 @@
  */
 import { parseSym, signStatement } from '@scs/protocol/core';
 import { economyOf, stakeRoles } from '@scs/protocol/economy';
-import { genesisDigest, Registration, type Genesis } from '@scs/protocol/governance';
+import { genesisDigest, isPilot, Registration, type Genesis } from '@scs/protocol/governance';
 import { asChip, cloudAsChip } from '@scs/protocol/attestation';
 import {
   certifiedPolicy,
@@ -25,8 +25,10 @@ import {
   type PublicFile,
 } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { getProposal, openProposal } from '../../governance/objects.ts';
+import { folderOptions, REGISTRY_HELP } from '../../founding/group-folder.ts';
+import { getProposal, openProposal, type ProposalObject } from '../../governance/objects.ts';
 import { proposalLines } from '../../governance/view.ts';
+import { acceptInvitation } from '../../joining/accept.ts';
 import {
   declareRegistration,
   currentUserName,
@@ -37,9 +39,8 @@ import {
   type ActorStanding,
 } from '../../joining/objects.ts';
 import { parseAmountArgument, openChain, sym } from '../../money/money.ts';
-import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, kubeOptions } from '../../shell/options.ts';
+import { clusterOptions, GENESIS_HELP, genesisOptions, keysOf, keysOptions, kubeOptions } from '../../shell/options.ts';
 
-const { namespace: namespaceOption, ...clusterOptions } = kubeOptions;
 const options = { ...clusterOptions, ...genesisOptions, ...keysOptions } as const;
 const [text, texts] = [{ type: 'string' }, { type: 'string', multiple: true }] as const;
 const CHAIN_HELP = '  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL)';
@@ -132,7 +133,7 @@ ${CLUSTER_HELP}`,
     );
     if (signer.kind === 'submitter')
       invocation.out(
-        `Its tasks may come from ${kubernetesUsers.join(', ')}. Fill its escrow next: kubectl symphony deposit AMOUNT.`,
+        `Its tasks may come from ${kubernetesUsers.join(', ')}.${isPilot(signer.genesis) ? '' : ' Fill its escrow next: kubectl symphony deposit AMOUNT.'}`,
       );
   },
 };
@@ -141,6 +142,7 @@ const chipOf = (id: string): string => {
   if (/^[0-9a-f]+$/i.test(id) && [16, 32, 128].includes(id.length)) return asChip(id.toLowerCase());
   throw new UsageError(`--chip takes 128 hex digits, or 16 for Turin and 32 for TDX, not ${id}.`);
 };
+const chipsOf = ({ texts }: Invocation): string[] => [...texts('chip').map(chipOf), ...texts('cloud').map(cloudAsChip)];
 const stakeWanted = async (invocation: Invocation, genesis: Genesis): Promise<bigint> => {
   const least = economyOf((await certifiedPolicy(invocation, genesis)).policy).stakes.enterprise;
   const given = invocation.text('stake');
@@ -165,12 +167,60 @@ const bondUpTo = async (
   invocation.out(`${name} has bonded ${seen.bonded} SYM.`);
 };
 
-export const join: CliCommand = {
-  help: `kubectl symphony join --keys keys/enterprise-acme --agent keys/agent-acme -n acme [--compute]
+/** Returns the proposal, unless the enterprise was voted in already. */
+const apply = async (invocation: Invocation): Promise<ProposalObject | undefined> => {
+  const namespace = invocation.text('namespace');
+  const chips = chipsOf(invocation);
+  const { publicKey: agentKey } = await folderOf(invocation.text('agent')!, 'agent');
+  const signer = await signerOf(invocation, 'enterprise');
+  const { name, address, tlsAuthority } = signer;
+  const stake = await stakeWanted(invocation, signer.genesis);
+  const ledger = stake > 0n ? await openLedger(invocation) : undefined;
+  const enterprise = {
+    namespace,
+    tlsAuthority,
+    contributesCompute: invocation.flag('compute'),
+    agentKey,
+    ...(chips.length > 0 && { chips }),
+  };
+  const { state, statements: application = 1 } = await ensureRegistered(invocation, signer, {
+    kubernetesUsers: invocation.texts('user'),
+    enterprise,
+  });
+  if (state !== 'applied') {
+    invocation.out(`${name} was voted in, and is ${state}.`);
+    return undefined;
+  }
+  invocation.out(`${name} has applied, with the address ${address}.`);
+  if (ledger) await bondUpTo(invocation, ledger, signer, stake);
+  const proposal = {
+    name: invocation.text('proposal') ?? `admit-${name.slice(0, 48)}-${application}`,
+    reason: invocation.text('reason') ?? `${name} applies for membership.`,
+    change: { kind: 'admit', enterprise: address, application } as const,
+  };
+  const object =
+    (await getProposal(invocation, proposal.name).catch(ignoreErrorCode('NotFound'))) ??
+    (await openProposal(invocation, proposal));
+  if (object.spec.change.kind !== 'admit' || object.spec.change['enterprise'] !== address)
+    throw new ScsError('AlreadyExists', `Another proposal is called ${proposal.name}. Give --proposal NAME.`);
+  return object;
+};
 
-Once two masters have voted yes, the enterprise is a member from the end of the epoch on. Its
+export const join: CliCommand = {
+  help: `kubectl symphony join --invitation FILE [--registry PREFIX] [--compute]
+kubectl symphony join --keys keys/enterprise-acme --agent keys/agent-acme -n acme [--compute]
+
+With an invitation it makes your keys, writes what an enterprise installs, and remembers the group.
+A second run does only what is missing.
+
+Once two masters have voted yes, an enterprise is a member from the end of the epoch on. Its
 namespace, chips, users and --compute then hold for good.
 
+  --invitation FILE     what "invite" wrote for you, as an enterprise or a submitter
+  --digest HEX          join only the group with this genesis, and don't ask
+  --out FOLDER          where to write (default: your name in the invitation)
+${REGISTRY_HELP}
+  --no-probe            don't try whether this machine reaches the masters
   --keys FOLDER         key folder of the enterprise (or $SCS_KEYS)
   --agent FOLDER        key folder of its agent (keygen agent), or its public.json
   -n, --namespace NS    where its agent and its Vaults will run
@@ -186,7 +236,11 @@ ${CHAIN_HELP}
 ${CLUSTER_HELP}`,
   options: {
     ...options,
-    namespace: namespaceOption,
+    ...kubeOptions,
+    ...folderOptions,
+    invitation: text,
+    digest: text,
+    'no-probe': { type: 'boolean' },
     agent: text,
     compute: { type: 'boolean' },
     chip: texts,
@@ -199,40 +253,17 @@ ${CLUSTER_HELP}`,
     'chain-url': text,
   },
   run: async (invocation) => {
+    // A wrong chip must show before an invitation is used up.
+    chipsOf(invocation);
+    if (invocation.text('invitation'))
+      return acceptInvitation(invocation, { submitter: register.run, enterprise: apply });
     const namespace = invocation.required('namespace');
-    const chips = [...invocation.texts('chip').map(chipOf), ...invocation.texts('cloud').map(cloudAsChip)];
-    const { publicKey: agentKey } = await folderOf(invocation.required('agent'), 'agent');
-    const signer = await signerOf(invocation, 'enterprise');
-    const { name, address, tlsAuthority } = signer;
-    const stake = await stakeWanted(invocation, signer.genesis);
-    const ledger = stake > 0n ? await openLedger(invocation) : undefined;
-    const enterprise = {
-      namespace,
-      tlsAuthority,
-      contributesCompute: invocation.flag('compute'),
-      agentKey,
-      ...(chips.length > 0 && { chips }),
-    };
-    const { state, statements: application = 1 } = await ensureRegistered(invocation, signer, {
-      kubernetesUsers: invocation.texts('user'),
-      enterprise,
-    });
-    if (state !== 'applied') return invocation.out(`${name} was voted in, and is ${state}.`);
-    invocation.out(`${name} has applied, with the address ${address}.`);
-    if (ledger) await bondUpTo(invocation, ledger, signer, stake);
-    const proposal = {
-      name: invocation.text('proposal') ?? `admit-${name.slice(0, 48)}-${application}`,
-      reason: invocation.text('reason') ?? `${name} applies for membership.`,
-      change: { kind: 'admit', enterprise: address, application } as const,
-    };
-    const object =
-      (await getProposal(invocation, proposal.name).catch(ignoreErrorCode('NotFound'))) ??
-      (await openProposal(invocation, proposal));
-    if (object.spec.change.kind !== 'admit' || object.spec.change['enterprise'] !== address)
-      throw new ScsError('AlreadyExists', `Another proposal is called ${proposal.name}. Give --proposal NAME.`);
-    invocation.out(
-      `\n${proposalLines(object).join('\n')}\n\nInstall chart scs-enterprise in namespace ${namespace} next. Its agent waits for the vote.`,
-    );
+    invocation.required('agent');
+    const proposal = await apply(invocation);
+    if (proposal)
+      invocation.out(
+        `\n${proposalLines(proposal).join('\n')}\n\nInstall chart scs-enterprise in namespace ${namespace} next. Its agent waits for the vote.`,
+      );
   },
 };
 

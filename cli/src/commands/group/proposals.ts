@@ -42,7 +42,7 @@ const checked = (proposal: Proposal | string): Proposal => {
 const show = ({ out }: Invocation, object: ProposalObject): void => out(proposalLines(object).join('\n'));
 
 /** Checks the key at once, and returns a function that votes with it. */
-const voter = async (
+export const voter = async (
   invocation: Invocation,
 ): Promise<(proposal: Proposal, approve: boolean) => Promise<ProcessedProposal>> => {
   const seed = await readSeed(keysOf(invocation), 'durable.key');

@@ -4,7 +4,7 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { encodeGenesisFile, readGenesisFile } from '@scs/protocol/log';
-import { chainUrlOf, readSeed, readText, ScsError, UsageError } from '@scs/client/core';
+import { chainUrlOf, genesisFileOf, readSeed, readText, ScsError, UsageError } from '@scs/client/core';
 import {
   appendCompletedRecovery,
   cancelCall,
@@ -208,7 +208,7 @@ ${CHAIN_HELP}`,
   run: async (invocation) => {
     const out = invocation.required('out');
     const { link } = await fileOf(invocation);
-    const path = invocation.text('genesis') ?? invocation.variable('SCS_GENESIS');
+    const path = genesisFileOf(invocation);
     if (!path) throw new ScsError('GenesisMissing', 'Which genesis goes on? Give --genesis FILE or set SCS_GENESIS.');
     const second = invocation.text('second-url');
     if (!second && !invocation.flag('one-node'))

@@ -1,7 +1,4 @@
-/**
- * `keygen secrets` prints a key folder as Secret manifests for kubectl apply. No other command
- * sends a private key to a cluster.
- */
+/** `keygen secrets` prints a key folder as Secret manifests for kubectl apply. */
 import { join } from 'node:path';
 import { kindWithArticle, printYaml, readPublicFile, readText, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
@@ -25,6 +22,21 @@ const layouts: Readonly<Record<string, (name: string) => readonly SecretLayout[]
   enterprise: () => agentSecrets('actor.key'),
 };
 
+/** Returns the Secrets that the charts expect of a key folder. Throws ScsError. */
+export const secretsOf = async (folder: string, namespace: string): Promise<object[]> => {
+  const { kind, name } = await readPublicFile(folder);
+  const layout = layouts[kind]?.(name);
+  if (!layout)
+    throw new ScsError(
+      'KeyFolderKind',
+      `${folder} belongs to ${kindWithArticle(kind)}; only masters and enterprises have Secrets in a cluster.`,
+    );
+  const found = await Promise.all(layout.map(async (secret) => ({ ...secret, data: await contents(folder, secret) })));
+  return found.flatMap(({ name, data }) =>
+    data ? [{ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, type: 'Opaque', data }] : [],
+  );
+};
+
 export const keygenSecrets: CliCommand = {
   help: `kubectl symphony keygen secrets FOLDER -n NAMESPACE | kubectl apply --server-side -f -
 
@@ -38,26 +50,12 @@ Without --server-side, kubectl would copy the keys into an annotation.
   run: async (invocation) => {
     const [folder] = invocation.positionals;
     if (!folder) throw new UsageError('Which folder? kubectl symphony keygen secrets FOLDER -n NAMESPACE.');
-    const namespace = invocation.required('namespace');
-    const { kind, name } = await readPublicFile(folder);
-    const layout = layouts[kind]?.(name);
-    if (!layout)
-      throw new ScsError(
-        'KeyFolderKind',
-        `${folder} belongs to ${kindWithArticle(kind)}; only masters and enterprises have Secrets in a cluster.`,
-      );
-    const found = await Promise.all(
-      layout.map(async (secret) => ({ ...secret, data: await contents(folder, secret) })),
-    );
-    if (kind === 'enterprise')
+    const secrets = await secretsOf(folder, invocation.required('namespace'));
+    if ((await readPublicFile(folder)).kind === 'enterprise')
       invocation.err(
         "Secret scs-agent-keys holds the enterprise's own key, which moves its money. Its agent needs only a key of its own: kubectl symphony keygen agent.",
       );
-    for (const secret of found)
-      if (secret.data)
-        invocation.out(
-          `---\n${printYaml({ apiVersion: 'v1', kind: 'Secret', metadata: { name: secret.name, namespace }, type: 'Opaque', data: secret.data })}`,
-        );
+    for (const secret of secrets) invocation.out(`---\n${printYaml(secret)}`);
   },
 };
 

@@ -3,6 +3,31 @@ import type { ListedCommand } from '../../shell/listed-command.ts';
 
 export const forOperators: readonly ListedCommand[] = [
   {
+    words: ['group', 'new'],
+    summary: 'found a group: write its keys, genesis, Secrets and Helm values',
+    load: async () => (await import('../group/group-new.ts')).groupNew,
+  },
+  {
+    words: ['group', 'publish'],
+    summary: "publish a new group's contracts on its chain",
+    load: async () => (await import('../group/group-publish.ts')).groupPublish,
+  },
+  {
+    words: ['group', 'use'],
+    summary: 'choose the group that the plugin remembers',
+    load: async () => (await import('../group/group-new.ts')).groupUse,
+  },
+  {
+    words: ['invite'],
+    summary: 'write the file with which a member joins',
+    load: async () => (await import('../group/invite.ts')).invite,
+  },
+  {
+    words: ['admit'],
+    summary: 'vote enterprises in at once',
+    load: async () => (await import('../group/invite.ts')).admit,
+  },
+  {
     words: ['propose'],
     summary: 'ask the masters to change policy, catalogue, protocol or epoch',
     common: true,

@@ -4,7 +4,7 @@ import type { ListedCommand } from '../../shell/listed-command.ts';
 export const forOwners: readonly ListedCommand[] = [
   {
     words: ['join'],
-    summary: 'apply as an enterprise: register, stake, and ask for votes',
+    summary: 'join a group by its invitation, or apply with your own keys',
     common: true,
     load: async () => (await import('../group/joining.ts')).join,
   },

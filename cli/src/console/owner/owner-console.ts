@@ -3,7 +3,8 @@ import { text } from 'node:stream/consumers';
 import { aborted } from 'node:util';
 import * as z from 'zod';
 import { useOutcomes, VaultSummary, type StatementRequest, type UseQuery } from '@scs/protocol/rules';
-import { ScsError } from '@scs/client/core';
+import { besideVault, ownKubeConfig } from '@scs/client/cluster';
+import { ScsError, withTexts } from '@scs/client/core';
 import type { Invocation } from '../../shell/command.ts';
 import { execInVault } from '../../vault/exec.ts';
 import { CSV_HEADER, useCsv } from '../../vault/log/log-formats.ts';
@@ -73,7 +74,7 @@ const routesOf = (sources: ConsoleSources, vault: string): Routes => {
   return {
     'owner/session': async () => ({
       vault: `${sources.kube.namespace}/${vault}`,
-      context: sources.config.getCurrentContext(),
+      context: invocation.text('context') ?? '',
       outcomes: useOutcomes,
     }),
     'owner/overview': async () => {
@@ -147,7 +148,8 @@ const routesOf = (sources: ConsoleSources, vault: string): Routes => {
 
 /** Runs until the user interrupts. */
 export const runOwnerConsole = (invocation: Invocation, vault: string, port: number): Promise<void> => {
-  const sources = new ConsoleSources(invocation);
+  const context = ownKubeConfig(invocation).getCurrentContext();
+  const sources = new ConsoleSources(withTexts(besideVault(invocation), { context }));
   const { signal } = invocation;
   return showPage(sources, {
     port,

@@ -5,7 +5,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatSym } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { CPU_OVERRUN, ListedUse, useChecker, type Incident, type UseQuery } from '@scs/protocol/rules';
-import { connect, findGenesis, rulesInForce, withCurrentMasters } from '@scs/client/cluster';
+import { besideVault, connect, findGenesis, rulesInForce, withCurrentMasters } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import { describePlan, inOneLine, reviewRequest, useOfRows } from '@scs/client/sql';
 import { membersOf, type Member } from '../../governance/members.ts';
@@ -22,7 +22,8 @@ export interface OwnersView {
   readonly members: readonly Member[];
 }
 
-export const ownersView = async (invocation: Invocation): Promise<OwnersView> => {
+export const ownersView = async (given: Invocation): Promise<OwnersView> => {
+  const invocation = besideVault(given);
   const kube = connect(invocation);
   const found = await findGenesis(invocation, () => kube);
   const [genesis, { catalogue, policy }, members] = await Promise.all([

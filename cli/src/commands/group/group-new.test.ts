@@ -1,0 +1,121 @@
+import { cpSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { parse, parseAllDocuments, stringify } from 'yaml';
+import { loadGenesis } from '@scs/client/cluster';
+import { productionPolicy, studyPolicy } from '@scs/trial';
+import { symphony, type RunOptions } from '../../testing/cli.ts';
+
+const EXAMPLE = join(import.meta.dirname, '../../../../examples/hospitals');
+const MEMBERS = {
+  profile: 'simulation',
+  policy: { privacy: 'production' },
+  enterprises: [{ name: 'alder', contributesCompute: true }],
+  submitters: [{ name: 'mill', kubernetesUsers: ['ann'], allocation: 5 }],
+};
+
+let home: string;
+const at = (path: string): string => join(home, path);
+const read = (path: string): string => readFileSync(at(path), 'utf8');
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'scs-group-'));
+  cpSync(join(EXAMPLE, 'tables.yaml'), at('tables.yaml'));
+});
+afterEach(() => rmSync(home, { recursive: true }));
+
+const plugin = (args: string[], options: RunOptions = {}) =>
+  symphony(args, { environment: { HOME: home }, ...options });
+const found = (change: object = {}, options: RunOptions = {}) => {
+  const example = parse(readFileSync(join(EXAMPLE, 'group.yaml'), 'utf8')) as object;
+  writeFileSync(at('group.yaml'), stringify({ ...example, ...change }));
+  const flags = ['-f', at('group.yaml'), '--out', at('study'), '--registry=r.example', `--allow=${'ab'.repeat(48)}`];
+  return plugin(['group', 'new', ...flags], options);
+};
+const written = (): Record<string, string> =>
+  Object.fromEntries(
+    globSync('study/**', { cwd: home }).map((path) => [path, statSync(at(path)).isFile() ? read(path) : '']),
+  );
+const namesIn = (path: string): unknown[] =>
+  parseAllDocuments(read(path)).map((one) => one.getIn(['metadata', 'name']));
+
+test('the example gives a pilot under the policy for a study, and all that its masters install', async () => {
+  const { code, out, err } = await found();
+  expect([code, err]).toEqual([0, '']);
+  expect(out).toMatch(/^No vote can change these choices:/);
+  const genesis = await loadGenesis(at('study/genesis.bin'));
+  expect([genesis.profile, genesis.policy.privacy]).toEqual(['pilot', studyPolicy().privacy]);
+  expect(parse(read('study/values.yaml'))).toMatchObject({
+    genesis: read('study/genesis.bin'),
+    image: { registry: 'r.example' },
+    devnet: { enabled: true },
+  });
+  expect(namesIn('study/secrets.yaml')).toEqual(['scs', 'analysts', ...[0, 1, 2].map((i) => `scs-master-${i}-keys`)]);
+  expect(statSync(at('study/secrets.yaml')).mode & 0o077).toBe(0);
+});
+
+test("the defaults are the policy for production, and a founding enterprise's own key is in no Secret", async () => {
+  await found(MEMBERS);
+  const { policy } = await loadGenesis(at('study/genesis.bin'));
+  expect(policy).toEqual({ ...productionPolicy(), enclave: policy.enclave });
+  expect(namesIn('study/enterprises/alder/secrets.yaml')).toEqual(['alder', 'scs-agent-keys', 'scs-tls', 'scs-chip']);
+  expect(read('study/enterprises/alder/secrets.yaml')).not.toContain('actor.key');
+});
+
+test('a later run writes what an interruption left out, and changes nothing else', async () => {
+  await found(MEMBERS);
+  const whole = written();
+  for (const lost of ['values.yaml', 'secrets.yaml', 'settings.yaml', 'enterprises'])
+    rmSync(at(`study/${lost}`), { recursive: true });
+  expect((await found(MEMBERS, { now: new Date('2026-02-01') })).code).toBe(0);
+  expect(written()).toEqual(whole);
+
+  const withoutRegistry = ['-f', at('group.yaml'), '--out', at('study'), `--allow=${'ab'.repeat(48)}`];
+  expect((await plugin(['group', 'new', ...withoutRegistry])).code).toBe(0);
+  expect(written()).toEqual(whole);
+
+  for (const lost of ['genesis.bin', 'keys/master-2']) rmSync(at(`study/${lost}`), { recursive: true });
+  expect((await found(MEMBERS)).code).toBe(0);
+  expect(read('study/keys/master-1/durable.key')).toBe(whole['study/keys/master-1/durable.key']);
+});
+
+test('other choices do not replace a genesis', async () => {
+  await found();
+  const before = written();
+  expect((await found(MEMBERS)).err).toMatch(/was made from other choices.*by a proposal/);
+  expect(written()).toEqual(before);
+});
+
+test.each([
+  [{ name: 'My Study' }, /lowercase letters.*line 1/s],
+  [{ policy: { privacy: 'studies' } }, /Give study, production/],
+  [{ policy: { privacy: 'study', windows: { answer: 5 } } }, /policy.windows.answer, line 7/],
+  [{ catalogue: 'none.yaml' }, /There is no .*none.yaml/],
+  [{ chain: { network: 'testnet', urls: ['https://a.example/v1'] } }, /three nodes/],
+  [{ enterprises: MEMBERS.enterprises }, /makes its own keys/],
+  [{ profile: 'simulation' }, /Nobody could ever pay/],
+  [{ profile: 'hardware' }, /enclave.roots/],
+  [{ ...MEMBERS, submitters: [{ name: 'alder' }] }, /Two members are called alder/],
+  [{ submitterNamespaces: ['scs'] }, /Namespace scs would have two owners/],
+])('%j is refused, and leaves nothing', async (change, message) => {
+  const { code, err } = await found(change);
+  expect(err).toMatch(message);
+  expect([code, written()]).toEqual([1, {}]);
+});
+
+test('a founder who says no is left with nothing', async () => {
+  expect((await found({}, { ask: () => Promise.resolve('') })).err).toContain('Nothing was made');
+  expect(written()).toEqual({});
+});
+
+test('the group is remembered until another genesis is named, and is found again after a move', async () => {
+  await found();
+  expect((await plugin(['genesis', 'show'])).out).toContain('study (protocol');
+  const environment = { HOME: home, SCS_GENESIS: join(import.meta.dirname, '../../testing/format-3/genesis.bin') };
+  expect((await plugin(['genesis', 'show'], { environment })).out).toContain('protocol version 3');
+  renameSync(at('study'), at('moved'));
+  expect((await plugin(['genesis', 'show'])).err).toContain('Run kubectl symphony group use FOLDER');
+  expect((await plugin(['group', 'use', home])).err).toContain('has no settings.yaml');
+  await plugin(['group', 'use', at('moved')]);
+  expect((await plugin(['genesis', 'show'])).out).toContain('study (protocol');
+});

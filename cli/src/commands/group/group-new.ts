@@ -1,0 +1,181 @@
+/** `group new` writes all that a new group installs, and `group use` chooses a group (rule G7). */
+import { existsSync } from 'node:fs';
+import { economyOf } from '@scs/protocol/economy';
+import { allocationsOf, encodeGenesis, genesisDigest, isPilot, type Genesis } from '@scs/protocol/governance';
+import { readSeed, readText, rememberedFolder, ScsError, SETTINGS_FILE, UsageError } from '@scs/client/core';
+import { FUNDS_TO_PUBLISH } from '../../founding/contracts.ts';
+import { readGroupFile, SEATS, SYSTEM_NAMESPACE, type GroupFile } from '../../founding/group-file.ts';
+import {
+  folderOptions,
+  GENESIS_FILE,
+  GroupFolder,
+  namespaceObject,
+  REGISTRY_HELP,
+  writePrivate,
+} from '../../founding/group-folder.ts';
+import { buildGenesis } from '../../genesis/build.ts';
+import type { GenesisConfig } from '../../genesis/config.ts';
+import { binding } from '../../joining/access.ts';
+import { agentKeys, enterpriseKeys, masterKeys, simulatedChip, singleKey, submitterKeys } from '../../keys/generate.ts';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { confirm } from '../../shell/confirm.ts';
+import { ALLOW_HELP, parseAllowOption, type AllowedBuilds } from '../../source/allowed.ts';
+import { simulatedSidecar } from '../../source/images.ts';
+import { VERSION } from '../version.ts';
+import { printGenesis } from './genesis.ts';
+import { secretsOf } from './secrets.ts';
+
+const allowedBuilds = async ({ texts, required }: Invocation, { profile }: GroupFile): Promise<AllowedBuilds> => {
+  if (texts('allow').length > 0 || profile === 'hardware') return parseAllowOption(texts('allow'));
+  const { measurement, image } = await simulatedSidecar(required('release')).catch((cause: unknown) => {
+    if (!(cause instanceof ScsError) || cause.code !== 'FileMissing') throw cause;
+    throw new ScsError(cause.code, `${cause.message} Work in a release's folder, or give --release FOLDER.`);
+  });
+  return { allow: [{ measurement, ...(image.commit && { source: image.commit }) }] };
+};
+
+const ensureAllKeys = async (folder: GroupFolder, group: GroupFile, now: Date): Promise<void> => {
+  await folder.ensureKeys(singleKey('publisher'));
+  for (const seat of SEATS) {
+    await folder.ensureKeys(await masterKeys(Number(seat), now));
+    await folder.ensureKeys(singleKey('recovery', seat));
+  }
+  const root = group.profile === 'hardware' ? undefined : await folder.ensureKeys(singleKey('simulated-root'));
+  for (const { name } of group.enterprises) {
+    const chip = root && simulatedChip(await readSeed(root, 'root.key'));
+    const enterprise = await folder.ensureKeys(await enterpriseKeys(name, now, chip));
+    await folder.ensureKeys(await agentKeys(name, now, enterprise));
+  }
+  for (const { name } of group.submitters) await folder.ensureKeys(submitterKeys('submitter', name));
+};
+
+const permanentChoices = ({ name, profile, chain }: GroupFile, genesis: Genesis): string => {
+  const people = 2 ** Math.max(...economyOf(genesis.policy).dividends.subjectBits);
+  const caveats = { mainnet: '', testnet: ', whose reset would end the group', devnet: ', which is for tests only' };
+  return `No vote can change these choices:
+  - the name ${name}, and the profile ${profile}
+  - the chain: ${chain.network}${caveats[chain.network]}
+  - the three recovery keys
+  - at most ${people.toLocaleString('en')} people in a Vault
+  - ${isPilot(genesis) ? 'the yearly loss below, which no vote can raise' : 'who gets the first SYM, and the delay of withdrawals'}\n`;
+};
+
+/** Writes the genesis, or checks that the file still describes the one of an earlier run. */
+const ensureGenesis = async (
+  invocation: Invocation,
+  folder: GroupFolder,
+  group: GroupFile,
+  config: GenesisConfig,
+): Promise<Genesis> => {
+  const file = invocation.required('file');
+  const allowed = await allowedBuilds(invocation, group);
+  const earlier = await folder.genesis();
+  await ensureAllKeys(folder, group, invocation.now());
+  const genesis = await buildGenesis(config, file, [], allowed, earlier ? new Date(earlier.time) : invocation.now());
+  if (earlier && genesisDigest(earlier) !== genesisDigest(genesis))
+    throw new ScsError(
+      'WrongGenesis',
+      `${folder.at(GENESIS_FILE)} was made from other choices, keys or images. If it is installed, change the group by a proposal. Otherwise delete that file, and run this again.`,
+    );
+  if (genesis.policy.fees.query.base > 0n && allocationsOf(genesis).length === 0)
+    throw new ScsError(
+      'GroupInvalid',
+      `Nobody could ever pay a fee. In ${file}, give SYM to chain.holders or a member.`,
+    );
+  invocation.out(permanentChoices(group, genesis));
+  printGenesis(genesis, invocation);
+  if (earlier) return earlier;
+  await confirm(invocation, 'Found this group?', 'Nothing was made.');
+  await writePrivate(folder.at(GENESIS_FILE), encodeGenesis(genesis));
+  return genesis;
+};
+
+const writeInstallations = async (
+  invocation: Invocation,
+  folder: GroupFolder,
+  group: GroupFile,
+  { actors }: Genesis,
+) => {
+  const { chain, submitterNamespaces } = group;
+  const common = {
+    ...(group.profile === 'simulation' && { simulation: true }),
+    genesis: await readText(folder.at(GENESIS_FILE), 'a genesis'),
+  };
+  const users = actors.flatMap(({ kubernetesUsers }) => kubernetesUsers.map((name) => ({ kind: 'User', name })));
+  const objects = [SYSTEM_NAMESPACE, ...submitterNamespaces].map(namespaceObject);
+  for (const seat of SEATS) objects.push(...(await secretsOf(folder.at('keys', `master-${seat}`), SYSTEM_NAMESPACE)));
+  if (users.length > 0)
+    objects.push(
+      ...submitterNamespaces.map((namespace) => binding({ name: 'submitters', namespace }, 'scs-submitter', users)),
+    );
+  await folder.writeInstallation(invocation, objects, {
+    submitterNamespaces,
+    masters: { loadBalancers: { enabled: group.loadBalancers } },
+    ...(chain.network === 'devnet'
+      ? { simulation: true, devnet: { enabled: true } }
+      : { chain: { urls: chain.urls ?? [] } }),
+    ...common,
+  });
+  for (const { name, enterprise } of actors) {
+    if (!enterprise) continue;
+    const secrets = await secretsOf(folder.at('keys', `agent-${name}`), enterprise.namespace);
+    const own = new GroupFolder(folder.at('enterprises', name));
+    await own.writeInstallation(invocation, [namespaceObject(enterprise.namespace), ...secrets], common);
+  }
+};
+
+export const groupNew: CliCommand = {
+  help: `kubectl symphony group new -f group.yaml --registry PREFIX
+
+Lists the choices that can't be changed. Then it writes keys, genesis, Secrets and Helm values into one folder, and
+remembers the group. It installs nothing. A second run keeps the keys and the genesis.
+
+  -f, --file FILE       the group's file (see docs/operate/install.md)
+  --out FOLDER          where to write (default: the group's name)
+${REGISTRY_HELP}
+  --release FOLDER      the release whose simulated enclave is allowed, unless --allow is given (default: .)
+${ALLOW_HELP}; repeatable`,
+  options: {
+    ...folderOptions,
+    file: { type: 'string', short: 'f' },
+    release: { type: 'string', default: '.' },
+    allow: { type: 'string', multiple: true },
+  },
+  run: async (invocation) => {
+    const { out } = invocation;
+    const { group, config, folder: path } = await readGroupFile(invocation.required('file'), invocation.text('out'));
+    const folder = new GroupFolder(path);
+    const genesis = await ensureGenesis(invocation, folder, group, config).catch(async (cause: unknown) => {
+      await folder.discardNewKeys();
+      throw cause;
+    });
+    await folder.writeSettings({ 'chain-url': group.chain.urls?.[0]?.split(',')[0] });
+    await writeInstallations(invocation, folder, group, genesis);
+    out('');
+    await folder.remember(invocation);
+    if (group.chain.network !== 'devnet') out(`Send ${FUNDS_TO_PUBLISH} to the publisher, ${genesis.chain.contract}.`);
+    out(`Keep a copy of ${folder.at('keys')} offline. Then install the masters:
+  kubectl apply --server-side -f ${folder.at('secrets.yaml')}
+  helm upgrade --install scs scs-${VERSION}.tgz -n ${SYSTEM_NAMESPACE} -f ${folder.at('values.yaml')}
+  kubectl symphony group publish`);
+  },
+};
+
+export const groupUse: CliCommand = {
+  help: `kubectl symphony group use [FOLDER]
+
+Remembers a folder that "group new" or "join --invitation" wrote, or shows which is remembered. Its ${SETTINGS_FILE} has
+the defaults of --genesis, --keys, --kubeconfig and --chain-url. None of them counts beside --genesis or $SCS_GENESIS.`,
+  options: {},
+  arguments: 1,
+  run: async (invocation) => {
+    const [path] = invocation.positionals;
+    if (path === undefined) return invocation.out(rememberedFolder(invocation) ?? 'No group is remembered.');
+    const folder = new GroupFolder(path);
+    if (!existsSync(folder.at(SETTINGS_FILE)))
+      throw new UsageError(
+        `${path} has no ${SETTINGS_FILE}. Give a folder that "group new" or "join --invitation" wrote.`,
+      );
+    await folder.remember(invocation);
+  },
+};

@@ -1,0 +1,109 @@
+/** `group publish` brings a new group's contracts onto its chain (rules G7, K7). */
+import type { Account } from '@aptos-labs/ts-sdk';
+import {
+  contractGenesisOf,
+  ContractsError,
+  fundOnDevnet,
+  initializeScs,
+  publishCode,
+  publishedModule,
+  sendCoins,
+  startOrder,
+} from '@scs/contracts/initialize.ts';
+import { PACKAGES } from '@scs/contracts/packages.ts';
+import type { Genesis } from '@scs/protocol/governance';
+import { accountOf, Ledger, toChainError } from '@scs/client/cluster';
+import { chainUrlOf, readSeed, ScsError } from '@scs/client/core';
+import { APT_PER_MASTER, FUNDS_TO_PUBLISH, packageCode } from '../../founding/contracts.ts';
+import { CHAIN_IDS, SEATS } from '../../founding/group-file.ts';
+import { OPERATOR_HELP, operatorsGroup } from '../../founding/group-folder.ts';
+import { installedGenesis } from '../../joining/invitation.ts';
+import { requiredUrl } from '../../money/money.ts';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { clusterOptions, genesisOptions } from '../../shell/options.ts';
+import { forwardPort, kubectl } from '../../shell/programs.ts';
+
+const OCTAS_PER_MASTER = APT_PER_MASTER * 100_000_000;
+
+const openDevnet = async (invocation: Invocation, namespace: string) => {
+  invocation.err('Waiting for the devnet to start ...');
+  await kubectl(invocation, ['rollout', 'status', 'statefulset/scs-devnet', namespace, '--timeout=10m']);
+  return forwardPort(invocation, ['service/scs-devnet', ':8080', namespace]);
+};
+
+const awaitMasters = async (invocation: Invocation, namespace: string): Promise<void> => {
+  invocation.err('Waiting for the masters. If this takes minutes, kubectl symphony doctor says why ...');
+  const pods = SEATS.map((seat) => `pod/scs-master-${seat}-0`);
+  await kubectl(invocation, ['wait', ...pods, namespace, '--for=condition=Ready', '--timeout=10m']);
+  invocation.out('The masters are ready. Invite the members next: kubectl symphony invite NAME.');
+};
+
+const publish = async (invocation: Invocation, ledger: Ledger, publisher: Account, genesis: Genesis): Promise<void> => {
+  const { aptos } = ledger;
+  const { contract, chainId } = genesis.chain;
+  await ledger.check();
+  if (chainId === CHAIN_IDS.devnet) await fundOnDevnet(aptos, genesis);
+  const unfunded = [];
+  for (const { rewardAddress } of genesis.masters)
+    if ((await ledger.gasBalance(rewardAddress)) === 0n) unfunded.push(rewardAddress);
+  for (const { name, module } of PACKAGES) {
+    if (await publishedModule(aptos, contract, module)) continue;
+    if ((await ledger.gasBalance(contract)) <= unfunded.length * OCTAS_PER_MASTER)
+      throw new ScsError(
+        'GasInsufficient',
+        `Send ${FUNDS_TO_PUBLISH} to the publisher, ${contract}, and run this again.`,
+      );
+    invocation.err(`Publishing the package ${name} ...`);
+    await publishCode(aptos, publisher, await packageCode(invocation, name, genesis));
+  }
+  await initializeScs({ aptos, publisher, genesis: contractGenesisOf(genesis) });
+  await startOrder(aptos, publisher, { contract, register: contract });
+  for (const address of unfunded) {
+    await sendCoins(aptos, publisher, address, OCTAS_PER_MASTER);
+    invocation.out(`A master's gas account, ${address}, has ${APT_PER_MASTER} APT.`);
+  }
+};
+
+export const groupPublish: CliCommand = {
+  help: `kubectl symphony group publish
+
+Publishes the contracts, initialises them from the genesis, gives ${APT_PER_MASTER} APT to each master that has no gas, and waits until the
+masters are ready. On testnet and mainnet it needs the Aptos CLI, and ${FUNDS_TO_PUBLISH} in the publisher's account.
+A second run does only what is missing.
+
+  --release FOLDER      the release, with its kit unpacked (default: .)
+  --chain-url URL       use this node, ending in /v1, and no cluster (default: the group's first node, or its devnet)
+${OPERATOR_HELP}`,
+  options: {
+    ...clusterOptions,
+    ...genesisOptions,
+    release: { type: 'string', default: '.' },
+    'chain-url': { type: 'string' },
+  },
+  run: async (invocation) => {
+    const { folder, genesis } = await operatorsGroup(invocation);
+    const { contract, chainId } = genesis.chain;
+    const keys = folder.at('keys', 'publisher');
+    const publisher = accountOf(await readSeed(keys, 'account.key'));
+    if (publisher.accountAddress.toStringLong() !== contract)
+      throw new ScsError(
+        'WrongKey',
+        `${keys} is not the key of ${contract}, which the genesis names. Put that key there.`,
+      );
+    const asksCluster = invocation.text('chain-url') === undefined;
+    if (asksCluster) await installedGenesis(invocation, genesis);
+    const namespace = `--namespace=${invocation.required('system-namespace')}`;
+    const isInCluster = chainId === CHAIN_IDS.devnet && !chainUrlOf(invocation);
+    using devnet = isInCluster ? await openDevnet(invocation, namespace) : undefined;
+    const ledger = new Ledger(devnet ? `http://${devnet.address}/v1` : requiredUrl(invocation), genesis, invocation);
+    await publish(invocation, ledger, publisher, genesis).catch((cause: unknown) => {
+      if (!(cause instanceof ContractsError)) throw toChainError('the contracts', cause, contract);
+      throw new ScsError(
+        cause.fault.code,
+        `${cause.message}. Go on with that genesis, or found a group in a new folder.`,
+      );
+    });
+    invocation.out(`The contracts of ${genesis.name} are at ${contract}.`);
+    if (asksCluster) await awaitMasters(invocation, namespace);
+  },
+};

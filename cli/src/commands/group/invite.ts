@@ -1,0 +1,203 @@
+/** `invite` and `admit` are the operator's two steps for a new member (rules N3, N4). */
+import { genesisDigest, Registration } from '@scs/protocol/governance';
+import { decodeGenesisFile } from '@scs/protocol/log';
+import { kubeConfig, withCurrentMasters } from '@scs/client/cluster';
+import { parseWithSchema, readSeed, readText, ScsError, UsageError, withTexts } from '@scs/client/core';
+import { SEATS } from '../../founding/group-file.ts';
+import { OPERATOR_HELP, operatorsGroup, writePrivate } from '../../founding/group-folder.ts';
+import { listProposals, openProposal, type ProposalObject } from '../../governance/objects.ts';
+import { proposalIn } from '../../governance/view.ts';
+import { grantAccess, MEMBERS_NAMESPACE } from '../../joining/access.ts';
+import { installedGenesis, Invitation, invitationText } from '../../joining/invitation.ts';
+import { actorCalled, waitForActor } from '../../joining/objects.ts';
+import { simulatedChip } from '../../keys/generate.ts';
+import { addressesOf } from '../../masters/endpoints.ts';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { confirm } from '../../shell/confirm.ts';
+import { clusterOptions, genesisOptions, kubeOptions } from '../../shell/options.ts';
+import { kubectl } from '../../shell/programs.ts';
+import { voter } from './proposals.ts';
+
+const DAY_MS = 86_400_000;
+
+const daysOf = ({ required }: Invocation): number | 'unlimited' => {
+  const days = required('days');
+  if (days === 'unlimited') return days;
+  if (/^[1-9]\d{0,3}$/.test(days)) return Number(days);
+  throw new UsageError('--days takes 1 to 9999, or unlimited.');
+};
+
+const mastersOf = async (invocation: Invocation): Promise<readonly string[]> => {
+  if (invocation.text('masters')) return addressesOf(invocation);
+  const namespace = invocation.required('system-namespace');
+  const services = [...SEATS.map((seat) => `service/scs-master-${seat}-public`), `--namespace=${namespace}`];
+  if (!(await kubectl(invocation, ['get', ...services, '--ignore-not-found', '--output=name']))) {
+    invocation.err('Warning: the masters have no load balancers, so this enterprise must run in their cluster.');
+    return SEATS.map((seat) => `scs-master-${seat}.${namespace}.svc:7444`);
+  }
+  invocation.err("Waiting for the addresses of the masters' load balancers ...");
+  await kubectl(invocation, ['wait', ...services, '--for=jsonpath={.status.loadBalancer.ingress}', '--timeout=5m']);
+  const template = '{{range .items}}{{with index .status.loadBalancer.ingress 0}}{{or .ip .hostname}} {{end}}{{end}}';
+  const hosts = (await kubectl(invocation, ['get', ...services, `--output=go-template=${template}`])).trim().split(' ');
+  return hosts.map((host) => (host.includes(':') ? `[${host}]:7444` : `${host}:7444`));
+};
+
+/** The masters serve the namespaces in which the chart has bound their role. */
+const namespaceOf = async (invocation: Invocation, name: string): Promise<string> => {
+  const bindings = ['rolebindings', '--all-namespaces', '--field-selector=metadata.name=scs-master-tasks'];
+  const listed = await kubectl(invocation, ['get', ...bindings, '--output=jsonpath={.items[*].metadata.namespace}']);
+  const served = listed.split(' ');
+  const isSubmitter = invocation.flag('submitter');
+  const namespace = invocation.text('namespace') ?? (isSubmitter && served.length === 1 ? listed : name);
+  if (isSubmitter && !served.includes(namespace))
+    throw new UsageError(`The masters serve no Tasks in ${namespace}. Give -n with one of ${served.join(', ')}.`);
+  if (!isSubmitter && [...served, invocation.required('system-namespace'), MEMBERS_NAMESPACE].includes(namespace))
+    throw new UsageError(`The group itself uses namespace ${namespace}. Give the enterprise another by -n.`);
+  return namespace;
+};
+
+const apiServerOf = async (invocation: Invocation): Promise<Invitation['cluster']> => {
+  const { server: own, caData, caFile, tlsServerName } = kubeConfig(invocation).getCurrentCluster()!;
+  const server = invocation.text('server') ?? own;
+  if (/^https:\/\/(localhost|127\.|\[::1\])/.test(server))
+    invocation.err(`Warning: only this machine reaches ${server}. For a member elsewhere, give --server URL.`);
+  const authority = caFile ? Buffer.from(await readText(caFile, 'a certificate')).toString('base64') : caData;
+  return {
+    server,
+    ...(authority && { 'certificate-authority-data': authority }),
+    // The certificate may lack the name under which others reach the server.
+    ...((tlsServerName || server !== own) && { 'tls-server-name': tlsServerName ?? 'kubernetes.default.svc' }),
+  };
+};
+
+export const invite: CliCommand = {
+  help: `kubectl symphony invite NAME [--submitter]
+
+Gives a new member an account in the masters' cluster, and writes the file for "join --invitation". The file is a secret,
+and works once within three days. Another invitation of that name ends it.
+
+  --submitter           the member asks questions (default: it is an enterprise, and keeps data)
+  -n, --namespace NS    the enterprise's namespace, or that of the submitter's Tasks (default: NAME, or the only one)
+  --days NUMBER         how long the member can reach the masters' cluster, or unlimited (default: 365)
+  --renew               the member exists, and its access to the cluster is replaced
+  --server URL          where the member reaches the API server (default: where you do)
+  --masters ADDRESSES   where an enterprise reaches the three masters (default: their load balancers)
+  --chain-url URL       a chain node for the member, which needs none in a pilot
+  --out FILE            where to write (default: NAME.invitation)
+${OPERATOR_HELP}`,
+  options: {
+    ...kubeOptions,
+    ...genesisOptions,
+    submitter: { type: 'boolean' },
+    days: { type: 'string', default: '365' },
+    renew: { type: 'boolean' },
+    server: { type: 'string' },
+    masters: { type: 'string' },
+    'chain-url': { type: 'string' },
+    out: { type: 'string' },
+  },
+  arguments: 1,
+  run: async (invocation) => {
+    const [name = ''] = invocation.positionals;
+    if (!Registration.shape.name.safeParse(name).success)
+      throw new UsageError("Give the member's name: at most 63 lowercase letters, digits and dashes.");
+    const days = daysOf(invocation);
+    const { folder, genesis } = await operatorsGroup(invocation);
+    const installed = await installedGenesis(invocation, genesis);
+    const [master] = await folder.masterKeys(decodeGenesisFile(installed), 1);
+    const seed = await readSeed(master!, 'durable.key');
+    const role = invocation.flag('submitter') ? 'submitter' : 'enterprise';
+    const holder = (await actorCalled(invocation, name))?.spec;
+    if (holder && !(invocation.flag('renew') && holder.role === role))
+      throw new ScsError(
+        'NameTaken',
+        `The name ${name} belongs to ${holder.role} ${holder.address}. Choose another. To replace that member's access, give --renew${holder.role === 'submitter' ? ' --submitter' : ''}.`,
+      );
+    const chainUrl = invocation.text('chain-url');
+    const needsChip = role === 'enterprise' && genesis.enclave.kind === 'simulated';
+    const fields = {
+      name,
+      role,
+      namespace: await namespaceOf(invocation, name),
+      systemNamespace: invocation.required('system-namespace'),
+      masters: role === 'enterprise' ? await mastersOf(invocation) : [],
+      ...(chainUrl && { chainUrl }),
+      cluster: await apiServerOf(invocation),
+      ...(needsChip && { chip: simulatedChip(await readSeed(folder.at('keys', 'simulated-root'), 'root.key')) }),
+      genesis: Buffer.from(installed).toString(),
+    };
+    const terms = parseWithSchema(
+      Invitation.omit({ token: true, expires: true }),
+      fields,
+      'The invitation',
+      'InvitationInvalid',
+    );
+    const access = await grantAccess(invocation, terms, days);
+    const file = invocation.text('out') ?? `${name}.invitation`;
+    await writePrivate(file, invitationText({ ...terms, ...access }, genesis, seed));
+    invocation.out(`${file} invites ${role} ${name} until ${access.expires}. Hand it over privately.
+Tell ${name} the genesis' digest in another way: ${genesisDigest(genesis)}`);
+    if (access.accessEnds === undefined) return;
+    invocation.out(`Its access to this cluster ends at ${access.accessEnds}. To extend that, invite it with --renew.`);
+    const granted = Math.round((Date.parse(access.accessEnds) - invocation.now().getTime()) / DAY_MS);
+    if (granted !== days)
+      invocation.err(`Warning: this cluster grants no token for ${days} days. Invite again with --days unlimited.`);
+  },
+};
+
+/** Any applicant can open a proposal under any name, so only its content counts. */
+const applicationOf = async (invocation: Invocation, name: string, proposals: readonly ProposalObject[]) => {
+  const actor = await actorCalled(invocation, name);
+  if (actor?.status?.state === 'active') return [];
+  for (const object of proposals) {
+    const proposal = proposalIn(object);
+    const { status } = object;
+    if (typeof proposal === 'string' || (status?.state !== 'open' && status?.state !== 'accepted')) continue;
+    const { change } = proposal;
+    if (
+      change.kind === 'admit' &&
+      change.enterprise === actor?.spec.address &&
+      change.application === actor.status?.statements
+    )
+      return [{ proposal, status, address: change.enterprise }];
+  }
+  throw new ScsError(
+    'ActorUnknown',
+    `${name} has no open application, so nobody was admitted. It must run kubectl symphony join first.`,
+  );
+};
+
+export const admit: CliCommand = {
+  help: `kubectl symphony admit NAME...
+
+Votes for these enterprises with two masters' keys, and closes the epoch, so that they are members at once. Other accepted
+proposals then apply too. Where different people hold the masters' keys, each runs "vote" instead.
+
+${OPERATOR_HELP}`,
+  options: { ...clusterOptions, ...genesisOptions },
+  arguments: Infinity,
+  run: async (invocation) => {
+    const names = [...new Set(invocation.positionals)];
+    if (names.length === 0)
+      throw new UsageError('Whom? Give the names; kubectl symphony proposals lists who has applied.');
+    const { folder, genesis } = await operatorsGroup(invocation);
+    await installedGenesis(invocation, genesis);
+    const masters = await folder.masterKeys(await withCurrentMasters(invocation, genesis), 2);
+    const voters = await Promise.all(masters.map((keys) => voter(withTexts(invocation, { keys }))));
+    const proposals = await listProposals(invocation);
+    const applications = (await Promise.all(names.map((name) => applicationOf(invocation, name, proposals)))).flat();
+    if (applications.length > 0) {
+      for (const { status } of applications) invocation.out(status.difference.join('\n  '));
+      await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
+      for (const { proposal, status } of applications)
+        if (status.state === 'open') for (const cast of voters) await cast(proposal, true);
+      const name = `welcome-${invocation.now().getTime()}`;
+      const closing = { name, reason: 'New members need not wait.', change: { kind: 'closeEpoch' } } as const;
+      await openProposal(invocation, closing);
+      for (const cast of voters) await cast(closing, true);
+    }
+    for (const { address } of applications)
+      await waitForActor(invocation, address, 'close the epoch', ({ state }) => state === 'active');
+    for (const name of names) invocation.out(`${name} is a member.`);
+  },
+};

@@ -1,0 +1,141 @@
+/**
+ * Reads the file of `group new`. It is the configuration of a genesis with defaults, and it has
+ * names where that has key folders.
+ */
+import { resolve } from 'node:path';
+import * as z from 'zod';
+import { NEWEST_PROTOCOL } from '@scs/protocol/core';
+import { Registration } from '@scs/protocol/governance';
+import { parseWithSchema, parseYaml, readText } from '@scs/client/core';
+import { GenesisConfig } from '../genesis/config.ts';
+
+export const SEATS = ['0', '1', '2'];
+export const SYSTEM_NAMESPACE = 'scs';
+export const CHAIN_IDS = { mainnet: 1, testnet: 2, devnet: 4 } as const;
+
+const COMMON_PRIVACY = { deltaExponent: 6, vaultsPerPerson: 3, minimumResultCardinality: 20 };
+const PRIVACY = {
+  study: {
+    ...COMMON_PRIVACY,
+    yearlyLimit: { epsilon: 5, schedule: 'atOnce', shares: { analytics: 10_000 } },
+    actorShareBasisPoints: 10_000,
+    maxEpsilonPerTask: 0.55,
+    leastMicroRhoPerTask: 20,
+  },
+  production: {
+    ...COMMON_PRIVACY,
+    yearlyLimit: { epsilon: 5, shares: { analytics: 6000, marketing: 4000 } },
+    actorShareBasisPoints: 5000,
+    maxEpsilonPerTask: 0.15,
+    leastMicroRhoPerTask: 10,
+  },
+};
+const FEES = { base: 1, perVault: 0.5, perSizeBand: [0.1, 0.25, 0.5, 1], perEpsilon: 4 };
+const NO_FEES = { base: 0, perVault: 0, perSizeBand: [0, 0, 0, 0], perEpsilon: 0 };
+const SHARES = { operators: 4000, executors: 2500, verifiers: 1500, dividends: 1500, treasury: 500 };
+const WINDOWS = {
+  answer: '2m',
+  execution: '10m',
+  verification: '2m',
+  challenge: '1h',
+  clockBound: '400ms',
+  maxTask: '2h',
+  aggregatorReplace: '2m',
+};
+
+const Name = Registration.shape.name;
+/** `GenesisConfig` checks these fields, once they have their defaults. */
+const Fields = z.looseObject({});
+const Members = z.array(z.looseObject({ name: Name })).default([]);
+const NodeUrl = z.string().regex(/^https?:\/\/\S+\/v1$/, "a node's URL ends in /v1");
+
+const GroupFile = z
+  .strictObject({
+    name: Name,
+    profile: z.enum(['pilot', 'hardware', 'simulation']),
+    catalogue: z.string(),
+    policy: z.looseObject({
+      privacy: z.union([z.enum(['study', 'production']), Fields], 'Give study, production, or your own limits'),
+      fees: Fields.optional(),
+      windows: Fields.optional(),
+      settlement: Fields.optional(),
+    }),
+    chain: z.looseObject({
+      network: z.enum(['mainnet', 'testnet', 'devnet']),
+      urls: z.array(NodeUrl).length(3, 'Give three nodes, one for each master').optional(),
+    }),
+    enclave: Fields.optional(),
+    loadBalancers: z.boolean().default(false),
+    submitterNamespaces: z.array(Name).min(1).default(['analysts']),
+    enterprises: Members,
+    submitters: Members,
+  })
+  .superRefine(({ profile, chain, enclave, enterprises, submitters, submitterNamespaces }, context) => {
+    const refuse = (field: string, message: string): void =>
+      context.addIssue({ code: 'custom', path: [field], message });
+    if (chain.network === 'devnet' && chain.urls) refuse('chain', 'The devnet runs in the cluster: leave out urls');
+    if (profile !== 'hardware' && enclave) refuse('enclave', 'Only profile: hardware takes this');
+    if (profile === 'pilot' && enterprises.length > 0)
+      refuse('enterprises', 'In a pilot each enterprise makes its own keys: leave them out here, and invite them');
+    const names = [...enterprises, ...submitters].map(({ name }) => name);
+    const namespaces = [SYSTEM_NAMESPACE, ...submitterNamespaces, ...enterprises.map(({ name }) => name)];
+    for (const name of repeatedIn(names)) refuse('submitters', `Two members are called ${name}`);
+    for (const name of repeatedIn(namespaces)) refuse('submitterNamespaces', `Namespace ${name} would have two owners`);
+  });
+export type GroupFile = z.infer<typeof GroupFile>;
+
+const repeatedIn = (names: readonly string[]): string[] => names.filter((name, i) => names.indexOf(name) !== i);
+
+const configOf = (group: GroupFile, keys: (identity: string) => string): object => {
+  const { profile, policy } = group;
+  const { network, urls: _, ...chain } = group.chain;
+  const isPilot = profile === 'pilot';
+  return {
+    name: group.name,
+    protocolVersion: NEWEST_PROTOCOL,
+    ...(isPilot && { profile }),
+    masters: SEATS.map((seat) => keys(`master-${seat}`)),
+    recoveryKeys: SEATS.map((seat) => keys(`recovery-${seat}`)),
+    enterprises: group.enterprises.map(({ name, ...terms }) => ({
+      keys: keys(`enterprise-${name}`),
+      agent: keys(`agent-${name}`),
+      namespace: name,
+      ...terms,
+    })),
+    submitters: group.submitters.map(({ name, ...terms }) => ({ keys: keys(`submitter-${name}`), ...terms })),
+    chain: {
+      chainId: CHAIN_IDS[network],
+      publisher: keys('publisher'),
+      escrowDelay: '2d',
+      escrowWindow: '7d',
+      ...chain,
+    },
+    enclave:
+      profile === 'hardware'
+        ? { kind: 'hardware', ...group.enclave }
+        : { kind: 'simulated', root: keys('simulated-root') },
+    catalogue: group.catalogue,
+    policy: {
+      epoch: { length: '1d' },
+      enclave: {},
+      ...policy,
+      privacy: typeof policy.privacy === 'string' ? PRIVACY[policy.privacy] : policy.privacy,
+      fees: { query: isPilot ? NO_FEES : FEES, shares: SHARES, ...policy.fees },
+      windows: { ...WINDOWS, ...policy.windows },
+      settlement: { maxTasks: 100, maxDelay: '10m', maxEscrowAge: '5m', ...policy.settlement },
+    },
+  };
+};
+
+/** The group's folder is `out`, or has the group's name. Throws ScsError with the faults' lines. */
+export const readGroupFile = async (
+  file: string,
+  out: string | undefined,
+): Promise<{ readonly group: GroupFile; readonly config: GenesisConfig; readonly folder: string }> => {
+  const code = 'GroupInvalid';
+  const { value, places } = parseYaml(await readText(file, "a group's file"), file, code);
+  const group = parseWithSchema(GroupFile, value, file, code, places);
+  const folder = out ?? group.name;
+  const config = configOf(group, (identity) => resolve(folder, 'keys', identity));
+  return { group, folder, config: parseWithSchema(GenesisConfig, config, file, code, places) };
+};

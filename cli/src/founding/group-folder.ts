@@ -1,0 +1,140 @@
+/** The folder in which one party keeps its keys, the genesis, and what it installs. */
+import { existsSync } from 'node:fs';
+import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import * as z from 'zod';
+import type { Genesis } from '@scs/protocol/governance';
+import { loadGenesis } from '@scs/client/cluster';
+import {
+  genesisFileOf,
+  groupPointer,
+  parseYamlWithSchema,
+  printYaml,
+  readPublicFile,
+  readText,
+  ScsError,
+  SETTINGS_FILE,
+  writeKeyFolder,
+  type GroupSettings,
+} from '@scs/client/core';
+import { keyFolderName, type NewKeys } from '../keys/generate.ts';
+import type { Invocation } from '../shell/command.ts';
+import { SEATS } from './group-file.ts';
+
+export const GENESIS_FILE = 'genesis.bin';
+export const folderOptions = { out: { type: 'string' }, registry: { type: 'string' } } as const;
+export const REGISTRY_HELP =
+  "  --registry PREFIX     where your cluster pulls the release's images, such as registry.example/scs";
+
+const Values = z.object({ image: z.object({ registry: z.string().optional() }).optional() });
+
+const unwritable = (path: string) => (cause: Error) =>
+  Promise.reject(new ScsError('FileUnwritable', `${path} can't be written: ${cause.message}`));
+
+/** Only its owner can read the file, and an interruption leaves the old one or the new one. */
+export const writePrivate = async (path: string, content: string | Uint8Array): Promise<void> => {
+  const partial = `${path}.partial`;
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+    .then(() => writeFile(partial, content, { mode: 0o600, flush: true }))
+    .then(() => rename(partial, path))
+    .catch(unwritable(path));
+};
+
+export const namespaceObject = (name: string): object => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
+});
+export const manifestText = (objects: readonly object[]): string => `${objects.map(printYaml).join('\n---\n')}\n`;
+
+export class GroupFolder {
+  readonly path: string;
+  readonly #made: string[] = [];
+  constructor(path: string) {
+    this.path = path;
+  }
+
+  at(...names: readonly string[]): string {
+    return join(this.path, ...names);
+  }
+
+  /** Returns the genesis of an earlier run, if there was one. */
+  async genesis(): Promise<Genesis | undefined> {
+    return existsSync(this.at(GENESIS_FILE)) ? loadGenesis(this.at(GENESIS_FILE)) : undefined;
+  }
+
+  /** Stores these keys unless the identity has some already, and returns their folder. */
+  async ensureKeys(keys: NewKeys): Promise<string> {
+    const folder = this.at('keys', keyFolderName(keys.public));
+    if (existsSync(folder)) return folder;
+    const parent = await mkdir(dirname(folder), { recursive: true, mode: 0o700 }).catch(unwritable(folder));
+    await writeKeyFolder(folder, keys);
+    this.#made.push(parent ?? folder);
+    return folder;
+  }
+
+  /** Removes the keys that this run has made. Nothing may name them yet. */
+  async discardNewKeys(): Promise<void> {
+    for (const path of this.#made) await rm(path, { recursive: true, force: true });
+  }
+
+  async #earlierRegistry(): Promise<string | undefined> {
+    const file = this.at('values.yaml');
+    if (!existsSync(file)) return undefined;
+    return parseYamlWithSchema(Values, await readText(file, 'Helm values'), file, 'GroupInvalid').image?.registry;
+  }
+
+  /** Writes what kubectl applies and what Helm takes. */
+  async writeInstallation({ text }: Invocation, objects: readonly object[], values: object): Promise<void> {
+    const registry = text('registry') ?? (await this.#earlierRegistry());
+    const heading = '# kubectl symphony writes this file again. Give Helm your own values in a second one.';
+    const all = printYaml({ ...(registry && { image: { registry } }), ...values });
+    await writePrivate(this.at('secrets.yaml'), manifestText(objects));
+    await writePrivate(this.at('values.yaml'), `${heading}\n${all}\n`);
+  }
+
+  /** Settings that exist are kept, because the user may have added to them. */
+  async writeSettings(settings: Omit<GroupSettings, 'genesis'>): Promise<void> {
+    const files = {
+      '.gitignore': 'keys/\nkubeconfig*\nsecrets.yaml*\n',
+      [SETTINGS_FILE]: `${printYaml({ genesis: GENESIS_FILE, ...settings })}\n`,
+    };
+    for (const [name, text] of Object.entries(files))
+      if (!existsSync(this.at(name))) await writePrivate(this.at(name), text);
+  }
+
+  async remember(invocation: Invocation): Promise<void> {
+    const pointer = groupPointer(invocation);
+    if (pointer === undefined) return invocation.err('Warning: $HOME is not set, so the group is not remembered.');
+    await writePrivate(pointer, `${resolve(this.path)}\n`);
+    invocation.out(`The plugin now uses the group in ${resolve(this.path)}.`);
+    for (const name of ['SCS_GENESIS', 'SCS_KEYS', 'SCS_CHAIN_URL'].filter(invocation.variable))
+      invocation.err(`Warning: $${name} overrides the remembered group. Unset it.`);
+  }
+
+  /** Returns the key folders of `count` masters of this genesis. Throws ScsError. */
+  async masterKeys({ masters }: Genesis, count: number): Promise<string[]> {
+    const found: string[] = [];
+    for (const [i, seat] of SEATS.entries()) {
+      const folder = this.at('keys', `master-${seat}`);
+      if (existsSync(folder) && (await readPublicFile(folder)).publicKey === masters[i]?.publicKey) found.push(folder);
+    }
+    if (found.length >= count) return found.slice(0, count);
+    throw new ScsError(
+      'KeysMissing',
+      `${this.at('keys')} has ${found.length} of the masters' keys, and this needs ${count}. Choose the operator's folder: kubectl symphony group use FOLDER.`,
+    );
+  }
+}
+
+export const OPERATOR_HELP = `  --genesis FILE        genesis file, with the folder keys beside it (default: the remembered group's)
+  --system-namespace NS namespace of the masters (default: scs)
+  --context NAME        kubeconfig context of the masters' cluster
+  --kubeconfig FILE     kubeconfig file`;
+
+/** The operator's keys lie beside its genesis file. Throws ScsError. */
+export const operatorsGroup = async (invocation: Invocation): Promise<{ folder: GroupFolder; genesis: Genesis }> => {
+  const file = genesisFileOf(invocation);
+  if (!file) throw new ScsError('GenesisMissing', 'Which group? Run kubectl symphony group use FOLDER.');
+  return { folder: new GroupFolder(dirname(file)), genesis: await loadGenesis(file) };
+};

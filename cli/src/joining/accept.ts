@@ -1,0 +1,159 @@
+/** `join --invitation` checks all that it can before it writes a file. */
+import { existsSync } from 'node:fs';
+import { CoreV1Api } from '@kubernetes/client-node';
+import { genesisDigest, isPilot, type Genesis } from '@scs/protocol/governance';
+import { proxyFor, reachMaster } from '@scs/runtime';
+import { apiCaller, connect, Kubeconfig, kubeConfig } from '@scs/client/cluster';
+import { printYaml, readPublicFile, ScsError, UsageError, withTexts } from '@scs/client/core';
+import { printGenesis } from '../commands/group/genesis.ts';
+import { secretsOf } from '../commands/group/secrets.ts';
+import { VERSION } from '../commands/version.ts';
+import { GENESIS_FILE, GroupFolder, namespaceObject, writePrivate } from '../founding/group-folder.ts';
+import { agentKeys, enterpriseKeys, submitterKeys } from '../keys/generate.ts';
+import type { Invocation } from '../shell/command.ts';
+import { confirm } from '../shell/confirm.ts';
+import { MEMBERS_NAMESPACE, secretNames } from './access.ts';
+import { installedGenesis, readInvitation, type Invitation } from './invitation.ts';
+import { actorCalled, ignoreErrorCode, waitFor } from './objects.ts';
+
+const KUBECONFIG = 'kubeconfig';
+const SET_BY_INVITATION = ['keys', 'agent', 'name', 'namespace', 'genesis', 'kubeconfig', 'context'];
+
+const kubeconfigOf = ({ name, namespace, cluster }: Invitation, token: string) => ({
+  apiVersion: 'v1',
+  kind: 'Config',
+  'current-context': name,
+  contexts: [{ name, context: { cluster: name, user: name, namespace } }],
+  clusters: [{ name, cluster }],
+  users: [{ name, user: { token } }],
+});
+
+const compareGenesis = async (invocation: Invocation, folder: GroupFolder, genesis: Genesis): Promise<void> => {
+  const digest = genesisDigest(genesis);
+  const expected = invocation.text('digest')?.toLowerCase();
+  const advice = "Do not join, and tell the group's operator.";
+  if (expected !== undefined && expected !== digest)
+    throw new ScsError('WrongGenesis', `The invitation is to another group, whose digest is ${digest}. ${advice}`);
+  const earlier = await folder.genesis();
+  if (earlier && genesisDigest(earlier) !== digest)
+    throw new ScsError('WrongGenesis', `${folder.path} holds another group's genesis. Give --out with a new folder.`);
+  printGenesis(genesis, invocation);
+  if (earlier || expected) return;
+  invocation.out('\nCompare the digest with one that you got in another way than the invitation.');
+  await confirm(invocation, 'Are they the same?', `Nothing was made. ${advice}`);
+};
+
+/** Returns the member's own token, or undefined if the invitation no longer opens the cluster. */
+const fetchToken = async (invocation: Invocation, invitation: Invitation): Promise<string | undefined> => {
+  const kube = connect({
+    ...invocation,
+    kubeConfig: new Kubeconfig(kubeconfigOf(invitation, invitation.token), undefined),
+  });
+  const secrets = secretNames(invitation.name);
+  const unused = await kube.secret(MEMBERS_NAMESPACE, secrets.invitation).catch((cause: unknown) => {
+    if (!(cause instanceof ScsError) || cause.code !== 'ClusterUnreachable') return ignoreErrorCode('Forbidden')(cause);
+    const why = cause.message.replace(/ Is the kubeconfig.*/, '');
+    throw new ScsError(cause.code, `${why} Have the way to ${invitation.cluster.server} opened, and run this again.`);
+  });
+  if (!unused) return undefined;
+  const read = async () => (await kube.secret(MEMBERS_NAMESPACE, secrets.token))?.['token'];
+  return Buffer.from(await waitFor(invocation, 'issue your token', read)).toString();
+};
+
+/** Only a pod can try a Service of the cluster, or the way through its proxy. `doctor` does. */
+const canProbe = (address: string): boolean =>
+  !/\.svc[.:]/.test(address) && !proxyFor(new URL(`https://${address}`), process.env);
+
+const checkMasters = async ({ masters }: Invitation, genesis: Genesis): Promise<void> => {
+  const outcomes = await Promise.allSettled(
+    masters.map(async (address, i) => canProbe(address) && reachMaster(address, genesis.masters[i]!.tlsAuthority)),
+  );
+  const silent = masters.filter((_, i) => outcomes[i]?.status === 'rejected');
+  if (silent.length > 0)
+    throw new ScsError(
+      'MastersUnavailable',
+      `No master answers at ${silent.join(', ')}. Have that way opened, and run this again. If only your cluster has it, add --no-probe.`,
+    );
+};
+
+const checkName = async (name: string, holder: string | undefined, keys: string): Promise<void> => {
+  if (holder === undefined || (existsSync(keys) && (await readPublicFile(keys)).address === holder)) return;
+  throw new ScsError(
+    'NameTaken',
+    `The name ${name} belongs to ${holder}. If that is you, give --out with your folder. Otherwise ask for an invitation under another name.`,
+  );
+};
+
+const useUp = async (member: Invocation, { name }: Invitation): Promise<void> => {
+  const config = kubeConfig(member);
+  const secret = { namespace: MEMBERS_NAMESPACE, name: secretNames(name).invitation };
+  const remove = () => config.makeApiClient(CoreV1Api).deleteNamespacedSecret(secret);
+  await apiCaller(member.signal, config)('the invitation', remove).catch(ignoreErrorCode('NotFound'));
+};
+
+/** The owner must accept simulated enclaves itself, so no invitation sets that value. */
+const valuesToAdd = (genesis: Genesis): string => {
+  if (genesis.enclave.kind === 'hardware') return ' --set runtimeClassName=CLASS --set-file hardware.initdata=FILE';
+  return isPilot(genesis) ? '' : ' --set simulation=true,slices.anyNode=true';
+};
+
+/** Sets up a member's folder, and calls `enrol` with the options that name it. Throws ScsError. */
+export const acceptInvitation = async (
+  invocation: Invocation,
+  enrol: Readonly<Record<Invitation['role'], (member: Invocation) => Promise<unknown>>>,
+): Promise<void> => {
+  const surplus = SET_BY_INVITATION.find((option) => invocation.text(option) !== undefined);
+  if (surplus) throw new UsageError(`The invitation takes the place of --${surplus}. Leave it out.`);
+  const { invitation, genesis } = await readInvitation(invocation.required('invitation'));
+  const { name, role, namespace, expires } = invitation;
+  const folder = new GroupFolder(invocation.text('out') ?? name);
+  await compareGenesis(invocation, folder, genesis);
+
+  const isExpired = Date.parse(expires) <= invocation.now().getTime();
+  const token = isExpired ? undefined : await fetchToken(invocation, invitation);
+  // A run that was interrupted goes on with the token that it has stored.
+  if (!token && !existsSync(folder.at(KUBECONFIG)))
+    throw new ScsError(
+      'InvitationExpired',
+      `The invitation ${isExpired ? `expired at ${expires}` : 'was used or withdrawn'}. Ask the group's operator for a new one.`,
+    );
+  const access = token ? kubeconfigOf(invitation, token) : folder.at(KUBECONFIG);
+  const keys = `keys/${role}-${name}`;
+  const texts = {
+    namespace,
+    keys: folder.at(keys),
+    agent: folder.at('keys', `agent-${name}`),
+    genesis: folder.at(GENESIS_FILE),
+    'system-namespace': invitation.systemNamespace,
+    'chain-url': invocation.text('chain-url') ?? invitation.chainUrl,
+  };
+  const member = { ...withTexts(invocation, texts), kubeConfig: new Kubeconfig(access, undefined) };
+  const installed = Buffer.from(await installedGenesis(member, genesis)).toString();
+  const actor = await actorCalled(member, name);
+  await checkName(name, actor?.spec.address, texts.keys);
+  if (!invocation.flag('no-probe')) await checkMasters(invitation, genesis);
+
+  await writePrivate(texts.genesis, installed);
+  await folder.writeSettings({ keys, kubeconfig: KUBECONFIG, 'chain-url': texts['chain-url'] });
+  if (token) await writePrivate(folder.at(KUBECONFIG), `${printYaml(access)}\n`);
+  await useUp(member, invitation);
+  if (role === 'submitter') await folder.ensureKeys(submitterKeys(role, name));
+  else {
+    await folder.ensureKeys(await enterpriseKeys(name, invocation.now(), invitation.chip));
+    await folder.ensureKeys(await agentKeys(name, invocation.now(), texts.keys));
+    const objects = [namespaceObject(namespace), ...(await secretsOf(texts.agent, namespace))];
+    await folder.writeInstallation(invocation, objects, { masters: invitation.masters, genesis: installed });
+  }
+  invocation.out('');
+  const isMember = actor?.status?.state === 'active';
+  if (isMember) invocation.out(`${name} is a member already.`);
+  else await enrol[role](member);
+  await folder.remember(invocation);
+  if (invitation.accessEnds) invocation.out(`Ask the operator for a new invitation before ${invitation.accessEnds}.`);
+  invocation.out(`Keep a copy of ${folder.at('keys')} offline.`);
+  if (!isMember) invocation.out('Tell the operator your address.');
+  if (role === 'enterprise')
+    invocation.out(`This installs the agent in your own cluster:
+  kubectl apply --server-side -f kit/crds -f ${folder.at('secrets.yaml')}
+  helm upgrade --install scs-enterprise scs-enterprise-${VERSION}.tgz -n ${namespace} -f ${folder.at('values.yaml')}${valuesToAdd(genesis)}`);
+};

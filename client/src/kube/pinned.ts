@@ -1,0 +1,16 @@
+import { rememberedGroup } from '../remembered-group.ts';
+import { withTexts, type Settings } from '../settings.ts';
+import { kubeConfig } from './kubeconfig.ts';
+
+/** `group use` or `kubectl config use-context` in another terminal does not move these settings. */
+export const pinned = <S extends Settings>(settings: S): S => {
+  const group = rememberedGroup(settings);
+  const context = group.kubeconfig ? undefined : kubeConfig(settings).getCurrentContext();
+  return { ...withTexts(settings, { context }), group };
+};
+
+/** Here `--context` and `--kubeconfig` name a Vault's cluster, and not the remembered masters'. */
+export const besideVault = <S extends Settings>(settings: S): S => ({
+  ...settings,
+  group: rememberedGroup({ ...settings, text: (name) => (name === 'genesis' ? settings.text(name) : undefined) }),
+});

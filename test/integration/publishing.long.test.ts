@@ -1,0 +1,59 @@
+/**
+ * G7: `group publish` on a chain with testnet's id. The Aptos CLI is a fake that hands over our own
+ * compiler's code. The demo publishes on the devnet.
+ */
+import { cpSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { Ledger, loadGenesis } from '@scs/client/cluster';
+import { genesisDigest } from '@scs/protocol/governance';
+import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
+import { PACKAGES, PLACEHOLDER_ADDRESS } from '../../contracts/packages.ts';
+import { compileForRelease, payloadOf } from '../../contracts/publish.ts';
+import { repository } from '../demo/folders.ts';
+
+const FAKE_CLI = `#!/bin/sh -e
+package=\${3#--package-dir=}
+grep -q 'rev = "testnet"' "$package/Move.toml"
+sed "s/${PLACEHOLDER_ADDRESS.slice(2)}/\${4##*=0x}/g" "\${0%/*}/kit/contracts/\${package##*/}.devnet.json" > "\${6#--json-output-file=}"
+`;
+
+test('one funded account pays for all, and an interrupted run goes on', async () => {
+  const chain = await startDevnet({ chainId: 2 });
+  onTestFinished(() => chain.stop());
+  using home = mkdtempDisposableSync(join(tmpdir(), 'scs-publishing-'));
+  const at = (path: string): string => join(home.path, path);
+  const environment = { HOME: home.path, PATH: `${home.path}:/usr/bin:/bin` };
+  const url = `${chain.url}/v1`;
+  const publish = () => symphony(['group', 'publish', '--release', home.path, '--chain-url', url], { environment });
+
+  cpSync(join(repository, 'examples/hospitals'), home.path, { recursive: true });
+  const example = readFileSync(at('group.yaml'), 'utf8');
+  writeFileSync(at('group.yaml'), example.replace('devnet', `testnet, urls: ${JSON.stringify([url, url, url])}`));
+  await symphony(['group', 'new', '-f', at('group.yaml'), '--out', at('study'), '--allow', 'ab'.repeat(48)], {
+    environment,
+  });
+  const genesis = await loadGenesis(at('study/genesis.bin'));
+  expect((await publish()).err).toContain(`Send 16 APT to the publisher, ${genesis.chain.contract}`);
+
+  await chain.aptos.fundAccount({
+    accountAddress: genesis.chain.contract,
+    amount: 16e8,
+    options: { waitForIndexer: false },
+  });
+  writeFileSync(at('aptos'), FAKE_CLI, { mode: 0o755 });
+  for (const { name } of PACKAGES)
+    cpSync(join(repository, 'contracts', name), at(`kit/contracts/${name}`), { recursive: true });
+  for (const { name } of PACKAGES) {
+    expect((await publish()).err).toMatch(new RegExp(`package ${name} ...\n.*Unpack the release's kit`));
+    writeFileSync(at(`kit/contracts/${name}.devnet.json`), payloadOf(await compileForRelease(name)));
+  }
+  expect(await publish()).toMatchObject({ code: 0, err: 'Publishing the package order ...' });
+  expect(await publish()).toMatchObject({ code: 0, err: '' });
+
+  const ledger = new Ledger(url, genesis);
+  expect(await ledger.genesis()).toBe(genesisDigest(genesis));
+  for (const { rewardAddress } of genesis.masters) expect(await ledger.gasBalance(rewardAddress)).toBe(500_000_000n);
+});
