@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tryChanges, type Catalogue, type DerivationRule } from '@scs/protocol/catalogue';
 import { aFolder, copiedIn, openStore, parquetOf, PRODUCER } from '../testing/a-store.ts';
+import { consentHistory } from '../store/subjects/consent-history.ts';
 import { readSubjectConsents, readSubjectRecords } from '../store/subjects/subject-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { checkRecords } from './check.ts';
@@ -176,6 +177,10 @@ test('C4, B8: a stated ground undoes no revocation and no erasure, and outlives 
   };
   const history = [{ usage: 'analytics', state: 'granted', time: '2026-01-02T00:00:00.000Z', basis: 'ethics vote 12' }];
   expect([await granted(), (await readSubjectConsents(store, 'plain')).history]).toEqual([['plain'], history]);
+  const months = await store.database.read((sql) => consentHistory(sql, '2025-06', ground.time));
+  expect(months.filter((month) => month.granted > 0)).toEqual([
+    { usage: 'analytics', month: '2026-01', granted: 1, revoked: 0 },
+  ]);
 
   await store.close();
   store = await open('backup');

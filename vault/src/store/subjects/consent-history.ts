@@ -2,17 +2,23 @@
 import type { VaultSummary } from '@scs/protocol/rules';
 import type { Sql } from '../database/database.ts';
 import { lastAccount } from './accounts.ts';
-import { LATEST_CONSENT_SQL } from './consents.ts';
+import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
 
 /** This many accounts are counted at a time, which bounds the memory. */
 const ACCOUNTS_PER_READ = 262_144;
+const IN_RANGE = `id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_READ}`;
 
 /** A person counts with their state at a month's end. Later times count for the last month. */
 const CHANGES_SQL = `
-  WITH states AS (
-    SELECT id, usage, CASE WHEN time < $first::BIGINT THEN '' ELSE strftime(epoch_ms(least(time, $now::BIGINT)), '%Y-%m') END AS month,
+  WITH dated AS (
+    SELECT c.*, coalesce(stated, time) AS since FROM (FROM consents WHERE ${IN_RANGE}) c
+      LEFT JOIN (FROM grounds WHERE ${IN_RANGE}) g ON g.id = c.id AND g.usage = c.usage AND time = ${GROUND_TIME} AND granted
+      -- A decision wins over a ground, even over one that was stated later.
+      QUALIFY stated IS NULL OR since = min(since) OVER (PARTITION BY c.id, c.usage)),
+  states AS (
+    SELECT id, usage, CASE WHEN since < $first::BIGINT THEN '' ELSE strftime(epoch_ms(least(since, $now::BIGINT)), '%Y-%m') END AS month,
         ${LATEST_CONSENT_SQL} AS granted
-      FROM consents WHERE id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_READ} GROUP BY ALL),
+      FROM dated GROUP BY ALL),
   changes AS (SELECT *, lag(granted, 1, false) OVER (PARTITION BY id, usage ORDER BY month) AS before FROM states)
   SELECT usage, month, count(*) FILTER (granted AND NOT before) AS granted, count(*) FILTER (before AND NOT granted) AS revoked
     FROM changes GROUP BY ALL`;
