@@ -126,6 +126,8 @@ export const INTRODUCED_IN = {
   links: 6,
   /** A table can say that a column is never NULL. */
   notNull: 6,
+  /** A proposal tells voters which identifiers a table only inherits. */
+  inheritedIdentifiers: 6,
   /** A plan can split free text, and replace parts of it. */
   textEdits: 6,
   /** A product compares values of any type, and a row number can bound its pairs (ADR 0110). */

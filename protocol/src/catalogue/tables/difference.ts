@@ -4,15 +4,17 @@ import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { isServed, type Catalogue } from '../catalogue.ts';
 import { identifierName, identifiersOf } from '../identifiers.ts';
 import { connectedTables } from '../joined-tables.ts';
+import { homesOf } from '../lookup.ts';
 import { mendingsOf, publishesRange, publishesValues } from './column-difference.ts';
 
 const isSame = (a: unknown, b: unknown): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
 
 /** Each statement continues a sentence that begins with the table's name. */
-const statementsOn = (catalogue: Catalogue, table: string): readonly string[] => {
+const statementsOn = (catalogue: Catalogue, table: string, saysInherited: boolean): readonly string[] => {
   const domain = catalogue.domains.find(({ name }) => name === table);
   if (!domain) return [];
   const served = catalogue.canonicalAttributes.filter(isServed);
+  const own = new Set(served.filter((field) => homesOf(field).includes(table)).map(({ name }) => name));
   return [
     ...(domain.rows === 'one-per-subject' ? ['has one row for each subject'] : []),
     ...(domain.rows === 'without-people' ? ['has no people, so a Vault that offers it discloses its columns'] : []),
@@ -25,7 +27,10 @@ const statementsOn = (catalogue: Catalogue, table: string): readonly string[] =>
       (link) => `${link.owner ? 'finds its person in' : 'links to'} ${link.table} by ${link.columns.join(', ')}`,
     ),
     ...(domain.joins ?? []).map((other) => `joins ${other}`),
-    ...identifiersOf(catalogue, table).map(({ column, kind }) => `has the identifier ${column} (${kind})`),
+    ...identifiersOf(catalogue, table).map(
+      ({ column, kind }) =>
+        `${saysInherited && !own.has(column) ? 'inherits' : 'has'} the identifier ${column} (${kind})`,
+    ),
     ...served.flatMap(({ name, joins = [] }) =>
       joins
         .filter(({ domains }) => domains.includes(table))
@@ -87,11 +92,16 @@ const attributeLines = (before: Catalogue, after: Catalogue, table: string): str
   ];
 };
 
-export const tableDifference = (before: Catalogue, after: Catalogue, table: string): string[] => {
+export const tableDifference = (
+  before: Catalogue,
+  after: Catalogue,
+  table: string,
+  saysInherited: boolean,
+): string[] => {
   const old = before.domains.find(({ name }) => name === table);
   const { parent, overlapBound } = after.domains.find(({ name }) => name === table)!;
-  const held = new Set(statementsOn(before, table));
-  const holds = new Set(statementsOn(after, table));
+  const held = new Set(statementsOn(before, table, saysInherited));
+  const holds = new Set(statementsOn(after, table, saysInherited));
   const lines = [
     ...(old ? [] : [`adds the table ${table}${parent ? ` below ${parent}` : ''}`]),
     ...(old?.overlapBound === overlapBound ? [] : [`${table} has places for ${overlapBound} Vaults`]),

@@ -52,7 +52,9 @@ const catalogueLines = (state: ReadableState, changes: readonly CatalogueChange[
   return [
     ...connectionDifference(before, after),
     ...changes.flatMap((change) =>
-      change.kind === 'setTable' ? tableDifference(before, after, change.table.name) : catalogueLine(change, policy),
+      change.kind === 'setTable'
+        ? tableDifference(before, after, change.table.name, has(state, 'inheritedIdentifiers'))
+        : catalogueLine(change, policy),
     ),
   ];
 };
