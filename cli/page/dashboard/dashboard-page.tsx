@@ -91,6 +91,8 @@ const QuestionFilter = ({
 
 const Price = ({ asker }: { readonly asker: Asker }) => {
   const { estimate, quote, refusal } = asker;
+  // A pending quote is still that of an earlier text, which is empty at first.
+  const obstacle = quote.problem ?? refusal ?? estimate?.obstacle;
   return (
     <>
       <div class="row wide">
@@ -99,7 +101,7 @@ const Price = ({ asker }: { readonly asker: Asker }) => {
           <p class="quiet">It takes at most {estimate.budget.takes} of your budget, for all questions together.</p>
         )}
       </div>
-      <ProblemNotice problem={asker.problem ?? quote.problem ?? refusal ?? estimate?.obstacle} />
+      <ProblemNotice problem={asker.problem ?? (quote.pending ? undefined : obstacle)} />
       {estimate && warningsOf(estimate)}
     </>
   );
