@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { ApiProblem } from '../../src/console/api.ts';
 import type { LogFilter } from '../../src/console/owner/api.ts';
-import type { ShownUse } from '../../src/vault/log/shown-use.ts';
+import { needsRuns, type ShownUse } from '../../src/vault/log/shown-use.ts';
 import { download } from '../download.ts';
 import { capitalizeFirst, formatMoment, shortSym, sym } from '../format.ts';
 import { FactList, Heading, LoadedView } from '../parts.tsx';
@@ -68,7 +68,7 @@ const Line = ({ use }: { readonly use: ShownUse }) => {
           <div class="stack">
             {use.statement !== null && <pre class="statement">{use.statement}</pre>}
             {use.runs !== null && (
-              <details open={use.statement === null}>
+              <details open={needsRuns(use)}>
                 <summary>The plan</summary>
                 <pre>{[use.runs, ...use.plan].join('\n')}</pre>
               </details>

@@ -68,7 +68,7 @@ const Earnings = ({ overview }: { readonly overview: Overview }) => (
           <thead>
             <tr>
               <th>Submitter</th>
-              <th>Uses</th>
+              <th>Tasks</th>
               <th>Earned in all</th>
             </tr>
           </thead>
@@ -177,7 +177,7 @@ export const OverviewPage = ({ vault, waiting }: { readonly vault: string; reado
               </Figure>
             </a>
             <a class="card" href="#/log">
-              <Figure value={number(overview.answered)}>answered, of {formatCount(overview.uses, 'use')}</Figure>
+              <Figure value={number(overview.answered)}>answered, of {formatCount(overview.uses, 'Task')}</Figure>
             </a>
             <a class="card" href="#/log">
               <Figure value={number(overview.turnedAway)}>refused or not approved</Figure>

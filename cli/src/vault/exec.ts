@@ -82,6 +82,13 @@ export const execInVault = async (invocation: Invocation, { vault, args, input, 
   });
   // A Vault that rejects the input stops reading, and its error says more than the broken pipe.
   void pipeline(input ?? [], child.stdin).catch(() => undefined);
-  const [stderr] = await Promise.all([text(child.stderr), read(child.stdout), ended]);
+  // A connection that breaks ends the output in the middle of its JSON, and kubectl may know why.
+  const reading = read(child.stdout).catch((error: unknown) => {
+    if (!(error instanceof SyntaxError)) throw error;
+    child.stdout.resume();
+    return new ScsError('VaultUnreachable', `The answer of Vault ${vault} was cut short. Run the command again.`);
+  });
+  const [stderr, cutShort] = await Promise.all([text(child.stderr), reading, ended]);
   if (child.exitCode !== 0) throw failureOf(vault, stderr);
+  if (cutShort) throw cutShort;
 };

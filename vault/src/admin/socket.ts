@@ -242,6 +242,9 @@ const failure = (error: unknown): AdminOutcome => {
   return failedOutcome(errorCode(error), 'the Vault could not do it; nothing was changed');
 };
 
+/** JSON leaves these two characters unescaped, and Node's readline ends a line at each. */
+const wholeLine = (text: string): string => `${text.replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')}\n`;
+
 export interface AdminSocket {
   close(): Promise<void>;
 }
@@ -250,9 +253,9 @@ export const startAdmin = async (behind: AdminServices, path: string, log: Logge
   const server = http.createServer({ maxHeaderSize: 8_192, headersTimeout: 5_000 }, (request, response) => {
     response.writeHead(200, { 'content-type': 'text/plain; charset=utf-8' });
     const serve = async (): Promise<void> => {
-      const outcome = await answer(behind, request, (line) => response.write(`${line}\n`)).catch(failure);
+      const outcome = await answer(behind, request, (line) => response.write(wholeLine(line))).catch(failure);
       if (!outcome.ok) log.warn({ code: outcome.code }, 'a local request failed');
-      response.end(`${JSON.stringify(outcome)}\n`);
+      response.end(wholeLine(JSON.stringify(outcome)));
     };
     serve().catch((error: unknown) => log.error({ code: errorCode(error) }, 'a local request broke'));
   });

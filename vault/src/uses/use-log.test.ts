@@ -12,6 +12,8 @@ import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { MastersUnavailable } from '@scs/proto';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
+import { printLog } from '../admin/client.ts';
+import { socketPath, startAdmin, type AdminServices } from '../admin/socket.ts';
 import { EntrySeal } from '../journal/copy.ts';
 import { FolderCopy } from '../journal/folder-copy.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -58,6 +60,22 @@ const aLog = (store: VaultStore, vaults = 3) => {
     problemOf: (use: ListedUse) => use.journalProblem ?? check(use, use.proof ?? ''),
   };
 };
+
+test('a text with a line separator of Unicode stays in one printed line', async () => {
+  const { store } = await aStore({ vault: OURS });
+  const { ask, lines } = aLog(store);
+  await ask(aTask().query('coffee'));
+  const sql = 'SELECT 1 -- a\u2028b\u2029c';
+  const uses: Pick<UseLog, 'read'> = {
+    read: async () => ({ lines: (await lines()).map((use) => ({ ...use, sql })), hasMore: false }),
+  };
+  const { folder, remove } = await aFolder();
+  const admin = await startAdmin({ store, uses } as AdminServices, socketPath(folder), log);
+  onTestFinished(() => admin.close().then(remove));
+  const printed: unknown[] = [];
+  await printLog(folder, {}, (line) => printed.push(JSON.parse(line)));
+  expect(printed).toMatchObject([{ sql }]);
+});
 
 test('a line follows its task to the end, and any change of it fails the check', async () => {
   const { store } = await aStore({ vault: OURS });

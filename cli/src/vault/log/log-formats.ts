@@ -1,6 +1,6 @@
 /** Prints a Vault's log for people and for spreadsheets. */
 import { textField } from '@scs/client/sql';
-import type { ShownUse } from './shown-use.ts';
+import { needsRuns, type ShownUse } from './shown-use.ts';
 
 const row = (name: string, values: readonly string[]): string[] =>
   values.map((value, i) => `  ${(i === 0 ? name : '').padEnd(11)}${value}`);
@@ -29,7 +29,7 @@ export const useLines = (use: ShownUse, showsPlan: boolean): string[] => {
   return [
     `${when}  ${submitter}  ${outcome}  ${task ?? uid}`,
     ...row('statement', statement?.split('\n') ?? []),
-    ...row('runs', runs !== null && (statement === null || showsPlan) ? [runs, ...(showsPlan ? plan : [])] : []),
+    ...row('runs', runs !== null && (needsRuns(use) || showsPlan) ? [runs, ...(showsPlan ? plan : [])] : []),
     ...row('reads', readLines(use)),
     ...row('partners', partners.length > 0 ? [partners.join(', ')] : []),
     ...row('cost', [costText(use)]),

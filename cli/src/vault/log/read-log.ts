@@ -1,6 +1,7 @@
 /** Reads a Vault's log with the user's own rights, and checks its lines here (ADR 0120). */
 import { hash } from 'node:crypto';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatSym } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
@@ -134,16 +135,27 @@ export const readLog = async (
     const problem = use.journalProblem ?? problemOf(use, use.proof ?? '');
     return problem === undefined ? { verified: 'ok' } : { verified: 'failed', problem: inOneLine(problem) };
   };
-  await execInVault(invocation, {
-    vault,
-    args: ['log', `--query=${JSON.stringify(query)}`],
-    input: undefined,
-    read: async (output) => {
-      for await (const line of createInterface({ input: output })) {
-        const use = ListedUse.parse(JSON.parse(line));
-        const shown = shownUse(use, nameOf(use.submitter), await describeOnce(use, catalogue));
-        take(query.verify ? { ...shown, ...verdictOf(use) } : shown);
-      }
-    },
-  });
+  let rest = query;
+  const read = async (output: Readable): Promise<void> => {
+    for await (const line of createInterface({ input: output })) {
+      const use = ListedUse.parse(JSON.parse(line));
+      const shown = shownUse(use, nameOf(use.submitter), await describeOnce(use, catalogue));
+      take(query.verify ? { ...shown, ...verdictOf(use) } : shown);
+      rest = { ...rest, after: { time: use.time, uid: use.uid }, limit: rest.limit && rest.limit - 1 };
+    }
+  };
+  // After a broken connection, reading goes on for as long as each attempt brings a line.
+  while (rest.limit !== 0) {
+    const asked = rest;
+    try {
+      return await execInVault(invocation, {
+        vault,
+        args: ['log', `--query=${JSON.stringify(asked)}`],
+        input: undefined,
+        read,
+      });
+    } catch (error) {
+      if (!(error instanceof ScsError) || error.code !== 'VaultUnreachable' || rest === asked) throw error;
+    }
+  }
 };

@@ -34,3 +34,7 @@ export interface ShownUse {
   readonly verified?: 'ok' | 'open' | 'failed';
   readonly problem?: string;
 }
+
+/** The statement of a fit or an audience only selects rows. `runs` then says what they are for. */
+export const needsRuns = ({ statement, runs, class: kind }: ShownUse): boolean =>
+  statement === null || runs?.startsWith(`${kind}`) === true;
