@@ -289,7 +289,7 @@ spec:
                     - left
                     - suspended
                 statements:
-                  description: How often it has registered or left; its next statement has one more as its number.
+                  description: How often it has registered, amended its users or left; its next statement has one more as its number.
                   type: integer
                   minimum: 0
                   maximum: 9007199254740991

@@ -47,8 +47,8 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: What an actor has signed to register, to apply or to leave (N3, N4). kubectl symphony register, join and
-            leave write it.
+          description: The statement that an actor signs to register, apply, amend its users or leave (N3, N4). kubectl symphony
+            register, join, amend and leave write it.
           required:
             - spec
           properties:
@@ -144,6 +144,40 @@ spec:
                     - role
                     - name
                     - kubernetesUsers
+                amend:
+                  description: An actor's new list of Kubernetes users.
+                  type: object
+                  properties:
+                    number:
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000
+                      description: One more than the actor's last statement, so that an old one can't come back.
+                      format: int64
+                    actor:
+                      type: string
+                      maxLength: 66
+                      pattern: ^0x[0-9a-f]{64}$
+                      description: Address of the actor whose users are replaced.
+                    expiry:
+                      type: integer
+                      minimum: 0
+                      maximum: 9007199254740991
+                      description: Time after which the masters refuse it, in milliseconds since 1970.
+                      format: int64
+                    kubernetesUsers:
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 256
+                        pattern: ^[ -~]+$
+                      description: Kubernetes users who may present its tasks (N5).
+                  required:
+                    - number
+                    - actor
+                    - expiry
+                    - kubernetesUsers
                 leave:
                   description: The enterprise that leaves.
                   type: object
@@ -170,8 +204,8 @@ spec:
               required:
                 - signature
               x-kubernetes-validations:
-                - rule: has(self.register) != has(self.leave)
-                  message: give either spec.register or spec.leave
+                - rule: "[has(self.register), has(self.amend), has(self.leave)].exists_one(given, given)"
+                  message: give one of spec.register, spec.amend and spec.leave
             status:
               description: What is so, as far as certified.
               type: object

@@ -173,6 +173,6 @@ admission:
   # Version of MutatingAdmissionPolicy by which the API server writes into each Task who submits it. `auto` takes what the server offers; with `helm template`, which asks no server, give --kube-version or the version here. With `none` submitters write it themselves, as `kubectl symphony submit` does; it is checked all the same.
   # @schema {enum: [auto, v1, v1beta1, none]}
   stamp: auto
-  # Actors that registered after the genesis, each as {address, kubernetesUsers}. The masters check their users in any case. Listed here, the API server refuses other users at once, and an actor's users may delete each other's Tasks.
+  # Actors, each as {address, kubernetesUsers}. A genesis before protocol version 6 lists its actors too, and an entry here replaces theirs. The masters check their users in any case. Listed here, the API server refuses other users at once, and an actor's users may delete each other's Tasks.
   # @schema {items: {type: object, required: [address, kubernetesUsers], additionalProperties: false, properties: {address: {type: string, pattern: "^0x[0-9a-f]{64}$"}, kubernetesUsers: {type: array, minItems: 1, maxItems: 16, items: {type: string}}}}}
   presenters: []

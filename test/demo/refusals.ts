@@ -37,16 +37,22 @@ const rejected = (
 });
 
 const namedByAnother: RefusalCase = {
-  what: 'a submitter named by somebody else: the API server refuses',
-  expected: 'Forbidden',
+  what: 'a submitter named by somebody else',
+  expected: 'PresenterNotAllowed',
   show: async (scene) => {
-    const manifest = await signedManifest(scene, 'not-mine', campaign(), 'stranger');
+    const task = campaign();
+    task.metadata.namespace = 'stranger';
+    const manifest = await signedManifest(scene, 'not-mine', task, 'stranger');
     const named = manifest.replaceAll(
       scene.group.addressOf('submitter-stranger'),
       scene.group.addressOf('submitter-roastery'),
     );
-    const { code, stderr } = await (await kubectlOf(scene.as.stranger)).attemptText(named);
-    return { lines: [stderr.trim()], asExpected: code === 1 && /may not present/.test(stderr) };
+    await (await kubectlOf(scene.as.stranger)).applyText(named);
+    const { status } = await followToEnd(scene, 'not-mine', TIMEOUT_MS, undefined, 'stranger');
+    return {
+      lines: [`${status?.state}: ${status?.reason}`, status?.message ?? ''],
+      asExpected: status?.reason === 'PresenterNotAllowed',
+    };
   },
 };
 

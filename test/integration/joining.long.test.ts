@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION } from '@scs/protocol/resources';
+import { chipOf } from '@scs/protocol/testing/genesis.ts';
 import { aRegistration } from '@scs/protocol/testing/joining.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
 import { anOffer } from '@scs/protocol/testing/statements.ts';
@@ -20,6 +21,7 @@ import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { failedChecks } from '@scs/client/internal/verify/check.ts';
 import { verifyTask } from '@scs/client/internal/verify/verify-task.ts';
+import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import { witnessRegistration } from '@scs/operator/internal/master/registrations.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
 import { InProcessGroup, until } from './masters/group.ts';
@@ -125,6 +127,20 @@ test('N3: the masters let an enterprise in once it is voted in, and after a rest
   expect([await isLetIn('alder', 1), await isLetIn('birch', 1)]).toEqual([true, false]);
 });
 
+test('A2: it changes its chips by vote', async () => {
+  const { chipId } = chipOf('alder');
+  const amend = (...flags: string[]) => plugin('amend', '--keys', at('alder'), ...flags);
+  const propose = async () => /vote (\S+) yes/.exec(await amend('--add-chip', chipId))![1]!;
+  const declined = await propose();
+  expect(await propose()).toBe(declined);
+  for (const master of [0, 2]) await plugin('vote', declined, 'no', '--keys', at(`m${master}`));
+  await accept(await propose());
+  expect(await amend()).not.toContain(chipId);
+  await plugin('propose', 'again', '--reason', 'It is time', '--close-epoch');
+  await accept('again');
+  await until('the chip is listed', async () => (await amend()).includes(chipId));
+});
+
 test('N3: it answers the submitter with a result that verifies, and leaves', async () => {
   const fault = Promise.withResolvers<never>();
   const store = await openStore(at('vault'), { vault: 'alder/shoppers' });
@@ -149,4 +165,23 @@ test('N3: it answers the submitter with a result that verifies, and leaves', asy
 
   expect(await plugin('leave', '--keys', at('alder'))).toContain('is leaving');
   await expect(apply('alder')).rejects.toThrow('its actor is leaving');
+});
+
+test('N5: a submitter moves to a role of EKS, whose sessions submit, and its old user does not', async () => {
+  const role = 'arn:aws:sts::1:assumed-role/a';
+  const amend = (...flags: string[]) => plugin('amend', '--keys', at('roastery'), ...flags);
+  const rejectionOf = async (name: string) => {
+    await plugin('submit', '-f', at('task.yaml'), '--name', name, '-n', 'roastery', '--keys', at('roastery'));
+    const task = await group.admin.get({ kind: scpKind('Task'), namespace: 'roastery', name });
+    return until('its end', () => group.masters[0]!.log.state().get('task', task!.metadata.uid!)?.rejection?.code);
+  };
+  await expect(amend('--remove-user', 'rostery')).rejects.toThrow('rostery is not listed');
+  expect(await amend('--add-user', `${role}/*`, '--remove-user', 'roastery')).toContain(`may come from ${role}/*.`);
+  expect(await rejectionOf('removed')).toBe('PresenterNotAllowed');
+
+  kubeconfig = group.plane.user(`${role}/botocore-session-1800000000`, ['system:masters']);
+  // The Task is admitted, but the only enterprise is leaving.
+  expect(await rejectionOf('added')).toBe('EnterpriseNotActive');
+  await keyFolder('submitter', 'mill', { resultKey: (await generateSealKey()).publicKey });
+  expect(await plugin('register', '--keys', at('mill'))).toContain(`may come from ${role}/*.`);
 });

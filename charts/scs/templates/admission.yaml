@@ -65,8 +65,12 @@ spec:
 # come in parts of twenty actors, because an expression may have 100,000 characters.
 # Whoever may delete the namespace may delete what is in it: administrators, and Kubernetes' own controllers.
 {{- $users := list }}
-{{- range (splitList "\n" .Values.genesis | first | fromJson).actors }}
+{{- $genesis := splitList "\n" .Values.genesis | first | fromJson }}
+{{- /* From version 6 on actors amend their users, so a copy of the genesis would go stale. */}}
+{{- if lt (int $genesis.protocolVersion) 6 }}
+{{- range $genesis.actors }}
 {{- if .kubernetesUsers }}{{ $users = append $users . }}{{ end }}
+{{- end }}
 {{- end }}
 {{- $users = concat $users (.Values.admission.presenters | default list) }}
 {{- $parts := chunk 20 $users }}
@@ -94,15 +98,23 @@ spec:
       expression: >-
         [{{ range $i, $_ := $parts }}{{ if $i }}, {{ end }}variables.users{{ $i }}{{ end }}]
         .filter(part, variables.task.spec.submitter in part).map(part, part[variables.task.spec.submitter])
+    # The last list counts, so admission.presenters replaces the genesis.
+    - name: isListed
+      expression: >-
+        size(variables.users) > 0 && variables.users[size(variables.users) - 1].exists(user, user == request.userInfo.username ||
+        (user.matches('[/:][*]$') && request.userInfo.username.startsWith(user.substring(0, size(user) - 1))))
+    - name: stamp
+      expression: "variables.task.metadata.?annotations[?'scp.symphony.foundation/submitted-by'].orValue('')"
+    # AWS generates a new name for each session of a role, so a later session counts as the presenter.
     - name: isPresenter
       expression: >-
-        variables.users.exists(users, request.userInfo.username in users) ||
-        (has(variables.task.metadata.annotations) && 'scp.symphony.foundation/submitted-by' in variables.task.metadata.annotations &&
-        variables.task.metadata.annotations['scp.symphony.foundation/submitted-by'] == request.userInfo.username) ||
+        variables.isListed || variables.stamp == request.userInfo.username ||
+        (variables.stamp.matches(':assumed-role/[^/]+/([a-zA-Z-]*[0-9]{10,}|i-[0-9a-f]{17})$') &&
+        request.userInfo.username.startsWith(variables.stamp.substring(0, variables.stamp.lastIndexOf('/') + 1))) ||
         authorizer.group('').resource('namespaces').namespace(request.namespace).name(request.namespace).check('delete').allowed()
   validations:
-    - expression: "request.operation != 'CREATE' || variables.users.all(users, request.userInfo.username in users)"
-      messageExpression: "'user ' + request.userInfo.username + ' may not present tasks of actor ' + object.spec.submitter + '. Use one of the users registered for it, or your own actor in spec.submitter.'"
+    - expression: "request.operation != 'CREATE' || size(variables.users) == 0 || variables.isListed"
+      messageExpression: "'user ' + request.userInfo.username + ' may not present tasks of actor ' + object.spec.submitter + '. Use one of the users registered for it, or your own actor in spec.submitter. If its users were amended, the operator lists them in the chart value admission.presenters.'"
       reason: Forbidden
     - expression: "request.operation != 'DELETE' || variables.isPresenter"
       messageExpression: "'user ' + request.userInfo.username + ' may not delete this Task: that would cancel it, and delete its result. Ask who presented it, another user of its actor, or whoever may delete the namespace.'"

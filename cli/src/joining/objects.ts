@@ -50,6 +50,12 @@ export const currentUserName = async (invocation: Invocation): Promise<string> =
   return (await requestClusterObject(invocation, 'your user name', review, ask)).status.userInfo.username;
 };
 
+/** AWS's SDKs name a role's session after the time, and EC2 after the instance. */
+const GENERATED_SESSION = /(?<=:assumed-role\/[^/]+\/)([a-zA-Z-]*\d{10,}|i-[0-9a-f]{17})$/;
+
+/** Returns the entry that keeps matching this user when its credentials are renewed. */
+export const lastingUserName = (user: string): string => user.replace(GENERATED_SESSION, '*');
+
 export type ActorStanding = z.infer<typeof ActorStatus>;
 const Actors = z.object({ items: z.array(z.object({ spec: ActorSpec, status: ActorStatus.optional() })) });
 
@@ -120,6 +126,6 @@ export const declareRegistration = async (
   if (state === 'Waiting')
     throw new ScsError(reason, `Registration ${name} waits for its turn: ${message}. Run this again later.`);
   if (state !== 'Decided') throw new ScsError(reason, `The masters refuse it: ${message}.`);
-  const { number } = spec.register ?? spec.leave!;
+  const { number } = spec.register ?? spec.amend ?? spec.leave!;
   return waitForActor(invocation, address, 'show the actor', ({ statements = 0 }) => statements >= number);
 };

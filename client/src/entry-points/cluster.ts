@@ -12,7 +12,7 @@ export {
 } from '../chain/ledger.ts';
 export { findGenesis, loadGenesis, type FoundGenesis } from '../genesis/find-genesis.ts';
 export { rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
-export { certifiedPolicy } from '../governance/policy.ts';
+export { certifiedPolicy, checkCertified } from '../governance/policy.ts';
 export { describeCause } from '../kube/api-errors.ts';
 export { apiCaller, connect, MAX_TASKS, taskName, type KubeAccess } from '../kube/client.ts';
 export { requestClusterObject } from '../kube/cluster-object.ts';

@@ -3,6 +3,7 @@
  */
 import * as z from 'zod';
 import { decodeCanonical, fromHex, hex, rejectionCodes, type Rejection } from '@scs/protocol/core';
+import { SignedChips } from '@scs/protocol/governance';
 import { splitTask, taskOfLeaf } from '@scs/protocol/log';
 import { Plan } from '@scs/protocol/plan';
 import { TaskSpec, taskStates } from '@scs/protocol/resources';
@@ -36,6 +37,7 @@ const EnclaveFile = z.strictObject({
   ...EnclaveReady.shape,
   attestation: EnclaveReady.shape.attestation.exactOptional(),
   attested: digest.exactOptional(),
+  signedChips: SignedChips.exactOptional(),
 });
 
 const part = {
@@ -97,6 +99,7 @@ const record = {
   locked: amount,
   quote: amount.exactOptional(),
   charge: amount.exactOptional(),
+  presenter: z.string().exactOptional(),
   hold: z
     .strictObject({ needed: z.int(), hasWaited: z.boolean(), vaults: z.int(), price: amount, vaultPart: amount })
     .exactOptional(),

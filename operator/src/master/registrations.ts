@@ -38,20 +38,20 @@ const checkApplication = (
 
 /**
  * Requires a Registration object. Masters cannot create these, so one master cannot fill the group
- * with actors. Throws ApiError.
+ * with actors, and RBAC decides who may use an actor's key to amend it. Throws ApiError.
  */
 export const witnessRegistration = async (
-  command: RegisterCommand,
+  { type, statement, signature }: RegisterCommand | Extract<Command, { type: 'actor.amend' }>,
   o: MasterNamespaces & { readonly cluster: Pick<Cluster, 'get'> },
 ): Promise<RegistrationObjection> => {
-  const { statement: register, signature } = command;
-  const name = registrationName({ register, signature });
+  const spec = type === 'actor.amend' ? { amend: statement, signature } : { register: statement, signature };
+  const name = registrationName(spec);
   const object = await o.cluster.get<RegistrationObject>(
     { kind: scpKind('Registration'), name },
     { timeoutMs: 2_000, attempts: 2 },
   );
   return object?.spec.signature === signature
-    ? checkApplication(register, o)
+    ? spec.register && checkApplication(spec.register, o)
     : invalid(`there is no Registration ${name}`);
 };
 
@@ -66,11 +66,14 @@ const RETRY_MS: Readonly<Record<string, number>> = {
 /** Returns whether the actor's last statement is this one (`decided`) or a later one. */
 const statementStatus = (
   state: State,
-  { register, leave, signature }: RegistrationSpec,
+  { register, amend, leave, signature }: RegistrationSpec,
 ): 'decided' | 'outdated' | undefined => {
-  const last = state.get('actor', register ? addressOf(register.publicKey) : leave!.enterprise)?.signed;
+  const last = state.get(
+    'actor',
+    register ? addressOf(register.publicKey) : (amend?.actor ?? leave!.enterprise),
+  )?.signed;
   if (last?.signature === signature) return 'decided';
-  return last && last.number > (register ?? leave!).number ? 'outdated' : undefined;
+  return last && last.number > (register ?? amend ?? leave!).number ? 'outdated' : undefined;
 };
 
 type Options = Pick<MasterOptions, 'cluster' | 'clock' | 'logger'> &
@@ -80,10 +83,10 @@ const submitRegistration = async (
   { metadata, spec }: RegistrationObject,
   o: Options,
 ): Promise<RegistrationObjection> => {
-  const { register, leave, signature } = spec;
+  const { register, amend, leave, signature } = spec;
   const command = Command.safeParse({
-    type: register ? 'actor.register' : 'enterprise.leave',
-    statement: register ?? leave,
+    type: register ? 'actor.register' : amend ? 'actor.amend' : 'enterprise.leave',
+    statement: register ?? amend ?? leave,
     signature,
   });
   if (!command.success)

@@ -31,7 +31,7 @@ export interface WitnessOptions {
   /** Returns this master's finding on a challenged sum, or undefined if it cannot check it. */
   readonly checkSum: (state: State, task: string) => Promise<CommandOf<'review.checked'>['finding'] | undefined>;
   /** Checks a registration against this master's cluster. */
-  readonly registration: (command: CommandOf<'actor.register'>) => Promise<WitnessObjection>;
+  readonly registration: (command: CommandOf<'actor.register' | 'actor.amend'>) => Promise<WitnessObjection>;
   readonly rules: Rules;
   /** Returns the waiting commands. Evidence among them blocks a tick that would expire its task. */
   readonly pending: () => readonly Command[];
@@ -221,6 +221,7 @@ const checkCommand = (
     case 'review.checked':
       return checkSumFinding(options, command, before);
     case 'actor.register':
+    case 'actor.amend':
       return options.registration(command);
     case 'counter.admit':
       return { code: 'NotTaken', message: 'masters have no counters: old logs alone hold this command' };

@@ -4,6 +4,7 @@
  * parsing and binding checks.
  */
 import * as z from 'zod';
+import type { SignedChips } from '../governance/membership.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { taggedHash } from '../core/encoding/hash.ts';
 import { hex, concat } from '../core/encoding/bytes.ts';
@@ -55,8 +56,10 @@ export interface EnclaveIdentity {
   /** The Ed25519 key that signs evidence, and the X25519 key for sealed outputs, in hex. */
   readonly signKey: string;
   readonly sealKey: string;
+  /** The amended chips of its enterprise. The masters add them, so no report binds them. */
+  readonly signedChips?: SignedChips | undefined;
 }
 
 /** Returns the 64 bytes of report_data in hex: the identity's SHA3-256, then 32 zero bytes. */
-export const reportData = (identity: EnclaveIdentity): string =>
-  hex(concat(taggedHash('SCS::enclave', encodeCanonical({ ...identity })), new Uint8Array(32)));
+export const reportData = ({ signedChips: _chips, ...identity }: EnclaveIdentity): string =>
+  hex(concat(taggedHash('SCS::enclave', encodeCanonical(identity)), new Uint8Array(32)));

@@ -5,6 +5,7 @@
  */
 import { reportData, type Attestation, type EnclaveIdentity } from './attestation.ts';
 import type { Actor, Genesis } from '../governance/genesis.ts';
+import { areChipsSignedBy } from '../governance/membership.ts';
 import { azureGuest } from './azure-guest.ts';
 import { listedHostData, type Guest, type ValidityPeriod } from './guest.ts';
 import { snpGuest } from './snp-guest.ts';
@@ -21,12 +22,10 @@ export interface AttestationFault {
 /** The input of a check. A check that fails returns a sentence. */
 interface Claim {
   readonly attestation: Attestation;
-  /**
-   * The expected report_data in hex. `owner` is the enterprise or Vault to which the chip must be
-   * registered, if any.
-   */
+  /** The expected report_data in hex. */
   readonly expected: string;
-  readonly owner?: string;
+  /** If present, the chip must be registered to the enterprise of its subject. */
+  readonly identity?: EnclaveIdentity;
   readonly member?: Actor | undefined;
   readonly genesis: Genesis;
   readonly policy: Policy;
@@ -82,10 +81,11 @@ const hostDataPinned: Check = ({ guest, policy, attestation }) => {
     ? undefined
     : `${field} ${guest.hostData} is not in the policy`;
 };
-const chipIsTheActors: Check = ({ guest: { chip, cloud }, owner, member, genesis, attestation }) => {
+const chipIsTheActors: Check = ({ guest: { chip, cloud }, identity, member, genesis, attestation }) => {
   if (chip === undefined) return 'the chip is masked';
   // A trusted counter may run on any genuine chip, because its master's signature identifies it.
-  if (owner === undefined) return cloud && 'the report is not signed by a VCEK';
+  if (!identity) return cloud && 'the report is not signed by a VCEK';
+  const { subject: owner, signedChips } = identity;
   const [namespace] = owner.split('/');
   const actor =
     member ??
@@ -95,7 +95,9 @@ const chipIsTheActors: Check = ({ guest: { chip, cloud }, owner, member, genesis
   // The chips of an enterprise that joined later are in the state, and the masters check them (ADR
   // 0046).
   if (!actor) return undefined;
-  const chips = actor.enterprise?.chips;
+  if (signedChips && !areChipsSignedBy(actor.publicKey, identity.genesis, signedChips))
+    return 'the enterprise did not sign its amended chips';
+  const chips = signedChips?.chips ?? actor.enterprise?.chips;
   if (!chips) return attestation.kind === 'simulated' ? undefined : 'no chips are registered to the enterprise';
   return chips.includes(chip)
     ? undefined
@@ -130,7 +132,7 @@ export const attestationFault = (
 ): AttestationFault | undefined =>
   claimFault(
     attestation,
-    { expected: reportData(identity), owner: identity.subject, member, period },
+    { expected: reportData(identity), identity, member, period },
     identity.subject,
     genesis,
     policy,
@@ -145,16 +147,16 @@ const verifiedAttestations = new RecentCache<readonly unknown[]>(1024);
 /** Runs every check against the expected report_data. */
 export const claimFault = (
   attestation: Attestation,
-  about: Pick<Claim, 'expected' | 'owner' | 'member' | 'period'>,
+  about: Pick<Claim, 'expected' | 'identity' | 'member' | 'period'>,
   subject: string,
   genesis: Genesis,
   policy: Policy,
 ): AttestationFault | undefined => {
-  const { owner, member, period } = about;
+  const { identity, member, period } = about;
   const given = [
     genesis,
     policy,
-    owner,
+    JSON.stringify(identity?.signedChips),
     member,
     period?.from,
     period?.until,

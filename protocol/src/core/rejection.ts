@@ -114,7 +114,7 @@ const explanations: { readonly [C in RejectionCode]: (r: Extract<Rejection, { co
   RoleNotAllowed: (r) =>
     `Actor ${r.submitter} is a ${r.role}; only submitters and enterprises submit tasks. Name another spec.submitter.`,
   PresenterNotAllowed: (r) =>
-    `Kubernetes user ${r.user || '(none)'} may not present tasks of actor ${r.submitter}. Use one of the users registered for that actor.`,
+    `Kubernetes user ${r.user || '(none)'} may not present tasks of actor ${r.submitter}. Use one of the users registered for that actor, or add this one with kubectl symphony amend.`,
   ClassNotSupported: (r) =>
     r.class === 'parse'
       ? 'Class parse takes no Task: a Vault with spec.receipts reads the pictures that it is given.'

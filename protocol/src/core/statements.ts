@@ -11,6 +11,8 @@ export type StatementKind =
   | 'vault.register'
   | 'vault.remove'
   | 'agent.appoint'
+  | 'actor.amend'
+  | 'enterprise.chips'
   | 'actor.register'
   | 'enterprise.leave'
   | 'member.invite'

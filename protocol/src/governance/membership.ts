@@ -1,9 +1,10 @@
 /**
- * The statements that actors sign to join and leave, and the changes that masters vote on (rules
- * N3, N4).
+ * The statements that actors sign to join, amend and leave, and the changes that masters vote on
+ * (rules N3, N4).
  */
 import * as z from 'zod';
-import { Address, PublicKey } from '../core/schemas.ts';
+import { Address, Hex, PublicKey } from '../core/schemas.ts';
+import { verifyStatement } from '../core/statements.ts';
 
 /**
  *     applied -> active -> leaving -> left -> applied ...
@@ -75,3 +76,27 @@ export const Admission = z.strictObject({ kind: z.literal('admit'), enterprise: 
 export type Admission = z.infer<typeof Admission>;
 export const Dismissal = z.strictObject({ kind: z.literal('dismiss'), enterprise: Address });
 export type Dismissal = z.infer<typeof Dismissal>;
+
+export const Amendment = z.object({
+  number,
+  actor: Address.describe('Address of the actor whose users are replaced.'),
+  expiry: z.int().min(0).describe('Time after which the masters refuse it, in milliseconds since 1970.'),
+  kubernetesUsers: Registration.shape.kubernetesUsers,
+});
+export type Amendment = z.infer<typeof Amendment>;
+
+/** An entry that ends in a slash or a colon, and then `*`, matches any ending. */
+export const isListedUser = (entries: readonly string[], user: string): boolean =>
+  entries.some((entry) => (/[/:]\*$/.test(entry) ? user.startsWith(entry.slice(0, -1)) : entry === user));
+
+/** Each enclave's record holds a copy of the list. So many chips take as much as an attestation. */
+const MAX_SIGNED_CHIPS = 64;
+export const ChipList = z.strictObject({ number, chips: z.array(Hex(64)).min(1).max(MAX_SIGNED_CHIPS) });
+/** The enterprise signs its chips, so that two masters can't pass their machine off as its own. */
+export const SignedChips = ChipList.extend({ signature: Hex(64) });
+export type SignedChips = z.infer<typeof SignedChips>;
+export const areChipsSignedBy = (key: string, genesis: string, { signature, ...list }: SignedChips): boolean =>
+  verifyStatement(key, 'enterprise.chips', genesis, list, signature);
+
+export const ChipsChange = z.strictObject({ kind: z.literal('chips'), enterprise: Address, signedChips: SignedChips });
+export type ChipsChange = z.infer<typeof ChipsChange>;

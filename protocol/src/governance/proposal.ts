@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { CatalogueChange } from '../catalogue/catalogue-change.ts';
-import { Admission, Dismissal } from './membership.ts';
+import { Admission, ChipsChange, Dismissal } from './membership.ts';
 import { usages, type Policy } from './policy.ts';
 import { Seat } from './seat.ts';
 
@@ -54,6 +54,7 @@ export const Change = z.discriminatedUnion('kind', [
   Seat.extend({ kind: z.literal('master'), terms: Seat.shape.terms.extend({ generation: z.int().min(1) }) }),
   Admission,
   Dismissal,
+  ChipsChange,
   z.strictObject({ kind: z.literal('closeEpoch') }),
 ]);
 export type Change = z.infer<typeof Change>;

@@ -8,7 +8,7 @@ import { CoveredPeriod } from '../core/schemas.ts';
 import { decodeCanonicalAs, encodeCanonical } from '../core/encoding/canonical.ts';
 import { CatalogueChange } from '../catalogue/catalogue-change.ts';
 import { EnclaveReady, ReleaseStatement, SignedAggregateEvidence, SignedSliceEvidence } from '../task/evidence.ts';
-import { Departure, Registration } from '../governance/membership.ts';
+import { Amendment, Departure, Registration } from '../governance/membership.ts';
 import { ParseBatch } from '../task/parse.ts';
 import { taskClasses, usages } from '../governance/policy.ts';
 import { Ballot } from '../governance/proposal.ts';
@@ -229,6 +229,7 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('vault.remove'), statement: VaultRemoval, signature }),
   z.strictObject({ type: z.literal('agent.appoint'), statement: AgentAppointment, signature }),
   z.strictObject({ type: z.literal('actor.register'), statement: Registration, signature }),
+  z.strictObject({ type: z.literal('actor.amend'), statement: Amendment, signature }),
   z.strictObject({ type: z.literal('enterprise.leave'), statement: Departure, signature }),
   /** `user` is the Kubernetes user that the admission policy stamped; empty if none. */
   z.strictObject({

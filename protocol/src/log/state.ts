@@ -7,6 +7,7 @@ import type { Handover } from './succession.ts';
 import type { Seat } from '../governance/seat.ts';
 import type { CanonicalAttribute, Catalogue, Domain, QueryAttribute } from '../catalogue/catalogue.ts';
 import type { Actor } from '../governance/genesis.ts';
+import type { SignedChips } from '../governance/membership.ts';
 import type { VaultOffer } from './commands.ts';
 import { decodeTrusted, encodeCanonical } from '../core/encoding/canonical.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
@@ -189,8 +190,9 @@ export interface QueueRecord {
  */
 export interface Records {
   meta: MetaRecord;
-  /** `signed` is the last statement with which it registered or left. */
+  /** `signed` is the last statement with which it registered, amended its users or left. */
   actor: Omit<Actor, 'agentKey'> & {
+    readonly signedChips?: SignedChips;
     readonly formerNames?: readonly string[];
     readonly signed?: { readonly number: number; readonly signature: string };
   };

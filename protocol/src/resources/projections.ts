@@ -196,7 +196,7 @@ export const ActorStatus = z.object({
     .describe('Only an active actor has tasks admitted, and gets new ones to serve (N3).'),
   statements: ordinal
     .optional()
-    .describe('How often it has registered or left; its next statement has one more as its number.'),
+    .describe('How often it has registered, amended its users or left; its next statement has one more as its number.'),
   bonded: Decimal.optional().describe('SYM bonded as an enterprise, as last read from the chain (N3, G3).'),
   credits: Decimal.optional().describe('Data contribution credits in SYM, which offset its own fees (N3).'),
   offences: ordinal.optional().describe('Penalties decided against it; repeats climb (G3).'),

@@ -3,13 +3,14 @@
  * (N4).
  */
 import * as z from 'zod';
-import { Departure, Registration } from '../governance/membership.ts';
+import { Amendment, Departure, Registration } from '../governance/membership.ts';
 import { Condition } from './common.ts';
 import { Hex } from '../core/schemas.ts';
 import type { Definition } from './definition.ts';
 
 export const RegistrationSpec = z.object({
   register: Registration.exactOptional().describe('Who registers, or applies as an enterprise.'),
+  amend: Amendment.exactOptional().describe("An actor's new list of Kubernetes users."),
   leave: Departure.exactOptional().describe('The enterprise that leaves.'),
   signature: Hex(64).describe("The actor's signature over the statement and the digest of the genesis."),
 });
@@ -28,8 +29,8 @@ export const RegistrationStatus = z.object({
 export type RegistrationStatus = z.infer<typeof RegistrationStatus>;
 
 /** Each master looks for the object by this name before it votes. */
-export const registrationName = ({ register, signature }: RegistrationSpec): string =>
-  `${register?.name ?? 'leave'}-${signature.slice(0, 12)}`;
+export const registrationName = ({ register, amend, signature }: RegistrationSpec): string =>
+  `${register?.name ?? (amend ? 'amend' : 'leave')}-${signature.slice(0, 12)}`;
 
 export const registrationDefinition: Definition = {
   kind: 'Registration',
@@ -37,7 +38,7 @@ export const registrationDefinition: Definition = {
   shortNames: ['reg'],
   namespaced: false,
   description:
-    'What an actor has signed to register, to apply or to leave (N3, N4). kubectl symphony register, join and leave write it.',
+    'The statement that an actor signs to register, apply, amend its users or leave (N3, N4). kubectl symphony register, join, amend and leave write it.',
   spec: RegistrationSpec,
   status: RegistrationStatus,
   columns: [
@@ -48,6 +49,11 @@ export const registrationDefinition: Definition = {
   ],
   selectable: ['.status.state'],
   validations: {
-    spec: [{ rule: 'has(self.register) != has(self.leave)', message: 'give either spec.register or spec.leave' }],
+    spec: [
+      {
+        rule: '[has(self.register), has(self.amend), has(self.leave)].exists_one(given, given)',
+        message: 'give one of spec.register, spec.amend and spec.leave',
+      },
+    ],
   },
 };

@@ -22,6 +22,7 @@ import { publishDividends } from './settlement/dividend-pots.ts';
 import { Draft } from './common/draft.ts';
 import { isOpen } from './due.ts';
 import { enclaveReady } from './execution/enclave-ready.ts';
+import { amendUsers } from './members/amending.ts';
 import { registerActor } from './members/joining.ts';
 import { leave } from './members/leaving.ts';
 import { reportOffence } from './challenges/offences.ts';
@@ -58,6 +59,7 @@ const rules: Rules = {
   'vault.remove': removeVault,
   'agent.appoint': appointAgent,
   'actor.register': registerActor,
+  'actor.amend': amendUsers,
   'enterprise.leave': leave,
   'task.admit': admit,
   'task.resolve': (draft, { uid }, ctx) => resolveTask(draft, uid, ctx),

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { Attestation } from '../attestation/attestation.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest } from '../core/encoding/hash.ts';
+import { SignedChips } from '../governance/membership.ts';
 import type { ChallengeSpec, ChallengeState, ChallengeStatus } from '../resources/challenge.ts';
 import { Address, DigestHex, PublicKey } from '../core/schemas.ts';
 
@@ -49,7 +50,14 @@ export const Review = z.strictObject({
   /** The time that a running review still has after `deadline`, in milliseconds. */
   remainingMs: z.int().min(0).exactOptional(),
   /** The enclave that is replaying the slice. */
-  enclave: z.strictObject({ signKey: PublicKey, sealKey: PublicKey, attestation: Attestation }).exactOptional(),
+  enclave: z
+    .strictObject({
+      signKey: PublicKey,
+      sealKey: PublicKey,
+      attestation: Attestation,
+      signedChips: SignedChips.exactOptional(),
+    })
+    .exactOptional(),
   /** The policy version and log time against which its attestation was verified. */
   judged: z.strictObject({ policyVersion: z.int().min(1), time: z.int().min(0) }).exactOptional(),
   /** The seal keys of earlier enclaves. */

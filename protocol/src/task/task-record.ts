@@ -1,6 +1,7 @@
 /** The record that the masters keep of a task, with each Vault's part in it (rules T2, N6). */
 import type { MaskSet } from './masked-sums/statements.ts';
 import type { Attestation } from '../attestation/attestation.ts';
+import type { SignedChips } from '../governance/membership.ts';
 import type { EnclaveReady } from './evidence.ts';
 import type { MissingVault } from './coverage.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -24,6 +25,8 @@ export interface JournalRecord {
 export interface EnclaveRecord extends Omit<EnclaveReady, 'attestation'> {
   readonly attestation?: Attestation;
   readonly attested?: string;
+  /** Present if its enterprise had amended its chips. */
+  readonly signedChips?: SignedChips;
 }
 export const partStates = ['asked', 'reserved', 'refused', 'ready', 'released', 'late', 'absent'] as const;
 /**
@@ -97,6 +100,8 @@ export interface TaskRecord {
   readonly locked: bigint;
   readonly quote?: bigint;
   readonly charge?: bigint;
+  /** The Kubernetes user who presented a training. Its rounds end once that user is removed. */
+  readonly presenter?: string;
   readonly hold?: Hold;
   /** The log time at which its hold ended. A task is held once at most (C5). */
   readonly resumedAt?: number;

@@ -1,7 +1,7 @@
 /** Test builders for the statements that actors sign to register, apply and leave. */
 import type { Command } from '../log/commands.ts';
 import { signStatement } from '../core/statements.ts';
-import type { Admission, Registration } from '../governance/membership.ts';
+import type { Admission, Amendment, ChipsChange, Registration } from '../governance/membership.ts';
 import { actorKey, testKey } from './keys.ts';
 import type { World } from './world.ts';
 
@@ -64,4 +64,33 @@ export const aDeparture = (
     statement,
     signature: signStatement(seed, 'enterprise.leave', group.genesisDigest, statement),
   };
+};
+
+/** Replaces the users of `roastery`, unless `more` names another actor. */
+export const anAmendment = (
+  world: World,
+  kubernetesUsers: string[],
+  more: Partial<Amendment> = {},
+  signer = 'roastery',
+): Command => {
+  const { address, seed } = actorKey(signer);
+  const statement = {
+    actor: address,
+    number: lastNumber(world, signer) + 1,
+    expiry: world.time + 600_000,
+    kubernetesUsers,
+    ...more,
+  };
+  return {
+    type: 'actor.amend',
+    statement,
+    signature: signStatement(seed, 'actor.amend', world.genesisDigest, statement),
+  };
+};
+
+export const aChipsChange = (group: Group, who: string, chips: string[], signer = who): ChipsChange => {
+  const enterprise = actorKey(who).address;
+  const list = { number: (group.state.get('actor', enterprise)?.signedChips?.number ?? 0) + 1, chips };
+  const signature = signStatement(actorKey(signer).seed, 'enterprise.chips', group.genesisDigest, list);
+  return { kind: 'chips', enterprise, signedChips: { ...list, signature } };
 };

@@ -175,6 +175,13 @@ describe('who may end a Task', () => {
     expect(await as(user).delete(ref('ends'))).toBe('deleted');
   });
 
+  test('a later session of the AWS role that presented it may, and another role may not', async () => {
+    const session = (role: string, time: number) => as(`arn:aws:sts::1:assumed-role/${role}/botocore-session-${time}`);
+    await session('a', 1_800_000_000).create(aTask('on-eks'));
+    await expect(session('ab', 1_800_000_000).delete(ref('on-eks'))).rejects.toMatchObject(refused);
+    expect(await session('a', 1_800_003_600).delete(ref('on-eks'))).toBe('deleted');
+  });
+
   test('who may delete the namespace may delete a Task in it', async () => {
     await as('roastery').create(aTask('cleared', roastery));
     expect(await cluster.delete(ref('cleared'))).toBe('deleted');
@@ -305,17 +312,21 @@ describe('a master', () => {
 
 // It comes last, because it installs another genesis.
 if (LONG_RUN)
-  test('N4: with a genesis of masters alone, the policy takes Tasks, and knows the users that the values name', async () => {
+  test('N5: from version 6 on, the policy knows only the users that the values name', async () => {
     const upgrade = (...set: string[]) =>
       installed.helm.install('scs', 'scs', installed.plane.kubeconfig, {
         ...scsValues,
         set: [...scsValues.set, ...set],
-        genesis: aGenesis({ actors: [] }),
+        genesis: aGenesis(),
       });
     const presentedBy = (user: string) => as(user).create(aTask('later', roastery), { dryRun: true });
     await upgrade();
     await until('the empty list', () => presentedBy('stranger'), { timeoutMs: 120_000 });
-    await upgrade(`admission.presenters[0].address=${roastery}`, 'admission.presenters[0].kubernetesUsers={newcomer}');
+    await upgrade(
+      `admission.presenters[0].address=${roastery}`,
+      'admission.presenters[0].kubernetesUsers={newcomer,team/*}',
+    );
     await inForce('the listed presenter', () => presentedBy('stranger'));
+    await presentedBy('team/ann');
     expect((await presentedBy('newcomer')).metadata.annotations).toEqual({ [STAMP]: 'newcomer' });
   });

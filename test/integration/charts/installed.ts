@@ -16,7 +16,13 @@ export const SUBMITTERS = 'retail';
 export const enterprises = ['alder', 'birch'] as const;
 export const scsValues = {
   namespace: 'scs',
-  set: ['simulation=true', 'devnet.enabled=true', `submitterNamespaces={${SUBMITTERS}}`],
+  set: [
+    'simulation=true',
+    'devnet.enabled=true',
+    `submitterNamespaces={${SUBMITTERS}}`,
+    'readers[0].kind=Group',
+    'readers[0].name=auditors',
+  ],
 };
 
 export type Installed = {

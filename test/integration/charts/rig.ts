@@ -14,6 +14,8 @@ const aSubmitter = ([name, kubernetesUsers]: [string, string[]]): Actor => {
 /** So many that the policy lists them in several parts. */
 const others = Array.from({ length: 45 }, (_, i): [string, string[]] => [`other-${i}`, [`user-${i}`]]);
 export const genesis = aGenesis({
+  // The chart takes users only from a genesis before version 6.
+  protocolVersion: 5,
   actors: [
     ...aGenesis().actors.filter(({ role }) => role === 'enterprise'),
     ...[...others, ...Object.entries(registered)].map(aSubmitter),

@@ -6,8 +6,8 @@
 import { readFile } from 'node:fs/promises';
 import { attestationFault, guestOf } from '@scs/protocol/attestation';
 import { sha256Hex, versionHas } from '@scs/protocol/core';
-import type { Actor, Genesis, Policy } from '@scs/protocol/governance';
-import { decodeRecord } from '@scs/protocol/log';
+import type { Genesis, Policy } from '@scs/protocol/governance';
+import { decodeRecord, type Records } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { dayOf, parseQuota, readerIdentity, RECEIPT_DOMAIN, type ReaderEnclave } from '@scs/protocol/task';
 import { policyAt, type MastersPort } from '@scs/proto';
@@ -52,7 +52,7 @@ interface ParseTerms {
    * The enterprise and its chips. The Vault verifies readers itself, because they get pictures
    * before any master sees them.
    */
-  readonly member: Actor;
+  readonly member: Records['actor'];
   readonly isServed: boolean;
   /** The number of tasks that the log still accepts in this epoch, and the next batch's number. */
   readonly room: number;
@@ -109,7 +109,7 @@ export class Receipts {
     const policy = await policyAt(masters, genesis, policyVersion);
     const record = await saveVerdicts(this.#options);
     const room = parseQuota(policy) - (record?.epoch === epoch ? record.tasksInEpoch : 0);
-    const member = this.#terms?.member ?? (await this.#member());
+    const member = await this.#member();
     return (this.#terms = {
       policy,
       member,
@@ -119,13 +119,14 @@ export class Receipts {
     });
   }
 
-  async #member(): Promise<Actor> {
+  async #member(): Promise<Records['actor']> {
     const { masters, genesis, manifest } = this.#options;
     const founder = genesis.actors.find(({ address }) => address === manifest.enterprise);
-    if (founder) return founder;
     const leaf = await masters.getLeaf(`actor/${manifest.enterprise}`, { timeoutMs: 10_000 });
     if (!leaf) throw new RequestRefused('Unavailable');
-    return decodeRecord('actor', leaf.value);
+    const certified = decodeRecord('actor', leaf.value);
+    // A founder's key and chips come from the genesis, and only its signed chips from the masters.
+    return { ...(founder ?? certified), ...(certified.signedChips && { signedChips: certified.signedChips }) };
   }
 
   async #problemOf(enclave: ReaderEnclave): Promise<string | undefined> {
@@ -134,7 +135,7 @@ export class Receipts {
     const period = { from: now(), until: now() };
     const bad = attestationFault(
       enclave.attestation,
-      readerIdentity(enclave, store.vault, genesisDigest),
+      { ...readerIdentity(enclave, store.vault, genesisDigest), signedChips: member.signedChips },
       genesis,
       policy,
       period,

@@ -2,7 +2,7 @@
  * `register`, `join` and `leave` (rules N3, N4). Each is idempotent and does only the missing
  * steps.
  */
-import { parseSym, signStatement } from '@scs/protocol/core';
+import { parseSym, signStatement, versionHas } from '@scs/protocol/core';
 import { economyOf, stakeRoles } from '@scs/protocol/economy';
 import { genesisDigest, isPilot, Registration, type Genesis } from '@scs/protocol/governance';
 import { asChip, cloudAsChip } from '@scs/protocol/attestation';
@@ -32,6 +32,7 @@ import { acceptInvitation } from '../../joining/accept.ts';
 import {
   declareRegistration,
   currentUserName,
+  lastingUserName,
   readActorStanding,
   statusOf,
   ignoreErrorCode,
@@ -44,7 +45,7 @@ import { clusterOptions, GENESIS_HELP, genesisOptions, keysOf, keysOptions, kube
 const options = { ...clusterOptions, ...genesisOptions, ...keysOptions } as const;
 const [text, texts] = [{ type: 'string' }, { type: 'string', multiple: true }] as const;
 const CHAIN_HELP = '  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL)';
-const CLUSTER_HELP = `${GENESIS_HELP}
+export const CLUSTER_HELP = `${GENESIS_HELP}
   --context NAME        kubeconfig context of the masters' cluster
   --kubeconfig FILE     kubeconfig file`;
 
@@ -57,11 +58,11 @@ const folderOf = async (folder: string, ...kinds: PublicFile['kind'][]): Promise
   );
 };
 
-interface Signer extends PublicFile {
+export interface Signer extends PublicFile {
   readonly seed: string;
   readonly genesis: Genesis;
 }
-const signerOf = async (invocation: Invocation, ...kinds: PublicFile['kind'][]): Promise<Signer> => {
+export const signerOf = async (invocation: Invocation, ...kinds: PublicFile['kind'][]): Promise<Signer> => {
   const own = await folderOf(keysOf(invocation), ...kinds);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   return {
@@ -91,7 +92,7 @@ const ensureRegistered = async (invocation: Invocation, signer: Signer, terms: o
   if (standing?.state === 'active' || standing?.state === 'leaving')
     throw new ScsError(
       'RegistrationInvalid',
-      `This key is registered, and its actor is ${standing.state}. See kubectl get actors.`,
+      `This key is registered, and its actor is ${standing.state}. Change its users or chips with kubectl symphony amend.`,
     );
   return declareRegistration(invocation, address, signed((standing?.statements ?? 0) + 1));
 };
@@ -111,6 +112,17 @@ const bondOf = async (ledger: Ledger, address: string) => {
   };
 };
 
+/** A group that was founded before version 6 may still compare names exactly. */
+const ownUserNames = async (invocation: Invocation, { protocolVersion }: Genesis): Promise<string[]> => {
+  const user = await currentUserName(invocation);
+  const lasting = lastingUserName(user);
+  if (lasting === user) return [user];
+  invocation.err(
+    `Your user name changes with each AWS session. From protocol version 6 on, ${lasting} matches everybody with that role.`,
+  );
+  return versionHas(protocolVersion, 'amendments') ? [lasting] : [user, lasting];
+};
+
 export const register: CliCommand = {
   help: `kubectl symphony register --keys keys/submitter-bakery
 
@@ -126,7 +138,7 @@ ${CLUSTER_HELP}`,
     const signer = await signerOf(invocation, 'submitter', 'producer');
     const [given, affiliation] = [invocation.texts('user'), invocation.text('affiliation')];
     const kubernetesUsers =
-      given.length > 0 || signer.kind === 'producer' ? given : [await currentUserName(invocation)];
+      given.length > 0 || signer.kind === 'producer' ? given : await ownUserNames(invocation, signer.genesis);
     await ensureRegistered(invocation, signer, { kubernetesUsers, ...(affiliation && { affiliation }) });
     invocation.out(
       `${signer.name} is registered as ${kindWithArticle(signer.kind)}, with the address ${signer.address}.`,
@@ -138,9 +150,9 @@ ${CLUSTER_HELP}`,
   },
 };
 
-const chipOf = (id: string): string => {
+export const chipOf = (id: string): string => {
   if (/^[0-9a-f]+$/i.test(id) && [16, 32, 128].includes(id.length)) return asChip(id.toLowerCase());
-  throw new UsageError(`--chip takes 128 hex digits, or 16 for Turin and 32 for TDX, not ${id}.`);
+  throw new UsageError(`A chip has 128 hex digits, or 16 for Turin and 32 for TDX, not ${id}.`);
 };
 const chipsOf = ({ texts }: Invocation): string[] => [...texts('chip').map(chipOf), ...texts('cloud').map(cloudAsChip)];
 const stakeWanted = async (invocation: Invocation, genesis: Genesis): Promise<bigint> => {
@@ -214,7 +226,7 @@ With an invitation it makes your keys, writes what an enterprise installs, and r
 A second run does only what is missing.
 
 Once two masters have voted yes, an enterprise is a member from the end of the epoch on. Its
-namespace, chips, users and --compute then hold for good.
+namespace and --compute then hold for good, and "amend" changes its users and chips.
 
   --invitation FILE     what "invite" wrote for you, as an enterprise or a submitter
   --digest HEX          join only the group with this genesis, and don't ask

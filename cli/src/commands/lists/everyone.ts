@@ -18,6 +18,11 @@ export const forEveryone: readonly ListedCommand[] = [
     load: async () => (await import('../group/joining.ts')).register,
   },
   {
+    words: ['amend'],
+    summary: "add or remove an actor's Kubernetes users and chips",
+    load: async () => (await import('../group/amend.ts')).amend,
+  },
+  {
     words: ['account'],
     summary: 'show balance, escrow, debts, stakes and what can be claimed',
     load: async () => (await import('../money/account.ts')).account,

@@ -34,10 +34,12 @@ export const attestedProgram = (attestation: Attestation, record: TaskRecord): s
 export const isPeer = async (session: EnclaveSession, own: Attestation, peer: HelperEnclave): Promise<boolean> => {
   const { task, role, subject, genesis, genesisDigest } = session;
   const record = session.view.latest!;
-  const judged = role === 'review' ? runningReview(record, subject)?.judged : undefined;
+  const review = role === 'review' ? runningReview(record, subject) : undefined;
+  const judged = review?.judged;
+  const signedChips = (review ?? record.parts.find(({ vault }) => vault === subject))?.enclave?.signedChips;
   const policy = judged ? await policyFor(judged, session) : taskPolicy(session);
   const period = judged ? { from: judged.time, until: judged.time } : periodOf(record);
-  const identity = identityOf({ ...peer, task, role, subject }, genesisDigest);
+  const identity = identityOf({ ...peer, task, role, subject, signedChips }, genesisDigest);
   return (
     policy !== undefined &&
     !attestationFault(peer.attestation, identity, genesis, policy, period) &&

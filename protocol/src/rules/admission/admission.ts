@@ -9,6 +9,8 @@ import type { Command } from '../../log/commands.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { equalBytes } from '../../core/encoding/bytes.ts';
 import type { Actor } from '../../governance/genesis.ts';
+import { isListedUser } from '../../governance/membership.ts';
+import { versionHas } from '../../core/protocol-version.ts';
 import { verifySignature } from '../../core/keys.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
@@ -65,8 +67,17 @@ const actorMaySubmit = ({ task, actor }: Pick<AdmissionInput, 'task' | 'actor'>)
   return actor.state === 'active' ? undefined : { code: 'ActorNotActive', submitter };
 };
 /** The Kubernetes identity only restricts who may present a task (rule N5). */
-const presenterAllowed: AdmissionPolicy = ({ task: { user, spec }, actor }) =>
-  actor!.kubernetesUsers.includes(user) ? undefined : { code: 'PresenterNotAllowed', user, submitter: spec.submitter };
+const presenterRejection = (
+  user: string,
+  { address, kubernetesUsers }: Actor,
+  meta: MetaRecord,
+): Rejection | undefined => {
+  const isListed = versionHas(meta.protocolVersion, 'amendments')
+    ? isListedUser(kubernetesUsers, user)
+    : kubernetesUsers.includes(user);
+  return isListed ? undefined : { code: 'PresenterNotAllowed', user, submitter: address };
+};
+const presenterAllowed: AdmissionPolicy = ({ task, actor, meta }) => presenterRejection(task.user, actor!, meta);
 /**
  * The actor's signature keeps the API server's administrator from spending its escrow (rule N5).
  */
@@ -214,7 +225,8 @@ const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
   if (record.resumedAt === undefined) rememberNonce(draft, task);
   keepModule(draft, task.spec, record.finalDeadline);
   changeLock(draft, task.spec.submitter, record.maxFee);
-  saveTask(draft, { ...record, locked: record.maxFee });
+  const keepsPresenter = task.spec.class === 'train' && has(draft, 'amendments');
+  saveTask(draft, { ...record, locked: record.maxFee, ...(keepsPresenter && { presenter: task.user }) });
   enqueue(draft, NEXT_BLOCK_QUEUE, ['resolve', task.uid]);
 };
 
@@ -224,12 +236,15 @@ const isNextRound = (parent: ParentTask, { namespace, name, spec }: Admit): bool
     encodeCanonical({ namespace, name: withoutNameSuffix(name), spec }),
   );
 /**
- * Signature, presenter and escrow were checked for the parent task, but the actor must still be
- * active (rule I1).
+ * Signature and escrow were checked for the parent task. The actor must still be active, and still
+ * list the user who presented the parent (rule I1).
  */
 const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleContext): undefined => {
   beginRound(draft, parent, newRecord(task, draft.must('meta'), policyOf(ctx, parent.policyVersion), ctx));
-  const rejection = actorMaySubmit({ task, actor: draft.get('actor', task.spec.submitter) });
+  const actor = draft.must('actor', task.spec.submitter);
+  const rejection =
+    actorMaySubmit({ task, actor }) ??
+    (parent.presenter && presenterRejection(parent.presenter, actor, draft.must('meta')));
   if (rejection) endTask(draft, draft.must('task', task.uid), 'rejected', rejection, ctx);
   else enqueue(draft, NEXT_BLOCK_QUEUE, ['resolve', task.uid]);
 };

@@ -101,6 +101,7 @@ export const sliceFault = (
     task: task.uid,
     role: 'slice',
     subject: part.vault,
+    signedChips: part.enclave?.signedChips,
     signKey,
     sealKey,
   } as const;
@@ -135,6 +136,7 @@ export const aggregateFault = (
     task: task.uid,
     role: 'aggregator',
     subject: enterprise,
+    signedChips: enclave.signedChips,
     signKey,
     sealKey,
   } as const;

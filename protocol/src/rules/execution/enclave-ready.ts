@@ -29,10 +29,21 @@ type Ready = Extract<Command, { type: 'enclave.ready' }>;
  */
 export const MAX_ENCLAVES = 32;
 
-export const identityOf = (ready: Omit<EnclaveReady, 'attestation'>, genesis: string): EnclaveIdentity => {
-  const { task, role, subject, signKey, sealKey } = ready;
-  return { genesis, task, role, subject, signKey, sealKey };
+export const identityOf = (ready: Omit<EnclaveIdentity, 'genesis'>, genesis: string): EnclaveIdentity => {
+  const { task, role, subject, signKey, sealKey, signedChips } = ready;
+  return { genesis, task, role, subject, signKey, sealKey, ...(signedChips && { signedChips }) };
 };
+
+/**
+ * Vaults, enclaves and `verify` know only the chips of the genesis, unless the record has others.
+ */
+const amendedChips = (draft: Draft, subject: string): Pick<EnclaveRecord, 'signedChips'> => {
+  const signedChips = enterpriseOf(draft, subject)?.signedChips;
+  return signedChips ? { signedChips } : {};
+};
+
+const sameStatement = ({ signedChips: _chips, ...a }: EnclaveRecord, b: EnclaveReady): boolean =>
+  isCanonicallyEqual(a, b);
 
 const replacementFault = (
   current: EnclaveRecord | undefined,
@@ -40,7 +51,7 @@ const replacementFault = (
   restarts: number,
   next: EnclaveReady,
 ): Fault | undefined => {
-  if (current && isCanonicallyEqual(current, next))
+  if (current && sameStatement(current, next))
     return fault('AlreadyDecided', `this enclave of ${next.subject} is decided`);
   if (current?.sealKey === next.sealKey)
     return fault('Conflicts', `another statement with this seal key of ${next.subject} is decided`);
@@ -86,7 +97,7 @@ const sliceReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx: Rul
   const ready: VaultPart = {
     ...part,
     state: part.state === 'released' ? 'released' : 'ready',
-    enclave: statement,
+    enclave: { ...statement, ...amendedChips(draft, statement.subject) },
     formerEnclaves: withRetiredEnclave(former, part.enclave),
   };
   recordRunningPod(draft, 'slice', part.enterprise);
@@ -110,7 +121,7 @@ const aggregatorReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx
   recordRunningPod(draft, 'aggregator', statement.subject);
   const next = {
     ...takeTurn(task, statement.subject, ctx),
-    aggregatorEnclave: statement,
+    aggregatorEnclave: { ...statement, ...amendedChips(draft, statement.subject) },
     formerAggregatorEnclaves: withRetiredEnclave(former, task.aggregatorEnclave),
     ...(task.aggregatorEnclave && { aggregatorRestarts: restarts + 1 }),
   };
@@ -138,7 +149,7 @@ const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: Rule
   saveReview(draft, task, {
     ...unconfirmed,
     judged: { policyVersion, time: ctx.time },
-    enclave: { signKey, sealKey, attestation },
+    enclave: { signKey, sealKey, attestation, ...amendedChips(draft, subject) },
     formerEnclaves: [...withRetiredEnclave(former, current)],
   });
   return undefined;

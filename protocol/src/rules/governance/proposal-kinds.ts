@@ -9,6 +9,7 @@ import { fromUtf8 } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Change, ChangeOf } from '../../governance/proposal.ts';
+import { chipsKind } from '../members/amending.ts';
 import { admissionLines, admitEnterprise } from '../members/joining.ts';
 import { dismissalLines, dismissEnterprise } from '../members/leaving.ts';
 import { policyKind } from './policy-versions.ts';
@@ -105,6 +106,7 @@ const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } 
   }),
   admit: { about: membership, enact: admitEnterprise, difference: admissionLines },
   dismiss: { about: membership, enact: dismissEnterprise, difference: dismissalLines },
+  chips: chipsKind,
   catalogue: withClosing({
     about: ({ changes }) =>
       changes.flatMap((change) => {

@@ -45,6 +45,7 @@ const recordOf = ({ statement, signature }: Register, known: Actor | undefined):
     address: addressOf(said.publicKey),
     allocation: known?.allocation ?? 0n,
     signed: { number, signature },
+    ...(known?.signedChips && { signedChips: known.signedChips }),
   };
   if (!enterprise) return { ...actor, state: 'active' };
   const { agentKey: _, ...terms } = enterprise;
@@ -182,23 +183,32 @@ export const admitEnterprise = (
   return namespaceProblem(draft, actor, ctx);
 };
 
+/** A shared chip may mean the same enterprise under another key, or the same cloud provider. */
+export const sharedChipLines = (
+  state: ReadableState,
+  actor: Actor,
+  chips: readonly string[],
+  group: Group,
+): string[] => {
+  const own = new Set(chips);
+  return othersThan(state, actor, group)
+    .filter((other) => other.enterprise!.chips?.some((chip) => own.has(chip)))
+    .slice(0, 20)
+    .map((other) => `it shares a chip or a cloud with ${other.name} (${other.state})`);
+};
+
 /** Describes an applicant to the voters. */
 export const admissionLines = (state: ReadableState, { enterprise }: Admission, group: Group): string[] => {
   const actor = state.get('actor', enterprise);
   if (!actor?.enterprise) return [];
   const { namespace, contributesCompute, chips = [] } = actor.enterprise;
   const offences = state.get('conduct', enterprise)?.offences ?? 0;
-  // A shared chip may mean the same enterprise under another key, or just the same cloud provider.
-  const own = new Set(chips);
-  const alike = othersThan(state, actor, group).filter((other) =>
-    other.enterprise!.chips?.some((chip) => own.has(chip)),
-  );
   return [
     `enterprise ${actor.name} (${enterprise}) becomes a member`,
     `its Vaults are in namespace ${namespace}, it runs ${contributesCompute ? '' : 'no '}aggregators, and it names ${chips.length} chips`,
     `it has bonded ${formatSym(bondedBy(state, 'enterprise', enterprise))} SYM`,
     ...(actor.formerNames?.length ? [`it was called ${actor.formerNames.join(', ')}`] : []),
     ...(wasMember(state, actor, group) ? [`it was a member before; penalties against it: ${offences}`] : []),
-    ...alike.slice(0, 20).map(({ name, state: is }) => `it shares a chip or a cloud with ${name} (${is})`),
+    ...sharedChipLines(state, actor, chips, group),
   ];
 };

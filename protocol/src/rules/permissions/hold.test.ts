@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { formatSym } from '../../core/amounts.ts';
 import type { VaultAnswer } from '../../log/commands.ts';
 import { challenge, slashesOf } from '../../testing/challenges.ts';
+import { anAmendment } from '../../testing/joining.ts';
 import { aTrainTask, aWorldForTraining } from '../../testing/rounds.ts';
 import { registerCommand, signedAnswer } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
@@ -168,4 +169,14 @@ test('H5: a penalty during the wait does not cover a review that is missed after
   challenge(world, uid, SLICE);
   missReview();
   expect(slashesOf(world)).toHaveLength(2);
+});
+
+test('N5: a task is rejected if its presenter was removed while it waited', () => {
+  const { world, uid, admission, say, wait } = aHeldTask();
+  say(BIRCH, WILLING);
+  wait(ALDER);
+  world.block(anAmendment(world, ['ann']));
+  say(ALDER, WILLING);
+  world.submit(admission);
+  expect(world.task(uid).rejection?.code).toBe('PresenterNotAllowed');
 });

@@ -1,0 +1,110 @@
+/** `amend` changes an actor's Kubernetes users, and proposes to change its chips (rules N5, A2). */
+import { cloudAsChip } from '@scs/protocol/attestation';
+import { signStatement } from '@scs/protocol/core';
+import { Amendment, ChipList, genesisDigest, isListedUser } from '@scs/protocol/governance';
+import { decodeRecord, type Records } from '@scs/protocol/log';
+import { checkCertified } from '@scs/client/cluster';
+import { parseWithSchema, ScsError, UsageError } from '@scs/client/core';
+import { getProposal, openProposal } from '../../governance/objects.ts';
+import { proposalLines } from '../../governance/view.ts';
+import { declareRegistration, ignoreErrorCode, readActorStanding } from '../../joining/objects.ts';
+import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { clusterOptions, genesisOptions, keysOptions } from '../../shell/options.ts';
+import { chipOf, CLUSTER_HELP, signerOf, type Signer } from './joining.ts';
+
+type Actor = Records['actor'];
+const VALIDITY_MS = 30 * 60_000;
+const texts = { type: 'string', multiple: true } as const;
+
+/** The key signs the whole list, so the entries that stay must not come from one master's word. */
+const certifiedActor = async (invocation: Invocation, { address, name, genesis }: Signer): Promise<Actor> => {
+  const proof = (await readActorStanding(invocation, address))?.proof;
+  if (proof?.key !== `actor/${address}`)
+    throw new ScsError('ActorUnknown', `The masters show no actor with the key of ${name}. See kubectl get actors.`);
+  await checkCertified(invocation, genesis, [proof], `actor ${name}`);
+  return decodeRecord('actor', proof.value);
+};
+
+/** Returns undefined if nothing changes. A mistyped removal must not look like a success. */
+const edited = (listed: readonly string[], added: readonly string[], removed: readonly string[]) => {
+  const unknown = removed.find((entry) => !listed.includes(entry));
+  if (unknown !== undefined)
+    throw new UsageError(`${unknown} is not listed, so nothing was changed. Listed: ${listed.join(', ') || 'none'}.`);
+  if (removed.length === 0 && added.every((entry) => listed.includes(entry))) return undefined;
+  return [...new Set([...listed, ...added])].filter((entry) => !removed.includes(entry));
+};
+
+const amendUsers = async (invocation: Invocation, { seed, genesis }: Signer, actor: Actor, users: string[]) => {
+  const covered = invocation.texts('remove-user').find((user) => isListedUser(users, user));
+  if (covered) invocation.err(`Warning: an entry that ends in * still lets ${covered} submit.`);
+  const statement = {
+    actor: actor.address,
+    number: (actor.signed?.number ?? 0) + 1,
+    expiry: invocation.now().getTime() + VALIDITY_MS,
+    kubernetesUsers: users,
+  };
+  const amend = parseWithSchema(Amendment, statement, 'the amendment', 'RegistrationInvalid');
+  const signature = signStatement(seed, 'actor.amend', genesisDigest(genesis), amend);
+  await declareRegistration(invocation, actor.address, { amend, signature });
+  if (invocation.texts('add-user').length > 0)
+    invocation.out("A new user also needs the role scs-submitter in the Tasks' namespace, from the administrator.");
+  if (invocation.texts('remove-user').length > 0)
+    invocation.out(
+      "Have the removed user's roles unbound: with scs-applicant and this key, it could add itself again.",
+    );
+};
+
+const proposeChips = async (invocation: Invocation, { seed, genesis }: Signer, actor: Actor, chips: string[]) => {
+  const number = (actor.signedChips?.number ?? 0) + 1;
+  const list = parseWithSchema(ChipList, { number, chips }, 'the amendment', 'RegistrationInvalid');
+  const signature = signStatement(seed, 'enterprise.chips', genesisDigest(genesis), list);
+  const change = { kind: 'chips', enterprise: actor.address, signedChips: { ...list, signature } } as const;
+  // The same list finds its proposal again. One that has failed keeps its name forever.
+  for (let attempt = 1; ; attempt++) {
+    const name = `chips-${signature.slice(0, 8)}-${attempt}`;
+    const known = await getProposal(invocation, name).catch(ignoreErrorCode('NotFound'));
+    if (['rejected', 'refused', 'lapsed'].includes(known?.status?.state ?? '')) continue;
+    return known ?? openProposal(invocation, { name, reason: `${actor.name} changes its machines.`, change });
+  }
+};
+
+export const amend: CliCommand = {
+  help: `kubectl symphony amend [--add-user NAME] [--remove-user NAME] [--add-chip ID] [--remove-chip ID]
+
+Users change at once. Chips change at the end of the epoch in which two masters vote yes. Each of
+these flags repeats. Without them, the command shows today's users and chips.
+
+  --keys FOLDER         key folder of a submitter or an enterprise (or $SCS_KEYS)
+  --add-user NAME       a Kubernetes user who may present its Tasks. A name that ends in /* or :*
+                        matches any ending, such as arn:aws:sts::ACCOUNT:assumed-role/ROLE/* on EKS
+  --remove-user NAME    a user who may no longer present them
+  --add-chip ID         a chip on which its enclaves run, in hex, or cloud:NAME for a provider's VLEK
+  --remove-chip ID      a chip on which they no longer run
+${CLUSTER_HELP}`,
+  options: {
+    ...clusterOptions,
+    ...genesisOptions,
+    ...keysOptions,
+    'add-user': texts,
+    'remove-user': texts,
+    'add-chip': texts,
+    'remove-chip': texts,
+  },
+  run: async (invocation) => {
+    const chipsOf = (flag: string): string[] =>
+      invocation
+        .texts(flag)
+        .map((id) => (id.startsWith('cloud:') ? cloudAsChip(id.slice('cloud:'.length)) : chipOf(id)));
+    const signer = await signerOf(invocation, 'submitter', 'enterprise');
+    const actor = await certifiedActor(invocation, signer);
+    const listedChips = actor.enterprise?.chips ?? [];
+    const users = edited(actor.kubernetesUsers, invocation.texts('add-user'), invocation.texts('remove-user'));
+    const chips = edited(listedChips, chipsOf('add-chip'), chipsOf('remove-chip'));
+    if (chips && !actor.enterprise)
+      throw new UsageError(`Only an enterprise has chips, and ${actor.name} is a submitter.`);
+    if (users) await amendUsers(invocation, signer, actor, users);
+    invocation.out(`Tasks of ${actor.name} may come from ${(users ?? actor.kubernetesUsers).join(', ') || 'nobody'}.`);
+    if (chips) invocation.out(`\n${proposalLines(await proposeChips(invocation, signer, actor, chips)).join('\n')}`);
+    else for (const chip of listedChips) invocation.out(`chip ${chip}`);
+  },
+};

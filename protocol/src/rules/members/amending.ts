@@ -1,0 +1,59 @@
+/** An actor amends its Kubernetes users by its signature, and its chips by vote (rules N5, A2). */
+import { verifyStatement } from '../../core/statements.ts';
+import { areChipsSignedBy, type ChipsChange } from '../../governance/membership.ts';
+import type { Command } from '../../log/commands.ts';
+import { fault, type Fault, type RuleContext } from '../common/context.ts';
+import type { Draft } from '../common/draft.ts';
+import { featureInactiveFault, has } from '../common/versions.ts';
+import type { ProposalKindRules } from '../governance/proposal-kind.ts';
+import { numberFault, sharedChipLines } from './joining.ts';
+
+type Amend = Extract<Command, { type: 'actor.amend' }>;
+
+/** A refused Registration is tried again when a master restarts, so it must not stay valid. */
+const MAX_VALIDITY_MS = 3_600_000;
+
+export const amendUsers = (draft: Draft, { statement, signature }: Amend, ctx: RuleContext): Fault | undefined => {
+  if (!has(draft, 'amendments')) return featureInactiveFault('actor.amend', 'amendments');
+  const { number, expiry, kubernetesUsers } = statement;
+  const actor = draft.get('actor', statement.actor);
+  if (!actor) return fault('ActorUnknown', `${statement.actor} is not registered`);
+  if (!verifyStatement(actor.publicKey, 'actor.amend', ctx.genesisDigest, statement, signature))
+    return fault('SignatureInvalid', `this is not signed by the key of ${actor.name}, for this group`);
+  const misnumbered = numberFault(actor, number, signature);
+  if (misnumbered) return misnumbered;
+  if (expiry <= ctx.time || expiry > ctx.time + MAX_VALIDITY_MS)
+    return fault('RegistrationInvalid', 'an amendment must expire within the next hour: check your clock');
+  // A vote names the application by its number, which an amendment would raise.
+  if (actor.state === 'applied')
+    return fault('RegistrationInvalid', `${actor.name} is an applicant: it changes its terms by joining again`);
+  draft.put('actor', actor.address, { ...actor, kubernetesUsers, signed: { number, signature } });
+  return undefined;
+};
+
+export const chipsKind: ProposalKindRules<ChipsChange> = {
+  about: ({ enterprise }) => [`the chips of ${enterprise}`],
+  enact: (draft, { enterprise, signedChips }, ctx) => {
+    if (!has(draft, 'amendments')) return featureInactiveFault('a change of chips', 'amendments').message;
+    const actor = draft.get('actor', enterprise);
+    if (!actor?.enterprise || actor.state === 'applied') return `${enterprise} is no enterprise that was admitted`;
+    if (!areChipsSignedBy(actor.publicKey, ctx.genesisDigest, signedChips))
+      return `these chips are not signed by the key of ${actor.name}, for this group`;
+    const { number, chips } = signedChips;
+    const next = (actor.signedChips?.number ?? 0) + 1;
+    if (number !== next) return `change ${next} of the chips of ${actor.name} is next, not ${number}`;
+    draft.put('actor', enterprise, { ...actor, enterprise: { ...actor.enterprise, chips }, signedChips });
+    return undefined;
+  },
+  difference: (state, { enterprise, signedChips: { chips } }, ctx) => {
+    const actor = state.must('actor', enterprise);
+    const before = actor.enterprise?.chips ?? [];
+    const added = chips.filter((chip) => !before.includes(chip));
+    const removed = before.filter((chip) => !chips.includes(chip));
+    return [
+      `chips of enterprise ${actor.name} (${enterprise}): ${added.length} added, ${removed.length} removed`,
+      ...added.map((chip) => `it adds ${chip}`),
+      ...sharedChipLines(state, actor, added, ctx),
+    ];
+  },
+};
