@@ -28,7 +28,7 @@ import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts'
 import { readSavedResult } from './result/saved-result.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
 import { ask, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
-import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/cap.ts';
+import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
 import { domainObject } from './sql/asking/quote-context.ts';

@@ -70,7 +70,7 @@ const FINE = `SELECT category, age_band, date_trunc('week', purchase_day), sum(s
   WHERE purchase_day BETWEEN '2017-01-02' AND '2017-12-31' GROUP BY 1, 2, 3`;
 
 describe('by default', () => {
-  test.each([PEOPLE, BY_BRAND, MEAN])('many people give the aim for little, and once only: %s', async (text) => {
+  test.each([PEOPLE, BY_BRAND, MEAN])('many people give the target error for little, and once only: %s', async (text) => {
     const analyst = anAnalyst('many');
     const { rho, halfWidth, error } = await analyst.ask(text);
     expect(rho).toBeLessThan(0.25 * LIMIT);
@@ -102,11 +102,11 @@ describe('by default', () => {
     expect(rho).toBeLessThan(first.rho / 2);
     expect(Math.abs(Math.log2(rho / budget.likelyRho!))).toBeLessThan(1);
     expect(statements[0]!.columns[0]!.sums[0]!.percent).toBeLessThanOrEqual(5);
-    expect(text).toMatch(/^budget +at most 10% .*\naim +an error of 5% .* will take about 0\.\d+%$/m);
+    expect(text).toMatch(/^budget +at most 10% .*\ntarget error +5% .* will take about 0\.\d+%$/m);
     expect((await analyst.explain(between('2017-02-01', '2017-06-30'))).budget.likelyRho).toBeUndefined();
   });
 
-  test('a count with a precedent needs no first Task, and later answers leave earlier ones free', async () => {
+  test('a count with an earlier result needs no first Task, and later answers leave earlier ones free', async () => {
     const analyst = anAnalyst('many');
     const months = ['01', '03', '05'].map((m) => between(`2017-${m}-01`, `2017-${m}-31`, 'count(DISTINCT subject)'));
     const tasks = [];
@@ -123,7 +123,7 @@ describe('by default', () => {
     expect((await analyst.explain(all)).statements[0]!.columns[0]!.sums[0]!.percent).toBeCloseTo(100 * halfWidth, 0);
   });
 
-  test('a stored answer that is far noisier than the aim is bought anew', async () => {
+  test('a stored answer that is far noisier than the target error is bought anew', async () => {
     const analyst = anAnalyst('few');
     await analyst.ask(PEOPLE, { budget: 0.01 });
     expect((await analyst.ask(PEOPLE)).halfWidth).toBeLessThan(0.06);

@@ -9,14 +9,14 @@ import { connect, isOffline, tryCluster } from '@scs/client/cluster';
 import { ScsError, UsageError, withTexts } from '@scs/client/core';
 import {
   agreedChoice,
-  aimedWithin,
+  withTargetError,
   clusterRunner,
   costOf,
   findBounds,
-  guessedSums,
+  faintSums,
   guessedWarning,
   needsEarlierTasks,
-  notWorthAsking,
+  accuracyRefusal,
   obstacleTo,
   plannedRequests,
   prepare,
@@ -128,7 +128,7 @@ const withBoundsFound = async (
       : `A Task of ${formatSym(price)} SYM finds the bounds first. Its fee and its budget are taken from the manifest's.`,
   );
   const { bounded } = await findBounds(preparation, runner);
-  for (const warning of guessedWarning(guessedSums(bounded))) invocation.err(warning);
+  for (const warning of guessedWarning(faintSums(bounded))) invocation.err(warning);
   const { text, plan, presentation, epsilon, histograms } = requestFor(bounded)!;
   const maxFee = formatSym(parseSym(spec.maxFee) - price);
   const privacy = { ...spec.privacy, epsilon: formatEpsilon(epsilon) };
@@ -136,10 +136,10 @@ const withBoundsFound = async (
 };
 
 const withBoundsKnown = (spec: TaskSpec, preparation: Preparation): CompletedSpec => {
-  const refusal = notWorthAsking(preparation);
+  const refusal = accuracyRefusal(preparation);
   if (refusal) throw refusal;
   const { text, plan, presentation, epsilon, histograms } = requestFor(preparation)!;
-  const privacy = preparation.aiming ? { ...spec.privacy, epsilon: formatEpsilon(epsilon) } : spec.privacy;
+  const privacy = preparation.pricing ? { ...spec.privacy, epsilon: formatEpsilon(epsilon) } : spec.privacy;
   return { spec: { ...spec, sql: text, sqlPlan: encodeSqlPlan(plan), privacy }, presentation, histograms };
 };
 
@@ -148,7 +148,7 @@ const budgetOf = (rho: number, invocation: Invocation, quoteContext: QuoteContex
   const { within, questions } = accuracyOf(invocation);
   if (typeof within === 'number') throw new UsageError('With a manifest, --within takes a share, such as 5%.');
   if (within === undefined && questions === undefined) return { rho, maxRho: rho };
-  return aimedWithin(rho, { within, questions }, quoteContext);
+  return withTargetError(rho, { within, questions }, quoteContext);
 };
 
 /** The masters take a join's Vaults by name, and all of them must answer. */

@@ -11,32 +11,24 @@ export {
   type ResultValue,
   type StatementResult,
 } from '../sql/answer/result.ts';
-export {
-  ask,
-  epsilonFor,
-  findBounds,
-  guessedSums,
-  plannedRequests,
-  prepare,
-  requestFor,
-  rhoFor,
-  type PostProcessor,
-} from '../sql/asking/ask.ts';
+export { ask, findBounds, plannedRequests, prepare, rhoFor, type PostProcessor } from '../sql/asking/ask.ts';
+export { epsilonFor } from '../sql/asking/request.ts';
+export { faintSums, requestFor } from '../sql/asking/tasks.ts';
 export { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 export {
   agreedChoice,
-  aimedWithin,
+  withTargetError,
   DEFAULT_BUDGET_PERCENT,
   DEFAULT_ERROR_PERCENT,
   termsOf,
   vaultsOption,
 } from '../sql/asking/budget-request.ts';
-export type { Setting } from '../sql/asking/budget.ts';
+export type { Setting } from '../sql/asking/bounds/sum-bound.ts';
 export { checkCost, checkVaults } from '../sql/asking/check-report.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
 export { forecastIn } from '../sql/asking/forecast.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
-export { notWorthAsking } from '../sql/asking/not-worth-asking.ts';
+export { accuracyRefusal } from '../sql/asking/budget/refusals.ts';
 export { presentationOf } from '../sql/asking/present.ts';
 export {
   costOf,
@@ -51,7 +43,7 @@ export {
 } from '../sql/asking/quote-context.ts';
 export { quoteOf, type Quote } from '../sql/asking/quote.ts';
 export type { ReportAnswer } from '../sql/asking/report-answer.ts';
-export { histogramsByIndex } from '../sql/asking/reuse.ts';
+export { histogramsByIndex } from '../sql/asking/stored/reuse.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';
 export { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
 export { answerCsv, textField } from '../sql/output/csv.ts';

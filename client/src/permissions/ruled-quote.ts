@@ -16,7 +16,7 @@ import {
 } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
-import type { Setting } from '../sql/asking/budget.ts';
+import type { Setting } from '../sql/asking/bounds/sum-bound.ts';
 import { domainObject, type QuoteContext } from '../sql/asking/quote-context.ts';
 import type { Report } from '../sql/planner/model.ts';
 import { inOneLine, ownRulesIn, type OwnRule } from './own-rules.ts';

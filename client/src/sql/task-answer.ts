@@ -15,7 +15,7 @@ import { itemAt, printableStatement } from './answer/printable.ts';
 import { statementResult } from './answer/result.ts';
 import { releaseOf } from './asking/cluster-runner.ts';
 import { reportAnswer, type ReportAnswer } from './asking/report-answer.ts';
-import { answersByIndex } from './asking/reuse.ts';
+import { answersByIndex } from './asking/stored/reuse.ts';
 import type { ReleasedTask } from './asking/runner.ts';
 import { replanAsRelease4 } from './legacy/release-4.ts';
 import { loadPostgres, readOnly } from './postgres.ts';

@@ -19,7 +19,8 @@ import { aPolicyWith } from '@scs/protocol/testing/shared-noise.ts';
 import { planOf, scan } from '@scs/protocol/testing/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { noisedVectors, type ResolvedSql } from '@scs/protocol/sql';
-import { epsilonFor, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
+import { rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
+import { epsilonFor } from '@scs/client/internal/sql/asking/request.ts';
 import type { BenchReport } from '../report.ts';
 
 const QUESTIONS = 25n;

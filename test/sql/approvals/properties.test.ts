@@ -1,7 +1,8 @@
 /** C5: only the holes of an approval may vary, and they have room for all that a client chooses. */
 import { expect, test } from 'vitest';
 import { wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
-import { evenBudget, normsPlan, sumsPlan } from '@scs/client/internal/sql/asking/budget.ts';
+import { normsPlan } from '@scs/client/internal/sql/asking/bounds/search.ts';
+import { evenBudget, sumsPlan } from '@scs/client/internal/sql/asking/budget/split.ts';
 import { histogramEdges } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
 import { resolvedPlan } from '@scs/client/internal/sql/planner/assemble/check-plan.ts';
 import { distinctAggregates, isMeasured } from '@scs/client/internal/sql/planner/assemble/sums-statements.ts';

@@ -17,7 +17,7 @@ import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import type { QuoteOptions, Question } from '@scs/client/internal/session.ts';
 import type { Quote } from '@scs/client/sql';
 import { ask, plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { spendingOn, Tally } from '@scs/client/internal/sql/asking/cap.ts';
+import { spendingOn, Tally } from '@scs/client/internal/sql/asking/budget/cap.ts';
 import { reportQuoteContext } from '@scs/client/internal/sql/asking/join-quote-context.ts';
 import { costOf } from '@scs/client/internal/sql/asking/quote-context.ts';
 import { termsOf, budgetRequestOf } from '@scs/client/internal/sql/asking/budget-request.ts';

@@ -237,7 +237,7 @@ describe('questions', () => {
     });
   });
 
-  test('settings choose an error in percent, and ration the budget', async () => {
+  test('settings choose an error in percent, and pace the budget', async () => {
     const sql = 'SELECT count(DISTINCT subject) FROM purchase WHERE spend > 11';
     await client.query(`SET scs.within = '2%'`);
     const [count, low, high] = (await client.rows(sql.replace(/count\(.*\)/, '$&, low($&), high($&)')))[0]!.map(Number);

@@ -1,14 +1,14 @@
 /** Turns the options of a question into its terms and its budget. */
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
-import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
+import { parseVaultChoice, vaultChoiceText, type Task, type VaultChoice } from '@scs/protocol/resources';
 import type { AskOptions } from '../../api.ts';
 import { ScsError, UsageError } from '../../errors.ts';
 import type { Report } from '../planner/model.ts';
-import { MOST_SHARES, type Aim } from './aim.ts';
-import { rhoFor } from './ask.ts';
+import { BOUND_SEARCH, PACING } from '../tuning.ts';
+import type { Target } from './budget/target-error.ts';
 import type { BudgetRequest } from './preparation.ts';
-import { BOUNDS_SHARE } from './budget.ts';
 import { peopleOf, percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';
+import { rhoFor } from './request.ts';
 
 /** The most that a question takes, unless its options say otherwise. */
 export const DEFAULT_BUDGET_PERCENT = 10;
@@ -49,33 +49,34 @@ export const termsOf = (
 });
 
 /** Where no budget is left, the question is refused for that reason, or is stored. */
-const rationOf = (questions: number | undefined, most: number, { leftRho }: QuoteContext): Aim['ration'] => {
+const pacingOf = (questions: number | undefined, most: number, { leftRho }: QuoteContext): Target['pacing'] => {
   if (questions === undefined) return undefined;
   const left = leftRho || most;
   const evenShare = left / questions;
-  return { questions, evenShare, cap: Math.min(most, left, MOST_SHARES * evenShare) };
+  return { questions, evenShare, cap: Math.min(most, left, PACING.shares.most * evenShare) };
 };
 
-/** The budget of a question that aims at an error in percent, and may take `most`. */
-export const aimedWithin = (
+/** The budget of a question that has a target error, and may take `most`. */
+export const withTargetError = (
   most: number,
   { within, questions }: { readonly within?: `${number}%` | undefined; readonly questions?: number | undefined },
   quoteContext: QuoteContext,
-): Pick<BudgetRequest, 'rho' | 'maxRho' | 'aim'> => {
+): Pick<BudgetRequest, 'rho' | 'maxRho' | 'target'> => {
   const leastCharge = Number(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n) / 1_000_000;
-  const ration = rationOf(questions, most, quoteContext);
-  const cap = ration?.cap ?? most;
-  // The first Task may be charged more than it spends, and that must fit under a ration's cap too.
-  const rho = ration && cap >= 2 * leastCharge ? Math.min(cap, (cap - leastCharge) / (1 - BOUNDS_SHARE)) : cap;
-  const aim = {
+  const pacing = pacingOf(questions, most, quoteContext);
+  const cap = pacing?.cap ?? most;
+  // The first Task may be charged more than it spends, and that must fit under budget pacing's cap
+  // too.
+  const rho = pacing && cap >= 2 * leastCharge ? Math.min(cap, (cap - leastCharge) / (1 - BOUND_SEARCH.share)) : cap;
+  const target = {
     error: (within === undefined ? DEFAULT_ERROR_PERCENT : Number.parseFloat(within)) / 100,
     isRequired: within !== undefined,
-    ration,
+    pacing,
     leastCharge,
     epochRho: quoteContext.epochRho,
     people: peopleOf(quoteContext),
   };
-  return { rho, maxRho: rho, aim };
+  return { rho, maxRho: rho, target };
 };
 
 /** Throws ScsError where the policy allows no such Task. */
@@ -97,14 +98,14 @@ export const budgetRequestOf = (options: AskOptions, quoteContext: QuoteContext)
   const usual = Math.min(taskRho, (DEFAULT_BUDGET_PERCENT / 100) * epochRho);
   if (typeof within === 'number') {
     // With an accuracy, the budget is only a limit. Bounds and means get what they get by default.
-    const maxRho = given ?? rationOf(questions, usual, quoteContext)?.cap ?? Math.min(taskRho, leftRho || usual);
+    const maxRho = given ?? pacingOf(questions, usual, quoteContext)?.cap ?? Math.min(taskRho, leftRho || usual);
     return { rho: Math.min(usual, maxRho), maxRho, within, fresh, bounds };
   }
   if (given !== undefined && within === undefined) return { rho: given, maxRho: given, fresh, bounds };
-  const aimed = aimedWithin(
+  const targeted = withTargetError(
     given ?? usual,
     { within, questions: given === undefined ? questions : undefined },
     quoteContext,
   );
-  return { ...aimed, fresh, bounds };
+  return { ...targeted, fresh, bounds };
 };

@@ -10,7 +10,7 @@ import type { Report } from '../planner/model.ts';
 import { reportQuoteContext } from './join-quote-context.ts';
 import type { Terms } from './quote-context.ts';
 
-/** Throws ScsError if the masters would find the report too dear. */
+/** Throws ScsError if the masters would find the report too expensive. */
 export const checkCost = (report: Report): void => {
   const drafts = distinctAggregates(report.statements).map((aggregate) => sumsStatement(aggregate));
   const problem = drafts.length > 0 && costProblem(assemble(overOf(report), drafts));

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatEpsilon, formatSym, parseEpsilon } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
+import { reportOf } from '@scs/protocol/plan';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
 import {
   decodeReportPlan,
@@ -17,8 +18,8 @@ import {
   type ResolvedSql,
 } from '@scs/protocol/sql';
 import { sleep } from '@scs/runtime';
-import { reportOf } from '@scs/protocol/plan';
 import type { WaitOptions } from '../../api.ts';
+import { ScsError } from '../../errors.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube/api-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
@@ -27,11 +28,10 @@ import { taskFactsOf } from '../../result/facts.ts';
 import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
-import { ScsError } from '../../errors.ts';
 import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-task.ts';
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
-import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored-validity.ts';
+import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
 
 interface Waiting extends Pick<WaitOptions, 'onProgress'> {
   readonly kube: KubeAccess;
@@ -194,7 +194,8 @@ const storedTasks = async (
       const outdated = laterPeriodWarning(task, release.createdAt, vaults);
       return outdated === undefined ? release : { ...release, outdated };
     } catch (error) {
-      // Paying anew is right only if the stored result is of no use, and not if it is out of reach.
+      // Paying again is right only if the stored result is of no use, and not if it is out of
+      // reach.
       if (!(error instanceof ScsError) || OUT_OF_REACH.has(error.code)) throw error;
       if (error.code !== 'NoResult') return undefined;
       const instead = `Ask again then, or delete task/${task.metadata.name} to pay anew.`;

@@ -3,23 +3,22 @@ import type { ExpectedError } from '../../api.ts';
 import { Z95 } from '../answer/gaussian.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import type { MeasureReference, OutputColumn, PlannedStatement, PrivateAggregate } from '../planner/model.ts';
-import { expectedCellSize, expectedErrors, storedErrors, storedHalfWidth, visiblePart } from './accuracy.ts';
-import { errorAt } from './aim.ts';
-import { finalBudgets, rhoFor } from './ask.ts';
-import type { Preparation } from './preparation.ts';
+import { CELL_SIZE } from '../tuning.ts';
+import { cellsIn, halfWidthAt, leaderOf, unitNoise, type SumBudget } from './bounds/sum-bound.ts';
 import {
-  cellsIn,
-  halfWidthAt,
-  inUnitOf,
-  isShownDirectly,
-  rhoOf,
-  leaderOf,
-  unitNoise,
-  type AggregateBudget,
-  type SumBudget,
-} from './budget.ts';
+  errorAt,
+  expectedCellSize,
+  expectedErrors,
+  storedErrors,
+  storedHalfWidth,
+  visiblePart,
+} from './budget/expected-error.ts';
+import { inUnitOf, isShownDirectly, rhoOf, type AggregateBudget } from './budget/split.ts';
 import { periodWarnings, type StatedPeriod } from './period-warnings.ts';
+import type { Preparation } from './preparation.ts';
 import { populationOf, type QuoteContext } from './quote-context.ts';
+import { rhoFor } from './request.ts';
+import { finalBudgets } from './tasks.ts';
 
 export interface ColumnForecast {
   readonly name: string;
@@ -39,8 +38,6 @@ export interface StatementForecast {
 
 /** A warning is due where the interval of a typical cell is about as wide as its value. */
 const DROWNED = 1;
-/** A bound is about this many times what a typical person adds. */
-const BOUND_TO_TYPICAL = 2.5;
 
 /** People are taken to spread over the root of the cells, unless each is in one. */
 const relativeError = (
@@ -50,19 +47,15 @@ const relativeError = (
   draws: number,
 ): number => {
   const cells = cellsIn(aggregate);
-  const [entered, excess] = sum.maxNorm <= 1 ? [1, 1] : [Math.sqrt(cells), BOUND_TO_TYPICAL];
+  const [entered, excess] = sum.maxNorm <= 1 ? [1, 1] : [Math.sqrt(cells), CELL_SIZE.boundToTypical];
   return (Z95 * unitNoise(rho, draws) * sum.sensitivity * excess * cells) / (people * Math.sqrt(entered));
 };
 
 const cellsText = (cells: number): string => `${cells.toLocaleString('en-US')} ${cells === 1 ? 'cell' : 'cells'}`;
 
 /** A histogram that noise hides says less than the size bands do. */
-const peopleIn = (
-  { sumKeys }: PrivateAggregate,
-  { known, precedents }: Preparation,
-  population: number | undefined,
-) => {
-  const histograms = sumKeys.flatMap((key) => known.histograms.get(key) ?? precedents.get(key)?.histogram ?? []);
+const peopleIn = ({ sumKeys }: PrivateAggregate, { known, earlier }: Preparation, population: number | undefined) => {
+  const histograms = sumKeys.flatMap((key) => known.histograms.get(key) ?? earlier.get(key)?.histogram ?? []);
   const seen = Math.max(0, ...histograms.map((histogram) => visiblePart(histogram).people));
   const count = seen || population;
   if (count === undefined) return undefined;
@@ -164,12 +157,12 @@ export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext)
 
 /**
  * The rho that a question will probably take, while its quote can only name the limit. Undefined
- * unless precedents tell the size of each of its sums.
+ * unless earlier results tell the size of each of its sums.
  */
 export const likelyRho = (preparation: Preparation): number | undefined => {
-  const { aiming, bounds, budgets } = preparation;
-  if (!aiming || !bounds || preparation.search || preparation.preliminary) return undefined;
+  const { pricing, bounds, budgets } = preparation;
+  if (!pricing || !bounds || preparation.search || preparation.preliminary) return undefined;
   if (budgets.some(({ aggregate }) => errorAt(aggregate, 1, preparation) === undefined)) return undefined;
-  const { leastCharge } = aiming;
+  const { leastCharge } = pricing;
   return Math.max(rhoFor(bounds.epsilon), leastCharge) + Math.max(rhoOf(finalBudgets(preparation)), leastCharge);
 };

@@ -4,7 +4,7 @@ import type { Presentation, PresentedStatement } from '../answer/presentation.ts
 import { printableStatement, type PrintableStatement } from '../answer/printable.ts';
 import { statementKey } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement } from '../planner/model.ts';
-import { histogramKeys, type ReleasedAnswer } from './reuse.ts';
+import { histogramKeys, type ReleasedAnswer } from './stored/reuse.ts';
 
 export const presentedStatement = (statement: PlannedStatement): PresentedStatement => {
   const { text, title, blocks, postProcessing, unlimitedPostProcessing, aggregatesChosenRows } = statement;

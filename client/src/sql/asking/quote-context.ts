@@ -15,9 +15,9 @@ import {
   type Table,
 } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
+import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
-import { ScsError } from '../../errors.ts';
 import { estimateBudget, tightestOdometers } from '../../task/budget-estimate.ts';
 import {
   availabilityOf,
@@ -27,10 +27,10 @@ import {
   type VaultAvailability,
 } from '../../task/vault-availability.ts';
 import { resolvedPlan, sentencesOf } from '../planner/assemble/check-plan.ts';
-import type { Aim } from './aim.ts';
-import { rhoFor } from './ask.ts';
-import type { Setting } from './budget.ts';
+import type { Setting } from './bounds/sum-bound.ts';
+import type { Target } from './budget/target-error.ts';
 import type { StatedPeriod } from './period-warnings.ts';
+import { rhoFor } from './request.ts';
 import type { TaskRequest } from './runner.ts';
 
 /** The Vaults of each table and their budgets, as the masters publish them. */
@@ -201,7 +201,7 @@ export const populationOf = ({ policy, availability }: QuoteContext): number | u
   availability?.able.reduce((sum, { sizeBand }) => sum + bandSubjects(policy, sizeBand), 0);
 
 /** A Vault usually has more people than the band below its own allows. */
-export const peopleOf = (quoteContext: QuoteContext): Aim['people'] => {
+export const peopleOf = (quoteContext: QuoteContext): Target['people'] => {
   const { policy, vaults } = quoteContext;
   const most = populationOf(quoteContext);
   const fewest = vaults.reduce((sum, { sizeBand }) => sum + (sizeBand > 0 ? bandSubjects(policy, sizeBand - 1) : 0), 0);
@@ -295,8 +295,8 @@ export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: Quote
       'QuorumUnreachable',
       `All Vaults of a join must answer: ${missingText(away)}. Wait, or choose the others with vaults => in FROM.`,
     );
-  const tooDear = requests.map(({ plan }) => costProblem(plan)).find(Boolean);
-  if (tooDear) return new ScsError('SqlTooLarge', `${tooDear[0]!.toUpperCase()}${tooDear.slice(1)}.`);
+  const tooExpensive = requests.map(({ plan }) => costProblem(plan)).find(Boolean);
+  if (tooExpensive) return new ScsError('SqlTooLarge', `${tooExpensive[0]!.toUpperCase()}${tooExpensive.slice(1)}.`);
   const tooLarge = joinerObstacle(requests.at(-1)!, quoteContext);
   if (tooLarge) return tooLarge;
   const tasks = requests.length > 1 ? ', with the Task that finds the bounds' : '';

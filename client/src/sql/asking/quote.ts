@@ -3,14 +3,15 @@ import type { AskOptions } from '../../api.ts';
 import type { ScsError } from '../../errors.ts';
 import { boundText } from '../answer/scaling/histogram.ts';
 import type { Report } from '../planner/model.ts';
-import { plannedRequests, prepare } from './ask.ts';
+import { prepare } from './ask.ts';
 import { budgetRequestOf } from './budget-request.ts';
+import { paceWarning } from './budget/pace-warning.ts';
+import { accuracyRefusal } from './budget/refusals.ts';
 import { forecastIn, likelyRho } from './forecast.ts';
-import { notWorthAsking } from './not-worth-asking.ts';
-import { paceWarning } from './pace-warning.ts';
 import type { Preparation } from './preparation.ts';
 import { costOf, leftOutWarnings, obstacleTo, type Cost, type QuoteContext } from './quote-context.ts';
 import type { TaskRunner } from './runner.ts';
+import { plannedRequests } from './tasks.ts';
 
 export interface Quote {
   readonly preparation: Preparation;
@@ -48,7 +49,7 @@ export const quoteOf = async (
     preparation,
     quoteContext,
     cost,
-    obstacle: obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation),
+    obstacle: obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation),
     warnings: [
       ...leftOutWarnings(quoteContext),
       ...roundedBounds(preparation),

@@ -7,7 +7,7 @@ import { listed } from '../../task/vault-availability.ts';
 import { plannedRequests } from '../asking/ask.ts';
 import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
 import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
-import { notWorthAsking } from '../asking/not-worth-asking.ts';
+import { accuracyRefusal } from '../asking/budget/refusals.ts';
 import { costOf, leftOutWarnings, obstacleTo, percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
@@ -67,13 +67,13 @@ const tasksText = (preparation: Preparation): string => {
   return `2: a small one finds ${findsBounds ? 'the bounds' : 'how many people there are'}, and one answers`;
 };
 
-const aimLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
-  const { aiming, budgets } = preparation;
-  if (!aiming || !budgets.some(({ aggregate }) => aiming.priced.has(aggregate.key))) return [];
+const targetLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
+  const { pricing, budgets } = preparation;
+  if (!pricing || !budgets.some(({ aggregate }) => pricing.priced.has(aggregate.key))) return [];
   const likely = likelyRho(preparation);
   const cost =
     likely === undefined ? '' : `; by earlier answers this will take about ${percentOfEpoch(likely, quoteContext)}`;
-  return [line('aim', `an error of ${formatRoughly(100 * aiming.error)}% of a typical cell${cost}`)];
+  return [line('target error', `${formatRoughly(100 * pricing.error)}% of a typical cell${cost}`)];
 };
 
 export const vaultsLine = ({ availability, vaults, quorum }: QuoteContext): string => {
@@ -88,8 +88,8 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
   const { price, rho, privacyLoss } = costOf(requests, quoteContext);
   const { availability, vaults, noiseShares, setting, leftRho } = quoteContext;
   const isOpen =
-    (preparation.budgetRequest.within ?? preparation.aiming) !== undefined && needsEarlierTasks(preparation);
-  const obstacle = obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation);
+    (preparation.budgetRequest.within ?? preparation.pricing) !== undefined && needsEarlierTasks(preparation);
+  const obstacle = obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation);
   const { join } = preparation.report;
   return [
     ...(preparation.report.today ? [line('current_date', preparation.report.today)] : []),
@@ -101,7 +101,7 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
       'budget',
       `${isOpen ? 'at most ' : ''}${percentOfEpoch(rho, quoteContext)} of your budget${availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : ''}`,
     ),
-    ...aimLines(preparation, quoteContext),
+    ...targetLines(preparation, quoteContext),
     ...(noiseShares ? [line('shared noise', noiseSharesText(noiseShares, vaults.length))] : []),
     line('privacy loss', personLossText(privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
@@ -123,7 +123,7 @@ export const manifestLines = (preparation: Preparation, quoteContext: QuoteConte
 export const explainJson = (preparation: Preparation, quoteContext: QuoteContext): Explanation => {
   const requests = plannedRequests(preparation);
   const { price, rho, privacyLoss } = costOf(requests, quoteContext);
-  const obstacle = obstacleTo(requests, quoteContext) ?? notWorthAsking(preparation);
+  const obstacle = obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation);
   const likely = likelyRho(preparation);
   return {
     tasks: requests.map(({ purpose, epsilon }) => ({ purpose, epsilon: formatEpsilon(epsilon) })),

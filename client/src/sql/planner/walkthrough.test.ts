@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { tablesOf } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
-import { evenBudget, sumsPlan } from '../asking/budget.ts';
+import { evenBudget, sumsPlan } from '../asking/budget/split.ts';
 import { loadPostgres, type Postgres } from '../postgres.ts';
 import { as } from '../syntax-tree.ts';
 import { planLines } from '../output/plan-text.ts';

@@ -6,8 +6,9 @@
 import { total, type NormHistogram } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { Preparation } from '@scs/client/internal/sql/asking/preparation.ts';
-import { BOUNDS_SHARE, cellsIn, unitNoise, type Setting } from '@scs/client/internal/sql/asking/budget.ts';
-import { histogramsIn } from '@scs/client/internal/sql/asking/reuse.ts';
+import { BOUND_SEARCH } from '@scs/client/internal/sql/tuning.ts';
+import { cellsIn, unitNoise, type Setting } from '@scs/client/internal/sql/asking/bounds/sum-bound.ts';
+import { histogramsIn } from '@scs/client/internal/sql/asking/stored/reuse.ts';
 import type { TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
 import type { Report } from '@scs/client/internal/sql/planner/model.ts';
 import type { Postgres } from '@scs/client/internal/sql/postgres.ts';
@@ -51,8 +52,8 @@ export const askingAsRelease4 = async (report: Report, rho: number, setting: Set
   const prepared = (budget: number, bounds = new Map<string, number>()): Promise<Preparation> =>
     prepare(report, { rho: budget, maxRho: budget, fresh: true, bounds }, setting, NOTHING_STORED);
   const left = (1 - HISTOGRAM_SHARE) * rho;
-  const { bounds: request } = await prepared((HISTOGRAM_SHARE * rho) / BOUNDS_SHARE);
-  const { budgets } = await prepared(left / (1 - BOUNDS_SHARE));
+  const { bounds: request } = await prepared((HISTOGRAM_SHARE * rho) / BOUND_SEARCH.share);
+  const { budgets } = await prepared(left / (1 - BOUND_SEARCH.share));
   return async (runner: TaskRunner) => {
     const histograms = histogramsIn(await runner.run(request!));
     const bounds = budgets.flatMap(({ aggregate, sums }) =>

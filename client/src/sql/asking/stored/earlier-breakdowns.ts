@@ -14,20 +14,21 @@ import {
   type SqlPlan,
   type SumsStatement,
 } from '@scs/protocol/sql';
-import { factorsFor, isListed, partsAlong, type Part } from '../answer/breakdowns/dominant-cell.ts';
-import { total, type NormHistogram } from '../answer/scaling/histogram.ts';
-import { weighted, weightsAlong, withoutWeights, type CellWeights } from '../cell-weights.ts';
-import type { RelationTree } from '../planner/algebra/relation.ts';
-import { operandsOf } from '../planner/algebra/value.ts';
-import { checkAggregates } from '../planner/assemble/check-plan.ts';
-import { distinctAggregates, overOf } from '../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate, PrivateSum, Report } from '../planner/model.ts';
-import { Refusal } from '../planner/refusal.ts';
-import { visiblePart } from './accuracy.ts';
-import { conditionsOf } from './derive/derived-answers.ts';
-import { openIfAtHand } from './precedents.ts';
+import { factorsFor, isListed, partsAlong, type Part } from '../../answer/breakdowns/dominant-cell.ts';
+import { total, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import { weighted, weightsAlong, withoutWeights, type CellWeights } from '../../cell-weights.ts';
+import type { RelationTree } from '../../planner/algebra/relation.ts';
+import { operandsOf } from '../../planner/algebra/value.ts';
+import { checkAggregates } from '../../planner/assemble/check-plan.ts';
+import { distinctAggregates, overOf } from '../../planner/assemble/sums-statements.ts';
+import type { PrivateAggregate, PrivateSum, Report } from '../../planner/model.ts';
+import { Refusal } from '../../planner/refusal.ts';
+import { CELL_SIZE } from '../../tuning.ts';
+import { visiblePart } from '../budget/expected-error.ts';
+import type { StoredTask } from '../runner.ts';
+import { conditionsOf } from './derived-answers.ts';
+import { openIfAtHand } from './earlier-results.ts';
 import { answersByIndex } from './reuse.ts';
-import type { StoredTask } from './runner.ts';
 
 /** The records of a table that a statement reads. */
 interface Rows {
@@ -164,9 +165,6 @@ const choiceIn = (condition: Expression): { by: Expression; values: readonly Con
   return by && constant?.op === 'constant' ? { by, values: [constant.value] } : undefined;
 };
 
-/** People come back, so a period that is n times as long has about n to this power as many. */
-const NEW_PEOPLE = 0.6;
-
 /** The table's people stand in for the question's, so only their number changes. */
 const histogramOf = (picked: readonly Part[], growth: number, stored: Breakdown, histogram: NormHistogram) => {
   const counted = (parts: readonly Part[]): number => total(parts.map(({ people }) => people));
@@ -191,7 +189,7 @@ const guessedHistogram = async (
     const picked = stored.parts.filter(({ value }) => values.includes(value));
     // A value that is suppressed or absent there may still have people in other days.
     if (picked.length < values.length || picked.some(({ people }) => people === 0)) continue;
-    const growth = ((days ?? 1) / (stored.days ?? 1)) ** NEW_PEOPLE;
+    const growth = ((days ?? 1) / (stored.days ?? 1)) ** CELL_SIZE.newPeople;
     return histogramOf(picked, growth, stored, stored.histogram);
   }
   return undefined;

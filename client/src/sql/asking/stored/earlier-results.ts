@@ -1,26 +1,26 @@
 /**
- * Finds what earlier Tasks tell about the size of a sum (ADR 0097). A precedent asked the same sum
- * with the same conditions and cells, perhaps for another period of the same length.
+ * Finds what earlier Tasks tell about the size of a sum (ADR 0097). An earlier result asked the
+ * same sum with the same conditions and cells, perhaps for another period of the same length.
  */
 import { parseDay, type ReportPlan } from '@scs/protocol/sql';
-import { ScsError } from '../../errors.ts';
-import { total, type NormHistogram } from '../answer/scaling/histogram.ts';
-import type { AggregateAnswer } from '../answer/true-sums.ts';
-import { noiseKept, weightAt } from '../cell-weights.ts';
-import { assemble, sumPlan } from '../planner/assemble/assemble.ts';
-import { isMeasured, overOf, sizedAs } from '../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate, Report } from '../planner/model.ts';
+import { ScsError } from '../../../errors.ts';
+import { total, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import type { AggregateAnswer } from '../../answer/true-sums.ts';
+import { noiseKept, weightAt } from '../../cell-weights.ts';
+import { assemble, sumPlan } from '../../planner/assemble/assemble.ts';
+import { isMeasured, overOf, sizedAs } from '../../planner/assemble/sums-statements.ts';
+import type { PrivateAggregate, Report } from '../../planner/model.ts';
 import { answersByIndex, histogramsByIndex } from './reuse.ts';
-import type { ReleasedTask, StoredTask } from './runner.ts';
+import type { ReleasedTask, StoredTask } from '../runner.ts';
 
-export interface Precedent {
+export interface EarlierResult {
   /** The size of the answer's typical cell. Absent if only a histogram was bought. */
   readonly cellSize?: number | undefined;
   readonly histogram?: NormHistogram | undefined;
 }
 
 /** By the key of a sum. */
-export type Precedents = ReadonlyMap<string, Precedent>;
+export type EarlierResults = ReadonlyMap<string, EarlierResult>;
 
 /** The root mean square of the cells that are shown, without the part that noise adds to it. */
 export const typicalCell = ({ sums, weights }: AggregateAnswer, index: number): number => {
@@ -70,11 +70,11 @@ const wantedShapes = (report: Report, aggregate: PrivateAggregate): { key: strin
   return shapes.flatMap((shape, i) => (isMeasured(aggregate, i) ? [{ key: sumKeys[i]!, shape }] : []));
 };
 
-/** The precedents in a result, in the order of `shapesIn(plan).flat()`. */
-const precedentsOf = (release: ReleasedTask): Precedent[] => {
+/** The earlier results in a result, in the order of `shapesIn(plan).flat()`. */
+const resultsOf = (release: ReleasedTask): EarlierResult[] => {
   const histograms = histogramsByIndex(release);
   const answers = answersByIndex(release);
-  return release.plan.statements.flatMap((statement, i): Precedent[] =>
+  return release.plan.statements.flatMap((statement, i): EarlierResult[] =>
     statement.kind === 'lengths'
       ? histograms.splice(0, statement.histograms.length).map((histogram) => ({ histogram }))
       : answers[i]!.sums.map((_, j) => ({
@@ -95,13 +95,13 @@ export const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<Rel
 };
 
 /** For each sum the newest answer among `tasks`, or else the newest histogram. */
-export const precedentsIn = async (
+export const earlierResultsIn = async (
   tasks: readonly StoredTask[],
   report: Report,
   aggregates: readonly PrivateAggregate[],
-): Promise<Precedents> => {
+): Promise<EarlierResults> => {
   const wanted = tasks.length > 0 ? aggregates.flatMap((aggregate) => wantedShapes(report, aggregate)) : [];
-  const found = new Map<string, Precedent>();
+  const found = new Map<string, EarlierResult>();
   const unanswered = new Set(wanted.map(({ shape }) => shape));
   for (const task of tasks) {
     if (unanswered.size === 0) break;
@@ -109,11 +109,11 @@ export const precedentsIn = async (
     const isAnswer = task.plan.statements.some(({ kind }) => kind === 'sums');
     const isNews = (shape: string): boolean => unanswered.has(shape) && (isAnswer || !found.has(shape));
     const release = shapes.some(isNews) ? await openIfAtHand(task) : undefined;
-    for (const [i, precedent] of (release ? precedentsOf(release) : []).entries()) {
+    for (const [i, result] of (release ? resultsOf(release) : []).entries()) {
       const shape = shapes[i]!;
       if (!isNews(shape)) continue;
-      found.set(shape, precedent);
-      if (precedent.cellSize !== undefined) unanswered.delete(shape);
+      found.set(shape, result);
+      if (result.cellSize !== undefined) unanswered.delete(shape);
     }
   }
   return new Map(wanted.flatMap(({ key, shape }) => (found.has(shape) ? [[key, found.get(shape)!] as const] : [])));

@@ -1,13 +1,13 @@
 /** Warns a submitter whose budget would run out at this pace (ADR 0101). */
 import { nextBudgetTime } from '@scs/protocol/governance';
-import type { AskOptions } from '../../api.ts';
-import { percentOfEpoch, type QuoteContext } from './quote-context.ts';
+import type { AskOptions } from '../../../api.ts';
+import { percentOfEpoch, type QuoteContext } from '../quote-context.ts';
 
 const PLENTY = 100;
 /** Keeps ten tenths of a budget from counting as nine. */
 const ROUNDING = 1 + 1e-9;
 
-/** `most` is the rho that the quote names, and `likely` what precedents foretell. */
+/** `most` is the rho that the quote names, and `likely` what earlier results foretell. */
 export const paceWarning = (
   { most, likely }: { readonly most: number; readonly likely: () => number | undefined },
   quoteContext: QuoteContext,

@@ -2,10 +2,10 @@
  * The error of a mean whose values are added up around the middle of their range (ADR 0114). The
  * size of such a sum says nothing, so the error is held against the sum of the values themselves.
  */
-import type { Interval } from '../answer/gaussian.ts';
-import type { EstimatedSum } from '../answer/true-sums.ts';
-import { centringOf } from '../centring.ts';
-import type { PrivateAggregate } from '../planner/model.ts';
+import type { Interval } from '../../answer/gaussian.ts';
+import type { EstimatedSum } from '../../answer/true-sums.ts';
+import { centringOf } from '../../centring.ts';
+import type { PrivateAggregate } from '../../planner/model.ts';
 
 export interface CentredMean {
   /** The index of the sum that counts its values. */

@@ -2,12 +2,13 @@
  * Chooses the bound to which people are scaled down. A higher bound means more noise, and a lower
  * one more doubt about what must be added back (ADR 0096).
  */
+import { Z95 } from '../../answer/gaussian.ts';
+import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import { lossesWithMinority, roughLosses, type Loss } from '../../answer/scaling/loss.ts';
+import { populationOf, type Population, type SumLimits } from '../../answer/scaling/tail.ts';
+import { lostShares, quantilesOf, UNEVEN } from '../../answer/scaling/true-sum.ts';
 import { noiseKept } from '../../cell-weights.ts';
-import { Z95 } from '../gaussian.ts';
-import type { NormHistogram } from './histogram.ts';
-import { lossesWithMinority, roughLosses, type Loss } from './loss.ts';
-import { populationOf, type Population, type SumLimits } from './tail.ts';
-import { lostShares, quantilesOf, UNEVEN } from './true-sum.ts';
+import { BOUND_CHOICE } from '../../tuning.ts';
 
 /** A bound, and what the histogram says about the answer under it. */
 export interface BoundChoice {
@@ -24,10 +25,6 @@ export interface BoundChoice {
   readonly doubtHalfWidth: number;
 }
 
-/** People who add to the same cells give an answer whose norm is the sum of theirs. Few do. */
-const ALIGNMENT = 0.6;
-/** Bounds are tried up to this many bins above the last visible one. */
-const BINS_ABOVE = { linear: 2, square: 1 };
 /**
  * The middle 60 % of a normal distribution span this many deviations. A wider span would buy much
  * noise against tails that seldom exist.
@@ -40,7 +37,7 @@ const choiceAt = (population: Population, bound: number, cells: number, kept: nu
   const shareAt = quantilesOf(lostShares(losses));
   const addedShare = shareAt(0.5);
   const shareDoubt = (shareAt(0.8) - shareAt(0.2)) / SPAN_60;
-  const keptSize = ((cells === 1 ? 1 : ALIGNMENT) * middleOf((loss) => loss.kept)) / Math.sqrt(cells);
+  const keptSize = ((cells === 1 ? 1 : BOUND_CHOICE.alignment) * middleOf((loss) => loss.kept)) / Math.sqrt(cells);
   const uneven = (UNEVEN * addedShare * keptSize) ** 2 + middleOf(({ squares }) => squares) / cells;
   const farShareAt =
     population.withMinority.length > 0 ? quantilesOf(lostShares(lossesWithMinority({ population, bound }))) : shareAt;
@@ -62,7 +59,7 @@ export const boundChoices = (histogram: NormHistogram, sum: SumLimits, cells: nu
   const population = populationOf(histogram, sum);
   const bounds = histogram.edges.slice(
     population.mode,
-    population.last + BINS_ABOVE[sum.scale === 'square' ? 'square' : 'linear'] + 1,
+    population.last + BOUND_CHOICE.binsAbove[sum.scale === 'square' ? 'square' : 'linear'] + 1,
   );
   const known = knownChoices.get(population) ?? new Map<number, BoundChoice[]>();
   const choices =
@@ -85,3 +82,24 @@ export const expectedHalfWidth = ({ bound, noiseFactor, doubtHalfWidth }: BoundC
 /** The choice with the least expected error. */
 export const chooseBound = (histogram: NormHistogram, sum: SumLimits, cells: number, noise: number): BoundChoice =>
   boundChoices(histogram, sum, cells).toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise))[0]!;
+
+/**
+ * The bound of the count that suppresses (ADR 0098). A person in 16 cells has the norm 4, and
+ * counts a quarter in each under the bound 1. Undefined if noise hides everybody.
+ */
+export const peopleBound = ({ values, deviation, edges }: NormHistogram): number | undefined => {
+  const counts = values.map(Number);
+  const visible = visibleBins(counts, deviation);
+  if (!visible) return undefined;
+  // A cell meets people as often as they have cells. Faint bins would count much that way.
+  const bins = typicalNorms(edges)
+    .map((norm, bin) => ({ norm, entries: Math.max(0, counts[bin]! - deviation) * norm ** 2 }))
+    .slice(visible.first, visible.last + 1);
+  const all = total(bins.map(({ entries }) => entries));
+  if (all === 0) return undefined;
+  const counted = (bound: number): number =>
+    total(bins.map(({ norm, entries }) => entries * Math.min(1, bound / norm))) / all;
+  // The cell's distance from the minimum, over the noise.
+  const margin = (bound: number): number => (BOUND_CHOICE.wantedCell * counted(bound) - 1) / bound;
+  return edges.toSorted((a, b) => margin(b) - margin(a))[0];
+};

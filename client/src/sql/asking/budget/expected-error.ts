@@ -2,29 +2,30 @@
  * Predicts the error of an aggregate as a share of its typical cell (ADR 0097). An error is the
  * half width of the 95 % interval. The typical cell is the root mean square of the cells.
  */
-import { Z95 } from '../answer/gaussian.ts';
-import { estimatedSums } from '../answer/roll-up.ts';
-import { boundChoices } from '../answer/scaling/choose-bound.ts';
-import { boundText, total, typicalNorms, visibleBins, type NormHistogram } from '../answer/scaling/histogram.ts';
-import { MISMATCHED } from '../answer/scaling/true-sum.ts';
-import type { PrivateAggregate } from '../planner/model.ts';
+import { Z95 } from '../../answer/gaussian.ts';
+import { estimatedSums } from '../../answer/roll-up.ts';
+import { boundText, total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import { MISMATCHED } from '../../answer/scaling/true-sum.ts';
+import type { PrivateAggregate } from '../../planner/model.ts';
+import { CELL_SIZE } from '../../tuning.ts';
+import { boundChoices } from '../bounds/choose-bound.ts';
 import {
   cellsIn,
-  evenBudget,
   halfWidthAt,
   unitNoise,
   type KnownBounds,
   type Setting,
   type SumBudget,
-} from './budget.ts';
+} from '../bounds/sum-bound.ts';
+import { typicalCell, type EarlierResult, type EarlierResults } from '../stored/earlier-results.ts';
+import type { ReleasedAnswer } from '../stored/reuse.ts';
 import { centredMeanAt, distanceFromMiddle, shownCells } from './centred-means.ts';
-import { typicalCell, type Precedent, type Precedents } from './precedents.ts';
-import type { ReleasedAnswer } from './reuse.ts';
+import { evenBudget } from './split.ts';
 
 /** All that is known before an answer is bought. */
 export interface Knowledge {
   readonly known: KnownBounds;
-  readonly precedents: Precedents;
+  readonly earlier: EarlierResults;
   readonly setting: Setting;
 }
 
@@ -41,49 +42,46 @@ export const visiblePart = ({ values, edges, deviation }: NormHistogram): { peop
 };
 
 /**
- * A typical cell is the amount over the cells to this power. The power is 1/2 where everybody adds
- * to all cells alike, and 1 where each person adds to one of several equal cells.
- */
-const SPREAD = 0.75;
-
-/** Where a few cells hold most, a typical cell is this times the amount over the cells' root. */
-const HOPEFUL_ALIGNMENT = 0.7;
-
-/**
  * How many times larger than expected the cells may well be. The guess from a histogram alone is
  * cautious, which is right for a price and wrong for a refusal.
  */
-export const hopeFor = (aggregate: PrivateAggregate, { precedents }: Knowledge): number =>
-  aggregate.sumKeys.some((key) => precedents.get(key)?.cellSize !== undefined)
+export const bestCaseFactor = (aggregate: PrivateAggregate, { earlier }: Knowledge): number =>
+  aggregate.sumKeys.some((key) => earlier.get(key)?.cellSize !== undefined)
     ? 1
-    : Math.max(1, HOPEFUL_ALIGNMENT * cellsIn(aggregate) ** (SPREAD - 0.5));
+    : Math.max(1, CELL_SIZE.bestAlignment * cellsIn(aggregate) ** (CELL_SIZE.spread - 0.5));
 
-/** A precedent's answer shows how the amount falls on the cells, which no histogram does. */
-const cellSizeFrom = (cells: number, own: NormHistogram | undefined, precedent: Precedent = {}): number | undefined => {
+/** An earlier result's answer shows how the amount falls on the cells, which no histogram does. */
+const cellSizeFrom = (
+  cells: number,
+  own: NormHistogram | undefined,
+  result: EarlierResult = {},
+): number | undefined => {
   const now = own && visiblePart(own).amount;
-  const before = precedent.histogram && visiblePart(precedent.histogram).amount;
+  const before = result.histogram && visiblePart(result.histogram).amount;
   // Amounts under weights can't be compared.
-  const growth = now !== undefined && before && !own?.weights && !precedent.histogram?.weights ? now / before : 1;
-  if (precedent.cellSize !== undefined) return precedent.cellSize * growth;
+  const growth = now !== undefined && before && !own?.weights && !result.histogram?.weights ? now / before : 1;
+  if (result.cellSize !== undefined) return result.cellSize * growth;
   const amount = now ?? before;
-  return amount === undefined ? undefined : amount / cells ** SPREAD;
+  return amount === undefined ? undefined : amount / cells ** CELL_SIZE.spread;
 };
 
 export const expectedCellSize = (
   aggregate: PrivateAggregate,
   index: number,
-  { known, precedents }: Knowledge,
+  { known, earlier }: Knowledge,
 ): number | undefined => {
   const key = aggregate.sumKeys[index]!;
-  return cellSizeFrom(cellsIn(aggregate), known.histograms.get(key), precedents.get(key));
+  return cellSizeFrom(cellsIn(aggregate), known.histograms.get(key), earlier.get(key));
 };
 
-/** The errors of an answer of this rho. A precedent's histogram stands in for a missing one. */
+/**
+ * The errors of an answer of this rho. An earlier result's histogram stands in for a missing one.
+ */
 export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowledge: Knowledge): SumErrors => {
-  const { known, precedents, setting } = knowledge;
+  const { known, earlier, setting } = knowledge;
   const histograms = new Map(
     aggregate.sumKeys.flatMap((key) => {
-      const histogram = known.histograms.get(key) ?? precedents.get(key)?.histogram;
+      const histogram = known.histograms.get(key) ?? earlier.get(key)?.histogram;
       return histogram ? [[key, histogram] as const] : [];
     }),
   );
@@ -131,10 +129,14 @@ export const storedHalfWidth = (aggregate: PrivateAggregate, index: number, answ
 };
 
 /**
- * The errors of a stored answer. With the precedents that it was priced by, a sum counts as being
- * as large as was expected then, if it turned out smaller.
+ * The errors of a stored answer. With the earlier results that it was priced by, a sum counts as
+ * being as large as was expected then, if it turned out smaller.
  */
-export const storedErrors = (aggregate: PrivateAggregate, answer: ReleasedAnswer, pricedBy?: Precedents): SumErrors =>
+export const storedErrors = (
+  aggregate: PrivateAggregate,
+  answer: ReleasedAnswer,
+  pricedBy?: EarlierResults,
+): SumErrors =>
   aggregate.sums.map(({ of, isCentred }, index) => {
     const mean = centredMeanAt(aggregate, index);
     if (of.fn === 'histogram' || (isCentred && !mean)) return undefined;
@@ -162,3 +164,21 @@ export const worstError = ({ block }: PrivateAggregate, errors: SumErrors): numb
 /** The error if each of these people added the whole bound, evenly to all cells. None is less. */
 export const leastError = (aggregate: PrivateAggregate, rho: number, people: number, { draws }: Setting): number =>
   (Z95 * unitNoise(rho, draws) * Math.sqrt(cellsIn(aggregate))) / people;
+
+export const errorAt = (aggregate: PrivateAggregate, rho: number, knowledge: Knowledge): number | undefined =>
+  worstError(aggregate, expectedErrors(aggregate, rho, knowledge));
+
+const LEAST_RHO = 1e-6;
+
+/** The least rho for this error, to a hundredth, and `most` if that does not reach it. */
+export const rhoForError = (aggregate: PrivateAggregate, error: number, most: number, knowledge: Knowledge): number => {
+  const isEnough = (rho: number): boolean => (errorAt(aggregate, rho, knowledge) ?? Infinity) <= error;
+  let low = isEnough(most) ? LEAST_RHO : most;
+  let high = most;
+  while (high > low * 1.01) {
+    const middle = Math.sqrt(low * high);
+    if (isEnough(middle)) high = middle;
+    else low = middle;
+  }
+  return high;
+};

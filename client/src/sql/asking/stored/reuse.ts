@@ -1,16 +1,18 @@
 /** Finds answers and bounds in the submitter's earlier Tasks, so that asking again is free. */
 import { noiseDraws } from '@scs/protocol/plan';
 import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
-import type { DerivableAnswer } from '../answer/roll-up.ts';
-import { Z95 } from '../answer/gaussian.ts';
-import { boundText, type NormHistogram } from '../answer/scaling/histogram.ts';
-import type { AggregateSource } from '../answer/printable.ts';
-import { hasCappedPeople } from '../output/capped.ts';
-import { withoutWeights } from '../cell-weights.ts';
-import { isMeasured } from '../planner/assemble/sums-statements.ts';
-import { statementKey, sumKey } from '../planner/assemble/assemble.ts';
-import { BOUNDS_SHARE, inUnitOf, isShownDirectly, scaledSums, unitNoise, type AggregateBudget } from './budget.ts';
-import type { ReleasedTask, StoredTask } from './runner.ts';
+import { Z95 } from '../../answer/gaussian.ts';
+import type { AggregateSource } from '../../answer/printable.ts';
+import type { DerivableAnswer } from '../../answer/roll-up.ts';
+import { boundText, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import { withoutWeights } from '../../cell-weights.ts';
+import { hasCappedPeople } from '../../output/capped.ts';
+import { statementKey, sumKey } from '../../planner/assemble/assemble.ts';
+import { isMeasured } from '../../planner/assemble/sums-statements.ts';
+import { BOUND_SEARCH } from '../../tuning.ts';
+import { unitNoise } from '../bounds/sum-bound.ts';
+import { inUnitOf, isShownDirectly, scaledSums, type AggregateBudget } from '../budget/split.ts';
+import type { ReleasedTask, StoredTask } from '../runner.ts';
 
 export interface ReleasedAnswer extends DerivableAnswer, AggregateSource {
   readonly release: ReleasedTask;
@@ -85,7 +87,7 @@ export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> 
 };
 
 /** The first answer spent a part of the same budget on bounds, and weights are rounded. */
-const SAME_BUDGET = 1 - BOUNDS_SHARE - 0.01;
+const SAME_BUDGET = 1 - BOUND_SEARCH.share - 0.01;
 
 const isAccurateEnough = (
   stored: SumsStatement,

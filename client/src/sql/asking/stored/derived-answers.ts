@@ -21,9 +21,9 @@ import { columnsIn, keyOf } from '../../planner/algebra/value.ts';
 import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
 import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';
-import { shownCells, type ShownCells } from '../centred-means.ts';
-import { openIfAtHand } from '../precedents.ts';
-import { answersByIndex, type ReleasedAnswer } from '../reuse.ts';
+import { shownCells, type ShownCells } from '../budget/centred-means.ts';
+import { openIfAtHand } from './earlier-results.ts';
+import { answersByIndex, type ReleasedAnswer } from './reuse.ts';
 import type { StoredTask } from '../runner.ts';
 import { cellMembers } from './cell-mapping.ts';
 
@@ -147,7 +147,7 @@ const newestDerived = async (
       const storedAnswer = answersByIndex(release)[index]!;
       const answer = derivedAnswer(wanted, storedAnswer, derivation);
       if (!derivedSums(wanted, answer)?.every((sum) => meets(sum, accuracy))) continue;
-      // The count of people scaled down has shown that the data did not outgrow their bounds. It
+      // The count of people clipped has shown that the data did not outgrow their bounds. It
       // says no more if it also holds the people of sums that the question leaves out.
       if (answer.sums.length === storedAnswer.sums.length) return answer;
       return { ...answer, scaledDown: undefined, scaledDownUnderFound: undefined };

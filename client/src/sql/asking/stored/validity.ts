@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { GROUP, type Task } from '@scs/protocol/resources';
 import { isJoin, type ResolvedJoin, type ResolvedSql, type Table } from '@scs/protocol/sql';
-import type { AskedVault } from '../../task/vault-availability.ts';
+import type { AskedVault } from '../../../task/vault-availability.ts';
 
 /**
  * Whether each column that the plan read is still derived in the same way. The catalogue's other

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { paceWarning } from './pace-warning.ts';
-import type { QuoteContext } from './quote-context.ts';
+import type { QuoteContext } from '../quote-context.ts';
 
 const now = new Date('2027-02-10');
 const privacy = { ...aPolicy().privacy, yearlyLimit: { epsilon: 5_000_000n, shares: { analytics: 10_000 } } };

@@ -1,0 +1,86 @@
+/** Refuses a question whose limit can't buy the accuracy that it must have (ADR 0097). */
+import { ScsError } from '../../../errors.ts';
+import { BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
+import type { Preparation } from '../preparation.ts';
+import type { EarlierResult } from '../stored/earlier-results.ts';
+import { bestCaseFactor, errorAt, leastError, rhoForError, type Knowledge } from './expected-error.ts';
+import { rhoOf, type AggregateBudget } from './split.ts';
+import { isEarlierBlurred, type Pricing } from './target-error.ts';
+
+const OTHER_WAYS = 'coarser cells or a longer period';
+
+const roundedUp = (number: number): number => {
+  const unit = 10 ** (Math.floor(Math.log10(number)) - 1);
+  return Number((Math.ceil(number / unit) * unit).toPrecision(2));
+};
+const percent = (share: number): string => `${roundedUp(100 * share)}%`;
+
+const errorWithin = (limit: AggregateBudget, { people }: Pricing, knowledge: Knowledge): number => {
+  const rho = rhoOf([limit]);
+  const atBest = people ? leastError(limit.aggregate, rho, people.most, knowledge.setting) : 0;
+  return errorAt(limit.aggregate, rho, knowledge) ?? atBest;
+};
+
+/** The error above which it is refused. While a histogram is to come, that is a forecast. */
+const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowledge): number => {
+  const { error, toSize, isRequired } = pricing;
+  const toCome = [...limit.aggregate.sumKeys.entries()].filter(
+    ([i, key]) => (limit.sums[i]!.source === 'unknown' || toSize.has(key)) && !knowledge.known.histograms.has(key),
+  );
+  if (toCome.some(([i]) => isEarlierBlurred(limit, i, knowledge))) return Infinity;
+  if (isRequired) return error * (toCome.length > 0 ? TARGET_ERROR.refusalMargin : 1);
+  return error * (toCome.length > 0 ? PACING.useless.byForecast : PACING.useless.byHistogram);
+};
+
+const adviceFor = (limit: AggregateBudget, wanted: number, pricing: Pricing, preparation: Preparation): string => {
+  const { aggregate } = limit;
+  if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
+    return 'The Vaults hold too few people for it. It needs a larger --budget or coarser cells.';
+  const needed = rhoForError(aggregate, wanted, pricing.epochRho, preparation);
+  // The aggregate keeps its part of the report's budget, and new bounds may be due.
+  const budget =
+    (preparation.budgetRequest.rho * needed) / rhoOf([limit]) / (1 - BOUND_SEARCH.share) / pricing.epochRho;
+  return needed < pricing.epochRho && budget < 1
+    ? `About --budget ${percent(budget)} would give ±${percent(wanted)}. It needs less with ${OTHER_WAYS}.`
+    : `It needs a larger --budget, ${OTHER_WAYS}.`;
+};
+
+const leastChargeRefusal = ({ pacing, leastCharge, epochRho }: Pricing, tasks: number): ScsError | undefined =>
+  pacing && tasks * leastCharge > pacing.cap
+    ? new ScsError(
+        'AccuracyUnreachable',
+        `The policy charges this at least ${percent((tasks * leastCharge) / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower --questions, and ask several statements as one report.`,
+      )
+    : undefined;
+
+const withGuesses = (preparation: Preparation): Preparation => {
+  const guessed = [...preparation.guesses].map(([key, histogram]) => [key, { histogram }] as const);
+  return { ...preparation, earlier: new Map<string, EarlierResult>([...preparation.earlier, ...guessed]) };
+};
+
+/** Undefined if the question may be asked, as far as is known yet. */
+export const accuracyRefusal = (given: Preparation): ScsError | undefined => {
+  const preparation = withGuesses(given);
+  const { pricing, budgets, bounds, report, budgetRequest } = preparation;
+  if (!pricing || budgets.length === 0 || (!pricing.isRequired && !pricing.pacing)) return undefined;
+  const tooExpensive = leastChargeRefusal(pricing, bounds ? 2 : 1);
+  if (tooExpensive) return tooExpensive;
+  for (const limit of budgets.filter(({ aggregate }) => pricing.priced.has(aggregate.key))) {
+    const error = errorWithin(limit, pricing, preparation);
+    const isKnown = errorAt(limit.aggregate, 1, preparation) !== undefined;
+    const bestCase = isKnown && !pricing.isRequired ? bestCaseFactor(limit.aggregate, preparation) : 1;
+    if (error <= bestCase * allowedError(limit, pricing, preparation)) continue;
+    const index = report.statements.findIndex(({ aggregates }) =>
+      aggregates.some(({ key }) => key === limit.aggregate.key),
+    );
+    const subject = report.statements.length > 1 ? `Statement ${index + 1}` : 'This';
+    const atBest = isKnown ? '' : ' at best';
+    const outcome = error < 1 ? `have an error of ±${percent(error)}${atBest}` : 'be mostly noise';
+    const taker = pricing.pacing ? `one of ${pricing.pacing.questions} questions` : 'it';
+    return new ScsError(
+      'AccuracyUnreachable',
+      `${subject} would ${outcome} with the ${percent(budgetRequest.rho / pricing.epochRho)} of your budget that ${taker} may take. ${adviceFor(limit, pricing.error, pricing, preparation)}`,
+    );
+  }
+  return undefined;
+};

@@ -1,0 +1,163 @@
+/** Splits one privacy budget among the sums of a report, and builds the plan that answers it. */
+import { MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
+import { Z95 } from '../../answer/gaussian.ts';
+import { boundText, total } from '../../answer/scaling/histogram.ts';
+import { weighted } from '../../cell-weights.ts';
+import { assemble, type Over } from '../../planner/assemble/assemble.ts';
+import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
+import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../../planner/model.ts';
+import { BUDGET_SPLIT } from '../../tuning.ts';
+import {
+  cellsIn,
+  isScaledWith,
+  leaderOf,
+  sumBudget,
+  type KnownBounds,
+  type Setting,
+  type SumBudget,
+} from '../bounds/sum-bound.ts';
+
+/** From nine cells on, the bound 1 could count a person as a third or less. */
+const MANY_CELLS_NORM = 3;
+
+export interface AggregateBudget {
+  readonly aggregate: PrivateAggregate;
+  readonly sums: readonly SumBudget[];
+  /** The rho for counting who is clipped. Zero if nobody can be. */
+  readonly scaledDown: number;
+  /** The rho for counting who has more events than a join's row carries. Zero if nobody can. */
+  readonly clipped: number;
+}
+
+export const rhoOf = (budgets: readonly AggregateBudget[]): number =>
+  total(budgets.flatMap(({ sums, scaledDown, clipped }) => [scaledDown, clipped, ...sums.map(({ rho }) => rho)]));
+
+/** The indices of the sums whose bound may clip people. */
+export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
+  [...sums.keys()].filter((index) => sums[index]!.source !== 'statement');
+
+/**
+ * The counts of people who are clipped. The first is over all sums. Beside a bound without a
+ * histogram, a second is over the sums with one, and shows whether the data have outgrown that.
+ */
+const scaledDownCounts = ({ aggregate: { factors }, sums, scaledDown }: AggregateBudget) => {
+  const hasHistogram = (index: number): boolean => sums[leaderOf(sums[index]!.sum) ?? index]!.source === 'found';
+  const all = scaledSums({ sums });
+  const found = all.filter((index) =>
+    [...sums.keys()].every((other) => !isScaledWith(factors, index, other) || hasHistogram(other)),
+  );
+  const counts = [all, ...(found.length < all.length ? [found] : [])].filter(({ length }) => length > 0);
+  return counts.map((indices) => ({ sums: indices, rho: scaledDown / counts.length }));
+};
+
+/** The least rho that one noised vector gets. */
+export const leastPart = (budget: AggregateBudget): number =>
+  Math.min(...[...budget.sums, ...scaledDownCounts(budget)].map(({ rho }) => rho), budget.clipped || Infinity);
+
+export const spreadsPeople = ({ isJoined, sums }: PrivateAggregate): boolean =>
+  !isJoined && sums[0]!.maxNorm >= MANY_CELLS_NORM;
+
+const suppressionShare = (aggregate: PrivateAggregate): number =>
+  spreadsPeople(aggregate) && cellsIn(aggregate) >= BUDGET_SPLIT.largeTable.cells
+    ? BUDGET_SPLIT.largeTable.suppression
+    : BUDGET_SPLIT.suppression;
+
+/** `rhoOfSum` has the rho of each sum that the statement shows. The counts come on top. */
+const aggregateBudget = (
+  aggregate: PrivateAggregate,
+  rhoOfSum: (index: number) => number,
+  known: KnownBounds,
+  setting: Setting,
+): AggregateBudget => {
+  const measured = (index: number): number => {
+    const { squaresOf } = aggregate.sums[index]!;
+    return squaresOf === undefined ? rhoOfSum(index) : BUDGET_SPLIT.sampleSquares * rhoOfSum(squaresOf);
+  };
+  const shown = total([...aggregate.sums.keys()].filter((index) => isMeasured(aggregate, index)).map(measured));
+  const rhoAt = (index: number): number =>
+    isMeasured(aggregate, index) || shown === 0 ? measured(index) : shown * suppressionShare(aggregate);
+  const sums = aggregate.sums.map((_, index) => sumBudget(aggregate, index, rhoAt(index), known, setting));
+  const hasSquares = aggregate.sums.some((sum) => sum.scale === 'square' && leaderOf(sum) === undefined);
+  const scaledDownShare = hasSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
+  return {
+    aggregate,
+    sums,
+    scaledDown: scaledSums({ sums }).length > 0 ? shown * scaledDownShare : 0,
+    clipped: aggregate.clipped ? (shown || measured(0)) * BUDGET_SPLIT.clippedPeople : 0,
+  };
+};
+
+/** Each statement gets an equal share of the budget, and within it each aggregate. */
+export const sharesOf = (statements: readonly PlannedStatement[]): { aggregate: PrivateAggregate; share: number }[] => {
+  const asking = statements.filter(({ aggregates }) => aggregates.length > 0);
+  return distinctAggregates(asking).map((aggregate) => {
+    const parts = asking.map(
+      ({ aggregates }) => aggregates.filter(({ key }) => key === aggregate.key).length / aggregates.length,
+    );
+    return { aggregate, share: total(parts) / asking.length };
+  });
+};
+
+/** Splits `rho` equally among the sums that the statement shows. */
+export const evenBudget = (
+  aggregate: PrivateAggregate,
+  rho: number,
+  known: KnownBounds,
+  setting: Setting,
+): AggregateBudget => {
+  const atOne = rhoOf([aggregateBudget(aggregate, () => 1, known, setting)]);
+  return aggregateBudget(aggregate, () => rho / atOne, known, setting);
+};
+
+/** Whether the statement shows the sum itself, so that an accuracy in its unit means something. */
+export const isShownDirectly = ({ block }: PrivateAggregate, index: number): boolean =>
+  block.measures.some(({ statistic: { kind }, sums }) => (kind === 'sum' || kind === 'count') && sums[0] === index);
+
+/** An accuracy of the shown number, in the unit that its sum counts. */
+export const inUnitOf = ({ divisor = 1 }: PrivateSum, within: number): number => within * divisor;
+
+/**
+ * Gives each count and sum the rho for a 95 % interval of `within` on each side. Other sums, as
+ * those of a mean, keep their part of the even budget. The bounds stay as they were chosen for
+ * that budget.
+ */
+export const budgetForAccuracy = (
+  { aggregate, sums }: AggregateBudget,
+  within: number,
+  known: KnownBounds,
+  setting: Setting,
+): AggregateBudget => {
+  const needed = (index: number): number => {
+    const { rho, bound, sum, choice } = sums[index]!;
+    const restored = 1 + (choice?.addedShare ?? 0);
+    return isShownDirectly(aggregate, index)
+      ? (setting.draws * ((Z95 * bound * restored * sum.sensitivity) / inUnitOf(sum, within)) ** 2) / 2
+      : rho;
+  };
+  const budget = aggregateBudget(aggregate, needed, known, setting);
+  return {
+    ...budget,
+    sums: budget.sums.map((sum, i) => (isMeasured(aggregate, i) ? { ...sums[i]!, rho: sum.rho } : sum)),
+  };
+};
+
+/** Whole weights in the ratio of the parts. */
+const weigher = (parts: readonly number[]): ((part: number) => number) => {
+  const largest = Math.max(...parts);
+  return (part) => Math.min(MAX_WEIGHT, Math.ceil((part / largest) * MAX_WEIGHT));
+};
+
+export const sumsPlan = (over: Over, budgets: readonly AggregateBudget[]): ReportPlan => {
+  const weight = weigher(budgets.flatMap(({ sums }) => sums.map(({ rho }) => rho)));
+  const drafts = budgets.map((budget) => {
+    const { aggregate, sums, clipped } = budget;
+    const planned = sums.map(({ sum, weights }) => ({ ...sum, of: weighted(sum.of, aggregate.dimensions, weights) }));
+    return sumsStatement(
+      { ...aggregate, sums: planned },
+      sums.map(({ bound, rho }) => ({ length: boundText(bound), weight: weight(rho) })),
+      scaledDownCounts(budget).map((count) => ({ sums: count.sums, weight: weight(count.rho) })),
+      weight(clipped),
+    );
+  });
+  return assemble(over, drafts);
+};

@@ -1,0 +1,109 @@
+/** The Tasks that a prepared report takes. */
+import { ScsError } from '../../errors.ts';
+import { overOf } from '../planner/assemble/sums-statements.ts';
+import { unknownSums } from './bounds/search.ts';
+import { budgetForAccuracy, evenBudget, leastPart, rhoOf, sumsPlan, type AggregateBudget } from './budget/split.ts';
+import { pricedBudgets } from './budget/target-error.ts';
+import { searchRequests } from './keys/search.ts';
+import type { Preparation } from './preparation.ts';
+import { epsilonFor, requestOf, rhoFor } from './request.ts';
+import type { TaskRequest } from './runner.ts';
+
+const MILLION = 1_000_000;
+
+/**
+ * The budgets under the bounds that are known. With `within`, sums of unknown bound are not
+ * priced yet.
+ */
+export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
+  const { budgetRequest, setting, budgets, known, pricing } = preparation;
+  if (pricing) return pricedBudgets(pricing, budgets, preparation);
+  return budgets.map((provisional) => {
+    const even = evenBudget(provisional.aggregate, rhoOf([provisional]), known, setting);
+    return budgetRequest.within === undefined || unknownSums(even).length > 0
+      ? even
+      : budgetForAccuracy(even, budgetRequest.within, known, setting);
+  });
+};
+
+/**
+ * The Task that answers, under the bounds that are known. Undefined if all answers are stored.
+ * Throws ScsError.
+ */
+export const requestFor = (preparation: Preparation): TaskRequest | undefined => {
+  const { report, budgetRequest, bounds } = preparation;
+  const budgets = finalBudgets(preparation);
+  if (budgets.length === 0) return undefined;
+  const [rho, available] = [rhoOf(budgets), budgetRequest.maxRho - (bounds ? rhoFor(bounds.epsilon) : 0)];
+  if (budgetRequest.within !== undefined && rho > available) {
+    const reachable = Number((budgetRequest.within * Math.sqrt(rho / available) * 1.06).toPrecision(2));
+    const advice =
+      available > 0
+        ? `About --within ${reachable} is in reach. Coarser cells or fewer sums need less.`
+        : 'Wait until budget comes back.';
+    throw new ScsError(
+      'AccuracyUnreachable',
+      `An accuracy of ${budgetRequest.within} takes more budget than can be spent. ${advice}`,
+    );
+  }
+  // The sampler needs a millionth of rho for each sum, however coarse the accuracy that is wanted.
+  const parts = budgets.map(leastPart);
+  const factor =
+    budgetRequest.within === undefined ? 1 : Math.max(1 + 2 / MILLION / rho, 2 / MILLION / Math.min(...parts));
+  const request = requestOf(
+    'answer',
+    preparation,
+    sumsPlan(overOf(report), budgets),
+    Math.min(rho * factor, Math.max(rho, available)),
+  );
+  const histograms = budgets.map(({ aggregate: { sumKeys }, sums }) =>
+    sums.map(({ source }, i) => (source === 'found' ? preparation.known.histograms.get(sumKeys[i]!)! : null)),
+  );
+  return histograms.flat().some(Boolean) ? { ...request, histograms } : request;
+};
+
+const requestsForSums = (preparation: Preparation): TaskRequest[] => {
+  const { bounds, budgetRequest } = preparation;
+  const answer = requestFor(
+    bounds
+      ? { ...preparation, pricing: undefined, budgetRequest: { ...budgetRequest, within: undefined } }
+      : preparation,
+  );
+  if (!answer || !bounds) return answer ? [answer] : [];
+  return [
+    bounds,
+    budgetRequest.within === undefined
+      ? answer
+      : { ...answer, epsilon: epsilonFor(budgetRequest.maxRho - rhoFor(bounds.epsilon)) },
+  ];
+};
+
+/**
+ * The Tasks that asking would run. Where the accuracy's cost depends on a missing bound or on
+ * missing keys, it is the most.
+ */
+export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
+  const { report, search, preliminary, budgetRequest } = preparation;
+  if (!search && !preliminary) return requestsForSums(preparation);
+  const rho = budgetRequest.within === undefined ? budgetRequest.rho : budgetRequest.maxRho;
+  const first = preparation.bounds ? [preparation.bounds] : [];
+  const left = epsilonFor(rho - first.reduce((sum, { epsilon }) => sum + rhoFor(epsilon), 0));
+  const answers = requestsForSums(preparation).slice(first.length);
+  const earlier = (preliminary?.questions ?? []).flatMap(({ purpose, preparation: own }) =>
+    plannedRequests(own).map((request) => ({ ...request, purpose })),
+  );
+  return [
+    ...earlier,
+    ...(search ? searchRequests(report, search) : []),
+    ...first,
+    ...answers.map((answer) => ({ ...answer, epsilon: left })),
+  ];
+};
+
+export const faintSums = (preparation: Preparation): string[] => [
+  ...new Set(
+    finalBudgets(preparation).flatMap(({ sums }) =>
+      sums.filter(({ choice }) => choice?.isFaint).map(({ sum }) => sum.label),
+    ),
+  ),
+];
