@@ -70,13 +70,16 @@ const FINE = `SELECT category, age_band, date_trunc('week', purchase_day), sum(s
   WHERE purchase_day BETWEEN '2017-01-02' AND '2017-12-31' GROUP BY 1, 2, 3`;
 
 describe('by default', () => {
-  test.each([PEOPLE, BY_BRAND, MEAN])('many people give the target error for little, and once only: %s', async (text) => {
-    const analyst = anAnalyst('many');
-    const { rho, halfWidth, error } = await analyst.ask(text);
-    expect(rho).toBeLessThan(0.25 * LIMIT);
-    expect(Math.max(halfWidth, error)).toBeLessThan(0.06);
-    expect((await analyst.ask(text)).tasks).toBe(0);
-  });
+  test.each([PEOPLE, BY_BRAND, MEAN])(
+    'many people give the target error for little, and once only: %s',
+    async (text) => {
+      const analyst = anAnalyst('many');
+      const { rho, halfWidth, error } = await analyst.ask(text);
+      expect(rho).toBeLessThan(0.25 * LIMIT);
+      expect(Math.max(halfWidth, error)).toBeLessThan(0.06);
+      expect((await analyst.ask(text)).tasks).toBe(0);
+    },
+  );
 
   test('a question that needs more takes a tenth, and is free the second time', async () => {
     const analyst = anAnalyst('few');

@@ -267,7 +267,7 @@ export const planManifest = async (
   const preparation = await prepare(
     report,
     budgetRequest,
-    await settingUnderRules(quoteContext, keys),
+    { ...(await settingUnderRules(quoteContext, keys)), keepsRanges: !runner || missingBounds !== 'find' },
     runner ?? { stored: () => Promise.resolve([]) },
   );
   const planned =

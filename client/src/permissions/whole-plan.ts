@@ -9,6 +9,7 @@ import type { FitSpec } from '@scs/protocol/plan';
 import { planFit } from '../fit/plan-fit.ts';
 import { describePlan } from '../sql/output/plan-text.ts';
 import { assemble, type DraftStatement } from '../sql/planner/assemble/assemble.ts';
+import { planMismatch } from '../sql/planner/assemble/plan-mismatch.ts';
 import { distinctAggregates, overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
 import { isOfPlainSums, nextToAsk, type PrivateAggregate, type Report } from '../sql/planner/model.ts';
 import { planReport } from '../sql/planner/plan-report.ts';
@@ -104,7 +105,16 @@ type Checked = Pick<ReviewedRequest, 'statement' | 'problem' | 'planned'>;
 const checked = (request: StatementRequest, text: string, catalogue: Catalogue, postgres: Postgres): Checked => {
   const planned = plannedForApproval({ text, name: 'The text' }, request, catalogue, postgres);
   const whole = planned && { ...request, ...planned, parameters: [], isTextChecked: true };
-  if (!whole || !hasSumsOf(whole, request)) return { problem: 'the plan asks for something that the text does not' };
+  // A Task that needed no approval may have clipped its values within their declared range.
+  const isReplanned = (): boolean =>
+    request.state === 'approved' &&
+    !planMismatch(
+      request.sqlPlan!,
+      nextToAsk(planReport({ text, name: 'The text' }, catalogue, postgres)),
+      tablesOf(catalogue),
+    );
+  if (!whole || !(hasSumsOf(whole, request) || isReplanned()))
+    return { problem: 'the plan asks for something that the text does not' };
   const isDecided = request.state === 'approved' || request.isTextChecked;
   if (!isDecided && !isCovered(request, [{ ...whole, parts: partsOf(whole) }], tablesOf(catalogue)))
     return { problem: "the plan has the text's sums, but with weights, groups or bounds of its own" };

@@ -1,7 +1,14 @@
 /**
  * Noise grows with the most that one person adds, so a value with a range is added up around the
  * middle of that range (ADR 0114). Stored presentations rely on these numbers, which never change.
+ *
+ * A Task may clip the values to a narrower range, by a lower bound around that range's middle:
+ *
+ *   sum(visits - 50), bound 50   becomes   sum(visits - coalesce(12, 50)), bound 12
+ *
+ * The planner folds constants, so that form marks the change and keeps the statement's own number.
  */
+import type { Contribution, Expression } from '@scs/protocol/sql';
 
 export interface ValueRange {
   readonly low: number;
@@ -20,4 +27,85 @@ export interface Centring {
 export const centringOf = ({ low, high }: ValueRange): Centring => {
   const reach = (high - low) / 2;
   return { middle: low + reach, reach, middleOfSquares: reach ** 2 / 2 };
+};
+
+/** The part of a range that lies within `limit` of zero. */
+export const rangeWithin = ({ low, high }: ValueRange, limit: number): ValueRange => ({
+  low: Math.max(low, -limit),
+  high: Math.min(high, limit),
+});
+
+/** Changes the constant that a difference subtracts. */
+const subtracting = (difference: Expression, number: number): Expression => {
+  if (difference.op !== 'subtract') return difference;
+  const value = number.toFixed(9).replace(/\.?0+$/, '');
+  const marked: Expression = {
+    op: 'coalesce',
+    args: [{ op: 'constant', type: 'decimal', value }, difference.args[1]!],
+  };
+  return { ...difference, args: [difference.args[0]!, marked] };
+};
+
+/** Moves a sum of centred values, or of their squares, from the `declared` range to another. */
+export const recentred = (
+  of: Contribution,
+  isSquare: boolean,
+  declared: ValueRange,
+  range: ValueRange,
+): Contribution => {
+  if (of.fn !== 'sum') return of;
+  const { middle, middleOfSquares } = centringOf(range);
+  // Nothing was subtracted in a range around zero, and it stays around zero.
+  const moved = (value: Expression): Expression =>
+    declared.low === -declared.high ? value : subtracting(value, middle);
+  const [square, offset] = isSquare && of.value.op === 'subtract' ? of.value.args : [];
+  if (square?.op !== 'multiply' || !offset) return { ...of, value: moved(of.value) };
+  const args = [{ ...square, args: square.args.map(moved) }, offset];
+  return { ...of, value: subtracting({ op: 'subtract', args }, middleOfSquares) };
+};
+
+/** The constant that is subtracted and the statement's own, if they are marked. */
+const markIn = (value: Expression): readonly Expression[] => {
+  const mark = value.op === 'subtract' ? value.args[1] : undefined;
+  return mark?.op === 'coalesce' && mark.args.every(({ op }) => op === 'constant') ? mark.args : [];
+};
+
+const unmarked = (value: Expression): Expression => {
+  if (value.op === 'multiply') return { ...value, args: value.args.map(unmarked) };
+  const [, own] = markIn(value);
+  return own && value.op === 'subtract' ? { ...value, args: [unmarked(value.args[0]!), own] } : value;
+};
+
+/** The inverse of `recentred`. */
+export const asDeclared = (of: Contribution): Contribution =>
+  of.fn === 'sum' ? { ...of, value: unmarked(of.value) } : of;
+
+/** The range to which a plan's sum of centred values clips them. */
+export const clippingRange = (of: Contribution, bound: number, declared: ValueRange): ValueRange => {
+  const [moved] = of.fn === 'sum' ? markIn(of.value) : [];
+  const middle = moved?.op === 'constant' ? Number(moved.value) : centringOf(declared).middle;
+  return { low: middle - bound, high: middle + bound };
+};
+
+/** The indices of the sums behind the mean and the deviation of one value, and its range. */
+export interface Moments {
+  readonly count: number;
+  readonly values: number;
+  readonly squares: number | undefined;
+  readonly declared: ValueRange;
+}
+
+interface CentredMeasure {
+  readonly sums: readonly number[];
+  readonly ranges?: readonly ValueRange[] | undefined;
+}
+
+/** Undefined unless the sum at `index` has one value's centred values, or their squares. */
+export const momentsAt = (measures: readonly CentredMeasure[], index: number): Moments | undefined => {
+  const [widest] = measures
+    .filter(({ sums, ranges }) => ranges?.length === 1 && sums.includes(index, 1))
+    .toSorted((a, b) => b.sums.length - a.sums.length);
+  return (
+    widest && { count: widest.sums[0]!, values: widest.sums[1]!, squares: widest.sums[2], declared: widest.ranges![0]! }
+  );
 };

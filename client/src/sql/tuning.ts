@@ -11,6 +11,8 @@ export const BOUND_SEARCH = {
   weights: { main: 10, side: 1 },
   /** A stored histogram is used up to this many times the noise of a new one. */
   staleNoise: 2,
+  /** A declared range is searched if it ends at this many times its start, and at this or more. */
+  wideRange: 16,
 };
 
 /** Evidence: sql-coverage, and sql-breakdowns for the count that suppresses. */
@@ -23,6 +25,20 @@ export const BOUND_CHOICE = {
   wantedCell: 4,
   /** An empty cell should lie this many deviations below the minimum. */
   suppressionMargin: 2.5,
+};
+
+/** Clipping within a declared range. Evidence: the tuning half of sql-studies. */
+export const RANGE_CHOICE = {
+  /** The whole range has intervals that rest on no model, so clipping must gain this factor. */
+  leastGain: 1.3,
+  /** The same for a bound of its own over the one that follows from the rows. */
+  leastGainOverRows: 2,
+};
+
+/** Evidence: the tuning half of sql-studies, and its cases with few people. */
+export const ALL_NOISE = {
+  /** A histogram shows nobody if it is this many times as likely without people as with some. */
+  odds: 3,
 };
 
 /** Each is relative to the budget of the shown sums. Evidence: sql-coverage and sql-breakdowns. */
@@ -64,6 +80,8 @@ export const TARGET_ERROR = {
   stillClear: 2.5,
   /** An earlier result is of other days, so it must be this far off to refuse a question. */
   refusalMargin: 1.15,
+  /** An answer says that it missed the target from this many times the target on. */
+  missed: 1.25,
 };
 
 /** Budget pacing with `--questions`. Evidence: sql-year, with nothing held out. */

@@ -150,9 +150,17 @@ test.each([...reports, WIDE_SUM, ...recipes().map(({ sql }) => ({ text: sql, cat
           .filter(() => chance(0.3))
           .map((key) => [key, needsApproval ? int(1, 9999) / 7 : 500] as const);
         const known = { histograms: new Map(histograms), given: new Map(given) };
-        const budgets = [evenBudget(aggregate, 0.1, known, { draws: 3, threshold: 20, needsApproval })];
+        const budgets = [
+          evenBudget(aggregate, 0.1, known, { draws: 3, threshold: 20, needsApproval, keepsRanges: !needsApproval }),
+        ];
         const sized = sumKeys.filter((_, i) => isMeasured(aggregate, i) && block.measures.every(isOfPlainSums));
-        const search = normsPlan(overOf(report), budgets, new Set(sized), undefined, needsApproval);
+        const search = normsPlan(
+          overOf(report),
+          budgets,
+          { toSize: new Set(sized), isRequired: true },
+          undefined,
+          needsApproval,
+        );
         for (const plan of [sumsPlan(overOf(report), budgets), ...(search ? [search] : [])])
           expect(allows(plan), `${needsApproval} ${JSON.stringify(plan.statements)}`).toBe(true);
       }

@@ -20,7 +20,7 @@ const reportOf = (text: string) => planReport({ text, name: 'it' }, catalogue, p
 const newRunner = () => group.runner({ seed: 1, noise: 'normal' });
 const asked = async (text: string, error: number, isRequired: boolean, runner = newRunner()) => {
   const report = reportOf(text);
-  const target = { error, isRequired, leastCharge: 0, epochRho: 4, people: undefined };
+  const target = { error, isRequired, leastCharge: 0, epochRho: 4, taskRho: 4, people: undefined };
   const budget = { rho: LIMIT, maxRho: LIMIT, fresh: false, target };
   const { statements } = await ask(await prepare(report, budget, group.settingOf(report), runner), runner, postgres);
   const { text: value, interval } = statements[0]!.result.rows[0]!.at(-1)!;

@@ -60,7 +60,11 @@ export const scalingReport = (estimated: readonly EstimatedAggregate[]): Scaling
     .filter(({ answer }) => answer.sums[0]!.values.some((people) => people !== null))
     // Losses are those of the released table, of which a derived answer may show a small part.
     .flatMap(({ aggregate, answer, sums }) =>
-      sums.map((sum, i) => ({ ...aggregate.sums[i]!, ...sum, released: answer.sums[i]! })),
+      sums.map((sum, i) => ({
+        ...(sum.plain?.sum ?? aggregate.sums[i]!),
+        ...sum,
+        released: sum.plain?.released ?? answer.sums[i]!,
+      })),
     )
     .filter(({ squaresOf }) => squaresOf === undefined);
   const once = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>

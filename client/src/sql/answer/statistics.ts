@@ -138,12 +138,13 @@ const distinctValue = (
 
 /** `sums` are those of the measure's grouping. The cell must not be suppressed. */
 export const noisedValue = (
-  { statistic, sums: indices, ranges = [], divisor = 1, possible }: PrintableMeasure,
+  { statistic, sums: indices, ranges: declared = [], divisor = 1, possible }: PrintableMeasure,
   sums: readonly EstimatedSum[],
   cell: number,
   seed: number,
 ): NoisedValue => {
   const inputs = indices.map((index) => sums[index]!);
+  const ranges = declared.map((range, i) => inputs[i + 1]!.range ?? range);
   const normal = normalsOf(seed, cell);
   if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
   if (statistic.kind === 'distinct') return distinctValue(statistic, inputs, cell, normal);

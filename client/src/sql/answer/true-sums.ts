@@ -8,6 +8,8 @@
  */
 import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
 import { weightAt, type CellWeights } from '../cell-weights.ts';
+import type { ValueRange } from '../centring.ts';
+import { centredWithLoss, clippedMomentsAt, plainSum, type PlainSum } from './clipped-moments.ts';
 import type { PrintableAggregate } from './printable.ts';
 import { total, type NormHistogram } from './scaling/histogram.ts';
 import { lossesOf, type BoundedSum, type Loss } from './scaling/loss.ts';
@@ -49,6 +51,10 @@ export interface EstimatedSum extends TrueSum {
   readonly noised: Estimate;
   /** A cell's noise is the deviation of `noised` over its weight. */
   readonly weights?: CellWeights;
+  /** Set for centred values that were clipped: the range whose middle they are counted from. */
+  readonly range?: ValueRange;
+  /** Set with `range`. The losses are those of this sum. */
+  readonly plain?: PlainSum | undefined;
   /** Set if people were scaled down, or may have been. */
   readonly losses?: readonly Loss[];
   /** Whether the losses allow for a minority far above the mean. */
@@ -113,11 +119,7 @@ const divided = (sum: EstimatedSum, weights: CellWeights | undefined): Estimated
   };
 };
 
-/**
- * `seed` differs between the aggregates of a statement, so that their draws are independent.
- * `lossSeed` gives sums that lose the same people as those of another aggregate a common seed.
- */
-export const trueSumsOf = (
+const restoredSums = (
   aggregate: PrintableAggregate,
   answer: AggregateAnswer,
   seed: number,
@@ -163,4 +165,28 @@ export const trueSumsOf = (
     }
   }
   return estimated.map((sum, index) => divided(sum, answer.weights?.[index]));
+};
+
+/**
+ * `seed` differs between the aggregates of a statement, so that their draws are independent.
+ * `lossSeed` gives sums that lose the same people as those of another aggregate a common seed.
+ */
+export const trueSumsOf: typeof restoredSums = (aggregate, answer, seed, lossSeed) => {
+  const clipped = aggregate.sums.map((_, index) => clippedMomentsAt(aggregate, answer, index));
+  if (!clipped.some(Boolean)) return restoredSums(aggregate, answer, seed, lossSeed);
+  const plain = clipped.map((moments, index) => moments && plainSum(aggregate, answer, index, moments));
+  const asPlain = { ...aggregate, sums: aggregate.sums.map((sum, i) => plain[i]?.sum ?? sum) };
+  const sums = answer.sums.map((released, i) => plain[i]?.released ?? released);
+  const bounds = answer.bounds?.map((bound, i) => plain[i]?.bound ?? bound);
+  // Values and their squares lose the same people.
+  const commonSeed = (indices: readonly number[]): number =>
+    lossSeed?.(indices) ?? 1000 * seed + (clipped[indices[0]!]?.values ?? indices[0]!) + 1;
+  const estimates = {
+    centred: restoredSums(aggregate, { ...answer, bounds: undefined }, seed),
+    plain: restoredSums(asPlain, { ...answer, sums, bounds: undefined }, seed),
+    restored: restoredSums(asPlain, { ...answer, sums, bounds }, seed, commonSeed),
+  };
+  return clipped.map((moments, i) =>
+    moments ? { ...centredWithLoss(estimates, i, moments), plain: plain[i] } : estimates.restored[i]!,
+  );
 };

@@ -8,4 +8,6 @@ export interface AnsweredStatement {
   /** One for each of its aggregates. */
   readonly answers: readonly ReleasedAnswer[];
   readonly result: StatementResult;
+  /** Set if it was paid for just now, and its error is above the target. */
+  readonly missedTarget?: string | undefined;
 }

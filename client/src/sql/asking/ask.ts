@@ -17,6 +17,7 @@ import { preliminariesOf, type Report } from '../planner/model.ts';
 import { loadPostgres, type Postgres } from '../postgres.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
 import type { Setting } from './bounds/sum-bound.ts';
+import { missedTarget } from './budget/missed-target.ts';
 import { accuracyRefusal } from './budget/refusals.ts';
 import { findKeys } from './keys/search.ts';
 import { findingOf, withFinding } from './preliminary.ts';
@@ -119,12 +120,13 @@ export const ask = async (
     return { statement: printableWith(planned, answers), answers };
   });
   const statements: AnsweredStatement[] = [];
-  for (const { statement, answers } of answered) {
+  for (const [i, { statement, answers }] of answered.entries()) {
     const result =
       typeof engine === 'function'
         ? await engine(statement, answers)
         : statementResult(statement, answers, engine, answered);
-    statements.push({ statement, answers, result });
+    const one = { statement, answers, result };
+    statements.push({ ...one, missedTarget: missedTarget(bounded, report.statements[i]!, one) });
   }
   return reportAnswer(statements, release ? [...paid, release] : paid);
 };

@@ -74,6 +74,7 @@ export const withTargetError = (
     pacing,
     leastCharge,
     epochRho: quoteContext.epochRho,
+    taskRho: quoteContext.taskRho,
     people: peopleOf(quoteContext),
   };
   return { rho, maxRho: rho, target };

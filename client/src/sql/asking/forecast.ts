@@ -4,7 +4,7 @@ import { Z95 } from '../answer/gaussian.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
 import type { MeasureReference, OutputColumn, PlannedStatement, PrivateAggregate } from '../planner/model.ts';
 import { CELL_SIZE } from '../tuning.ts';
-import { cellsIn, halfWidthAt, leaderOf, unitNoise, type SumBudget } from './bounds/sum-bound.ts';
+import { cellsIn, halfWidthAt, unitNoise, type SumBudget } from './bounds/sum-bound.ts';
 import {
   errorAt,
   expectedCellSize,
@@ -112,7 +112,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
         return { label, unit, timesBound: halfWidth / bound, bound, halfWidth, ...inPercent(errors[index]) };
       }
       const { sums } = budget!;
-      const { rho, bound, source, choice } = sums[index]!;
+      const { rho, bound, choice, leader = index } = sums[index]!;
       const halfWidth = halfWidthAt({ bound, choice }, unitNoise(rho, setting.draws) * sensitivity);
       const promised = isShownDirectly(aggregate, index)
         ? budgetRequest.within && inUnitOf(aggregate.sums[index]!, budgetRequest.within)
@@ -121,9 +121,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
       const error = promised === undefined ? errors[index] : size && (choice ? halfWidth : promised) / size;
       const percent = inPercent(error || undefined);
       const common = { label, unit, timesBound: halfWidth / bound };
-      return (source === 'squared' || source === 'perRow'
-        ? sums[leaderOf(aggregate.sums[index]!)!]!.source
-        : source) === 'unknown'
+      return sums[leader]!.source === 'unknown'
         ? { ...common, bound: undefined, halfWidth: promised, ...percent }
         : { ...common, bound, halfWidth: choice ? halfWidth : (promised ?? halfWidth), ...percent };
     });

@@ -144,7 +144,7 @@ export const prepareSums = async (
   // Weights raise the bound, and so the noise of the largest cell, which `within` is about.
   const mayWeigh = budgetRequest.within === undefined && !setting.needsApproval;
   const weights = await weightsFrom(tasks, report, weighableSums(mayWeigh ? budgets : []));
-  const plan = report.table && normsPlan(overOf(report), budgets, pricing?.toSize, weights, setting.needsApproval);
+  const plan = report.table && normsPlan(overOf(report), budgets, pricing, weights, setting.needsApproval);
   const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(open) - rhoOf(budgets));
   const unseen =
     target?.pacing && !target.isRequired ? budgets.flatMap(unknownSums).filter((key) => !earlier.has(key)) : [];

@@ -1,12 +1,15 @@
 /** Gathers answered statements and their Tasks into the form that is printed. */
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
+import { clippedMomentsAt, plainSum } from '../answer/clipped-moments.ts';
+import type { PrintableAggregate } from '../answer/printable.ts';
 import { cappedPeople } from '../output/capped.ts';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
 import { intervalsCover } from '../output/sampling.ts';
+import { withoutFindings } from '../planner/parse/findings.ts';
 import type { AnsweredStatement } from './answered-statement.ts';
 import type { ReleasedTask } from './runner.ts';
-import { withoutFindings } from '../planner/parse/findings.ts';
+import type { ReleasedAnswer } from './stored/reuse.ts';
 
 export interface ReportAnswer extends PrintableAnswer {
   readonly statements: readonly AnsweredStatement[];
@@ -41,6 +44,14 @@ const groupByOf = ({ statement: { aggregates } }: AnsweredStatement): GroupKey[]
   return only.keys.map((key, i) => ({ key, values: only.dimensions[i]!.cells }));
 };
 
+/** Clipped values are named as `--bound` takes them, and their squares follow from that. */
+const boundsOf = (aggregate: PrintableAggregate, answer: ReleasedAnswer): PrintableTable['bounds'] =>
+  aggregate.sums.map(({ label }, index) => {
+    const moments = clippedMomentsAt(aggregate, answer, index);
+    const plain = moments?.values === index ? plainSum(aggregate, answer, index, moments) : undefined;
+    return { sum: plain?.sum.label ?? label, bound: plain?.bound ?? answer.bounds[index]! };
+  });
+
 const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask[]): PrintableTable => {
   const { statement, answers, result } = answered;
   return {
@@ -49,11 +60,9 @@ const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask
     lookalike: statement.lookalike,
     result,
     groupBy: groupByOf(answered),
-    bounds: statement.aggregates.flatMap(({ sums }, i) =>
-      sums.map(({ label }, j) => ({ sum: label, bound: answers[i]!.bounds[j]! })),
-    ),
+    bounds: statement.aggregates.flatMap((aggregate, i) => boundsOf(aggregate, answers[i]!)),
     intervalsCover: intervalsCover(statement),
-    notes: statementNotes(answered),
+    notes: statementNotes(answered).concat(answered.missedTarget ?? []),
     tasks: releasesOf([answered]).map((release) => printableTask(release, paid)),
   };
 };

@@ -7,6 +7,7 @@ import { listed } from '../../task/vault-availability.ts';
 import { plannedRequests } from '../asking/ask.ts';
 import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
 import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
+import { expectedMiss } from '../asking/budget/missed-target.ts';
 import { accuracyRefusal } from '../asking/budget/refusals.ts';
 import { costOf, leftOutWarnings, obstacleTo, percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
 import { carriedText } from './notes.ts';
@@ -73,7 +74,11 @@ const targetLines = (preparation: Preparation, quoteContext: QuoteContext): stri
   const likely = likelyRho(preparation);
   const cost =
     likely === undefined ? '' : `; by earlier answers this will take about ${percentOfEpoch(likely, quoteContext)}`;
-  return [line('target error', `${formatRoughly(100 * pricing.error)}% of a typical cell${cost}`)];
+  const miss = expectedMiss(preparation);
+  return [
+    line('target error', `${formatRoughly(100 * pricing.error)}% of a typical cell${cost}`),
+    ...(miss ? [line('warning', miss)] : []),
+  ];
 };
 
 export const vaultsLine = ({ availability, vaults, quorum }: QuoteContext): string => {

@@ -22,7 +22,7 @@ export interface PrivateSum {
   readonly maxNorm: number;
   /** The most that one row adds, if the statement or the table limits it. */
   readonly rowLimit?: number;
-  /** Whether `maxNorm` comes from a declared range that may end far above most people. */
+  /** Whether its values have a declared range that may end far above most people. */
   readonly hasWideRange?: boolean;
   /** One person can move the sum by this many times its bound. It is above 1 only in a join. */
   readonly sensitivity: number;
@@ -31,7 +31,7 @@ export interface PrivateSum {
   /** Whether it adds up distances from the middle of a range, so that its size says nothing. */
   readonly isCentred?: boolean;
   /** Set for centred values: the sum of the values themselves, whose histogram shows their size. */
-  readonly uncentred?: Pick<PrivateSum, 'of' | 'scale' | 'maxNorm'>;
+  readonly uncentred?: Pick<PrivateSum, 'of' | 'label' | 'scale' | 'maxNorm' | 'rowLimit'>;
   /** Set if it counts parts of one: how many make one. */
   readonly divisor?: number;
   /** Set if its bound is that of the sum `count`, times the most that one row adds. */

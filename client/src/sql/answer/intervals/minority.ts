@@ -16,17 +16,17 @@ const BINS = 3;
 /** It is in the draws above this quantile, which are a few more than an interval leaves out. */
 const Z96 = 1.75;
 
-/** The part that the minority would have lost, as a share of what all others add. */
-const hiddenShare = ({ aggregate, answer }: EstimatedAggregate, index: number): number => {
-  const sum = aggregate.sums[index]!;
+/** The minority's norm, and what it would have lost as a share of what all others add. */
+const hiddenMinority = ({ aggregate, answer, sums }: EstimatedAggregate, index: number) => {
+  const { sum, bound } = sums[index]!.plain ?? { sum: aggregate.sums[index]!, bound: answer.bounds![index]! };
   const histogram = answer.histograms?.[index];
-  if (!histogram || sum.scale === 'square' || sum.of.fn === 'people' || sum.of.fn === 'histogram') return 0;
+  if (!histogram || sum.scale === 'square' || sum.of.fn === 'people' || sum.of.fn === 'histogram') return undefined;
   const { smooth, last } = populationOf(histogram, sum);
   const people = quantilesOf(smooth.map(({ counts }) => total(counts)))(0.5);
   const mean = quantilesOf(smooth.map(({ amount }) => amount))(0.5) / people;
   const minority = FAR_MINORITY.share * people;
-  const { scaledDown, bounds } = answer;
-  if (scaledDown && scaledDown.values[0]! + Z95 * scaledDown.deviation < minority) return 0;
+  const { scaledDown } = answer;
+  if (scaledDown && scaledDown.values[0]! + Z95 * scaledDown.deviation < minority) return undefined;
   const { values, edges, deviation } = histogram;
   const ofOneRow = sum.scale === 'count' ? 1 : (sum.rowLimit ?? Infinity);
   const reach = Math.min(FAR_MINORITY.timesMean * mean, minority < deviation ? Infinity : ofOneRow);
@@ -37,21 +37,31 @@ const hiddenShare = ({ aggregate, answer }: EstimatedAggregate, index: number): 
       edges[bin - 1]! < reach &&
       total(values.slice(bin - 1, bin - 1 + BINS).map(Number)) + margin > minority,
   );
-  return edge ? (FAR_MINORITY.share * (Math.min(edge, reach) - bounds![index]!)) / mean : 0;
+  const norm = Math.min(edge ?? 0, reach);
+  return { norm, share: (FAR_MINORITY.share * (norm - bound)) / mean };
 };
 
 export const withFarMinority = (estimated: EstimatedAggregate, index: number): EstimatedSum => {
   const sum = estimated.sums[index]!;
-  const share = sum.losses ? hiddenShare(estimated, index) : 0;
-  if (!sum.losses || !(share > quantilesOf(lostShares(sum.losses))(0.975))) return sum;
+  const ofValues = sum.plain?.sum.squaresOf ?? index;
+  const { losses, plain } = estimated.sums[ofValues]!;
+  const { norm = 0, share = 0 } = (losses && hiddenMinority(estimated, ofValues)) ?? {};
+  if (!losses || !(share > quantilesOf(lostShares(losses))(0.975))) return sum;
+  const lost = (cell: number): number => {
+    const amount = share * (plain?.released.values[cell] ?? sum.value(cell));
+    // Clipping x to b takes (x - b)(x + b - 2c) from its square around c.
+    return ofValues === index
+      ? amount
+      : Math.abs(amount) * (norm + plain!.bound - Math.abs(sum.range!.low + sum.range!.high));
+  };
   // More rows of a person also add to the sums that share their factor, so ratios stay as they are.
   const { sums, factors } = estimated.aggregate;
   const isDivisor = sums[index]!.scale === 'count' && factors[index] !== undefined;
-  const isInDraw = evenNormals(index).map((z) => z > Z96 && !isDivisor);
+  const isInDraw = evenNormals(ofValues).map((z) => z > Z96 && !isDivisor);
   return {
     ...sum,
     hasFarMinority: true,
-    interval: (cell) => widened(sum.interval(cell), [share * sum.value(cell)]),
-    draws: (cell) => sum.draws(cell).map((draw, run) => draw + (isInDraw[run] ? share * sum.value(cell) : 0)),
+    interval: (cell) => widened(sum.interval(cell), [lost(cell)]),
+    draws: (cell) => sum.draws(cell).map((draw, run) => draw + (isInDraw[run] ? lost(cell) : 0)),
   };
 };

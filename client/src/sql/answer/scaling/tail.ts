@@ -34,6 +34,8 @@ export interface Population {
   readonly norms: readonly number[];
   /** Set if no bin stands out. `mode` and `last` are then those of the likeliest population. */
   readonly isFaint?: boolean;
+  /** Set with `isFaint`: how many times as likely the counts are without people as with some. */
+  readonly oddsOfNobody?: number;
   /** Draws with a smooth tail. All have the same weight. */
   readonly smooth: readonly TrueHistogram[];
   /** Draws with a second kind of people far out. */
@@ -224,7 +226,9 @@ const faintPopulation = ({ values, edges, deviation }: NormHistogram, { scale, r
     .reduce((most, near) => (near.length >= most.length ? near : most));
   const mode = smooth[smooth.length >> 1]!.median;
   const withOutliers = draws.slice(draws.indexOf(smooth.at(-1)!) + 1).map((draw) => ({ ...draw, hasOutliers: true }));
-  return { scale, mode, last: mode, norms, isFaint: true, smooth, withOutliers, withMinority: [] };
+  const logPriors = norms.map((_, median) => -(((median - expected) / prior) ** 2) / 2);
+  const oddsOfNobody = Math.exp(logOfMean(logPriors) - logOfMean(logWeights));
+  return { scale, mode, last: mode, norms, isFaint: true, oddsOfNobody, smooth, withOutliers, withMinority: [] };
 };
 
 const known = new WeakMap<NormHistogram, Population>();

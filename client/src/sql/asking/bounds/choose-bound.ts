@@ -1,21 +1,22 @@
 /**
- * Chooses the bound to which people are scaled down. A higher bound means more noise, and a lower
+ * Chooses the bound to which people are clipped. A higher bound means more noise, and a lower
  * one more doubt about what must be added back (ADR 0096).
  */
 import { Z95 } from '../../answer/gaussian.ts';
 import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
 import { lossesWithMinority, roughLosses, type Loss } from '../../answer/scaling/loss.ts';
-import { populationOf, type Population, type SumLimits } from '../../answer/scaling/tail.ts';
+import { populationOf, squaredPopulation, type Population, type SumLimits } from '../../answer/scaling/tail.ts';
 import { lostShares, quantilesOf, UNEVEN } from '../../answer/scaling/true-sum.ts';
 import { noiseKept } from '../../cell-weights.ts';
-import { BOUND_CHOICE } from '../../tuning.ts';
+import { centringOf, rangeWithin, type ValueRange } from '../../centring.ts';
+import { BOUND_CHOICE, RANGE_CHOICE } from '../../tuning.ts';
 
 /** A bound, and what the histogram says about the answer under it. */
 export interface BoundChoice {
   readonly bound: number;
   /** Whether no bin of the histogram stands out from the noise. */
   readonly isFaint: boolean;
-  /** The share of the scaled sum that will be added back. */
+  /** The share of the clipped sum that will be added back. */
   readonly addedShare: number;
   /** A typical cell's noise over that of the sums in the plan. */
   readonly noiseFactor: number;
@@ -51,20 +52,26 @@ const choiceAt = (population: Population, bound: number, cells: number, kept: nu
   };
 };
 
-/** Pricing asks for the same choices many times. The inner key is the number of cells. */
-const knownChoices = new WeakMap<Population, Map<number, BoundChoice[]>>();
+/** Pricing asks for the same choices many times. */
+const knownChoices = new WeakMap<NormHistogram, Map<string, BoundChoice[]>>();
 
-/** Every bound that is worth a thought, lowest first. */
-export const boundChoices = (histogram: NormHistogram, sum: SumLimits, cells: number): BoundChoice[] => {
-  const population = populationOf(histogram, sum);
-  const bounds = histogram.edges.slice(
-    population.mode,
-    population.last + BOUND_CHOICE.binsAbove[sum.scale === 'square' ? 'square' : 'linear'] + 1,
-  );
-  const known = knownChoices.get(population) ?? new Map<number, BoundChoice[]>();
-  const choices =
-    known.get(cells) ?? bounds.map((bound) => choiceAt(population, bound, cells, noiseKept(histogram.weights)));
-  knownChoices.set(population, known.set(cells, choices));
+/** Every bound that is worth a thought, lowest first. With `power` 2, it is for the squares. */
+export const boundChoices = (
+  histogram: NormHistogram,
+  sum: SumLimits,
+  cells: number,
+  power: 1 | 2 = 1,
+): BoundChoice[] => {
+  const known = knownChoices.get(histogram) ?? new Map<string, BoundChoice[]>();
+  const key = `${cells} ${power}`;
+  if (known.has(key)) return known.get(key)!;
+  const ofNorms = populationOf(histogram, sum);
+  const population = power === 2 ? squaredPopulation(ofNorms) : ofNorms;
+  const above = BOUND_CHOICE.binsAbove[sum.scale === 'square' ? 'square' : 'linear'];
+  const choices = histogram.edges
+    .slice(population.mode, population.last + above + 1)
+    .map((edge) => choiceAt(population, edge ** power, cells, noiseKept(histogram.weights)));
+  knownChoices.set(histogram, known.set(key, choices));
   return choices;
 };
 
@@ -72,7 +79,7 @@ export const boundChoices = (histogram: NormHistogram, sum: SumLimits, cells: nu
  * The deviation of a typical cell from its true value, in the sum's unit. `noise` is the deviation
  * of the noise for each unit of the bound.
  */
-export const expectedError = ({ bound, noiseFactor, doubt }: BoundChoice, noise: number): number =>
+const expectedError = ({ bound, noiseFactor, doubt }: BoundChoice, noise: number): number =>
   Math.hypot(noise * bound * noiseFactor, doubt);
 
 /** Half the width of a typical cell's interval. Long tails take it above two expected errors. */
@@ -82,6 +89,49 @@ export const expectedHalfWidth = ({ bound, noiseFactor, doubtHalfWidth }: BoundC
 /** The choice with the least expected error. */
 export const chooseBound = (histogram: NormHistogram, sum: SumLimits, cells: number, noise: number): BoundChoice =>
   boundChoices(histogram, sum, cells).toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise))[0]!;
+
+/** The squares in a narrower range would vanish in a plan's six places. */
+const NARROWEST = 0.1;
+
+interface RangeUse {
+  readonly cells: number;
+  /** The deviation of the noise for each unit of the bound. */
+  readonly noise: number;
+  /** It is 1 for a mean, and 2 for a variance or a regression. */
+  readonly power: 1 | 2;
+}
+
+/**
+ * The same choice for values that are added up around the middle of their range. Their noise grows
+ * with half its width. Returns the size at which to clip them, or the `declared` range's end.
+ */
+export const chooseUpperLimit = (
+  histogram: NormHistogram,
+  declared: ValueRange,
+  { cells, noise, power }: RangeUse,
+): number => {
+  const end = Math.max(-declared.low, declared.high);
+  const reachAt = (limit: number): number => centringOf(rangeWithin(declared, limit)).reach;
+  // The count's noise adds about as much again.
+  const noiseAt = (limit: number): number => Math.SQRT2 * noise * reachAt(limit) ** power;
+  const [best] = boundChoices(histogram, { scale: 'decimal', rowLimit: end < Infinity ? end : undefined }, cells, power)
+    .map(({ bound, doubt, noiseFactor }) => {
+      const limit = Number((bound ** (1 / power)).toPrecision(3));
+      return { limit, error: Math.hypot(noiseAt(limit) * noiseFactor, doubt) };
+    })
+    .filter(({ limit }) => 2 * reachAt(limit) >= NARROWEST)
+    .toSorted((a, b) => a.error - b.error);
+  return best && best.error * RANGE_CHOICE.leastGain < noiseAt(end) ? best.limit : end;
+};
+
+/** What the histogram says about a bound that was chosen from it, and then rounded. */
+export const choiceNear = (
+  bound: number,
+  histogram: NormHistogram,
+  sum: SumLimits,
+  cells: number,
+): BoundChoice | undefined =>
+  boundChoices(histogram, sum, cells).find((choice) => Math.abs(choice.bound / bound - 1) < 0.01);
 
 /**
  * The bound of the count that suppresses (ADR 0098). A person in 16 cells has the norm 4, and

@@ -9,9 +9,10 @@ import { assemble, type Over } from '../../planner/assemble/assemble.ts';
 import { isMeasured, sizedAs } from '../../planner/assemble/sums-statements.ts';
 import { BOUND_SEARCH } from '../../tuning.ts';
 import { rhoOf, spreadsPeople, type AggregateBudget } from '../budget/split.ts';
+import type { Pricing } from '../budget/target-error.ts';
 import type { StoredTask } from '../runner.ts';
 import { storedHistograms } from '../stored/reuse.ts';
-import { cellsIn, unitNoise, type Setting, type SumBudget } from './sum-bound.ts';
+import { cellsIn, unitNoise, type Setting } from './sum-bound.ts';
 
 export const unknownSums = ({ aggregate, sums }: AggregateBudget): string[] =>
   aggregate.sumKeys.filter((_, i) => sums[i]!.source === 'unknown');
@@ -37,7 +38,9 @@ export const usableHistograms = (
     const noise = unitNoise((BOUND_SEARCH.share * rhoOf([budget])) / keys.length, draws);
     for (const key of keys) noises.set(key, budget.aggregate.isJoined ? Math.SQRT2 * noise : noise);
   }
-  const sums = new Map(budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sum])));
+  const sums = new Map(
+    budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sizedAs(sum)])),
+  );
   const weighable = weighableSums(needsApproval ? [] : budgets);
   const accepts = (key: string, histogram: NormHistogram): boolean => {
     if (!noises.has(key)) return true;
@@ -54,40 +57,39 @@ export const usableHistograms = (
   return storedHistograms(tasks, new Set([...noises.keys(), ...ofPeople]), accepts);
 };
 
-/**
- * The plan that asks for the norms of the sums of unknown bound, and of those with the keys
- * `alsoOf`. Undefined if there is none. `weights` go by the key of a sum.
- */
+/** The plan that asks for the missing histograms, if any. `weights` go by the key of a sum. */
 export const normsPlan = (
   over: Over,
   budgets: readonly AggregateBudget[],
-  alsoOf: ReadonlySet<string> = new Set(),
-  weights: ReadonlyMap<string, CellWeights> = new Map(),
+  pricing?: Pick<Pricing, 'toSize' | 'isRequired' | 'pacing'>,
+  weights?: ReadonlyMap<string, CellWeights>,
   needsApproval = false,
 ): ReportPlan | undefined => {
+  const { main, side } = BOUND_SEARCH.weights;
+  // A size must be clear only where a question may be refused by it.
+  const forSize = pricing?.isRequired || pricing?.pacing ? main : side;
+  const shown = budgets.flatMap(({ aggregate }) => aggregate.sumKeys.filter((_, i) => isMeasured(aggregate, i)));
+  const unknown = budgets.flatMap(unknownSums);
   const asked = new Set<string>();
-  const shown = new Set(
-    budgets.flatMap(({ aggregate }) => aggregate.sumKeys.filter((_, i) => isMeasured(aggregate, i))),
-  );
   const drafts = budgets.flatMap((budget) => {
-    const { relation, dimensions, sumKeys } = budget.aggregate;
-    const isNeeded = (sum: SumBudget): boolean =>
-      sum.source === 'unknown' || alsoOf.has(sumKeys[budget.sums.indexOf(sum)]!);
-    const isWanted = (sum: SumBudget, i: number): boolean =>
-      isNeeded(sum) || (i === 0 && wantsPeopleNorms(budget) && !shown.has(sumKeys[0]!));
-    const missing = budget.sums.filter(
-      (sum, i) => isWanted(sum, i) && !asked.has(sumKeys[i]!) && asked.add(sumKeys[i]!),
-    );
-    const edgesOf = ({ of, scale, maxNorm }: ReturnType<typeof sizedAs>): string[] =>
-      histogramEdges(scale, needsApproval ? boundOnGrid(maxNorm, of, cellsIn(budget.aggregate)) : maxNorm);
-    const histograms = missing.map((one) => ({
-      of: weighted(sizedAs(one.sum).of, dimensions, weights.get(sumKeys[budget.sums.indexOf(one)]!)),
-      edges: edgesOf(sizedAs(one.sum)),
-      weight: isNeeded(one) ? BOUND_SEARCH.weights.main : BOUND_SEARCH.weights.side,
-    }));
-    return histograms.length > 0
-      ? [{ relation, statement: { kind: 'lengths' as const, dimensions: [...dimensions], histograms } }]
-      : [];
+    const { relation, dimensions, sums, sumKeys } = budget.aggregate;
+    const weightOf = (key: string): number => {
+      if (unknown.includes(key)) return main;
+      if (pricing?.toSize.has(key)) return unknownSums(budget).length > 0 ? forSize : main;
+      return key === sumKeys[0] && wantsPeopleNorms(budget) && !shown.includes(key) ? side : 0;
+    };
+    const histograms = sumKeys.flatMap((key, i) => {
+      if (asked.has(key) || weightOf(key) === 0) return [];
+      asked.add(key);
+      const { of, scale, maxNorm } = sizedAs(sums[i]!);
+      const edges = histogramEdges(
+        scale,
+        needsApproval ? boundOnGrid(maxNorm, of, cellsIn(budget.aggregate)) : maxNorm,
+      );
+      return [{ of: weighted(of, dimensions, weights?.get(key)), edges, weight: weightOf(key) }];
+    });
+    const statement = { kind: 'lengths' as const, dimensions: [...dimensions], histograms };
+    return histograms.length > 0 ? [{ relation, statement }] : [];
   });
   return drafts.length > 0 ? assemble(over, drafts) : undefined;
 };

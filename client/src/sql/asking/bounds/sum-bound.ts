@@ -1,14 +1,22 @@
 /** Gives each sum its contribution bound: from the statement, the user or a histogram. */
 import { boundOnGrid } from '@scs/protocol/rules';
-import { binCount, cellCount } from '@scs/protocol/sql';
+import { binCount, cellCount, type Contribution } from '@scs/protocol/sql';
 import { UsageError } from '../../../errors.ts';
 import { Z95 } from '../../answer/gaussian.ts';
 import { boundText, type NormHistogram } from '../../answer/scaling/histogram.ts';
-import type { CellWeights } from '../../cell-weights.ts';
-import { hasKnownBound, isMeasured } from '../../planner/assemble/sums-statements.ts';
+import { weighted } from '../../cell-weights.ts';
+import { centringOf, momentsAt, rangeWithin, recentred, type Moments, type ValueRange } from '../../centring.ts';
+import { hasKnownBound, isMeasured, sizedAs } from '../../planner/assemble/sums-statements.ts';
 import type { PrivateAggregate, PrivateSum, Report } from '../../planner/model.ts';
-import { BOUND_CHOICE, BUDGET_SPLIT } from '../../tuning.ts';
-import { chooseBound, expectedHalfWidth, peopleBound, type BoundChoice } from './choose-bound.ts';
+import { BOUND_CHOICE, RANGE_CHOICE } from '../../tuning.ts';
+import {
+  choiceNear,
+  chooseBound,
+  chooseUpperLimit,
+  expectedHalfWidth,
+  peopleBound,
+  type BoundChoice,
+} from './choose-bound.ts';
 
 const MAX_BOUND = 1e18;
 
@@ -26,6 +34,8 @@ export interface Setting {
   readonly threshold: number;
   /** An approval takes no weights of cells, and counts people only above the bounds of its grid. */
   readonly needsApproval?: boolean;
+  /** Set where no first Task may run, so that declared ranges are the bounds. */
+  readonly keepsRanges?: boolean;
 }
 
 export interface SumBudget {
@@ -37,8 +47,12 @@ export interface SumBudget {
   readonly source: 'statement' | 'given' | 'found' | 'unknown' | 'squared' | 'perRow';
   /** Set if the bound was found: what the histogram says about the answer under it. */
   readonly choice?: BoundChoice | undefined;
-  /** The weights of the histogram that the bound was found in. */
-  readonly weights?: CellWeights | undefined;
+  /** Set if the plan adds up something else than the statement: weighted, or centred elsewhere. */
+  readonly of?: Contribution;
+  /** Set for centred values: the range to which they are clipped. */
+  readonly range?: ValueRange;
+  /** The index of the sum from whose bound this one's follows. */
+  readonly leader?: number;
 }
 
 export const cellsIn = ({ dimensions }: PrivateAggregate): number => cellCount({ dimensions: [...dimensions] });
@@ -53,58 +67,106 @@ export const halfWidthAt = ({ bound, choice }: Pick<SumBudget, 'bound' | 'choice
 export const isScaledWith = (factors: PrivateAggregate['factors'], index: number, other: number): boolean =>
   other === index || (factors[index] !== undefined && factors[other] === factors[index]);
 
+/** Whether a bound is sought within the sum's declared range. A statistic of two keeps both. */
+const isWide = ({ sums, block }: PrivateAggregate, index: number): boolean =>
+  sums[index]!.hasWideRange === true &&
+  block.measures.every((measure) => !measure.sums.includes(index) || measure.sums.length <= 3);
+
 /**
  * Whether the statement limits each person's value, as with least(total, 50000), in this sum and in
  * all that share its factor. The limit is then the bound, and nobody is clipped.
  */
-const isLimited = ({ sums, factors }: PrivateAggregate, index: number): boolean =>
+const isLimited = ({ sums, factors }: PrivateAggregate, index: number, { keepsRanges }: Setting): boolean =>
   sums
     .filter((_, other) => isScaledWith(factors, index, other))
-    .every(({ of, maxNorm, hasWideRange }) => of.fn === 'sum' && !hasWideRange && maxNorm <= MAX_BOUND);
-
-/** The index of the sum from whose bound this one's follows, if there is one. */
-export const leaderOf = ({ squaresOf, perRow }: PrivateSum): number | undefined => squaresOf ?? perRow?.count;
+    .every(
+      ({ of, maxNorm, hasWideRange }) => of.fn === 'sum' && (keepsRanges || !hasWideRange) && maxNorm <= MAX_BOUND,
+    );
 
 /** A quote needs a plan before the bounds are found. No Task runs with these. */
 const PLACEHOLDERS = { count: 16, integer: 10_000, decimal: 1000, square: 1e8 };
 
-export const sumBudget = (
-  aggregate: PrivateAggregate,
-  index: number,
-  rho: number,
-  known: KnownBounds,
-  setting: Setting,
-): SumBudget => {
-  const { draws, threshold, needsApproval } = setting;
+/** An aggregate, the rho of each of its sums, and what is known about their bounds. */
+interface Bounding {
+  readonly aggregate: PrivateAggregate;
+  readonly rhos: readonly number[];
+  readonly known: KnownBounds;
+  readonly setting: Setting;
+}
+
+type SumBound = Omit<SumBudget, 'sum' | 'rho'>;
+
+const factsOf = ({ aggregate, rhos, known, setting }: Bounding, index: number) => {
   const sum = aggregate.sums[index]!;
-  const allowed = (bound: number): number => (needsApproval ? boundOnGrid(bound, sum.of, cellsIn(aggregate)) : bound);
-  const noise = unitNoise(rho, draws) * sum.sensitivity;
-  if (hasKnownBound(sum)) return { sum, rho, bound: sum.maxNorm, source: 'statement' };
+  const key = aggregate.sumKeys[index]!;
+  const cells = cellsIn(aggregate);
+  return {
+    sum,
+    cells,
+    given: known.given.get(key),
+    histogram: known.histograms.get(key),
+    noise: unitNoise(rhos[index]!, setting.draws) * sum.sensitivity,
+    allowed: (bound: number): number => (setting.needsApproval ? boundOnGrid(bound, sum.of, cells) : bound),
+  };
+};
+
+/** A mean and a deviation clip their values at one limit. An approval fixes the middle. */
+const centredBound = (bounding: Bounding, index: number, { values, squares, declared }: Moments): SumBound => {
+  const { aggregate, setting } = bounding;
+  const own = aggregate.sums[index]!;
+  const { sum, cells, given, histogram, noise } = factsOf(bounding, values);
+  if (!isWide(aggregate, values) || setting.needsApproval || (setting.keepsRanges && given === undefined))
+    return { bound: own.maxNorm, source: 'statement' };
+  const power = squares === undefined || aggregate.sums[squares]!.squaresOf !== undefined ? 1 : 2;
+  const limit = given ?? (histogram && chooseUpperLimit(histogram, declared, { cells, noise, power })) ?? Infinity;
+  const range = rangeWithin(declared, limit);
+  const { reach, middleOfSquares } = centringOf(range);
+  if (reach <= 0) throw new UsageError(`The bound of ${sizedAs(sum).label} lies below all of its range. Raise it.`);
+  const of = reach < sum.maxNorm ? recentred(own.of, index === squares, declared, range) : own.of;
+  if (index === squares) return { of, bound: middleOfSquares, source: 'squared', leader: values };
+  if (given !== undefined || !histogram) return { of, range, bound: reach, source: given ? 'given' : 'unknown' };
+  const choice = reach < sum.maxNorm ? choiceNear(limit, histogram, sizedAs(sum), cells) : undefined;
+  return { of, range, bound: reach, source: 'found', choice: choice && { ...choice, bound: reach } };
+};
+
+const ownBound = (bounding: Bounding, index: number): SumBound => {
+  const { aggregate, setting } = bounding;
+  const { sum, cells, given, histogram, noise, allowed } = factsOf(bounding, index);
+  const { of, maxNorm, squaresOf: leader } = sum;
+  if (given !== undefined) return { bound: allowed(given), source: 'given' };
+  if (isLimited(aggregate, index, setting))
+    return { bound: aggregate.factors[index] === undefined ? maxNorm : allowed(maxNorm), source: 'statement' };
+  if (leader !== undefined)
+    return { bound: Math.min(boundOf(bounding, leader).bound ** 2, MAX_BOUND), source: 'squared', leader };
+  if (!histogram) return { bound: allowed(Math.min(maxNorm, PLACEHOLDERS[sum.scale])), source: 'unknown' };
+  const choice = chooseBound(histogram, sum, cells * binCount(of), noise);
+  return {
+    bound: allowed(choice.bound),
+    source: 'found',
+    choice,
+    of: weighted(of, aggregate.dimensions, histogram.weights),
+  };
+};
+
+export const boundOf = (bounding: Bounding, index: number): SumBound => {
+  const { aggregate, setting } = bounding;
+  const { sum, histogram, noise, allowed } = factsOf(bounding, index);
+  const moments = momentsAt(aggregate.block.measures, index);
+  if (moments) return centredBound(bounding, index, moments);
+  if (hasKnownBound(sum)) return { bound: sum.maxNorm, source: 'statement' };
   if (!isMeasured(aggregate, index)) {
     // A count that only suppresses takes a higher bound as long as its noise lifts no empty cell.
-    const norms = known.histograms.get(aggregate.sumKeys[index]!);
-    const bound = Math.max((norms && peopleBound(norms)) ?? 1, threshold / (BOUND_CHOICE.suppressionMargin * noise));
-    return { sum, rho, bound: Math.min(sum.maxNorm, bound), source: 'statement' };
+    const harmless = setting.threshold / (BOUND_CHOICE.suppressionMargin * noise);
+    const bound = Math.max((histogram && peopleBound(histogram)) ?? 1, harmless);
+    return { bound: Math.min(sum.maxNorm, bound), source: 'statement' };
   }
-  if (sum.perRow) {
-    const rows = Number(boundText(sumBudget(aggregate, sum.perRow.count, rho, known, setting).bound));
-    return { sum, rho, bound: allowed(Math.min(rows * sum.perRow.most, MAX_BOUND)), source: 'perRow' };
-  }
-  const key = aggregate.sumKeys[index]!;
-  const [given, histogram] = [known.given.get(key), known.histograms.get(key)];
-  if (given !== undefined) return { sum, rho, bound: allowed(given), source: 'given' };
-  if (isLimited(aggregate, index)) {
-    const bound = aggregate.factors[index] === undefined ? sum.maxNorm : allowed(sum.maxNorm);
-    return { sum, rho, bound, source: 'statement' };
-  }
-  if (sum.squaresOf !== undefined) {
-    const { bound } = sumBudget(aggregate, sum.squaresOf, rho / BUDGET_SPLIT.sampleSquares, known, setting);
-    return { sum, rho, bound: Math.min(bound ** 2, MAX_BOUND), source: 'squared' };
-  }
-  if (!histogram)
-    return { sum, rho, bound: allowed(Math.min(sum.maxNorm, PLACEHOLDERS[sum.scale])), source: 'unknown' };
-  const choice = chooseBound(histogram, sum, cellsIn(aggregate) * binCount(sum.of), noise);
-  return { sum, rho, bound: allowed(choice.bound), source: 'found', choice, weights: histogram.weights };
+  const own = ownBound(bounding, index);
+  if (!sum.perRow || own.source === 'given') return own;
+  // The rows' bound times the range's end clips no value, so a found bound must be far lower.
+  const { count: leader, most } = sum.perRow;
+  const bound = allowed(Math.min(Number(boundText(boundOf(bounding, leader).bound)) * most, MAX_BOUND));
+  const mayGain = !own.choice || (!own.choice.isFaint && own.bound * RANGE_CHOICE.leastGainOverRows < bound);
+  return mayGain && isWide(aggregate, index) && !setting.keepsRanges ? own : { bound, source: 'perRow', leader };
 };
 
 export const givenBounds = (
@@ -115,14 +177,16 @@ export const givenBounds = (
   const candidates = statements.flatMap(({ aggregates, columns }) =>
     aggregates.flatMap((aggregate) =>
       aggregate.sums.flatMap((sum, i) => {
-        if (hasKnownBound(sum) || sum.perRow || !isMeasured(aggregate, i)) return [];
+        const isFixed = isWide(aggregate, i) ? sum.isCentred && !sum.uncentred : hasKnownBound(sum) || sum.perRow;
+        if (isFixed || !isMeasured(aggregate, i)) return [];
+        const { label } = sizedAs(sum);
         const showing = columns.filter(
           ({ direct, measures }) =>
             direct &&
             measures.some(({ block, measure }) => block === aggregate.block && measure.sums.join() === String(i)),
         );
-        const names = [sum.label, ...showing.map(({ name }) => name)].map(plain);
-        return [{ key: aggregate.sumKeys[i]!, label: sum.label, names }];
+        const names = [label, ...showing.map(({ name }) => name)].map(plain);
+        return [{ key: aggregate.sumKeys[i]!, label, names }];
       }),
     ),
   );

@@ -2,13 +2,15 @@
  * Predicts the error of an aggregate as a share of its typical cell (ADR 0097). An error is the
  * half width of the 95 % interval. The typical cell is the root mean square of the cells.
  */
-import { Z95 } from '../../answer/gaussian.ts';
+import { Z95, type Interval } from '../../answer/gaussian.ts';
 import { estimatedSums } from '../../answer/roll-up.ts';
-import { boundText, total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
 import { MISMATCHED } from '../../answer/scaling/true-sum.ts';
-import type { PrivateAggregate } from '../../planner/model.ts';
+import type { EstimatedSum } from '../../answer/true-sums.ts';
+import { centringOf, momentsAt, type Moments, type ValueRange } from '../../centring.ts';
+import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';
 import { CELL_SIZE } from '../../tuning.ts';
-import { boundChoices } from '../bounds/choose-bound.ts';
+import { choiceNear } from '../bounds/choose-bound.ts';
 import {
   cellsIn,
   halfWidthAt,
@@ -19,7 +21,6 @@ import {
 } from '../bounds/sum-bound.ts';
 import { typicalCell, type EarlierResult, type EarlierResults } from '../stored/earlier-results.ts';
 import type { ReleasedAnswer } from '../stored/reuse.ts';
-import { centredMeanAt, distanceFromMiddle, shownCells } from './centred-means.ts';
 import { evenBudget } from './split.ts';
 
 /** All that is known before an answer is bought. */
@@ -74,6 +75,17 @@ export const expectedCellSize = (
   return cellSizeFrom(cellsIn(aggregate), known.histograms.get(key), earlier.get(key));
 };
 
+/** The count's noise matters as far as a mean lies from the middle. `size` has no sign. */
+const distanceFromMiddle = (range: ValueRange, size: number): number => {
+  const { middle, reach } = centringOf(range);
+  const hasOneSign = range.low >= 0 || range.high <= 0;
+  return Math.min(reach, hasOneSign ? Math.abs(size - Math.abs(middle)) : size + Math.abs(middle));
+};
+
+/** The size of a centred sum says nothing, so its error is held against the values' own sum. */
+const centredMeanAt = ({ block }: PrivateAggregate, index: number): Moments | undefined =>
+  momentsAt(block.measures.filter(isOfPlainSums), index);
+
 /**
  * The errors of an answer of this rho. An earlier result's histogram stands in for a missing one.
  */
@@ -99,7 +111,7 @@ export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowled
     if (mean) {
       const people = expectedCellSize(aggregate, mean.count, knowledge);
       if (people === undefined) return undefined;
-      const distance = distanceFromMiddle(mean, size / Math.max(1, people));
+      const distance = distanceFromMiddle(budget.range ?? mean.declared, size / Math.max(1, people));
       return Math.hypot(halfWidth, distance * halfWidthOf(sums[mean.count]!)) / size;
     }
     if (sum.isCentred) return undefined;
@@ -108,6 +120,29 @@ export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowled
     const isShared = factor !== undefined && aggregate.factors.filter((other) => other === factor).length > 1;
     return Math.hypot(halfWidth / size, isShared ? Z95 * MISMATCHED * (choice?.addedShare ?? 0) : 0);
   });
+};
+
+/** The cells of a sum that are shown. */
+export interface ShownCells {
+  readonly values: readonly number[];
+  readonly halfWidths: readonly number[];
+}
+
+const halfOf = ({ low, high }: Interval): number => (high - low) / 2;
+
+/** A centred sum gives the sums of its values, with the count's part of their mean's error. */
+export const shownCells = (aggregate: PrivateAggregate, sums: readonly EstimatedSum[], index: number): ShownCells => {
+  const { noised, value, interval, range } = sums[index]!;
+  const shown = [...noised.values.keys()].filter((cell) => noised.values[cell] !== null);
+  const mean = centredMeanAt(aggregate, index);
+  if (!mean) return { values: shown.map(value), halfWidths: shown.map(interval).map(halfOf) };
+  const count = sums[mean.count]!;
+  const { middle, reach } = centringOf(range ?? mean.declared);
+  const distance = (cell: number): number => Math.min(reach, Math.abs(value(cell)) / Math.max(1, count.value(cell)));
+  return {
+    values: shown.map((cell) => value(cell) + middle * count.value(cell)),
+    halfWidths: shown.map((cell) => Math.hypot(halfOf(interval(cell)), distance(cell) * halfOf(count.interval(cell)))),
+  };
 };
 
 /** The typical cell and half width of a sum that is centred, or derived from a finer table. */
@@ -123,8 +158,8 @@ export const storedHalfWidth = (aggregate: PrivateAggregate, index: number, answ
   if (answer.rollUp) return derivedSum(aggregate, index, answer).halfWidth;
   const bound = answer.bounds[index]!;
   const histogram = answer.histograms?.[index];
-  const choices = histogram ? boundChoices(histogram, aggregate.sums[index]!, cellsIn(aggregate)) : [];
-  const choice = choices.find((one) => boundText(one.bound) === boundText(bound));
+  const sum = aggregate.sums[index]!;
+  const choice = histogram && !sum.isCentred ? choiceNear(bound, histogram, sum, cellsIn(aggregate)) : undefined;
   return halfWidthAt({ bound, choice }, answer.sums[index]!.deviation / bound);
 };
 

@@ -1,19 +1,22 @@
-/** Refuses a question whose limit can't buy the accuracy that it must have (ADR 0097). */
+/**
+ * Refuses a question whose limit can't buy a useful answer, or the accuracy that it must have (ADR
+ * 0097).
+ */
 import { ScsError } from '../../../errors.ts';
-import { BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
+import { Z95 } from '../../answer/gaussian.ts';
+import { total } from '../../answer/scaling/histogram.ts';
+import { populationOf } from '../../answer/scaling/tail.ts';
+import { sizedAs } from '../../planner/assemble/sums-statements.ts';
+import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
+import { cellsIn, unitNoise } from '../bounds/sum-bound.ts';
 import type { Preparation } from '../preparation.ts';
 import type { EarlierResult } from '../stored/earlier-results.ts';
 import { bestCaseFactor, errorAt, leastError, rhoForError, type Knowledge } from './expected-error.ts';
-import { rhoOf, type AggregateBudget } from './split.ts';
+import { percent } from './missed-target.ts';
+import { evenBudget, rhoOf, type AggregateBudget } from './split.ts';
 import { isEarlierBlurred, type Pricing } from './target-error.ts';
 
 const OTHER_WAYS = 'coarser cells or a longer period';
-
-const roundedUp = (number: number): number => {
-  const unit = 10 ** (Math.floor(Math.log10(number)) - 1);
-  return Number((Math.ceil(number / unit) * unit).toPrecision(2));
-};
-const percent = (share: number): string => `${roundedUp(100 * share)}%`;
 
 const errorWithin = (limit: AggregateBudget, { people }: Pricing, knowledge: Knowledge): number => {
   const rho = rhoOf([limit]);
@@ -58,11 +61,48 @@ const withGuesses = (preparation: Preparation): Preparation => {
   return { ...preparation, earlier: new Map<string, EarlierResult>([...preparation.earlier, ...guessed]) };
 };
 
+/**
+ * Whether a sum's histogram shows that even its largest cell would be mostly noise. The cells are
+ * taken to follow Zipf's law. Undefined without a histogram.
+ */
+const isNoise = (
+  { aggregate, sums }: AggregateBudget,
+  index: number,
+  { known, setting }: Knowledge,
+): boolean | undefined => {
+  const histogram = known.histograms.get(aggregate.sumKeys[index]!);
+  if (!histogram) return undefined;
+  const { sum, rho, bound } = sums[index]!;
+  const { smooth, oddsOfNobody = 0 } = populationOf(histogram, sizedAs(sum));
+  const largestCell = total(smooth.map(({ amount }) => amount)) / smooth.length / (1 + Math.log(cellsIn(aggregate)));
+  return oddsOfNobody > ALL_NOISE.odds || Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * bound > largestCell;
+};
+
+const isAllNoise = (limit: AggregateBudget, knowledge: Knowledge): boolean => {
+  const { aggregate } = limit;
+  const budget = evenBudget(aggregate, rhoOf([limit]), knowledge.known, knowledge.setting);
+  const { measures } = aggregate.block;
+  const verdicts = measures.map(({ sums }) => sums.flatMap((index) => isNoise(budget, index, knowledge) ?? []));
+  return measures.length > 0 && verdicts.every((ofSums) => ofSums.length > 0 && ofSums.every(Boolean));
+};
+
+const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): ScsError | undefined => {
+  const { budgets, reused, budgetRequest } = preparation;
+  if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
+  const limit = percent(budgetRequest.rho / epochRho);
+  const cells = budgets.some(({ aggregate }) => cellsIn(aggregate) > 1) ? ', ask for coarser cells,' : '';
+  return new ScsError(
+    'AccuracyUnreachable',
+    `Too few people add to this, so it would probably be all noise with ${limit} of your budget. Loosen its conditions${cells} or give a larger --budget. With --budget ${limit} it is asked anyway.`,
+  );
+};
+
 /** Undefined if the question may be asked, as far as is known yet. */
 export const accuracyRefusal = (given: Preparation): ScsError | undefined => {
   const preparation = withGuesses(given);
   const { pricing, budgets, bounds, report, budgetRequest } = preparation;
-  if (!pricing || budgets.length === 0 || (!pricing.isRequired && !pricing.pacing)) return undefined;
+  if (!pricing || budgets.length === 0) return undefined;
+  if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);
   const tooExpensive = leastChargeRefusal(pricing, bounds ? 2 : 1);
   if (tooExpensive) return tooExpensive;
   for (const limit of budgets.filter(({ aggregate }) => pricing.priced.has(aggregate.key))) {
@@ -82,5 +122,5 @@ export const accuracyRefusal = (given: Preparation): ScsError | undefined => {
       `${subject} would ${outcome} with the ${percent(budgetRequest.rho / pricing.epochRho)} of your budget that ${taker} may take. ${adviceFor(limit, pricing.error, pricing, preparation)}`,
     );
   }
-  return undefined;
+  return pricing.isRequired ? undefined : allNoiseRefusal(preparation, pricing);
 };

@@ -2,20 +2,11 @@
 import { MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
 import { boundText, total } from '../../answer/scaling/histogram.ts';
-import { weighted } from '../../cell-weights.ts';
 import { assemble, type Over } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../../planner/model.ts';
 import { BUDGET_SPLIT } from '../../tuning.ts';
-import {
-  cellsIn,
-  isScaledWith,
-  leaderOf,
-  sumBudget,
-  type KnownBounds,
-  type Setting,
-  type SumBudget,
-} from '../bounds/sum-bound.ts';
+import { boundOf, cellsIn, isScaledWith, type KnownBounds, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 
 /** From nine cells on, the bound 1 could count a person as a third or less. */
 const MANY_CELLS_NORM = 3;
@@ -32,16 +23,19 @@ export interface AggregateBudget {
 export const rhoOf = (budgets: readonly AggregateBudget[]): number =>
   total(budgets.flatMap(({ sums, scaledDown, clipped }) => [scaledDown, clipped, ...sums.map(({ rho }) => rho)]));
 
-/** The indices of the sums whose bound may clip people. */
+/**
+ * The indices of the sums whose bound may clip people. Centred squares clip the same people as
+ * their values.
+ */
 export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
-  [...sums.keys()].filter((index) => sums[index]!.source !== 'statement');
+  sums.flatMap(({ source, sum }, i) => (source === 'statement' || (source === 'squared' && sum.isCentred) ? [] : [i]));
 
 /**
  * The counts of people who are clipped. The first is over all sums. Beside a bound without a
  * histogram, a second is over the sums with one, and shows whether the data have outgrown that.
  */
 const scaledDownCounts = ({ aggregate: { factors }, sums, scaledDown }: AggregateBudget) => {
-  const hasHistogram = (index: number): boolean => sums[leaderOf(sums[index]!.sum) ?? index]!.source === 'found';
+  const hasHistogram = (index: number): boolean => sums[sums[index]!.leader ?? index]!.source === 'found';
   const all = scaledSums({ sums });
   const found = all.filter((index) =>
     [...sums.keys()].every((other) => !isScaledWith(factors, index, other) || hasHistogram(other)),
@@ -76,8 +70,15 @@ const aggregateBudget = (
   const shown = total([...aggregate.sums.keys()].filter((index) => isMeasured(aggregate, index)).map(measured));
   const rhoAt = (index: number): number =>
     isMeasured(aggregate, index) || shown === 0 ? measured(index) : shown * suppressionShare(aggregate);
-  const sums = aggregate.sums.map((_, index) => sumBudget(aggregate, index, rhoAt(index), known, setting));
-  const hasSquares = aggregate.sums.some((sum) => sum.scale === 'square' && leaderOf(sum) === undefined);
+  const rhos = [...aggregate.sums.keys()].map(rhoAt);
+  const sums = aggregate.sums.map((sum, i) => ({
+    sum,
+    rho: rhos[i]!,
+    ...boundOf({ aggregate, rhos, known, setting }, i),
+  }));
+  const hasSquares = aggregate.sums.some(
+    (sum) => sum.scale === 'square' && (sum.squaresOf ?? sum.perRow) === undefined,
+  );
   const scaledDownShare = hasSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
   return {
     aggregate,
@@ -151,7 +152,7 @@ export const sumsPlan = (over: Over, budgets: readonly AggregateBudget[]): Repor
   const weight = weigher(budgets.flatMap(({ sums }) => sums.map(({ rho }) => rho)));
   const drafts = budgets.map((budget) => {
     const { aggregate, sums, clipped } = budget;
-    const planned = sums.map(({ sum, weights }) => ({ ...sum, of: weighted(sum.of, aggregate.dimensions, weights) }));
+    const planned = sums.map(({ sum, of = sum.of }) => ({ ...sum, of }));
     return sumsStatement(
       { ...aggregate, sums: planned },
       sums.map(({ bound, rho }) => ({ length: boundText(bound), weight: weight(rho) })),

@@ -38,6 +38,7 @@ export interface Target {
   /** The policy charges a Task at least this rho. */
   readonly leastCharge: number;
   readonly epochRho: number;
+  readonly taskRho: number;
   /** The range that the Vaults' size bands allow, if they are known. */
   readonly people: { readonly fewest: number; readonly most: number } | undefined;
 }

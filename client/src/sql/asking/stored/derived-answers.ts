@@ -7,25 +7,26 @@ import {
   cellCount,
   isJoin,
   tablesIn,
-  type Table,
   type Expression,
   type Relation,
   type SqlPlan,
   type SumsStatement,
+  type Table,
 } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
 import { estimatedSums } from '../../answer/roll-up.ts';
 import { withoutWeights } from '../../cell-weights.ts';
+import { asDeclared } from '../../centring.ts';
 import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../../planner/algebra/relation.ts';
 import { columnsIn, keyOf } from '../../planner/algebra/value.ts';
 import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
 import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';
-import { shownCells, type ShownCells } from '../budget/centred-means.ts';
-import { openIfAtHand } from './earlier-results.ts';
-import { answersByIndex, type ReleasedAnswer } from './reuse.ts';
+import { shownCells, type ShownCells } from '../budget/expected-error.ts';
 import type { StoredTask } from '../runner.ts';
 import { cellMembers } from './cell-mapping.ts';
+import { openIfAtHand } from './earlier-results.ts';
+import { answersByIndex, type ReleasedAnswer } from './reuse.ts';
 
 /** The half width that intervals may have: in the unit of each sum, or as a share of its cells. */
 export type Accuracy = { readonly within: number } | { readonly error: number };
@@ -76,7 +77,7 @@ const sharesOtherConditions = (wanted: PrivateAggregate, plan: SqlPlan, stored: 
 };
 
 const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): Derivation | undefined => {
-  const plain = stored.sums.map(({ of }) => withoutWeights(of, stored.dimensions).of);
+  const plain = stored.sums.map(({ of }) => asDeclared(withoutWeights(of, stored.dimensions).of));
   const sums = wanted.sums.map(({ of }) => plain.findIndex((one) => isDeepStrictEqual(one, of)));
   if (sums.includes(-1) || !keepsFactors(sums, stored)) return undefined;
   if (!sharesOtherConditions(wanted, plan, stored) || !hasSameRows(wanted, plan, stored)) return undefined;

@@ -1,10 +1,11 @@
 /** The ranges that a catalogue declares, around whose middle values are added up (ADR 0114). */
 import type { Expression } from '@scs/protocol/sql';
 import { centringOf, type Centring, type ValueRange } from '../../centring.ts';
+import { BOUND_SEARCH } from '../../tuning.ts';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import type { ValueSet } from './value-set.ts';
-import { call, constant, decimalText, literal, type Value } from './value.ts';
+import { call, constant, decimalText, literal, operandsOf, type Value } from './value.ts';
 
 /** The square of half of it is the largest number of a plan. */
 const MAX_WIDTH = 2e9;
@@ -19,16 +20,16 @@ const declaresRanges = ({ inputs, facts }: PersonRelation): boolean =>
 export const isDeclaredRange = (set: ValueSet, relation: PersonRelation): boolean =>
   hasRange(set) && declaresRanges(relation);
 
-/** In a narrower range, a search for a bound seldom saves the budget that it costs. */
-const WIDE_RATIO = 64;
+const hasOwnLimit = (of: Expression): boolean => {
+  const isKeptInRange = of.op === 'case' && of.args[0]?.op === 'isNull';
+  return of.op === 'least' || (!isKeptInRange && operandsOf(of).some(hasOwnLimit));
+};
 
-/**
- * Whether most values may lie far below the range's end. A limit by `least` is the user's choice.
- */
+/** Whether most values may lie far below the range's end. A limit by `least` is the user's. */
 export const isWideRange = (of: Expression, set: ValueSet, relation: PersonRelation): boolean =>
   isDeclaredRange(set, relation) &&
-  Math.max(-set.low, set.high) >= WIDE_RATIO * Math.max(1, set.low, -set.high) &&
-  !JSON.stringify(of).includes('"least"');
+  Math.max(-set.low, set.high) >= BOUND_SEARCH.wideRange * Math.max(1, set.low, -set.high) &&
+  !hasOwnLimit(of);
 
 const numberOf = (number: number): Expression => literal(decimalText(number), 'numeric', {}).expression;
 

@@ -33,6 +33,7 @@ import {
   type SumsStatement,
 } from '@scs/protocol/sql';
 import { withoutWeights } from '../../cell-weights.ts';
+import { asDeclared } from '../../centring.ts';
 import { narrowedTo, readerOf, RelationList } from './graph.ts';
 import type { RelationTree } from '../algebra/relation.ts';
 import { withConstantSubject } from '../algebra/tables-read.ts';
@@ -223,7 +224,7 @@ export const statementKey = (plan: ReportPlan, statement: Statement): string => 
   if (statement.kind !== 'sums') return digestOf(plan, statement);
   const sums = statement.sums.map((sum) => ({
     ...sum,
-    of: withoutWeights(sum.of, statement.dimensions).of,
+    of: asDeclared(withoutWeights(sum.of, statement.dimensions).of),
     length: '1',
     weight: 1,
   }));

@@ -203,9 +203,15 @@ export class Measures {
       : a.value;
     const { of, ...size } = this.#total(value, filter, b !== undefined);
     const index = this.#sum(of, { label, unit: value.unit, ...size });
+    const { relation, context } = this.#scope;
+    const own = factors[0].value;
+    if (!context.report.matching && isWideRange(own.expression, this.#values(own, filter), relation))
+      this.sums[index] = { ...this.sums[index]!, hasWideRange: true };
     if (a.centring) {
       const maxNorm = offset || a.centring.reach * (b?.centring?.reach ?? 1);
-      const uncentred = b ? {} : { uncentred: this.#total(factors[0].value, filter) };
+      const uncentred = b
+        ? {}
+        : { uncentred: { ...this.#total(own, filter), label: this.#label('sum', factors[0].text, functionCall) } };
       this.sums[index] = { ...this.sums[index]!, maxNorm, isCentred: true, ...uncentred };
     }
     return index;
@@ -407,13 +413,6 @@ export class Measures {
     const centring = isPlain ? {} : this.#rangesOf([value], filter);
     const factor = { value, text, range: centring.ranges?.[0] };
     const total = this.#moment(functionCall, filter, [factor]);
-    const { relation, context } = this.#scope;
-    if (
-      name === 'sum' &&
-      !context.report.matching &&
-      isWideRange(value.expression, this.#values(value, filter), relation)
-    )
-      this.sums[total] = { ...this.sums[total]!, hasWideRange: true };
     if (name === 'sum')
       return {
         statistic: { kind: 'sum' },
