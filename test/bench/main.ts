@@ -28,6 +28,7 @@ import { sqlCoverage } from './sql/coverage/benchmark.ts';
 import { sqlKeys } from './sql/keys.ts';
 import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
+import { sqlStudies } from './sql/studies/benchmark.ts';
 import { tpch } from './sql/tpch.ts';
 import { sqlWait } from './sql/wait.ts';
 import { sqlYear } from './sql/year/benchmark.ts';
@@ -63,6 +64,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   question     one question over 100 M records that skip the import, beside bare DuckDB
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
   sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
+  sql-studies  nine questions on each of eight public data sets, under two policies, beside release 5; RELEASE_5=CHECKOUT measures that again
   sql-breakdowns whether the top three departments of each age are found or called uncertain
   sql-keys     how many of the ten commonest values of an open text are found
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question
@@ -152,6 +154,7 @@ const main = async (): Promise<void> => {
     'sql-accuracy': () => sqlAccuracy(values.quick),
     'sql-coverage': () =>
       values.quick ? sqlCoverage(4, 2) : sqlCoverage(40, counts('--runs', values.runs ?? '200', 4).at(-1)!),
+    'sql-studies': () => sqlStudies(counts('--runs', values.runs ?? (values.quick ? '2' : '20'), 3).at(-1)!),
     'sql-keys': () => sqlKeys(values.quick ? 3 : 20),
     'sql-breakdowns': () => sqlBreakdowns(values.quick ? 10 : 100),
     'sql-year': () => sqlYear(values.quick ? 1 : 4),
@@ -197,6 +200,7 @@ const main = async (): Promise<void> => {
     const write = [
       'sql-accuracy',
       'sql-coverage',
+      'sql-studies',
       'sql-breakdowns',
       'sql-keys',
       'sql-year',

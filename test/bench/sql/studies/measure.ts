@@ -1,0 +1,147 @@
+/** Asks a data set's questions as `try` does, and holds the answers against DuckDB's. */
+import { mkdirSync } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { DuckDBConnection } from '@duckdb/node-api';
+import type { AskOptions } from '@scs/client';
+import { evenNormals } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { total } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
+import type * as Postgres from '@scs/client/postgres';
+import type * as Sql from '@scs/client/sql';
+import type { Policy } from '@scs/protocol/governance';
+import type * as Trial from '@scs/trial';
+import { withDuckDb } from '../../../demo/data.ts';
+import { median } from '../../figures.ts';
+import type { DataSet } from './data-sets.ts';
+
+export type Release = typeof Trial & typeof Sql & typeof Postgres;
+
+export const releaseIn = async (checkout: string): Promise<Release> => ({
+  ...((await import(join(checkout, 'trial/src/index.ts'))) as typeof Trial),
+  ...((await import(join(checkout, 'client/src/entry-points/sql.ts'))) as typeof Sql),
+  ...((await import(join(checkout, 'client/src/sql/postgres.ts'))) as typeof Postgres),
+});
+
+/** One question over all runs. Error and width are medians, as shares of the true number. */
+export interface Score {
+  readonly set: string;
+  readonly question: string;
+  /** A number that is not shown has an infinite error. */
+  readonly error: number;
+  readonly width: number;
+  /** These count numbers: the true ones, and the shown ones with and without a property. */
+  readonly cells: number;
+  readonly shown: number;
+  readonly covered: number;
+  readonly bounded: number;
+  /** Set for a plain total: the error of the best fixed bound. */
+  readonly bestError?: number;
+}
+
+const VAULTS = ['north', 'south'];
+
+/** It knows the data, pays for no search, and adds nothing back. */
+const bestFixedError = async (db: DuckDBConnection, column: string, rho: number): Promise<number> => {
+  const rows = (await db.runAndReadAll(`SELECT sum(${column})::DOUBLE FROM t GROUP BY id`)).getRows();
+  const amounts = rows.map(([amount]) => Number(amount));
+  const truth = total(amounts);
+  const errors = Array.from({ length: 100 }, (_, step) => {
+    const bound = 2 ** (step / 4);
+    const bias = total(amounts.map((amount) => Math.max(-bound, Math.min(amount, bound)))) - truth;
+    const deviation = bound * Math.sqrt(VAULTS.length / (2 * rho));
+    return median(evenNormals(1).map((z) => Math.abs((bias + deviation * z) / truth)));
+  });
+  return Math.min(...errors);
+};
+
+type Rows = Sql.StatementResult['rows'];
+
+const scoreOf = async (db: DuckDBConnection, text: string, runs: readonly Rows[]) => {
+  const exact = (await db.runAndReadAll(text)).getRows();
+  const truths = new Map(exact.map((row) => [row.slice(0, -1).join(), Number(String(row.at(-1)))]));
+  const shown = runs.flat().flatMap((row) => {
+    const { text: value, interval } = row.at(-1)!;
+    const truth =
+      truths.get(
+        row
+          .slice(0, -1)
+          .map((key) => key.text)
+          .join(),
+      ) ?? 0;
+    return value !== null && interval ? [{ ...interval, value: Number(value), truth }] : [];
+  });
+  const cells = truths.size * runs.length;
+  const errors = shown.filter(({ truth }) => truth !== 0).map(({ value, truth }) => Math.abs(value / truth - 1));
+  const widths = shown.map(({ low, high, truth }) => (high - low) / Math.abs(truth));
+  return {
+    error: median(Array.from({ length: cells }, (_, i) => errors[i] ?? Infinity)),
+    width: widths.length > 0 ? median(widths) : Infinity,
+    cells,
+    shown: shown.length,
+    covered: shown.filter(({ low, high, truth }) => low <= truth && truth <= high).length,
+    bounded: shown.filter(({ low, high }) => Number.isFinite(high - low)).length,
+  };
+};
+
+const noRowsIfWithheld = (error: unknown): Rows => {
+  if (Reflect.get(Object(error), 'code') === 'AccuracyUnreachable') return [];
+  throw error;
+};
+
+export interface Setup {
+  readonly release: Release;
+  readonly policy: Policy;
+  readonly runs: number;
+  /** The columns whose totals are held against the best fixed bound. */
+  readonly totals?: readonly string[];
+}
+
+/** The group keeps the exact sums of each bound, so most runs only draw noise. */
+const askedOften = async (
+  records: Trial.FileRecords,
+  text: string,
+  options: AskOptions,
+  { release, policy, runs }: Setup,
+) => {
+  const postgres = await release.loadPostgres();
+  const { preparation } = await new release.Trial(records, policy).quote({ text, name: 'question' }, options);
+  return records.withSnapshots(preparation.report, async (snapshots) => {
+    const vaults = records
+      .vaults()
+      .map(({ vault, tables }) => ({ vault, domain: tables[0]!, snapshot: snapshots.get(vault) }));
+    const group = new release.LocalGroup({ catalogue: records.catalogue, policy, vaults });
+    const answers: Rows[] = [];
+    for (let run = 0; run < runs; run++) {
+      const runner = group.runner({ seed: `${records.vaults()[0]!.people} ${text} ${run}`, noise: 'normal' });
+      answers.push(
+        await release.ask(preparation, runner, postgres).then(({ tables }) => tables[0]!.result.rows, noRowsIfWithheld),
+      );
+    }
+    return { answers, rho: preparation.budgetRequest.rho };
+  });
+};
+
+export const measure = ({ name: set, rows, questions }: DataSet, setup: Setup): Promise<Score[]> =>
+  withDuckDb(async (db) => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-studies-'));
+    await db.run(`CREATE TABLE t AS ${await rows()}`);
+    const data = VAULTS.map((vault) => join(folder.path, vault));
+    for (const [i, path] of data.entries()) {
+      mkdirSync(path);
+      await db.run(`COPY (FROM t WHERE id % ${data.length} = ${i}) TO '${path}/t.csv'`);
+    }
+    using records = await setup.release.fileRecords({ data, subject: 'id' });
+    const scores: Score[] = [];
+    for (const [question, text] of Object.entries(questions)) {
+      const { answers } = await askedOften(records, text, {}, setup);
+      scores.push({ set, question, ...(await scoreOf(db, text, answers)) });
+    }
+    for (const column of setup.totals ?? []) {
+      const text = `SELECT sum(${column}) FROM t`;
+      const { answers, rho } = await askedOften(records, text, { budget: 10 }, setup);
+      const bestError = await bestFixedError(db, column, rho);
+      scores.push({ set, question: `total of ${column}`, ...(await scoreOf(db, text, answers)), bestError });
+    }
+    return scores;
+  });
