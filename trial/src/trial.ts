@@ -114,6 +114,14 @@ const unlessRefused = (error: unknown): undefined => {
   throw error;
 };
 
+/** If all runs are refused, the last one throws its reason. */
+const firstAnswer = async (draw: (run: number) => Promise<ReportAnswer>, runs: number) => {
+  for (let first = 0; ; first++) {
+    const answer = await (first + 1 < runs ? draw(first).catch(unlessRefused) : draw(first));
+    if (answer) return { answer, first };
+  }
+};
+
 const runsNote = ({ leastShown }: Comparison, runs: number): string[] =>
   leastShown < runs
     ? [`Error and coverage are of the runs that showed a number. For one number, these were ${leastShown} of ${runs}.`]
@@ -216,18 +224,18 @@ export class Trial {
     const { runs, seed, noise = true, signal } = options;
     const { preparation, quoteContext } = quote;
     const postgres = await loadPostgres();
-    const draw = (run: number): Promise<ReportAnswer> => {
+    const draw = async (run: number): Promise<ReportAnswer> => {
+      // A run may never wait for anything, and a signal would then not arrive.
+      if (run > 0) await setImmediate(undefined, signal && { signal });
       const seeded = seed === undefined ? {} : { seed: `${seed} ${run}` };
       return ask(preparation, asked.group.runner({ ...seeded, noise, now: this.#now }), postgres);
     };
-    const answer = await draw(0);
+    const { answer, first } = await firstAnswer(draw, runs ?? 1);
     const exact = await asked.group.withTrueFindings(preparation.report, postgres, answer);
     const truths = await truthsOf(answer, exact, asked, signal);
     const comparisons = answer.tables.map(({ result }, i) => new Comparison(result, truths[i]!.results));
-    for (let run = 0; run < (runs ?? 0); run++) {
-      // A run may never wait for anything, and a signal would then not arrive.
-      await setImmediate(undefined, signal && { signal });
-      const drawn = run === 0 ? answer : await draw(run).catch(unlessRefused);
+    for (let run = first; run < (runs ?? 0); run++) {
+      const drawn = run === first ? answer : await draw(run).catch(unlessRefused);
       for (const [i, { result }] of drawn?.tables.entries() ?? []) comparisons[i]?.add(result);
     }
     const isDefaultBudget = [options.budget, options.epsilon, options.within].every((one) => one === undefined);

@@ -80,6 +80,10 @@ const unmarked = (value: Expression): Expression => {
 export const asDeclared = (of: Contribution): Contribution =>
   of.fn === 'sum' ? { ...of, value: unmarked(of.value) } : of;
 
+/** A centred sum's label without the constants that centring subtracts. */
+export const withoutMiddles = (label: string): string =>
+  label.replaceAll(/(?<! FILTER .*) [+-] [\d.]+(?=\)(\^2| FILTER|$))/g, '');
+
 /** The range to which a plan's sum of centred values clips them. */
 export const clippingRange = (of: Contribution, bound: number, declared: ValueRange): ValueRange => {
   const [moved] = of.fn === 'sum' ? markIn(of.value) : [];

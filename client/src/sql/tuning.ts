@@ -33,12 +33,16 @@ export const RANGE_CHOICE = {
   leastGain: 1.3,
   /** The same for a bound of its own over the one that follows from the rows. */
   leastGainOverRows: 2,
+  /**
+   * A few outliers can hold most of a variance, so its interval takes them as this much likelier.
+   */
+  outliersInSquares: 20,
 };
 
 /** Evidence: the tuning half of sql-studies, and its cases with few people. */
 export const ALL_NOISE = {
   /** A histogram shows nobody if it is this many times as likely without people as with some. */
-  odds: 3,
+  odds: 10,
 };
 
 /** Each is relative to the budget of the shown sums. Evidence: sql-coverage and sql-breakdowns. */

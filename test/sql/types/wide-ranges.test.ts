@@ -5,6 +5,7 @@ import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { total } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { expectedMiss } from '@scs/client/internal/sql/asking/budget/missed-target.ts';
+import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
@@ -51,7 +52,7 @@ const anAnalyst = (
     );
   };
   const asks = async (text: string, budget?: Partial<BudgetRequest>) => {
-    const { result, ...rest } = (await ask(await prepared(text, budget), runner, postgres)).tables[0]!;
+    const { result, ...rest } = (await ask(await prepared(text, budget), runner, postgres)).tables.at(-1)!;
     return { ...rest, numbers: result.rows.flat().map((cell) => ({ value: Number(cell.text), ...cell.interval! })) };
   };
   return { catalogue, requests: runner.requests, prepared, asks };
@@ -100,6 +101,31 @@ test('a clipped table is stored, and gives its total for free', async () => {
   expect(requests).toHaveLength(2);
 });
 
+describe.each(['avg(creatinine - 50000)', 'count(creatinine), sum(creatinine - 50000) / count(creatinine)'])(
+  '%s has the sums of the mean, and keeps its own middle',
+  (byHand) => {
+    test.each([
+      ['beside it', [`SELECT avg(creatinine), ${byHand} FROM result`]],
+      ['in its report', [`${MEAN}; SELECT ${byHand} FROM result`]],
+      ['after it', [MEAN, `SELECT ${byHand} FROM result`]],
+    ])('%s', async (_, texts) => {
+      const { asks } = anAnalyst({}, false);
+      for (const text of texts.slice(0, -1)) await asks(text);
+      const { numbers } = await asks(texts.at(-1)!, { target });
+      expect(numbers.at(-1)!.value).toBeCloseTo(meanOf(values) - 50_000, -1);
+    });
+  },
+);
+
+test('a forecast does not name the middle that clipping moves', async () => {
+  const [statement] = forecast(await anAnalyst().prepared(BOTH));
+  expect(statement!.columns[1]!.sums.map(({ label }) => label)).toEqual([
+    'count(creatinine)',
+    'centred sum(creatinine)',
+    'centred sum((creatinine)^2)',
+  ]);
+});
+
 test("an owner's log shows the text of both Tasks, and no other text", async () => {
   const { asks, requests, catalogue } = anAnalyst();
   await asks(BOTH);
@@ -135,8 +161,8 @@ describe('where the first Task finds nobody', () => {
 
 test('an answer that misses its target names a budget that meets it, and so does the next quote', async () => {
   const { asks, prepared } = anAnalyst({}, false);
-  const text = 'SELECT avg(age) FROM result WHERE age >= 80';
-  const { notes } = await asks(text, { rho: 0.0002, target });
+  const text = 'SELECT avg(age) FROM result';
+  const { notes } = await asks(text, { rho: 0.0001, target });
   const [, percent] = /target of 5% takes about --budget ([\d.]+)%, or [\d.]+ times the people/.exec(notes.join())!;
   const [{ value, low, high } = { value: 0, low: 0, high: 0 }] = (await asks(text, { rho: Number(percent) / 100 }))
     .numbers;

@@ -1,11 +1,10 @@
 /**
  * Estimates a mean or a variance whose values were clipped within their declared range (ADR 0114).
- * The histogram is of the values themselves, so the loss is estimated for their plain sums. With
- * the losses L1 of x and L2 of x², the sum of x - c lacks L1, and that of (x - c)² lacks L2 - 2c
- * L1.
+ * The histogram is of the values themselves, so the losses are estimated for their plain sums:
+ * L1 for x, and L2 for x². The sum of x - c then lacks L1, and that of (x - c)² lacks L2 - 2c L1.
  */
 import type { Estimate } from '@scs/protocol/sql';
-import { centringOf, clippingRange, momentsAt, type Moments, type ValueRange } from '../centring.ts';
+import { centringOf, clippingRange, momentsAt, withoutMiddles, type Moments, type ValueRange } from '../centring.ts';
 import type { PrintableAggregate, PrintableSum } from './printable.ts';
 import type { AggregateAnswer, EstimatedSum } from './true-sums.ts';
 
@@ -52,7 +51,7 @@ export const plainSum = (
   return {
     sum: {
       ...own,
-      label: own.label.replace(/ [+-] [\d.]+(?=\)( FILTER|$))/, ''),
+      label: withoutMiddles(own.label),
       maxNorm: Infinity,
       rowLimit: Math.max(-declared.low, declared.high),
       squaresOf: isSquare ? values : undefined,

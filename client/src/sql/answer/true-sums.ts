@@ -9,6 +9,7 @@
 import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
 import { weightAt, type CellWeights } from '../cell-weights.ts';
 import type { ValueRange } from '../centring.ts';
+import { RANGE_CHOICE } from '../tuning.ts';
 import { centredWithLoss, clippedMomentsAt, plainSum, type PlainSum } from './clipped-moments.ts';
 import type { PrintableAggregate } from './printable.ts';
 import { total, type NormHistogram } from './scaling/histogram.ts';
@@ -81,7 +82,10 @@ const populationAt = (
   const { squaresOf } = aggregate.sums[index]!;
   const histogram = answer.histograms?.[squaresOf ?? index];
   const population = histogram ? populationOf(histogram, aggregate.sums[squaresOf ?? index]!) : undefined;
-  return population && squaresOf !== undefined ? squaredPopulation(population) : population;
+  if (!population || squaresOf === undefined) return population;
+  // A sample's squares share their factor with its mean, and only widen that interval.
+  const isVariance = aggregate.factors[index] === undefined && !population.isFaint;
+  return squaredPopulation(population, isVariance ? RANGE_CHOICE.outliersInSquares : 1);
 };
 
 /** A stored answer to the same sums may have had a lower bound. */

@@ -1,8 +1,15 @@
 /** The error that each column of a statement will have, before anything is paid. */
 import type { ExpectedError } from '../../api.ts';
 import { Z95 } from '../answer/gaussian.ts';
+import { withoutMiddles } from '../centring.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';
-import type { MeasureReference, OutputColumn, PlannedStatement, PrivateAggregate } from '../planner/model.ts';
+import type {
+  MeasureReference,
+  OutputColumn,
+  PlannedStatement,
+  PrivateAggregate,
+  PrivateSum,
+} from '../planner/model.ts';
 import { CELL_SIZE } from '../tuning.ts';
 import { cellsIn, halfWidthAt, unitNoise, type SumBudget } from './bounds/sum-bound.ts';
 import {
@@ -91,6 +98,13 @@ const warningsOf = (budget: AggregateBudget, preparation: Preparation, populatio
   ];
 };
 
+const knownBound = ({ sums }: AggregateBudget, index: number): number | undefined =>
+  sums[sums[index]!.leader ?? index]!.source === 'unknown' ? undefined : sums[index]!.bound;
+
+/** A centred sum's label names the middle of the declared range, which clipping moves. */
+const labelOf = ({ label, isCentred, maxNorm }: PrivateSum, bound = 0): string =>
+  isCentred && bound < maxNorm ? `centred ${withoutMiddles(label)}` : label;
+
 const inPercent = (error: number | undefined): Pick<ExpectedError, 'percent'> =>
   error !== undefined && Number.isFinite(error) ? { percent: Number((100 * error).toPrecision(2)) } : {};
 
@@ -105,14 +119,14 @@ export const forecast = (preparation: Preparation, population?: number, period?:
     const budget = budgets.get(aggregate.key);
     const errors = stored ? storedErrors(aggregate, stored) : expectedErrors(aggregate, rhoOf([budget!]), preparation);
     return measure.sums.map((index) => {
-      const { label, unit, sensitivity } = aggregate.sums[index]!;
+      const { unit, sensitivity } = aggregate.sums[index]!;
+      const label = labelOf(aggregate.sums[index]!, stored?.bounds[index] ?? knownBound(budget!, index));
       if (stored) {
         const bound = stored.bounds[index]!;
         const halfWidth = storedHalfWidth(aggregate, index, stored);
         return { label, unit, timesBound: halfWidth / bound, bound, halfWidth, ...inPercent(errors[index]) };
       }
-      const { sums } = budget!;
-      const { rho, bound, choice, leader = index } = sums[index]!;
+      const { rho, bound, choice } = budget!.sums[index]!;
       const halfWidth = halfWidthAt({ bound, choice }, unitNoise(rho, setting.draws) * sensitivity);
       const promised = isShownDirectly(aggregate, index)
         ? budgetRequest.within && inUnitOf(aggregate.sums[index]!, budgetRequest.within)
@@ -121,7 +135,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
       const error = promised === undefined ? errors[index] : size && (choice ? halfWidth : promised) / size;
       const percent = inPercent(error || undefined);
       const common = { label, unit, timesBound: halfWidth / bound };
-      return sums[leader]!.source === 'unknown'
+      return knownBound(budget!, index) === undefined
         ? { ...common, bound: undefined, halfWidth: promised, ...percent }
         : { ...common, bound, halfWidth: choice ? halfWidth : (promised ?? halfWidth), ...percent };
     });

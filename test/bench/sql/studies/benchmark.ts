@@ -41,7 +41,7 @@ const shareOf =
   (scores) =>
     percent(total(scores.map((score) => score[part])) / total(scores.map((score) => score[whole])));
 const medianOf =
-  (field: 'error' | 'width'): Figure =>
+  (field: 'error' | 'width' | 'unpaid'): Figure =>
   (scores) =>
     percent(median(scores.map((score) => score[field])));
 const useful: Figure = (scores) => String(scores.filter(({ error }) => error <= USEFUL).length);
@@ -92,11 +92,11 @@ export const sqlStudies = async (runs: number): Promise<BenchReport> => {
     ],
   });
   const details: Figure = (scores) =>
-    [medianOf('error'), shareOf('covered', 'shown'), shareOf('shown', 'cells')]
+    [medianOf('error'), shareOf('covered', 'shown'), shareOf('shown', 'cells'), medianOf('unpaid')]
       .map((figure) => figure(scores))
       .join('; ');
   const byQuestion = (title: string, sets: readonly DataSet[]): BenchTable => ({
-    head: [`${title}: error; coverage; shown`, ...COLUMNS],
+    head: [`${title}: error; coverage; shown; stopped as noise`, ...COLUMNS],
     rows: sets.flatMap((set) =>
       Object.keys(set.questions).map((name) =>
         row(`${set.name}: ${name}`, details, [set], ({ question }) => question === name),

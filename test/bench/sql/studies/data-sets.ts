@@ -101,6 +101,12 @@ export const MADE_UP = [
     },
   ),
   madeUp(
+    '1 % of 5,000 lab values are high',
+    5000,
+    `i AS id, round(CASE WHEN i < 50 THEN 3 + 15 * ${uniform(3)} ELSE ${lognormal(0, 0.2)} END, 2) AS a`,
+    { mean: NINE_QUESTIONS['skewed mean'], deviation: NINE_QUESTIONS.deviation },
+  ),
+  madeUp(
     'claims',
     6900,
     `floor(12000 * ${uniform(3)})::INT AS id, 'cover_' || (id % 3) AS g, round(${lognormal(6.8, 0.9)}, 2) AS b`,

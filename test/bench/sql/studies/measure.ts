@@ -35,6 +35,8 @@ export interface Score {
   readonly shown: number;
   readonly covered: number;
   readonly bounded: number;
+  /** The share of the runs in which the second Task was not paid. */
+  readonly unpaid: number;
   /** Set for a plain total: the error of the best fixed bound. */
   readonly bestError?: number;
 }
@@ -55,28 +57,32 @@ const bestFixedError = async (db: DuckDBConnection, column: string, rho: number)
   return Math.min(...errors);
 };
 
-type Rows = Sql.StatementResult['rows'];
+/** Undefined for a run that was refused. */
+type Rows = Sql.StatementResult['rows'] | undefined;
 
 const scoreOf = async (db: DuckDBConnection, text: string, runs: readonly Rows[]) => {
   const exact = (await db.runAndReadAll(text)).getRows();
   const truths = new Map(exact.map((row) => [row.slice(0, -1).join(), Number(String(row.at(-1)))]));
-  const shown = runs.flat().flatMap((row) => {
-    const { text: value, interval } = row.at(-1)!;
-    const truth =
-      truths.get(
-        row
-          .slice(0, -1)
-          .map((key) => key.text)
-          .join(),
-      ) ?? 0;
-    return value !== null && interval ? [{ ...interval, value: Number(value), truth }] : [];
-  });
+  const shown = runs
+    .flatMap((rows) => rows ?? [])
+    .flatMap((row) => {
+      const { text: value, interval } = row.at(-1)!;
+      const truth =
+        truths.get(
+          row
+            .slice(0, -1)
+            .map((key) => key.text)
+            .join(),
+        ) ?? 0;
+      return value !== null && interval ? [{ ...interval, value: Number(value), truth }] : [];
+    });
   const cells = truths.size * runs.length;
   const errors = shown.filter(({ truth }) => truth !== 0).map(({ value, truth }) => Math.abs(value / truth - 1));
   const widths = shown.map(({ low, high, truth }) => (high - low) / Math.abs(truth));
   return {
     error: median(Array.from({ length: cells }, (_, i) => errors[i] ?? Infinity)),
     width: widths.length > 0 ? median(widths) : Infinity,
+    unpaid: runs.filter((rows) => !rows).length / runs.length,
     cells,
     shown: shown.length,
     covered: shown.filter(({ low, high, truth }) => low <= truth && truth <= high).length,
@@ -85,7 +91,7 @@ const scoreOf = async (db: DuckDBConnection, text: string, runs: readonly Rows[]
 };
 
 const noRowsIfWithheld = (error: unknown): Rows => {
-  if (Reflect.get(Object(error), 'code') === 'AccuracyUnreachable') return [];
+  if (Reflect.get(Object(error), 'code') === 'AccuracyUnreachable') return undefined;
   throw error;
 };
 

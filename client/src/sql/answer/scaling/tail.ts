@@ -241,12 +241,13 @@ export const populationOf = (histogram: NormHistogram, sum: SumLimits): Populati
 };
 
 /** The population of the squares, where each person adds one value. */
-export const squaredPopulation = (population: Population): Population => {
+export const squaredPopulation = (population: Population, outlierOdds = 1): Population => {
   const norms = population.norms.map((norm) => norm ** 2);
   const squared = (draw: TrueHistogram): TrueHistogram => ({
     ...draw,
     amount: total(draw.counts.map((count, bin) => count * norms[bin]!)),
     stretch: draw.stretch ** 2,
+    logWeight: draw.logWeight + (population.withOutliers.includes(draw) ? Math.log(outlierOdds) : 0),
   });
   return {
     ...population,

@@ -101,6 +101,21 @@ interface RangeUse {
   readonly power: 1 | 2;
 }
 
+/** The count's noise matters as far as a mean lies from the middle. `size` has no sign. */
+export const distanceFromMiddle = (range: ValueRange, size: number): number => {
+  const { middle, reach } = centringOf(range);
+  const hasOneSign = range.low >= 0 || range.high <= 0;
+  return Math.min(reach, hasOneSign ? Math.abs(size - Math.abs(middle)) : size + Math.abs(middle));
+};
+
+/** The bound of a plain sum that has as much noise as these centred sums have together. */
+const noiseScale = (range: ValueRange, mean: number, power: 1 | 2): number => {
+  const { reach, middleOfSquares } = centringOf(range);
+  const distance = distanceFromMiddle(range, mean);
+  if (power === 1) return Math.hypot(reach, distance);
+  return Math.hypot(middleOfSquares, 2 * distance * reach, middleOfSquares + distance ** 2);
+};
+
 /**
  * The same choice for values that are added up around the middle of their range. Their noise grows
  * with half its width. Returns the size at which to clip them, or the `declared` range's end.
@@ -111,17 +126,17 @@ export const chooseUpperLimit = (
   { cells, noise, power }: RangeUse,
 ): number => {
   const end = Math.max(-declared.low, declared.high);
-  const reachAt = (limit: number): number => centringOf(rangeWithin(declared, limit)).reach;
-  // The count's noise adds about as much again.
-  const noiseAt = (limit: number): number => Math.SQRT2 * noise * reachAt(limit) ** power;
-  const [best] = boundChoices(histogram, { scale: 'decimal', rowLimit: end < Infinity ? end : undefined }, cells, power)
-    .map(({ bound, doubt, noiseFactor }) => {
-      const limit = Number((bound ** (1 / power)).toPrecision(3));
-      return { limit, error: Math.hypot(noiseAt(limit) * noiseFactor, doubt) };
-    })
-    .filter(({ limit }) => 2 * reachAt(limit) >= NARROWEST)
-    .toSorted((a, b) => a.error - b.error);
-  return best && best.error * RANGE_CHOICE.leastGain < noiseAt(end) ? best.limit : end;
+  const sum = { scale: 'decimal', rowLimit: end < Infinity ? end : undefined } as const;
+  const { smooth } = populationOf(histogram, sum);
+  const mean = quantilesOf(smooth.map(({ amount, counts }) => amount / total(counts)))(0.5);
+  const sizeAt = (limit: number): number => noiseScale(rangeWithin(declared, limit), mean, power);
+  const [best] = boundChoices(histogram, sum, cells, power)
+    .map((choice) => ({ ...choice, limit: Number((choice.bound ** (1 / power)).toPrecision(3)) }))
+    .filter(({ limit }) => 2 * centringOf(rangeWithin(declared, limit)).reach >= NARROWEST)
+    .map((choice) => ({ ...choice, bound: sizeAt(choice.limit) }))
+    .toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise));
+  if (!best || end === Infinity) return best?.limit ?? end;
+  return RANGE_CHOICE.leastGain * expectedHalfWidth(best, noise) < Z95 * noise * sizeAt(end) ? best.limit : end;
 };
 
 /** What the histogram says about a bound that was chosen from it, and then rounded. */

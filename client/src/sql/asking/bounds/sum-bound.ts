@@ -115,7 +115,8 @@ const centredBound = (bounding: Bounding, index: number, { values, squares, decl
   const { aggregate, setting } = bounding;
   const own = aggregate.sums[index]!;
   const { sum, cells, given, histogram, noise } = factsOf(bounding, values);
-  if (!isWide(aggregate, values) || setting.needsApproval || (setting.keepsRanges && given === undefined))
+  const mayClip = isWide(aggregate, values) && isWide(aggregate, squares ?? values);
+  if (!mayClip || setting.needsApproval || (setting.keepsRanges && given === undefined))
     return { bound: own.maxNorm, source: 'statement' };
   const power = squares === undefined || aggregate.sums[squares]!.squaresOf !== undefined ? 1 : 2;
   const limit = given ?? (histogram && chooseUpperLimit(histogram, declared, { cells, noise, power })) ?? Infinity;

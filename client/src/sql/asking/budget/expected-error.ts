@@ -7,10 +7,10 @@ import { estimatedSums } from '../../answer/roll-up.ts';
 import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
 import { MISMATCHED } from '../../answer/scaling/true-sum.ts';
 import type { EstimatedSum } from '../../answer/true-sums.ts';
-import { centringOf, momentsAt, type Moments, type ValueRange } from '../../centring.ts';
+import { centringOf, momentsAt, type Moments } from '../../centring.ts';
 import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';
 import { CELL_SIZE } from '../../tuning.ts';
-import { choiceNear } from '../bounds/choose-bound.ts';
+import { choiceNear, distanceFromMiddle } from '../bounds/choose-bound.ts';
 import {
   cellsIn,
   halfWidthAt,
@@ -73,13 +73,6 @@ export const expectedCellSize = (
 ): number | undefined => {
   const key = aggregate.sumKeys[index]!;
   return cellSizeFrom(cellsIn(aggregate), known.histograms.get(key), earlier.get(key));
-};
-
-/** The count's noise matters as far as a mean lies from the middle. `size` has no sign. */
-const distanceFromMiddle = (range: ValueRange, size: number): number => {
-  const { middle, reach } = centringOf(range);
-  const hasOneSign = range.low >= 0 || range.high <= 0;
-  return Math.min(reach, hasOneSign ? Math.abs(size - Math.abs(middle)) : size + Math.abs(middle));
 };
 
 /** The size of a centred sum says nothing, so its error is held against the values' own sum. */

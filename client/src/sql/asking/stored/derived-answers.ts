@@ -77,8 +77,10 @@ const sharesOtherConditions = (wanted: PrivateAggregate, plan: SqlPlan, stored: 
 };
 
 const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): Derivation | undefined => {
-  const plain = stored.sums.map(({ of }) => asDeclared(withoutWeights(of, stored.dimensions).of));
-  const sums = wanted.sums.map(({ of }) => plain.findIndex((one) => isDeepStrictEqual(one, of)));
+  const plain = stored.sums.map(({ of }) => withoutWeights(of, stored.dimensions).of);
+  const sums = wanted.sums.map(({ of, hasWideRange }) =>
+    plain.findIndex((one) => isDeepStrictEqual(hasWideRange ? asDeclared(one) : one, of)),
+  );
   if (sums.includes(-1) || !keepsFactors(sums, stored)) return undefined;
   if (!sharesOtherConditions(wanted, plan, stored) || !hasSameRows(wanted, plan, stored)) return undefined;
   const members = cellMembers(

@@ -25,11 +25,18 @@ const hasOwnLimit = (of: Expression): boolean => {
   return of.op === 'least' || (!isKeptInRange && operandsOf(of).some(hasOwnLimit));
 };
 
+/**
+ * In [0, 100], sum(x - 50) has the same key as the sum behind avg(x), but can't move its middle.
+ */
+const isCentredByHand = (of: Expression, { low, high }: ValueSet): boolean =>
+  of.op === 'subtract' && of.args[1]!.op === 'constant' && (low === -high || of.args[0]!.op === 'multiply');
+
 /** Whether most values may lie far below the range's end. A limit by `least` is the user's. */
 export const isWideRange = (of: Expression, set: ValueSet, relation: PersonRelation): boolean =>
   isDeclaredRange(set, relation) &&
   Math.max(-set.low, set.high) >= BOUND_SEARCH.wideRange * Math.max(1, set.low, -set.high) &&
-  !hasOwnLimit(of);
+  !hasOwnLimit(of) &&
+  !isCentredByHand(of, set);
 
 const numberOf = (number: number): Expression => literal(decimalText(number), 'numeric', {}).expression;
 

@@ -82,6 +82,14 @@ export const aggregateOf = (over: Over, block: Block, grouping: Grouping): Priva
 export const aggregatesOf = (over: Over, block: Block): PrivateAggregate[] =>
   block.groupings.map((grouping) => aggregateOf(over, block, grouping));
 
+/** One aggregate in place of several with its key. A range is searched only if all allow it. */
+const servingAll = (equal: readonly PrivateAggregate[]): PrivateAggregate => {
+  const chosen = equal.find((aggregate) => isMeasured(aggregate, 0)) ?? equal[0]!;
+  if (equal.length === 1) return chosen;
+  const sums = chosen.sums.map((sum, i) => ({ ...sum, hasWideRange: equal.every((one) => one.sums[i]!.hasWideRange) }));
+  return { ...chosen, sums };
+};
+
 /** Each different aggregate once, in the order of the text. */
 export const distinctAggregates = (
   statements: readonly { readonly aggregates: readonly PrivateAggregate[] }[],
@@ -91,7 +99,7 @@ export const distinctAggregates = (
       statements.flatMap(({ aggregates }) => aggregates),
       ({ key }) => key,
     ).values(),
-  ].map((equal) => equal.find((aggregate) => isMeasured(aggregate, 0)) ?? equal[0]!);
+  ].map(servingAll);
 
 /** Whether the statement shows the sum. The count of people may be there for suppression alone. */
 export const isMeasured = ({ block }: PrivateAggregate, index: number): boolean =>

@@ -202,11 +202,12 @@ export class Measures {
       ? { expression: minus(call('multiply', a.value.expression, b.value.expression), offset), type: 'numeric' }
       : a.value;
     const { of, ...size } = this.#total(value, filter, b !== undefined);
-    const index = this.#sum(of, { label, unit: value.unit, ...size });
+
     const { relation, context } = this.#scope;
     const own = factors[0].value;
-    if (!context.report.matching && isWideRange(own.expression, this.#values(own, filter), relation))
-      this.sums[index] = { ...this.sums[index]!, hasWideRange: true };
+    const hasWideRange = !context.report.matching && isWideRange(own.expression, this.#values(own, filter), relation);
+    const index = this.#sum(of, { label, unit: value.unit, ...size, hasWideRange });
+    if (!hasWideRange) this.sums[index] = { ...this.sums[index]!, hasWideRange };
     if (a.centring) {
       const maxNorm = offset || a.centring.reach * (b?.centring?.reach ?? 1);
       const uncentred = b
