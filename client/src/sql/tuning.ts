@@ -29,20 +29,27 @@ export const BOUND_CHOICE = {
 
 /** Clipping within a declared range. Evidence: the tuning half of sql-studies. */
 export const RANGE_CHOICE = {
-  /** The whole range has intervals that rest on no model, so clipping must gain this factor. */
+  /**
+   * The whole range's interval rests on no model, so clipping must narrow it by this factor. From 1
+   * to 2.5, the error of PSID1976's mean doubles, and that of the made-up lab values halves.
+   */
   leastGain: 1.3,
   /** The same for a bound of its own over the one that follows from the rows. */
   leastGainOverRows: 2,
   /**
    * A few outliers can hold most of a variance, so its interval takes them as this much likelier.
+   * With 1, CPS1988's deviation has a coverage of 75 % under the policy for a study.
    */
   outliersInSquares: 20,
 };
 
-/** Evidence: the tuning half of sql-studies, and its cases with few people. */
+/**
+ * Evidence: the large sales of sql-studies. Odds of 3, 5 and 7 stop 69, 57 and 41 of 100 hopeless
+ * sums of 30 people, but also 26, 15 and 5 usable ones of 300 people.
+ */
 export const ALL_NOISE = {
   /** A histogram shows nobody if it is this many times as likely without people as with some. */
-  odds: 10,
+  odds: 6,
 };
 
 /** Each is relative to the budget of the shown sums. Evidence: sql-coverage and sql-breakdowns. */
@@ -84,8 +91,8 @@ export const TARGET_ERROR = {
   stillClear: 2.5,
   /** An earlier result is of other days, so it must be this far off to refuse a question. */
   refusalMargin: 1.15,
-  /** An answer says that it missed the target from this many times the target on. */
-  missed: 1.25,
+  /** A note comes above so many times the target. In sql-studies, pricing alone errs up to 1.3. */
+  missed: 1.4,
 };
 
 /** Budget pacing with `--questions`. Evidence: sql-year, with nothing held out. */

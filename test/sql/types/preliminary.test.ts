@@ -67,13 +67,13 @@ test.each([
   {
     sql: 'SELECT code, count(*) FROM staff GROUP BY 1; SELECT code, avg(pay) FROM staff GROUP BY 1',
     truth: Object.fromEntries(CODES.map((code) => [code, 400])),
-    purposes: ['keys', 'keys', 'answer'],
+    purposes: ['keys', 'keys', 'bounds', 'answer'],
     note: /^A private search chose 3 values .* left out/,
   },
   {
     sql: '-- Well paid\nSELECT team, count(*) FROM staff WHERE pay > (SELECT avg(pay) FROM staff) GROUP BY 1 -- end',
     truth: { a: 100, b: 100, c: 100 },
-    purposes: ['subquery', 'answer'],
+    purposes: ['subquery', 'subquery', 'answer'],
     note: /^May be biased: .* gave (29|30)\S* \(\S+ to \S+\)/,
   },
 ])('stays within its quote, can be verified, and is free again: $sql', async ({ sql, truth, purposes, note }) => {
@@ -90,7 +90,7 @@ test.each([
     const replanned = await replan({ ...aTask().spec(), sql: text, sqlPlan: encodeSqlPlan(plan) }, catalogue);
     expect(replanned.problem).toBeUndefined();
     expect(plannedParts(replanned.presentation!)).toEqual(plannedParts(presentation));
-    expect(formatOf(presentation)).toBe(3);
+    expect(formatOf(presentation)).toBe(plan.statements[0]!.kind === 'lengths' ? 1 : 3);
   }
   expect(plannedRequests(await prepared())).toEqual([]);
 });

@@ -47,7 +47,7 @@ test('without a range, a mean allows for the few whom noise hides, and leads to 
 
 test('a deviation that noise drowns never seems certain', async () => {
   const { answers } = await askedOften(
-    'SELECT stddev(creatinine) FROM result',
+    'SELECT stddev(least(creatinine, 999)) FROM result',
     snapshot,
     40,
     labCatalogue({ range: '[0, 1000]' }),

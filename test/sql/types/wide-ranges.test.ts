@@ -1,4 +1,4 @@
-/** Means and deviations find their bound within a wide declared range (ADR 0114). */
+/** Means and deviations find their bound within a wide declared range. */
 import { afterAll, describe, expect, test } from 'vitest';
 import { reviewRequest } from '@scs/client/internal/permissions/whole-plan.ts';
 import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
@@ -82,6 +82,14 @@ test('a bound by hand clips the values there, in the mean and in the deviation',
     expect.closeTo(deviationOf(clipped)),
   ]);
   expect(bounds).toContainEqual({ sum: 'sum(creatinine)', bound: 25 });
+});
+
+test("a bound at the range's end clips nobody, and needs no search", async () => {
+  const { asks, requests } = anAnalyst({}, false);
+  const { numbers, notes } = await asks(MEAN, { bounds: new Map([['sum(creatinine)', 100_000]]) });
+  expect(numbers[0]!.value).toBeCloseTo(meanOf(values), 0);
+  expect(notes.join()).not.toContain('biased');
+  expect(requests).toHaveLength(1);
 });
 
 test.each([{ needsApproval: true }, { keepsRanges: true }])(
@@ -168,6 +176,6 @@ test('an answer that misses its target names a budget that meets it, and so does
     .numbers;
   expect((high - low) / 2 / value).toBeCloseTo(0.05, 2);
   await asks(MEAN);
-  expect(expectedMiss(await prepared(MEAN, { rho: 0.0005, target, fresh: true }))).toMatch(/will be about \d+%/);
+  expect(expectedMiss(await prepared(MEAN, { rho: 0.00005, target, fresh: true }))).toMatch(/will be about \d+%/);
   expect(expectedMiss(await prepared(MEAN, { target, fresh: true }))).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 /**
- * Estimates a mean or a variance whose values were clipped within their declared range (ADR 0114).
+ * Estimates a mean or a variance whose values were clipped within their declared range.
  * The histogram is of the values themselves, so the losses are estimated for their plain sums:
  * L1 for x, and L2 for x². The sum of x - c then lacks L1, and that of (x - c)² lacks L2 - 2c L1.
  */

@@ -1,6 +1,6 @@
 /**
  * Chooses the bound to which people are clipped. A higher bound means more noise, and a lower
- * one more doubt about what must be added back (ADR 0096).
+ * one more doubt about what must be added back.
  */
 import { Z95 } from '../../answer/gaussian.ts';
 import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
@@ -149,7 +149,7 @@ export const choiceNear = (
   boundChoices(histogram, sum, cells).find((choice) => Math.abs(choice.bound / bound - 1) < 0.01);
 
 /**
- * The bound of the count that suppresses (ADR 0098). A person in 16 cells has the norm 4, and
+ * The bound of the count that suppresses. A person in 16 cells has the norm 4, and
  * counts a quarter in each under the bound 1. Undefined if noise hides everybody.
  */
 export const peopleBound = ({ values, deviation, edges }: NormHistogram): number | undefined => {

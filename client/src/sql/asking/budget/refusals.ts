@@ -1,7 +1,4 @@
-/**
- * Refuses a question whose limit can't buy a useful answer, or the accuracy that it must have (ADR
- * 0097).
- */
+/** Refuses a question whose limit can't buy a useful answer, or the accuracy that it must have. */
 import { ScsError } from '../../../errors.ts';
 import { Z95 } from '../../answer/gaussian.ts';
 import { total } from '../../answer/scaling/histogram.ts';
@@ -72,7 +69,9 @@ const isNoise = (
 ): boolean | undefined => {
   const histogram = known.histograms.get(aggregate.sumKeys[index]!);
   if (!histogram) return undefined;
-  const { sum, rho, bound } = sums[index]!;
+  const { sum, rho, bound, source } = sums[index]!;
+  // A histogram that only sizes a sum is too cheap to show that nobody is there. It can only object.
+  if (source === 'statement') return histogram.values.every((people) => people! < Z95 * histogram.deviation);
   const { smooth, oddsOfNobody = 0 } = populationOf(histogram, sizedAs(sum));
   const largestCell = total(smooth.map(({ amount }) => amount)) / smooth.length / (1 + Math.log(cellsIn(aggregate)));
   return oddsOfNobody > ALL_NOISE.odds || Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * bound > largestCell;
@@ -83,7 +82,10 @@ const isAllNoise = (limit: AggregateBudget, knowledge: Knowledge): boolean => {
   const budget = evenBudget(aggregate, rhoOf([limit]), knowledge.known, knowledge.setting);
   const { measures } = aggregate.block;
   const verdicts = measures.map(({ sums }) => sums.flatMap((index) => isNoise(budget, index, knowledge) ?? []));
-  return measures.length > 0 && verdicts.every((ofSums) => ofSums.length > 0 && ofSums.every(Boolean));
+  return (
+    budget.sums.some(({ source }) => source === 'found') &&
+    verdicts.every((ofSums) => ofSums.length > 0 && ofSums.every(Boolean))
+  );
 };
 
 const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): ScsError | undefined => {

@@ -1,5 +1,5 @@
 /**
- * Lets a question spend what an error in percent takes, up to a limit (ADR 0097). Each aggregate is
+ * Lets a question spend what an error in percent takes, up to a limit. Each aggregate is
  * priced alone, within its share of the limit.
  *
  *   storedForTarget    finds the stored answers that are good enough
