@@ -9,7 +9,7 @@ const MORE_BUDGET =
 const isDrowned = ({ columns, rows }: StatementResult): boolean =>
   rows.some((row) => row.some((value, i) => isMarked(value) || (value.text === null && columns[i]?.noised)));
 
-export const adviceOn = (result: StatementResult, isDefaultBudget: boolean): string[] => {
+export const adviceOn = (result: StatementResult, mayAdviseBudget: boolean): string[] => {
   if (result.cells > 0 && result.suppressed.length === result.cells) return [ALL_SUPPRESSED];
-  return isDefaultBudget && isDrowned(result) ? [MORE_BUDGET] : [];
+  return mayAdviseBudget && isDrowned(result) ? [MORE_BUDGET] : [];
 };

@@ -13,7 +13,8 @@ test('runs go on after a refused first one, and fail only if all are refused', a
   using records = await fileRecords({ data: [path] });
   const trial = new Trial(records);
   const source = { text: 'SELECT sum(amount) FROM sale WHERE age < 1', name: 'test' };
-  const options = { seed: 1, noise: 'normal' } as const;
+  const options = { seed: 0, noise: 'normal' as const };
+  while (options.seed < 20 && (await trial.ask(source, options).catch(() => undefined))) options.seed++;
   await expect(trial.ask(source, options)).rejects.toThrow('all noise');
   await expect(trial.ask(source, { ...options, runs: 20 })).resolves.toMatchObject({ trial: { runs: 20 } });
   await expect(trial.ask(source, { noise: false, runs: 3 })).rejects.toThrow('all noise');

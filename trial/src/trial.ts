@@ -245,7 +245,7 @@ export class Trial {
       tasks: answer.tasks,
       tables: answer.tables.map((table, i) => {
         const comparison = comparisons[i]!;
-        const advice = adviceOn(table.result, isDefaultBudget);
+        const advice = adviceOn(table.result, isDefaultBudget && !answer.statements[i]!.missedTarget);
         return {
           ...table,
           result: comparison.result,

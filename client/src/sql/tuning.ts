@@ -11,7 +11,10 @@ export const BOUND_SEARCH = {
   weights: { main: 10, side: 1 },
   /** A stored histogram is used up to this many times the noise of a new one. */
   staleNoise: 2,
-  /** A declared range is searched if it ends at this many times its start, and at this or more. */
+  /**
+   * A declared range is searched if it ends at this many times its start, and at this or more. In
+   * sql-studies, flchain's means have the same error with 4, and 2.5 to 5 times as much with 64.
+   */
   wideRange: 16,
 };
 
@@ -34,7 +37,7 @@ export const RANGE_CHOICE = {
    * to 2.5, the error of PSID1976's mean doubles, and that of the made-up lab values halves.
    */
   leastGain: 1.3,
-  /** The same for a bound of its own over the one that follows from the rows. */
+  /** The same for a sum's own bound over the one from its rows. From 1 to 8, it matters little. */
   leastGainOverRows: 2,
   /**
    * A few outliers can hold most of a variance, so its interval takes them as this much likelier.
@@ -93,6 +96,10 @@ export const TARGET_ERROR = {
   refusalMargin: 1.15,
   /** A note comes above so many times the target. In sql-studies, pricing alone errs up to 1.3. */
   missed: 1.4,
+  /**
+   * Its advice counts a half width up to this many times the interval's shorter side. Not tuned.
+   */
+  mostSkew: 1.5,
 };
 
 /** Budget pacing with `--questions`. Evidence: sql-year, with nothing held out. */

@@ -41,7 +41,7 @@ test('without a range, a mean allows for the few whom noise hides, and leads to 
   expect(columns[0]!.coverage).toBeGreaterThanOrEqual(0.9);
   expect(columns[0]!.halfWidth).toBeLessThan(0.1);
   expect(estimateNotes(answers[0]!.result)[0]).toMatch(
-    /sum\(creatinine\).*less often than 95 %.*declare the column's range/,
+    /sum\(creatinine\).*less often than 95 %.*declare a narrow range/,
   );
 });
 

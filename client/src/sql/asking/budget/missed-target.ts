@@ -17,9 +17,22 @@ const roundedUp = (number: number): number => {
 
 export const percent = (share: number): string => `${roundedUp(100 * share)}%`;
 
+interface Miss {
+  readonly error: number;
+  /**
+   * The error without the allowance for hidden outliers, which a clearer histogram ends at once.
+   */
+  readonly lasting?: number;
+}
+
 /** Noise falls with the root of the budget, and relative to the answer with its people. */
-const shortfall = (error: number, budget: AggregateBudget, { report }: Preparation, pricing: Pricing): string => {
-  const factor = error / pricing.error;
+const shortfall = (
+  { error, lasting = error }: Miss,
+  budget: AggregateBudget,
+  { report }: Preparation,
+  pricing: Pricing,
+): string => {
+  const factor = Math.max(lasting / pricing.error, TARGET_ERROR.missed);
   const { share } = sharesOf(report.statements).find(({ aggregate }) => aggregate.key === budget.aggregate.key)!;
   const forAnswer = scaledSums(budget).length > 0 ? 1 - BOUND_SEARCH.share : 1;
   const needed = roundedUp((factor ** 2 * rhoOf([budget])) / share / forAnswer / pricing.epochRho);
@@ -28,36 +41,37 @@ const shortfall = (error: number, budget: AggregateBudget, { report }: Preparati
   return `about ${percent(error)}. The target of ${percent(pricing.error)} takes about ${isInReach ? `--budget ${percent(needed)}, or ${people}` : `${people}, as no budget is enough`}`;
 };
 
-/** `errorOf` is undefined for an aggregate whose error is not known. */
-const worstMiss = (
-  preparation: Preparation,
-  errorOf: (budget: AggregateBudget) => number | undefined,
-): string | undefined => {
+/** `missOf` gives the error 0 where it is not known. */
+const worstMiss = (preparation: Preparation, missOf: (budget: AggregateBudget) => Miss): string | undefined => {
   const { pricing } = preparation;
   if (!pricing) return undefined;
   const settledFor = pricing.error * (pricing.pacing && !pricing.isRequired ? PACING.stillUseful : 1);
   const [worst] = finalBudgets(preparation)
     .filter(({ aggregate }) => pricing.priced.has(aggregate.key))
-    .map((budget) => ({ budget, error: errorOf(budget) ?? 0 }))
+    .map((budget) => ({ budget, ...missOf(budget) }))
     .filter(({ error }) => Number.isFinite(error) && error > TARGET_ERROR.missed * settledFor)
     .toSorted((a, b) => b.error - a.error);
-  return worst && shortfall(worst.error, worst.budget, preparation, pricing);
+  return worst && shortfall(worst, worst.budget, preparation, pricing);
 };
 
 /** The warning for a quote, where earlier Tasks show that the limit is too low. */
 export const expectedMiss = (preparation: Preparation): string | undefined => {
-  const miss = worstMiss(preparation, (budget) => errorAt(budget.aggregate, rhoOf([budget]), preparation));
+  const miss = worstMiss(preparation, (budget) => ({
+    error: errorAt(budget.aggregate, rhoOf([budget]), preparation) ?? 0,
+  }));
   return miss && `The error will be ${miss}.`;
 };
 
 /** The half width of a column's intervals over its typical cell. An open side does not count. */
-const printedError = ({ rows }: StatementResult, column: number): number => {
+const printedError = ({ rows }: StatementResult, column: number, mostSkew: number): number => {
   const cells = rows.flatMap((row) => {
     const { text, interval } = row[column]!;
     const value = Number(text ?? NaN);
     const { low = NaN, high = NaN } = interval?.unbiased ?? interval ?? {};
     const sides = [value - low, high - value].filter(Number.isFinite);
-    return sides.length > 0 ? [{ value, halfWidth: total(sides) / sides.length }] : [];
+    return sides.length > 0
+      ? [{ value, halfWidth: Math.min(total(sides) / sides.length, mostSkew * (Math.min(...sides) || Infinity)) }]
+      : [];
   });
   return Math.hypot(...cells.map(({ halfWidth }) => halfWidth)) / Math.hypot(...cells.map(({ value }) => value));
 };
@@ -68,15 +82,18 @@ export const missedTarget = (
   { aggregates, columns }: PlannedStatement,
   { answers, result }: AnsweredStatement,
 ): string | undefined => {
-  const miss = worstMiss(preparation, ({ aggregate: { key } }) => {
-    const index = aggregates.findIndex((one) => one.key === key);
+  const miss = worstMiss(preparation, (budget) => {
+    const index = aggregates.findIndex(({ key }) => key === budget.aggregate.key);
     const aggregate = aggregates[index];
-    if (!aggregate || result.suppressed.length === result.cells) return undefined;
+    if (!aggregate || result.suppressed.length === result.cells) return { error: 0 };
     const shown = [...columns.keys()].filter(
       (i) => columns[i]!.direct && columns[i]!.measures[0]?.block === aggregate.block,
     );
-    const errors = shown.map((column) => printedError(result, column)).filter(Number.isFinite);
-    return errors.length > 0 ? Math.max(...errors) : worstError(aggregate, storedErrors(aggregate, answers[index]!));
+    const worstPrinted = (mostSkew: number): number =>
+      Math.max(0, ...shown.map((column) => printedError(result, column, mostSkew)).filter(Number.isFinite));
+    const error = worstPrinted(Infinity);
+    if (error === 0) return { error: worstError(aggregate, storedErrors(aggregate, answers[index]!)) ?? 0 };
+    return { error, lasting: scaledSums(budget).length > 0 ? worstPrinted(TARGET_ERROR.mostSkew) : error };
   });
   return miss && `The error is ${miss}.`;
 };

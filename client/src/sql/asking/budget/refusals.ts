@@ -70,7 +70,8 @@ const isNoise = (
   const histogram = known.histograms.get(aggregate.sumKeys[index]!);
   if (!histogram) return undefined;
   const { sum, rho, bound, source } = sums[index]!;
-  // A histogram that only sizes a sum is too cheap to show that nobody is there. It can only object.
+  // A histogram that only sizes a sum is too cheap to show that nobody is there. It can only
+  // object.
   if (source === 'statement') return histogram.values.every((people) => people! < Z95 * histogram.deviation);
   const { smooth, oddsOfNobody = 0 } = populationOf(histogram, sizedAs(sum));
   const largestCell = total(smooth.map(({ amount }) => amount)) / smooth.length / (1 + Math.log(cellsIn(aggregate)));
