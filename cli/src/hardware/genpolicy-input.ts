@@ -1,8 +1,8 @@
 /** Writes the folder in which Kata's genpolicy makes the policy for all of SCS's enclaves. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fileWriteError, readText } from '@scs/client/core';
 import { stringify } from 'yaml';
-import { readText, ScsError } from '@scs/client/core';
 import { checkKataVersion } from './agent-policy.ts';
 import { GUEST_CONTAINERS, guestContainer, guestPod, imagesByContainer, OPEN_PATTERNS } from './guest-pod.ts';
 
@@ -45,9 +45,6 @@ export const writeGenpolicyInput = async (
     await mkdir(join(folder, 'genpolicy-settings.d'), { recursive: true });
     for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
   } catch (cause) {
-    throw new ScsError(
-      'FileUnwritable',
-      `${folder} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`,
-    );
+    throw fileWriteError(cause, folder);
   }
 };

@@ -4,9 +4,9 @@
  * Containers, "Initdata Specification").
  */
 import { hash } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
+import { fileReadError, readText, ScsError, writeOutput } from '@scs/client/core';
 import { pemsIn } from '@scs/protocol/attestation';
-import { fileReadError, readText, ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { checkAnyPolicy, judgePolicy } from './agent-policy.ts';
 
@@ -77,12 +77,7 @@ export const writeInitdata = async (
     throw new ScsError(CODE, `${authority} holds no certificate in PEM.`);
   const initdata = initdataOf(policy, path, images, { authorities, proxy: text('registry-proxy') });
   for (const warning of judgePolicy(policy, path, images)) err(`Warning: ${warning}`);
-  await writeFile(file, initdata).catch((cause: unknown) => {
-    throw new ScsError(
-      'FileUnwritable',
-      `${file} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`,
-    );
-  });
+  await writeOutput(file, initdata);
 };
 
 /**

@@ -1,6 +1,6 @@
 /** Errors, settings, keys, and the reading of files that people write. */
 export { ScsError, UsageError } from '../errors.ts';
-export { decodeText, fileReadError, isErrno, readText } from '../files/text-file.ts';
+export * from '../files/text-file.ts';
 export { unknownFields } from '../files/unknown-fields.ts';
 export {
   parseWithSchema,

@@ -1,5 +1,5 @@
 /** Reads text files in UTF-8, or in UTF-16 with a byte order mark. Other encodings are rejected. */
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { ScsError } from '../errors.ts';
 
 const encodingOf = ([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
@@ -38,3 +38,10 @@ export const readText = async (path: string, what: string): Promise<string> => {
     throw fileReadError(cause, path, what);
   }
 };
+
+export const fileWriteError = (cause: unknown, path: string): ScsError =>
+  new ScsError('FileUnwritable', `${path} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`);
+
+/** Writes a file that the user named. Throws ScsError. */
+export const writeOutput = (path: string, content: string | Uint8Array): Promise<void> =>
+  writeFile(path, content).catch((cause: unknown) => Promise.reject(fileWriteError(cause, path)));

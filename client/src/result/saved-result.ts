@@ -7,10 +7,10 @@ import { existsSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import * as z from 'zod';
 import type { Task } from '@scs/protocol/resources';
+import { fileWriteError, readText } from '../files/text-file.ts';
 import type { ProofFiles } from './bundle.ts';
 import { ScsError } from '../errors.ts';
 import { configMapFiles, taskFrom } from '../kube/objects.ts';
-import { readText } from '../files/text-file.ts';
 import { parseYamlWithSchema } from '../files/yaml-file.ts';
 
 const CODE = 'SavedResultInvalid';
@@ -95,9 +95,6 @@ export const saveResult = async (path: string, saved: SavedResult): Promise<void
     await writeFile(`${path}.part`, savedResultText(saved));
     await rename(`${path}.part`, path);
   } catch (cause) {
-    throw new ScsError(
-      'FileUnwritable',
-      `${path} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`,
-    );
+    throw fileWriteError(cause, path);
   }
 };

@@ -1,5 +1,5 @@
 /** `genesis build` and `genesis show` (rule G7). */
-import { writeFile } from 'node:fs/promises';
+import { genesisFileOf, ScsError, writeOutput } from '@scs/client/core';
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { formatEpsilon, formatSym } from '@scs/protocol/core';
 import {
@@ -10,7 +10,6 @@ import {
   yearlyMicroRho,
   type Genesis,
 } from '@scs/protocol/governance';
-import { genesisFileOf, ScsError } from '@scs/client/core';
 import { loadGenesis } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { buildGenesis, readGenesisConfig } from '../../genesis/build.ts';
@@ -69,12 +68,7 @@ ${ALLOW_HELP}; repeatable
       parseAllowOption(invocation.texts('allow')),
       invocation.now(),
     );
-    await writeFile(out, encodeGenesis(genesis)).catch((cause: unknown) => {
-      throw new ScsError(
-        'FileUnwritable',
-        `${out} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`,
-      );
-    });
+    await writeOutput(out, encodeGenesis(genesis));
     printGenesis(genesis, invocation);
   },
 };

@@ -4,8 +4,8 @@
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { fileWriteError, readText, ScsError, UsageError } from '@scs/client/core';
 import { codeProblem, computeProblem, moduleBytes } from '@scs/protocol/rules';
-import { readText, ScsError, UsageError } from '@scs/client/core';
 import { completeSpec, readManifest } from '@scs/client/tasks';
 import type { CliCommand } from '../../shell/command.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
@@ -27,10 +27,7 @@ const writeAll = async (folder: string, files: Readonly<Record<string, string>>)
       await writeFile(join(folder, name), text, { flag: 'wx' });
     }
   } catch (cause) {
-    throw new ScsError(
-      'FileUnwritable',
-      `${folder} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`,
-    );
+    throw fileWriteError(cause, folder);
   }
 };
 
