@@ -6,7 +6,7 @@ import type { ImportAttribute, ValueLimit } from './attributes.ts';
 
 export const findingKinds = ['NotListed', 'OutOfRange', 'TooPrecise'] as const;
 export const COMMONEST_VALUES = 5;
-export interface CountedValue {
+interface CountedValue {
   readonly value: string;
   readonly rows: number;
 }

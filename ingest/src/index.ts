@@ -3,17 +3,7 @@
  * --check`.
  */
 export * from './attributes.ts';
-export {
-  COMMONEST_VALUES,
-  findingKinds,
-  findingLine,
-  foldValue,
-  limitFinding,
-  NEGLIGIBLE,
-  precisionFinding,
-  type Finding,
-  type Tally,
-} from './findings.ts';
+export * from './findings.ts';
 export * from './times.ts';
 export { cellReader } from './cells.ts';
 export * from './check.ts';

@@ -6,7 +6,6 @@ import {
   GetBlobRequestSchema,
   GetLeafRequestSchema,
   leafToWire,
-  Masters,
   PutBlobReplySchema,
   PutBlobRequestSchema,
   StatusReplySchema,
@@ -176,5 +175,3 @@ export const mastersService = (
     })),
   };
 };
-
-export { Masters as MastersService };
