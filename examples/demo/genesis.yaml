@@ -1,4 +1,4 @@
-# Genesis of the demo. Paths are relative to this file; `make demo` copies it beside the keys that it makes.
+# The whole genesis that group.yaml stands for, as `genesis build` takes it. Paths are relative to this file.
 name: demo
 # Of the rules, the newest that the images carry; a later one is activated by two masters (docs/operate/upgrading.md).
 protocolVersion: 6

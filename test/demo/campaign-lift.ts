@@ -11,7 +11,7 @@ import { withEnterprises, type GroupFiles } from './group.ts';
 import { decide } from './joining.ts';
 import { asRoastery } from './report.ts';
 import type { DemoScene } from './scenario.ts';
-import { applySecrets, CLUB, installEnterprise, namespaceObject, until, waitForVault } from './system.ts';
+import { applySecrets, CLUB, installEnterprise, until, waitForVault } from './system.ts';
 
 const DOMAIN = 'brand.contact';
 const inExamples = (file: string): string => join(repository, 'examples', file);
@@ -28,14 +28,13 @@ export const JOINED_QUESTIONS = {
 export type JoinedQuestion = keyof typeof JOINED_QUESTIONS;
 
 /** The club is an enterprise of the genesis that hosts no aggregator. */
-export const withClub = ({ genesis, catalogue }: GroupFiles): GroupFiles => {
-  const club = { keys: `keys/enterprise-${CLUB}`, namespace: CLUB, contributesCompute: false, allocation: 1000 };
-  return { catalogue, genesis: withEnterprises(genesis, (all) => [...all, club]) };
+export const withClub = ({ group, catalogue }: GroupFiles): GroupFiles => {
+  const club = { name: CLUB, contributesCompute: false, allocation: 1000 };
+  return { catalogue, group: withEnterprises(group, (all) => [...all, club]) };
 };
 
 const install = async ({ kubectl, kubeconfig, group, images }: DemoScene): Promise<void> => {
-  await kubectl.apply(namespaceObject(CLUB));
-  await applySecrets(kubectl, group, `agent-${CLUB}`, CLUB);
+  await applySecrets(kubectl, group, CLUB);
   await installEnterprise(kubeconfig, group, images, CLUB);
 };
 

@@ -1,4 +1,4 @@
-/** Creates a group from scratch, with the plugin's own commands for keys and genesis. */
+/** Creates a group from scratch, with the plugin's `group new`. */
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -8,6 +8,8 @@ import { decodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/govern
 import { decodeGenesisFile } from '@scs/protocol/log';
 import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
 import { run } from '../../cli/src/shell/run.ts';
+import { PACKAGES } from '../../contracts/packages.ts';
+import { compileForRelease, payloadOf } from '../../contracts/publish.ts';
 import { tryRun, type RunResult } from '../../scripts/host/run.ts';
 import { groupFolder, repository } from './folders.ts';
 
@@ -34,22 +36,16 @@ export interface DemoGroup {
   readonly withGenesis: (genesisFile: string) => DemoGroup;
 }
 
-export const identities = {
-  masters: ['0', '1', '2'],
-  recovery: ['0', '1', '2'],
-  submitters: ['roastery', 'stranger'],
-} as const;
-
 /** The files that a group starts with, apart from its keys. */
 export interface GroupFiles {
-  /** The text of genesis.yaml, which refers to the catalogue as catalogue.yaml. */
-  readonly genesis: string;
+  /** The text of group.yaml, which refers to the catalogue as catalogue.yaml. */
+  readonly group: string;
   /** The path of the catalogue. */
   readonly catalogue: string;
 }
 export const demoFiles: GroupFiles = {
   // All pods share one machine, where a healthy Vault can be far behind the others.
-  genesis: readFileSync(join(repository, 'examples/demo/genesis.yaml'), 'utf8').replace('grace: 10s', 'grace: 5m'),
+  group: readFileSync(join(repository, 'examples/demo/group.yaml'), 'utf8').replace('grace: 10s', 'grace: 5m'),
   catalogue: join(repository, 'examples/demo/catalogue.yaml'),
 };
 
@@ -143,23 +139,15 @@ const allows = (genesisFile: string, measurement: string): boolean =>
 /** Reads the public file of a key folder. */
 export const publicFile = (folder: string): { address: string; gasAddress?: string } =>
   JSON.parse(readFileSync(join(folder, 'public.json'), 'utf8')) as { address: string; gasAddress?: string };
-export const gasAddresses = (group: DemoGroup): string[] =>
-  identities.masters.map((i) => publicFile(group.keys(`master-${i}`)).gasAddress!);
 
-interface GenesisEnterprise {
-  readonly keys: string;
-  readonly namespace: string;
+interface Founder {
+  readonly name: string;
 }
-const enterprisesOf = (genesis: string): readonly GenesisEnterprise[] =>
-  (parse(genesis) as { readonly enterprises: readonly GenesisEnterprise[] }).enterprises;
-/** Returns the text of the genesis with its list of enterprises changed. */
-export const withEnterprises = (
-  genesis: string,
-  change: (all: readonly GenesisEnterprise[]) => readonly object[],
-): string => stringify({ ...(parse(genesis) as object), enterprises: change(enterprisesOf(genesis)) });
-/** Each enterprise names the key of its agent, so that its own stays out of the cluster. */
-const withAgents = (genesis: string): string =>
-  withEnterprises(genesis, (all) => all.map((one) => ({ ...one, agent: one.keys.replace('enterprise-', 'agent-') })));
+/** Returns the text of the group's file with its list of enterprises changed. */
+export const withEnterprises = (text: string, change: (all: readonly Founder[]) => readonly object[]): string => {
+  const group = parse(text) as { readonly enterprises: readonly Founder[] };
+  return stringify({ ...group, enterprises: change(group.enterprises) });
+};
 
 /** Returns undefined for a modified tree or a copy without git, whose images match no commit. */
 const cleanCommit = async (): Promise<string | undefined> => {
@@ -176,33 +164,23 @@ const cleanCommit = async (): Promise<string | undefined> => {
 };
 
 const make = async (folder: string, genesisFile: string, measurement: string, files: GroupFiles): Promise<void> => {
-  const keys = join(folder, 'keys');
-  rmSync(keys, { recursive: true, force: true });
-  rmSync(genesisFile, { force: true });
-  mkdirSync(keys, { recursive: true, mode: 0o700 });
-  const keygen = (...args: readonly string[]) => plugin(['keygen', ...args, '--out', keys], process.env);
-  const enterprises = enterprisesOf(files.genesis).map(({ namespace }) => namespace);
-  await keygen('simulated-root');
-  await Promise.all([
-    keygen('publisher'),
-    ...identities.masters.map((i) => keygen('master', i, '--simulated-root', join(keys, 'simulated-root'))),
-    ...identities.recovery.map((i) => keygen('recovery', i)),
-    ...enterprises.map((name) => keygen('enterprise', name, '--simulated-root', join(keys, 'simulated-root'))),
-    ...identities.submitters.map((name) => keygen('submitter', name)),
-  ]);
-  await Promise.all(enterprises.map((name) => keygen('agent', '--enterprise', join(keys, `enterprise-${name}`))));
-  writeFileSync(join(folder, 'genesis.yaml'), withAgents(files.genesis));
+  for (const path of [join(folder, 'keys'), join(folder, 'enterprises'), genesisFile])
+    rmSync(path, { recursive: true, force: true });
+  const file = join(folder, 'group.yaml');
+  writeFileSync(file, files.group);
   copyFileSync(files.catalogue, join(folder, 'catalogue.yaml'));
   const commit = await cleanCommit();
-  const build = [
-    'genesis',
-    'build',
-    '-f',
-    join(folder, 'genesis.yaml'),
-    '--out',
-    genesisFile,
-    '--allow',
-    commit ? `${measurement}=${commit}` : measurement,
-  ];
-  await plugin(build, process.env);
+  // Without a home in its environment, the plugin leaves the user's remembered group alone.
+  await plugin(
+    ['group', 'new', '-f', file, '--out', folder, '--allow', commit ? `${measurement}=${commit}` : measurement],
+    {},
+  );
+};
+
+/** Puts the contracts into the group's folder, as a release's kit has them. */
+export const compileContracts = async ({ folder }: DemoGroup): Promise<void> => {
+  const kit = join(folder, 'kit/contracts');
+  mkdirSync(kit, { recursive: true });
+  for (const { name } of PACKAGES)
+    writeFileSync(join(kit, `${name}.devnet.json`), payloadOf(await compileForRelease(name)));
 };

@@ -9,15 +9,7 @@ import { dataFolder } from './folders.ts';
 import { demoFiles, type GroupFiles } from './group.ts';
 import { APPLICANTS_BINDING, MADE_BY_DEMO } from './ownership.ts';
 import { followTo, followToEnd, submit, type DemoScene, type TaskManifest } from './scenario.ts';
-import {
-  applySecrets,
-  faucet,
-  importFile,
-  installEnterprise,
-  namespaceObject,
-  NEWCOMER,
-  waitForVault,
-} from './system.ts';
+import { faucet, importFile, installEnterprise, namespaceObject, NEWCOMER, waitForVault } from './system.ts';
 
 export type JoiningScene = DemoScene<Pick<DemoData, 'records' | 'consents'>>;
 type Say = (text: string) => void;
@@ -29,7 +21,7 @@ export const withFreePlace = async (): Promise<GroupFiles> => {
   const catalogue = join(dataFolder(), 'catalogue-of-four.yaml');
   const text = await readFile(demoFiles.catalogue, 'utf8');
   await writeFile(catalogue, text.replace('overlapBound: 3', 'overlapBound: 4'));
-  return { catalogue, genesis: demoFiles.genesis };
+  return { ...demoFiles, catalogue };
 };
 
 export const releasedBy = ({ status }: Task): string[] =>
@@ -109,7 +101,7 @@ const apply = async (scene: JoiningScene): Promise<string> => {
 
 const install = async ({ kubectl, kubeconfig, group, images }: JoiningScene, { spec }: TaskManifest): Promise<void> => {
   await kubectl.apply(namespaceObject(NEWCOMER));
-  await applySecrets(kubectl, group, `agent-${NEWCOMER}`, NEWCOMER);
+  await kubectl.applyText(await group.symphony('keygen', 'secrets', group.keys(`agent-${NEWCOMER}`), '-n', NEWCOMER));
   await installEnterprise(kubeconfig, group, images, NEWCOMER);
   await kubectl.apply({
     apiVersion: API_VERSION,

@@ -15,20 +15,20 @@ import { step } from '../../scripts/host/progress.ts';
 import { buildImages, embeddedCluster, IMAGES, namedCluster, type ClusterUnderTest } from './cluster-under-test.ts';
 import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
 import { groupFolder, repository } from './folders.ts';
-import { demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
+import { compileContracts, demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
 import { objectReaderFor } from './object-reader.ts';
 import { assertNamesFree, assertOnlyDemo, assertOnlyDemoVaults, labelDefinitions, removeDemo } from './ownership.ts';
 import {
+  applySecrets,
   diagnose,
   installEnterprise,
   installMasters,
   loadRecords,
   NAMESPACES,
   openSystem,
-  prepareNamespaces,
-  setUpChain,
   submitterNamespaces,
   SYSTEM,
+  TEE_LABEL,
   until,
   vaultManifest,
   waitForPod,
@@ -94,7 +94,7 @@ export const setUp = async <Data>(
   const starting = named ?? embeddedCluster(true, script.clusterName);
   const building = step('images of the programs, without Docker', () => buildImages(script.unusedImages));
   const keying = building.then(({ measurement }) =>
-    step('keys and genesis: masters, enterprises and submitters', () =>
+    step('kubectl symphony group new: keys, genesis, Secrets and values', () =>
       makeGroup(name, measurement, true, script.files),
     ),
   );
@@ -135,7 +135,10 @@ const openNamespaces = ({ kubeconfig }: ClusterUnderTest, group: DemoGroup, isUs
   step('namespaces and Secrets', async () => {
     const kubectl = await kubectlOf(kubeconfig);
     if (isUsed) await removeDemo(kubectl, NAMESPACES);
-    await prepareNamespaces(kubectl, group);
+    await Promise.all([
+      applySecrets(kubectl, group, SYSTEM, ...enterprises),
+      kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`),
+    ]);
   });
 
 const install = async <Data>(
@@ -157,9 +160,9 @@ const install = async <Data>(
   const opening = waitForPod(kubectl, SYSTEM, 'scs-devnet-0').then(() => openSystem(kubeconfig, group));
   try {
     const [system] = await Promise.all([
-      step('contracts: publish, initialise from the genesis, fill the escrows', async () => {
-        const opened = await opening;
-        await setUpChain(opened.chainUrl, group);
+      step('kubectl symphony group publish, and deposits into the escrows', async () => {
+        const [opened] = await Promise.all([opening, compileContracts(group)]);
+        await group.symphony('group', 'publish', '--release', group.folder, '--chain-url', `${opened.chainUrl}/v1`);
         await fundAll(opened);
         return opened;
       }),

@@ -1,23 +1,21 @@
 /**
- * Installs the system on a cluster: namespaces, Secrets, charts, contracts, and Vaults with their
+ * Installs the system on a cluster: namespaces, Secrets, charts, and Vaults with their
  * records. Each step is idempotent.
  */
 import { readFileSync } from 'node:fs';
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';
-import { stringify } from 'yaml';
+import { parseAllDocuments } from 'yaml';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import { ensureHelm, ensureKubectl } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import { checkInterrupt } from '../../scripts/host/interrupt.ts';
 import { tryRun, run } from '../../scripts/host/run.ts';
-import { publishScs } from '../../contracts/publish.ts';
 import { DOMAIN, enterprises, type DemoData, type Enterprise } from './data.ts';
 import { repository } from './folders.ts';
-import { gasAddresses, identities, type DemoGroup } from './group.ts';
+import type { DemoGroup } from './group.ts';
 import { objectReaderFor, watchTasks, type WatchedTasks } from './object-reader.ts';
 import { MADE_BY_DEMO } from './ownership.ts';
 
@@ -26,7 +24,7 @@ export const SYSTEM = 'scs';
 export const NEWCOMER = 'dogwood';
 /** The enterprise that keeps the roastery's members (examples/campaign-lift). */
 export const CLUB = 'club';
-export const submitterNamespaces = identities.submitters;
+export const submitterNamespaces = ['roastery', 'stranger'];
 /** The namespaces that the demo and its tour make. */
 export const NAMESPACES = [SYSTEM, ...enterprises, NEWCOMER, CLUB, ...submitterNamespaces];
 export const TEE_LABEL = 'feature.node.kubernetes.io/cpu-security.sev.snp.enabled';
@@ -79,40 +77,20 @@ export const namespaceObject = (name: string) => ({
   metadata: { name, labels: { ...MADE_BY_DEMO, 'pod-security.kubernetes.io/enforce': 'restricted' } },
 });
 
-const submittersBinding = (namespace: string): object => ({
-  apiVersion: 'rbac.authorization.k8s.io/v1',
-  kind: 'RoleBinding',
-  metadata: { name: 'submitters', namespace },
-  roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'scs-submitter' },
-  subjects: submitterNamespaces.map((name) => ({ kind: 'User', name, apiGroup: 'rbac.authorization.k8s.io' })),
-});
+/** Returns a file that `group new` wrote for the masters or for an enterprise. */
+const writtenFor = ({ folder }: DemoGroup, party: string, file: string): string =>
+  party === SYSTEM ? join(folder, file) : join(folder, 'enterprises', party, file);
 
-const secretsOf = (group: DemoGroup, identity: string, namespace: string): Promise<string> =>
-  group.symphony('keygen', 'secrets', group.keys(identity), '-n', namespace);
-
-/** Creates the namespaces, submitter permissions and Secrets that the charts expect. */
-export const prepareNamespaces = async (kubectl: Kubectl, group: DemoGroup): Promise<void> => {
-  const objects = [
-    ...[SYSTEM, ...enterprises, ...submitterNamespaces].map(namespaceObject),
-    ...submitterNamespaces.map(submittersBinding),
-  ];
-  const secrets = await Promise.all([
-    ...identities.masters.map((i) => secretsOf(group, `master-${i}`, SYSTEM)),
-    ...enterprises.map((name) => secretsOf(group, `agent-${name}`, name)),
-  ]);
-  await Promise.all([
-    kubectl.applyText([...objects.map((object) => stringify(object)), ...secrets].join('\n---\n')),
-    kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`),
-  ]);
-};
-
+/** Each namespace gets the demo's label as it is made, so that a later demo may replace it. */
 export const applySecrets = async (
   kubectl: Kubectl,
   group: DemoGroup,
-  identity: string,
-  namespace: string,
+  ...parties: readonly string[]
 ): Promise<void> => {
-  await kubectl.applyText(await secretsOf(group, identity, namespace));
+  const objects = parties
+    .flatMap((party) => parseAllDocuments(readFileSync(writtenFor(group, party, 'secrets.yaml'), 'utf8')))
+    .map((document) => document.toJS() as { kind: string; metadata: { name: string } });
+  await kubectl.apply(...objects.map((one) => (one.kind === 'Namespace' ? namespaceObject(one.metadata.name) : one)));
 };
 
 const helm = async (kubeconfig: string, ...args: readonly string[]): Promise<void> => {
@@ -133,12 +111,11 @@ export const installMasters = (
     join(repository, 'charts/scs'),
     '-n',
     SYSTEM,
-    '--set-file',
-    `genesis=${group.genesisFile}`,
+    `--values=${writtenFor(group, SYSTEM, 'values.yaml')}`,
+    // A replaced master gives the group a later genesis file.
+    `--set-file=genesis=${group.genesisFile}`,
     '--set',
-    `submitterNamespaces={${submitterNamespaces.join(',')}}`,
-    '--set',
-    'simulation=true,devnet.enabled=true,masters.storage=1Gi,devnet.storage=1Gi',
+    'masters.storage=1Gi,devnet.storage=1Gi',
     '--set',
     `image.master=${images.master},image.devnet=${images.devnet}`,
     ...more,
@@ -159,10 +136,10 @@ export const installEnterprise = (
     join(repository, 'charts/scs-enterprise'),
     '-n',
     name,
-    '--set-file',
-    `genesis=${group.genesisFile}`,
-    '--set',
-    'simulation=true,vaults.memoryRequestPercent=10',
+    // All Vaults share one machine.
+    '--set=vaults.memoryRequestPercent=10',
+    name === NEWCOMER ? '--set=simulation=true' : `--values=${writtenFor(group, name, 'values.yaml')}`,
+    `--set-file=genesis=${group.genesisFile}`,
     '--set',
     `image.agent=${images.agent},image.vault=${images.vault},image.sidecar=${images.sidecar},image.executor=${images.executor},image.reader=${images.reader}`,
     ...more,
@@ -202,39 +179,6 @@ export const forward = async (
     });
   local = await start();
   return `127.0.0.1:${local}`;
-};
-
-/** Funds the signers' gas, publishes the contracts, and initialises them from the genesis. */
-export const setUpChain = async (url: string, group: DemoGroup): Promise<void> => {
-  const publisher = Account.fromPrivateKey({
-    privateKey: new Ed25519PrivateKey(
-      `0x${readFileSync(join(group.keys('publisher'), 'account.key'), 'utf8').trim()}`,
-      false,
-    ),
-  });
-  const payers = [
-    publisher.accountAddress.toStringLong(),
-    ...gasAddresses(group),
-    ...group.genesis.actors.map((a) => a.address),
-  ];
-  for (const address of payers) await faucet(url, address);
-  const aptos = new Aptos(Object.assign(new AptosConfig({ network: Network.CUSTOM }), { fullnode: `${url}/v1` }));
-  await publishScs({
-    aptos,
-    publisher,
-    genesis: {
-      digest: group.digest,
-      masters: group.genesis.masters.map((m) => m.publicKey),
-      recoveryKeys: group.genesis.recoveryKeys,
-      simulated: group.genesis.enclave.kind === 'simulated',
-      treasuryReserve: group.genesis.chain.treasuryReserve,
-      escrowDelaySeconds: group.genesis.chain.escrowDelaySeconds,
-      escrowWindowSeconds: group.genesis.chain.escrowWindowSeconds,
-      allocations: group.genesis.actors
-        .filter((a) => a.allocation > 0n)
-        .map((a) => ({ address: a.address, amount: a.allocation })),
-    },
-  });
 };
 
 /** Gives gas to an account of the devnet. */

@@ -36,12 +36,12 @@ let upgraded: Image;
 const install = async (): Promise<void> => {
   // A replacement takes effect at the end of an epoch, and a task's windows outlast the minute
   // without a chain.
-  const genesis = demoScript.files.genesis
+  const group = demoScript.files.group
     .replace('epoch: { length: 10m }', 'epoch: { length: 20s }')
     .replace('answer: 60s, execution: 180s', 'answer: 300s, execution: 300s')
     .replace('aggregatorReplace: 60s', 'aggregatorReplace: 280s')
     .replace('maxDelay: 6s', 'maxDelay: 1s');
-  const files = { ...demoScript.files, genesis };
+  const files = { ...demoScript.files, group };
   scene = await setUp(CLUSTER, undefined, {
     ...demoScript,
     files,

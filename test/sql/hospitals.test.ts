@@ -14,10 +14,11 @@ import { World } from '@scs/protocol/testing/world.ts';
 
 const inExamples = (file: string): string => join(import.meta.dirname, '../../examples', file);
 const yamlOf = (file: string) => parse(readFileSync(inExamples(file), 'utf8'));
-const privacyIn = (genesis: string) => privacyOf(GenesisConfig.parse(yamlOf(genesis)).policy.privacy);
+const privacyIn = (file: string) =>
+  privacyOf(GenesisConfig.shape.policy.shape.privacy.parse(yamlOf(file).policy.privacy));
 
 test("its proposal gives the demo's group the privacy limits for production", () => {
-  const world = World.ready(aGenesis({ policy: { ...aPolicy(), privacy: privacyIn('demo/genesis.yaml') } }));
+  const world = World.ready(aGenesis({ policy: { ...aPolicy(), privacy: privacyIn('demo/group.yaml') } }));
   enact(world, yamlOf('hospitals/policy.yaml'));
   expect(policyInForce(world).privacy).toEqual(privacyIn('production/genesis.yaml'));
 });

@@ -39,8 +39,8 @@ interface Limits {
 }
 
 /** No budget comes back by itself. */
-const genesis = ({ microRho, trainingMicroRho, ...perTask }: Limits): string => {
-  const demo = parse(demoFiles.genesis) as { policy: Record<string, object> };
+const groupFile = ({ microRho, trainingMicroRho, ...perTask }: Limits): string => {
+  const demo = parse(demoFiles.group) as { policy: Record<string, object> };
   const { privacy, windows, settlement } = demo.policy;
   Object.assign(demo.policy, {
     privacy: {
@@ -146,7 +146,7 @@ export const fullScript: SceneScript<DemoData> = {
   clusterName: CLUSTER,
   records: 'records: The Complete Journey, and made-up receipts of 9,000 people',
   prepare: () => writePeople().then(prepareData),
-  files: withClub({ genesis: genesis(FULL_LIMITS), catalogue: catalogue() }),
+  files: withClub({ group: groupFile(FULL_LIMITS), catalogue: catalogue() }),
   enterpriseValues: ['--set', 'subjectRights.enabled=true,slices.warm.most=1'],
   manifest: (group, enterprise) => manifest(group, enterprise, READERS),
   load: async (kubectl, enterprise, data) => {
@@ -162,8 +162,8 @@ export const smallScript: SceneScript<DemoData> = {
   records: 'records: a fifth of the households of The Complete Journey',
   prepare: () => prepareData().then(sampleOf),
   files: {
-    genesis: withEnterprises(genesis(EXACT_LIMITS), (all) =>
-      all.map((one) => ({ ...one, contributesCompute: one.namespace === 'alder' })),
+    group: withEnterprises(groupFile(EXACT_LIMITS), (all) =>
+      all.map((one) => ({ ...one, contributesCompute: one.name === 'alder' })),
     ),
     catalogue: fullScript.files.catalogue,
   },
