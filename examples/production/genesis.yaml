@@ -11,6 +11,8 @@ enterprises:
   - { keys: keys/enterprise-cedar, namespace: cedar, contributesCompute: true, allocation: 1000 }
 submitters:
   - { keys: keys/submitter-roastery, kubernetesUsers: [roastery], allocation: 10000 }
+# escrowDelay must exceed maxTask + challenge + settlement.maxDelay + 3 x execution, or a submitter can empty its escrow
+# during a late review. A genesis is checked only against the first two.
 chain: { chainId: 1, publisher: keys/publisher, treasuryReserve: 1000, escrowDelay: 2d, escrowWindow: 7d }
 # The vendor's root certificate.
 enclave: { kind: hardware, roots: [ark.pem] }

@@ -11,7 +11,8 @@ import { repository, version } from '../../release/artefact.ts';
 import { say, step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 import { tryDashboard } from './dashboard.ts';
-import { tryInstall } from './install/trial.ts';
+import { tryPartners } from './install/partners.ts';
+import { onTwoClusters, tryInstall } from './install/trial.ts';
 import { tryUpgrade } from './upgrade.ts';
 
 const sumsIn = (release: string): string => readFileSync(join(release, 'SHA256SUMS'), 'utf8');
@@ -69,6 +70,11 @@ const trials = [
     work: (_: string, folder: string) => tryDashboard(folder),
   },
   { name: 'install', title: 'docs/operate/install.md on two fresh clusters', work: tryInstall },
+  {
+    name: 'partners',
+    title: 'a join and a claim across two fresh clusters',
+    work: (release: string, folder: string) => onTwoClusters(release, folder, tryPartners),
+  },
   {
     name: 'upgrade',
     title: 'a running group of release 4 is upgraded',

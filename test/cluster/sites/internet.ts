@@ -17,6 +17,7 @@ const FIREWALL = `table ip firewall {
 }`;
 const API_SERVER = `table ip public {
   chain prerouting { type nat hook prerouting priority dstnat; ip daddr ${publicAddress} tcp dport 6443 dnat to ${nodeAddress}; }
+  chain output { type nat hook output priority -100; ip daddr ${publicAddress} tcp dport 6443 dnat to ${nodeAddress}; }
 }`;
 
 export interface Internet extends Disposable {

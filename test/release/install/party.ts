@@ -1,22 +1,25 @@
 /** Somebody at a site, with one shell in a copy of the release, and an empty home. */
 import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
+import { run } from '../../../scripts/host/run.ts';
 import { ensureHelm, ensureKubectl } from '../../cluster/cluster.ts';
 import type { Site } from '../../cluster/sites/site.ts';
-import { startRegistry } from './registry.ts';
+import { registryUser } from './registry.ts';
 
 const SCRIPT_MS = 20 * 60_000;
 
 export class Party implements Disposable {
+  readonly name: string;
   readonly site: Site;
   readonly folder: string;
   readonly #shell: ChildProcess;
   readonly #output: Interface;
   readonly #lines: AsyncIterator<string, undefined>;
-  private constructor(site: Site, folder: string, shell: ChildProcess) {
+  private constructor(name: string, site: Site, folder: string, shell: ChildProcess) {
+    this.name = name;
     this.site = site;
     this.folder = folder;
     this.#shell = shell;
@@ -26,27 +29,28 @@ export class Party implements Disposable {
 
   static async at(site: Site, release: string, home: string): Promise<Party> {
     const [bin, copy] = [join(home, 'tools'), join(home, 'release')];
-    cpSync(release, copy, { recursive: true });
-    mkdirSync(bin);
+    mkdirSync(bin, { recursive: true });
+    await run('cp', ['--recursive', '--symbolic-link', release, copy]);
     symlinkSync(await ensureKubectl(), join(bin, 'kubectl'));
     symlinkSync(await ensureHelm(), join(bin, 'helm'));
-    const registry = await startRegistry(site, home);
-    const env = { ...registry, PATH: `${bin}:${registry['PATH']}`, KUBECONFIG: site.kubeconfig };
-    const party = new Party(site, copy, site.nodes[0].start(['bash'], ['pipe', 'pipe', 'inherit'], env));
+    const registry = await registryUser(home);
+    const name = basename(home);
+    const env = { ...registry, PATH: `${bin}:${registry['PATH']}`, KUBECONFIG: site.kubeconfig, NAME: name };
+    const party = new Party(name, site, copy, site.nodes[0].start(['bash'], ['pipe', 'pipe', 'inherit'], env));
     await party.run(`trap 'jobs -p | xargs -r kill' EXIT; set -euo pipefail; cd '${copy}'`);
     return party;
   }
 
   /** Shows a script and what it prints, and returns the latter. A failing command throws. */
   async run(script: string): Promise<string> {
-    process.stdout.write(script.trim().replace(/^/gm, `${this.site.name}$ `) + '\n');
+    process.stdout.write(script.trim().replace(/^/gm, `${this.name}$ `) + '\n');
     const end = randomUUID();
     this.#shell.stdin!.write(`{\n${script}\n} < /dev/null\necho; echo ${end}\n`);
     const limit = setTimeout(() => this.#output.close(), SCRIPT_MS).unref();
     const printed: string[] = [];
     for (;;) {
       const { value: line } = await this.#lines.next();
-      if (line === undefined) throw new Error(`a command of the last script at ${this.site.name} failed, or hangs`);
+      if (line === undefined) throw new Error(`a command of the last script at ${this.name} failed, or hangs`);
       if (line === end) break;
       printed.push(line);
       if (line !== '') process.stdout.write(`${line}\n`);

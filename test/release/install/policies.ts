@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dnsAddress, nodeAddress } from '../../cluster/components.ts';
-import { gatewayAddress, privateAddress, type Internet } from '../../cluster/sites/internet.ts';
+import { gatewayAddress, privateAddress, publicAddress, type Internet } from '../../cluster/sites/internet.ts';
 import { runBeside, type Namespace } from '../../cluster/sites/namespace.ts';
 import type { Party } from './party.ts';
+
+export const VAULTS_SLICE = 'scs-slice,app.kubernetes.io/component!=aggregator';
 
 const PROBE = `
   const opens = (target) => new Promise((resolve) => {
@@ -63,28 +65,28 @@ const assertSliceReaches = async (party: Party, namespace: string, open: Targets
   };
   const listening = await Promise.all(party.site.nodes.map(({ pid }) => reachedFrom(pid, targets)));
   assert.deepEqual(new Set(listening.flat()), new Set(Object.keys(targets)));
-  const slice = await podOf(party, namespace, 'scs-slice,scp.symphony.foundation/warm=true');
+  const slice = await podOf(party, namespace, `${VAULTS_SLICE},scp.symphony.foundation/warm=true`);
   assert.deepEqual(await reachedFrom(processIn(slice), targets), Object.keys(allowed));
 };
 
-export const tryPolicies = async (foundation: Party, dogwood: Party, { firewall }: Internet): Promise<void> => {
-  await listen(dogwood.site.nodes[0], 7444);
+export const tryPolicies = async (operator: Party, cedar: Party, { firewall }: Internet): Promise<void> => {
+  await listen(cedar.site.nodes[0], 7444);
   const inbound = { node: `${privateAddress}:7444` };
   assert.deepEqual(await reachedFrom(firewall.pid, inbound), ['node']);
-  assert.deepEqual(await reachedFrom(foundation.site.nodes[0].pid, inbound), []);
+  assert.deepEqual(await reachedFrom(operator.site.nodes[0].pid, inbound), []);
 
   await listen(firewall, 7444);
-  const [chain, ...masters] = (await dogwood.run('echo ${CHAIN#http://},$MASTERS')).split(',');
-  await assertSliceReaches(dogwood, 'dogwood', Object.fromEntries(masters.map((master) => [master, master])), {
-    'the chain': chain!,
+  const { masters } = await cedar.json<{ masters: string[] }>('helm get values scs-enterprise -n cedar -o json');
+  await assertSliceReaches(cedar, 'cedar', Object.fromEntries(masters.map((master) => [master, master])), {
+    "the masters' API server": `${publicAddress}:6443`,
     "another host at the masters' port": `${gatewayAddress}:7444`,
   });
 
   const ip = async (namespace: string, name: string): Promise<string> =>
-    (await podOf(foundation, namespace, name)).status.podIP;
+    (await podOf(operator, namespace, name)).status.podIP;
   const master = await ip('scs', 'scs-master');
   await assertSliceReaches(
-    foundation,
+    operator,
     'alder',
     { 'a master': `${master}:7444` },
     {
@@ -96,13 +98,13 @@ export const tryPolicies = async (foundation: Party, dogwood: Party, { firewall 
 };
 
 /** The API server reaches masters on the other node only by `networkPolicy.apiServerFrom`. */
-export const tryDiagnosis = async (foundation: Party, dogwood: Party): Promise<void> => {
-  assert.match(await foundation.run('kubectl symphony masters 2>&1 || true'), /networkPolicy\.apiServerFrom/);
-  await foundation.run(`
+export const tryDiagnosis = async (operator: Party, cedar: Party): Promise<void> => {
+  assert.match(await operator.run('kubectl symphony masters 2>&1 || true'), /networkPolicy\.apiServerFrom/);
+  await operator.run(`
 helm upgrade scs scs-[0-9]*.tgz -n scs --reset-then-reuse-values --wait --wait-for-jobs \\
   --set 'networkPolicy.apiServerFrom[0].ipBlock.cidr=${nodeAddress}/32'
 kubectl symphony masters
 helm test scs -n scs --logs
 helm test scs-enterprise -n alder --logs`);
-  await dogwood.run('helm test scs-enterprise -n dogwood --logs');
+  await cedar.run('helm test scs-enterprise -n cedar --logs');
 };

@@ -12,8 +12,8 @@ import { unpackDebian } from '../../cluster/tools/unpack.ts';
 
 const ADDRESS = '127.0.0.1:5000';
 
-/** It ends with the site. Returns the environment of a user at `home` whose skopeo knows it. */
-export const startRegistry = async (site: Site, home: string): Promise<NodeJS.ProcessEnv> => {
+/** Returns the environment of a user at `home` whose skopeo knows the registry. */
+export const registryUser = async (home: string): Promise<NodeJS.ProcessEnv> => {
   const root = join(toolsFolder(), 'registry');
   const missing = ['docker-registry', 'skopeo'].filter((name) => findIn(pathFolders(), name) === undefined);
   if (missing.length > 0 && !existsSync(root)) await unpackDebian(missing, root);
@@ -27,7 +27,13 @@ export const startRegistry = async (site: Site, home: string): Promise<NodeJS.Pr
   mkdirSync(settings, { recursive: true });
   writeFileSync(join(settings, 'policy.json'), JSON.stringify({ default: [{ type: 'insecureAcceptAnything' }] }));
   writeFileSync(join(settings, 'registries.conf'), `[[registry]]\nlocation = "${ADDRESS}"\ninsecure = true\n`);
-  const file = join(settings, 'server.yaml');
+  return environment;
+};
+
+/** It ends with the site. */
+export const startRegistry = async (site: Site, home: string): Promise<void> => {
+  const environment = await registryUser(home);
+  const file = join(home, 'server.yaml');
   const storage = { filesystem: { rootdirectory: join(home, 'registry') } };
   writeFileSync(file, stringify({ version: 0.1, http: { addr: ADDRESS }, storage }));
   for (const node of site.nodes) {
@@ -43,5 +49,4 @@ export const startRegistry = async (site: Site, home: string): Promise<NodeJS.Pr
       `http://${ADDRESS}/v2/`,
     );
   }
-  return environment;
 };
