@@ -143,7 +143,7 @@ export class Session {
       tablesOf(catalogue).map(async (table) => {
         const places = await tryCluster(this.#settings, (kube) => kube.vaultSlots(domainObject(table)));
         const shown = shownTable(table, places, { catalogue, policy });
-        return withOwnColumns(shown, places, keysIfGiven(this.#settings), this.#settings.now());
+        return withOwnColumns(shown, places, keysIfGiven(this.#settings), this.#settings.now(), policy);
       }),
     );
   }

@@ -27,7 +27,7 @@ const factsOf = (use: ShownUse): (readonly [string, string])[] => {
   const facts = [
     ['reads', (use.columns?.length ? use.columns : use.tables).join(', ')],
     ['partners', use.partners.join(', ')],
-    ['budget', use.microRho === '0' ? 'None' : `${budgetText(use)} of the budget for ${use.usage}`],
+    ['budget', use.microRho === '0' ? 'None' : `${budgetText(use)} of this Vault's budget for ${use.usage}`],
     ['earnings', use.earnings === null ? 'Not known until the Task is settled' : sym(use.earnings)],
     ['reason', [use.reason, use.code && `(${use.code})`].filter(Boolean).join(' ')],
     ['task', use.task === null ? use.uid : `${use.task} (${use.uid})`],

@@ -15,7 +15,7 @@ const Budget = ({ budget: { usage, used, submitters } }: { readonly budget: Usag
   <div class="budget">
     <p class="spread">
       <b>{capitalizeFirst(usage)}</b>
-      <span class="quiet">{percent(Math.max(0, 100 - used), Math.floor)} left in all</span>
+      <span class="quiet">{percent(Math.max(0, 100 - used), Math.floor)} of the Vault's budget is left</span>
     </p>
     {submitters.map((one) => (
       <div class="share">
@@ -44,7 +44,7 @@ const Budgets = ({ budgets }: Pick<Overview, 'budgets'>) => (
         <p class="quiet">
           {budgets.value.length === 0
             ? 'The masters show no budget of this Vault yet.'
-            : 'Solid is used since budgets last came back, and pale is left. All submitters draw on the same rest.'}
+            : "Each bar is one submitter's budget: solid is used, and pale is left. All draw on the Vault's budget."}
         </p>
       </>
     )}

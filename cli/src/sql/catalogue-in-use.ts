@@ -28,5 +28,11 @@ export const catalogueInUse = async (invocation: Invocation): Promise<CatalogueI
 export const withVaults = async (invocation: Invocation, table: Table, inUse: CatalogueInUse): Promise<ShownTable> => {
   const asks = inUse.policy !== undefined && !isOffline(invocation);
   const places = asks ? await tryCluster(invocation, (kube) => kube.vaultSlots(domainObject(table))) : undefined;
-  return withOwnColumns(shownTable(table, places, inUse), places, keysIfGiven(invocation), invocation.now());
+  return withOwnColumns(
+    shownTable(table, places, inUse),
+    places,
+    keysIfGiven(invocation),
+    invocation.now(),
+    inUse.policy,
+  );
 };

@@ -37,8 +37,12 @@ const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | und
   if (!cost) return [];
   const lossText = (amount: string): string => {
     const microRho = BigInt(amount);
-    const loss = policy && personLossText(privacyLoss({ microRho, vaults: 1 }, policy.privacy.deltaExponent), 1);
-    return `${percentText(microRho, BigInt(cost.limit))} of this Vault's budget for ${usage}${loss ? `; ${loss}` : ''}`;
+    const ofVault = `${percentText(microRho, BigInt(cost.limit))} of this Vault's budget for ${usage}`;
+    if (!policy) return ofVault;
+    const { deltaExponent, actorShareBasisPoints } = policy.privacy;
+    const ofOwn = percentText(microRho, (BigInt(cost.limit) * BigInt(actorShareBasisPoints)) / 10_000n);
+    const loss = personLossText(privacyLoss({ microRho, vaults: 1 }, deltaExponent), 1);
+    return `${ofOwn} of the submitter's budget, which is ${ofVault}; ${loss}`;
   };
   const most = share === undefined ? [] : [`all its Tasks, until budgets come back: up to ${lossText(share)}`];
   return [

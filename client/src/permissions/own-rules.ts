@@ -1,4 +1,5 @@
 /** Opens the rules that Vaults have for this submitter, and puts them in words (ADR 0119). */
+import type { Policy } from '@scs/protocol/governance';
 import { DEFAULT_WAIT_DAYS, type SealedRule } from '@scs/protocol/resources';
 import { allowsTable, hasEnded, type Parameter, type RuleNote } from '@scs/protocol/rules';
 import { openRuleNote } from '@scs/proto';
@@ -53,8 +54,15 @@ const statementLines = ({ rule, statements }: OwnRule): string[] => {
   ];
 };
 
+/** A rule can only lower the share that the policy gives to each submitter. */
+const budgetLine = (percent: number, policy: Policy | undefined): string => {
+  const share = (policy?.privacy.actorShareBasisPoints ?? 10_000) / 100;
+  const ofVault = Math.min(percent, share);
+  return `At most ${Number(((100 * ofVault) / share).toPrecision(3))}% of your budget, which is ${ofVault}% of the Vault's.`;
+};
+
 /** Says what the rule allows in one table. */
-export const ruleLines = (own: OwnRule, table: string, now: Date): string[] => {
+export const ruleLines = (own: OwnRule, table: string, now: Date, policy: Policy | undefined): string[] => {
   const { rule } = own;
   if (hasEnded(rule, now.getTime())) return [inOneLine(`It ended on ${rule.until}.`)];
   if (!allowsTable(rule, table)) return ['It does not allow this table.'];
@@ -62,7 +70,7 @@ export const ruleLines = (own: OwnRule, table: string, now: Date): string[] => {
   return [
     columns ? `Only the columns ${['subject', ...columns].join(', ')}.` : 'All columns.',
     ...(rule.usages ? [`Only for ${rule.usages.join(', ')}.`] : []),
-    ...(rule.budgetPercent === undefined ? [] : [`At most ${rule.budgetPercent}% of the Vault's budget.`]),
+    ...(rule.budgetPercent === undefined ? [] : [budgetLine(rule.budgetPercent, policy)]),
     ...(rule.until === undefined ? [] : [`Until ${rule.until}.`]),
     ...statementLines(own),
   ].map(inOneLine);

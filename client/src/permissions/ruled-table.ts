@@ -1,4 +1,5 @@
 /** Narrows a table to what the Vaults' rules let this submitter ask (ADR 0119). */
+import type { Policy } from '@scs/protocol/governance';
 import { allowsColumn, hasEnded } from '@scs/protocol/rules';
 import type { PublishedSlot } from '../kube/objects.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
@@ -12,6 +13,7 @@ export const withOwnColumns = async (
   places: readonly PublishedSlot[] | undefined,
   keys: string | undefined,
   now: Date,
+  policy: Policy | undefined,
 ): Promise<ShownTable> => {
   const rules = await ownRulesIn(places ?? [], keys);
   if (!places || keys === undefined || rules.length === 0) return shown;
@@ -32,7 +34,7 @@ export const withOwnColumns = async (
       columns: columns.filter(isAllowed),
       ...(identifiers && { identifiers: identifiers.filter(isAllowed) }),
     },
-    rules: rules.map((own) => ({ vault: own.vault, lines: ruleLines(own, table.name, now) })),
+    rules: rules.map((own) => ({ vault: own.vault, lines: ruleLines(own, table.name, now, policy) })),
     ...(forbidden.length > 0 && { forbidden }),
   };
 };

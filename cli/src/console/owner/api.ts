@@ -23,6 +23,7 @@ export interface RequestCard {
 export interface UsageBudget {
   readonly usage: string;
   readonly used: number;
+  /** In percent of the submitter's own budget, as the submitter sees them. */
   readonly submitters: readonly { readonly name: string; readonly used: number; readonly left: number }[];
 }
 

@@ -31,10 +31,10 @@ test("a submitter has left the least of its rule's share, the policy's share, an
       usage: 'analytics',
       used: 70,
       submitters: [
-        { name: 'heavy', used: 35, left: 15 },
-        { name: 'ruled', used: 20, left: 5 },
-        { name: 'former', used: 15, left: 0 },
-        { name: 'free', used: 0, left: 30 },
+        { name: 'heavy', used: 70, left: 30 },
+        { name: 'ruled', used: 40, left: 10 },
+        { name: 'former', used: 30, left: 0 },
+        { name: 'free', used: 0, left: 60 },
       ],
     },
   ]);

@@ -12,6 +12,7 @@ type NameOf = (address: string) => string;
 const budgetOf = (odometer: Odometer, { submitters }: VaultSummary, nameOf: NameOf): UsageBudget => {
   const percent = (microRho: string): number => (100 * Number(microRho)) / (Number(odometer.limit) || Infinity);
   const used = percent(odometer.spent) + percent(odometer.reserved);
+  const ofOwn = (ofVault: number): number => (100 * ofVault) / (percent(odometer.actorShare) || Infinity);
   const addresses = new Set([
     ...submitters.map(({ address }) => address),
     ...odometer.actors.map(({ actor }) => actor),
@@ -20,7 +21,8 @@ const budgetOf = (odometer: Odometer, { submitters }: VaultSummary, nameOf: Name
     const taken = percent(odometer.actors.find(({ actor }) => actor === address)?.taken ?? '0');
     const permitted = submitters.find((one) => one.address === address);
     const share = permitted ? Math.min(percent(odometer.actorShare), permitted.budgetPercent ?? 100) : 0;
-    return { name: nameOf(address), used: taken, left: Math.max(0, Math.min(share - taken, 100 - used)) };
+    const left = Math.max(0, Math.min(share - taken, 100 - used));
+    return { name: nameOf(address), used: ofOwn(taken), left: ofOwn(left) };
   });
   return { usage: odometer.usage, used, submitters: rows.toSorted((a, b) => b.used - a.used) };
 };

@@ -13,7 +13,7 @@ const readLines = ({ tables, columns }: ShownUse): string[] =>
 
 const costText = ({ microRho, budgetPercent, usage, earnings }: ShownUse): string => {
   const part = budgetPercent === null ? `rho ${Number(microRho) / 1e6}` : `${budgetPercent} %`;
-  const budget = microRho === '0' ? 'no budget' : `${part} of the budget for ${usage}`;
+  const budget = microRho === '0' ? 'no budget' : `${part} of this Vault's budget for ${usage}`;
   return `${budget}; ${earnings === null ? 'earnings are not known yet' : `earned ${earnings} SYM`}`;
 };
 
