@@ -326,18 +326,18 @@ export interface Table {
 
 /** Each means what the flag of `kubectl symphony fit` means. */
 export interface FitOptions extends Omit<AskOptions, 'within' | 'questions' | 'bounds'> {
-  readonly kind: 'linear' | 'logistic' | 'trees' | 'survival';
+  readonly kind: 'linear' | 'logistic' | 'trees' | 'survival' | 'cox';
   /** The column that the model predicts. All others beside `subject` are its features. */
   readonly label?: string | undefined;
-  /** For survival: the column with the time until the event or the last contact. */
+  /** For survival and cox: the column with the time until the event or the last contact. */
   readonly time?: string | undefined;
-  /** For survival: the column that says whether the event happened. */
+  /** For survival and cox: the column that says whether the event happened. */
   readonly event?: string | undefined;
   /** For survival: the listed column whose values each get a curve. */
   readonly by?: string | undefined;
-  /** For survival: the time at which the curves end. */
+  /** For survival and cox: the time at which the follow-up ends. */
   readonly until?: number | undefined;
-  /** The default is 5 for logistic and 6 for trees. */
+  /** The default is 5 for logistic and 6 for trees and cox. */
   readonly rounds?: number | undefined;
 }
 
@@ -348,6 +348,8 @@ export interface Coefficient extends Estimate {
   readonly standardError: number;
   readonly p: number;
   readonly oddsRatio?: Estimate;
+  /** In a Cox model. It is adjusted for the other terms. */
+  readonly hazardRatio?: Estimate;
 }
 
 export interface SurvivalCurve {
@@ -384,6 +386,8 @@ export interface FitStatistics {
   readonly people: Estimate | null;
   /** The people who were left out for a NULL. */
   readonly incomplete: Estimate | null;
+  /** In a Cox model, the people with the event. */
+  readonly events?: Estimate;
   readonly coefficients: readonly Coefficient[];
   /** A fit across Vaults has this, and no `coefficients`. */
   readonly lookalike?: Lookalike;
@@ -404,6 +408,16 @@ export interface PlainFit extends FitStatistics, Pick<FitOptions, 'kind' | 'labe
   readonly tasks: readonly AnsweringTask[];
   /** Only a fit to local files has it. */
   readonly withoutNoise?: FitStatistics;
+  /** With `--runs`. Error and coverage are of the runs whose interval was bounded. */
+  readonly runs?: readonly {
+    readonly of: string;
+    readonly withoutNoise: number;
+    readonly bounded: number;
+    readonly typicalError?: number;
+    readonly coverage?: number;
+    /** The share of all runs whose interval ruled out that there is no effect. */
+    readonly significant?: number;
+  }[];
 }
 
 export interface Fit extends PlainFit {

@@ -7,7 +7,7 @@ from typing import Any, Literal, TypedDict
 
 import pandas as pd
 
-FitKind = Literal["linear", "logistic", "trees", "survival"]
+FitKind = Literal["linear", "logistic", "trees", "survival", "cox"]
 
 
 class ModelOptions(TypedDict, total=False):
@@ -41,6 +41,12 @@ class Fit:
     json: Mapping[str, Any] = field(repr=False)
     """The fields of `fit -o json`."""
 
+    @property
+    def runs(self) -> pd.DataFrame:
+        """After a trial with `runs`, each number's typical error, coverage and share of significant runs."""
+        names = {"withoutNoise": "without_noise", "typicalError": "typical_error"}
+        return pd.DataFrame(self.json.get("runs", [])).rename(columns=names)
+
 
 def _number(value: float | None, infinite: float = math.inf) -> float:
     return infinite if value is None else value
@@ -58,7 +64,8 @@ def _columns(name: str, estimate: Mapping[str, Any] | None) -> dict[str, float]:
 
 def _coefficient_row(one: Mapping[str, Any]) -> dict[str, float]:
     errors = {"std_err": _number(one["standardError"]), "p": one["p"]}
-    return _columns("coef", one) | errors | _columns("odds_ratio", one.get("oddsRatio"))
+    ratios = _columns("odds_ratio", one.get("oddsRatio")) | _columns("hazard_ratio", one.get("hazardRatio"))
+    return _columns("coef", one) | errors | ratios
 
 
 def _curve_row(one: Mapping[str, Any]) -> dict[str, float]:

@@ -40,6 +40,7 @@ class TrialFitOptions(ModelOptions, total=False):
     budget: float
     epsilon: Amount
     today: str
+    runs: int
     lookups: Mapping[str, pd.DataFrame]
 
 

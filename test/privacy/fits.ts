@@ -11,6 +11,7 @@ const SQL = `SELECT subject, bool_or(age_group = 'under_45') AS young, bool_or(s
 
 const FITS: readonly FitSpec[] = [
   { kind: 'survival', time: 'lines', event: 'young', by: 'soap' },
+  { kind: 'cox', time: 'lines', event: 'young', rounds: 4 },
   { kind: 'linear', label: 'lines' },
   { kind: 'logistic', label: 'young' },
   { kind: 'trees', label: 'young', rounds: 4 },

@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto';
 import type { Policy } from '@scs/protocol/governance';
 import { withRecordCap } from '@scs/protocol/plan';
 import { roundPlans } from '@scs/protocol/rules';
-import type { FitOptions } from '@scs/client';
+import type { FitOptions, FitStatistics } from '@scs/client';
+import { UsageError } from '@scs/client/errors';
 import {
   askLookalike,
   fitInProcess,
@@ -23,11 +24,12 @@ import { loadPostgres } from '@scs/client/postgres';
 import { percentOfEpoch, quoteContextOf } from '@scs/client/sql';
 import { exactNumbers } from './exact.ts';
 import type { FileRecords } from './files/file-records.ts';
+import { comparedRuns } from './fit-runs.ts';
 import { withNoise } from './local-group.ts';
 import { offersOf } from './offers.ts';
 import { productionPolicy } from './policy.ts';
 import { renamedBy, renamedCatalogue, renamingFor } from './table-names.ts';
-import { Trial, TRIAL_WARNING } from './trial.ts';
+import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
 
 type TrialFitQuote = TrainingQuote | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
 
@@ -77,13 +79,18 @@ export const quoteTrialFit = async (
   return lenient(await fitQuoteOf(planned, options, context, catalogue, { fewest: people, most: people }), given);
 };
 
-/** Fits with the same seed draw the same noise. Throws ScsError. */
+interface TrialFitOptions extends Pick<TrialOptions, 'seed' | 'runs' | 'signal'> {
+  readonly onRun?: (drawn: FitStatistics) => void;
+}
+
+/** Throws ScsError, or the reason of `signal`. */
 export const trialFit = async (
   records: FileRecords,
   quote: TrialFitQuote,
-  seed: string = randomUUID(),
+  { seed = randomUUID(), runs, signal, onRun }: TrialFitOptions = {},
 ): Promise<FitAnswer> => {
   if ('joined' in quote) {
+    if (runs) throw new UsageError('A fit across Vaults has no intervals for --runs to test. Leave it out.');
     const seeded = { ...quote.options, seed };
     return askLookalike(new Trial(records, quote.quoteContext.policy), quote.joined, seeded);
   }
@@ -96,20 +103,30 @@ export const trialFit = async (
   }));
   const tasks = roundPlans(withRecordCap(plan), quoteContext.policy).map((round) => ({ plan: round, vaults }));
   const exact = (round: number, parameters: readonly number[]) => exactNumbers(tasks[round]!, parameters);
-  const statistics = await fitInProcess(planned, noise, async (round, parameters) =>
-    withNoise(tasks[round]!, await exact(round, parameters), `${seed} ${round}`),
-  );
+  const truth = await fitInProcess(planned, withoutNoise(noise), exact);
+  const drawn = [];
+  for (let run = 0; run < (runs ?? 1); run++) {
+    signal?.throwIfAborted();
+    drawn.push(
+      await fitInProcess(planned, noise, async (round, parameters) =>
+        withNoise(tasks[round]!, await exact(round, parameters), `${seed} ${run} ${round}`),
+      ),
+    );
+    onRun?.(drawn[run]!);
+  }
+  const statistics = drawn[0]!;
   return {
     sql: planned.source.text,
     fit: planned.fit,
     statistics,
-    withoutNoise: await fitInProcess(planned, withoutNoise(noise), exact),
+    withoutNoise: truth,
+    ...(runs !== undefined && { runs: comparedRuns(drawn, truth) }),
     notes: notesOn(planned.fit, statistics),
     warnings: [TRIAL_WARNING],
     tasks: [],
     trial: {
       dummyData: false,
-      runs: undefined,
+      runs,
       budget: percentOfEpoch(cost.rho, quoteContext),
       vaults: vaults.length,
       privacyLoss: cost.privacyLoss,

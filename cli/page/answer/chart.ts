@@ -2,13 +2,16 @@
 import { plot, type PlotOptions } from '@observablehq/plot';
 import type { FitView } from '../../src/console/api-fit.ts';
 import { curvesPlot } from '../fit/curves-plot.ts';
+import { effectsPlot } from '../fit/effects-plot.ts';
 import type { Figure } from './figure.ts';
 import { PLOTS } from './plots.ts';
 
-export type Drawing = Figure | NonNullable<FitView['survival']>;
+export type Drawing = Figure | NonNullable<FitView['figure']>;
 
-const optionsOf = (drawing: Drawing, width: number): PlotOptions =>
-  'curves' in drawing ? curvesPlot(drawing, width) : PLOTS[drawing.kind](drawing, width);
+const optionsOf = (drawing: Drawing, width: number): PlotOptions => {
+  if ('effects' in drawing) return effectsPlot(drawing, width);
+  return 'curves' in drawing ? curvesPlot(drawing, width) : PLOTS[drawing.kind](drawing, width);
+};
 
 export const draw = (figure: Drawing, width: number): Element => {
   const scales = { color: { type: 'identity' }, opacity: { type: 'identity' } } as const;

@@ -71,7 +71,7 @@ interface FileProps {
   readonly proofs: readonly TaskProof[];
   readonly draw: Draw;
 }
-const SavedAnswer = ({ answer: { warnings, tables, origin }, title, proofs, draw }: FileProps) => (
+const SavedAnswer = ({ answer: { warnings, tables, origin, costs }, title, proofs, draw }: FileProps) => (
   <>
     <div>
       <h1>{title}</h1>
@@ -84,7 +84,7 @@ const SavedAnswer = ({ answer: { warnings, tables, origin }, title, proofs, draw
       ))}
     </div>
     <div>
-      {origin.map((line) => (
+      {[...origin, ...costs].map((line) => (
         <p class="quiet">{line}</p>
       ))}
     </div>

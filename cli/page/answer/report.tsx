@@ -28,7 +28,7 @@ interface ReportProps {
   readonly tiled?: boolean;
 }
 export const Report = ({
-  answer: { warnings, tables, fit, origin, tasks },
+  answer: { warnings, tables, fit, origin, costs, tasks },
   tiled = tables.length > 1,
 }: ReportProps) => {
   const titles = titlesOf(tables);
@@ -50,6 +50,14 @@ export const Report = ({
         {origin.map((line) => (
           <p class="quiet">{line}</p>
         ))}
+        {costs.length > 0 && (
+          <details class="quiet">
+            <summary>Tasks and fees</summary>
+            {costs.map((line) => (
+              <p>{line}</p>
+            ))}
+          </details>
+        )}
       </div>
     </>
   );

@@ -1,11 +1,11 @@
 /** Survival curves as steps, each in its band. */
 import * as Plot from '@observablehq/plot';
-import type { FitView } from '../../src/console/api-fit.ts';
+import type { CurvesView } from '../../src/console/api-fit.ts';
 import { COLOURS, legend, TIP } from '../answer/plot-parts.ts';
 
 const MARGIN_LEFT = 52;
 
-export const curvesPlot = ({ time, curves }: NonNullable<FitView['survival']>, width: number): Plot.PlotOptions => {
+export const curvesPlot = ({ time, curves }: CurvesView, width: number): Plot.PlotOptions => {
   const points = curves.flatMap(({ group, points: own }, i) =>
     own.map((point) => ({
       ...point,

@@ -27,19 +27,21 @@ interface FitCardProps {
   readonly file: string;
   readonly warnings: readonly string[];
 }
-export const FitCard = ({ fit: { title, summary, survival, tables, notes, files }, file, warnings }: FitCardProps) => {
+export const FitCard = ({ fit: { title, summary, figure, tables, notes, files }, file, warnings }: FitCardProps) => {
   const actions = (
     <div class="row tools screen-only" role="group" aria-label="Download the fit">
       {files.map(({ format, content }) => (
         <button onClick={() => downloadModel(file, format, content)}>{MODEL_FILES[format].label}</button>
       ))}
-      {survival && <button onClick={() => void savePng(file, survival, title, [...warnings, ...notes])}>PNG</button>}
+      {figure && <button onClick={() => void savePng(file, figure, title, [...warnings, ...notes])}>PNG</button>}
     </div>
   );
   return (
     <Card title={title} beside={actions}>
       <p>{summary.join(' ')}</p>
-      {survival && <Chart figure={survival} label={`Curves with 95 % bands: ${title}. The CSV has their numbers.`} />}
+      {figure && (
+        <Chart figure={figure} label={`Estimates with 95 % intervals: ${title}. The CSV has their numbers.`} />
+      )}
       {tables.map((table) => (
         <div class="stack close">
           <h3>{table.title}</h3>

@@ -8,6 +8,7 @@ const KINDS: readonly (readonly [FitKind, string])[] = [
   ['logistic', 'Logistic regression'],
   ['trees', 'Boosted trees'],
   ['survival', 'Survival curves'],
+  ['cox', 'Adjusted hazard ratios'],
 ];
 
 interface RolesProps {
@@ -33,12 +34,12 @@ const Roles = ({ sql, fit, choose }: RolesProps) => {
       </select>
     </label>
   );
-  if (fit.kind !== 'survival') return role('Column to predict', 'label');
+  if (fit.kind !== 'survival' && fit.kind !== 'cox') return role('Column to predict', 'label');
   return (
     <>
       {role('Time', 'time')}
       {role('Event', 'event')}
-      {role('A curve for each', 'by', 'One for all')}
+      {fit.kind === 'survival' && role('A curve for each', 'by', 'One for all')}
       <label class="field">
         Until
         <input

@@ -1,6 +1,6 @@
 /** The part of the console's API that is about fitted models. The page compiles it too. */
 
-export type FitKind = 'linear' | 'logistic' | 'trees' | 'survival';
+export type FitKind = 'linear' | 'logistic' | 'trees' | 'survival' | 'cox';
 
 /** The fields that its kind does not use are ignored. */
 export interface FitChoice {
@@ -34,10 +34,25 @@ export interface CurveView {
   }[];
 }
 
+export interface EffectsView {
+  readonly measure: 'coefficient' | 'odds ratio' | 'hazard ratio';
+  readonly effects: readonly {
+    readonly term: string;
+    readonly text: string;
+    /** An unbounded interval has none. */
+    readonly span?: { readonly value: number; readonly low: number; readonly high: number } | undefined;
+  }[];
+}
+
+export interface CurvesView {
+  readonly time: string;
+  readonly curves: readonly CurveView[];
+}
+
 export interface FitView {
   readonly title: string;
   readonly summary: readonly string[];
-  readonly survival?: { readonly time: string; readonly curves: readonly CurveView[] } | undefined;
+  readonly figure?: CurvesView | EffectsView | undefined;
   readonly tables: readonly { readonly title: string; readonly rows: TextTable; readonly below: readonly string[] }[];
   readonly notes: readonly string[];
   /** Each holds what `result -o FORMAT` prints, in base64. */

@@ -117,8 +117,10 @@ export interface AnswerView {
   readonly tables: readonly AnswerTable[];
   /** A fit has this in place of tables. */
   readonly fit?: FitView;
-  /** Says which Tasks the answer comes from, and what they cost. */
+  /** Says what the intervals mean, and whether the answer is stored or provisional. */
   readonly origin: readonly string[];
+  /** Says which Tasks the answer comes from, and what they cost. */
+  readonly costs: readonly string[];
   /** The names of the Tasks that hold its numbers. */
   readonly tasks: readonly string[];
 }

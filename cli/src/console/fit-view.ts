@@ -12,7 +12,7 @@ import {
 } from '@scs/client/fit';
 import { printFit } from '../model/print-fit.ts';
 import type { Invocation } from '../shell/command.ts';
-import type { FitView, TextTable } from './api-fit.ts';
+import type { EffectsView, FitView, TextTable } from './api-fit.ts';
 import type { AnswerView, SqlEstimate } from './api-sql.ts';
 import { costView, originOf, withFieldNames } from './sql-view.ts';
 
@@ -50,6 +50,19 @@ const filesOf = (answer: FitAnswer, { now }: Pick<Invocation, 'now'>): FitView['
   });
 };
 
+const RATIOS: Partial<Record<string, EffectsView['measure']>> = { logistic: 'odds ratio', cox: 'hazard ratio' };
+
+/** An intercept is no effect, and would dwarf the others. */
+const effectsOf = ({ fit: { kind }, statistics }: FitAnswer): EffectsView | undefined => {
+  const effects = statistics.coefficients.slice(kind === 'cox' ? 0 : 1).map((one) => {
+    const ratio = one.hazardRatio ?? one.oddsRatio;
+    const span = ratio ?? one;
+    const isBounded = Number.isFinite(ratio ? ratio.high / ratio.low : one.high - one.low);
+    return { term: one.term, text: estimateText(span, ratio !== undefined), span: isBounded ? span : undefined };
+  });
+  return effects.some(({ span }) => span) ? { measure: RATIOS[kind] ?? 'coefficient', effects } : undefined;
+};
+
 export const fitAnswerView = (answer: FitAnswer, invocation: Pick<Invocation, 'now'>): AnswerView => {
   const { fit, statistics, notes, tasks } = answer;
   const curves = statistics.curves.map(({ group, points }) => ({
@@ -62,12 +75,12 @@ export const fitAnswerView = (answer: FitAnswer, invocation: Pick<Invocation, 'n
     fit: {
       title: fitTitle(fit, statistics.lookalike !== undefined),
       summary: summaryLines(answer, 'Fitted'),
-      survival: curves.length > 0 ? { time: fit.time ?? '', curves } : undefined,
+      figure: curves.length > 0 ? { time: fit.time ?? '', curves } : effectsOf(answer),
       tables: fitTables(answer).map(({ title, columns, below }) => ({ title, rows: rowsOf(columns), below })),
       notes: statistics.people ? notes : [],
       files: filesOf(answer, invocation),
     },
-    origin: originOf({ ...answer, tables: [] }, invocation.now()),
+    ...originOf({ ...answer, tables: [] }, invocation.now()),
     tasks: tasks.map(({ task }) => task),
   };
 };

@@ -91,9 +91,10 @@ const sourceOf = ({ sql }: Pick<SqlQuestion, 'sql'>) => ({ text: sql, name: 'The
 
 const fitOptionsOf = ({ kind, label, time, event, by, until }: FitChoice, options: QuoteOptions): FitOptions => {
   const { within: _within, questions: _questions, ...shared } = options;
-  if (kind === 'survival' && time && event) return { ...shared, kind, time, event, by, until };
-  if (kind !== 'survival' && label) return { ...shared, kind, label };
-  const missing = kind === 'survival' ? 'the columns with the time and the event' : 'the column to predict';
+  const isTimed = kind === 'survival' || kind === 'cox';
+  if (isTimed && time && event) return { ...shared, kind, time, event, by: kind === 'cox' ? undefined : by, until };
+  if (!isTimed && label) return { ...shared, kind, label };
+  const missing = isTimed ? 'the columns with the time and the event' : 'the column to predict';
   throw new ScsError('ManifestInvalid', `Choose ${missing}.`);
 };
 

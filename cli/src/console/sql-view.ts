@@ -202,8 +202,14 @@ const rowsOf = ({ groupBy, result: { columns, rows, suppressed, cells } }: Print
   return isInOrder ? [...shown, ...gaps].toSorted((a, b) => cellOf(a) - cellOf(b)) : [...shown, ...gaps];
 };
 
-export const originOf = (answer: PrintableAnswer, now: Date): string[] =>
-  taskNotes(answer, now).map((line) => line.replace('; --fresh asks anew', ''));
+/** A reader must still see that an answer is old or provisional. */
+export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, 'origin' | 'costs'> => {
+  const lines = taskNotes(answer, now).map((line) => line.replace('; --fresh asks anew', ''));
+  const costs = lines.filter((line) => answer.tasks.some(({ task }) => line.includes(`task/${task}`)));
+  const [oldest] = answer.tasks.flatMap((task) => (task.stored ? task.createdAt.toISOString() : [])).toSorted();
+  const stored = oldest ? [`This uses a stored result of ${oldest.slice(0, 16).replace('T', ' ')} UTC.`] : [];
+  return { origin: [...stored, ...lines.filter((line) => !costs.includes(line))], costs };
+};
 
 export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): AnswerView => {
   const answering = answer.tables.flatMap(({ tasks }) => tasks);
@@ -231,7 +237,7 @@ export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: D
         ],
       };
     }),
-    origin: originOf(answer, now),
+    ...originOf(answer, now),
     tasks: answer.trial ? [] : [...new Set(answering.map(({ task }) => task))],
   };
 };

@@ -8,6 +8,7 @@ export const KIND_NAMES = {
   ols: 'linear regression',
   logit: 'logistic regression',
   survival: 'survival curves',
+  cox: 'proportional hazards',
   logistic: 'logistic regression',
   items: 'item-to-item recommendation',
   trees: 'gradient-boosted trees',

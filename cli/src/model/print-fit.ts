@@ -10,8 +10,8 @@ export type FitFormat = (typeof FIT_FORMATS)[number];
 
 /** Throws UsageError. */
 export const checkFitFormat = (kind: FitSpec['kind'], format: FitFormat): void => {
-  if (kind === 'survival' && (format === 'model' || format === 'onnx'))
-    throw new UsageError('Survival curves score nobody. Use -o text, json or csv.');
+  if ((kind === 'survival' || kind === 'cox') && (format === 'model' || format === 'onnx'))
+    throw new UsageError('Survival curves and hazard ratios score nobody. Use -o text, json or csv.');
   if (kind === 'trees' && format === 'csv')
     throw new UsageError('Trees are no table. Use -o text, json, model or onnx.');
 };

@@ -35,6 +35,7 @@ export const TASK_HELP = `  --keys FOLDER         the submitter's key folder (or
 export const dataOptions = {
   data: { type: 'string', multiple: true },
   policy: { type: 'string' },
+  runs: { type: 'string' },
   subject: { type: 'string' },
   identifier: { type: 'string' },
   table: { type: 'string' },

@@ -6,7 +6,7 @@ import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { formatRoughly } from '../sql/output/values.ts';
 import type { ModelStatistics } from './statistics/statistics.ts';
 
-export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial'> {
+export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial'>, Pick<PlainFit, 'runs'> {
   readonly sql: string;
   readonly fit: FitSpec;
   readonly statistics: ModelStatistics;
@@ -15,7 +15,7 @@ export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 
 }
 
 export const notesOn = (
-  { columns = [] }: FitSpec,
+  { kind, columns = [] }: FitSpec,
   { coefficients, curves, auc, trusted }: ModelStatistics,
 ): string[] => {
   const references = columns
@@ -23,8 +23,8 @@ export const notesOn = (
     .flatMap(({ name, values: [first] = [] }) =>
       first === undefined || first === 'false' ? [] : `${name} = ${first}`,
     );
-  const ranges = columns.flatMap(({ name, low, high }) =>
-    high === undefined ? [] : `${name} from ${formatRoughly(Number(low))} to ${formatRoughly(Number(high))}`,
+  const ranges = columns.flatMap(({ name, low, high, step }) =>
+    high === undefined || step ? [] : `${name} from ${formatRoughly(Number(low))} to ${formatRoughly(Number(high))}`,
   );
   const notes = [
     [
@@ -32,6 +32,7 @@ export const notesOn = (
       `The noise grows with the ranges: ${ranges.join(', ')}.`,
     ],
     [coefficients.length > 0, 'Standard errors, p-values and intervals hold both sampling and noise.'],
+    [kind === 'cox', 'Each hazard ratio is adjusted for the other features, and is taken to be the same at all times.'],
     [coefficients.length > 0 && references.length > 0, `Listed values are compared with ${references.join(', ')}.`],
     [
       curves.length > 0,
@@ -52,7 +53,7 @@ export const fitWarnings = ({ warnings, statistics: { problems } }: FitAnswer): 
 
 /** In JSON, an infinite number is null. */
 export const plainFit = (answer: FitAnswer, now: Date): PlainFit => {
-  const { sql, statistics, withoutNoise, notes } = answer;
+  const { sql, statistics, withoutNoise, runs, notes } = answer;
   const { kind, label, time, event, by } = answer.fit;
   return {
     warnings: fitWarnings(answer),
@@ -66,5 +67,6 @@ export const plainFit = (answer: FitAnswer, now: Date): PlainFit => {
     notes,
     tasks: answerOf({ ...answer, tables: [] }, now).tasks,
     ...(withoutNoise && { withoutNoise }),
+    ...(runs && { runs }),
   };
 };

@@ -131,7 +131,7 @@ export const timeColumns = (time: RowColumn, event: RowColumn, until = Infinity)
   const end = Math.min(values.high, until);
   if (end < NARROWEST)
     throw refusal('SqlInvalid', `${name} is never above zero. Subtract the start from the end, and not the reverse.`);
-  if (end > WIDEST) throw refusal('SqlUnsupported', `${name} has no range. Say with --until where the curves end.`);
+  if (end > WIDEST) throw refusal('SqlUnsupported', `${name} has no range. Say with --until where the follow-up ends.`);
   if (event.values.high === 0) throw event.refusal('SqlInvalid', `${event.name} is never true here. Widen WHERE.`);
   const whole = values.type === 'integer';
   const step = stepFor(end, whole);

@@ -14,6 +14,7 @@ const FEATURES =
 const ASSUMES: Readonly<Record<string, string>> = {
   ols: FEATURES,
   logit: `a fifth of the labels is true, ${FEATURES}`,
+  cox: `a fifth of the people has the event, ${FEATURES}`,
   survival: 'groups are of equal size, half of each has the event, and the other half is followed to the end',
 };
 
@@ -32,7 +33,11 @@ const madeUpRows = ({ columns, training }: FitDesign): number[][] => {
   if (training.kind === 'ols') return featureRows(columns).map((row) => [...row, 1]);
   if (training.kind === 'logit')
     return featureRows(columns.slice(0, -1)).flatMap((row) => [1, 0, 0, 0, 0].map((label) => [...row, label, 1]));
-  const steps = stepsOf(columns[0]!);
+  const steps = stepsOf(columns.find(({ step }) => step)!);
+  if (training.kind === 'cox')
+    return featureRows(columns.slice(0, -2)).flatMap((row, i) =>
+      [1, 0, 0, 0, 0].map((event) => [...row, 1 + (event ? 1 + (i % steps) : steps) * STEP_PARTS, event, 1]),
+    );
   const groups = columns.length > 2 ? columns[1]!.values!.map((_, i) => [i]) : [[]];
   return groups.flatMap((group) =>
     range(steps).flatMap((step) => [
@@ -45,8 +50,11 @@ const madeUpRows = ({ columns, training }: FitDesign): number[][] => {
 const halfWidth = (estimate: Estimate | undefined): number =>
   estimate ? (estimate.high - estimate.low) / 2 : Infinity;
 
-const halfWidthsOf = ({ columns }: FitDesign, { coefficients, curves }: FitStatistics): Map<string, number> => {
-  const widths = new Map(coefficients.slice(1).map((one) => [one.term, halfWidth(one)]));
+const halfWidthsOf = (
+  { columns, training }: FitDesign,
+  { coefficients, curves }: FitStatistics,
+): Map<string, number> => {
+  const widths = new Map(coefficients.slice(training.kind === 'cox' ? 0 : 1).map((one) => [one.term, halfWidth(one)]));
   const [first, second] = curves;
   if (first) widths.set('survival half-way', halfWidth(first.points[Math.ceil(stepsOf(columns[0]!) / 2)]));
   if (second) widths.set('hazard ratio', halfWidth(second.hazardRatio));

@@ -71,23 +71,39 @@ const survivalColumns = (rows: PlannedRows, fit: FitSpec): EncodedColumn[] => {
     const grouping = by.length === 0 ? ', and at most one column that --by names' : '';
     throw unused.refusal(
       'SqlInvalid',
-      `Curves can't be adjusted for ${unused.name}. Select only ${wanted}${grouping}.`,
+      `Curves can't be adjusted for ${unused.name}. Select only ${wanted}${grouping}. For adjusted hazard ratios, use fit cox.`,
     );
   }
   return timeColumns(time, event, fit.until).toSpliced(1, 0, ...by.map(groupColumn));
 };
 
-export const modelColumns = (rows: PlannedRows, fit: FitSpec, most = MAX_FEATURES): EncodedColumn[] => {
-  const label = named(rows, fit.label);
-  const features = rows.columns.filter((column) => column !== label).map(featureColumn);
+/** All columns but the outcomes are features. */
+const featureColumns = (rows: PlannedRows, outcomes: readonly RowColumn[], most: number): EncodedColumn[] => {
+  const features = rows.columns.filter((column) => !outcomes.includes(column)).map(featureColumn);
+  const names = outcomes.map(({ name }) => name).join(' and ');
   const terms = features.flatMap(({ integers }) => integers).length;
-  if (terms === 0) throw rows.refusal('SqlInvalid', `Select at least one feature beside subject and ${label.name}.`);
+  if (terms === 0) throw rows.refusal('SqlInvalid', `Select at least one feature beside subject and ${names}.`);
   if (terms > most) {
     const message = `A model has at most ${most} features, and this has ${terms}. A listed column counts once for each value but the first. Select fewer columns, or merge values with CASE.`;
     throw rows.refusal('SqlTooLarge', message);
   }
+  return features;
+};
+
+const coxColumns = (rows: PlannedRows, fit: FitSpec): EncodedColumn[] => {
+  const time = named(rows, fit.time);
+  const event = named(rows, fit.event);
+  if (time === event) throw rows.refusal('SqlInvalid', 'The time and the event each need a column of their own.');
+  return [...featureColumns(rows, [time, event], MAX_FEATURES - 1), ...timeColumns(time, event, fit.until)];
+};
+
+export const modelColumns = (rows: PlannedRows, fit: FitSpec, most = MAX_FEATURES): EncodedColumn[] => {
+  const label = named(rows, fit.label);
+  const features = featureColumns(rows, [label], most);
   return [...features, fit.kind === 'linear' && label.type !== 'boolean' ? numberColumn(label) : binaryColumn(label)];
 };
+
+const TIMED: Partial<Record<FitSpec['kind'], typeof coxColumns>> = { survival: survivalColumns, cox: coxColumns };
 
 /** `today` is the date for current_date. Throws SqlError or UsageError. */
 export const planFit = (
@@ -100,7 +116,7 @@ export const planFit = (
   const asked = fitSpecOf(options);
   const rows = planRows(source, catalogue, postgres, today);
   checkDistinct(rows.columns);
-  const encoded = (asked.kind === 'survival' ? survivalColumns : modelColumns)(rows, asked);
+  const encoded = (TIMED[asked.kind] ?? modelColumns)(rows, asked);
   const columns = encoded.map(({ description }) => description);
   const fit = { ...asked, columns };
   const training = fitTraining(fit);

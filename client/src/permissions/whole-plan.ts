@@ -84,6 +84,7 @@ export const plannedForApproval = (
 };
 
 const fitText = ({ kind, label, time, event, by }: FitSpec): string => {
+  if (kind === 'cox') return `a Cox model of ${time} until ${event}, and each round's noised sums`;
   if (kind === 'survival')
     return `survival curves of ${time} until ${event}${by === undefined ? '' : ` by ${by}`}, and their noised counts`;
   return `${kind === 'trees' ? 'boosted trees' : `a ${kind} regression`} of ${label}, and each round's noised sums`;

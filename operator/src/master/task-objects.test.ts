@@ -40,3 +40,14 @@ test('X4: under version 4, an audience in SQL is told which version it waits for
     'spec.audience needs version 5',
   );
 });
+
+test('X4: under version 5, a Cox model is told which version it waits for', () => {
+  const spec = aTask()
+    .with({ fit: { kind: 'cox' } })
+    .spec();
+  const metadata = { uid: 'early', namespace: 'roastery', name: 'early' };
+  const { state } = new World(aGenesis({ protocolVersion: 5 }));
+  expect(parseTaskObject({ apiVersion: API_VERSION, kind: 'Task', metadata, spec }, state)).toContain(
+    'cox needs version 6',
+  );
+});

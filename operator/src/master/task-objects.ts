@@ -40,6 +40,7 @@ const tooEarly = (spec: TaskSpec, state: State): string | undefined => {
   const overRows = rowsSectionOf(spec);
   const used = [
     ...(overRows ? [[overRows, 'sqlRows'] as const] : []),
+    ...(spec.fit?.kind === 'cox' ? [['fit.kind cox', 'coxModels'] as const] : []),
     ...FEATURE_OF_FIELD.filter(([field]) => spec[field] !== undefined),
     ...(spec.coordination.vaults ? [['coordination.vaults', 'chosenVaults'] as const] : []),
   ];

@@ -130,6 +130,8 @@ export const INTRODUCED_IN = {
   inheritedIdentifiers: 6,
   /** An actor amends its users and its chips, and a user's name can end in `*` (ADR 0046). */
   amendments: 6,
+  /** A fit can adjust hazard ratios for other columns (ADR 0122). */
+  coxModels: 6,
   /** A plan can split free text, and replace parts of it. */
   textEdits: 6,
   /** A product compares values of any type, and a row number can bound its pairs (ADR 0110). */

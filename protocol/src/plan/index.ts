@@ -15,9 +15,10 @@ export {
   trainingOf,
   type BuiltInProgram,
 } from './compute-plan.ts';
+export { coxParameters, coxSums } from './fits/cox.ts';
 export type { Measured } from './fits/estimator.ts';
-export { hessianError } from './fits/newton.ts';
-export { regressionSums, type NewtonSums } from './fits/regression.ts';
+export { hessianError, type NewtonSums } from './fits/newton.ts';
+export { regressionSums } from './fits/regression.ts';
 export {
   fitKinds,
   FitSpec,
@@ -28,8 +29,8 @@ export {
   stepsOf,
   type FitColumn,
 } from './fits/spec.ts';
-export { fromParameters } from './fits/standardize.ts';
-export { survivalSums, type LifeTable } from './fits/survival.ts';
+export { fromParameters, type Standardization } from './fits/standardize.ts';
+export { atRiskOf, lifeTablesOf, survivalSums, type LifeTable, type LifeTables } from './fits/survival.ts';
 export {
   eigenpairs,
   fromTriangle,

@@ -81,5 +81,10 @@ FROM retail.purchase GROUP BY subject`);
       /trial.*Survival until.*Log-rank.*Without noise.*placebo.*\t(2\.0|1\.9)/is,
     );
     await expectUsable('survival', tab);
+
+    await choose({ 'Answer with': 'cox' }, tab);
+    await activate(button(/^Ask$/, tab));
+    await card('Proportional hazards of died', tab).locator('svg [aria-label=dot] circle').waitFor();
+    await expectUsable('hazards', tab);
   });
 };

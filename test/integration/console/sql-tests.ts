@@ -66,6 +66,8 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     await expectUsable('question');
     await activate(button('Edit and ask again'));
     await activate(button('Show the stored answer'));
+    await expectText(page, 'uses a stored result');
+    await activate(page.locator('summary', { hasText: 'Tasks and fees' }));
     await expectText(page, new RegExp(`Stored result of task/${name}.*It cost nothing`));
     expect(await namesLike('sql-')).toHaveLength(2);
     await go('tasks');
@@ -110,7 +112,7 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     await using again = await visit(link);
     await go('dashboard', again);
     await activate(button('Last quarter', again));
-    await expectText(again, new RegExp(`Stored result of task/${name}`));
+    await expectText(again, 'uses a stored result');
   });
 
   test.each([

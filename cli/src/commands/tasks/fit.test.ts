@@ -73,8 +73,17 @@ describe('on files', { timeout: 60_000 }, () => {
       expect(await fit(...SURVIVAL)).toMatch(/^1\.00 ┤[●○][^]*hazard ratio[^]*^Without noise:[^]*df 1, p <0\.001/m);
     });
 
-  test('a trial spends what a group would', async () =>
-    expect(await json(...SURVIVAL)).toMatchObject({ trial: { budget: '10%' } }));
+  test("a Cox model finds the ratio that made the data, in each run at a group's budget", async () => {
+    const sql = "SELECT subject, days, relapsed, arm <> 'drug' AS placebo, creatinine FROM patient";
+    expect(await json('cox', '--time=days', '--event=relapsed', '--runs=2', sql)).toMatchObject({
+      trial: { budget: '10%' },
+      withoutNoise: {
+        incomplete: { value: PEOPLE / 10 },
+        coefficients: [{ hazardRatio: { value: expect.closeTo(1.5, 1) } }, { term: 'creatinine' }],
+      },
+      runs: [{ of: 'placebo', bounded: 1 }, { of: 'creatinine' }],
+    });
+  });
 
   test("a group's name stays text in CSV", async () =>
     expect(await fit(...SURVIVAL, '-o', 'csv')).toMatch(/^group,time,survival,low,high,trusted,[^]*^'=placebo,0,/m));
@@ -93,10 +102,11 @@ describe('on files', { timeout: 60_000 }, () => {
 });
 
 test.each([
-  [['cox'], 'Say what to fit'],
+  [['poisson'], 'Say what to fit'],
   [['linear', 'SELECT'], 'needs --label'],
   [['linear', '--label=y', '--by=g', 'SELECT'], 'takes no --by'],
   [['linear', '--label=y', '--subject=id', 'SELECT'], 'Give them with --data'],
+  [[...SURVIVAL, '--runs=5'], 'Give them with --data'],
   [[...SURVIVAL, '-o', 'onnx'], 'score nobody'],
 ])('%j is refused before anything is read', async (args, message) =>
   expect(await symphony(['fit', ...args])).toMatchObject({ code: 2, err: expect.stringContaining(message) }),

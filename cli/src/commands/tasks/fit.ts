@@ -10,7 +10,7 @@ import { checkFitFormat, FIT_FORMATS, printFit, type FitFormat } from '../../mod
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP, lookupsOption } from '../../sql/lookups.ts';
-import { askOptions, option, progressPrinter, sourceOption, whole } from '../../sql/options.ts';
+import { askOptions, option, progressPrinter, runsOption, sourceOption, whole } from '../../sql/options.ts';
 import { dataOptions, TASK_HELP, taskOptions, TODAY_HELP } from '../../sql/shared-options.ts';
 
 const optionsOf = (invocation: Invocation): FitOptions => {
@@ -47,7 +47,12 @@ const warn = ({ err }: Invocation, { planned, warnings }: FitQuote): void => {
   for (const warning of warnings) err(`Warning: ${warning}`);
 };
 
+const PROGRESS_MS = 5000;
+
 const fitFiles = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
+  const { err, frames, signal } = invocation;
+  const runs = runsOption(invocation);
+  if (runs && !['text', 'json'].includes(format)) throw new UsageError('--runs shows only in -o text and json.');
   // Help and a group's fits must work where DuckDB is not installed.
   const { quoteTrialFit, trialFit } = await import('@scs/trial');
   const policy = await (await import('../../try/policy.ts')).policyOption(invocation);
@@ -55,7 +60,12 @@ const fitFiles = async (invocation: Invocation, { source, options, format }: Req
   const quote = await quoteTrialFit(records, source, options, invocation.now(), policy);
   if (invocation.flag('explain')) return explain(invocation, format, quote);
   warn(invocation, quote);
-  printFit(invocation, format, await trialFit(records, quote));
+  let done = 0;
+  // Python would show these lines as warnings, after the wait.
+  using _progress = frames
+    ? undefined
+    : setInterval(() => err(`Fitting: run ${done + 1} of ${runs ?? 1}.`), PROGRESS_MS);
+  printFit(invocation, format, await trialFit(records, quote, { runs, signal, onRun: () => done++ }));
 };
 
 const fitInGroup = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
@@ -86,9 +96,11 @@ const run = async (invocation: Invocation): Promise<void> => {
 export const fit: CliCommand = {
   help: `kubectl symphony fit linear|logistic|trees --label COLUMN "SELECT subject, ..." [--explain]
 kubectl symphony fit survival --time COLUMN --event COLUMN [--by COLUMN] "SELECT subject, ..."
+kubectl symphony fit cox --time COLUMN --event COLUMN "SELECT subject, ..."
 
 Fits a model to a statement with one row for each person. Listed columns become indicators, and numbers need a range.
 A person with a NULL is left out. Intervals hold both sampling and noise. A fit that was made before is free.
+fit survival draws Kaplan-Meier curves, and fit cox gives a hazard ratio for each other column, adjusted for the rest.
 With an identifier such as email in place of subject, fit logistic matches people across Vaults. It then gives a
 lookalike model without intervals, for the usage training.
 
@@ -96,8 +108,8 @@ lookalike model without intervals, for the usage training.
   --time COLUMN         the time until the event or the last contact
   --event COLUMN        whether the event happened
   --by COLUMN           a listed column, whose values each get a curve
-  --until TIME          where the curves end (default: the end of the time's range)
-  --rounds N            for logistic and trees (default 5 and 6)
+  --until TIME          where the follow-up ends (default: the end of the time's range)
+  --rounds N            for logistic (default 5), trees and cox (6)
   -f, --file FILE       the statement; - reads standard input
 ${LOOKUP_HELP}
   --explain             pay nothing: show price, budget, the people needed and the expected intervals
@@ -108,6 +120,7 @@ ${LOOKUP_HELP}
   -o, --output FORMAT   text, json, csv, onnx, or model: the file that an audience scores with
   --data PATH           fit to files on this machine, beside the fit without noise; one Vault, repeatable
   --policy POLICY       with --data: production (default), study, or a file, as for try
+  --runs N              with --data: fit N times, and show each number's error, coverage and power
   --subject COLUMN      with --data: the column that names the person (default: guessed)
   --identifier COLUMN   with --data: the column by which people are matched across Vaults
   --table FILE          with --data: a description of the tables, in place of the inferred one

@@ -32,7 +32,8 @@ const coefficientColumns = (coefficients: readonly Coefficient[], plain: readonl
     ...column('P>|z|', ({ p }) => pText(p)),
     ...column('95 %', (one) => estimateTexts(one).interval, false),
     ...column('odds ratio', ({ oddsRatio }) => oddsRatio && estimateText(oddsRatio, true), false),
-    ...column('without noise', (_, i) => plain[i] && estimateText(plain[i]), false),
+    ...column('hazard ratio', ({ hazardRatio }) => hazardRatio && estimateText(hazardRatio, true), false),
+    ...column('without noise', (_, i) => plain[i] && estimateText(plain[i].hazardRatio ?? plain[i]), false),
   ];
 };
 
@@ -85,6 +86,25 @@ const curveTable = (title: string, { curves, logRank }: FitStatistics, by: strin
 const lastCommonTime = (curves: readonly SurvivalCurve[]): number =>
   Math.min(...curves.map(({ points }) => points.length)) - 1;
 
+const percentText = (share: number | undefined) =>
+  share === undefined ? undefined : `${Math.floor(100 * share + 1e-9)} %`;
+
+const runsTable = ({ runs = [], trial }: FitAnswer): FitTable => {
+  const column = columnsOver(runs);
+  const columns = [
+    ...column(`${trial?.runs} runs`, ({ of }) => of, false),
+    ...column('without noise', ({ withoutNoise }) => formatRoughly(withoutNoise)),
+    ...column('bounded', ({ bounded }) => percentText(bounded)),
+    ...column('typical error', ({ typicalError }) => (typicalError === undefined ? '' : formatRoughly(typicalError))),
+    ...column('coverage', ({ coverage }) => percentText(coverage)),
+    ...column('significant', ({ significant }) => percentText(significant)),
+  ];
+  const below = [
+    'Error and coverage are of the bounded intervals. All runs have the same people, so they show noise alone.',
+  ];
+  return { title: 'Runs', columns, below };
+};
+
 export const fitTables = (answer: FitAnswer): FitTable[] => {
   const { statistics, withoutNoise } = answer;
   const { by = '', until } = answer.fit;
@@ -100,6 +120,7 @@ export const fitTables = (answer: FitAnswer): FitTable[] => {
     ...lookalikeTables(answer),
     curveTable('Estimates, with 95 % intervals', statistics, by, at),
     ...(withoutNoise ? [curveTable(WITHOUT_NOISE, withoutNoise, by, at)] : []),
+    runsTable(answer),
   ];
   return tables.filter(({ columns }) => columns.length > 0);
 };
@@ -109,17 +130,19 @@ const TITLES = {
   logistic: 'Logistic regression of',
   trees: 'Boosted trees for',
   survival: 'Survival until',
+  cox: 'Proportional hazards of',
 };
 
 export const fitTitle = ({ kind, label, event }: FitAnswer['fit'], isJoined: boolean): string =>
   `${isJoined ? 'Linear discriminant of' : TITLES[kind]} ${label ?? event}`;
 
 export const summaryLines = ({ statistics, withoutNoise }: FitAnswer, opening: string): string[] => {
-  const { people, incomplete, auc } = statistics;
+  const { people, events, incomplete, auc } = statistics;
+  const withEvent = events ? `, ${countText(events)} with the event` : '';
   const leftOut = incomplete ? `. Left out for a NULL: ${countText(incomplete)}` : '';
   const plainAuc = withoutNoise?.auc ? `, and ${withoutNoise.auc.value} without noise` : '';
   return [
-    ...(people ? [`${opening} over ${countText(people)} people${leftOut}.`] : []),
+    ...(people ? [`${opening} over ${countText(people)} people${withEvent}${leftOut}.`] : []),
     ...(auc ? [`AUC ${estimateText(auc)}${plainAuc}.`] : []),
   ];
 };

@@ -3,6 +3,7 @@
  * group's observed minus expected events, whose noise follows from the delta method.
  */
 import {
+  atRiskOf,
   eigenpairs,
   inner,
   quadraticForm,
@@ -14,7 +15,7 @@ import {
 } from '@scs/protocol/plan';
 import type { Estimate, FitStatistics } from '../../api.ts';
 import { around, chiSquareTail, mapped, sum } from './estimates.ts';
-import { atRiskOf, visibleTimes } from './kaplan-meier.ts';
+import { visibleTimes } from './kaplan-meier.ts';
 
 interface Comparison {
   /** For each group, the number of times at which it is compared. */

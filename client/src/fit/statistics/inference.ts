@@ -16,6 +16,7 @@ import {
   withEigenvalues,
   type Measured,
   type NewtonSums,
+  type PlanTraining,
   type Vector,
 } from '@scs/protocol/plan';
 import type { Estimate } from '../../api.ts';
@@ -30,8 +31,7 @@ export interface Inference {
   readonly hasConverged: boolean;
 }
 
-interface Model {
-  readonly isLinear: boolean;
+interface Model extends Pick<PlanTraining, 'kind'> {
   /** By how much each standardized feature changes when it is an indicator that turns 1, or 0. */
   readonly jumps: Vector;
 }
@@ -42,7 +42,8 @@ const NOTABLE_LOADING = 0.35;
 /** The error of a logistic model's last step is about this part of the step's square. */
 const CURVATURE = 0.25;
 
-export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { isLinear, jumps }: Model): Inference => {
+export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { kind, jumps }: Model): Inference => {
+  const isLinear = kind === 'ols';
   const { start, gradient, labelSquares } = sums;
   const size = start.length;
   const error = hessianError(sums.hessian);
@@ -58,7 +59,7 @@ export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { isLi
 
   const curvatureError = (weights: Vector, u: Vector): number => {
     const ofAll = gain * Math.sqrt(quadraticForm(hessian, u) / weight);
-    const ofSmallGroups = sum(weights.map((part, i) => Math.abs(part) * jumps[i]! * step[i]! ** 2));
+    const ofSmallGroups = sum(jumps.map((jump, i) => Math.abs(weights[i]!) * jump * step[i]! ** 2));
     return isLinear ? 0 : CURVATURE * Math.max(ofAll, ofSmallGroups);
   };
 
@@ -67,7 +68,7 @@ export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { isLi
   const weighted = times(hessian, start);
   const stretchAlong = (path: Vector): number => {
     const covariance = (inner(weighted, path) - (weighted[0]! * inner(hessian[0]!, path)) / weight) / weight;
-    return 1 + Math.max(covariance, 0);
+    return kind === 'cox' ? 1 : 1 + Math.max(covariance, 0);
   };
 
   // Noise alone makes a step of a few deviations. A longer one must at least be small.

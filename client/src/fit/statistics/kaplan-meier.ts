@@ -2,15 +2,9 @@
  * A survival curve from noised counts. Negative counts stay as they are, because cutting them at
  * zero would bias the curve.
  */
-import type { LifeTable, Vector } from '@scs/protocol/plan';
+import { atRiskOf, type LifeTable, type Vector } from '@scs/protocol/plan';
 import type { Estimate, SurvivalCurve } from '../../api.ts';
 import { around, mapped, sum } from './estimates.ts';
-
-export const atRiskOf = ({ events, censored }: LifeTable): number[] => {
-  const atRisk = events.map((count, i) => count + censored[i]!);
-  for (let i = atRisk.length - 2; i >= 0; i--) atRisk[i]! += atRisk[i + 1]!;
-  return atRisk;
-};
 
 /** The number of times, from the first, at which `least` are at risk and noise can't explain it. */
 export const visibleTimes = (table: LifeTable, noise: number, least: number): number => {

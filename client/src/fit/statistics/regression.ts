@@ -1,7 +1,8 @@
 /** A regression's table, in the units of its columns. */
-import { fromParameters, regressionSums } from '@scs/protocol/plan';
+import { fromParameters, regressionSums, type Measured, type Standardization } from '@scs/protocol/plan';
 import type { Coefficient } from '../../api.ts';
 import { Z95 } from '../../sql/answer/gaussian.ts';
+import type { ModelTerm } from '../model-file.ts';
 import { extentOf, featureTerms, termName, termsOfColumn } from '../terms.ts';
 import { mapped, noisedCount } from './estimates.ts';
 import type { FitFindings, FitOutcome } from './findings.ts';
@@ -11,49 +12,58 @@ const INTERCEPT = '(intercept)';
 const NOT_CONVERGED =
   'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.';
 
-const hiddenProblem = ({ hidden }: Inference, names: readonly string[]): string[] => {
-  if (hidden.length === 0) return [];
-  const named = names.filter((_, i) => i > 0 && hidden.some((direction) => direction.includes(i)));
-  return [
-    `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it, narrow it with least() and greatest(), or raise the budget.`,
-  ];
+export const inferenceProblems = ({ hidden, hasConverged }: Inference, terms: readonly ModelTerm[]): string[] => {
+  const named = terms.map(termName).filter((_, i) => hidden.some((direction) => direction.includes(i + 1)));
+  const unclear = `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it, narrow it with least() and greatest(), or raise the budget.`;
+  return [...(hidden.length > 0 ? [unclear] : []), ...(hasConverged ? [] : [NOT_CONVERGED])];
 };
+
+export const countedPeople = ({ values: [lower = 0, upper = 0, incomplete = 0], noise }: Measured) => ({
+  people: noisedCount(lower + upper, Math.SQRT2 * noise),
+  incomplete: noisedCount(incomplete, noise),
+});
+
+/** A standardized column is 0 at `origin`, and grows by 1 with each `unit`. */
+export const scalesOf = (terms: readonly ModelTerm[], standardized: readonly Standardization[]) =>
+  terms.map(extentOf).map(({ low, width }, i) => ({
+    origin: low + width * standardized[i]!.centre,
+    unit: width * standardized[i]!.scale,
+  }));
+
+export const jumpsOf = (terms: readonly ModelTerm[], scales: ReturnType<typeof scalesOf>): number[] => [
+  0,
+  ...terms.map((term, i) => ('value' in term ? 1 / scales[i]!.unit : 0)),
+];
+
+export const coefficientOf = (term: string, estimate: ReturnType<Inference['of']>): Coefficient => ({
+  term,
+  ...estimate,
+  standardError: (estimate.high - estimate.low) / (2 * Z95),
+});
 
 export const regressionFindings = ({ columns, training, state }: FitOutcome): FitFindings => {
   const { counts, newton, meat } = regressionSums(state);
-  const [lower = 0, upper = 0, incomplete = 0] = counts.values;
-  const counted = {
-    people: noisedCount(lower + upper, Math.SQRT2 * counts.noise),
-    incomplete: noisedCount(incomplete, counts.noise),
-  };
+  const counted = countedPeople(counts);
   if (!newton) return { ...counted, problems: [] };
   const isLinear = training.kind === 'ols';
   const terms = featureTerms(columns);
   const label = termsOfColumn(columns.at(-1)!)[0]!;
-  const standardized = fromParameters(state.parameters).columns;
-  // A standardized column is 0 at `origin`, and grows by 1 with each `unit`.
-  const scales = [...terms, label].map(extentOf).map(({ low, width }, i) => ({
-    origin: low + width * standardized[i]!.centre,
-    unit: width * standardized[i]!.scale,
-  }));
+  const scales = scalesOf([...terms, label], fromParameters(state.parameters).columns);
   const outcome = isLinear ? scales.at(-1)! : { origin: 0, unit: 1 };
   const slopes = terms.map((_, i) => outcome.unit / scales[i]!.unit);
-  const jumps = [0, ...terms.map((term, i) => ('value' in term ? 1 / scales[i]!.unit : 0))];
-  const inference = inferenceOf(newton, meat, { isLinear, jumps });
+  const inference = inferenceOf(newton, meat, { kind: training.kind, jumps: jumpsOf(terms, scales) });
   const names = [INTERCEPT, ...terms.map(termName)];
   const coefficients = [
     inference.of([outcome.unit, ...slopes.map((slope, i) => -slope * scales[i]!.origin)], outcome.origin),
     ...slopes.map((slope, i) => inference.of(names.map((_, j) => (j === i + 1 ? slope : 0)))),
   ].map((estimate, i): Coefficient => ({
-    term: names[i]!,
-    ...estimate,
-    standardError: (estimate.high - estimate.low) / (2 * Z95),
+    ...coefficientOf(names[i]!, estimate),
     ...(!isLinear && i > 0 && { oddsRatio: mapped(estimate, Math.exp) }),
   }));
   const [intercept = 0, ...values] = coefficients.map(({ value }) => value);
   const [labelSquares = Infinity] = newton.labelSquares.values;
   const spread = labelSquares - newton.gradient.values[0]! ** 2 / Math.max(newton.hessian.values[0]!, 1);
-  const isConstant = spread < 3 * Math.max(newton.labelSquares.noise, 1e-6 * (lower + upper));
+  const isConstant = spread < 3 * Math.max(newton.labelSquares.noise, 1e-6 * counted.people.value);
   return {
     ...counted,
     coefficients,
@@ -62,8 +72,7 @@ export const regressionFindings = ({ columns, training, state }: FitOutcome): Fi
       ...(isConstant
         ? [`${label.column} varies no more than the noise does. Narrow its range, or raise the budget.`]
         : []),
-      ...hiddenProblem(inference, names),
-      ...(inference.hasConverged ? [] : [NOT_CONVERGED]),
+      ...inferenceProblems(inference, terms),
     ],
   };
 };

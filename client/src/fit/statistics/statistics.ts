@@ -2,6 +2,7 @@
 import type { ModelState } from '@scs/protocol/plan';
 import type { FitStatistics } from '../../api.ts';
 import type { FittedModel } from '../model-file.ts';
+import { coxFindings } from './cox.ts';
 import { around, mapped } from './estimates.ts';
 import type { FitFindings, FitOutcome } from './findings.ts';
 import { regressionFindings } from './regression.ts';
@@ -14,6 +15,7 @@ export interface ModelStatistics extends FitStatistics {
 
 const findingsOf = (outcome: FitOutcome): FitFindings => {
   if (outcome.training.kind === 'survival') return survivalFindings(outcome);
+  if (outcome.training.kind === 'cox') return coxFindings(outcome);
   return outcome.training.kind === 'trees' ? treeFindings(outcome) : regressionFindings(outcome);
 };
 

@@ -1,5 +1,5 @@
 /** Survival curves by group, and their comparison. */
-import { range, stepsOf, survivalSums, type LifeTable } from '@scs/protocol/plan';
+import { range, stepsOf, survivalSums, type FitColumn, type LifeTable, type LifeTables } from '@scs/protocol/plan';
 import type { SurvivalCurve } from '../../api.ts';
 import { formatNumber } from '../../sql/output/values.ts';
 import { noisedCount, sum } from './estimates.ts';
@@ -10,14 +10,30 @@ import { kaplanMeier, medianOf, visibleTimes } from './kaplan-meier.ts';
 /** If one step takes more than this part of a curve, the order within it matters. */
 const COARSE_DROP = 0.3;
 
+export const timesOf = (time: FitColumn): number[] =>
+  range(stepsOf(time) + 1).map((i) => Math.min(Number((i * Number(time.step)).toFixed(9)), Number(time.high)));
+
+const isExact = ({ whole, step }: FitColumn): boolean => whole === true && Number(step) === 1;
+
+export const timeProblems = (
+  time: FitColumn,
+  { negative, noise }: LifeTables,
+  curves: readonly Pick<SurvivalCurve, 'points'>[],
+): string[] => {
+  const isCoarse = curves.some(({ points }) =>
+    points.some(({ high }, i) => i > 0 && points[i - 1]!.low - high > COARSE_DROP),
+  );
+  const coarse = `Many events fall into one step of ${time.step}. End the follow-up earlier with --until, for shorter steps.`;
+  const early = `About ${formatNumber(negative)} people have a negative ${time.name}, and are left out. Check how it is computed, or leave them out with WHERE.`;
+  return [...(negative > 0.5 + 4 * noise ? [early] : []), ...(isCoarse && !isExact(time) ? [coarse] : [])];
+};
+
 export const survivalFindings = ({ columns, training, state, threshold }: FitOutcome): FitFindings => {
-  const { groups, negative, incomplete, noise, people } = survivalSums(training, state);
+  const tables = survivalSums(training, state);
+  const { groups, incomplete, noise, people } = tables;
   const time = columns[0]!;
   const by = columns.length > 2 ? columns[1] : undefined;
-  const times = range(stepsOf(time) + 1).map((i) =>
-    Math.min(Number((i * Number(time.step)).toFixed(9)), Number(time.high)),
-  );
-  const isExact = time.whole === true && Number(time.step) === 1;
+  const times = timesOf(time);
   const shown = groups.filter((group) => visibleTimes(group, noise, threshold) > 1);
   const compared = shown.filter((group) => {
     const events = group.events.slice(0, visibleTimes(group, noise, threshold));
@@ -33,7 +49,7 @@ export const survivalFindings = ({ columns, training, state, threshold }: FitOut
       group: nameOf(group),
       people: noisedCount(sum(group.events) + sum(group.censored), noise * Math.sqrt(2 * times.length)),
       events: noisedCount(sum(group.events), noise * Math.sqrt(times.length)),
-      median: medianOf(points, isExact),
+      median: medianOf(points, isExact(time)),
       ...(ratio && { hazardRatio: { ...ratio, until } }),
       points,
     };
@@ -44,24 +60,11 @@ export const survivalFindings = ({ columns, training, state, threshold }: FitOut
       const whose = by ? ` with ${by.name} = ${nameOf(group)}` : '';
       return `Too few ${shown.includes(group) ? 'events' : 'people'}${whose} stand out from the noise. Widen the statement, or raise the budget.`;
     });
-  const isCoarse = curves.some(({ points }) =>
-    points.some(({ high }, i) => i > 0 && points[i - 1]!.low - high > COARSE_DROP),
-  );
   return {
     people: noisedCount(people.values[0]!, people.noise),
     incomplete: noisedCount(incomplete, noise),
     curves,
     ...(shown.length > 1 && { logRank: logRankTest(shown, noise) }),
-    problems: [
-      ...(negative > 0.5 + 4 * noise
-        ? [
-            `About ${formatNumber(negative)} people have a negative ${time.name}, and are left out. Check how it is computed, or leave them out with WHERE.`,
-          ]
-        : []),
-      ...faint,
-      ...(isCoarse && !isExact
-        ? [`Many events fall into one step of ${time.step}. End the curves earlier with --until, for shorter steps.`]
-        : []),
-    ],
+    problems: [...timeProblems(time, tables, curves), ...faint],
   };
 };

@@ -24,7 +24,7 @@ export const designOf = (kind: FitSpec['kind'], ...columns: FitColumn[]): FitDes
   const training = fitTraining({
     kind,
     columns,
-    ...(kind === 'survival' ? { time: 't', event: 'e' } : { label: 'y' }),
+    ...(kind === 'survival' || kind === 'cox' ? { time: 't', event: 'e' } : { label: 'y' }),
   });
   if (!training.ok) throw new Error(JSON.stringify(training.rejection));
   return { columns, training: training.value };

@@ -23,6 +23,7 @@ const SURVIVAL: FitSpec = {
   event: 'died',
   columns: [{ ...age, step: '25' }, ward, died],
 };
+const COX: FitSpec = { ...SURVIVAL, kind: 'cox', columns: [age, ward, { ...age, name: 'days', step: '25' }, died] };
 
 const trainingFor = (fit: FitSpec): PlanTraining => {
   const training = fitTraining(fit);
@@ -44,7 +45,7 @@ const anySums = fc.array(
   { minLength: 1 },
 );
 
-describe.each([LINEAR, LOGISTIC, SURVIVAL])('$kind', (fit) => {
+describe.each([LINEAR, LOGISTIC, SURVIVAL, COX])('$kind', (fit) => {
   const training = trainingFor(fit);
 
   test('M5: any sums give a valid model, whose padded size tells nothing of them', () => {
@@ -77,9 +78,9 @@ describe.each([LINEAR, LOGISTIC, SURVIVAL])('$kind', (fit) => {
   });
 });
 
-test('the largest regression fits into a model', () => {
-  const columns = [...range(32).map((i) => ({ ...age, name: `x${i}` })), died];
-  expect(ModelState.safeParse(statesAfter(trainingFor({ ...LINEAR, columns }), [5n, 9n]).at(-1)).error).toBeUndefined();
+test.each([LINEAR, COX])('the largest fit of kind $kind fits into a model', (fit) => {
+  const columns = [...range(32).map((i) => ({ ...age, name: `x${i}`, high: '60', step: '1' })), died];
+  expect(ModelState.safeParse(statesAfter(trainingFor({ ...fit, columns }), [5n, 9n]).at(-1)).error).toBeUndefined();
 });
 
 test.each<[FitSpec, string]>([
@@ -92,6 +93,8 @@ test.each<[FitSpec, string]>([
   [{ ...LOGISTIC, columns: [...range(17).map(() => ward), died] }, 'are not those'],
   [{ ...SURVIVAL, columns: [{ ...age, step: '0' }, died] }, 'are not those'],
   [{ ...SURVIVAL, columns: [{ ...age, step: '5' }, age, died] }, 'are not those'],
+  [{ ...COX, columns: [ward, age, died] }, 'are not those'],
+  [{ ...COX, columns: [{ ...age, step: '5' }, died] }, 'are not those'],
 ])('T1: a fit that makes no sense is refused: %#', (fit, problem) =>
   expect(fitTraining(fit)).toMatchObject({ rejection: { problem: expect.stringContaining(problem) } }),
 );

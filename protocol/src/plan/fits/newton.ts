@@ -7,13 +7,25 @@ import { clamp, type Measured } from './estimator.ts';
 import { isIndicator, type RegressionParameters } from './standardize.ts';
 import { eigenpairs, fromTriangle, quadraticForm, times, withEigenvalues, type Vector } from './symmetric.ts';
 
-/** Returns 1 / (1 + exp(-score)) by a series, because `Math.exp` may differ between builds. */
-export const logisticCurve = (score: number): number => {
-  const t = -clamp(score, -30, 30) / 1024;
+/** The sums behind the latest step. Matrices are upper triangles. */
+export interface NewtonSums {
+  /** The coefficients at which the gradient was taken. */
+  readonly start: Vector;
+  readonly gradient: Measured;
+  readonly hessian: Measured;
+  /** The sum of y^2 in a linear model. */
+  readonly labelSquares: Measured;
+}
+
+/** It uses a series, because `Math.exp` may differ between builds. */
+export const exponential = (exponent: number): number => {
+  const t = clamp(exponent, -30, 30) / 1024;
   let power = 1 + t * (1 + (t / 2) * (1 + (t / 3) * (1 + (t / 4) * (1 + t / 5))));
   for (let i = 0; i < 10; i++) power *= power;
-  return 1 / (1 + power);
+  return power;
 };
+
+export const logisticCurve = (score: number): number => 1 / (1 + exponential(-score));
 
 /** Returns the Hessian's noise, or the error from rounding each person's part if that is larger. */
 export const hessianError = ({ values, noise }: Measured): number =>
@@ -42,26 +54,38 @@ const strideOf = (hessian: Measured, step: Vector): number => {
 const MAX_STRIDE = 2.5;
 
 /**
- * Keeps a step of a logistic model from overshooting. Where a small group has 11 times the expected
+ * Keeps a step from overshooting. Where a small group has 11 times the expected
  * labels, a plain step raises its log-odds by 10, and ln 11 would be right.
  */
-export const cautiousStep = (
+export const limitedStep = (
   { features }: PlanTraining,
-  { columns, coefficients }: RegressionParameters,
+  { columns }: RegressionParameters,
   hessian: Measured,
   proposed: Vector,
-): Vector => {
+): { readonly step: Vector; readonly stride: number } => {
   const limited = proposed.map((value, i) => {
-    if (i === 0 || !isIndicator(features[i - 1]!)) return value;
+    const feature = features[i - 1];
+    if (!feature || !isIndicator(feature)) return value;
     const { scale } = columns[i - 1]!;
     return clamp(value, -MAX_STRIDE * scale, MAX_STRIDE * scale);
   });
   const stride = strideOf(hessian, limited);
   const step = limited.map((value) => (value * MAX_STRIDE) / Math.max(stride, MAX_STRIDE));
+  return { step, stride: Math.min(stride, MAX_STRIDE) };
+};
+
+export const logisticStep = (
+  training: PlanTraining,
+  parameters: RegressionParameters,
+  hessian: Measured,
+  proposed: Vector,
+): Vector => {
+  const { columns, coefficients } = parameters;
+  const { step, stride } = limitedStep(training, parameters, hessian, proposed);
   if (coefficients.slice(1).some((value) => value !== 0)) return step;
   // From the model without features, Fisher's discriminant is nearer than Newton's step.
   const share = columns.at(-1)!.centre;
-  const square = Math.min(stride, MAX_STRIDE) * Math.min(stride, MAX_STRIDE);
+  const square = stride * stride;
   const unexplained = Math.max(1 - square * share * (1 - share), 0.4);
   return step.with(0, step[0]! - (0.5 - share) * square).map((value) => value / unexplained);
 };
@@ -70,7 +94,7 @@ export const cautiousStep = (
 const DRIFT = 0.4;
 
 /** Averages two Hessians by their precision. The earlier loses some as the model has `moved`. */
-export const pooledHessian = (earlier: Measured, moved: Vector, latest: Measured): Measured => {
+const pooledHessian = (earlier: Measured, moved: Vector, latest: Measured): Measured => {
   const diagonal = fromTriangle(earlier.values, moved.length).map((row, i) => Math.max(row[i]!, 0));
   const median = diagonal.toSorted((a, b) => a - b)[(moved.length - 1) >> 1]!;
   const stride = strideOf(earlier, moved);
@@ -81,4 +105,14 @@ export const pooledHessian = (earlier: Measured, moved: Vector, latest: Measured
     values: latest.values.map((value, i) => weight * value + (1 - weight) * earlier.values[i]!),
     noise: Math.sqrt(weight) * latest.noise,
   };
+};
+
+export const newtonSums = (
+  start: Vector,
+  [gradient, latest]: readonly Measured[],
+  earlier?: NewtonSums,
+): NewtonSums => {
+  const moved = start.map((value, i) => value - (earlier?.start[i] ?? 0));
+  const hessian = earlier ? pooledHessian(earlier.hessian, moved, latest!) : latest!;
+  return { start, gradient: gradient!, hessian, labelSquares: { values: [], noise: 0 } };
 };

@@ -27,7 +27,7 @@ import {
   type Measured,
   type RealSegment,
 } from './estimator.ts';
-import { cautiousStep, logisticCurve, pooledHessian, shrunkStep } from './newton.ts';
+import { logisticCurve, logisticStep, newtonSums, shrunkStep, type NewtonSums } from './newton.ts';
 import {
   countSegment,
   fromParameters,
@@ -37,20 +37,12 @@ import {
   standardizations,
   standardizer,
   toParameters,
+  withLabel,
   type RegressionParameters,
   type Standardization,
 } from './standardize.ts';
-import { fromTriangle, inner, toTriangle, writeProducts, type Vector } from './symmetric.ts';
+import { fromTriangle, inner, toTriangle, writeProducts } from './symmetric.ts';
 
-/** The sums behind the latest step. Matrices are upper triangles. */
-export interface NewtonSums {
-  /** The coefficients at which the gradient was taken. */
-  readonly start: Vector;
-  readonly gradient: Measured;
-  readonly hessian: Measured;
-  /** The sum of y^2 in a linear model. */
-  readonly labelSquares: Measured;
-}
 export interface RegressionSums {
   /** As `countSegment` has them. */
   readonly counts: Measured;
@@ -165,11 +157,14 @@ const firstParameters = (training: PlanTraining, found: readonly Standardization
   return toParameters({ ...flat, coefficients: flat.coefficients.with(0, intercept) });
 };
 
+const moments = (training: PlanTraining): RealSegment =>
+  momentSegment(withLabel(training), (row) => completeness(training, row));
+
 const started = (training: PlanTraining, totals: readonly NoisedSums[]): ModelState => {
   const counts = countSegment(training).read(totals[0]!, []);
   const [no = 0, yes = 0] = counts.values.map((count) => clamp(count, 0, 1e15));
   const people = Math.max(no + yes, 1);
-  const found = standardizations(training, people, momentSegment(training).read(totals[1]!, []));
+  const found = standardizations(withLabel(training), people, moments(training).read(totals[1]!, []));
   const columns = isLinear(training) ? found : found.with(-1, { centre: yes / people, scale: 1 });
   const isConstant = !isLinear(training) && Math.min(no, yes) < 2 * counts.noise + 0.5;
   return {
@@ -196,17 +191,8 @@ const linearSums = (training: PlanTraining, { parameters }: ModelState, totals: 
 };
 
 const logisticSums = (training: PlanTraining, before: ModelState, totals: readonly NoisedSums[]): NewtonSums => {
-  const [gradient, hessian] = newtonSegments(training, before.rounds);
-  const start = fromParameters(before.parameters).coefficients;
-  const latest = hessian.read(totals[1]!, before.parameters);
-  const earlier = regressionSums(before).newton;
-  const moved = start.map((value, i) => value - (earlier?.start[i] ?? 0));
-  return {
-    start,
-    gradient: gradient.read(totals[0]!, before.parameters),
-    hessian: earlier ? pooledHessian(earlier.hessian, moved, latest) : latest,
-    labelSquares: { values: [], noise: 0 },
-  };
+  const measured = newtonSegments(training, before.rounds).map(({ read }, i) => read(totals[i]!, before.parameters));
+  return newtonSums(fromParameters(before.parameters).coefficients, measured, regressionSums(before).newton);
 };
 
 /** The meat's noise is to be about this part of the smallest variance of a gradient's entry. */
@@ -232,7 +218,7 @@ const stepped = (training: PlanTraining, before: ModelState, totals: readonly No
   const { start, gradient, hessian, labelSquares } = sums;
   const parameters = fromParameters(before.parameters);
   const proposed = shrunkStep(gradient, hessian);
-  const step = isLinear(training) ? proposed : cautiousStep(training, parameters, hessian, proposed);
+  const step = isLinear(training) ? proposed : logisticStep(training, parameters, hessian, proposed);
   const next = { ...parameters, coefficients: start.map((value, i) => value + step[i]!) };
   const { counts } = regressionSums(before);
   return {
@@ -256,7 +242,7 @@ export const regression: Estimator = {
     return unit === 0 ? [5, 89, 6] : [6 * unit, ...early.map((weight) => 28 * weight), 59 * unit, 7 * unit];
   },
   segments: (training, round) => {
-    if (round === 0) return [countSegment(training), momentSegment(training)];
+    if (round === 0) return [countSegment(training), moments(training)];
     if (round < training.rounds - 1)
       return isLinear(training) ? [productSegment(training)] : newtonSegments(training, round);
     const bands = isLinear(training) ? [] : [auc(training).part(training, boundOfShare(AUC_SHARE))];

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { MAX_FEATURES, MAX_ROUNDS } from '../models/spec.ts';
 
-export const fitKinds = ['linear', 'logistic', 'trees', 'survival'] as const;
+export const fitKinds = ['linear', 'logistic', 'trees', 'survival', 'cox'] as const;
 export const MAX_CURVES = 6;
 export const MAX_TIME_STEPS = 60;
 /** A row holds a number as so many equal parts of its range. */
@@ -32,30 +32,34 @@ export const FitColumn = z.object({
 export type FitColumn = z.infer<typeof FitColumn>;
 
 export const FitSpec = z.object({
-  kind: z.enum(fitKinds).describe('Linear or logistic regression, gradient-boosted trees, or Kaplan-Meier curves.'),
+  kind: z
+    .enum(fitKinds)
+    .describe('Linear or logistic regression, gradient-boosted trees, Kaplan-Meier curves, or a Cox model.'),
   label: name.optional().describe('The column that the model predicts. All others are its features.'),
-  time: name.optional().describe('For survival: the column with the time until the event or the last contact.'),
-  event: name.optional().describe('For survival: the column that says whether the event happened.'),
+  time: name.optional().describe('For survival and cox: the column with the time until the event or the last contact.'),
+  event: name.optional().describe('For survival and cox: the column that says whether the event happened.'),
   by: name.optional().describe('For survival: the listed column whose values each get a curve.'),
   until: z
     .int()
     .min(1)
     .max(1_000_000_000)
     .optional()
-    .describe("For survival: the time at which the curves end. The default is the end of the column's range."),
+    .describe(
+      "For survival and cox: the time at which the follow-up ends. The default is the end of the column's range.",
+    ),
   rounds: z
     .int()
     .min(1)
     .max(MAX_ROUNDS)
     .optional()
-    .describe('The number of rounds. If absent, 5 for logistic and 6 for trees.'),
+    .describe('The number of rounds. If absent, 5 for logistic and 6 for trees and cox.'),
   columns: z
     .array(FitColumn)
     .min(2)
     .max(MAX_FEATURES + 1)
     .optional()
     .describe(
-      'The features and then the label, or time, group and event. kubectl symphony submit and sign fill it in.',
+      'Features and label; time, group and event; or features, time and event. kubectl symphony submit and sign fill it in.',
     ),
 });
 export type FitSpec = z.infer<typeof FitSpec>;

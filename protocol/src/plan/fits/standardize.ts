@@ -19,7 +19,7 @@ export interface RegressionParameters {
   readonly columns: readonly Standardization[];
   /** The intercept, and then one for each standardized feature. */
   readonly coefficients: Vector;
-  /** The last round cuts a person's gradient to this norm. Only standard errors depend on it. */
+  /** The largest norm of a person's gradient: in a Cox model, and for robust standard errors. */
   readonly gradientBound: number;
 }
 
@@ -47,7 +47,7 @@ export const fromParameters = (parameters: readonly number[]): RegressionParamet
 };
 
 export const isIndicator = ({ most }: PlanFeature): boolean => most === 1;
-const withLabel = ({ features, label }: PlanTraining): PlanFeature[] => [...features, label!];
+export const withLabel = ({ features, label }: PlanTraining): PlanFeature[] => [...features, label!];
 
 /** The indices of each column's features. At most one indicator of a listed column is 1. */
 const byColumn = (features: readonly PlanFeature[]): number[][] => [
@@ -97,12 +97,11 @@ export const countSegment = (training: PlanTraining): RealSegment =>
  * An indicator adds itself. A number becomes u from -1 to 1, and adds u and 1 - u^2, which have a
  * norm of at most 1 together.
  */
-export const momentSegment = (training: PlanTraining): RealSegment => {
-  const features = withLabel(training);
-  return realSegment(2 * features.length, 0.7, () => ({
+export const momentSegment = (features: readonly PlanFeature[], weightOf: (row: FeatureRow) => number): RealSegment =>
+  realSegment(2 * features.length, 0.7, () => ({
     norm: Math.sqrt(byColumn(features).length),
     write: (row, into) => {
-      const weight = completeness(training, row);
+      const weight = weightOf(row);
       for (let i = 0; i < features.length; i++) {
         const u = (2 * row[i]!) / features[i]!.most - 1;
         into[2 * i] = weight * (isIndicator(features[i]!) ? row[i]! : u);
@@ -110,7 +109,6 @@ export const momentSegment = (training: PlanTraining): RealSegment => {
       }
     },
   }));
-};
 
 /** A column with less variance than this, on its scale from 0 to 1, is treated as if it had it. */
 const LEAST_VARIANCE = 0.000_01;
@@ -125,8 +123,12 @@ const standardizationOf = (centre: number, variance: number): Standardization =>
   return { centre, scale: Math.sqrt(deviation * Math.sqrt(deviation * Math.max(centre, 1 - centre))) };
 };
 
-export const standardizations = (training: PlanTraining, people: number, moments: Measured): Standardization[] =>
-  withLabel(training).map((feature, i) => {
+export const standardizations = (
+  features: readonly PlanFeature[],
+  people: number,
+  moments: Measured,
+): Standardization[] =>
+  features.map((feature, i) => {
     const mean = clamp(moments.values[2 * i]! / people, isIndicator(feature) ? 0 : -1, 1);
     const doubt = moments.noise / people;
     if (isIndicator(feature)) return standardizationOf(mean, mean * (1 - mean) + doubt);

@@ -26,31 +26,33 @@ export interface LifeTable {
   readonly events: Vector;
   readonly censored: Vector;
 }
-export interface SurvivalSums {
+export interface LifeTables {
   readonly groups: readonly LifeTable[];
   /** The people who were left out for a negative time, and for a NULL. */
   readonly negative: number;
   readonly incomplete: number;
   /** The standard deviation of the noise in each of these counts. */
   readonly noise: number;
-  readonly people: Measured;
 }
 
-const timesOf = ({ features }: PlanTraining): number => (features[0]!.most - 1) / STEP_PARTS + 1;
-const groupsOf = ({ features }: PlanTraining): number => 1 + (features[1]?.most ?? 0);
+export const atRiskOf = ({ events, censored }: LifeTable): number[] => {
+  const atRisk = events.map((count, i) => count + censored[i]!);
+  for (let i = atRisk.length - 2; i >= 0; i--) atRisk[i]! += atRisk[i + 1]!;
+  return atRisk;
+};
 
-/** The sum of all cells would be too noisy to decide on suppression (rule S5). */
-const PEOPLE_SHARE = 0.03;
+/** A feature that follows the time is the index of a group. */
+const groupsOf = ({ features }: PlanTraining, timeAt: number): number => 1 + (features[timeAt + 1]?.most ?? 0);
 
-const segments = (training: PlanTraining): RealSegment[] => {
-  const times = timesOf(training);
-  const cells = 2 * times * groupsOf(training);
+export const lifeTableSegment = (training: PlanTraining, timeAt: number, share: number): RealSegment => {
+  const times = (training.features[timeAt]!.most - 1) / STEP_PARTS + 1;
+  const cells = 2 * times * groupsOf(training, timeAt);
   const labelAt = training.features.length;
-  const table = realSegment(cells + 2, 1 - PEOPLE_SHARE, () => ({
+  return realSegment(cells + 2, share, () => ({
     norm: 1,
     write: (row, into) => {
-      const first = labelAt > 1 ? 2 * times * row[1]! : 0;
-      const steps = (row[0]! - 1) / STEP_PARTS;
+      const first = labelAt > timeAt + 1 ? 2 * times * row[timeAt + 1]! : 0;
+      const steps = (row[timeAt]! - 1) / STEP_PARTS;
       if (!completeness(training, row)) into[cells + 1] = 1;
       else if (steps < 0) into[cells] = 1;
       else if (row[labelAt]) into[first + Math.ceil(steps)] = 1;
@@ -60,25 +62,33 @@ const segments = (training: PlanTraining): RealSegment[] => {
       }
     },
   }));
+};
+
+/** The sum of all cells would be too noisy to decide on suppression (rule S5). */
+const PEOPLE_SHARE = 0.03;
+
+const segments = (training: PlanTraining): RealSegment[] => {
   const people = realSegment(1, PEOPLE_SHARE, () => ({
     norm: 1,
     write: (row, into) => void into.fill(completeness(training, row) * Math.sign(row[0]!)),
   }));
-  return [table, people];
+  return [lifeTableSegment(training, 0, 1 - PEOPLE_SHARE), people];
 };
 
-export const survivalSums = (training: PlanTraining, { memory }: ModelState): SurvivalSums => {
-  const [table, people] = fromMemory(memory);
-  const { values, noise } = table!;
-  const times = timesOf(training);
+export const lifeTablesOf = ({ values, noise }: Measured, groups: number): LifeTables => {
+  const times = (values.length - 2) / (2 * groups);
   const run = (index: number): Vector => values.slice(index * times, (index + 1) * times);
   return {
-    groups: range(groupsOf(training)).map((group) => ({ events: run(2 * group), censored: run(2 * group + 1) })),
+    groups: range(groups).map((group) => ({ events: run(2 * group), censored: run(2 * group + 1) })),
     negative: values.at(-2)!,
     incomplete: values.at(-1)!,
     noise,
-    people: people!,
   };
+};
+
+export const survivalSums = (training: PlanTraining, { memory }: ModelState): LifeTables & { people: Measured } => {
+  const [table, people] = fromMemory(memory);
+  return { ...lifeTablesOf(table!, groupsOf(training, 0)), people: people! };
 };
 
 export const survival: Estimator = {

@@ -24,8 +24,8 @@ export const PlanFeature = z.strictObject({
 const model = { kind: ModelSpec.shape.kind, features: z.array(PlanFeature).min(1).max(MAX_ITEMS) };
 export const PlanTraining = z.strictObject({
   ...model,
-  /** The last three are the estimators in `plan/fits`, which also give standard errors. */
-  kind: z.enum([...model.kind.options, 'ols', 'logit', 'survival']),
+  /** The last four are the estimators in `plan/fits`, which also give standard errors. */
+  kind: z.enum([...model.kind.options, 'ols', 'logit', 'survival', 'cox']),
   label: PlanFeature.exactOptional(),
   known: PlanFeature.exactOptional(),
   rounds: z.int().min(1).max(MAX_ROUNDS),

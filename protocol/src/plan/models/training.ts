@@ -11,6 +11,7 @@
  * A regression with standard errors and a survival curve have the rounds of their `Estimator`.
  */
 import { gaussianVariance, integerSqrt } from '../../privacy/gaussian.ts';
+import { cox } from '../fits/cox.ts';
 import type { Estimator } from '../fits/estimator.ts';
 import { regression } from '../fits/regression.ts';
 import { survival } from '../fits/survival.ts';
@@ -31,7 +32,10 @@ const counting = (training: PlanTraining, bound: number): VectorSegment => ({
 });
 const onlyMeasures = ({ rounds }: PlanTraining, round: number): boolean => round > 0 && round === rounds - 1;
 
-const estimatorOf = ({ kind }: PlanTraining): Estimator => (kind === 'survival' ? survival : regression);
+const estimatorOf = ({ kind }: PlanTraining): Estimator => {
+  if (kind === 'cox') return cox;
+  return kind === 'survival' ? survival : regression;
+};
 
 const segmentsOf = (training: PlanTraining, round: number): readonly VectorSegment[] => {
   if (!hasLearner(training)) return estimatorOf(training).segments(training, round);

@@ -194,6 +194,8 @@ export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | unde
     return featureInactiveFault('spec.sql', 'sqlReports');
   const overRows = rowsSectionOf(task.spec);
   if (overRows && !has(draft, 'sqlRows')) return featureInactiveFault(`spec.${overRows}`, 'sqlRows');
+  if (task.spec.fit?.kind === 'cox' && !has(draft, 'coxModels'))
+    return featureInactiveFault('spec.fit.kind cox', 'coxModels');
   if (task.spec.join && !has(draft, 'joins')) return featureInactiveFault('spec.join', 'joins');
   if (task.spec.coordination.vaults && !has(draft, 'chosenVaults'))
     return featureInactiveFault('spec.coordination.vaults', 'chosenVaults');

@@ -3,6 +3,7 @@
  *
  *   a regression or trees   each feature's number or indicators, the label, 1 if none is NULL
  *   survival                the time, any group's index, the event, 1 if none is NULL
+ *   cox                     the features, the time, the event, 1 if none is NULL
  */
 import {
   MAX_CURVES,
@@ -29,6 +30,7 @@ const KINDS: Readonly<Record<FitSpec['kind'], KindRules>> = {
   logistic: { trains: 'logit', needs: ['label'], takes: ['rounds'], usualRounds: 5 },
   trees: { trains: 'trees', needs: ['label'], takes: ['rounds'], usualRounds: 6 },
   survival: { trains: 'survival', needs: ['time', 'event'], takes: ['by', 'until'], usualRounds: 1 },
+  cox: { trains: 'cox', needs: ['time', 'event'], takes: ['until', 'rounds'], usualRounds: 6 },
 };
 const OPTIONS: readonly Option[] = ['label', 'time', 'event', 'by', 'until', 'rounds'];
 const LEAST_ROUNDS = 4;
@@ -62,6 +64,12 @@ const survivalFeatures = ([time, group, ...more]: readonly FitColumn[]): PlanFea
   return [feature(time!.name, 1 + steps * STEP_PARTS), ...(group ? [feature(group.name, curves - 1)] : [])];
 };
 
+const featuresOf = (kind: FitSpec['kind'], inputs: readonly FitColumn[]): PlanFeature[] => {
+  if (kind !== 'cox') return kind === 'survival' ? survivalFeatures(inputs) : inputs.flatMap(termsOf);
+  const [time] = survivalFeatures(inputs.slice(-1));
+  return time && inputs.length > 1 ? [...inputs.slice(0, -1).flatMap(termsOf), time] : [];
+};
+
 const invalid = (problem: string): Resolved<PlanTraining> => refused({ code: 'SpecInvalid', problem });
 
 export const fitTraining = (fit: FitSpec): Resolved<PlanTraining> => {
@@ -69,8 +77,7 @@ export const fitTraining = (fit: FitSpec): Resolved<PlanTraining> => {
   if (problem) return invalid(problem);
   const { kind, columns, rounds = KINDS[kind].usualRounds } = fit;
   if (!columns) return invalid('spec.fit.columns is missing; kubectl symphony submit and sign fill it in');
-  const inputs = columns.slice(0, -1);
-  const features = kind === 'survival' ? survivalFeatures(inputs) : inputs.flatMap(termsOf);
+  const features = featuresOf(kind, columns.slice(0, -1));
   const [label, ...more] = termsOf(columns.at(-1)!);
   const hasLabel = label && more.length === 0 && (kind === 'linear' || label.most === 1);
   const areDescribed = columns.every(({ values, low, high }) => values ?? Number(low) < Number(high));

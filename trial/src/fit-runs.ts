@@ -1,0 +1,45 @@
+/** Compares many draws of a fit's noise with the fit without noise. */
+import type { Estimate, FitStatistics, PlainFit } from '@scs/client';
+
+/** `neutral` is the value that means no effect. */
+type Named = readonly [name: string, estimate: Estimate | undefined, neutral?: number];
+
+/** `truth` fixes the time of a curve's point, and the group that ratios compare with. */
+const numbersOf = ({ coefficients, curves, auc }: FitStatistics, truth: FitStatistics): Named[] => {
+  const [reference, trueReference] = [curves, truth.curves].map((all) => all.find((one) => one.hazardRatio)?.group);
+  const { points: times = [] } = truth.curves[0] ?? {};
+  const middle = times.length >> 1;
+  const ofCurves = curves.flatMap(({ group, points, median, hazardRatio }): Named[] => {
+    const whose = group === null ? '' : `${group}: `;
+    return [
+      [`${whose}survival at ${times[middle]?.time}`, points[middle]],
+      [`${whose}median`, median],
+      [`${whose}hazard ratio`, reference === trueReference && group !== reference ? hazardRatio : undefined, 1],
+    ];
+  });
+  return [...coefficients.map((one): Named => [one.term, one, 0]), ...ofCurves, ['AUC', auc]];
+};
+
+const holds = ({ low, high }: Estimate, value: number): boolean => low <= value && value <= high;
+
+export const comparedRuns = (runs: readonly FitStatistics[], truth: FitStatistics): NonNullable<PlainFit['runs']> => {
+  const drawn = Map.groupBy(
+    runs.flatMap((run) => numbersOf(run, truth)),
+    ([name]) => name,
+  );
+  return numbersOf(truth, truth).flatMap(([of, exact, neutral]) => {
+    if (!exact || !Number.isFinite(exact.value)) return [];
+    const bounded = (drawn.get(of) ?? []).flatMap(([, one]) => (one && one.high - one.low < Infinity ? one : []));
+    const squares = bounded.reduce((sum, { value }) => sum + (value - exact.value) ** 2, 0);
+    return {
+      of,
+      withoutNoise: exact.value,
+      bounded: bounded.length / runs.length,
+      ...(bounded.length > 0 && {
+        typicalError: Math.sqrt(squares / bounded.length),
+        coverage: bounded.filter((one) => holds(one, exact.value)).length / bounded.length,
+      }),
+      ...(neutral !== undefined && { significant: bounded.filter((one) => !holds(one, neutral)).length / runs.length }),
+    };
+  });
+};
