@@ -19,6 +19,6 @@ inTurn('before any task', club);
 together('people and their budgets', subjectRights, budget, receipts, approvals);
 inTurn('before pods are replaced', secrecy);
 // No later scenario may need much budget.
-inTurn('under the limits for production', hospitals);
+inTurn('under the policy study', hospitals);
 together('after the last result', settlement, restore);
 inTurn('at the end', secrecy);

@@ -11,16 +11,17 @@ import { policyInForce, vaultLimit } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { enact } from '@scs/protocol/testing/proposals.ts';
 import { World } from '@scs/protocol/testing/world.ts';
+import { studyPolicy } from '@scs/trial';
 
 const inExamples = (file: string): string => join(import.meta.dirname, '../../examples', file);
 const yamlOf = (file: string) => parse(readFileSync(inExamples(file), 'utf8'));
 const privacyIn = (file: string) =>
   privacyOf(GenesisConfig.shape.policy.shape.privacy.parse(yamlOf(file).policy.privacy));
 
-test("its proposal gives the demo's group the privacy limits for production", () => {
+test("its proposal gives the demo's group the policy under which its trial ran", () => {
   const world = World.ready(aGenesis({ policy: { ...aPolicy(), privacy: privacyIn('demo/group.yaml') } }));
-  enact(world, yamlOf('hospitals/policy.yaml'));
-  expect(policyInForce(world).privacy).toEqual(privacyIn('production/genesis.yaml'));
+  enact(world, yamlOf('governance/study.yaml'));
+  expect(policyInForce(world).privacy).toEqual(studyPolicy().privacy);
 });
 
 test('the policy for a study has 3.7 times less error, and a template takes a tenth of it', () => {

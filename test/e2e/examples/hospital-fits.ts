@@ -6,6 +6,8 @@ import type { Estimate, PlainFit } from '@scs/client';
 const COEFFICIENTS = [-7.2201, 0.0661, 0.3934, 0.7933];
 const SURVIVAL_AT_1000 = [0.9369, 0.8963];
 const HAZARD_RATIO = 1.682;
+/** These are the generator's own. */
+const LOG_HAZARD_RATIOS = [0.06, 0.35, 0.7];
 
 /** The interval must be narrow, and the truth within six of its standard errors. */
 const expectNear = (estimate: Estimate | undefined, truth: number, relativeWidth: number): void => {
@@ -14,11 +16,12 @@ const expectNear = (estimate: Estimate | undefined, truth: number, relativeWidth
   expect(Math.abs(value - truth)).toBeLessThan(1.5 * (high - low));
 };
 
-export const expectFitsNearTruth = (risk: PlainFit, survival: PlainFit): void => {
+export const expectFitsNearTruth = (risk: PlainFit, survival: PlainFit, hazards: PlainFit): void => {
   expect(risk.problems).toEqual([]);
   for (const [i, truth] of COEFFICIENTS.entries()) expectNear(risk.coefficients[i], truth, 0.8);
   for (const [i, truth] of SURVIVAL_AT_1000.entries())
     expectNear(survival.curves[i]?.points.find(({ time }) => time === 1000), truth, 0.04);
   expectNear(survival.curves[1]?.hazardRatio, HAZARD_RATIO, 0.3);
+  for (const [i, truth] of LOG_HAZARD_RATIOS.entries()) expectNear(hazards.coefficients[i], truth, 0.8);
   expect(survival.logRank?.p).toBeLessThan(0.001);
 };

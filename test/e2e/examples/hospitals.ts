@@ -10,8 +10,9 @@ export const README = inExamples('hospitals/README.md');
 export const FILES = {
   generator: inExamples('hospitals/generate.ts'),
   tables: inExamples('hospitals/tables.yaml'),
-  policy: inExamples('hospitals/policy.yaml'),
+  policy: inExamples('governance/study.yaml'),
   report: inExamples('hospitals/report.sql'),
+  cohort: inExamples('hospitals/cohort.sql'),
   conditions: inExamples('hospitals/conditions.csv'),
 };
 

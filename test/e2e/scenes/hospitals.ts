@@ -1,6 +1,6 @@
 /**
- * examples/hospitals, by the commands of its README. From here on the group has the privacy limits
- * for production. It keeps its windows and its epochs, because a challenge window of an hour would
+ * examples/hospitals, by the commands of its README. From here on the group has the policy
+ * `study`. It keeps its windows and its epochs, because a challenge window of an hour would
  * outlast the run.
  */
 import { copyFile, rm } from 'node:fs/promises';
@@ -44,7 +44,7 @@ export const hospitals = scene('three hospitals', () => {
   });
 
   test('a trial answers the report', async () => {
-    expect(await run('try')).toMatch(/^I10 [^]*A group would take 95% of your budget/m);
+    expect(await run('try')).toMatch(/^I10 [^]*A group would take 40% of your budget/m);
   });
 
   test('G5, C5: the masters vote for the limits and the tables, and each hospital imports its files', async () => {
@@ -58,7 +58,7 @@ export const hospitals = scene('three hospitals', () => {
     await expectStudyNearTruth(shell.cwd, await sqlAnswersOf(system, 'study'));
   });
 
-  test("B1: the quarter's budget does not pay for it twice", async () => {
+  test("B1: the year's budget pays for no more than is left", async () => {
     const report = ['-f', FILES.report, '--lookup', `conditions=${FILES.conditions}`];
     await expect(asRoastery(system, 'sql', ...report, '--budget', '95%', '--fresh')).rejects.toThrow('BudgetExhausted');
   });
@@ -70,17 +70,14 @@ export const hospitals = scene('three hospitals', () => {
     );
   });
 
-  test('I1, H3: a regression and two curves are near their truth, stand a challenge, and verify', async () => {
-    const asStranger = (command: string): Promise<string> =>
-      runBlock(
-        `kubectl symphony ${command} -n roastery --kubeconfig stranger.kubeconfig --keys keys/submitter-stranger`,
-        shell,
-      );
+  test('I1, H3: a regression, two curves and hazard ratios are near their truth, stand a challenge, and verify', async () => {
+    const asAnalyst = (command: string): Promise<string> =>
+      runBlock(`kubectl symphony ${command} -n roastery --kubeconfig roastery.kubeconfig`, shell);
     const challenged = async (round: string): Promise<string> => {
       const listed = async () =>
         (await system.kubectl('get', 'task', round, '-n', 'roastery', '--ignore-not-found')) || undefined;
       await until(round, PATIENCE_MS, listed);
-      return asStranger(`challenge task/${round} --vault cedar/hospital --reason Surprising`);
+      return asAnalyst(`challenge task/${round} --vault cedar/hospital --reason Surprising`);
     };
     // The window is a few seconds here, so the challenge can't wait for the end of the fit.
     const [printed, verdict] = await Promise.all([run('fit'), challenged('risk-round-04')]);
@@ -88,9 +85,9 @@ export const hospitals = scene('three hospitals', () => {
     expect(verdict).toMatch(/^not_confirmed .* byte for byte/m);
     const settled = async (name: string): Promise<PlainFit> => {
       expect((await followToEnd(system, name, PATIENCE_MS)).status?.state).toBe('completed');
-      expect(await asStranger(`verify task/${name}`)).toMatch(/^ok +model [^]*^ok +sql /m);
-      return JSON.parse(await asStranger(`result task/${name} -o json`)) as PlainFit;
+      expect(await asAnalyst(`verify task/${name}`)).toMatch(/^ok +model [^]*^ok +sql /m);
+      return JSON.parse(await asAnalyst(`result task/${name} -o json`)) as PlainFit;
     };
-    expectFitsNearTruth(await settled('risk'), await settled('survival'));
+    expectFitsNearTruth(await settled('risk'), await settled('survival'), await settled('hazards'));
   });
 });
