@@ -8,6 +8,7 @@ import { agreement } from './agreement.ts';
 import { compute } from './compute/benchmark.ts';
 import { dividends } from './dividends.ts';
 import { fits } from './fits/benchmark.ts';
+import { flchain } from './fits/flchain.ts';
 import { joins } from './joins/benchmark.ts';
 import { lookalike } from './joins/lookalike.ts';
 import { latency } from './latency.ts';
@@ -79,6 +80,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sums         ten outputs committed, masked, added and proven, beside Flower's SecAgg+
   noise        the error of a count over 3 to 1,000 Vaults, with whole and with shared noise, beside a trusted curator
   fits         coverage and width of regressions and survival curves, beside statsmodels and lifelines
+  flchain      a real study in three Vaults within one year's budget, and Cox models of other data, beside lifelines
   training     quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)
   receipts     fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER
   start        the plugin's start, beside bare Node; takes OTHER_PLUGIN=FILE, another build to compare with
@@ -178,6 +180,7 @@ const main = async (): Promise<void> => {
     sums: () => sums(values.quick),
     noise: () => noise(values.quick),
     fits: () => fits(values.quick ? 8 : 600),
+    flchain: () => flchain(values.quick ? 3 : 100),
     training: () => training(values.quick),
     receipts: () => receipts(values.quick),
     start: () => pluginStart(values.quick),
@@ -206,6 +209,7 @@ const main = async (): Promise<void> => {
       'sql-year',
       'noise',
       'fits',
+      'flchain',
       'lookalike',
     ].includes(name)
       ? recordUntimed

@@ -1,25 +1,15 @@
 /** The coverage and the width of the intervals of fits, beside statsmodels and lifelines. */
-import { join } from 'node:path';
-import * as z from 'zod';
 import { range, stepsOf } from '@scs/protocol/plan';
 import type { Estimate, FitStatistics } from '@scs/client';
 import { fitRows } from '@scs/client/internal/fit/testing/studies.ts';
 import { seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { step } from '../../../scripts/host/progress.ts';
-import { run } from '../../../scripts/host/run.ts';
-import { installPythonPackages } from '../python.ts';
 import type { BenchReport } from '../report.ts';
+import { peerFits, PEERS, type PeerFit } from './peers.ts';
 import { populations, type Population } from './populations.ts';
 
-const PEERS = ['statsmodels==0.15.0', 'lifelines==0.30.3'];
 const RHO = 0.1;
 const SIZES = [2000, 50_000];
-
-const PeerFit = z.object({
-  numbers: z.record(z.string(), z.array(z.object({ value: z.number(), low: z.number(), high: z.number() }))),
-  logRank: z.number().optional(),
-});
-type PeerFit = z.infer<typeof PeerFit>;
 
 /** Curves are compared at each fifth of their length. */
 const timesOf = ({
@@ -28,15 +18,6 @@ const timesOf = ({
   },
 }: Population): number[] =>
   time?.step ? [1, 2, 3, 4].map((fifths) => Math.round((stepsOf(time) * fifths) / 5) * Number(time.step)) : [];
-
-const peerFits = async (all: readonly Population[]): Promise<PeerFit[]> => {
-  const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PEERS) };
-  const input = JSON.stringify(
-    all.map((one) => ({ kind: one.design.training.kind, rows: one.rows, times: timesOf(one) })),
-  );
-  const printed = await run('python3', [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 600_000 });
-  return z.array(PeerFit).parse(JSON.parse(printed));
-};
 
 /** In the peers' order. */
 const numbersOf = (
@@ -116,7 +97,9 @@ const agreementRows = async (population: Population, peer: PeerFit): Promise<str
 
 export const fits = async (runs: number): Promise<BenchReport> => {
   const all = await populations();
-  const peers = await step('statsmodels and lifelines fit the populations', () => peerFits(all));
+  const peers = await step('statsmodels and lifelines fit the populations', () =>
+    peerFits(all.map((one) => ({ kind: one.design.training.kind, rows: one.rows, times: timesOf(one) }))),
+  );
   const sampled: string[][] = [];
   const agreement: string[][] = [];
   for (const [i, population] of all.entries()) {

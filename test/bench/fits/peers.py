@@ -36,8 +36,16 @@ def survival(rows: pd.DataFrame, times: list[float]) -> dict[str, object]:
     return {"numbers": {"curves": points, "medians": medians, "hazard ratio": ratios}, "logRank": test.test_statistic}
 
 
+def hazards(rows: pd.DataFrame) -> dict[str, object]:
+    named = rows.rename(columns=str)
+    cox = CoxPHFitter().fit(named, *named.columns[-2:])
+    return {"numbers": {"hazard ratios": estimates(cox.hazard_ratios_, np.exp(cox.confidence_intervals_))}}
+
+
 def fit(kind: str, rows: list[list[float]], times: list[float]) -> dict[str, object]:
     frame = pd.DataFrame(rows, dtype=float)
+    if kind == "cox":
+        return hazards(frame)
     return survival(frame, times) if kind == "survival" else regression(kind, frame)
 
 
