@@ -32,7 +32,10 @@ export const notesOn = (
       `The noise grows with the ranges: ${ranges.join(', ')}.`,
     ],
     [coefficients.length > 0, 'Standard errors, p-values and intervals hold both sampling and noise.'],
-    [kind === 'cox', 'Each hazard ratio is adjusted for the other features, and is taken to be the same at all times.'],
+    [
+      kind === 'cox',
+      'Each hazard ratio is adjusted for the other features. If it changes with time or along a feature, early times and usual values count more than in a plain Cox model.',
+    ],
     [coefficients.length > 0 && references.length > 0, `Listed values are compared with ${references.join(', ')}.`],
     [
       curves.length > 0,

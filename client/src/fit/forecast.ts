@@ -79,6 +79,14 @@ export const subjectsNeededFor = (
 /** So many people make every fit precise, and its intervals then shrink by simple laws. */
 const MANY = 10_000_000;
 
+/** A Cox model widens its bound as the people allow, so no law says where noise doubles a width. */
+const searchedPeople = async (widening: (people: number) => Promise<number>): Promise<number> => {
+  let enough = 100 * MANY;
+  for (let factor = Math.sqrt(MANY); factor > 1.1; factor = Math.sqrt(factor))
+    if ((await widening(enough / factor)) <= 2) enough /= factor;
+  return enough;
+};
+
 /** `sizes` are the numbers of people to foretell the intervals for. */
 export const forecastOf = async (
   design: FitDesign,
@@ -104,9 +112,12 @@ export const forecastOf = async (
       withoutNoise: width * Math.sqrt(MANY / people),
     }));
   };
+  const widening = async (people: number): Promise<number> =>
+    Math.max(...(await intervalsFor(people)).map((one) => one.halfWidth / one.withoutNoise));
   // The noise's part of the variance falls with the number of people. It is to be three quarters.
-  const ratio = Math.max(...(await intervalsFor(MANY)).map((one) => one.halfWidth / one.withoutNoise));
-  const peopleNeeded = Number(Math.max((MANY * (ratio ** 2 - 1)) / 3, 10 * noise.threshold).toPrecision(2));
+  const enough =
+    training.kind === 'cox' ? await searchedPeople(widening) : (MANY * ((await widening(MANY)) ** 2 - 1)) / 3;
+  const peopleNeeded = Number(Math.max(enough, 10 * noise.threshold).toPrecision(2));
   const forecasts = await Promise.all(sizes.map(async (people) => ({ people, intervals: await intervalsFor(people) })));
   return { peopleNeeded, forecasts, assumes };
 };

@@ -100,7 +100,8 @@ const runsTable = ({ runs = [], trial }: FitAnswer): FitTable => {
     ...column('significant', ({ significant }) => percentText(significant)),
   ];
   const below = [
-    'Error and coverage are of the bounded intervals. All runs have the same people, so they show noise alone.',
+    "A feature's row is about its coef. Error and coverage are of the runs with a bounded interval.",
+    'All runs have the same people, so they show noise alone.',
   ];
   return { title: 'Runs', columns, below };
 };

@@ -69,6 +69,13 @@ test('a forecast names each feature, and has the usual error of a log ratio', as
   ]);
 });
 
+test('with the people that a forecast asks for, noise about doubles the widest interval', async () => {
+  const noise = { vaults: 3, microRho: 50_000n, threshold: 60 };
+  const { peopleNeeded } = await forecastOf(design, noise, []);
+  const { intervals } = (await forecastOf(design, noise, [peopleNeeded])).forecasts[0]!;
+  expect(Math.max(...intervals.map((one) => one.halfWidth / one.withoutNoise))).toBeCloseTo(2, 0);
+});
+
 test.each<[string, (row: PlainRow) => PlainRow, RegExp]>([
   ['no events', (row) => row.with(3, 0), /died has one value/],
   ['no events among the treated', (row) => (row[1] ? row.with(3, 0) : row), /still moved|treated apart/],

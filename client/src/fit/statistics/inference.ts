@@ -16,7 +16,6 @@ import {
   withEigenvalues,
   type Measured,
   type NewtonSums,
-  type PlanTraining,
   type Vector,
 } from '@scs/protocol/plan';
 import type { Estimate } from '../../api.ts';
@@ -31,9 +30,12 @@ export interface Inference {
   readonly hasConverged: boolean;
 }
 
-interface Model extends Pick<PlanTraining, 'kind'> {
+interface Model {
+  readonly isLinear: boolean;
   /** By how much each standardized feature changes when it is an indicator that turns 1, or 0. */
   readonly jumps: Vector;
+  /** The factor by which a step along `path` falls short. The default is a logistic model's. */
+  readonly stretch?: (path: Vector, weights: Vector) => number;
 }
 
 /** An eigenvalue within so many deviations of its noise may be zero. */
@@ -42,8 +44,8 @@ const NOTABLE_LOADING = 0.35;
 /** The error of a logistic model's last step is about this part of the step's square. */
 const CURVATURE = 0.25;
 
-export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { kind, jumps }: Model): Inference => {
-  const isLinear = kind === 'ols';
+export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, model: Model): Inference => {
+  const { isLinear, jumps, stretch } = model;
   const { start, gradient, labelSquares } = sums;
   const size = start.length;
   const error = hessianError(sums.hessian);
@@ -68,7 +70,7 @@ export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { kind
   const weighted = times(hessian, start);
   const stretchAlong = (path: Vector): number => {
     const covariance = (inner(weighted, path) - (weighted[0]! * inner(hessian[0]!, path)) / weight) / weight;
-    return kind === 'cox' ? 1 : 1 + Math.max(covariance, 0);
+    return 1 + Math.max(covariance, 0);
   };
 
   // Noise alone makes a step of a few deviations. A longer one must at least be small.
@@ -101,7 +103,7 @@ export const inferenceOf = (sums: NewtonSums, meat: Measured | undefined, { kind
     const end = (t: number): number => {
       const path = step.map((part, i) => part + ofNoise * t * v[i]!);
       const reach = Math.abs(inner(weights, path));
-      return value + t + Math.sign(t) * reach * (stretchAlong(path) - 1);
+      return value + t + Math.sign(t) * reach * ((stretch?.(path, weights) ?? stretchAlong(path)) - 1);
     };
     const low = end((linear - root) / opening);
     const high = end((linear + root) / opening);

@@ -51,7 +51,7 @@ export const regressionFindings = ({ columns, training, state }: FitOutcome): Fi
   const scales = scalesOf([...terms, label], fromParameters(state.parameters).columns);
   const outcome = isLinear ? scales.at(-1)! : { origin: 0, unit: 1 };
   const slopes = terms.map((_, i) => outcome.unit / scales[i]!.unit);
-  const inference = inferenceOf(newton, meat, { kind: training.kind, jumps: jumpsOf(terms, scales) });
+  const inference = inferenceOf(newton, meat, { isLinear, jumps: jumpsOf(terms, scales) });
   const names = [INTERCEPT, ...terms.map(termName)];
   const coefficients = [
     inference.of([outcome.unit, ...slopes.map((slope, i) => -slope * scales[i]!.origin)], outcome.origin),

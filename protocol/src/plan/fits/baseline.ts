@@ -66,10 +66,14 @@ export const cumulativeHazard = ({ rates, ranks }: Baseline, coefficients: Vecto
   });
   const before = slopes.map((own, step) => own.map((_, i) => sum(slopes.slice(0, step).map((slope) => slope[i]!))));
   const hazards = Float64Array.from(before, ([hazard]) => hazard!);
+  const integrals = new Float64Array(slopes[0]!.length);
   return {
-    until: (time: number): Vector => {
+    /** The next call overwrites the array. */
+    until: (time: number, risk: number): Float64Array => {
       const step = Math.min(Math.floor(time), rates.length - 1);
-      return before[step]!.map((value, i) => value + (time - step) * slopes[step]![i]!);
+      for (let i = 0; i < integrals.length; i++)
+        integrals[i] = risk * (before[step]![i]! + (time - step) * slopes[step]![i]!);
+      return integrals;
     },
     timeOf: (hazard: number): number => {
       let step = 0;

@@ -65,8 +65,11 @@ export const coxSums = ({ memory }: ModelState) => {
   return { counts: counts!, table: table!, newton };
 };
 
-const maxNorm = (training: PlanTraining, { columns }: Pick<CoxParameters, 'columns'>): number =>
-  Math.sqrt(maxSquaredNorm(withoutTime(training), columns) + TRENDS);
+/**
+ * Most people's z is shorter than this. The Hessian's bound is the gradient's times it, so that
+ * its noise does not grow with the square of a wide range.
+ */
+const usualNorm = (training: PlanTraining): number => Math.sqrt(sizeOf(training));
 
 /** An event is taken to lie anywhere in its step, which treats ties much as Efron does. */
 const followUpOf = (training: PlanTraining, parameters: CoxParameters) => {
@@ -77,14 +80,16 @@ const followUpOf = (training: PlanTraining, parameters: CoxParameters) => {
   return (row: FeatureRow) => {
     const x = standardized(row);
     const risk = exponential(inner(x, coefficients));
-    const limit = hazard.timeOf(gradientBound / Math.sqrt(inner(x, x) + TRENDS) / risk);
+    const norm = Math.sqrt(inner(x, x) + TRENDS);
+    const mostExpected = (gradientBound / norm) * Math.min(1, usualNorm(training) / norm);
+    const limit = hazard.timeOf(mostExpected / risk);
     const time = Math.max(row[timeAt]! - 1, 0) / STEP_PARTS;
     const step = Math.max(Math.ceil(time) - 1, 0);
     const event = row[timeAt + 1]!;
     const seen = clamp(limit - step, 0, 1);
     const end = Math.min(limit, event * (step + seen * (1 - seen / 2)) + (1 - event) * time);
     const weight = completeness(training, row) * Math.sign(row[timeAt]!);
-    const integrals = hazard.until(end).map((value) => weight * risk * value);
+    const integrals = hazard.until(end, weight * risk);
     return { x, observed: weight * event * seen, trends: trendsAt(ranks[step]!), integrals };
   };
 };
@@ -109,7 +114,7 @@ const newtonSegments = (training: PlanTraining, round: number) => {
     const followUp = followUpOf(training, parameters);
     const z = new Float64Array(size);
     return {
-      norm: parameters.gradientBound * maxNorm(training, parameters),
+      norm: parameters.gradientBound * usualNorm(training),
       write: (row, into) => {
         const { x, integrals } = followUp(row);
         const [expected = 0, a = 0, b = 0, aa = 0, ab = 0, bb = 0] = integrals;
@@ -134,8 +139,17 @@ const firstSegments = (training: PlanTraining) => {
   ] as const;
 };
 
-/** A person at the far end of all ranges may expect so many events. Others may expect more. */
+/** A usual person may expect at least so many events, and the farthest needs no more than so many. */
 const EXPECTED = { least: 1.5, most: 12 };
+
+/** The event itself must fit into the bound, also at the far end of all ranges. */
+const gradientBoundsOf = (training: PlanTraining, columns: CoxParameters['columns']) => {
+  const farthest = maxSquaredNorm(withoutTime(training), columns) + TRENDS;
+  return {
+    least: Math.max(Math.sqrt(farthest), EXPECTED.least * usualNorm(training)),
+    most: (EXPECTED.most * farthest) / usualNorm(training),
+  };
+};
 
 const started = (training: PlanTraining, totals: readonly NoisedSums[]): ModelState => {
   const [counts, moments, table] = firstSegments(training).map(({ read }, i) => read(totals[i]!, []));
@@ -148,7 +162,7 @@ const started = (training: PlanTraining, totals: readonly NoisedSums[]): ModelSt
   const parameters = encoded({
     columns,
     coefficients: range(sizeOf(training)).fill(0),
-    gradientBound: EXPECTED.least * maxNorm(training, { columns }),
+    gradientBound: gradientBoundsOf(training, columns).least,
     ...baselineOf(lifeTablesOf(table!, 1).groups[0]!, table!.noise, Math.max(events, 1)),
   });
   const subjects = { all: Math.round(censored + events) };
@@ -171,8 +185,8 @@ const gradientBoundOf = (
 ): number => {
   const diagonal = fromTriangle(hessian.values, sizeOf(training)).map((row, i) => Math.max(row[i]!, 0));
   const affordable = (parameters.gradientBound * Math.sqrt(Math.min(...diagonal.slice(0, -TRENDS)))) / gradient.noise;
-  const norm = maxNorm(training, parameters);
-  return clamp(affordable, EXPECTED.least * norm, EXPECTED.most * norm);
+  const { least, most } = gradientBoundsOf(training, parameters.columns);
+  return clamp(affordable, least, most);
 };
 
 const stepped = (training: PlanTraining, before: ModelState, totals: readonly NoisedSums[]): ModelState => {
