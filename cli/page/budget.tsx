@@ -31,7 +31,7 @@ export const Budget = ({ tasks }: { readonly tasks: TaskListState }) => {
       <summary>
         <meter min={0} max={100} value={tightest.percent} aria-hidden="true" />
         <span>
-          <b>{tightest.percent} %</b> of the budget left for {shown.usage}
+          <b>{tightest.percent} %</b> of your budget left for {shown.usage}
         </span>
         <span class="quiet">
           Back {returnText(value.returnsAt)}

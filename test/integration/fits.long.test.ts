@@ -42,5 +42,23 @@ test('H3: a curve from a manifest replays byte for byte, and verifies', async ()
   expect(Math.abs(curves[0]!.points.find(({ time }) => time === 1200)!.value - 0.6)).toBeLessThan(0.1);
 });
 
+test('H3: a Cox model finds who stops sooner, replays byte for byte, and verifies', async () => {
+  const { command, tasks, settled } = system;
+  // The times are spread evenly, and those of the young are half as long.
+  const sql = `SELECT subject, young, cents / 4 % 30 / CASE WHEN young THEN 2 ELSE 1 END AS days, true AS gone
+    FROM (${HOUSEHOLDS}) household`;
+  const asking = ['fit', 'cox', '--time=days', '--event=gone', '--until=10', '--budget=40%', '--name=hazards'];
+  const challenged = async (): Promise<string> => {
+    const round = async () => (await tasks()).find(({ metadata }) => metadata.name === 'hazards-round-02');
+    await until('its round has a result', async () => (await round())?.status?.result, 120_000);
+    return command(['challenge', 'task/hazards-round-02', '--vault', 'birch/shoppers', '--reason', 'Too high.']);
+  };
+  const [printed, verdict] = await Promise.all([command([...asking, sql, '-o', 'json']), challenged()]);
+  expect(verdict).toMatch(/^not_confirmed .* byte for byte/m);
+  expect(Math.abs((JSON.parse(printed) as PlainFit).coefficients[0]!.value - 1)).toBeLessThan(0.8);
+  await settled('hazards');
+  expect(await command(['verify', 'hazards'])).toMatch(/^ok +model +recomputation[^]*^ok +sql +recomputation/m);
+});
+
 test('Python explains, fits and verifies', async () =>
   expect(await pythonFailure(system, 'fit_with_group.py')).toBeUndefined());

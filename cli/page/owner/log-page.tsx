@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { ApiProblem } from '../../src/console/api.ts';
 import type { LogFilter } from '../../src/console/owner/api.ts';
-import { needsRuns, type ShownUse } from '../../src/vault/log/shown-use.ts';
+import { needsRuns, spendingText, type ShownUse } from '../../src/vault/log/shown-use.ts';
 import { download } from '../download.ts';
 import { capitalizeFirst, formatMoment, shortSym, sym } from '../format.ts';
 import { FactList, Heading, LoadedView } from '../parts.tsx';
@@ -20,14 +20,14 @@ const gistOf = ({ class: kind, columns, tables }: ShownUse): string => {
   return `${capitalizeFirst(kind ?? 'task')}: reads ${read.join(', ')}`;
 };
 
-const budgetText = ({ budgetPercent, microRho }: ShownUse): string =>
-  budgetPercent === null ? `rho ${Number(microRho) / 1e6}` : `${budgetPercent} %`;
+const budgetText = ({ submitterPercent, microRho }: ShownUse): string =>
+  submitterPercent === null ? `rho ${Number(microRho) / 1e6}` : `${submitterPercent} %`;
 
 const factsOf = (use: ShownUse): (readonly [string, string])[] => {
   const facts = [
     ['reads', (use.columns?.length ? use.columns : use.tables).join(', ')],
     ['partners', use.partners.join(', ')],
-    ['budget', use.microRho === '0' ? 'None' : `${budgetText(use)} of this Vault's budget for ${use.usage}`],
+    ['budget', use.microRho === '0' ? 'None' : spendingText(use)],
     ['earnings', use.earnings === null ? 'Not known until the Task is settled' : sym(use.earnings)],
     ['reason', [use.reason, use.code && `(${use.code})`].filter(Boolean).join(' ')],
     ['task', use.task === null ? use.uid : `${use.task} (${use.uid})`],

@@ -15,6 +15,7 @@ const COHORT = `SELECT flc_grp = 10 AS high, count(*) AS people, avg(age) AS age
 const CURVES = 'futime AS t, flc_grp = 10 AS high, death AS e';
 const DAYS = [1000, 2500, 4000];
 const HAZARDS = "age, sex = 'M' AS male, flc_grp = 10 AS high, futime AS t, death AS e";
+const SKEWED = 'age, kappa, futime AS t, death AS e';
 
 /** No constant of the estimator was chosen on these. */
 const OTHER_STUDIES = [
@@ -53,7 +54,7 @@ const privateFits = async (records: FileRecords, columns: string, options: FitOp
 
 const holds = ({ low, high }: Estimate, value: number): boolean => low <= value && value <= high;
 const textOf = ({ value, low, high }: Estimate): string =>
-  `${value.toFixed(3)} (${low.toFixed(3)} to ${high.toFixed(3)})`;
+  low > 0 && high < Infinity ? `${value.toFixed(3)} (${low.toFixed(3)} to ${high.toFixed(3)})` : 'unbounded';
 
 /** A missing or unbounded interval is a miss. */
 const comparedRow = (
@@ -66,7 +67,7 @@ const comparedRow = (
   const all = drawn.map((fit) => pick(fit) ?? { value: truth.value, low: 0, high: Infinity });
   const median = (key: 'value' | 'low' | 'high'): number =>
     Float64Array.from(all, (one) => one[key]).toSorted()[all.length >> 1]!;
-  const held = all.filter((one) => one.high < Infinity && holds(one, truth.value));
+  const held = all.filter((one) => one.low > 0 && one.high < Infinity && holds(one, truth.value));
   return [
     name,
     textOf(truth),
@@ -139,11 +140,12 @@ export const flchain = async (runs: number): Promise<BenchReport> => {
     using own = await inThreeVaults(path);
     others.push(...(await hazardRows(name.split('/')[1]!, path, own, columns, Math.ceil(runs / 5))).rows);
   }
+  const skewed = await hazardRows('flchain, skewed', file, records, SKEWED, Math.ceil(runs / 5));
   return {
     name: 'flchain',
     work: [
       `flchain has 7,874 people of Olmsted County (Dispenzieri and others 2012). "High" is the top tenth of free light chains. A trial deals the people to three Vaults, infers all ranges, and answers ${runs} times under the policy study. The cohort's table takes ${cohort.budget} of the year, the curves ${curves.budget}, and the Cox model ${hazards.budget}.`,
-      'The estimator was developed on flchain, and not on the other three data sets, which get the same budget. All runs have the same people, so they test the noise and not sampling. A missing or unbounded interval is a miss.',
+      'The rule for the bounds of a Cox model was chosen after runs on flchain and on made-up data. Nothing was tuned on the other three data sets, which get the same budget. All runs have the same people, so they test the noise and not sampling. A missing or unbounded interval is a miss.',
     ],
     tables: [
       {
@@ -156,7 +158,7 @@ export const flchain = async (runs: number): Promise<BenchReport> => {
           "hold lifelines' value",
           'and exclude 1',
         ],
-        rows: [...hazards.rows, ...curves.rows, ...others],
+        rows: [...hazards.rows, ...curves.rows, ...others, ...skewed.rows],
       },
       { head: ["flchain's cohort", 'plain SQL', 'typical error', 'coverage'], rows: cohort.rows },
     ],

@@ -1,6 +1,6 @@
 /** Prints a Vault's log for people and for spreadsheets. */
 import { textField } from '@scs/client/sql';
-import { needsRuns, type ShownUse } from './shown-use.ts';
+import { needsRuns, spendingText, type ShownUse } from './shown-use.ts';
 
 const row = (name: string, values: readonly string[]): string[] =>
   values.map((value, i) => `  ${(i === 0 ? name : '').padEnd(11)}${value}`);
@@ -11,9 +11,9 @@ const readLines = ({ tables, columns }: ShownUse): string[] =>
     return own?.length ? `${table}: ${own.join(', ')}` : table;
   });
 
-const costText = ({ microRho, budgetPercent, usage, earnings }: ShownUse): string => {
-  const part = budgetPercent === null ? `rho ${Number(microRho) / 1e6}` : `${budgetPercent} %`;
-  const budget = microRho === '0' ? 'no budget' : `${part} of this Vault's budget for ${usage}`;
+const costText = (use: ShownUse): string => {
+  const { microRho, earnings } = use;
+  const budget = microRho === '0' ? 'no budget' : spendingText(use);
   return `${budget}; ${earnings === null ? 'earnings are not known yet' : `earned ${earnings} SYM`}`;
 };
 

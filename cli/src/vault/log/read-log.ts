@@ -100,7 +100,10 @@ const incidentEnding = ({ code, state }: Incident) => ({
   reason: `the slice ${code === CPU_OVERRUN ? 'overran' : 'failed'} while it read records, ${CONSEQUENCES[state]}`,
 });
 
-const shownUse = (use: ListedUse, submitter: string, what: Described): ShownUse => ({
+const percentOf = ({ microRho, limit }: ListedUse, share: number): number | null =>
+  Number(limit) > 0 ? Number(((100 * Number(microRho)) / (share * Number(limit))).toPrecision(3)) : null;
+
+const shownUse = (use: ListedUse, submitter: string, what: Described, { privacy }: Policy): ShownUse => ({
   time: use.time === 0 ? null : new Date(use.time).toISOString(),
   uid: inOneLine(use.uid),
   task: safe(use.task),
@@ -113,8 +116,8 @@ const shownUse = (use: ListedUse, submitter: string, what: Described): ShownUse 
   columns: use.reads?.map(({ table, column }) => inOneLine(`${table}.${column}`)) ?? null,
   partners: (use.partners ?? []).map(inOneLine),
   microRho: use.microRho,
-  budgetPercent:
-    Number(use.limit) > 0 ? Number(((100 * Number(use.microRho)) / Number(use.limit)).toPrecision(3)) : null,
+  budgetPercent: percentOf(use, 1),
+  submitterPercent: percentOf(use, privacy.actorShareBasisPoints / 10_000),
   earnings: use.earnings === undefined ? null : formatSym(BigInt(use.earnings)),
   ...endingOf(use),
   ...(use.incident && incidentEnding(use.incident)),
@@ -139,7 +142,7 @@ export const readLog = async (
   const read = async (output: Readable): Promise<void> => {
     for await (const line of createInterface({ input: output })) {
       const use = ListedUse.parse(JSON.parse(line));
-      const shown = shownUse(use, nameOf(use.submitter), await describeOnce(use, catalogue));
+      const shown = shownUse(use, nameOf(use.submitter), await describeOnce(use, catalogue), policy);
       take(query.verify ? { ...shown, ...verdictOf(use) } : shown);
       rest = { ...rest, after: { time: use.time, uid: use.uid }, limit: rest.limit && rest.limit - 1 };
     }

@@ -23,6 +23,8 @@ export interface ShownUse {
   readonly microRho: string;
   /** The part of this Vault's budget for the usage. */
   readonly budgetPercent: number | null;
+  /** The part of the submitter's budget, at the share that the policy in force gives it. */
+  readonly submitterPercent: number | null;
   /** In SYM. Null until the Task is settled. */
   readonly earnings: string | null;
   readonly outcome: string;
@@ -38,3 +40,8 @@ export interface ShownUse {
 /** The statement of a fit or an audience only selects rows. `runs` then says what they are for. */
 export const needsRuns = ({ statement, runs, class: kind }: ShownUse): boolean =>
   statement === null || runs?.startsWith(`${kind}`) === true;
+
+export const spendingText = ({ microRho, budgetPercent, submitterPercent, usage }: ShownUse): string =>
+  budgetPercent === null
+    ? `rho ${Number(microRho) / 1e6} for ${usage}`
+    : `${submitterPercent} % of the submitter's budget for ${usage}, which is ${budgetPercent} % of this Vault's`;
