@@ -25,9 +25,11 @@ export const effectsPlot = ({ measure, effects }: EffectsView, width: number): P
       ticks: width / 130,
       tickFormat: ',~g',
     },
-    y: { domain: effects.map(({ term }) => term), axis: null },
+    y: { domain: effects.map(({ term }) => term), axis: null, padding: 0 },
     marks: [
-      Plot.ruleX([neutral], { strokeDasharray: '3 3', strokeOpacity: 0.4 }),
+      Plot.ruleY(effects, { y: 'term', strokeOpacity: 0.15 }),
+      // One line through all rows would cross their captions.
+      Plot.tickX(effects, { x: () => neutral, y: 'term', inset: 14 }),
       Plot.text(effects, { y: 'term', text: captionOf, frameAnchor: 'left', dy: -16 }),
       Plot.ruleY(bounded, { y: 'term', x1: 'low', x2: 'high', stroke: COLOURS[0], strokeWidth: 2, marker: 'tick' }),
       Plot.dot(bounded, { y: 'term', x: 'value', fill: COLOURS[0], r: 4 }),

@@ -8,7 +8,7 @@ const KINDS: readonly (readonly [FitKind, string])[] = [
   ['logistic', 'Logistic regression'],
   ['trees', 'Boosted trees'],
   ['survival', 'Survival curves'],
-  ['cox', 'Adjusted hazard ratios'],
+  ['cox', 'Cox regression'],
 ];
 
 interface RolesProps {

@@ -139,7 +139,9 @@ const firstSegments = (training: PlanTraining) => {
   ] as const;
 };
 
-/** A usual person may expect at least so many events, and the farthest needs no more than so many. */
+/**
+ * A usual person may expect at least so many events, and the farthest needs no more than so many.
+ */
 const EXPECTED = { least: 1.5, most: 12 };
 
 /** The event itself must fit into the bound, also at the far end of all ranges. */
