@@ -1065,19 +1065,20 @@ spec:
                         - logistic
                         - trees
                         - survival
-                      description: Linear or logistic regression, gradient-boosted trees, or Kaplan-Meier curves.
+                        - cox
+                      description: Linear or logistic regression, gradient-boosted trees, Kaplan-Meier curves, or a Cox model.
                     label:
                       description: The column that the model predicts. All others are its features.
                       type: string
                       minLength: 1
                       maxLength: 64
                     time:
-                      description: "For survival: the column with the time until the event or the last contact."
+                      description: "For survival and cox: the column with the time until the event or the last contact."
                       type: string
                       minLength: 1
                       maxLength: 64
                     event:
-                      description: "For survival: the column that says whether the event happened."
+                      description: "For survival and cox: the column that says whether the event happened."
                       type: string
                       minLength: 1
                       maxLength: 64
@@ -1087,19 +1088,20 @@ spec:
                       minLength: 1
                       maxLength: 64
                     until:
-                      description: "For survival: the time at which the curves end. The default is the end of the column's range."
+                      description: "For survival and cox: the time at which the follow-up ends. The default is the end of the column's range."
                       type: integer
                       minimum: 1
                       maximum: 1000000000
                       format: int64
                     rounds:
-                      description: The number of rounds. If absent, 5 for logistic and 6 for trees.
+                      description: The number of rounds. If absent, 5 for logistic and 6 for trees and cox.
                       type: integer
                       minimum: 1
                       maximum: 16
                       format: int64
                     columns:
-                      description: The features and then the label, or time, group and event. kubectl symphony submit and sign fill it in.
+                      description: Features and label; time, group and event; or features, time and event. kubectl symphony submit and sign
+                        fill it in.
                       minItems: 2
                       maxItems: 33
                       type: array
