@@ -15,7 +15,6 @@ const COHORT = `SELECT flc_grp = 10 AS high, count(*) AS people, avg(age) AS age
 const CURVES = 'futime AS t, flc_grp = 10 AS high, death AS e';
 const DAYS = [1000, 2500, 4000];
 const HAZARDS = "age, sex = 'M' AS male, flc_grp = 10 AS high, futime AS t, death AS e";
-const SKEWED = 'age, kappa, futime AS t, death AS e';
 
 /** No constant of the estimator was chosen on these. */
 const OTHER_STUDIES = [
@@ -140,7 +139,6 @@ export const flchain = async (runs: number): Promise<BenchReport> => {
     using own = await inThreeVaults(path);
     others.push(...(await hazardRows(name.split('/')[1]!, path, own, columns, Math.ceil(runs / 5))).rows);
   }
-  const skewed = await hazardRows('flchain, skewed', file, records, SKEWED, Math.ceil(runs / 5));
   return {
     name: 'flchain',
     work: [
@@ -158,7 +156,7 @@ export const flchain = async (runs: number): Promise<BenchReport> => {
           "hold lifelines' value",
           'and exclude 1',
         ],
-        rows: [...hazards.rows, ...curves.rows, ...others, ...skewed.rows],
+        rows: [...hazards.rows, ...curves.rows, ...others],
       },
       { head: ["flchain's cohort", 'plain SQL', 'typical error', 'coverage'], rows: cohort.rows },
     ],
