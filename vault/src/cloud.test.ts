@@ -1,6 +1,7 @@
 /**
  * Tests S3 and KMS failures: which are retried, which are final, and what their messages advise.
  */
+import { hash } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
@@ -78,6 +79,16 @@ describe('a bucket', () => {
       await expect(bucket().stat('broken')).rejects.toMatchObject({ code: 'CloudMissing' });
       expect(day.asked.some(({ method, url }) => method === 'DELETE' && url.includes('uploadId='))).toBe(true);
     });
+
+  test('objects and parts carry the checksum that Object Lock demands', async () => {
+    await bucket().putNew('locked', bytes('x'));
+    await bucket().put('locked-empty', []);
+    await bucket().put('locked-large', large());
+    const bodies = [bytes('x'), bytes(''), new Uint8Array(PART_BYTES), new Uint8Array(1)];
+    expect(day.asked.filter(writing).map(({ headers }) => headers['content-md5'])).toEqual(
+      bodies.map((body) => hash('md5', body, 'base64')),
+    );
+  });
 
   test('half an answer is read again; it is never taken for the whole', async () => {
     await bucket().put('text', [bytes('all of it')]);

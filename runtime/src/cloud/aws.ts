@@ -41,9 +41,9 @@ export const mountedCredentials =
     }
   };
 
-const TRIES = 4;
+export const TRIES = 4;
 /** With exponential backoff, this takes about half a minute on average. */
-const TRIES_WHEN_THROTTLED = 8;
+export const TRIES_WHEN_THROTTLED = 8;
 
 type Token = Awaited<ReturnType<StandardRetryStrategy['acquireInitialRetryToken']>>;
 type Failure = Parameters<StandardRetryStrategy['refreshRetryTokenForRetry']>[1];

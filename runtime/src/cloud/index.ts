@@ -1,4 +1,12 @@
-/** Buckets and other services that speak AWS's protocols, for the Vault and the masters. */
-export { clientSettings, mountedCredentials, type CloudAccess } from './aws.ts';
+/** The interface of buckets, and the services that speak AWS's protocols, for the Vault and the masters. */
+export { clientSettings, mountedCredentials, TRIES, TRIES_WHEN_THROTTLED, type CloudAccess } from './aws.ts';
+export {
+  PART_BYTES,
+  readWholeBody,
+  type Bucket,
+  type Chunks,
+  type ListedObject,
+  type ObjectVersion,
+} from './bucket.ts';
 export { CloudError, cloudError } from './cloud-error.ts';
-export { PART_BYTES, S3Bucket, type BucketLocation } from './s3.ts';
+export { S3Bucket, type BucketLocation } from './s3.ts';

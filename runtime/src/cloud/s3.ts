@@ -2,6 +2,7 @@
  * The objects under one prefix of a bucket in any S3-compatible store, accessed through the AWS
  * SDK.
  */
+import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import {
   DeleteObjectCommand,
@@ -14,7 +15,16 @@ import {
 } from '@aws-sdk/client-s3';
 import { Upload } from '@aws-sdk/lib-storage';
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
+import { HttpRequest } from '@smithy/core/protocols';
 import { clientSettings, type CloudAccess, type Credentials } from './aws.ts';
+import {
+  PART_BYTES,
+  readWholeBody,
+  type Bucket,
+  type Chunks,
+  type ListedObject,
+  type ObjectVersion,
+} from './bucket.ts';
 import { CloudError, cloudError } from './cloud-error.ts';
 
 export interface BucketLocation {
@@ -24,23 +34,15 @@ export interface BucketLocation {
   /** The endpoint of a store other than Amazon's. */
   readonly endpoint?: string | undefined;
 }
-export interface S3Object {
-  /** The object's key without the prefix. */
-  readonly name: string;
-  readonly bytes: number;
-  readonly etag: string;
-}
 /** Truncated responses are fetched again. */
 const MAX_READ_ATTEMPTS = 4;
-/** S3 allows 10,000 parts of at least 5 MiB, so this size limits an object to about 160 GiB. */
-export const PART_BYTES = 16 * 1024 ** 2;
 
 /**
  * Stores other than Amazon's use path-style URLs, and may reject the SDK's checksums and `Expect:
  * 100-continue`. TLS, the signature and the callers' own digests protect the content.
  */
-const clientOf = ({ bucket, region, endpoint }: BucketLocation, access: CloudAccess, once: boolean): S3Client =>
-  new S3Client({
+const clientOf = ({ bucket, region, endpoint }: BucketLocation, access: CloudAccess, once: boolean): S3Client => {
+  const client = new S3Client({
     ...clientSettings(access, { service: 's3', region, endpoint, once }),
     // Amazon's wildcard certificate does not cover bucket names with dots.
     forcePathStyle: endpoint !== undefined || bucket.includes('.'),
@@ -48,8 +50,20 @@ const clientOf = ({ bucket, region, endpoint }: BucketLocation, access: CloudAcc
     responseChecksumValidation: 'WHEN_REQUIRED',
     expectContinueHeader: false,
   });
+  // A bucket with Object Lock takes no object or part without a checksum. All stores know this one.
+  client.middlewareStack.add(
+    (next) => (args) => {
+      const { request } = args;
+      if (HttpRequest.isInstance(request) && request.body instanceof Uint8Array)
+        request.headers['content-md5'] = hash('md5', request.body, 'base64');
+      return next(args);
+    },
+    { step: 'build' },
+  );
+  return client;
+};
 
-export class S3Bucket {
+export class S3Bucket implements Bucket {
   readonly #location: BucketLocation;
   readonly #client: S3Client;
   readonly #onceClient: S3Client;
@@ -59,14 +73,9 @@ export class S3Bucket {
     this.#onceClient = clientOf(place, access, true);
   }
 
-  /** Reads a whole object. Throws CloudError if it is missing or exceeds `limit` bytes. */
   get(name: string, limit: number): Promise<Uint8Array<ArrayBuffer>> {
     return this.#read(this.#at(name), limit);
   }
-  /**
-   * Reads the bytes from `from` to `until` inclusive, provided that the object still has this
-   * `etag`.
-   */
   async range(name: string, from: number, until: number, etag: string): Promise<Uint8Array<ArrayBuffer>> {
     const bytes = await this.#read(
       { ...this.#at(name), Range: `bytes=${from}-${until}`, IfMatch: etag },
@@ -75,28 +84,22 @@ export class S3Bucket {
     if (bytes.length === until - from + 1) return bytes;
     throw new CloudError('CloudUnavailable', `${this.#name} gave less than was asked for`);
   }
-  /** Returns a URL with which anybody can read the object for a while. */
   signedUrl(name: string, seconds: number): Promise<string> {
     return this.#withCloudErrors('s3:GetObject', () =>
       getSignedUrl(this.#client, new GetObjectCommand(this.#at(name)), { expiresIn: seconds }),
     );
   }
-  /** Returns a URL with which anybody can write the object for a while. */
   signedPutUrl(name: string, seconds: number): Promise<string> {
     return this.#withCloudErrors('s3:PutObject', () =>
       getSignedUrl(this.#client, new PutObjectCommand(this.#at(name)), { expiresIn: seconds }),
     );
   }
-  stat(name: string): Promise<{ readonly bytes: number; readonly etag: string }> {
+  stat(name: string): Promise<ObjectVersion> {
     return this.#withCloudErrors('s3:GetObject', async () => {
       const { ContentLength = 0, ETag = '' } = await this.#client.send(new HeadObjectCommand(this.#at(name)));
       return { bytes: ContentLength, etag: ETag };
     });
   }
-  /**
-   * Creates an object, or throws CloudConflict if it exists. It is not retried, because after a
-   * lost response only the caller can tell who wrote the object.
-   */
   async putNew(name: string, body: Uint8Array): Promise<void> {
     await this.#withCloudErrors('s3:PutObject', () =>
       this.#onceClient.send(new PutObjectCommand({ ...this.#at(name), Body: body, IfNoneMatch: '*' })),
@@ -106,11 +109,8 @@ export class S3Bucket {
     await this.#withCloudErrors('s3:DeleteObject', () => this.#client.send(new DeleteObjectCommand(this.#at(name))));
   }
 
-  /**
-   * Uploads atomically in parts, with one part in memory. It then checks the object's size, because
-   * a store may report success without keeping the data.
-   */
-  async put(name: string, chunks: AsyncIterable<Uint8Array> | readonly Uint8Array[]): Promise<void> {
+  /** Checks the object's size, because a store may report success without keeping the data. */
+  async put(name: string, chunks: Chunks): Promise<void> {
     const sent = { bytes: 0 };
     const params = { ...this.#at(name), Body: Readable.from(counted(chunks, sent), { objectMode: true }) };
     await this.#withCloudErrors('s3:PutObject', () =>
@@ -120,8 +120,7 @@ export class S3Bucket {
     if (bytes !== sent.bytes) throw new CloudError('CloudUnavailable', `${this.#name} did not keep what was sent`);
   }
 
-  /** Lists objects by name, starting after `after`. Pages are fetched on demand. */
-  async *list(under = '', after = ''): AsyncGenerator<S3Object, void> {
+  async *list(under = '', after = ''): AsyncGenerator<ListedObject, void> {
     const { Bucket, Key: Prefix } = this.#at(under);
     const input = { Bucket, Prefix, ...(after !== '' && { StartAfter: this.#at(after).Key }) };
     const pages = paginateListObjectsV2({ client: this.#client }, input);
@@ -165,18 +164,7 @@ export class S3Bucket {
   }
 }
 
-/** Rejects if the response is truncated. Throws CloudError if it exceeds `limit` bytes. */
-const readWholeBody = async (body: unknown, limit: number): Promise<Uint8Array<ArrayBuffer>> => {
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of body instanceof Readable ? (body as AsyncIterable<Uint8Array>) : []) {
-    size += chunk.length;
-    if (size > limit) throw new CloudError('CloudRefused', `the answer has more than ${limit} bytes`);
-    chunks.push(chunk);
-  }
-  return Uint8Array.from(Buffer.concat(chunks));
-};
-const counted = async function* (chunks: AsyncIterable<Uint8Array> | readonly Uint8Array[], sent: { bytes: number }) {
+const counted = async function* (chunks: Chunks, sent: { bytes: number }) {
   for await (const chunk of chunks) {
     sent.bytes += chunk.length;
     yield chunk;
