@@ -44,7 +44,7 @@ export const PostgresSource = z.object({
 });
 export type PostgresSource = z.infer<typeof PostgresSource>;
 
-const serviceUrl = z
+export const serviceUrl = z
   .string()
   .regex(
     /^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/-]*)?$/,
@@ -57,7 +57,7 @@ export const IcebergCatalog = z.object({
     .regex(/^[^.]+(\.[^.]+)+$/)
     .max(300)
     .describe('Namespace and name of the table, as shop.sales.'),
-  warehouse: z.string().min(1).max(300).optional().describe('Warehouse, if the catalog has several.'),
+  warehouse: z.string().min(1).max(300).optional().describe('Warehouse. Polaris and Unity need it.'),
   secret: secretName
     .optional()
     .describe(
@@ -67,6 +67,17 @@ export const IcebergCatalog = z.object({
     .optional()
     .describe("Where the client gets its token; the catalog's /v1/oauth/tokens if absent."),
   scope: z.string().min(1).max(300).optional().describe('Scope of that token; catalog if absent.'),
+  headers: z
+    .array(
+      z
+        .string()
+        .regex(/^[A-Za-z0-9-]+: [ -~]+$/)
+        .max(300)
+        .describe('A header, as "Polaris-Realm: sales".'),
+    )
+    .max(8)
+    .optional()
+    .describe('Further headers of each request. They are not secret.'),
 });
 export type IcebergCatalog = z.infer<typeof IcebergCatalog>;
 

@@ -133,6 +133,17 @@ export const historyScenes = (system: () => Sources): void => {
     expect(await read({ format: 'delta', path })).toMatch(says);
   });
 
+  test.each(['', '/_iceberg'])("Unity's layout is read, with the location TABLE%s", async (below) => {
+    const { write, read, held, s3 } = system();
+    const url = `s3://${s3.bucket}/unity${below.length}`;
+    for (const row of ['ann:tea:', 'bob:jam:']) {
+      const path = new URL(String(await write('unity_table', url, url + below, [row]))).pathname.slice(1);
+      expect(path).toContain('/_iceberg/metadata/');
+      expect(await read({ name: 'unity', format: 'iceberg', path, s3 })).toContain('done: 1 rows');
+    }
+    expect(await held()).toEqual(['ann:tea', 'bob:jam']);
+  });
+
   test("a table with Nessie's names is refused, and read at the version that its catalog names", async () => {
     const { volume, secrets, write, read, held } = system();
     const metadata = join(volume, 'nessie', 'metadata');
@@ -155,6 +166,9 @@ export const historyScenes = (system: () => Sources): void => {
     };
     const server = createServer((request, response) => {
       void text(request).then((body) => {
+        if (body.includes('scope=other')) return response.writeHead(400).end('{"error": "invalid_scope"}');
+        if (request.headers['polaris-realm'] !== 'eu: west')
+          return response.writeHead(400).end('{"error": {"type": "MissingRealm", "code": 400}}');
         const answer = answers[`${request.url} ${request.headers.authorization ?? body}`];
         return response.writeHead(answer ? 200 : 401).end(JSON.stringify(answer));
       });
@@ -162,7 +176,13 @@ export const historyScenes = (system: () => Sources): void => {
     onTestFinished(() => void server.close());
     await once(server, 'listening');
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/lake/`;
-    const catalog = { url, table: 'eu.shop.sales', warehouse: 'gold', secret: 'lake' };
+    const catalog = {
+      url,
+      table: 'eu.shop.sales',
+      warehouse: 'gold',
+      secret: 'lake',
+      headers: ['Polaris-Realm: eu: west'],
+    };
     const readWith = async (entry: string, value: string): Promise<string> => {
       await writeFile(join(secrets, `lake.${entry}`), value);
       return read({ ...source, catalog });
@@ -171,7 +191,10 @@ export const historyScenes = (system: () => Sources): void => {
     expect(await readWith('password', 'wrong')).toMatch(/^CatalogRefused: .* answers 401 for a token/);
     expect(await readWith('password', 'right')).toContain('done: 2 rows');
     expect(await held()).toEqual(['eve:tea', 'fay:tea']);
+    expect(await read({ ...source, catalog: { ...catalog, scope: 'other' } })).toContain('PRINCIPAL_ROLE:ALL');
     expect(await readWith('token', 'old')).toContain('answers 401 for its configuration');
     expect(await readWith('token', 't\n')).toContain('was read before');
+    const withoutRealm = await read({ ...source, catalog: { ...catalog, headers: [] } });
+    expect(withoutRealm).toContain('400 for its configuration (MissingRealm)');
   });
 };

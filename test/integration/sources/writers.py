@@ -146,6 +146,15 @@ def delta_step(path, layout, verb, argument=None):
     return records_of(pa.table(QueryBuilder().register("sales", DeltaTable(path)).execute("SELECT * FROM sales").read_all()))
 
 
+def unity_table(url, location, rows):
+    """Appends to a table with Unity's layout, and returns its metadata file."""
+    paths = {"write.metadata.path": f"{url}/_iceberg/metadata", "write.data.path": f"{url}/Xy"}
+    name = "shop." + url.rsplit("/", 1)[1]
+    table = catalog.create_table_if_not_exists(name, sales_of(rows).schema, location=location, properties=paths)
+    table.append(sales_of(rows))
+    return table.metadata_location
+
+
 def iceberg_step(url, verb, argument=None):
     """Changes a table, and returns its records as PyIceberg reads them."""
     name = "shop." + url.rsplit("/", 1)[1]

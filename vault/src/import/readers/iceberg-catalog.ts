@@ -14,6 +14,15 @@ const Properties = z.looseObject({ prefix: z.string().optional(), 'namespace-sep
 const Config = z.object({ defaults: Properties.nullish(), overrides: Properties.nullish() });
 const LoadedTable = z.object({ 'metadata-location': z.string() });
 
+/** Finds the code of a catalog's or OAuth's error. Its message might repeat a credential. */
+const ERROR_CODE = /"(?:type|error|error_code)"\s*:\s*"(\w{1,60})"/;
+const adviceFor = (status: number, code: string | undefined): string => {
+  if (code === 'invalid_scope') return 'set catalog.scope: PRINCIPAL_ROLE:ALL for Polaris, all-apis for Unity';
+  return status === 401 || status === 403
+    ? 'look at the credentials in catalog.secret, and their rights'
+    : 'look at url, warehouse, table and headers of catalog';
+};
+
 /** Follows no redirect, so the credentials go only where the manifest says. */
 const send = async (url: string, options: https.RequestOptions, body?: string) => {
   const isSecure = url.startsWith('https:');
@@ -42,17 +51,19 @@ export const currentMetadata = async ({ places, signal }: Reading, catalog: Iceb
     secret === undefined ? undefined : secretEntry(places, secret, name),
   );
   const [given, username, password, ca] = await Promise.all(entries);
+  const named = (catalog.headers ?? []).map((line) => line.split(/: (.*)/, 2) as [string, string]);
   const refused = (why: string): ImportError => new ImportError('CatalogRefused', why);
 
   const ask = async <T>(
     url: string,
     schema: z.ZodType<T>,
     what: string,
-    headers: http.OutgoingHttpHeaders,
+    own: http.OutgoingHttpHeaders,
     body?: string,
   ) => {
     const server = `the catalog at ${new URL(url).host}`;
     const ends = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+    const headers = { ...Object.fromEntries(named), ...own };
     const options = { method: body === undefined ? 'GET' : 'POST', headers, signal: ends, ...(ca && { ca }) };
     const { status, text } = await send(url, options, body).catch((error: NodeJS.ErrnoException) => {
       throw /CERT|SIGNATURE/.test(error.code ?? '')
@@ -60,10 +71,10 @@ export const currentMetadata = async ({ places, signal }: Reading, catalog: Iceb
         : new ImportError('SourceUnavailable', `${server} does not answer`);
     });
     if (status >= 500 || status === 429) throw new ImportError('SourceUnavailable', `${server} answers ${status}`);
-    if (status === 401 || status === 403)
-      throw refused(
-        `${server} answers ${status} for ${what}; look at the credentials in catalog.secret, and their rights`,
-      );
+    if (status >= 300) {
+      const code = ERROR_CODE.exec(text)?.[1];
+      throw refused(`${server} answers ${status} for ${what}${code ? ` (${code})` : ''}; ${adviceFor(status, code)}`);
+    }
     try {
       return schema.parse(JSON.parse(text));
     } catch {

@@ -85,12 +85,14 @@ const argumentsOf = (url: string, name: string, isMoved: boolean): string => {
 /** `path` names the table's folder, or one of its metadata files. */
 export const icebergTable = async (files: FileStore, reading: Reading): Promise<LakeTable> => {
   const { path = '', catalog } = reading.source;
-  const [, above, named] = /^(.*\/|)metadata\/([^/]+\.metadata\.json(?:\.gz)?)$/.exec(path) ?? [];
+  const [, above, named] = /^(|.*?\/)(?:_iceberg\/)?metadata\/([^/]+\.metadata\.json(?:\.gz)?)$/.exec(path) ?? [];
   const folder = above ?? folderOf({ path });
   // The catalog is asked first, so that the list has the file which it names.
   const location = catalog && (await currentMetadata(reading, catalog));
   const chosen = location?.split('/').at(-1) ?? named;
-  const listed = await files.list(`${folder}metadata/`).catch((error: unknown) => {
+  // Unity keeps the metadata of its managed tables one folder deeper than their data.
+  const inner = /(?:^|\/)(_iceberg\/)metadata\/[^/]+$/.exec(location ?? path)?.[1] ?? '';
+  const listed = await files.list(`${folder}${inner}metadata/`).catch((error: unknown) => {
     if (error instanceof ImportError) return [];
     throw error;
   });
@@ -98,11 +100,11 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
   if (location !== undefined && !names.includes(chosen!))
     throw new ImportError(
       'FileMissing',
-      `the catalog names ${location.slice(0, 400)}, which is not in ${folder}metadata/; set path to that table's folder`,
+      `the catalog names ${location.slice(0, 400)}, which is not in ${folder}${inner}metadata/; set path to that table's folder`,
     );
   if (names.length === 0)
-    throw new ImportError('FileMissing', `there is no Iceberg table: ${folder}metadata/ has no metadata.json`);
-  const fileOf = (name: string): string => `${folder}metadata/${name}`;
+    throw new ImportError('FileMissing', `there is no Iceberg table: ${folder}${inner}metadata/ has no metadata.json`);
+  const fileOf = (name: string): string => `${folder}${inner}metadata/${name}`;
   const idOf = async (name: string): Promise<string> => `${name}/${(await files.stat(fileOf(name))).etag}`;
   const metadataOf = async (name: string) => parseLog(name, await files.readText(fileOf(name)), Metadata);
   const sizeOf = async (name: string) => (await files.stat(fileOf(name))).bytes;
@@ -111,14 +113,17 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
   const open: LakeTable['open'] = async ({ rows, scratch }, url) => {
     const now = await metadataOf(current);
     const written = now.location.replace(/\/$/, '');
+    const home = inner ? `${url}/_iceberg` : url;
     // A table that was copied here names its files by other URLs.
-    const isMoved = !isSamePlace(written, url);
+    const isMoved = !isSamePlace(written, url) && !isSamePlace(written, home);
+    if (isMoved && inner)
+      throw new ImportError('TableUnreadable', "a copy of a table with _iceberg/ can't be read; follow the original");
     const filesOf = async (name: string) =>
       (
         await rows(
           `SELECT file_path AS path, manifest_content = 'DATA' AS is_data, record_count AS rows,
            content = 'EQUALITY_DELETES' AS by_value
-         FROM iceberg_metadata(${argumentsOf(url, name, isMoved)}) WHERE status <> 'DELETED'`,
+         FROM iceberg_metadata(${argumentsOf(home, name, isMoved)}) WHERE status <> 'DELETED'`,
         )
       ).map((file) => ({
         path: String(file['path']),
@@ -130,7 +135,7 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
     const data = all.filter(({ isData }) => isData);
     const root = isMoved
       ? await folderWithAll({ location: written, url, paths: all.map((file) => file.path) }, scratch)
-      : url;
+      : home;
     const scan = `iceberg_scan(${argumentsOf(root, current, isMoved)})`;
     // DuckDB 1.5.5 fails to choose rows by their file in a table with equality deletes. In one with
     // partitions it needs the virtual column, which a column of the same name hides.
