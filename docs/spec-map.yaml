@@ -673,7 +673,7 @@ B8:
     - vault/src/store/journaling/sync.ts#catchUpWithCopy
     - vault/src/store/journaling/replay.ts#replay
     - vault/src/journal/folder-copy.ts#FolderCopy
-    - vault/src/journal/s3-copy.ts#S3Copy
+    - vault/src/journal/bucket-copy.ts#BucketCopy
     - vault/src/backup/backup.ts#restoreBackup
     - vault/src/tasks/rollback-check.ts#nextJournalHead
   test:

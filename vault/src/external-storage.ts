@@ -1,12 +1,13 @@
 /** Builds the ports for the external storage and key sources that the manifest names. */
-import type { S3Location } from '@scs/protocol/resources';
+import { bucketPlaceOf, type BucketPlace } from '@scs/protocol/resources';
 import type { Logger } from '@scs/runtime';
-import { mountedCredentials, type CloudAccess, S3Bucket } from '@scs/runtime/cloud';
+import { mountedCredentials, type Bucket, type CloudAccess, S3Bucket } from '@scs/runtime/cloud';
+import { AzureBucket } from './azure/bucket.ts';
 import { BucketBackupStorage, FolderBackupStorage, type BackupStorage } from './backup/storage.ts';
 import { ConfigError, type VaultConfig } from './config.ts';
 import { EntrySeal, type JournalCopy } from './journal/copy.ts';
 import { FolderCopy } from './journal/folder-copy.ts';
-import { S3Copy } from './journal/s3-copy.ts';
+import { BucketCopy } from './journal/bucket-copy.ts';
 import { KmsSource } from './keys/kms-source.ts';
 import type { KeyRing } from './keys/key-file.ts';
 import { SecretSource } from './keys/secret-source.ts';
@@ -19,10 +20,13 @@ type Config = Pick<VaultConfig, 'environment' | 'manifest'> & Pick<CloudAccess, 
 
 const accessOf = ({ environment: { SCS_CLOUD: folder }, manifest, onWait }: Config): CloudAccess => {
   if (folder === undefined && manifest.serviceAccountName === undefined)
-    throw new ConfigError('SCS_CLOUD: s3 and kms need spec.cloudSecret, or a role of spec.serviceAccountName');
+    throw new ConfigError('SCS_CLOUD: azure, s3 and kms need spec.cloudSecret, or a role of spec.serviceAccountName');
   return { ...(folder !== undefined && { credentials: mountedCredentials(folder) }), ...(onWait && { onWait }) };
 };
-export const bucketOf = (config: Config, place: S3Location): S3Bucket => new S3Bucket(place, accessOf(config));
+export const bucketOf = (config: Config, place: BucketPlace): Bucket =>
+  'container' in place
+    ? new AzureBucket(place, { ...accessOf(config), secretFolder: config.environment.SCS_CLOUD })
+    : new S3Bucket(place, accessOf(config));
 
 /**
  * Prefers the KMS if there is one. The Secret's key then only unwraps keys that it wrapped earlier.
@@ -47,10 +51,10 @@ const sealOf = ({ environment }: Config, { journalKey }: JournalKey): EntrySeal 
  */
 export const journalCopyOf = (config: Config): ((keys: JournalKey) => JournalCopy) | undefined => {
   const { environment: env, manifest } = config;
-  const s3 = manifest.journal?.s3;
-  if (s3) {
-    const bucket = bucketOf(config, { ...s3, prefix: `${s3.prefix}${env.SCS_VAULT}/` });
-    return (keys) => new S3Copy(bucket, sealOf(config, keys));
+  const place = bucketPlaceOf(manifest.journal);
+  if (place) {
+    const bucket = bucketOf(config, { ...place, prefix: `${place.prefix}${env.SCS_VAULT}/` });
+    return (keys) => new BucketCopy(bucket, sealOf(config, keys));
   }
   const folder = env.SCS_JOURNAL;
   if (folder !== undefined) return (keys) => new FolderCopy(folder, sealOf(config, keys));
@@ -71,15 +75,16 @@ export const backupStorageOf = (config: Config): BackupStorage | undefined => {
   const { environment: env, manifest } = config;
   const { backup } = manifest;
   if (!backup) return undefined;
-  if (backup.s3) return new BucketBackupStorage(bucketOf(config, backup.s3), `${env.SCS_VAULT}/backup/`);
+  const place = bucketPlaceOf(backup);
+  if (place) return new BucketBackupStorage(bucketOf(config, place), `${env.SCS_VAULT}/backup/`);
   if (env.SCS_BACKUP === undefined) throw new ConfigError('SCS_BACKUP: spec.backup needs the folder of its volume');
   return new FolderBackupStorage(`${env.SCS_BACKUP}/${env.SCS_VAULT}`);
 };
 
 /** Returns undefined if slices read only from the Vault. Throws ConfigError. */
 export const segmentBucketOf = (config: Config, store: VaultStore, log: Logger): SegmentBucket | undefined => {
-  const s3 = config.manifest.segments?.s3;
-  if (!s3) return undefined;
-  const prefix = `${s3.prefix}${config.environment.SCS_VAULT}/segments/`;
-  return new SegmentBucket(store, bucketOf(config, { ...s3, prefix }), log);
+  const place = bucketPlaceOf(config.manifest.segments);
+  if (!place) return undefined;
+  const prefix = `${place.prefix}${config.environment.SCS_VAULT}/segments/`;
+  return new SegmentBucket(store, bucketOf(config, { ...place, prefix }), log);
 };

@@ -10,9 +10,11 @@ const ask = (url: string, signal: AbortSignal, body?: Uint8Array): Promise<Incom
     const { request } = url.startsWith('https:')
       ? process.getBuiltinModule('node:https')
       : process.getBuiltinModule('node:http');
-    const options = { method: body ? 'PUT' : 'GET', signal, timeout: PATIENCE_MS };
+    // Azure demands this header and answers 201. Other stores ignore it.
+    const headers = body && { 'x-ms-blob-type': 'BlockBlob' };
+    const options = { method: body ? 'PUT' : 'GET', headers, signal, timeout: PATIENCE_MS };
     const asked = request(url, options, (response) => {
-      if (response.statusCode === 200) return resolve(response);
+      if (response.statusCode === 200 || response.statusCode === 201) return resolve(response);
       response.destroy();
       reject(new EnclaveFault('BucketUnavailable', `The bucket answered with status ${response.statusCode}.`));
     });

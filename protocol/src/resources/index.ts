@@ -51,7 +51,16 @@ export {
   type Schedule,
   type SourceStatus,
 } from './source-reading.ts';
-export { ConsentMapping, Mapping, Quota, S3Location, Source } from './vault-storage.ts';
+export {
+  AzureLocation,
+  bucketPlaceOf,
+  ConsentMapping,
+  Mapping,
+  Quota,
+  S3Location,
+  Source,
+  type BucketPlace,
+} from './vault-storage.ts';
 export {
   largestVaults,
   matchingVaults,

@@ -4,7 +4,7 @@ import { normalizations } from '../catalogue/catalogue.ts';
 import { usages } from '../governance/policy.ts';
 import { ActorReference, Address, Decimal } from '../core/schemas.ts';
 import { column, consentFields, corrections, SubjectNaming } from './deliveries.ts';
-import { fileFormats, IcebergCatalog, PostgresSource, Schedule, tableFormats } from './source-reading.ts';
+import { fileFormats, IcebergCatalog, PostgresSource, Schedule, serviceUrl, tableFormats } from './source-reading.ts';
 
 const region = z
   .string()
@@ -33,6 +33,31 @@ export const S3Location = z.object({
   endpoint: endpoint.optional(),
 });
 export type S3Location = z.infer<typeof S3Location>;
+
+export const AzureLocation = z.object({
+  account: z
+    .string()
+    .regex(/^[a-z0-9]{3,24}$/)
+    .max(24)
+    .describe('Storage account.'),
+  container: z
+    .string()
+    .regex(/^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/)
+    .max(63)
+    .describe('Container.'),
+  prefix: S3Location.shape.prefix,
+  endpoint: serviceUrl.optional().describe('URL of the account, if it is not https://ACCOUNT.blob.core.windows.net.'),
+});
+export type AzureLocation = z.infer<typeof AzureLocation>;
+const azure = AzureLocation.optional().describe('Container in Azure Blob Storage, in place of `s3`.');
+
+export const Segments = z.object({
+  s3: S3Location.optional().describe('Bucket of the copies. It never holds a key.'),
+  azure,
+});
+export type BucketPlace = S3Location | AzureLocation;
+/** Returns the bucket that a part of a Vault's spec names, in either kind of store. */
+export const bucketPlaceOf = (part?: z.infer<typeof Segments>): BucketPlace | undefined => part?.s3 ?? part?.azure;
 
 const volumeClaim = (what: string) =>
   z.string().min(1).max(253).optional().describe(`PersistentVolumeClaim of ${what}.`);
@@ -89,6 +114,7 @@ const ownClaim = (size: string) => ({
 export const Journal = z.object({
   volumeClaim: volumeClaim('the copy, on storage that backups and failures of the first do not share'),
   s3: S3Location.optional().describe('Bucket of the copy; it must honour If-None-Match.'),
+  azure,
   ...ownClaim('that of spec.storage'),
   rebuildAt: z
     .int()
@@ -105,6 +131,7 @@ export const Journal = z.object({
 export const Backup = z.object({
   volumeClaim: volumeClaim('the backups'),
   s3: S3Location.optional().describe('Bucket of the backups.'),
+  azure,
   ...ownClaim('that of spec.storage for each backup kept, and one more,'),
   everyHours: z.int().min(1).max(168).default(24).describe('Hours between two backups.'),
   keep: z.int().min(1).max(100).default(7).describe('Backups kept; older ones are removed.'),
@@ -300,6 +327,7 @@ export const Source = z.object({
       'File or table under the import volume, or under the prefix; a / at the end: all files of that format there and below.',
     ),
   s3: S3Location.optional().describe('Bucket that the file is in, instead of the import volume.'),
+  azure,
   catalog: IcebergCatalog.optional().describe('REST catalog that names the current version of an Iceberg table.'),
   postgres: PostgresSource.optional().describe('Query of a PostgreSQL database, in place of `format` and `path`.'),
   schedule: Schedule.optional().describe('When it is read; without it, at each start and after each change.'),

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { taskClasses, usages } from '../governance/policy.ts';
-import { Backup, Encryption, Journal, Quota, Resources, S3Location, Source } from './vault-storage.ts';
+import { Backup, Encryption, Journal, Quota, Resources, Segments, Source } from './vault-storage.ts';
 import { OwnAttribute } from '../catalogue/own-attribute-spec.ts';
 import { Condition, GROUP, Proof, type Resource } from './common.ts';
 import { ActorReference, Address, CoveredPeriod, Decimal, DigestHex, Hex, PublicKey } from '../core/schemas.ts';
@@ -130,28 +130,29 @@ export const VaultSpec = z.object({
     .min(1)
     .max(253)
     .optional()
-    .describe('Secret with access-key-id and secret-access-key (and session-token) for S3 and KMS.'),
+    .describe(
+      'Secret with access-key-id and secret-access-key (and session-token) for S3 and KMS, or azure-account-key.',
+    ),
   serviceAccountName: z
     .string()
     .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
     .max(253)
     .optional()
     .describe(
-      "Service account of the Vault's pod. Without `cloudSecret`, the cloud's role of that account opens S3 and KMS.",
+      "Service account of the Vault's pod. Without `cloudSecret`, the cloud's role of that account opens buckets and KMS.",
     ),
   encryption: Encryption.optional().describe(
     "What wraps the key of the Vault's file; absent = the Secret <vault>-data-key.",
   ),
   journal: Journal.optional().describe(
-    'Encrypted copy of the journal outside the volume, written before each step takes effect; without volumeClaim or s3 the agent makes a claim for it.',
+    'Encrypted copy of the journal outside the volume, written before each step takes effect; without a claim or bucket the agent makes a claim for it.',
   ),
   backup: Backup.optional().describe(
-    'Encrypted backups of the whole Vault; without volumeClaim or s3 the agent makes a claim for them. Absent: none are made.',
+    'Encrypted backups of the whole Vault; without a claim or bucket the agent makes a claim for them. Absent: none are made.',
   ),
-  segments: z
-    .object({ s3: S3Location.describe('Bucket of the copies. It never holds a key.') })
-    .optional()
-    .describe("Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume."),
+  segments: Segments.optional().describe(
+    "Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume.",
+  ),
   subjects: SubjectNaming.optional().describe(
     'Kind of name that the subjects have, so that all its spellings are one person; absent = codes.',
   ),

@@ -95,7 +95,14 @@ export const rules: readonly (readonly [what: string, object: KubeObject, answer
     [
       'a journal both here and there',
       aVault('x', { journal: { volumeClaim: 'c', s3: { bucket: 'abc', region: 'r' } }, cloudSecret: 's' }),
-      'one of volumeClaim and s3',
+      'one of volumeClaim, s3 and azure',
+    ],
+    ['segments without a bucket', aVault('x', { segments: {}, cloudSecret: 's' }), 'set one of s3 and azure'],
+    ['a container without credentials', aVault('x', { backup: { azure: { account: 'abc', container: 'abc' } } }), 'need cloudSecret'],
+    [
+      'a table in Azure',
+      aVault('x', { cloudSecret: 's', sources: [{ domain: 'retail.purchase', format: 'delta', path: 'a/', azure: { account: 'abc', container: 'abc' } }] }),
+      'azure is for files',
     ],
     ['a claim for backups of no size', aVault('x', { backup: { size: 'big' } }), 'a quantity above zero'],
     [

@@ -7,7 +7,7 @@ import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { CodedError } from '@scs/runtime';
-import { CloudError, PART_BYTES, type S3Bucket } from '@scs/runtime/cloud';
+import { CloudError, PART_BYTES, type Bucket } from '@scs/runtime/cloud';
 
 /**
  * BackupUnavailable is transient. BackupRefused means wrong credentials or permissions for the
@@ -100,10 +100,10 @@ export class FolderBackupStorage implements BackupStorage {
 }
 
 export class BucketBackupStorage implements BackupStorage {
-  readonly #bucket: S3Bucket;
+  readonly #bucket: Bucket;
   /** The key prefix, which ends with a slash. */
   readonly #under: string;
-  constructor(bucket: S3Bucket, under: string) {
+  constructor(bucket: Bucket, under: string) {
     this.#bucket = bucket;
     this.#under = under;
   }

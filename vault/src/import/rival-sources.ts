@@ -6,7 +6,7 @@ import { sourceNameOf } from './delivery/delivery.ts';
 
 const isTable = ({ postgres, format }: Source): boolean =>
   postgres !== undefined || format === 'delta' || format === 'iceberg';
-const filesOf = ({ path, s3, format }: Source): unknown => [path, s3, format];
+const filesOf = ({ path, s3, azure, format }: Source): unknown => [path, s3 ?? azure, format];
 const choiceOf = ({ mapping }: Source): unknown => [mapping?.sheet, mapping?.where];
 
 /** Checks the source at `place` against the others. Throws ImportError MappingInvalid. */

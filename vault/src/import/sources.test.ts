@@ -57,7 +57,7 @@ const s3 = (): S3Location => ({
   region: REGION,
   endpoint: moto.endpoint,
 });
-const bucketAt = (place: S3Location): S3Bucket => new S3Bucket(place, access);
+const bucketAt = (place: object): S3Bucket => new S3Bucket({ ...s3(), ...place }, access);
 const load = (sources: readonly Source[], progress = quiet as (line: string) => void): Promise<void> =>
   importSources(store, sources, { folder: join(folder, 'import'), bucket: bucketAt }, progress);
 const records = (): Promise<readonly Record<string, unknown>[]> =>

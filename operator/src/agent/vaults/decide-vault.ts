@@ -232,7 +232,7 @@ const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput): VaultO
 const journalCopied = ({ vault: { spec }, hasJournalClaim }: VaultInput): NewCondition => {
   const type = 'JournalCopied';
   const kept = 'encrypted, before it takes effect; a restored Vault catches up first.';
-  if (spec.journal?.s3)
+  if (spec.journal?.s3 ?? spec.journal?.azure)
     return { type, status: 'True', reason: 'Bucket', message: `Each entry of the journal is in a bucket, ${kept}` };
   if (spec.journal?.volumeClaim !== undefined || hasJournalClaim)
     return {

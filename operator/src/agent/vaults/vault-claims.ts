@@ -37,7 +37,7 @@ export const ownClaim = (vault: Vault, purpose: ClaimPurpose): PersistentVolumeC
 };
 
 const namesLocation = (place: VaultSpec[ClaimPurpose]): boolean =>
-  place?.volumeClaim !== undefined || place?.s3 !== undefined;
+  (place?.volumeClaim ?? place?.s3 ?? place?.azure) !== undefined;
 
 export interface EnsuredClaims {
   readonly own: OwnClaims;

@@ -166,3 +166,13 @@ test('only what can be made again from the manifest is deleted with the Vault: k
     whenScaled: 'Retain',
   });
 });
+
+test("a Vault on Azure gets its workload identity, and no way to the node's own", () => {
+  const azure = { account: 'alder', container: 'vaults', endpoint: 'https://blobs.example:8443/alder' };
+  const vault = vaultOf({ serviceAccountName: 'vault', journal: { azure } });
+  const { template, selector } = vaultStatefulSet(vault, config).spec!;
+  expect(template.metadata?.labels).toEqual({ ...selector.matchLabels, 'azure.workload.identity/use': 'true' });
+  const policy = JSON.stringify(vaultNetworkPolicy(vault, config));
+  expect(policy).toMatch(/"port":443,.*"port":8443,/);
+  expect(policy).not.toContain('ipBlock');
+});

@@ -1,6 +1,6 @@
 /** Builds the Kubernetes objects of one Vault from its resource (rule C5). */
 import { createHash } from 'node:crypto';
-import { RESTORE_BACKUP, RESTORE_REQUEST, VaultSpec, type Vault } from '@scs/protocol/resources';
+import { bucketPlaceOf, RESTORE_BACKUP, RESTORE_REQUEST, VaultSpec, type Vault } from '@scs/protocol/resources';
 import { activationParts } from './activation-objects.ts';
 import { scpGroup, scpKind } from '../../kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, Service, StatefulSet } from '../../kube/objects.ts';
@@ -129,7 +129,7 @@ export interface OwnClaims {
 
 /** Returns the environment, mounts and volumes for the manifest's extra claims and Secrets. */
 const extraVolumesOf = ({ journal, backup, cloudSecret, importVolumeClaim, receipts }: VaultSpec, own: OwnClaims) => {
-  const journalClaim = journal?.s3 ? undefined : (journal?.volumeClaim ?? own.journal);
+  const journalClaim = bucketPlaceOf(journal) ? undefined : (journal?.volumeClaim ?? own.journal);
   const formerClaim = own.journal === journalClaim ? undefined : own.journal;
   const secretName = receipts?.digestSecret;
   const claims = [
@@ -212,7 +212,7 @@ export const vaultStatefulSet = (
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
       template: {
         metadata: {
-          labels,
+          labels: { ...labels, ...(usesAzureIdentity(spec) && { 'azure.workload.identity/use': 'true' }) },
           annotations: {
             'scp.symphony.foundation/spec-digest': restartDigest(spec),
             'scp.symphony.foundation/genesis-digest': config.genesisFileDigest,
@@ -311,24 +311,23 @@ const roleEgress = [
   { to: ROLE_ADDRESSES.map((cidr) => ({ ipBlock: { cidr } })), ports: [tcp(80)] },
 ];
 
+const cloudPlaces = ({ encryption, journal, backup, segments, sources = [], receipts }: Partial<VaultSpec>) => {
+  const buckets = [journal, backup, segments, ...sources, ...(receipts?.folders ?? [])].map(bucketPlaceOf);
+  return [encryption?.kms, ...buckets].filter((place) => place !== undefined);
+};
+/** Azure's webhook gives a labelled pod a token, which the pod trades at Entra ID on port 443. */
+const usesAzureIdentity = (spec: Partial<VaultSpec>): boolean =>
+  spec.serviceAccountName !== undefined && cloudPlaces(spec).some((place) => 'container' in place);
+
 /** Allows egress to the manifest's buckets and KMS by port, as NetworkPolicy has no host names. */
-const cloudEgress = ({
-  encryption,
-  journal,
-  backup,
-  segments,
-  sources = [],
-  receipts,
-  cloudSecret,
-}: Partial<VaultSpec>): readonly { readonly ports: readonly object[] }[] => {
-  const buckets = [...sources, ...(receipts?.folders ?? [])].map(({ s3 }) => s3);
-  const places = [encryption?.kms, journal?.s3, backup?.s3, segments?.s3, ...buckets].filter(
-    (place) => place !== undefined,
-  );
+const cloudEgress = (spec: Partial<VaultSpec>): readonly { readonly ports: readonly object[] }[] => {
+  const places = cloudPlaces(spec);
   const portOf = (endpoint = 'https://'): number =>
-    Number(/:(\d+)$/.exec(endpoint)?.[1] ?? (endpoint.startsWith('https:') ? 443 : 80));
-  const ports = [...new Set(places.map(({ endpoint }) => portOf(endpoint)))].toSorted((a, b) => a - b);
-  return ports.length === 0 ? [] : [{ ports: ports.map(tcp) }, ...(cloudSecret === undefined ? roleEgress : [])];
+    Number(/:(\d+)(\/|$)/.exec(endpoint)?.[1] ?? (endpoint.startsWith('https:') ? 443 : 80));
+  const named = places.map(({ endpoint }) => portOf(endpoint));
+  const ports = [...new Set(usesAzureIdentity(spec) ? [...named, 443] : named)].toSorted((a, b) => a - b);
+  const usesAwsRole = spec.cloudSecret === undefined && places.some((place) => 'region' in place);
+  return ports.length === 0 ? [] : [{ ports: ports.map(tcp) }, ...(usesAwsRole ? roleEgress : [])];
 };
 
 /**

@@ -7,8 +7,8 @@ const aSize: Validation = {
   message: 'size is a quantity above zero, such as 10Gi',
 };
 const oneStorageLocation: Validation = {
-  rule: '!has(self.volumeClaim) || !has(self.s3)',
-  message: 'set at most one of volumeClaim and s3',
+  rule: '[has(self.volumeClaim), has(self.s3), has(self.azure)].filter(isSet, isSet).size() <= 1',
+  message: 'set at most one of volumeClaim, s3 and azure',
 };
 /**
  * Limits are rounded down to whole micro-rho (B5), so a fraction would silently forbid everything.
@@ -88,14 +88,14 @@ export const Vault: Definition = {
     'spec.storage': [immutable('spec.storage', "a volume can't be exchanged under the records; make another Vault")],
     spec: [
       {
-        rule: '!has(self.sources) || has(self.importVolumeClaim) || self.sources.all(s, has(s.s3) || has(s.postgres))',
-        message: 'sources need importVolumeClaim, or each a bucket (s3)',
+        rule: '!has(self.sources) || has(self.importVolumeClaim) || self.sources.all(s, has(s.s3) || has(s.azure) || has(s.postgres))',
+        message: 'sources need importVolumeClaim, or each a bucket (s3 or azure)',
       },
       {
         rule:
-          'has(self.cloudSecret) || has(self.serviceAccountName) || !(has(self.encryption) || (has(self.journal) && has(self.journal.s3)) || ' +
-          '(has(self.backup) && has(self.backup.s3)) || has(self.segments) || (has(self.sources) && self.sources.exists(s, has(s.s3))))',
-        message: 's3 and kms need cloudSecret, or serviceAccountName with a role of the cloud',
+          'has(self.cloudSecret) || has(self.serviceAccountName) || !(has(self.encryption) || (has(self.journal) && (has(self.journal.s3) || has(self.journal.azure))) || ' +
+          '(has(self.backup) && (has(self.backup.s3) || has(self.backup.azure))) || has(self.segments) || (has(self.sources) && self.sources.exists(s, has(s.s3) || has(s.azure))))',
+        message: 'azure, s3 and kms need cloudSecret, or serviceAccountName with a role of the cloud',
       },
       {
         rule: '!has(self.sources) || self.sources.all(s, !has(s.domain) || self.domains.exists(d, d.name == s.domain))',
@@ -112,7 +112,12 @@ export const Vault: Definition = {
         message: 'receipts.folders need importVolumeClaim, or a bucket (s3) with cloudSecret or serviceAccountName',
       },
     ],
+    'spec.segments': [{ rule: 'has(self.s3) != has(self.azure)', message: 'set one of s3 and azure' }],
     'spec.sources[]': [
+      {
+        rule: "!has(self.azure) || (!has(self.s3) && has(self.format) && !(self.format in ['delta', 'iceberg']))",
+        message: 'azure is for files, in place of s3; put a Delta Lake or Iceberg table on the import volume',
+      },
       {
         rule: 'has(self.postgres) ? has(self.name) && !has(self.format) && !has(self.path) && !has(self.s3) : has(self.format) && has(self.path)',
         message: 'a source has either format and path, or postgres and a name',

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import { open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { S3Location } from '@scs/protocol/resources';
-import { CloudError, PART_BYTES, type S3Bucket } from '@scs/runtime/cloud';
+import type { BucketPlace, S3Location } from '@scs/protocol/resources';
+import { CloudError, PART_BYTES, S3Bucket, type Bucket } from '@scs/runtime/cloud';
 import { ImportError, MAX_FILE_BYTES } from '@scs/ingest';
 import { quoteLiteral } from '../../store/database/database.ts';
 import { FETCHED_PREFIX } from '../../store/database/files.ts';
@@ -21,7 +21,7 @@ const sha256 = (text: string): string => createHash('sha256').update(text).diges
  * download never resumes another version.
  */
 const download = async (
-  { folder, bucket, place }: { readonly folder: string; readonly bucket: S3Bucket; readonly place: string },
+  { folder, bucket, place }: { readonly folder: string; readonly bucket: Bucket; readonly place: string },
   name: string,
   { bytes, etag }: FileVersion,
   progress: Progress,
@@ -65,8 +65,9 @@ const secretSql = async (bucket: S3Bucket, { bucket: name, region, endpoint }: S
 };
 
 /** Downloads go to `folder`. */
-export const bucketFiles = (bucket: S3Bucket, location: S3Location, folder: string): FileStore => {
-  const place = `${location.endpoint ?? ''}/${location.bucket}/${location.prefix}`;
+export const bucketFiles = (bucket: Bucket, location: BucketPlace, folder: string): FileStore => {
+  const root = 'container' in location ? `${location.account}:${location.container}` : location.bucket;
+  const place = `${location.endpoint ?? ''}/${root}/${location.prefix}`;
   const listed = new Map<string, FileVersion>();
   return {
     place,
@@ -90,9 +91,11 @@ export const bucketFiles = (bucket: S3Bucket, location: S3Location, folder: stri
       await rm(path, { force: true });
       return result;
     },
-    forEngine: async (path) => ({
-      url: `s3://${location.bucket}/${location.prefix}${path}`.replace(/\/$/, ''),
-      setup: [await secretSql(bucket, location)],
-    }),
+    forEngine: async (path) => {
+      if ('container' in location || !(bucket instanceof S3Bucket))
+        throw new ImportError('TableUnreadable', 'tables are read from s3 or the import volume, and not from azure');
+      const url = `s3://${location.bucket}/${location.prefix}${path}`.replace(/\/$/, '');
+      return { url, setup: [await secretSql(bucket, location)] };
+    },
   };
 };

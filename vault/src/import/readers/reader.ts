@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { S3Location, Source } from '@scs/protocol/resources';
-import type { S3Bucket } from '@scs/runtime/cloud';
+import type { BucketPlace, Source } from '@scs/protocol/resources';
+import type { Bucket } from '@scs/runtime/cloud';
 import type { VaultStore } from '../../store/vault-store.ts';
 import type { Delivery, ImportResult, Progress } from '../import.ts';
 import type { ImportFile } from '../table.ts';
@@ -11,7 +11,7 @@ import type { ImportFile } from '../table.ts';
 export interface SourceLocations {
   /** The import volume's folder. */
   readonly folder: string | undefined;
-  readonly bucket: (place: S3Location) => S3Bucket;
+  readonly bucket: (place: BucketPlace) => Bucket;
   /** The folder of DuckDB's extensions. Databases and tables need it. */
   readonly extensions?: string | undefined;
   /** The folder with the entries of the sources' Secrets, named as `SECRET.password`. */

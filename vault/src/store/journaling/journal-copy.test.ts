@@ -14,7 +14,7 @@ import type { VaultStore } from '../vault-store.ts';
 import { EntrySeal, JournalError, type JournalCopy } from '../../journal/copy.ts';
 import { FolderCopy } from '../../journal/folder-copy.ts';
 import { access, Moto, REGION } from '../../testing/moto.ts';
-import { S3Copy } from '../../journal/s3-copy.ts';
+import { BucketCopy } from '../../journal/bucket-copy.ts';
 import { packSubjectIds, unpackSubjectIds } from '../../journal/subject-ids.ts';
 
 let folder: string;
@@ -41,7 +41,7 @@ const copyOf = (keys: { readonly journalKey: string }): JournalCopy => {
   const seal = new EntrySeal(keys.journalKey, 'enterprise-a/main');
   if (kind === 'folder') return new FolderCopy(join(folder, 'copy'), seal);
   const place = { bucket: `journal-${buckets}`, prefix: 'a-vault/', region: REGION, endpoint: moto.endpoint };
-  return new S3Copy(new S3Bucket(place, access), seal);
+  return new BucketCopy(new S3Bucket(place, access), seal);
 };
 const start = async (name: string, more: Partial<StoreOptions> = {}): Promise<VaultStore> => {
   const store = await openStore(join(folder, name), { journalCopy: copyOf, ...more });
@@ -210,7 +210,7 @@ if (LONG_RUN)
       await expect(copyOf(keys).head()).rejects.toMatchObject({ code: 'JournalDamaged' });
       for (const name of names) await bucket.remove(name);
       await expect(start('behind')).rejects.toMatchObject({ code: 'JournalLost' });
-      const gone = new S3Copy(
+      const gone = new BucketCopy(
         new S3Bucket({ bucket: 'no-such-bucket', prefix: '', region: REGION, endpoint: moto.endpoint }, access),
         new EntrySeal(keys.journalKey, 'enterprise-a/main'),
       );

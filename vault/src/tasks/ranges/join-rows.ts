@@ -25,7 +25,7 @@ import type { RowUrls, SegmentBucket } from './segment-bucket.ts';
 
 const NO_BUCKET = refusal(
   'NoBucket',
-  'the rows of a Vault of this size band may be too large to pass through the masters; its operator may give it a bucket, in spec.segments.s3',
+  'the rows of a Vault of this size band may be too large to pass through the masters; its operator may give it a bucket, in spec.segments',
 );
 
 const TOO_LARGE = refusal(

@@ -9,13 +9,13 @@ import { basename } from 'node:path';
 import { digest, fromHex } from '@scs/protocol/core';
 import { SEGMENT_TAG_BYTES } from '@scs/protocol/task';
 import { errorCode, sleep, type Logger } from '@scs/runtime';
-import type { S3Bucket } from '@scs/runtime/cloud';
+import type { Bucket } from '@scs/runtime/cloud';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { sealedBytes, type StoredRange } from './opened-ranges.ts';
 import { paddedChunks } from './sealed-stream.ts';
 
 type StoredSegment = StoredRange['segments'][number];
-type Bucket = Pick<S3Bucket, 'put' | 'list' | 'remove' | 'signedUrl' | 'signedPutUrl'>;
+type Objects = Pick<Bucket, 'put' | 'list' | 'remove' | 'signedUrl' | 'signedPutUrl'>;
 export interface RowUrls {
   readonly putUrls: string[];
   readonly getUrls: string[];
@@ -30,14 +30,14 @@ const SWEEP_MS = 5 * 60_000;
 
 export class SegmentBucket {
   readonly #store: VaultStore;
-  readonly #bucket: Bucket;
+  readonly #bucket: Objects;
   readonly #log: Logger;
   #present = new Set<string>();
   readonly #queued = new Set<string>();
   /** Uploads and sweeps run one after the other. */
   #work = Promise.resolve();
 
-  constructor(store: VaultStore, bucket: Bucket, log: Logger) {
+  constructor(store: VaultStore, bucket: Objects, log: Logger) {
     this.#store = store;
     this.#bucket = bucket;
     this.#log = log;

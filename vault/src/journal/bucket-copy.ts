@@ -4,7 +4,7 @@
  * is rejected and catches up.
  */
 import { concat } from '@scs/protocol/core';
-import { CloudError, type S3Bucket } from '@scs/runtime/cloud';
+import { CloudError, type Bucket } from '@scs/runtime/cloud';
 import { EMPTY_JOURNAL_HEAD, type JournalEntry, type JournalHead } from './chain.ts';
 import { JournalError, type EntrySeal, type JournalCopy } from './copy.ts';
 import {
@@ -24,11 +24,11 @@ interface BucketTail {
   readonly first: bigint;
 }
 
-export class S3Copy implements JournalCopy {
-  readonly #bucket: S3Bucket;
+export class BucketCopy implements JournalCopy {
+  readonly #bucket: Bucket;
   readonly #seal: EntrySeal;
   #tail: BucketTail | undefined;
-  constructor(bucket: S3Bucket, seal: EntrySeal) {
+  constructor(bucket: Bucket, seal: EntrySeal) {
     this.#bucket = bucket;
     this.#seal = seal;
   }

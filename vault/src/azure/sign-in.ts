@@ -1,0 +1,59 @@
+/** Signs in to a storage account. Only this module loads Microsoft's SDK. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { WorkloadIdentityCredential } from '@azure/identity';
+import {
+  BlobSASPermissions,
+  BlobServiceClient,
+  generateBlobSASQueryParameters,
+  StorageSharedKeyCredential,
+  type UserDelegationKey,
+} from '@azure/storage-blob';
+import type { AzureLocation } from '@scs/protocol/resources';
+import { CloudError } from '@scs/runtime/cloud';
+
+/** Azure's clock may be behind ours. */
+const CLOCK_SKEW_MS = 15 * 60_000;
+const KEY_REUSE_MS = 3_600_000;
+
+/** The SDK's default chain is not used, because it would fall back on the node's own identity. */
+const credentialOf = async (account: string, secretFolder: string | undefined) => {
+  const key = secretFolder && (await readFile(join(secretFolder, 'azure-account-key'), 'utf8').catch(() => ''));
+  if (key) return new StorageSharedKeyCredential(account, key.trim());
+  if (['AZURE_CLIENT_ID', 'AZURE_TENANT_ID', 'AZURE_FEDERATED_TOKEN_FILE'].every((name) => process.env[name]))
+    return new WorkloadIdentityCredential({ disableInstanceDiscovery: true });
+  throw new CloudError(
+    'CloudRefused',
+    `there are no credentials for account ${account}: turn on the cluster's workload identity and annotate spec.serviceAccountName with azure.workload.identity/client-id, or give azure-account-key in spec.cloudSecret`,
+  );
+};
+
+export const signIn = async (place: AzureLocation, secretFolder: string | undefined) => {
+  const { account, endpoint = `https://${account}.blob.core.windows.net` } = place;
+  const credential = await credentialOf(account, secretFolder);
+  // The SDK would also repeat a write whose answer was lost, so the bucket does the retries.
+  const service = new BlobServiceClient(endpoint, credential, { retryOptions: { maxTries: 1 } });
+  const container = service.getContainerClient(place.container);
+
+  let delegation: { readonly until: Date; readonly key: Promise<UserDelegationKey> } | undefined;
+  const delegationKey = (expiresOn: Date, abortSignal: AbortSignal): Promise<UserDelegationKey> => {
+    if (!delegation || delegation.until < expiresOn) {
+      const until = new Date(expiresOn.getTime() + KEY_REUSE_MS);
+      const key = service.getUserDelegationKey(new Date(Date.now() - CLOCK_SKEW_MS), until, { abortSignal });
+      key.catch(() => (delegation = undefined));
+      delegation = { until, key };
+    }
+    return delegation.key;
+  };
+  const signUrl = async (blobName: string, right: 'r' | 'w', seconds: number, signal: AbortSignal): Promise<string> => {
+    const expiresOn = new Date(Date.now() + seconds * 1000);
+    const grant = { containerName: place.container, blobName, permissions: BlobSASPermissions.parse(right), expiresOn };
+    const query =
+      credential instanceof StorageSharedKeyCredential
+        ? generateBlobSASQueryParameters(grant, credential)
+        : generateBlobSASQueryParameters(grant, await delegationKey(expiresOn, signal), account);
+    return `${container.getBlobClient(blobName).url}?${query.toString()}`;
+  };
+  return { container, signUrl };
+};
+export type AzureSession = Awaited<ReturnType<typeof signIn>>;
