@@ -4,6 +4,7 @@ import { readConfig } from '@scs/operator/internal/master/config.ts';
 import { S3Location } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aPilot } from '@scs/protocol/testing/pilot.ts';
+import { aPilot } from '@scs/protocol/testing/pilot.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Chart, type ChartOptions, type Helm, openHelm, theOne } from './charts/helm.ts';
 import { configOf, podsOf } from './charts/pods.ts';
@@ -390,4 +391,9 @@ test.each<[string, Chart, string]>([
 ])('%s reaches the objects of %s', async (values, chart, word) => {
   const set = chart === 'scs' ? [...scs, 'masters.loadBalancers.enabled=true'] : ['simulation=true'];
   expect(JSON.stringify(await helm.template(chart, { values, set }))).toContain(word);
+});
+
+test("a pilot's slices need no confidential nodes", async () => {
+  const objects = await helm.template('scs-enterprise', { genesis: aPilot(), set: [] });
+  expect(JSON.stringify(objects)).toContain('SCS_ANY_NODE');
 });

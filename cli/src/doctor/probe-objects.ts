@@ -35,7 +35,8 @@ export const probeObjects = ({ genesis, workloads, policy, devnet }: RenderedCha
   const first = workloads[0]!;
   const labelsOf = (mode: string) => ({ [RUN_LABEL]: run, 'app.kubernetes.io/component': mode });
   const metadataOf = (mode: string) => ({
-    generateName: 'scs-probe-',
+    // AWS's CNI gives the same rules to all pods whose names differ only after the last dash.
+    generateName: `scs-probe-${mode}-`,
     labels: { ...labelsOf(mode), 'sidecar.istio.io/inject': 'false' },
   });
   const pod = (mode: string, spec: V1PodSpec): V1Pod => ({ metadata: metadataOf(mode), spec });

@@ -4,6 +4,7 @@ masters:
   storageClassName: gp3
   loadBalancers:
     annotations:
+      # Auto Mode does not support this one, so remove it there.
       service.beta.kubernetes.io/aws-load-balancer-type: external
       service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
       # AWS's controller otherwise makes them internal, and members outside of the VPC can't connect.

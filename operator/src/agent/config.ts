@@ -55,23 +55,14 @@ const Environment = z.object({
   SCS_WARM_LEAST: z.coerce.number().int().min(0).max(100).default(0),
   SCS_WARM_MOST: z.coerce.number().int().min(1).max(100).default(4),
   SCS_WARM_TASKS: z.coerce.number().int().min(1).max(64).default(16),
-  SCS_FRESH_PROCESSES: z
-    .enum(['true', 'false'])
-    .default('false')
-    .transform((text) => text === 'true'),
+  SCS_FRESH_PROCESSES: z.stringbool().default(false),
   SCS_WARM_IDLE_SECONDS: z.coerce.number().int().min(60).max(604_800).default(3_600),
   /** Origins, separated by commas. */
   SCS_JOIN_BUCKETS: z.string().max(4096).default(''),
-  SCS_SUBJECT_RIGHTS: z
-    .enum(['true', 'false'])
-    .default('false')
-    .transform((text) => text === 'true'),
+  SCS_SUBJECT_RIGHTS: z.stringbool().default(false),
   SCS_ANY_NODE: z.stringbool().default(false),
   SCS_VAULT_REQUEST_PERCENT: z.coerce.number().int().min(1).max(100).default(75),
-  SCS_JOURNAL_CLAIMS: z
-    .enum(['true', 'false'])
-    .default('true')
-    .transform((text) => text === 'true'),
+  SCS_JOURNAL_CLAIMS: z.stringbool().default(true),
   SCS_RIGHTS_SERVICE: z.enum(['ClusterIP', 'NodePort', 'LoadBalancer']).default('ClusterIP'),
   SCS_OPENSHIFT: z.literal('true').optional(),
   SCS_PROXY: z.url({ protocol: /^http$/ }).optional(),

@@ -23,3 +23,9 @@ test("an image that is not there is told by its container, in the kubelet's word
 test.each(['ContainerCreating', 'PodInitializing'])('%s is no trouble', (reason) => {
   expect(diagnosePod(podWhoseExecutorWaits({ reason }))).toBeUndefined();
 });
+
+test('a Vault that fits on no node names the settings of its memory request', () => {
+  const metadata = { name: 'vault-orders-0', labels: { 'app.kubernetes.io/name': 'scs-vault' } };
+  const conditions = [{ type: 'PodScheduled', status: 'False', message: '3 Insufficient memory.' }];
+  expect(diagnosePod({ metadata, status: { conditions } })?.message).toContain('vaults.memoryRequestPercent');
+});

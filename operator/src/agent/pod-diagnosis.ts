@@ -22,7 +22,10 @@ const otherClaimsHint = (spec: Pod['spec']): string => {
   return claims.length === 0 ? '' : `; look at ${claims.join(' and ')} too`;
 };
 const adviceFor = ({ metadata: { name, labels }, spec }: Pod, message: string): string => {
-  if (labels?.['app.kubernetes.io/name'] === 'scs-slice' && spec?.affinity?.nodeAffinity) return ` ${TEE_ADVICE}`;
+  const program = labels?.['app.kubernetes.io/name'];
+  if (program === 'scs-slice' && spec?.affinity?.nodeAffinity) return ` ${TEE_ADVICE}`;
+  if (program === 'scs-vault' && message.includes('Insufficient memory'))
+    return " Add a node, or lower spec.resources.memoryMiB or the chart's vaults.memoryRequestPercent.";
   return message.includes('unbound')
     ? ` "kubectl describe pvc data-${name}" says why its volume isn't bound${otherClaimsHint(spec)}.`
     : '';

@@ -46,7 +46,7 @@ export const forOperators: readonly ListedCommand[] = [
   },
   {
     words: ['doctor'],
-    summary: 'say what is wrong with the masters or an enterprise',
+    summary: 'say what is wrong with a cluster, the masters or an enterprise',
     common: true,
     load: async () => (await import('../group/doctor.ts')).doctor,
   },
