@@ -467,7 +467,7 @@ spec:
                     - rule: self.scratchMiB * 4 <= self.memoryMiB
                       message: "scratch is memory: memoryMiB must be at least four times scratchMiB"
                 cloudSecret:
-                  description: Secret with access-key-id and secret-access-key (and session-token) for S3 and KMS.
+                  description: Secret with access-key-id and secret-access-key (and session-token) for S3 and KMS, or azure-account-key.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -475,8 +475,8 @@ spec:
                     - rule: "!format.dns1123Subdomain().validate(self).hasValue()"
                       message: "this is no name of a Secret: lowercase letters, digits, - and ."
                 serviceAccountName:
-                  description: Service account of the Vault's pod. Without `cloudSecret`, the cloud's role of that account opens S3 and
-                    KMS.
+                  description: Service account of the Vault's pod. Without `cloudSecret`, the cloud's role of that account opens buckets
+                    and KMS.
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
@@ -509,8 +509,8 @@ spec:
                   required:
                     - kms
                 journal:
-                  description: Encrypted copy of the journal outside the volume, written before each step takes effect; without
-                    volumeClaim or s3 the agent makes a claim for it.
+                  description: Encrypted copy of the journal outside the volume, written before each step takes effect; without a claim or
+                    bucket the agent makes a claim for it.
                   type: object
                   properties:
                     volumeClaim:
@@ -549,6 +549,34 @@ spec:
                       required:
                         - bucket
                         - region
+                    azure:
+                      description: Container in Azure Blob Storage, in place of `s3`.
+                      type: object
+                      properties:
+                        account:
+                          type: string
+                          maxLength: 24
+                          pattern: ^[a-z0-9]{3,24}$
+                          description: Storage account.
+                        container:
+                          type: string
+                          maxLength: 63
+                          pattern: ^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$
+                          description: Container.
+                        prefix:
+                          default: ""
+                          description: What names of objects begin with.
+                          type: string
+                          maxLength: 200
+                          pattern: ^[A-Za-z0-9._/-]*$
+                        endpoint:
+                          description: URL of the account, if it is not https://ACCOUNT.blob.core.windows.net.
+                          type: string
+                          maxLength: 300
+                          pattern: ^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/-]*)?$
+                      required:
+                        - account
+                        - container
                     size:
                       description: Size of the claim that the agent makes, as a Kubernetes quantity; that of spec.storage if absent.
                       type: string
@@ -576,10 +604,10 @@ spec:
                       description: "Declares the copy lost for good: budgets count as spent and consents as revoked (rule B8)."
                       type: boolean
                   x-kubernetes-validations:
-                    - rule: "!has(self.volumeClaim) || !has(self.s3)"
-                      message: set at most one of volumeClaim and s3
+                    - rule: "[has(self.volumeClaim), has(self.s3), has(self.azure)].filter(isSet, isSet).size() <= 1"
+                      message: set at most one of volumeClaim, s3 and azure
                 backup:
-                  description: "Encrypted backups of the whole Vault; without volumeClaim or s3 the agent makes a claim for them. Absent:
+                  description: "Encrypted backups of the whole Vault; without a claim or bucket the agent makes a claim for them. Absent:
                     none are made."
                   type: object
                   properties:
@@ -619,6 +647,34 @@ spec:
                       required:
                         - bucket
                         - region
+                    azure:
+                      description: Container in Azure Blob Storage, in place of `s3`.
+                      type: object
+                      properties:
+                        account:
+                          type: string
+                          maxLength: 24
+                          pattern: ^[a-z0-9]{3,24}$
+                          description: Storage account.
+                        container:
+                          type: string
+                          maxLength: 63
+                          pattern: ^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$
+                          description: Container.
+                        prefix:
+                          default: ""
+                          description: What names of objects begin with.
+                          type: string
+                          maxLength: 200
+                          pattern: ^[A-Za-z0-9._/-]*$
+                        endpoint:
+                          description: URL of the account, if it is not https://ACCOUNT.blob.core.windows.net.
+                          type: string
+                          maxLength: 300
+                          pattern: ^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/-]*)?$
+                      required:
+                        - account
+                        - container
                     size:
                       description: Size of the claim that the agent makes, as a Kubernetes quantity; that of spec.storage for each backup
                         kept, and one more, if absent.
@@ -655,13 +711,14 @@ spec:
                       maxLength: 16
                       pattern: ^(latest|[0-9]{8}T[0-9]{6}Z)$
                   x-kubernetes-validations:
-                    - rule: "!has(self.volumeClaim) || !has(self.s3)"
-                      message: set at most one of volumeClaim and s3
+                    - rule: "[has(self.volumeClaim), has(self.s3), has(self.azure)].filter(isSet, isSet).size() <= 1"
+                      message: set at most one of volumeClaim, s3 and azure
                 segments:
                   description: Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume.
                   type: object
                   properties:
                     s3:
+                      description: Bucket of the copies. It never holds a key.
                       type: object
                       properties:
                         bucket:
@@ -688,9 +745,37 @@ spec:
                       required:
                         - bucket
                         - region
-                      description: Bucket of the copies. It never holds a key.
-                  required:
-                    - s3
+                    azure:
+                      description: Container in Azure Blob Storage, in place of `s3`.
+                      type: object
+                      properties:
+                        account:
+                          type: string
+                          maxLength: 24
+                          pattern: ^[a-z0-9]{3,24}$
+                          description: Storage account.
+                        container:
+                          type: string
+                          maxLength: 63
+                          pattern: ^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$
+                          description: Container.
+                        prefix:
+                          default: ""
+                          description: What names of objects begin with.
+                          type: string
+                          maxLength: 200
+                          pattern: ^[A-Za-z0-9._/-]*$
+                        endpoint:
+                          description: URL of the account, if it is not https://ACCOUNT.blob.core.windows.net.
+                          type: string
+                          maxLength: 300
+                          pattern: ^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/-]*)?$
+                      required:
+                        - account
+                        - container
+                  x-kubernetes-validations:
+                    - rule: has(self.s3) != has(self.azure)
+                      message: set one of s3 and azure
                 subjects:
                   description: Kind of name that the subjects have, so that all its spellings are one person; absent = codes.
                   type: object
@@ -955,6 +1040,34 @@ spec:
                         required:
                           - bucket
                           - region
+                      azure:
+                        description: Container in Azure Blob Storage, in place of `s3`.
+                        type: object
+                        properties:
+                          account:
+                            type: string
+                            maxLength: 24
+                            pattern: ^[a-z0-9]{3,24}$
+                            description: Storage account.
+                          container:
+                            type: string
+                            maxLength: 63
+                            pattern: ^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$
+                            description: Container.
+                          prefix:
+                            default: ""
+                            description: What names of objects begin with.
+                            type: string
+                            maxLength: 200
+                            pattern: ^[A-Za-z0-9._/-]*$
+                          endpoint:
+                            description: URL of the account, if it is not https://ACCOUNT.blob.core.windows.net.
+                            type: string
+                            maxLength: 300
+                            pattern: ^(https:\/\/[A-Za-z0-9.-]+|http:\/\/(127\.0\.0\.1|[a-z0-9-]+\.[a-z0-9-]+\.svc))(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/-]*)?$
+                        required:
+                          - account
+                          - container
                       catalog:
                         description: REST catalog that names the current version of an Iceberg table.
                         type: object
@@ -970,7 +1083,7 @@ spec:
                             pattern: ^[^.]+(\.[^.]+)+$
                             description: Namespace and name of the table, as shop.sales.
                           warehouse:
-                            description: Warehouse, if the catalog has several.
+                            description: Warehouse. Polaris and Unity need it.
                             type: string
                             minLength: 1
                             maxLength: 300
@@ -990,6 +1103,15 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 300
+                          headers:
+                            description: Further headers of each request. They are not secret.
+                            maxItems: 8
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 300
+                              pattern: "^[A-Za-z0-9-]+: [ -~]+$"
+                              description: 'A header, as "Polaris-Realm: sales".'
                         required:
                           - url
                           - table
@@ -1386,6 +1508,8 @@ spec:
                           - rule: has(self.key) || !(has(self.changed) || has(self.deleted))
                             message: changed and deleted need key
                     x-kubernetes-validations:
+                      - rule: "!has(self.azure) || (!has(self.s3) && has(self.format) && !(self.format in ['delta', 'iceberg']))"
+                        message: azure is for files, in place of s3; put a Delta Lake or Iceberg table on the import volume
                       - rule: "has(self.postgres) ? has(self.name) && !has(self.format) && !has(self.path) && !has(self.s3) : has(self.format)
                           && has(self.path)"
                         message: a source has either format and path, or postgres and a name
@@ -1851,12 +1975,14 @@ spec:
                 - domains
                 - sizeBand
               x-kubernetes-validations:
-                - rule: "!has(self.sources) || has(self.importVolumeClaim) || self.sources.all(s, has(s.s3) || has(s.postgres))"
-                  message: sources need importVolumeClaim, or each a bucket (s3)
+                - rule: "!has(self.sources) || has(self.importVolumeClaim) || self.sources.all(s, has(s.s3) || has(s.azure) ||
+                    has(s.postgres))"
+                  message: sources need importVolumeClaim, or each a bucket (s3 or azure)
                 - rule: has(self.cloudSecret) || has(self.serviceAccountName) || !(has(self.encryption) || (has(self.journal) &&
-                    has(self.journal.s3)) || (has(self.backup) && has(self.backup.s3)) || has(self.segments) ||
-                    (has(self.sources) && self.sources.exists(s, has(s.s3))))
-                  message: s3 and kms need cloudSecret, or serviceAccountName with a role of the cloud
+                    (has(self.journal.s3) || has(self.journal.azure))) || (has(self.backup) && (has(self.backup.s3) ||
+                    has(self.backup.azure))) || has(self.segments) || (has(self.sources) && self.sources.exists(s,
+                    has(s.s3) || has(s.azure))))
+                  message: azure, s3 and kms need cloudSecret, or serviceAccountName with a role of the cloud
                 - rule: "!has(self.sources) || self.sources.all(s, !has(s.domain) || self.domains.exists(d, d.name == s.domain))"
                   message: each source must belong to one of spec.domains
                 - rule: "!has(self.receipts) || self.domains.exists(d, d.name == 'retail.receipt' && 'parse' in d.classes)"

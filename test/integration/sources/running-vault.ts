@@ -17,6 +17,7 @@ import { vaultHealth } from '@scs/operator/internal/agent/vaults/vault-health.ts
 import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, StatefulSet } from '@scs/operator/internal/kube/objects.ts';
+import { startAzurite } from '@scs/vault/testing/azurite.ts';
 import { run } from '../../../scripts/host/run.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { SEAWEED_KEYS } from '../../cluster/seaweed.ts';
@@ -37,7 +38,7 @@ const writeVolume = async (folder: string, files: Readonly<Record<string, string
 };
 
 /** Starts the Vault's program with the files of its pod in `pod`. */
-const startVault = async (group: InProcessGroup, pod: string, extensions: string) => {
+const startVault = async (group: InProcessGroup, pod: string, extensions: string, identity: object) => {
   const { certificatePem, keyPem } = group.tlsOf('alder');
   await writeVolume(pod, {
     'genesis.bin': encodeGenesis(group.genesis),
@@ -51,6 +52,7 @@ const startVault = async (group: InProcessGroup, pod: string, extensions: string
   const program = await bundleVault(pod);
   const [listen, health] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const env = {
+    ...identity,
     SCS_TLS: pod,
     SCS_CLOUD: pod,
     SCS_SCRATCH: pod,
@@ -95,12 +97,20 @@ export const runningVaultScene = (system: () => Sources): void =>
       source.postgres ? { ...source, postgres: { ...source.postgres, ...here } } : { ...source, s3 },
     );
 
+    await using cleanup = new AsyncDisposableStack();
+    const { place: azure, container, environment } = await startAzurite('https', cleanup);
+    await container.getBlockBlobClient('kiosk.csv').uploadData(Buffer.from('customer,product\nann,bun\n'));
+    const { domain, mapping } = tables[0]!;
+    const files = [...tables, { name: 'kiosk', domain, mapping, format: 'csv', path: 'kiosk.csv', azure }];
+    const onAzure = { serviceAccountName: 'vault', journal: { azure }, backup: { azure }, segments: { azure } };
+
     const group = await InProcessGroup.start('sources');
     onTestFinished(() => group.stop());
     await Promise.all([0, 1, 2].map((master) => group.startMaster(master)));
     const { admin: cluster, genesis, genesisDigest } = group;
     await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
-    const apply = (sources: readonly unknown[]) => cluster.apply({ ...manifest, spec: { ...manifest.spec, sources } });
+    const apply = (sources: readonly unknown[]) =>
+      cluster.apply({ ...manifest, spec: { ...manifest.spec, ...onAzure, sources } });
     const setPassword = (password: string) => {
       const stringData = { ...credentials, password, other: 'not copied' };
       const metadata = { name: 'shop-reader', namespace, labels: { 'scp.symphony.foundation/source': 'true' } };
@@ -152,28 +162,32 @@ export const runningVaultScene = (system: () => Sources): void =>
     const template = async () =>
       (await cluster.get<StatefulSet>({ kind: kinds.StatefulSet, namespace, name }))!.spec!.template;
 
-    await apply(tables);
+    await apply(files);
     await settle();
     const before = await template();
-    vault = await startVault(group, pod, extensions);
+    vault = await startVault(group, pod, extensions, environment);
     const came = (what: string) => ({ state: 'Current', lastDelivery: { what, rows: 'some' } });
-    const both = [came('tills at version 0'), came('app at version 1')];
-    await expect.poll(settle, LONG).toMatchObject({ state: 'Ready', sources: both });
+    const delivered = [came('tills at version 0'), came('app at version 1'), { state: 'Current' }];
+    await expect.poll(settle, LONG).toMatchObject({ state: 'Ready', sources: delivered });
 
     await setPassword('an old one');
-    await apply([...tables, shop]);
+    await apply([...files, shop]);
     const refused = { name: 'shop', state: 'Failed', message: expect.stringContaining('wrong or has expired') };
-    await expect.poll(settle, LONG).toMatchObject({ state: 'Importing', sources: [{}, {}, refused] });
+    await expect.poll(settle, LONG).toMatchObject({ state: 'Importing', sources: [{}, {}, {}, refused] });
     await setPassword(PASSWORD);
     await settle();
     await vault.command('sources');
     const read = { state: 'Current', nextReadTime: expect.stringMatching(/:(00|15|30|45):00Z$/) };
-    await expect.poll(settle, LONG).toMatchObject({ state: 'Ready', sources: [{}, {}, read] });
+    await expect.poll(settle, LONG).toMatchObject({ state: 'Ready', sources: [{}, {}, {}, read] });
     await sql("UPDATE sales SET status = 'voided', updated_at = now()");
-    const records = async () => (await vault.command('subject', '--subject', 'ann')).match(/jam|ale|tea|2026-03-02/g);
+    const records = async () =>
+      (await vault.command('subject', '--subject', 'ann')).match(/jam|ale|bun|tea|2026-03-02/g);
     expect(await vault.command('sources', '--confirm', 'shop')).toContain('shop: comparing all rows');
     expect((await records())?.filter((found) => found === 'tea')).toEqual([]);
-    expect(await records()).toEqual(expect.arrayContaining(['ale', 'jam']));
+    expect(await records()).toEqual(expect.arrayContaining(['ale', 'bun', 'jam']));
+    await vault.command('backup');
+    const blobs = await Array.fromAsync(container.listBlobsFlat(), (blob) => blob.name);
+    for (const kept of ['journal', 'backup']) expect(blobs.join()).toContain(`alder/orders/${kept}/`);
 
     expect(await template()).toEqual(before);
     const policy = await cluster.get({ kind: kinds.NetworkPolicy, namespace, name });

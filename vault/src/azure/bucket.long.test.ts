@@ -65,6 +65,7 @@ test('B8: a throttled write is repeated, and one that may have been done is not'
 test.each([
   [403, 'AuthorizationPermissionMismatch', 'Storage Blob Data Contributor'],
   [409, 'BlobImmutableDueToPolicy', 'retention policy'],
+  [429, 'TooManyRequests', 'does not answer'],
   [412, 'LeaseIdMissing', 'container vaults refuses (LeaseIdMissing)'],
 ])('%i %s is explained', async (status, code, words) => {
   fail(status, code);

@@ -27,7 +27,8 @@ export const azureError = (error: unknown, on: string): CloudError => {
     const advice = "its federated credential must name this cluster's issuer and the Vault's service account";
     return new CloudError('CloudRefused', `Entra ID refuses the identity (${entraCode}); ${advice}`, error);
   }
-  if (statusCode >= 500) return new CloudError('CloudUnavailable', `${on} or Entra ID does not answer`, error);
+  if (statusCode >= 500 || statusCode === 408 || statusCode === 429)
+    return new CloudError('CloudUnavailable', `${on} or Entra ID does not answer`, error);
   if (statusCode === 404) return new CloudError('CloudMissing', `${on} has no such object, or does not exist`, error);
   if (code === 'BlobAlreadyExists' || code === 'ConditionNotMet')
     return new CloudError('CloudConflict', `${on} has such an object already`, error);

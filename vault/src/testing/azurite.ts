@@ -58,7 +58,7 @@ const entraAnswer = (authority: string, form: URLSearchParams): readonly [number
   return [200, { token_type: 'Bearer', expires_in: 3600, access_token: token }];
 };
 
-/** Returns Azurite's flags, and the variables that Azure's webhook would give a pod. */
+/** Returns Azurite's flags, and the variables of a pod with workload identity. */
 const startEntra = async (folder: string, cleanup: AsyncDisposableStack) => {
   const certFile = join(folder, 'cert.pem');
   const keyFile = join(folder, 'key.pem');
@@ -81,6 +81,7 @@ const startEntra = async (folder: string, cleanup: AsyncDisposableStack) => {
   return {
     flags: ['--oauth', 'basic', '--cert', certFile, '--key', keyFile],
     environment: {
+      NODE_EXTRA_CA_CERTS: certFile,
       AZURE_AUTHORITY_HOST: authority,
       AZURE_TENANT_ID: TENANT,
       AZURE_CLIENT_ID: CLIENT,

@@ -207,7 +207,7 @@ const missingSecret = async (
     return undefined;
   return {
     reason: 'SecretMissing',
-    message: `spec.cloudSecret names Secret ${cloudSecret}, which isn't in namespace ${namespace}. Make it, with access-key-id and secret-access-key; the Vault starts by itself then.`,
+    message: `spec.cloudSecret names Secret ${cloudSecret}, which isn't in namespace ${namespace}. Make it, with access-key-id and secret-access-key, or azure-account-key; the Vault starts by itself then.`,
   };
 };
 

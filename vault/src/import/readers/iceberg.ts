@@ -91,8 +91,9 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
   const location = catalog && (await currentMetadata(reading, catalog));
   const chosen = location?.split('/').at(-1) ?? named;
   // Unity keeps the metadata of its managed tables one folder deeper than their data.
-  const inner = /(?:^|\/)(_iceberg\/)metadata\/[^/]+$/.exec(location ?? path)?.[1] ?? '';
-  const listed = await files.list(`${folder}${inner}metadata/`).catch((error: unknown) => {
+  const isUnity = /(^|\/)_iceberg\/metadata\/[^/]+$/.test(location ?? path) && !/(^|\/)_iceberg\/$/.test(folder);
+  const metadata = isUnity ? `${folder}_iceberg/metadata/` : `${folder}metadata/`;
+  const listed = await files.list(metadata).catch((error: unknown) => {
     if (error instanceof ImportError) return [];
     throw error;
   });
@@ -100,11 +101,11 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
   if (location !== undefined && !names.includes(chosen!))
     throw new ImportError(
       'FileMissing',
-      `the catalog names ${location.slice(0, 400)}, which is not in ${folder}${inner}metadata/; set path to that table's folder`,
+      `the catalog names ${location.slice(0, 400)}, which is not in ${metadata}; set path to that table's folder`,
     );
   if (names.length === 0)
-    throw new ImportError('FileMissing', `there is no Iceberg table: ${folder}${inner}metadata/ has no metadata.json`);
-  const fileOf = (name: string): string => `${folder}${inner}metadata/${name}`;
+    throw new ImportError('FileMissing', `there is no Iceberg table: ${metadata} has no metadata.json`);
+  const fileOf = (name: string): string => `${metadata}${name}`;
   const idOf = async (name: string): Promise<string> => `${name}/${(await files.stat(fileOf(name))).etag}`;
   const metadataOf = async (name: string) => parseLog(name, await files.readText(fileOf(name)), Metadata);
   const sizeOf = async (name: string) => (await files.stat(fileOf(name))).bytes;
@@ -113,10 +114,10 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
   const open: LakeTable['open'] = async ({ rows, scratch }, url) => {
     const now = await metadataOf(current);
     const written = now.location.replace(/\/$/, '');
-    const home = inner ? `${url}/_iceberg` : url;
+    const home = isUnity ? `${url}/_iceberg` : url;
     // A table that was copied here names its files by other URLs.
     const isMoved = !isSamePlace(written, url) && !isSamePlace(written, home);
-    if (isMoved && inner)
+    if (isMoved && isUnity)
       throw new ImportError('TableUnreadable', "a copy of a table with _iceberg/ can't be read; follow the original");
     const filesOf = async (name: string) =>
       (
