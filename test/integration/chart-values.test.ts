@@ -4,7 +4,6 @@ import { readConfig } from '@scs/operator/internal/master/config.ts';
 import { S3Location } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aPilot } from '@scs/protocol/testing/pilot.ts';
-import { aPilot } from '@scs/protocol/testing/pilot.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Chart, type ChartOptions, type Helm, openHelm, theOne } from './charts/helm.ts';
 import { configOf, podsOf } from './charts/pods.ts';

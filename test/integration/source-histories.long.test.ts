@@ -1,7 +1,7 @@
 /** A Vault's records beside their source: generated histories of tables, and comparisons. */
 import { afterAll, beforeAll, beforeEach, describe, vi } from 'vitest';
 import { comparisonScenes } from './sources/comparisons.ts';
-import { historyScenes } from './sources/histories.ts';
+import { catalogScenarios, historyScenes } from './sources/histories.ts';
 import { startSources, type Sources } from './sources/system.ts';
 
 const cleanup = new AsyncDisposableStack();
@@ -18,4 +18,5 @@ describe('databases', () => {
 });
 describe('tables', () => {
   historyScenes(() => system);
+  catalogScenarios(() => system);
 });

@@ -1,4 +1,7 @@
-/** The interface of buckets, and the services that speak AWS's protocols, for the Vault and the masters. */
+/**
+ * The interface of buckets, and the services that speak AWS's protocols, for the Vault and the
+ * masters.
+ */
 export { clientSettings, mountedCredentials, TRIES, TRIES_WHEN_THROTTLED, type CloudAccess } from './aws.ts';
 export {
   PART_BYTES,

@@ -1,4 +1,6 @@
-/** `doctor -f` on the charts' real output. The API server has no node, so the test is the kubelet. */
+/**
+ * `doctor -f` on the charts' real output. The API server has no node, so the test is the kubelet.
+ */
 import type { V1NetworkPolicyList, V1Pod, V1PodList, V1PodStatus } from '@kubernetes/client-node';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';

@@ -132,7 +132,9 @@ export const historyScenes = (system: () => Sources): void => {
     await writeFile(log, (await readFile(log, 'utf8')).replace(right, wrong));
     expect(await read({ format: 'delta', path })).toMatch(says);
   });
+};
 
+export const catalogScenarios = (system: () => Sources): void => {
   test.each(['', '/_iceberg'])("Unity's layout is read, with the location TABLE%s", async (below) => {
     const { write, read, held, s3 } = system();
     const url = `s3://${s3.bucket}/unity${below.length}`;

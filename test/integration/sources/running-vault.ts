@@ -186,7 +186,8 @@ export const runningVaultScene = (system: () => Sources): void =>
     expect((await records())?.filter((found) => found === 'tea')).toEqual([]);
     expect(await records()).toEqual(expect.arrayContaining(['ale', 'bun', 'jam']));
     await vault.command('backup');
-    const blobs = await Array.fromAsync(container.listBlobsFlat(), (blob) => blob.name);
+    const blobs: string[] = [];
+    for await (const blob of container.listBlobsFlat()) blobs.push(blob.name);
     for (const kept of ['journal', 'backup']) expect(blobs.join()).toContain(`alder/orders/${kept}/`);
 
     expect(await template()).toEqual(before);

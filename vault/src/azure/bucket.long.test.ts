@@ -1,6 +1,7 @@
 /** test/integration/object-store.long.test.ts has journal, backups, joins and workload identity. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { ACCOUNT_KEY, startAzurite, type Azurite } from '../testing/azurite.ts';
 import { BadDay, halfAnAnswer, type ProxiedRequest } from '../testing/bad-day.ts';
@@ -33,7 +34,7 @@ test('a list starts after a name, leaves folders out, and has the versions that 
   for (const name of names) await bucket.put(name, []);
   await azurite.container.uploadBlockBlob('x/list/d', '', 0, { metadata: { hdi_isfolder: 'true' } });
   const later = await Promise.all(names.slice(2).map(async (name) => ({ name, ...(await bucket.stat(name)) })));
-  expect(await Array.fromAsync(bucket.list('list/', 'list/b'))).toEqual(later);
+  expect(await Readable.from(bucket.list('list/', 'list/b')).toArray()).toEqual(later);
   expect(day.asked.at(-1)?.url).toContain('startFrom=x%2Flist%2Fb');
 });
 
@@ -42,7 +43,7 @@ test('a list goes on after an empty page', async () => {
   const page = '<EnumerationResults><Blobs/><NextMarker>x/paged/a</NextMarker></EnumerationResults>';
   const isFirst = ({ url }: ProxiedRequest): boolean => !url.includes('marker=');
   day.on(isFirst, (_, response) => void response.writeHead(200, { 'content-type': 'application/xml' }).end(page));
-  expect(await Array.fromAsync(bucket.list('paged/'))).toMatchObject([{ name: 'paged/b' }]);
+  expect(await Readable.from(bucket.list('paged/')).toArray()).toMatchObject([{ name: 'paged/b' }]);
 });
 
 test('half an answer is never taken for the whole, and a limit holds', async () => {

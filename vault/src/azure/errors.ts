@@ -1,4 +1,6 @@
-/** Classifies the errors of Microsoft's SDK. The messages contain no URLs and no response bodies. */
+/**
+ * Classifies the errors of Microsoft's SDK. The messages contain no URLs and no response bodies.
+ */
 import type { RestError } from '@azure/storage-blob';
 import { CloudError } from '@scs/runtime/cloud';
 
