@@ -3,8 +3,18 @@ import { randomBytes } from 'node:crypto';
 import type { BlockBlobClient } from '@azure/storage-blob';
 import type { AzureLocation } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
-import { CloudError, PART_BYTES, readWholeBody, TRIES, TRIES_WHEN_THROTTLED } from '@scs/runtime/cloud';
-import type { Bucket, Chunks, CloudAccess, ListedObject, ObjectVersion } from '@scs/runtime/cloud';
+import {
+  CloudError,
+  PART_BYTES,
+  readWholeBody,
+  TRIES,
+  TRIES_WHEN_THROTTLED,
+  type Bucket,
+  type Chunks,
+  type CloudAccess,
+  type ListedObject,
+  type ObjectVersion,
+} from '@scs/runtime/cloud';
 import { azureError, isThrottled } from './errors.ts';
 import type { AzureSession } from './sign-in.ts';
 
