@@ -339,6 +339,8 @@ export interface FitOptions extends Omit<AskOptions, 'within' | 'questions' | 'b
   readonly until?: number | undefined;
   /** The default is 5 for logistic and 6 for trees and cox. */
   readonly rounds?: number | undefined;
+  /** A first Task finds a limit for each number, and the model is one of the clipped values. */
+  readonly clip?: boolean | undefined;
 }
 
 /** Its interval, standard error and p-value hold both sampling and noise. */

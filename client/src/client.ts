@@ -75,7 +75,7 @@ const hasOneBudget = z.refine<Pick<AskOptions, 'budget' | 'epsilon'>>(
 );
 const AskSchema = AskFields.check(hasOneBudget);
 const FitSchema = AskFields.omit({ within: true, questions: true, bounds: true })
-  .extend(FitSpec.omit({ columns: true }).shape)
+  .extend({ ...FitSpec.omit({ columns: true }).shape, clip: z.boolean().optional() })
   .check(hasOneBudget);
 
 /** A misspelt limit must not pass in silence, and JavaScript has no compiler to catch it. */

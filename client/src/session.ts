@@ -8,6 +8,7 @@ import { tablesOf } from '@scs/protocol/sql';
 import type { AskOptions, FitOptions, TaskReference, WaitOptions } from './api.ts';
 import { ScsError } from './errors.ts';
 import type { FitAnswer } from './fit/answer.ts';
+import { clippedFit } from './fit/clip.ts';
 import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
 import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
 import { planLookalike } from './fit/joined/plan.ts';
@@ -27,7 +28,7 @@ import { openProof } from './result/open-proof.ts';
 import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
-import { ask, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
+import { ask, findBounds, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
@@ -220,9 +221,22 @@ export class Session {
 
   /** Questions that share an aggregate take turns, so that the later one finds it stored. */
   async ask(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
+    const engine = options.answer ?? (await loadPostgres());
+    return this.#paying(source, options, (preparation, runner) => ask(preparation, runner, engine));
+  }
+
+  /** Pays only for the Tasks that come before the answer. */
+  findBounds(source: Question, options: QuoteOptions): ReturnType<typeof findBounds> {
+    return this.#paying(source, options, findBounds);
+  }
+
+  async #paying<T>(
+    source: Question,
+    options: QuoteOptions,
+    work: (...given: Parameters<typeof findBounds>) => Promise<T>,
+  ): Promise<T> {
     keysOf(this.#settings);
     const { report, rules } = await this.#planned(source, options);
-    const engine = options.answer ?? (await loadPostgres());
     const keys = distinctAggregates(report.statements).map(({ key }) => key);
     const answer = await this.#turns.take(keys, this.#settingsIn(options).signal, async () => {
       const { quote, runner, planned, created } = await this.#quoted({ report, rules }, options);
@@ -236,9 +250,9 @@ export class Session {
       if (obstacle) throw obstacle;
       options.onQuote?.(quote);
       const settle = this.#tally.reserve(planned);
-      return ask(preparation, runner, engine).finally(() => settle(spendingOn(created, quoteContext)));
+      return work(preparation, runner).finally(() => settle(spendingOn(created, quoteContext)));
     });
-    return answer ?? this.ask(source, options);
+    return answer ?? this.#paying(source, options, work);
   }
 
   async #fitInputs(source: SqlSource, options: FitOptions): Promise<Parameters<typeof planFit>> {
@@ -268,6 +282,7 @@ export class Session {
   async fit(source: SqlSource, options: FitQuoteOptions): Promise<FitAnswer> {
     const settings = this.#settingsIn(options);
     const keys = keysOf(settings);
+    if (options.clip) return clippedFit(this, await this.#fitInputs(source, options), options);
     const joined = planLookalike(...(await this.#fitInputs(source, options)));
     if (joined) return askLookalike(this, joined, options);
     return this.#turns.take([source.text], settings.signal, async () => {

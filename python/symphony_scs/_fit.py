@@ -19,6 +19,7 @@ class ModelOptions(TypedDict, total=False):
     by: str
     until: int
     rounds: int
+    clip: bool
 
 
 @dataclass(frozen=True, eq=False)

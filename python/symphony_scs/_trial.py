@@ -50,7 +50,9 @@ def _flags(options: Mapping[str, Any], known: Collection[str]) -> Iterator[str]:
             raise UsageError("Usage", f"A trial has no option {name}. It has {', '.join(known)}.")
         if value is None or name == "lookups":
             continue
-        if name == "bounds":
+        if name == "clip":
+            yield from ["--clip"] if value else []
+        elif name == "bounds":
             yield from (f"--bound={total}={amount_text(bound)}" for total, bound in value.items())
         else:
             yield f"--{name}={amount_text(value)}{'%' if name == 'budget' else ''}"

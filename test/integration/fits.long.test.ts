@@ -60,5 +60,16 @@ test('H3: a Cox model finds who stops sooner, replays byte for byte, and verifie
   expect(await command(['verify', 'hazards'])).toMatch(/^ok +model +recomputation[^]*^ok +sql +recomputation/m);
 });
 
+test('--clip finds the limit of a number without a range, and the same fit is then free', async () => {
+  const sql = `SELECT subject, bool_or(age_group = 'under_45') AS young, max(spend) AS cents
+    FROM retail.purchase GROUP BY subject`;
+  const asking = ['fit', 'linear', '--label=cents', '--clip', '--usage=training', '--budget=40%', sql, '-o', 'json'];
+  const { coefficients, warnings, tasks } = JSON.parse(await system.command([...asking, '--name=clipped'])) as PlainFit;
+  expect(warnings.join()).toContain('clipped values: cents from');
+  expect(tasks.map(({ name }) => name)).toEqual(['clipped', expect.stringMatching(/^clipped-.*bounds$/)]);
+  expect(Math.abs(coefficients[1]!.value + 600)).toBeLessThan(6 * coefficients[1]!.standardError);
+  expect(JSON.parse(await system.command(asking))).toMatchObject({ coefficients, tasks: [{ stored: true }] });
+});
+
 test('Python explains, fits and verifies', async () =>
   expect(await pythonFailure(system, 'fit_with_group.py')).toBeUndefined());

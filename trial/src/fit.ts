@@ -7,6 +7,7 @@ import type { FitOptions, FitStatistics } from '@scs/client';
 import { UsageError } from '@scs/client/errors';
 import {
   askLookalike,
+  clippedFit,
   fitInProcess,
   fitQuoteOf,
   fitTerms,
@@ -54,12 +55,12 @@ const lenient = <Quote extends FitQuote>(quote: Quote, { privacy }: Policy): Quo
 };
 
 /** Throws ScsError. */
-export const quoteTrialFit = async (
+const quoteTrialFit = async (
   records: FileRecords,
   source: SqlSource,
   options: FitOptions,
   now: Date,
-  given = productionPolicy(),
+  given: Policy,
 ): Promise<TrialFitQuote> => {
   const postgres = await loadPostgres();
   const policy = withTrainingBudget(given);
@@ -80,11 +81,12 @@ export const quoteTrialFit = async (
 };
 
 interface TrialFitOptions extends Pick<TrialOptions, 'seed' | 'runs' | 'signal'> {
+  readonly onQuote?: ((quote: FitQuote) => void) | undefined;
   readonly onRun?: (drawn: FitStatistics) => void;
 }
 
 /** Throws ScsError, or the reason of `signal`. */
-export const trialFit = async (
+const trialFit = async (
   records: FileRecords,
   quote: TrialFitQuote,
   { seed = randomUUID(), runs, signal, onRun }: TrialFitOptions = {},
@@ -132,4 +134,26 @@ export const trialFit = async (
       privacyLoss: cost.privacyLoss,
     },
   };
+};
+
+/** Quotes and fits as a `Session` does. */
+export const trialFitter = (records: FileRecords, policy = productionPolicy(), now = () => new Date()) => {
+  const trial = new Trial(records, withTrainingBudget(policy), now);
+  const quoteFit = (source: SqlSource, options: FitOptions) => quoteTrialFit(records, source, options, now(), policy);
+  const fit = async (source: SqlSource, options: FitOptions & TrialFitOptions): Promise<FitAnswer> => {
+    if (options.clip) {
+      const fitter = { quoteFit, fit, quote: trial.quote.bind(trial), findBounds: trial.findBounds.bind(trial) };
+      const catalogue = await trial.catalogueFor(source.text);
+      return clippedFit(
+        fitter,
+        [source, options, catalogue, await loadPostgres(), todayOf(options.today, now())],
+        options,
+      );
+    }
+    const { onQuote, ...asked } = options;
+    const quote = await quoteFit(source, asked);
+    onQuote?.(quote);
+    return trialFit(records, quote, asked);
+  };
+  return { quoteFit, fit };
 };

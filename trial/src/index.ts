@@ -15,4 +15,4 @@ export { inferFromFiles, inferFromFolders } from './infer/from-files.ts';
 export type { InferredTable } from './infer/index.ts';
 export { Trial, type TrialOptions } from './trial.ts';
 export { privateFolder } from './files/private-folder.ts';
-export { quoteTrialFit, trialFit } from './fit.ts';
+export { trialFitter } from './fit.ts';

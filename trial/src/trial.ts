@@ -16,6 +16,7 @@ import {
   ask,
   costOf,
   domainObject,
+  findBounds,
   percentOfEpoch,
   quoteOf,
   reportQuoteContext,
@@ -203,6 +204,18 @@ export class Trial {
 
   /** Throws ScsError, or the reason of `options.signal`. */
   async ask(source: SqlSource, options: TrialOptions = {}): Promise<PrintableAnswer> {
+    return this.#withGroup(source, options, (asked, quote) => this.#compared(asked, quote, options));
+  }
+
+  findBounds(source: SqlSource, options: TrialOptions): ReturnType<typeof findBounds> {
+    return this.#withGroup(source, options, ({ group }, quote) => findBounds(quote.preparation, group.runner(options)));
+  }
+
+  async #withGroup<T>(
+    source: SqlSource,
+    options: TrialOptions,
+    work: (asked: Asked, quote: Quote) => Promise<T>,
+  ): Promise<T> {
     const planned = await this.#planned(source, options);
     const quote = await this.#quoted(planned, options);
     if (quote.obstacle) throw quote.obstacle;
@@ -216,7 +229,7 @@ export class Trial {
         .filter(({ vault, table }) =>
           vaults.some((one) => one.vault === vault && [one.domain, ...one.tables].includes(table)),
         );
-      return this.#compared({ group, catalogue: planned.catalogue, stored }, quote, options);
+      return work({ group, catalogue: planned.catalogue, stored }, quote);
     });
   }
 

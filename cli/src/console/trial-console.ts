@@ -1,10 +1,8 @@
 /** The console of `try`. It has the SQL screen and the dashboard, and asks a trial. */
 import { once } from 'node:events';
 import { usages } from '@scs/protocol/governance';
-import type { FitOptions } from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/core';
-import type { SqlSource } from '@scs/client/planner';
-import { quoteTrialFit, trialFit, type FileRecords, type Trial, type TrialRecords } from '@scs/trial';
+import { trialFitter, type FileRecords, type Trial, type TrialRecords } from '@scs/trial';
 import type { Invocation } from '../shell/command.ts';
 import type { ConsoleApi } from './api.ts';
 import { defectPrinter, showPage } from './show-page.ts';
@@ -13,23 +11,17 @@ import { sqlRoutes, type RoutesOf } from './sql-routes.ts';
 
 const areFiles = (records: TrialRecords): records is FileRecords => !records.isDummy;
 
-const fitterOf = (trial: Trial, records: TrialRecords, { now }: Invocation): SqlSources['fitter'] => {
-  const files = (): FileRecords => {
-    if (areFiles(records)) return records;
-    throw new UsageError('Dummy data have nothing to learn from. Start the trial with --data FILE.');
-  };
-  const quoteFit = async (source: SqlSource, options: FitOptions) =>
-    quoteTrialFit(files(), source, options, now(), (await trial.rules()).policy);
-  return { quoteFit, fit: async (source, options) => trialFit(files(), await quoteFit(source, options)) };
-};
+const noFit = () =>
+  Promise.reject(new UsageError('Dummy data have nothing to learn from. Start the trial with --data FILE.'));
 
 /** Runs until the user interrupts. */
-export const runTrialConsole = (invocation: Invocation, trial: Trial, records: TrialRecords): Promise<void> => {
-  const { signal } = invocation;
+export const runTrialConsole = async (invocation: Invocation, trial: Trial, records: TrialRecords): Promise<void> => {
+  const { signal, now } = invocation;
+  const { policy } = await trial.rules();
   const sources: SqlSources = {
     invocation,
     session: trial,
-    fitter: fitterOf(trial, records, invocation),
+    fitter: areFiles(records) ? trialFitter(records, policy, now) : { quoteFit: noFit, fit: noFit },
     toReply: async (work) => {
       try {
         return { value: await work() };

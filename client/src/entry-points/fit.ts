@@ -1,5 +1,6 @@
 /** Planning, quoting and printing a model that is fitted to a statement. */
 export { fitWarnings, notesOn, plainFit, type FitAnswer } from '../fit/answer.ts';
+export { clippedFit } from '../fit/clip.ts';
 export { subjectsNeededFor } from '../fit/forecast.ts';
 export { lookalikeOf } from '../fit/joined/answer.ts';
 export { askLookalike, quoteLookalike } from '../fit/joined/ask.ts';

@@ -7,7 +7,7 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import { priceOf, resolveTerms, specProblem } from '@scs/protocol/rules';
 import { costProblem, encodeSqlPlan, priceFactorOf } from '@scs/protocol/sql';
 import type { FitOptions } from '../api.ts';
-import { ScsError } from '../errors.ts';
+import { ScsError, UsageError } from '../errors.ts';
 import { budgetRequestOf, termsOf } from '../sql/asking/budget-request.ts';
 import {
   leftOutWarnings,
@@ -86,6 +86,7 @@ export const fitQuoteOf = async (
   catalogue: Catalogue,
   people = peopleOf(quoteContext),
 ): Promise<TrainingQuote> => {
+  if (options.clip) throw new UsageError('The limits of --clip cost budget, so explain the fit without it.');
   const { terms, policy, quorum, noiseShares, setting } = quoteContext;
   const tooDear = costProblem(planned.plan);
   if (tooDear) throw new ScsError('SqlTooLarge', explain({ code: 'SpecInvalid', problem: tooDear }));

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import type { Estimate, FitOptions, FitStatistics } from '@scs/client';
-import { fileRecords, privateFolder, quoteTrialFit, studyPolicy, Trial, trialFit, type FileRecords } from '@scs/trial';
+import { fileRecords, privateFolder, studyPolicy, Trial, trialFitter, type FileRecords } from '@scs/trial';
 import { step } from '../../../scripts/host/progress.ts';
 import { publicDataSet } from '../public-data.ts';
 import type { BenchReport } from '../report.ts';
@@ -45,9 +45,16 @@ const lifelinesFit = async (file: string, kind: string, columns: string) => {
 
 const privateFits = async (records: FileRecords, columns: string, options: FitOptions, runs: number) => {
   const source = { name: 'The statement', text: `SELECT subject, ${columns} FROM person` };
-  const quote = await quoteTrialFit(records, source, { ...options, time: 't', event: 'e' }, new Date(), studyPolicy());
   const drawn: FitStatistics[] = [];
-  const { withoutNoise, trial } = await trialFit(records, quote, { seed: 1, runs, onRun: (one) => drawn.push(one) });
+  const { fit } = trialFitter(records, studyPolicy());
+  const { withoutNoise, trial } = await fit(source, {
+    ...options,
+    time: 't',
+    event: 'e',
+    seed: 1,
+    runs,
+    onRun: (one) => drawn.push(one),
+  });
   return { drawn, exact: withoutNoise!, budget: trial!.budget };
 };
 

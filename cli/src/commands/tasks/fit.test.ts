@@ -85,6 +85,14 @@ describe('on files', { timeout: 60_000 }, () => {
     });
   });
 
+  test('--clip narrows a wide range, says so, and keeps NULL', async () => {
+    const sql =
+      'SELECT id, age, CASE WHEN days = 7 AND age > 75 THEN 900 ELSE 1 END * creatinine AS "Level" FROM patient;';
+    const { warnings, withoutNoise } = await json('linear', '--label=age', '--clip', sql);
+    expect(warnings.join()).toMatch(/model of clipped values: .*Level from [\d.]+ to \d\d?[.,]/);
+    expect(withoutNoise!.incomplete!.value).toBe(PEOPLE / 10);
+  });
+
   test("a group's name stays text in CSV", async () =>
     expect(await fit(...SURVIVAL, '-o', 'csv')).toMatch(/^group,time,survival,low,high,trusted,[^]*^'=placebo,0,/m));
 

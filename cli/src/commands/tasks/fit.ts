@@ -30,7 +30,12 @@ const optionsOf = (invocation: Invocation): FitOptions => {
     },
     '--',
   );
-  return { ...asking, ...fit, usage: text('usage') === undefined ? undefined : asking.usage };
+  return {
+    ...asking,
+    ...fit,
+    clip: invocation.flag('clip'),
+    usage: text('usage') === undefined ? undefined : asking.usage,
+  };
 };
 
 interface Request {
@@ -54,18 +59,18 @@ const fitFiles = async (invocation: Invocation, { source, options, format }: Req
   const runs = runsOption(invocation);
   if (runs && !['text', 'json'].includes(format)) throw new UsageError('--runs shows only in -o text and json.');
   // Help and a group's fits must work where DuckDB is not installed.
-  const { quoteTrialFit, trialFit } = await import('@scs/trial');
+  const { trialFitter } = await import('@scs/trial');
   const policy = await (await import('../../try/policy.ts')).policyOption(invocation);
   using records = await (await import('../../try/open.ts')).openFiles(invocation, source.text);
-  const quote = await quoteTrialFit(records, source, options, invocation.now(), policy);
-  if (invocation.flag('explain')) return explain(invocation, format, quote);
-  warn(invocation, quote);
+  const fitter = trialFitter(records, policy, invocation.now);
+  if (invocation.flag('explain')) return explain(invocation, format, await fitter.quoteFit(source, options));
   let done = 0;
   // Python would show these lines as warnings, after the wait.
   using _progress = frames
     ? undefined
-    : setInterval(() => err(`Fitting: run ${done + 1} of ${runs ?? 1}.`), PROGRESS_MS);
-  printFit(invocation, format, await trialFit(records, quote, { runs, signal, onRun: () => done++ }));
+    : setInterval(() => err(runs ? `Fitting: run ${done + 1} of ${runs}.` : 'Still fitting.'), PROGRESS_MS);
+  const onQuote = (quote: FitQuote) => warn(invocation, quote);
+  printFit(invocation, format, await fitter.fit(source, { ...options, onQuote, runs, signal, onRun: () => done++ }));
 };
 
 const fitInGroup = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
@@ -110,6 +115,7 @@ lookalike model without intervals, for the usage training.
   --by COLUMN           a listed column, whose values each get a curve
   --until TIME          where the follow-up ends (default: the end of the time's range)
   --rounds N            for logistic (default 5), trees and cox (6)
+  --clip                find a limit for each skewed number, or one without a range, and fit the clipped values
   -f, --file FILE       the statement; - reads standard input
 ${LOOKUP_HELP}
   --explain             pay nothing: show price, budget, the people needed and the expected intervals
@@ -140,6 +146,7 @@ ${KUBE_HELP}`,
     by: { type: 'string' },
     until: { type: 'string' },
     rounds: { type: 'string' },
+    clip: { type: 'boolean' },
     fresh: { type: 'boolean' },
     usage: { type: 'string' },
   },

@@ -14,7 +14,7 @@ const NOT_CONVERGED =
 
 export const inferenceProblems = ({ hidden, hasConverged }: Inference, terms: readonly ModelTerm[]): string[] => {
   const named = terms.map(termName).filter((_, i) => hidden.some((direction) => direction.includes(i + 1)));
-  const unclear = `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it, narrow it with least() and greatest(), or raise the budget.`;
+  const unclear = `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it, narrow it with --clip or with least() and greatest(), or raise the budget.`;
   return [...(hidden.length > 0 ? [unclear] : []), ...(hasConverged ? [] : [NOT_CONVERGED])];
 };
 

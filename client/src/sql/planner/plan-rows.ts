@@ -48,6 +48,8 @@ export interface PlannedRows extends Pick<SignedText, 'source' | 'today'> {
   readonly tables: readonly Table[];
   readonly vaults: VaultChoice | undefined;
   readonly warnings: readonly string[];
+  /** The name under which the statement selects the person. */
+  readonly subject: string;
   /** The select list without `subject`. */
   readonly columns: readonly RowColumn[];
   /** Makes an error that points at the statement. */
@@ -174,6 +176,7 @@ export const planRows = (
       tables: withColumnsLinkedIn([relation], tables, context.tables),
       vaults: matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start }]),
       warnings: [...new Set([...context.warnings, ...limitWarnings(relation)])],
+      subject: columns.find(({ value }) => value.type === 'subject')!.name,
       columns: columns.flatMap(({ name, value }, i) => {
         // A star stands for several columns.
         const at = targets.length === columns.length ? targets[i]! : targets;
