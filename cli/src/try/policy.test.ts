@@ -11,6 +11,7 @@ const privacyUnder = async (name: string) => (await policyOption({ text: () => n
 
 test.each([
   ['production', 'production/genesis.yaml'],
+  ['study', 'hospitals/group.yaml'],
   ['study', 'governance/study.yaml'],
 ])('the policy %s is that of examples/%s', async (name, file) =>
   expect(await privacyUnder(name)).toEqual(await privacyUnder(join(import.meta.dirname, '../../../examples', file))),

@@ -1,4 +1,4 @@
-/** Reads `--policy`: the name of a shipped policy, a proposal, or the config file of a genesis. */
+/** Reads `--policy`: the name of a shipped policy, a proposal, or the file of a group or genesis. */
 import * as z from 'zod';
 import { ceilingProblem, Change, changedPolicy, type Policy } from '@scs/protocol/governance';
 import { parseYamlWithSchema, readText, ScsError, UsageError } from '@scs/client/core';
@@ -6,6 +6,8 @@ import { productionPolicy, studyPolicy } from '@scs/trial';
 import type { Invocation } from '../shell/command.ts';
 
 const CHOICES = "--policy takes production, study, or the file of a policy's proposal or of genesis build.";
+const SHIPPED = { production: productionPolicy, study: studyPolicy };
+const ShippedName = z.enum(['production', 'study']);
 
 /** A proposal changes the policy for production. A text says why the file gives no policy. */
 const policyInFile = async (file: string): Promise<Policy | string> => {
@@ -16,6 +18,8 @@ const policyInFile = async (file: string): Promise<Policy | string> => {
   const { kind, policy } = read(z.looseObject({}).catch({}));
   if (kind === 'policy') return changedPolicy(productionPolicy(), read(Change.options[0]));
   if (policy === undefined) throw new UsageError(`${file} holds no policy. ${CHOICES}`);
+  const named = z.object({ privacy: ShippedName }).safeParse(policy);
+  if (named.success) return SHIPPED[named.data.privacy]();
   const { GenesisConfig } = await import('../genesis/config.ts');
   const { privacyOf } = await import('../genesis/build.ts');
   const { fees, privacy } = GenesisConfig.shape.policy.shape;
@@ -27,8 +31,8 @@ const policyInFile = async (file: string): Promise<Policy | string> => {
 export const policyOption = async ({ text }: Pick<Invocation, 'text'>): Promise<Policy | undefined> => {
   const name = text('policy');
   if (name === undefined) return undefined;
-  if (name === 'production') return productionPolicy();
-  if (name === 'study') return studyPolicy();
+  const shipped = ShippedName.safeParse(name);
+  if (shipped.success) return SHIPPED[shipped.data]();
   const policy = await policyInFile(name);
   const checked = typeof policy === 'string' ? policy : (ceilingProblem(policy) ?? policy);
   if (typeof checked === 'string') throw new ScsError('PolicyInvalid', `${name}: ${checked}.`);
