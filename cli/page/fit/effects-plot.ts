@@ -13,6 +13,7 @@ export const effectsPlot = ({ measure, effects }: EffectsView, width: number): P
     `${cut(term, Math.max(60, width - widthOf([text]) - 40))}: ${text}`;
   return {
     height: ROW_PX * effects.length + 60,
+    marginTop: 14,
     marginLeft: 16,
     marginBottom: 46,
     x: {
@@ -23,7 +24,7 @@ export const effectsPlot = ({ measure, effects }: EffectsView, width: number): P
       labelAnchor: 'center',
       labelArrow: 'none',
       ticks: width / 130,
-      tickFormat: ',~g',
+      tickFormat: ',.9~g',
     },
     y: { domain: effects.map(({ term }) => term), axis: null, padding: 0 },
     marks: [
