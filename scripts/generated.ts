@@ -54,7 +54,7 @@ const steps: readonly (readonly [string, () => boolean])[] = [
   ['protobuf code', protobuf],
   ['custom resource definitions', script('protocol/scripts/generate-crds.ts')],
   ['the page of rules', script('protocol/scripts/generate-protocol-page.ts')],
-  ['the references of resources and commands', script('scripts/reference.ts')],
+  ['the references of resources, commands and error codes', script('scripts/reference.ts')],
   ['charts: schema and README', script('charts/generate.ts')],
   ['golden vectors', script('test/vectors/generate.ts')],
 ];

@@ -45,7 +45,7 @@ const durableSeed = async ({ SCS_KEYS, SCS_MASTER_INDEX }: MasterConfig, genesis
   const until = former.find(({ keys }) => keys[SCS_MASTER_INDEX] === key);
   if (key !== genesis.masters[SCS_MASTER_INDEX]?.publicKey && until)
     throw new Error(
-      `durable.key was the key of master ${SCS_MASTER_INDEX} up to block ${until.last}; in generation ${generation} another has its seat. Mount that one's Secret, or let this process be. See docs/troubleshooting.md#replacing-a-master.`,
+      `durable.key was the key of master ${SCS_MASTER_INDEX} up to block ${until.last}; in generation ${generation} another has its seat. Mount that one's Secret, or let this process be. See docs/operate/recovery.md#replacing-a-master.`,
     );
   if (key !== genesis.masters[SCS_MASTER_INDEX]?.publicKey)
     throw new Error(

@@ -18,3 +18,4 @@ export { explain, rejectionCodes, type Rejection } from './rejection.ts';
 export { Hex32 } from './schemas.ts';
 export * from './size-class.ts';
 export { signStatement, verifyStatement, type StatementKind } from './statements.ts';
+export type { ErrorCode } from './gen/error-code.ts';

@@ -1,4 +1,4 @@
-/** The runbook "Recovery by offline keys" (docs/troubleshooting.md), step by step. */
+/** The runbook "Recovery by offline keys" (docs/operate/recovery.md), step by step. */
 import { join } from 'node:path';
 import { advanceTime } from '../../../contracts/devnet/testing/devnet.ts';
 import type { DemoGroup } from '../../demo/group.ts';

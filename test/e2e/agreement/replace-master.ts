@@ -1,5 +1,5 @@
 /**
- * The runbook "Replacing a master" (docs/troubleshooting.md), step by step, in the cluster where
+ * The runbook "Replacing a master" (docs/operate/recovery.md), step by step, in the cluster where
  * the old one ran.
  */
 import { mkdir, rm, writeFile } from 'node:fs/promises';

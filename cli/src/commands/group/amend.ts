@@ -47,7 +47,7 @@ const amendUsers = async (invocation: Invocation, { seed, genesis }: Signer, act
   const signature = signStatement(seed, 'actor.amend', genesisDigest(genesis), amend);
   await declareRegistration(invocation, actor.address, { amend, signature });
   if (invocation.texts('add-user').length > 0)
-    invocation.out("A new user also needs the role scs-submitter in the Tasks' namespace, from the administrator.");
+    invocation.out("Ask the operator to give a new user the role scs-submitter, and a place in the chart's readers.");
   if (invocation.texts('remove-user').length > 0)
     invocation.out(
       "Have the removed user's roles unbound: with scs-applicant and this key, it could add itself again.",

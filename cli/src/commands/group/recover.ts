@@ -1,6 +1,6 @@
 /**
  * `recover` lets two of three offline keys appoint the next generation of masters (rule N9). The
- * runbook is in docs/troubleshooting.md.
+ * runbook is in docs/operate/recovery.md.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { encodeGenesisFile, readGenesisFile } from '@scs/protocol/log';

@@ -1,6 +1,6 @@
 /**
  * `replace` gives a master's seat to another durable key, with two masters' approval (rules G5,
- * P5). The runbook is in docs/troubleshooting.md.
+ * P5). The runbook is in docs/operate/recovery.md.
  */
 import { writeFile } from 'node:fs/promises';
 import { publicKeyOf } from '@scs/protocol/core';

@@ -11,6 +11,7 @@ import {
   type CertifiedLeaf,
   type Committee,
   type Head,
+  type ErrorCode,
 } from '@scs/protocol/core';
 import { blockDigest, decodeBlock, headOf, State, type Block } from '@scs/protocol/log';
 import { CodedError, type Logger } from '@scs/runtime';
@@ -47,21 +48,7 @@ export type Evaluation =
   | { readonly ok: true; readonly evaluated: EvaluatedBlock }
   | { readonly ok: false; readonly fault: CommandFault };
 
-export type ReplicaErrorCode =
-  /** A peer sent an uncertified or invalid block. */
-  | 'CertificateInvalid'
-  | 'BlockInvalid'
-  /** Two masters certified a result that differs from this program's, so it must halt. */
-  | 'StateRootMismatch'
-  /** The active protocol version needs a newer build (X4). */
-  | 'ProtocolVersionUnknown'
-  /**
-   * The recovery began below our certified height or from another state, and would lose decisions.
-   */
-  | 'RecoveryBehind'
-  /** There are two certificates at one height, so a master signed twice (G4). */
-  | 'Fork';
-export class ReplicaError extends CodedError<ReplicaErrorCode> {}
+export class ReplicaError extends CodedError<ErrorCode> {}
 
 const KEPT_EVALUATIONS = 4;
 

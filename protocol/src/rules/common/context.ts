@@ -1,6 +1,7 @@
 /**
  * The context that a rule sees besides state and command (rule X2), and the faults it can return.
  */
+import type { ErrorCode } from '../../core/gen/error-code.ts';
 import type { Genesis } from '../../governance/genesis.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { ReadableState } from './draft.ts';
@@ -17,54 +18,14 @@ export interface RuleContext {
   readonly newest?: number;
 }
 
-export type FaultCode =
-  | 'AlreadyDecided'
-  | 'Conflicts'
-  | 'TaskUnknown'
-  | 'TaskNotInState'
-  | 'TooLate'
-  | 'NotDue'
-  | 'SignatureInvalid'
-  | 'VaultUnknown'
-  | 'ActorUnknown'
-  | 'EnterpriseNotActive'
-  | 'RegistrationInvalid'
-  | 'TooManyRegistrations'
-  | 'TooManyRefusals'
-  | 'NamespaceMismatch'
-  | 'DomainUnknown'
-  | 'DomainFull'
-  | 'OfferInvalid'
-  | 'RevisionNotNewer'
-  | 'NotAsked'
-  | 'ReservationMismatch'
-  | 'JournalBehind'
-  | 'EnvelopeMismatch'
-  | 'EnclaveMissing'
-  | 'EnclaveReplaced'
-  | 'TooManyEnclaves'
-  | 'AttestationInvalid'
-  | 'EvidenceInvalid'
-  | 'NotTheAggregator'
-  | 'SetReplaced'
-  | 'BatchMismatch'
-  | 'ChangeInvalid'
-  | 'NotAgreed'
-  | 'ReadingBehind'
-  | 'ProtocolVersionUnknown'
-  | 'ProtocolVersionOld'
-  | 'GenerationOver'
-  | 'HeightMismatch'
-  | 'ParentMismatch'
-  | 'TimeBackwards';
 /**
  * A command with a fault may not be in a block. The proposer drops it, and voters reject the block.
  */
 export interface Fault {
-  readonly code: FaultCode;
+  readonly code: ErrorCode;
   readonly message: string;
 }
-export const fault = (code: FaultCode, message: string): Fault => ({ code, message });
+export const fault = (code: ErrorCode, message: string): Fault => ({ code, message });
 
 export type GroupState = Pick<RuleContext, 'genesis' | 'state'>;
 /** Returns the policy with this version number (rule G1). Throws if there is none. */
