@@ -114,7 +114,7 @@ module.exports = {
       name: 'printing-needs-no-planner',
       comment: 'A result must open after the planner has changed (ADR 0093).',
       severity: 'error',
-      from: { path: '^client/src/sql/(answer|output|legacy)/', pathNot: tests },
+      from: { path: '^client/src/sql/(answer/|output/|legacy/|presentation/(format|printable))', pathNot: tests },
       to: { path: `${planner}|^client/src/sql/asking/(budget|present)\\.ts$` },
     },
     {

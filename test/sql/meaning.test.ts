@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { presentationJson, PresentedStatement } from '@scs/client/internal/sql/answer/presentation.ts';
+import { presentationJson, PresentedStatement } from '@scs/client/internal/sql/presentation/format.ts';
 import { presentedStatement } from '@scs/client/internal/sql/asking/present.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { afterSelection, levelsOf, withoutFaintCells } from '@scs/client/internal/sql/answer/estimate/suppression.ts';
 import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { noisedSum } from '@scs/client/internal/sql/answer/scaling/true-sum.ts';
+import { noisedSum } from '@scs/client/internal/sql/answer/clipping/restored-sum.ts';
 import { askedOften, labCatalogue, labSnapshot } from './types/lab-values.ts';
 
 test.each([

@@ -1,9 +1,9 @@
 /** Quotes and asks a planned report, and prints its answer. */
 export { Session, type QuoteOptions } from '../session.ts';
-export type { DerivableAnswer } from '../sql/answer/roll-up.ts';
+export type { DerivableAnswer } from '../sql/answer/estimate/roll-up.ts';
 export { Z95 } from '../sql/answer/gaussian.ts';
 export { nearestPossible, plusOrMinus } from '../sql/answer/intervals/possible.ts';
-export type { PrintableStatement } from '../sql/answer/printable.ts';
+export type { PrintableStatement } from '../sql/presentation/printable.ts';
 export {
   isNumberColumn,
   statementResult,

@@ -4,7 +4,7 @@ export type { ResultFacts } from '../result/facts.ts';
 export { openProof } from '../result/open-proof.ts';
 export * from '../result/proof.ts';
 export { readSavedResult, savedResultText, saveResult } from '../result/saved-result.ts';
-export { fitsKubectlApply, PRESENTATION, unverifiedPresentation } from '../sql/presentation-annotation.ts';
+export { fitsKubectlApply, PRESENTATION, unverifiedPresentation } from '../sql/presentation/annotation.ts';
 export * from '../task/budget-estimate.ts';
 export * from '../task/sign-task.ts';
 export { modelsOfManifest, readFittedModel } from '../task/task-files.ts';

@@ -7,7 +7,7 @@ import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { ScsError } from '../errors.ts';
-import { extendedNumber, presentationJson } from '../sql/answer/presentation.ts';
+import { extendedNumber, presentationJson } from '../sql/presentation/format.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 
 /** JSON writes NaN as null, which prints as an open end. */

@@ -9,7 +9,7 @@ import { readPublicFile } from '../keys/key-folder.ts';
 import { sqlCheck } from '../verify/sql.ts';
 import { describePlan } from './output/plan-text.ts';
 import type { PrintableAnswer } from './output/printable-answer.ts';
-import { presentationIn } from './presentation-annotation.ts';
+import { presentationIn } from './presentation/annotation.ts';
 
 type SignedTask = Pick<Task, 'metadata' | 'spec'>;
 

@@ -5,7 +5,7 @@ import { vaultChoiceText, type TaskSpec, type VaultChoice } from '@scs/protocol/
 import { decodeReportPlan, encodeSqlPlan, PlanError, tablesOf } from '@scs/protocol/sql';
 import { hasSumsOf, questionOf } from '@scs/protocol/rules';
 import { planFit } from '../fit/plan-fit.ts';
-import { PRESENTATION_OF_ROWS, type Presentation } from './answer/presentation.ts';
+import { PRESENTATION_OF_ROWS, type Presentation } from './presentation/format.ts';
 import { presentationOf } from './asking/present.ts';
 import { withKeysOf } from './planner/assemble/key-searches.ts';
 import { planMismatch } from './planner/assemble/plan-mismatch.ts';

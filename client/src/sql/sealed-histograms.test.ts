@@ -4,8 +4,8 @@ import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { seededNormal } from './answer/gaussian.ts';
-import { histogramEdges } from './answer/scaling/histogram.ts';
-import { PRESENTATION, presentationAnnotation } from './presentation-annotation.ts';
+import { histogramEdges } from './answer/clipping/histogram.ts';
+import { PRESENTATION, presentationAnnotation } from './presentation/annotation.ts';
 import { openHistograms, sealHistograms } from './sealed-histograms.ts';
 
 const { spec } = aTask().signed(aGenesis());

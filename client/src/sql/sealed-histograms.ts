@@ -8,10 +8,10 @@ import * as z from 'zod';
 import { open, packSealed, seal, SealError, unpackSealed } from '@scs/proto';
 import type { Task } from '@scs/protocol/resources';
 import { ScsError } from '../errors.ts';
-import { MAX_SEALED_LENGTH, type Presentation } from './answer/presentation.ts';
-import type { NormHistogram } from './answer/scaling/histogram.ts';
+import { MAX_SEALED_LENGTH, type Presentation } from './presentation/format.ts';
+import type { NormHistogram } from './answer/clipping/histogram.ts';
 import { CellWeights } from './cell-weights.ts';
-import { plannedParts, PRESENTATION, presentationIn, unverifiedPresentation } from './presentation-annotation.ts';
+import { plannedParts, PRESENTATION, presentationIn, unverifiedPresentation } from './presentation/annotation.ts';
 
 /** For each statement of a plan and each of its sums, the histogram behind its bound, or null. */
 export type PlanHistograms = readonly (readonly (NormHistogram | null)[])[];

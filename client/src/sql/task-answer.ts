@@ -10,8 +10,8 @@ import { openProof } from '../result/open-proof.ts';
 import { asPrinted, openPrinted, printedOf, sealPrinted } from '../result/printed.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
-import { formatOf, PRESENTATION_FORMAT, type Presentation } from './answer/presentation.ts';
-import { itemAt, printableStatement } from './answer/printable.ts';
+import { formatOf, PRESENTATION_FORMAT, type Presentation } from './presentation/format.ts';
+import { itemAt, printableStatement } from './presentation/printable.ts';
 import { statementResult } from './answer/result.ts';
 import { releaseOf } from './asking/cluster-runner.ts';
 import { reportAnswer, type ReportAnswer } from './asking/report-answer.ts';
@@ -19,7 +19,7 @@ import { answersByIndex } from './asking/stored/reuse.ts';
 import type { ReleasedTask } from './asking/runner.ts';
 import { replanAsRelease4 } from './legacy/release-4.ts';
 import { loadPostgres, readOnly } from './postgres.ts';
-import { PRESENTATION, presentationIn } from './presentation-annotation.ts';
+import { PRESENTATION, presentationIn } from './presentation/annotation.ts';
 import { replan, type Replanned } from './replanning.ts';
 
 /** A proof carries the catalogue that its Task was resolved by, unless that is the genesis'. */

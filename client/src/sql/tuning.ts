@@ -116,9 +116,104 @@ export const PACING = {
  * The minority that an interval allows for, unless it lacks so many `deviations` in the histogram.
  * Evidence: test/sql/minority.long.test.ts, with nothing held out.
  */
-export const FAR_MINORITY = { share: 0.05, timesMean: 36, deviations: 1 };
+export const FAR_MINORITY = {
+  share: 0.05,
+  timesMean: 36,
+  deviations: 1.25,
+  /** It lies in so many adjoining bins. */
+  bins: 3,
+  /** It is in the draws above this z, which are a few more than an interval leaves out. */
+  drawsAbove: 1.75,
+};
 
 /**
  * A percentile's end this many times beyond its estimate is one of the grid, and so is left open.
  */
 export const OPEN_PERCENTILE = 100;
+
+/**
+ * In deviations, the bins that stand out. Evidence: sql-coverage. Older results' estimates rest on
+ * them.
+ */
+export const VISIBLE = {
+  /** Noise alone fills a window this far about once in a thousand histograms. */
+  certain: 4.6,
+  /** Adding back people who are only noise would ruin an answer, so far bins must be clearer. */
+  certainFarAway: 5.6,
+  nearBins: 4,
+  /** Beside bins that hold people, this much is enough. */
+  likely: 1.5,
+  windows: [1, 2, 4, 8],
+};
+
+/** The heaviest people. Evidence: sql-coverage. Older results' estimates rest on these too. */
+export const TAIL = {
+  /** A few outliers can hold most of a sum of squares, so more is allowed for there. */
+  outlierChance: { linear: 0.01, square: 0.2 },
+  /** A visible tail that ends below `longTail` times the mean may hide such a minority. */
+  minority: { chance: 0.3, longTail: 4, share: [0.003, 0.02], timesMean: [4, 10] } as const,
+  /** This share of the tails has a step, as where most people have one row and a few have more. */
+  stepShare: 0.2,
+  /** The lognormal populations that are tried where no bin stands out. */
+  faint: {
+    /** Standard deviations, in bins. */
+    widths: [0.6, 1.2, 2, 3, 4.2],
+    /**
+     * In units of the histogram's noise. Fewer give no answer under any bound, and more stand out.
+     */
+    people: Array.from({ length: 14 }, (_, i) => 3 * 1.25 ** i),
+    /** The median norm's prior lies around so many rows, half of a row's limit, or else 1. */
+    rows: 4,
+    /** The prior's standard deviation, in bins. */
+    prior: { limited: 5, unlimited: 20 },
+    /** One bound serves the populations whose medians lie within this many bins of it. */
+    near: 3,
+  },
+  /** By this share a bin may differ from a smooth tail. */
+  misfit: 0.15,
+  /** By this share of a bin's width, its people's norms may differ from the typical one. */
+  misplaced: 0.12,
+};
+
+/** The part that clipping takes. Evidence: sql-coverage. */
+export const LOSS = {
+  /** A count this many deviations above every draw means that the histogram misses people. */
+  unexplained: 3,
+  /** In two sums with a shared factor, up to this share of the heavy people are not the same. */
+  otherPeople: 0.4,
+  /** This share of the outcomes fades to no loss at all. */
+  fading: 0.15,
+  /** By this share, a cell's part of the loss may differ from its part of the answer. */
+  uneven: 0.4,
+  /** The correlation of those differences between sums that lose the same people. */
+  alike: 0.75,
+  /** By this share, a sum's loss may differ from what its group's histograms suggest. */
+  mismatched: 0.25,
+  /** Norms are only known by bin, so cells may add up to this much less without cancelling. */
+  normTolerance: 0.8,
+  /** The odds that a heavy person's row is below the percentile differ by up to this factor. */
+  unlikeOdds: 9,
+};
+
+/** Evidence: sql-breakdowns. */
+export const CELL_WEIGHTS = {
+  most: 8,
+  /** Weights are used if they divide the noise of the middle cell by at least this. */
+  worthwhile: 1.5,
+  /** A sum is drowned if at least this share of the parts that are shown is mostly noise. */
+  drownedShare: 0.25,
+};
+
+/** When an answer gets a note or a wider interval. These are conventions, and were not measured. */
+export const NOTABLE = {
+  /** A loss is worth a note if it is likely to be at least this share, and surely half of that. */
+  share: 0.01,
+  /** Outliers are worth a note if they may add this share to a sum of squares. */
+  outliers: 0.5,
+  /** In other sums, outliers are worth a note if they may add this share beyond any smooth tail. */
+  minority: 0.02,
+  /** Clipping matters if it clearly happened, or may have happened to this share of the people. */
+  clipped: 0.05,
+  /** With this share of the draws on one side of the answer, chance is no explanation. */
+  biasedDraws: 0.65,
+};

@@ -9,14 +9,14 @@ import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
 import { withDesignOf } from '../fit/joined/moments.ts';
 import { readPublicFile, readSeed } from '../keys/key-folder.ts';
-import { PRESENTATION_OF_ROWS, type Presentation } from '../sql/answer/presentation.ts';
+import { PRESENTATION_OF_ROWS, type Presentation } from '../sql/presentation/format.ts';
 import {
   annotationBytes,
   MAX_OWN_ANNOTATION_BYTES,
   PRESENTATION,
   presentationAnnotation,
   unverifiedPresentation,
-} from '../sql/presentation-annotation.ts';
+} from '../sql/presentation/annotation.ts';
 import { keptHistograms, sealHistograms, type PlanHistograms } from '../sql/sealed-histograms.ts';
 import { withFiles } from './task-files.ts';
 import { mostVaults } from './vault-availability.ts';

@@ -5,7 +5,7 @@ import type { Task } from '@scs/protocol/resources';
 import { withDesignOf } from '../fit/joined/moments.ts';
 import { PLANNER_OF_RELEASE_5 } from '../sql/legacy/release-5.ts';
 import { PLANNER_VERSION } from '../sql/planner/version.ts';
-import { plannedParts, presentationIn } from '../sql/presentation-annotation.ts';
+import { plannedParts, presentationIn } from '../sql/presentation/annotation.ts';
 import { replan } from '../sql/replanning.ts';
 import { replanWithoutPresentation } from '../sql/task-answer.ts';
 import type { ProofCheck } from './check.ts';

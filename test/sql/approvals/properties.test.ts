@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
 import { normsPlan } from '@scs/client/internal/sql/asking/bounds/search.ts';
 import { evenBudget, sumsPlan } from '@scs/client/internal/sql/asking/budget/split.ts';
-import { histogramEdges } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
+import { histogramEdges } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
 import { resolvedPlan } from '@scs/client/internal/sql/planner/assemble/check-plan.ts';
 import { distinctAggregates, isMeasured } from '@scs/client/internal/sql/planner/assemble/sums-statements.ts';
 import { isOfPlainSums } from '@scs/client/internal/sql/planner/model.ts';

@@ -1,12 +1,12 @@
 /** Statements that need preliminary Tasks, and distinct counts, asked with noise. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { formatOf } from '@scs/client/internal/sql/answer/presentation.ts';
+import { formatOf } from '@scs/client/internal/sql/presentation/format.ts';
 import { ask, plannedRequests, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
 import { withFinding } from '@scs/client/internal/sql/asking/preliminary.ts';
 import { findingsIn, textWithFinding } from '@scs/client/internal/sql/planner/parse/findings.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
-import { plannedParts } from '@scs/client/internal/sql/presentation-annotation.ts';
+import { plannedParts } from '@scs/client/internal/sql/presentation/annotation.ts';
 import { replan } from '@scs/client/internal/sql/replanning.ts';
 import { withTableFile } from '@scs/client/tables';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';

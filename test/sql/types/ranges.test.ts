@@ -1,6 +1,6 @@
 /** A declared range gives intervals that hold, however long the tail is (ADR 0114). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { estimateNotes } from '@scs/client/internal/sql/output/scaling-notes.ts';
+import { estimateNotes } from '@scs/client/internal/sql/output/clipping-notes.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { askedOften, labCatalogue, labSnapshot } from './lab-values.ts';
 

@@ -12,7 +12,7 @@ import { generateSealKey } from '@scs/proto';
 import { connect } from '@scs/client';
 import { parseYaml } from '@scs/client/core';
 import { readSeed } from '@scs/client/internal/keys/key-folder.ts';
-import { PRESENTATION, presentationAnnotation } from '@scs/client/internal/sql/presentation-annotation.ts';
+import { PRESENTATION, presentationAnnotation } from '@scs/client/internal/sql/presentation/annotation.ts';
 import { replan } from '@scs/client/internal/sql/replanning.ts';
 import { openHistograms, sealHistograms } from '@scs/client/internal/sql/sealed-histograms.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';

@@ -1,7 +1,7 @@
 /** Writes the join that adds up a lookalike model's moments, and reads its answer. */
 import { MAX_SUMS } from '@scs/protocol/sql';
 import { Z95 } from '../../sql/answer/gaussian.ts';
-import type { PresentedStatement } from '../../sql/answer/presentation.ts';
+import type { PresentedStatement } from '../../sql/presentation/format.ts';
 import type { ResultValue, StatementResult } from '../../sql/answer/result.ts';
 import { quoteLiteral, quoteAlways } from '../../sql/names.ts';
 import type { LookalikeDesign, ModelTerm } from '../model-file.ts';

@@ -4,7 +4,7 @@ import { planReport } from '../planner/plan-report.ts';
 import { loadPostgres } from '../postgres.ts';
 import { aSqlCatalogue } from '../testing/catalogue.ts';
 import { statementResult } from './result.ts';
-import type { DerivableAnswer } from './roll-up.ts';
+import type { DerivableAnswer } from './estimate/roll-up.ts';
 
 const PEOPLE = { values: [100], deviation: 5 };
 

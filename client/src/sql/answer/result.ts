@@ -1,7 +1,8 @@
 /**
- * Turns the noised sums of a statement into its result, in three steps:
+ * Turns the noised sums of a statement into its result, in four steps:
  *
- *   estimate/     hides faint cells, adds back what clipping took, and computes the measures
+ *   clipping/     fits the tail of heavy people, and finds what their clipping took from each sum
+ *   estimate/     hides faint cells, adds that loss back, and computes each cell's measures
  *   PostgreSQL    runs the statement's post-processing over those cells
  *   intervals/    gives each number its confidence interval, and finds the uncertain ranks
  */
@@ -17,9 +18,9 @@ import { clausesOf } from './intervals/clauses.ts';
 import { computedValues, measureValues, type ShownValue } from './intervals/columns.ts';
 import { noisedCount, plusOrMinus } from './intervals/possible.ts';
 import { rankingOf, type Ranking } from './intervals/ranking.ts';
-import type { PrintableBlock, PrintableColumn, PrintableStatement } from './printable.ts';
-import type { DerivableAnswer } from './roll-up.ts';
-import { scalingReport, type EstimatedAggregate, type ScalingReport } from './scaling-report.ts';
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../presentation/printable.ts';
+import type { DerivableAnswer } from './estimate/roll-up.ts';
+import { clippingReport, type EstimatedAggregate, type ClippingReport } from './clipping/report.ts';
 
 export interface ResultColumn {
   readonly name: string;
@@ -54,7 +55,7 @@ export interface StatementResult {
   readonly scaledDown: People | undefined;
   /** Likewise, the most people who had more events than a join's row carries. */
   readonly clipped: People | undefined;
-  readonly scaling?: ScalingReport;
+  readonly scaling?: ClippingReport;
   /** Whether some of the suppressed cells reached the minimum, but perhaps by noise alone. */
   readonly hasFaintCells?: boolean;
   /** Set if the statement ranks its rows, or is a top list. */
@@ -145,7 +146,7 @@ export const statementResult = (
     suppressed: all.filter(({ values }) => !values).map(({ keys }) => keys.filter((key) => key !== undefined)),
     scaledDown: mostPeople(answers.map(({ scaledDown }) => scaledDown)),
     clipped: mostPeople(answers.map(({ clipped }) => clipped)),
-    scaling: scalingReport(estimated),
+    scaling: clippingReport(estimated),
     hasFaintCells: estimated.some(({ answer }, i) => answer !== answers[i]),
     ranking,
   };

@@ -1,5 +1,5 @@
 /** A statement with the noised cells that feed it, and the rows that follow from them. */
-import type { PrintableStatement } from '../answer/printable.ts';
+import type { PrintableStatement } from '../presentation/printable.ts';
 import type { StatementResult } from '../answer/result.ts';
 import type { ReleasedAnswer } from './stored/reuse.ts';
 

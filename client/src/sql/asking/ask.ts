@@ -10,7 +10,7 @@
  * `prepare` is free. Each preliminary question is asked first, as a report of its own.
  */
 import { ScsError } from '../../errors.ts';
-import type { PrintableStatement } from '../answer/printable.ts';
+import type { PrintableStatement } from '../presentation/printable.ts';
 import { statementResult, type StatementResult } from '../answer/result.ts';
 import { withKeys } from '../planner/assemble/key-searches.ts';
 import { preliminariesOf, type Report } from '../planner/model.ts';

@@ -1,6 +1,6 @@
 /** Prepares a report before any Task of it runs, from the user's budget and all that is stored. */
 import { UsageError } from '../../errors.ts';
-import type { NormHistogram } from '../answer/scaling/histogram.ts';
+import type { NormHistogram } from '../answer/clipping/histogram.ts';
 import { searchesOf, withKeys } from '../planner/assemble/key-searches.ts';
 import { distinctAggregates, overOf } from '../planner/assemble/sums-statements.ts';
 import type { PreliminaryQuestion, Report } from '../planner/model.ts';

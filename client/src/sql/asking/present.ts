@@ -1,7 +1,7 @@
 /** Writes down what printing needs of planned statements, as the presentation of their Task. */
 import { searchesKeys, type ReportPlan } from '@scs/protocol/sql';
-import type { Presentation, PresentedStatement } from '../answer/presentation.ts';
-import { printableStatement, type PrintableStatement } from '../answer/printable.ts';
+import type { Presentation, PresentedStatement } from '../presentation/format.ts';
+import { printableStatement, type PrintableStatement } from '../presentation/printable.ts';
 import { statementKey } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement } from '../planner/model.ts';
 import { histogramKeys, type ReleasedAnswer } from './stored/reuse.ts';

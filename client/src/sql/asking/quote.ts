@@ -1,7 +1,7 @@
 /** The price of a report, its expected errors, and the reason why asking it would fail. */
 import type { AskOptions } from '../../api.ts';
 import type { ScsError } from '../../errors.ts';
-import { boundText } from '../answer/scaling/histogram.ts';
+import { boundText } from '../answer/clipping/histogram.ts';
 import type { Report } from '../planner/model.ts';
 import { prepare } from './ask.ts';
 import { budgetRequestOf } from './budget-request.ts';

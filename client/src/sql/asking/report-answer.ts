@@ -1,7 +1,7 @@
 /** Gathers answered statements and their Tasks into the form that is printed. */
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
-import { clippedMomentsAt, plainSum } from '../answer/clipped-moments.ts';
-import type { PrintableAggregate } from '../answer/printable.ts';
+import { clippedMomentsAt, plainSum } from '../answer/clipping/moments.ts';
+import type { PrintableAggregate } from '../presentation/printable.ts';
 import { cappedPeople } from '../output/capped.ts';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';

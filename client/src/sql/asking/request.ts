@@ -3,7 +3,7 @@ import { rhoOfEpsilon } from '@scs/protocol/core';
 import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
 import type { Report } from '../planner/model.ts';
-import { checkPresentation } from '../presentation-annotation.ts';
+import { checkPresentation } from '../presentation/annotation.ts';
 import { presentationOf } from './present.ts';
 import type { TaskRequest } from './runner.ts';
 

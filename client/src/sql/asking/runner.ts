@@ -4,7 +4,7 @@
 import type { NoiseShares } from '@scs/protocol/plan';
 import type { ReportPlan } from '@scs/protocol/sql';
 import type { TaskFacts } from '../../result/facts.ts';
-import type { Presentation } from '../answer/presentation.ts';
+import type { Presentation } from '../presentation/format.ts';
 import type { PlanHistograms } from '../sealed-histograms.ts';
 
 export interface TaskRequest {

@@ -5,7 +5,7 @@
 import type * as Frozen from '@scs/client/release-4-planner';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { TaskSpec } from '@scs/protocol/resources';
-import type { Presentation } from '../answer/presentation.ts';
+import type { Presentation } from '../presentation/format.ts';
 import { loadPostgres, PostgresError, type Postgres } from '../postgres.ts';
 import type { Replanned } from '../replanning.ts';
 

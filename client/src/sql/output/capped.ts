@@ -3,7 +3,7 @@ import { noiseDraws } from '@scs/protocol/plan';
 import { readCapped, type Estimate } from '@scs/protocol/sql';
 import { mostPeople, type People } from '../answer/result.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
-import { peopleText } from './scaling-notes.ts';
+import { peopleText } from './clipping-notes.ts';
 import { formatNumber } from './values.ts';
 
 /** Noise alone passes so many standard deviations in one Task of a billion. */

@@ -1,5 +1,5 @@
 /**
- * An answer as CSV (RFC 4180). Each row also says what is missing and scaled down, so that it says
+ * An answer as CSV (RFC 4180). Each row also says what is missing and clipped, so that it says
  * so wherever it goes. An empty line separates the statements of a report.
  */
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';

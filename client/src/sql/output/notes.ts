@@ -4,19 +4,19 @@ import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
 import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
-import { dominantPart } from '../answer/breakdowns/dominant-cell.ts';
+import { dominantPart } from '../asking/bounds/dominant-cell.ts';
 import type { StatementResult } from '../answer/result.ts';
-import { populationOf } from '../answer/scaling/tail.ts';
+import { populationOf } from '../answer/clipping/tail.ts';
 import type { AnsweredStatement } from '../asking/answered-statement.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
-import type { PrintableStatement } from '../answer/printable.ts';
+import type { PrintableStatement } from '../presentation/printable.ts';
 import { foundKeysIn, OTHER_KEY } from '../found-keys.ts';
 import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
-import { estimateNotes, biasNotes, peopleText } from './scaling-notes.ts';
-import { countsValues } from '../answer/presentation.ts';
+import { estimateNotes, biasNotes, peopleText } from './clipping-notes.ts';
+import { countsValues } from '../presentation/format.ts';
 
 const MAX_NAMED_CELLS = 6;
 

@@ -1,6 +1,6 @@
 /** Says whether intervals are about the people asked, or about those whom they are a sample of. */
 import type { Statement } from '../../api.ts';
-import { sampleFunction, type PrintableStatement, type Statistic } from '../answer/printable.ts';
+import { sampleFunction, type PrintableStatement, type Statistic } from '../presentation/printable.ts';
 import type { PrintableAnswer } from './printable-answer.ts';
 
 const statisticsOf = ({ blocks }: PrintableStatement): Statistic[] =>

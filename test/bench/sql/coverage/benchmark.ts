@@ -2,7 +2,7 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { total } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
+import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { ReportAnswer } from '@scs/client/internal/sql/asking/report-answer.ts';
 import type { TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';

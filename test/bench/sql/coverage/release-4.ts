@@ -3,7 +3,7 @@
  * few people down on purpose, and nothing is added back. Today's code gives the same answer and the
  * same intervals when that bound is given by hand.
  */
-import { total, type NormHistogram } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
+import { total, type NormHistogram } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { Preparation } from '@scs/client/internal/sql/asking/preparation.ts';
 import { BOUND_SEARCH } from '@scs/client/internal/sql/tuning.ts';

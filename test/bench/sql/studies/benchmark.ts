@@ -1,7 +1,7 @@
 /** What a study of a few thousand people gets by default: the method's gain, and the policy's. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { total } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
+import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
 import { step } from '../../../../scripts/host/progress.ts';
 import { digits, median } from '../../figures.ts';
 import type { BenchReport, BenchTable } from '../../report.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { AskOptions } from '@scs/client';
 import { evenNormals } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { total } from '@scs/client/internal/sql/answer/scaling/histogram.ts';
+import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
 import type * as Postgres from '@scs/client/postgres';
 import type * as Sql from '@scs/client/sql';
 import type { Policy } from '@scs/protocol/governance';

@@ -3,11 +3,11 @@
  * hidden, and tables of one Task that split the same total are made to add up.
  */
 import { withFarMinority } from '../intervals/minority.ts';
-import type { PrintableAggregate, PrintableStatement } from '../printable.ts';
+import type { PrintableAggregate, PrintableStatement } from '../../presentation/printable.ts';
 import { remembered } from '../remembered.ts';
-import { estimatedSums, type DerivableAnswer } from '../roll-up.ts';
-import type { EstimatedAggregate } from '../scaling-report.ts';
-import { trueSumsOf, type EstimatedSum } from '../true-sums.ts';
+import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
+import type { EstimatedAggregate } from '../clipping/report.ts';
+import { trueSumsOf, type EstimatedSum } from './true-sums.ts';
 import { afterSelection, hiddenPeople, levelsOf, withoutFaintCells, type Levels } from './suppression.ts';
 import { reconciledSums } from './reconciled-sums.ts';
 

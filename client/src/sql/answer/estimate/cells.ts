@@ -3,10 +3,15 @@ import type { Constant } from '@scs/protocol/sql';
 import type { Interval } from '../gaussian.ts';
 import { BOTH_SIDES, openSides } from '../intervals/bias.ts';
 import { keptWithin, notNegativeInTotal } from '../intervals/possible.ts';
-import type { PrintableAggregate, PrintableBlock, PrintableMeasure, PrintableStatement } from '../printable.ts';
-import type { EstimatedAggregate } from '../scaling-report.ts';
-import { total } from '../scaling/histogram.ts';
-import { isAdditive, noisedValue, rangeOf, type NoisedValue } from '../statistics.ts';
+import type {
+  PrintableAggregate,
+  PrintableBlock,
+  PrintableMeasure,
+  PrintableStatement,
+} from '../../presentation/printable.ts';
+import type { EstimatedAggregate } from '../clipping/report.ts';
+import { total } from '../clipping/histogram.ts';
+import { isAdditive, noisedValue, rangeOf, type NoisedValue } from './statistics.ts';
 
 export interface Cell {
   /** One for each key of the block. Undefined where the cell's grouping set leaves the key out. */
@@ -84,13 +89,13 @@ export const cellNumber = ({ whole, type }: PrintableMeasure, value: number): nu
 /**
  * The table as JSON. A suppressed cell is absent, like an empty group, but an aggregate without
  * keys always has its row. With `run`, the values are those of that draw, and with
- * `choosesAnew` also those that HAVING and ORDER BY read.
+ * `choosesAgain` also those that HAVING and ORDER BY read.
  */
 export const cellsJson = (
   { measures }: PrintableBlock,
   cells: readonly Cell[],
   run?: number,
-  choosesAnew = false,
+  choosesAgain = false,
 ): string =>
   JSON.stringify(
     cells
@@ -103,7 +108,7 @@ export const cellsJson = (
         }
         for (const [i, { value, draws }] of values.entries()) {
           const drawn = cellNumber(measures[i]!, run === undefined ? value : draws()[run]!);
-          row[`shown${i}`] = choosesAnew ? drawn : cellNumber(measures[i]!, value);
+          row[`shown${i}`] = choosesAgain ? drawn : cellNumber(measures[i]!, value);
           row[`value${i}`] = drawn;
         }
         return row;

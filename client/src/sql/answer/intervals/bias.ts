@@ -3,9 +3,9 @@
  * an infinite shift of the interval's end.
  */
 import { UNBOUNDED } from '../gaussian.ts';
-import type { PrintableMeasure } from '../printable.ts';
-import { isClipped, type EstimatedAggregate } from '../scaling-report.ts';
-import { isAdditive, rangeOf } from '../statistics.ts';
+import type { PrintableMeasure } from '../../presentation/printable.ts';
+import { isClipped, type EstimatedAggregate } from '../clipping/report.ts';
+import { isAdditive, rangeOf } from '../estimate/statistics.ts';
 
 export const BOTH_SIDES = [-Infinity, Infinity];
 

@@ -4,7 +4,7 @@ import { planReport } from '../../planner/plan-report.ts';
 import { loadPostgres } from '../../postgres.ts';
 import { seededNormal } from '../gaussian.ts';
 import { statementResult } from '../result.ts';
-import type { DerivableAnswer } from '../roll-up.ts';
+import type { DerivableAnswer } from '../estimate/roll-up.ts';
 
 const catalogue = withTableFile(
   `table: visit

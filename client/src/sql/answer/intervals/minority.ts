@@ -4,17 +4,12 @@
  */
 import { FAR_MINORITY } from '../../tuning.ts';
 import { evenNormals, Z95 } from '../gaussian.ts';
-import type { EstimatedAggregate } from '../scaling-report.ts';
-import { total } from '../scaling/histogram.ts';
-import { populationOf } from '../scaling/tail.ts';
-import { lostShares, quantilesOf } from '../scaling/true-sum.ts';
-import type { EstimatedSum } from '../true-sums.ts';
+import type { EstimatedAggregate } from '../clipping/report.ts';
+import { total } from '../clipping/histogram.ts';
+import { populationOf } from '../clipping/tail.ts';
+import { lostShares, quantilesOf } from '../clipping/restored-sum.ts';
+import type { EstimatedSum } from '../estimate/true-sums.ts';
 import { widened } from './possible.ts';
-
-/** The minority lies in so many adjoining bins. */
-const BINS = 3;
-/** It is in the draws above this quantile, which are a few more than an interval leaves out. */
-const Z96 = 1.75;
 
 /** The minority's norm, and what it would have lost as a share of what all others add. */
 const hiddenMinority = ({ aggregate, answer, sums }: EstimatedAggregate, index: number) => {
@@ -28,14 +23,16 @@ const hiddenMinority = ({ aggregate, answer, sums }: EstimatedAggregate, index: 
   const { scaledDown } = answer;
   if (scaledDown && scaledDown.values[0]! + Z95 * scaledDown.deviation < minority) return undefined;
   const { values, edges, deviation } = histogram;
+  // A minority with many rows is allowed for only below a bin's noise, or most counts would be
+  // wide.
   const ofOneRow = sum.scale === 'count' ? 1 : (sum.rowLimit ?? Infinity);
   const reach = Math.min(FAR_MINORITY.timesMean * mean, minority < deviation ? Infinity : ofOneRow);
-  const margin = FAR_MINORITY.deviations * deviation * Math.sqrt(BINS);
+  const margin = FAR_MINORITY.deviations * deviation * Math.sqrt(FAR_MINORITY.bins);
   const edge = edges.findLast(
     (_, bin) =>
       bin > last &&
       edges[bin - 1]! < reach &&
-      total(values.slice(bin - 1, bin - 1 + BINS).map(Number)) + margin > minority,
+      total(values.slice(bin - 1, bin - 1 + FAR_MINORITY.bins).map(Number)) + margin > minority,
   );
   const norm = Math.min(edge ?? 0, reach);
   return { norm, share: (FAR_MINORITY.share * (norm - bound)) / mean };
@@ -57,7 +54,7 @@ export const withFarMinority = (estimated: EstimatedAggregate, index: number): E
   // More rows of a person also add to the sums that share their factor, so ratios stay as they are.
   const { sums, factors } = estimated.aggregate;
   const isDivisor = sums[index]!.scale === 'count' && factors[index] !== undefined;
-  const isInDraw = evenNormals(ofValues).map((z) => z > Z96 && !isDivisor);
+  const isInDraw = evenNormals(ofValues).map((z) => z > FAR_MINORITY.drawsAbove && !isDivisor);
   return {
     ...sum,
     hasFarMinority: true,

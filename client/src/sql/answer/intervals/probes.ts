@@ -4,8 +4,8 @@
  */
 import type { Cell } from '../estimate/cells.ts';
 import { SIMULATIONS } from '../gaussian.ts';
-import { sampleFunction, type PrintableBlock } from '../printable.ts';
-import { exactly, type NoisedValue } from '../statistics.ts';
+import { sampleFunction, type PrintableBlock } from '../../presentation/printable.ts';
+import { exactly, type NoisedValue } from '../estimate/statistics.ts';
 import { BOTH_SIDES } from './bias.ts';
 import { withRivals } from './ranking.ts';
 import { hasNamedRows, rerun, textToRerun, type CellsByBlock, type Evaluation } from './simulation.ts';

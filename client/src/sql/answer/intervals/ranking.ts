@@ -8,9 +8,9 @@
  */
 import type { Cell } from '../estimate/cells.ts';
 import { isMostlyNoise, SIMULATIONS } from '../gaussian.ts';
-import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../../presentation/printable.ts';
 import { rerun, type CellsByBlock, type Evaluation } from './simulation.ts';
-import { exactly, type NoisedValue } from '../statistics.ts';
+import { exactly, type NoisedValue } from '../estimate/statistics.ts';
 
 /** Rows and columns are named by their indices. */
 export interface Ranking {
@@ -48,7 +48,7 @@ const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isU
   );
 };
 
-/** If each person is in one cell, nobody is scaled down, so no count of people is too low. */
+/** If each person is in one cell, nobody is clipped, so no count of people is too low. */
 const hasOneCellEach = (block: PrintableBlock, aggregates: PrintableStatement['aggregates']): boolean =>
   aggregates.every((one) => one.block !== block || (!one.isJoined && one.sums[0]!.maxNorm <= 1));
 

@@ -1,5 +1,6 @@
 /** Runs the post-processing of a statement again and again, over other cells or other noise. */
-import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
+import { NOTABLE } from '../../tuning.ts';
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../../presentation/printable.ts';
 import { PostgresError, type Postgres, type Row } from '../../postgres.ts';
 import { cellsJson, type Cell } from '../estimate/cells.ts';
 import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../gaussian.ts';
@@ -31,10 +32,10 @@ export interface Evaluation {
  * Gives each shown row as other cells or another draw make it, or undefined where they lack it.
  * Other numbers can make the statement fail, as by a negative root. It then gives undefined.
  */
-export const rerun = (evaluation: Evaluation, draw?: number, choosesAnew = false, sql?: string) => {
+export const rerun = (evaluation: Evaluation, draw?: number, choosesAgain = false, sql?: string) => {
   const { statement, columns, cells, postgres, shown } = evaluation;
   try {
-    const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAnew));
+    const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAgain));
     const { rows } = postgres.query(sql ?? statement.postProcessing.sql, parameters);
     const byName = new Map(rowNames(rows, columns).map((name, i) => [name, rows[i]]));
     return { rows: rowNames(shown, columns).map((name) => byName.get(name)), hasMoreRows: rows.length > shown.length };
@@ -43,9 +44,6 @@ export const rerun = (evaluation: Evaluation, draw?: number, choosesAnew = false
     return undefined;
   }
 };
-
-/** With this share of the draws on one side of the answer, chance is no explanation. */
-const BIASED_SHARE = 0.65;
 
 /**
  * The largest of several cells is often the one with the most noise, which no draw around it shows.
@@ -66,7 +64,7 @@ export const intervalAround = (value: number, draws: readonly number[], widening
     .map((draw) => draw - value)
     .toSorted((a, b) => a - b);
   const isBiased = [1, -1].some(
-    (side) => offsets.filter((offset) => side * offset > 0).length > BIASED_SHARE * SIMULATIONS,
+    (side) => offsets.filter((offset) => side * offset > 0).length > NOTABLE.biasedDraws * SIMULATIONS,
   );
   const stretch = isBiased ? (2 + Math.SQRT2) * offsets[offsets.length >> 1]! : 0;
   const rounded = offsets.every(Number.isInteger) ? Math.round : Number;

@@ -3,13 +3,13 @@
  * one more doubt about what must be added back.
  */
 import { Z95 } from '../../answer/gaussian.ts';
-import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
-import { lossesWithMinority, roughLosses, type Loss } from '../../answer/scaling/loss.ts';
-import { populationOf, squaredPopulation, type Population, type SumLimits } from '../../answer/scaling/tail.ts';
-import { lostShares, quantilesOf, UNEVEN } from '../../answer/scaling/true-sum.ts';
+import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import { lossesWithMinority, roughLosses, type Loss } from '../../answer/clipping/loss.ts';
+import { populationOf, squaredPopulation, type Population, type SumLimits } from '../../answer/clipping/tail.ts';
+import { lostShares, quantilesOf } from '../../answer/clipping/restored-sum.ts';
 import { noiseKept } from '../../cell-weights.ts';
 import { centringOf, rangeWithin, type ValueRange } from '../../centring.ts';
-import { BOUND_CHOICE, RANGE_CHOICE } from '../../tuning.ts';
+import { BOUND_CHOICE, LOSS, RANGE_CHOICE } from '../../tuning.ts';
 
 /** A bound, and what the histogram says about the answer under it. */
 export interface BoundChoice {
@@ -39,7 +39,7 @@ const choiceAt = (population: Population, bound: number, cells: number, kept: nu
   const addedShare = shareAt(0.5);
   const shareDoubt = (shareAt(0.8) - shareAt(0.2)) / SPAN_60;
   const keptSize = ((cells === 1 ? 1 : BOUND_CHOICE.alignment) * middleOf((loss) => loss.kept)) / Math.sqrt(cells);
-  const uneven = (UNEVEN * addedShare * keptSize) ** 2 + middleOf(({ squares }) => squares) / cells;
+  const uneven = (LOSS.uneven * addedShare * keptSize) ** 2 + middleOf(({ squares }) => squares) / cells;
   const farShareAt =
     population.withMinority.length > 0 ? quantilesOf(lostShares(lossesWithMinority({ population, bound }))) : shareAt;
   return {

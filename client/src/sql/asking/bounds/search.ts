@@ -1,9 +1,9 @@
 /** Finds the histograms from which bounds are chosen: in stored Tasks, or by a first Task. */
 import { boundOnGrid } from '@scs/protocol/rules';
 import type { ReportPlan } from '@scs/protocol/sql';
-import { mayHaveWeights } from '../../answer/breakdowns/dominant-cell.ts';
-import { histogramEdges, type NormHistogram } from '../../answer/scaling/histogram.ts';
-import { populationOf } from '../../answer/scaling/tail.ts';
+import { mayHaveWeights } from './dominant-cell.ts';
+import { histogramEdges, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import { populationOf } from '../../answer/clipping/tail.ts';
 import { weighted, type CellWeights } from '../../cell-weights.ts';
 import { assemble, type Over } from '../../planner/assemble/assemble.ts';
 import { isMeasured, sizedAs } from '../../planner/assemble/sums-statements.ts';

@@ -3,7 +3,7 @@ import { boundOnGrid } from '@scs/protocol/rules';
 import { binCount, cellCount, type Contribution } from '@scs/protocol/sql';
 import { UsageError } from '../../../errors.ts';
 import { Z95 } from '../../answer/gaussian.ts';
-import { boundText, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import { boundText, type NormHistogram } from '../../answer/clipping/histogram.ts';
 import { weighted } from '../../cell-weights.ts';
 import { centringOf, momentsAt, rangeWithin, recentred, type Moments, type ValueRange } from '../../centring.ts';
 import { hasKnownBound, isMeasured, sizedAs } from '../../planner/assemble/sums-statements.ts';

@@ -3,13 +3,12 @@
  * half width of the 95 % interval. The typical cell is the root mean square of the cells.
  */
 import { Z95, type Interval } from '../../answer/gaussian.ts';
-import { estimatedSums } from '../../answer/roll-up.ts';
-import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/scaling/histogram.ts';
-import { MISMATCHED } from '../../answer/scaling/true-sum.ts';
-import type { EstimatedSum } from '../../answer/true-sums.ts';
+import { estimatedSums } from '../../answer/estimate/roll-up.ts';
+import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import type { EstimatedSum } from '../../answer/estimate/true-sums.ts';
 import { centringOf, momentsAt, type Moments } from '../../centring.ts';
 import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';
-import { CELL_SIZE } from '../../tuning.ts';
+import { CELL_SIZE, LOSS } from '../../tuning.ts';
 import { choiceNear, distanceFromMiddle } from '../bounds/choose-bound.ts';
 import {
   cellsIn,
@@ -111,7 +110,7 @@ export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowled
     // Sums that are scaled together, as those of a mean, may lose more than their histograms show.
     const factor = aggregate.factors[index];
     const isShared = factor !== undefined && aggregate.factors.filter((other) => other === factor).length > 1;
-    return Math.hypot(halfWidth / size, isShared ? Z95 * MISMATCHED * (choice?.addedShare ?? 0) : 0);
+    return Math.hypot(halfWidth / size, isShared ? Z95 * LOSS.mismatched * (choice?.addedShare ?? 0) : 0);
   });
 };
 

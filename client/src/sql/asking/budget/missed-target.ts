@@ -1,6 +1,6 @@
 /** Says by how much an answer misses its target error, and what would meet it. */
 import type { StatementResult } from '../../answer/result.ts';
-import { total } from '../../answer/scaling/histogram.ts';
+import { total } from '../../answer/clipping/histogram.ts';
 import type { PlannedStatement } from '../../planner/model.ts';
 import { BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
 import type { AnsweredStatement } from '../answered-statement.ts';

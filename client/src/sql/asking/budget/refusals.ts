@@ -1,8 +1,8 @@
 /** Refuses a question whose limit can't buy a useful answer, or the accuracy that it must have. */
 import { ScsError } from '../../../errors.ts';
 import { Z95 } from '../../answer/gaussian.ts';
-import { total } from '../../answer/scaling/histogram.ts';
-import { populationOf } from '../../answer/scaling/tail.ts';
+import { total } from '../../answer/clipping/histogram.ts';
+import { populationOf } from '../../answer/clipping/tail.ts';
 import { sizedAs } from '../../planner/assemble/sums-statements.ts';
 import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
 import { cellsIn, unitNoise } from '../bounds/sum-bound.ts';

@@ -1,7 +1,7 @@
 /** Splits one privacy budget among the sums of a report, and builds the plan that answers it. */
 import { MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
-import { boundText, total } from '../../answer/scaling/histogram.ts';
+import { boundText, total } from '../../answer/clipping/histogram.ts';
 import { assemble, type Over } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../../planner/model.ts';

@@ -7,7 +7,7 @@
  *   pricedBudgets    prices the answer, from all that is known by then
  */
 import { UsageError } from '../../../errors.ts';
-import { total } from '../../answer/scaling/histogram.ts';
+import { total } from '../../answer/clipping/histogram.ts';
 import { statementKey } from '../../planner/assemble/assemble.ts';
 import { isMeasured } from '../../planner/assemble/sums-statements.ts';
 import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';

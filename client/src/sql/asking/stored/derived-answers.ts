@@ -14,7 +14,7 @@ import {
   type Table,
 } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
-import { estimatedSums } from '../../answer/roll-up.ts';
+import { estimatedSums } from '../../answer/estimate/roll-up.ts';
 import { withoutWeights } from '../../cell-weights.ts';
 import { asDeclared } from '../../centring.ts';
 import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../../planner/algebra/relation.ts';

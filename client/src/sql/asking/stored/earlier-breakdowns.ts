@@ -14,8 +14,8 @@ import {
   type SqlPlan,
   type SumsStatement,
 } from '@scs/protocol/sql';
-import { factorsFor, isListed, partsAlong, type Part } from '../../answer/breakdowns/dominant-cell.ts';
-import { total, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import { factorsFor, isListed, partsAlong, type Part } from '../bounds/dominant-cell.ts';
+import { total, type NormHistogram } from '../../answer/clipping/histogram.ts';
 import { weighted, weightsAlong, withoutWeights, type CellWeights } from '../../cell-weights.ts';
 import type { RelationTree } from '../../planner/algebra/relation.ts';
 import { operandsOf } from '../../planner/algebra/value.ts';

@@ -2,9 +2,9 @@
 import { noiseDraws } from '@scs/protocol/plan';
 import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
-import type { AggregateSource } from '../../answer/printable.ts';
-import type { DerivableAnswer } from '../../answer/roll-up.ts';
-import { boundText, type NormHistogram } from '../../answer/scaling/histogram.ts';
+import type { AggregateSource } from '../../presentation/printable.ts';
+import type { DerivableAnswer } from '../../answer/estimate/roll-up.ts';
+import { boundText, type NormHistogram } from '../../answer/clipping/histogram.ts';
 import { withoutWeights } from '../../cell-weights.ts';
 import { hasCappedPeople } from '../../output/capped.ts';
 import { statementKey, sumKey } from '../../planner/assemble/assemble.ts';

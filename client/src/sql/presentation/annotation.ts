@@ -11,9 +11,9 @@ import { encodeCanonical, sign, unlessMalformed, utf8, verifySignature } from '@
 import * as z from 'zod';
 import { GROUP, type Task, type TaskSpec } from '@scs/protocol/resources';
 import { termsOf } from '@scs/protocol/task';
-import { ScsError } from '../errors.ts';
-import { formatOf, Presentation, PRESENTATION_FORMAT, presentationJson } from './answer/presentation.ts';
-import { PLANNER_VERSION } from './planner/version.ts';
+import { ScsError } from '../../errors.ts';
+import { formatOf, Presentation, PRESENTATION_FORMAT, presentationJson } from './format.ts';
+import { PLANNER_VERSION } from '../planner/version.ts';
 
 export const PRESENTATION = `${GROUP}/presentation`;
 

@@ -5,11 +5,12 @@
  * small because few people are in it keeps the weight 1, since a larger one would scale them down.
  */
 import { isJoin, parseDay, type Constant, type Dimension, type ReportPlan } from '@scs/protocol/sql';
+import { CELL_WEIGHTS } from '../../tuning.ts';
 import { takesWeights, weightAt, weightsAlong } from '../../cell-weights.ts';
-import type { PrintableAggregate } from '../printable.ts';
-import type { DerivableAnswer } from '../roll-up.ts';
-import { total } from '../scaling/histogram.ts';
-import type { AggregateAnswer } from '../true-sums.ts';
+import type { PrintableAggregate } from '../../presentation/printable.ts';
+import type { DerivableAnswer } from '../../answer/estimate/roll-up.ts';
+import { total } from '../../answer/clipping/histogram.ts';
+import type { AggregateAnswer } from '../../answer/estimate/true-sums.ts';
 
 /** A noised sum for one value of a dimension, over all values of the others. */
 export interface Part {
@@ -19,10 +20,6 @@ export interface Part {
   /** Zero if all its cells are suppressed. */
   readonly people: number;
 }
-
-const MAX_FACTOR = 8;
-/** Weights are used if they divide the noise of the middle cell by at least this. */
-const WORTHWHILE = 1.5;
 
 /** A plan can look up texts only, and writes numbers and dates as texts too. */
 export const isListed = ({ value, cells }: Dimension): boolean =>
@@ -61,12 +58,12 @@ export const factorsFor = (parts: readonly Part[]): number[] | undefined => {
   const perPerson = ({ amount, deviation, people }: Part): number => (amount + deviation) / people;
   const largest = perPerson(largestOf(shown));
   const factorOf = (part: Part): number =>
-    Math.min(MAX_FACTOR, Math.max(1, Math.round(Math.sqrt(largest / perPerson(part)))));
+    Math.min(CELL_WEIGHTS.most, Math.max(1, Math.round(Math.sqrt(largest / perPerson(part)))));
   const middle = shown.map(factorOf).toSorted((a, b) => a - b)[shown.length >> 1]!;
   const norm = (factor: (part: Part) => number): number =>
     Math.hypot(...shown.map((part) => factor(part) * part.amount));
   const boundGrowth = norm(factorOf) / norm(() => 1);
-  if (!(middle / boundGrowth >= WORTHWHILE)) return undefined;
+  if (!(middle / boundGrowth >= CELL_WEIGHTS.worthwhile)) return undefined;
   return parts.map((part) => (part.people > 0 ? factorOf(part) : middle));
 };
 
@@ -79,12 +76,11 @@ export const mayHaveWeights = ({ sums, factors }: Sums, index: number): boolean 
   factors[index] === undefined &&
   sums.every(({ squaresOf }) => squaresOf === undefined);
 
-/** A sum is drowned if at least this share of the parts that are shown is mostly noise. */
-const DROWNED_SHARE = 0.25;
-
 const isDrowned = (parts: readonly Part[]): boolean => {
   const shown = parts.filter(({ people }) => people > 0);
-  return shown.filter(({ amount, deviation }) => amount < 2 * deviation).length >= DROWNED_SHARE * shown.length;
+  return (
+    shown.filter(({ amount, deviation }) => amount < 2 * deviation).length >= CELL_WEIGHTS.drownedShare * shown.length
+  );
 };
 
 /** The part that drowns the others, where asking again would give them weights. */

@@ -124,7 +124,7 @@ export const PresentedStatement = z.strictObject({
   postProcessing: PostProcessing,
   /** The same without its last LIMIT and OFFSET, to find a row again under other noise. */
   unlimitedPostProcessing: PostProcessing,
-  /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses anew. */
+  /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses again. */
   aggregatesChosenRows: z.boolean(),
   /** Whether faint cells are hidden, and totals add up (ADR 0098). Release 4 did neither. */
   refinesCells: z.boolean().optional(),

@@ -1,17 +1,17 @@
 /** The value and the interval of one measure in one cell, from the cell's estimated sums. */
-import { centringOf } from '../centring.ts';
-import type { PrintableMeasure, Statistic } from './printable.ts';
-import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from './gaussian.ts';
+import { centringOf } from '../../centring.ts';
+import type { PrintableMeasure, Statistic } from '../../presentation/printable.ts';
+import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from '../gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
-import { once } from './remembered.ts';
-import { lostShares, normalsOf, quantilesOf } from './scaling/true-sum.ts';
+import { once } from '../remembered.ts';
+import { lostShares, normalsOf, quantilesOf } from '../clipping/restored-sum.ts';
 import type { EstimatedSum } from './true-sums.ts';
 
 /** A measure in a cell. NaN stands for NULL. */
 export interface NoisedValue {
   readonly value: number;
   readonly interval: () => Interval;
-  /** Values that the truth could be, given noise, scaling and, for a sample's mean, chance. */
+  /** Values that the truth could be, given noise, clipping and, for a sample's mean, chance. */
   readonly draws: () => readonly number[];
   /** The sides on which it may be biased, as intervals/bias.ts gives them. */
   readonly openSides?: readonly number[];

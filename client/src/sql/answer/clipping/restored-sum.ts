@@ -1,8 +1,9 @@
 /**
- * Estimates the true sum of each cell from the scaled and noised one: it adds back what scaling
+ * Estimates the true sum of each cell from the clipped and noised one: it adds back what clipping
  * took, and widens the interval by the doubt about that (ADR 0096).
  */
 import type { Estimate } from '@scs/protocol/sql';
+import { LOSS } from '../../tuning.ts';
 import { clamp, evenNormals, seededNormal, shuffled, Z95, type Interval } from '../gaussian.ts';
 import { total } from './histogram.ts';
 import type { Loss } from './loss.ts';
@@ -19,15 +20,6 @@ export interface Seeds {
   readonly sum: number;
   readonly group: number;
 }
-
-/** By this share, a cell's part of the loss may differ from its part of the answer. */
-export const UNEVEN = 0.4;
-/** The correlation of those differences between sums that lose the same people. */
-const ALIKE = 0.75;
-/** By this share, a sum's loss may differ from what its group's histograms suggest. */
-export const MISMATCHED = 0.25;
-/** Norms are known by their bins only, so cells may add up to this much less without cancelling. */
-const NORM_TOLERANCE = 0.8;
 
 const seedOf = (seed: number, cell: number): number => Math.imul(seed, 0x2c1b3c6d) ^ Math.imul(cell + 1, 0x297a2d39);
 export const normalsOf = (seed: number, cell: number) => seededNormal(~seedOf(seed, cell));
@@ -51,7 +43,7 @@ export const noisedSum = ({ values, deviation }: Estimate, seed: number): TrueSu
 export const cancellation = ({ values, deviation }: Estimate, losses: readonly Loss[]): number => {
   const amount = total(values.map((value) => Math.abs(value ?? 0))) + 2 * deviation * Math.sqrt(values.length);
   const kept = quantilesOf(losses.map((loss) => loss.kept))(0.1);
-  return Math.min(1, Math.max(0, 2 * (1 - amount / (NORM_TOLERANCE * kept))));
+  return Math.min(1, Math.max(0, 2 * (1 - amount / (LOSS.normTolerance * kept))));
 };
 
 /**
@@ -106,7 +98,7 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
   const mismatch = normalsOf(seeds.sum, -2);
   // Losses come in order of size, but those of unrelated sums must not rise together.
   const outcomes = shuffled(losses, seeds.group).map(({ lost, kept, squares }) => ({
-    share: (1 - cancelled) * (lost / kept) * (isShared ? Math.exp(MISMATCHED * mismatch()) : 1),
+    share: (1 - cancelled) * (lost / kept) * (isShared ? Math.exp(LOSS.mismatched * mismatch()) : 1),
     squares,
     // Nobody knows the sign of this part, so it only widens the interval.
     unsigned: (cancelled * lost) / Math.sqrt(values.length),
@@ -126,7 +118,7 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
     const size = Math.abs(values[cell]!);
     const part = size / amount;
     // Heavy people may favour a small cell, so no cell counts as smaller than a typical one.
-    const favoured = UNEVEN * share * Math.max(size, rootMeanSquare);
+    const favoured = LOSS.uneven * share * Math.max(size, rootMeanSquare);
     const heavy = (Math.max(0, heavyParts[cell]! - part, evenPart - part) * share * amount) / Z95;
     return Math.sqrt((favoured * favoured + squares * part) * (1 - part) + heavy * heavy);
   };
@@ -152,7 +144,7 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
     const common = normalsOf(~seeds.group, cell);
     return outcomes.map((outcome, run) => {
       const scaled = noisedValue + deviation * noise[run]!;
-      const luck = Math.sqrt(ALIKE) * common() + Math.sqrt(1 - ALIKE) * own();
+      const luck = Math.sqrt(LOSS.alike) * common() + Math.sqrt(1 - LOSS.alike) * own();
       const lost = Math.max(0, sign * scaled * outcome.share + unevenness(cell, outcome) * luck);
       return scaled + sign * lost + (cancelled > 0 ? outcome.unsigned * Math.tanh(2 * own()) : 0);
     });

@@ -7,10 +7,11 @@
  *   noise -#-#-#-#-#- - - - - -
  *        # # # # # # ? ? ? ?      norm
  */
+import { TAIL } from '../../tuning.ts';
 import { seededNormal, seededUniform, type Normal, type Uniform } from '../gaussian.ts';
-import type { PresentedSum } from '../presentation.ts';
+import type { PresentedSum } from '../../presentation/format.ts';
 import { total, typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
-import { bellAround, FAINT, FITTED_BINS, HORIZON, MINORITIES, OUTLIERS, tailShapes } from './tail-shapes.ts';
+import { bellAround, FITTED_BINS, HORIZON, minorityGroups, outlierGroups, tailShapes } from './tail-shapes.ts';
 
 /** A histogram as it could be without noise. */
 export interface TrueHistogram {
@@ -46,10 +47,6 @@ export interface Population {
 
 const SMOOTH_DRAWS = 200;
 const OUTLIER_DRAWS = 100;
-/** By this share a bin may differ from a smooth tail. */
-const MISFIT = 0.15;
-/** By this share of a bin's width, its people's norms may differ from the typical one. */
-const MISPLACED = 0.12;
 
 /** Picks `count` items in their order, each about as often as its weight says. */
 export const resample = <Item>(items: readonly Item[], logWeights: readonly number[], count: number): Item[] => {
@@ -112,7 +109,7 @@ const poisson = (mean: number, uniform: Uniform): number => {
 const drawBin = (smooth: number, seen: number, mayClump: boolean, deviation: number, random: Random): number => {
   const noise = deviation * deviation;
   const clump = mayClump ? Math.max(0, (seen - smooth) * (seen - smooth) - 9 * noise) : 0;
-  const variance = smooth + MISFIT * MISFIT * smooth * smooth + clump;
+  const variance = smooth + TAIL.misfit * TAIL.misfit * smooth * smooth + clump;
   const trust = variance / (variance + noise);
   const expected = Math.max(0, smooth + trust * (seen - smooth));
   if (expected < 5) return poisson(expected, random.uniform);
@@ -131,7 +128,7 @@ const drawPopulation = ({ values, edges, deviation: given }: NormHistogram, scal
   const seen = counts.slice(start, start + HORIZON);
   const weights = seen.map((count, i) => {
     const people = start + i <= last ? Math.max(0, count) : 0;
-    return isGap(counts, start + i, deviation) ? 0 : 1 / (deviation ** 2 + people + (MISFIT * people) ** 2);
+    return isGap(counts, start + i, deviation) ? 0 : 1 / (deviation ** 2 + people + (TAIL.misfit * people) ** 2);
   });
   const norms = typicalNorms(edges).slice(0, start + seen.length);
   const binWidth = Math.log(scale === 'square' ? 2 : Math.SQRT2);
@@ -154,7 +151,7 @@ const drawPopulation = ({ values, edges, deviation: given }: NormHistogram, scal
       return {
         counts: drawn,
         amount,
-        stretch: Math.exp(MISPLACED * binWidth * random.normal()),
+        stretch: Math.exp(TAIL.misplaced * binWidth * random.normal()),
         hasOutliers,
         logWeight,
       };
@@ -171,13 +168,14 @@ const drawPopulation = ({ values, edges, deviation: given }: NormHistogram, scal
     const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
     return drawsOf(resample(extended, logGains, OUTLIER_DRAWS), logOfMean(logGains) + Math.log(chance / OUTLIER_DRAWS));
   };
-  const { chance, groups } = OUTLIERS[scale === 'square' ? 'square' : 'linear'];
+  const kind = scale === 'square' ? 'square' : 'linear';
+  const chance = TAIL.outlierChance[kind];
 
   const people = total(counts.slice(first, last + 1));
   const mean = total(norms.slice(first, last + 1).map((norm, i) => norm * counts[first + i]!)) / people;
-  const mayHideMinority = (scale === 'integer' || scale === 'decimal') && norms[last]! < MINORITIES.longTail * mean;
+  const mayHideMinority = (scale === 'integer' || scale === 'decimal') && norms[last]! < TAIL.minority.longTail * mean;
   const minorities = (): number[][] =>
-    MINORITIES.groups().map(({ share, timesMean }) => {
+    minorityGroups().map(({ share, timesMean }) => {
       const centre = Math.log((timesMean * mean) / norms[start]!) / binWidth;
       return bellAround(centre, 1).map((part) => (part * share * people) / deviation);
     });
@@ -187,8 +185,8 @@ const drawPopulation = ({ values, edges, deviation: given }: NormHistogram, scal
     last,
     norms,
     smooth: drawsOf(resample(smooth, logLikelihoods, SMOOTH_DRAWS), Math.log((1 - chance) / SMOOTH_DRAWS)),
-    withOutliers: drawsWith(groups(), chance),
-    withMinority: mayHideMinority ? drawsWith(minorities(), MINORITIES.chance / (1 - MINORITIES.chance)) : [],
+    withOutliers: drawsWith(outlierGroups[kind](), chance),
+    withMinority: mayHideMinority ? drawsWith(minorities(), TAIL.minority.chance / (1 - TAIL.minority.chance)) : [],
   };
 };
 
@@ -201,15 +199,15 @@ export type SumLimits = Pick<PresentedSum, 'scale' | 'rowLimit'>;
  */
 const faintPopulation = ({ values, edges, deviation }: NormHistogram, { scale, rowLimit }: SumLimits): Population => {
   const norms = typicalNorms(edges);
-  const usual = scale === 'count' ? FAINT.rows : rowLimit && rowLimit / 2;
+  const usual = scale === 'count' ? TAIL.faint.rows : rowLimit && rowLimit / 2;
   const expected = norms.findLastIndex((norm) => norm <= (usual ?? 1));
-  const prior = usual ? FAINT.prior.limited : FAINT.prior.unlimited;
+  const prior = usual ? TAIL.faint.prior.limited : TAIL.faint.prior.unlimited;
   const candidates = norms.flatMap((_, median) =>
-    FAINT.widths.flatMap((width) => {
+    TAIL.faint.widths.flatMap((width) => {
       const shares = bellAround(median, width, norms.length);
       const match = total(shares.map((share, bin) => share * values[bin]!)) / deviation;
       const squares = total(shares.map((share) => share ** 2));
-      return FAINT.people.map((people) => {
+      return TAIL.faint.people.map((people) => {
         const logWeight = people * match - (people ** 2 * squares + ((median - expected) / prior) ** 2) / 2;
         return { median, shares, people, logWeight };
       });
@@ -222,7 +220,7 @@ const faintPopulation = ({ values, edges, deviation }: NormHistogram, { scale, r
     return { median, counts, amount, stretch: 1, hasOutliers: false, logWeight: 0 };
   });
   const smooth = norms
-    .map((_, bin) => draws.filter(({ median }) => Math.abs(median - bin) <= FAINT.near))
+    .map((_, bin) => draws.filter(({ median }) => Math.abs(median - bin) <= TAIL.faint.near))
     .reduce((most, near) => (near.length >= most.length ? near : most));
   const mode = smooth[smooth.length >> 1]!.median;
   const withOutliers = draws.slice(draws.indexOf(smooth.at(-1)!) + 1).map((draw) => ({ ...draw, hasOutliers: true }));

@@ -4,9 +4,9 @@
  * L1 for x, and L2 for x². The sum of x - c then lacks L1, and that of (x - c)² lacks L2 - 2c L1.
  */
 import type { Estimate } from '@scs/protocol/sql';
-import { centringOf, clippingRange, momentsAt, withoutMiddles, type Moments, type ValueRange } from '../centring.ts';
-import type { PrintableAggregate, PrintableSum } from './printable.ts';
-import type { AggregateAnswer, EstimatedSum } from './true-sums.ts';
+import { centringOf, clippingRange, momentsAt, withoutMiddles, type Moments, type ValueRange } from '../../centring.ts';
+import type { PrintableAggregate, PrintableSum } from '../../presentation/printable.ts';
+import type { AggregateAnswer, EstimatedSum } from '../estimate/true-sums.ts';
 
 export interface ClippedMoments extends Moments {
   readonly range: ValueRange;

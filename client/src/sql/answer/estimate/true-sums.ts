@@ -1,21 +1,21 @@
 /**
- * Estimates the true sums of one aggregate from its scaled and noised ones (ADR 0096). Each sum is
+ * Estimates the true sums of one aggregate from its clipped and noised ones (ADR 0096). Each sum is
  * one of three kinds:
  *
- *   nobody can be scaled down     its interval is that of the noise
+ *   nobody can be clipped         its interval is that of the noise
  *   its histogram is known        the loss is added back, and the interval holds the doubt too
  *   no estimate is possible       it may be biased, and the answer must say so
  */
 import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
-import { weightAt, type CellWeights } from '../cell-weights.ts';
-import type { ValueRange } from '../centring.ts';
-import { RANGE_CHOICE } from '../tuning.ts';
-import { centredWithLoss, clippedMomentsAt, plainSum, type PlainSum } from './clipped-moments.ts';
-import type { PrintableAggregate } from './printable.ts';
-import { total, type NormHistogram } from './scaling/histogram.ts';
-import { lossesOf, type BoundedSum, type Loss } from './scaling/loss.ts';
-import { populationOf, squaredPopulation, type Population } from './scaling/tail.ts';
-import { noisedSum, restoredSum, type TrueSum } from './scaling/true-sum.ts';
+import { weightAt, type CellWeights } from '../../cell-weights.ts';
+import type { ValueRange } from '../../centring.ts';
+import { RANGE_CHOICE } from '../../tuning.ts';
+import { centredWithLoss, clippedMomentsAt, plainSum, type PlainSum } from '../clipping/moments.ts';
+import type { PrintableAggregate } from '../../presentation/printable.ts';
+import { total, type NormHistogram } from '../clipping/histogram.ts';
+import { lossesOf, type BoundedSum, type Loss } from '../clipping/loss.ts';
+import { populationOf, squaredPopulation, type Population } from '../clipping/tail.ts';
+import { noisedSum, restoredSum, type TrueSum } from '../clipping/restored-sum.ts';
 
 /** The answer to one private aggregate. */
 export interface AggregateAnswer {
@@ -23,7 +23,7 @@ export interface AggregateAnswer {
   readonly sums: readonly Estimate[];
   /** For each sum, the weights of its cells, if it has any. */
   readonly weights?: readonly (CellWeights | undefined)[] | undefined;
-  /** How many people were scaled down. Absent if nobody can be. */
+  /** How many people were clipped. Absent if nobody can be. */
   readonly scaledDown: Estimate | undefined;
   /** The same among the sums that have histograms. Set only beside a bound that has none. */
   readonly scaledDownUnderFound?: Estimate | undefined;
@@ -45,7 +45,7 @@ export interface AggregateAnswer {
   readonly planned?: SumsStatement;
 }
 
-/** `outgrown` means that more people were scaled down than the histogram allows for. */
+/** `outgrown` means that more people were clipped than the histogram allows for. */
 export type NoEstimate = 'guessed' | 'noHistogram' | 'outgrown';
 
 export interface EstimatedSum extends TrueSum {
@@ -56,7 +56,7 @@ export interface EstimatedSum extends TrueSum {
   readonly range?: ValueRange;
   /** Set with `range`. The losses are those of this sum. */
   readonly plain?: PlainSum | undefined;
-  /** Set if people were scaled down, or may have been. */
+  /** Set if people were clipped, or may have been. */
   readonly losses?: readonly Loss[];
   /** Whether the losses allow for a minority far above the mean. */
   readonly mayHideMinority?: boolean;

@@ -3,6 +3,7 @@
  * person's norm is the L2 norm of what they add to the cells of one sum.
  */
 import type { Estimate } from '@scs/protocol/sql';
+import { VISIBLE } from '../../tuning.ts';
 import type { CellWeights } from '../../cell-weights.ts';
 
 /** Bin i counts the people whose norm is above `edges[i - 1]` and at most `edges[i]`. */
@@ -46,15 +47,6 @@ export const typicalNorms = (edges: readonly number[]): number[] => {
 
 export const total = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
 
-/** Noise alone fills one of a histogram's windows this far about once in a thousand histograms. */
-const CERTAIN = 4.6;
-/** Adding back people who are only noise would ruin an answer, so far bins must be clearer. */
-const CERTAIN_FAR_AWAY = 5.6;
-const NEAR_BINS = 4;
-/** Beside bins that hold people, this much is enough. */
-const LIKELY = 1.5;
-const WINDOWS = [1, 2, 4, 8];
-
 export interface VisibleBins {
   readonly first: number;
   readonly last: number;
@@ -69,10 +61,10 @@ export const visibleBins = (counts: readonly number[], deviation: number): Visib
   };
   // A window counts only if no part of it counts alone, so that it can't reach far past the people.
   const windows: (VisibleBins & { readonly score: number })[] = [];
-  for (const width of WINDOWS) {
+  for (const width of VISIBLE.windows) {
     const candidates = counts
       .map((_, first) => ({ first, last: Math.min(counts.length, first + width) - 1, score: score(first, width) }))
-      .filter((window) => window.score > CERTAIN)
+      .filter((window) => window.score > VISIBLE.certain)
       .toSorted((a, b) => b.score - a.score);
     for (const window of candidates)
       if (windows.every(({ first, last }) => last < window.first || first > window.last)) windows.push(window);
@@ -81,13 +73,13 @@ export const visibleBins = (counts: readonly number[], deviation: number): Visib
   if (!clearest) return undefined;
   let { first, last } = clearest;
   for (const window of others) {
-    const isNear = window.first <= last + NEAR_BINS && window.last >= first - NEAR_BINS;
-    if (!isNear && window.score < CERTAIN_FAR_AWAY) continue;
+    const isNear = window.first <= last + VISIBLE.nearBins && window.last >= first - VISIBLE.nearBins;
+    if (!isNear && window.score < VISIBLE.certainFarAway) continue;
     first = Math.min(first, window.first);
     last = Math.max(last, window.last);
   }
   // Whole numbers leave some bins empty, so the walk looks two bins ahead.
-  while (last < counts.length - 1 && Math.max(score(last + 1, 1), score(last + 1, 2)) > LIKELY) last++;
-  while (first > 0 && Math.max(score(first - 1, 1), score(first - 2, 2)) > LIKELY) first--;
+  while (last < counts.length - 1 && Math.max(score(last + 1, 1), score(last + 1, 2)) > VISIBLE.likely) last++;
+  while (first > 0 && Math.max(score(first - 1, 1), score(first - 2, 2)) > VISIBLE.likely) first--;
   return { first, last };
 };

@@ -6,7 +6,7 @@
 import type { Contribution, Dimension, SumsStatement } from '@scs/protocol/sql';
 import { ScsError } from '../../errors.ts';
 import { withoutWeights } from '../cell-weights.ts';
-import type { PresentedMeasure, PresentedStatement, PresentedSum, Statistic } from './presentation.ts';
+import type { PresentedMeasure, PresentedStatement, PresentedSum, Statistic } from './format.ts';
 
 export type { Statistic };
 export type PrintableMeasure = PresentedMeasure;

@@ -1,5 +1,6 @@
-/** How much of a sum is lost when people above its bound are scaled down (ADR 0096). */
+/** How much of a sum is lost when people above its bound are clipped (ADR 0096). */
 import type { Estimate } from '@scs/protocol/sql';
+import { LOSS } from '../../tuning.ts';
 import { SIMULATIONS } from '../gaussian.ts';
 import { total } from './histogram.ts';
 import { resample, type Population, type TrueHistogram } from './tail.ts';
@@ -9,7 +10,7 @@ export interface BoundedSum {
   readonly bound: number;
 }
 
-/** One plausible outcome of scaling. Amounts are norms, added up over people. */
+/** One plausible outcome of clipping. Amounts are norms, added up over people. */
 export interface Loss {
   readonly people: number;
   readonly lost: number;
@@ -86,12 +87,7 @@ export const lossesWithMinority = ({ population, bound }: BoundedSum): Loss[] =>
   return resample(all, logWeights, SIMULATIONS).map((histogram) => scaleAlone({ population, bound, histogram }));
 };
 
-/** A count this many deviations above every draw means that the histogram misses people. */
-const UNEXPLAINED = 3;
-/** In two sums with a shared factor, up to this share of the heavy people are not the same. */
-const OTHER_PEOPLE = 0.4;
-
-/** About how many people the other sums scale down, inside and outside of a sum's group. */
+/** About how many people the other sums clip, inside and outside of a sum's group. */
 interface OtherPeople {
   readonly related: number;
   readonly unrelated: number;
@@ -99,7 +95,7 @@ interface OtherPeople {
 
 /**
  * `SIMULATIONS` draws from the least loss to the greatest. Those that agree with the count of
- * people scaled down come more often.
+ * people clipped come more often.
  */
 const likelyDraws = (
   { population, bound }: BoundedSum,
@@ -111,14 +107,14 @@ const likelyDraws = (
       const drawn = { population, bound, histogram };
       const { lost, people } = scaleAlone(drawn);
       const counted = scaledDown?.values[0] ?? people;
-      const most = unrelated + Math.max(people, related) + OTHER_PEOPLE * Math.min(people, related);
+      const most = unrelated + Math.max(people, related) + LOSS.otherPeople * Math.min(people, related);
       const nearest = Math.min(Math.max(counted, people), most);
       // The two counts may be of other days, and of somewhat other people.
       const variance = (scaledDown?.deviation ?? 0) ** 2 + (0.1 * nearest) ** 2 + 1;
       return { drawn, lost, surprise: (counted - nearest) / Math.sqrt(variance) };
     })
     .toSorted((a, b) => a.lost - b.lost);
-  if (outcomes.every(({ surprise }) => surprise > UNEXPLAINED)) return undefined;
+  if (outcomes.every(({ surprise }) => surprise > LOSS.unexplained)) return undefined;
   const logWeights = outcomes.map(({ drawn, surprise }) => drawn.histogram.logWeight - surprise ** 2 / 2);
   return resample(outcomes, logWeights, SIMULATIONS).map(({ drawn }) => drawn);
 };
@@ -127,9 +123,6 @@ const typicalPeople = (sum: BoundedSum): number => {
   const losses = roughLosses(sum);
   return total(losses.map(({ people }) => people)) / losses.length;
 };
-
-/** This share of the outcomes fades to no loss at all. */
-const FADING = 0.15;
 
 /**
  * A tail that is only noise would lift a whole interval above the truth. So the lower end assumes
@@ -141,11 +134,11 @@ const mayLoseNothing = (group: readonly BoundedSum[]): boolean =>
   group.some(({ population }) => population.scale === 'square');
 
 const withLeastFading = (losses: readonly Loss[]): Loss[] =>
-  losses.map((loss, rank) => ({ ...loss, lost: loss.lost * Math.min(1, rank / (FADING * losses.length)) ** 2 }));
+  losses.map((loss, rank) => ({ ...loss, lost: loss.lost * Math.min(1, rank / (LOSS.fading * losses.length)) ** 2 }));
 
 /**
  * For each sum of a group that shares a factor, `SIMULATIONS` losses. Equal places belong to one
- * outcome. `scaledDown` counts the people who were scaled down in this group or in the `unrelated`
+ * outcome. `scaledDown` counts the people who were clipped in this group or in the `unrelated`
  * sums. Undefined if it counts more people than any outcome explains.
  */
 export const lossesOf = (

@@ -1,10 +1,11 @@
-/** Sums up what scaling and clipping did to a statement, as far as that matters to its reader. */
+/** Sums up what clipping did to a statement, as far as that matters to its reader. */
 import type { Estimate } from '@scs/protocol/sql';
-import { Z95 } from './gaussian.ts';
-import type { PrintableAggregate } from './printable.ts';
-import { total } from './scaling/histogram.ts';
-import { cancellation, estimateFraction, lostShares, quantilesOf } from './scaling/true-sum.ts';
-import type { AggregateAnswer, EstimatedSum, NoEstimate } from './true-sums.ts';
+import { NOTABLE } from '../../tuning.ts';
+import { Z95 } from '../gaussian.ts';
+import type { PrintableAggregate } from '../../presentation/printable.ts';
+import { total } from './histogram.ts';
+import { cancellation, estimateFraction, lostShares, quantilesOf } from './restored-sum.ts';
+import type { AggregateAnswer, EstimatedSum, NoEstimate } from '../estimate/true-sums.ts';
 
 export interface EstimatedAggregate {
   readonly aggregate: PrintableAggregate;
@@ -19,12 +20,12 @@ export interface AddedBack {
   readonly sum: string;
   /** The part of the shown sum that is an estimate, from 0 to 1. */
   readonly share: number;
-  /** About how many people were scaled down. */
+  /** About how many people were clipped. */
   readonly people: number;
 }
 
 /** Sums are named by their labels. */
-export interface ScalingReport {
+export interface ClippingReport {
   readonly addedBack: readonly AddedBack[];
   /** Sums with both signs. Their loss is not added back, and widens both sides of the interval. */
   readonly withBothSigns: readonly string[];
@@ -36,25 +37,16 @@ export interface ScalingReport {
   readonly isClipped: boolean;
 }
 
-/** A loss is worth a note if it is likely to be at least this share, and surely half of that. */
-const NOTABLE_SHARE = 0.01;
-/** Outliers are worth a note if they may add this share to a sum of squares. */
-const NOTABLE_OUTLIERS = 0.5;
-/** In other sums, outliers are worth a note if they may add this share beyond any smooth tail. */
-const NOTABLE_MINORITY = 0.02;
-/** Clipping matters if it clearly happened, or may have happened to this share of the people. */
-const NOTABLE_CLIPPED = 0.05;
-
 export const isClipped = ({ clipped, sums }: AggregateAnswer): boolean => {
   if (!clipped) return false;
   const counted = clipped.values[0]!;
   const margin = Z95 * clipped.deviation;
-  return counted > margin || counted + margin > NOTABLE_CLIPPED * totalOf(sums[0]!);
+  return counted > margin || counted + margin > NOTABLE.clipped * totalOf(sums[0]!);
 };
 
 const totalOf = ({ values }: Estimate): number => total(values.map((value) => value ?? 0));
 
-export const scalingReport = (estimated: readonly EstimatedAggregate[]): ScalingReport => {
+export const clippingReport = (estimated: readonly EstimatedAggregate[]): ClippingReport => {
   // With ROLLUP a sum is in several aggregates. The first has the finest cells, and speaks for all.
   const all = estimated
     .filter(({ answer }) => answer.sums[0]!.values.some((people) => people !== null))
@@ -78,11 +70,11 @@ export const scalingReport = (estimated: readonly EstimatedAggregate[]): Scaling
     const ofSmooth = Math.max(share, ...lostShares(losses.filter((loss) => !loss.hasOutliers)));
     const hasOutliers =
       scale === 'square'
-        ? !perRow && shareAt(0.975) - share > NOTABLE_OUTLIERS
-        : mayHideMinority && shareAt(0.975) - ofSmooth > NOTABLE_MINORITY;
+        ? !perRow && shareAt(0.975) - share > NOTABLE.outliers
+        : mayHideMinority && shareAt(0.975) - ofSmooth > NOTABLE.minority;
     return [{ label, hasOutliers: hasFarMinority ?? hasOutliers, share, shareAt, people, cancelled }];
   });
-  const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE_SHARE && shareAt(0.1) >= NOTABLE_SHARE / 2);
+  const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE.share && shareAt(0.1) >= NOTABLE.share / 2);
   const labelsOf = (sums: readonly { readonly label: string }[]): string[] => once(sums).map(({ label }) => label);
   return {
     addedBack: once(notable.filter(({ cancelled }) => cancelled < 0.5)).map(({ label, share, people, cancelled }) => {

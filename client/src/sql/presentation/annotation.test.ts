@@ -12,25 +12,25 @@ import { termsOf } from '@scs/protocol/task';
 import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { submitterFolder } from '../testing/settled-task.ts';
-import { sqlCheck } from '../verify/sql.ts';
-import { PRESENTATION_FORMAT, presentationJson, type Presentation } from './answer/presentation.ts';
-import { prepare } from './asking/ask.ts';
-import { requestFor } from './asking/tasks.ts';
-import type { ReleasedTask, TaskRequest } from './asking/runner.ts';
-import { uncheckedWarning, withPlanForText } from './foreign-answer.ts';
-import { planReport } from './planner/plan-report.ts';
-import { PLANNER_VERSION } from './planner/version.ts';
-import { loadPostgres } from './postgres.ts';
+import { submitterFolder } from '../../testing/settled-task.ts';
+import { sqlCheck } from '../../verify/sql.ts';
+import { PRESENTATION_FORMAT, presentationJson, type Presentation } from './format.ts';
+import { prepare } from '../asking/ask.ts';
+import { requestFor } from '../asking/tasks.ts';
+import type { ReleasedTask, TaskRequest } from '../asking/runner.ts';
+import { uncheckedWarning, withPlanForText } from '../foreign-answer.ts';
+import { planReport } from '../planner/plan-report.ts';
+import { PLANNER_VERSION } from '../planner/version.ts';
+import { loadPostgres } from '../postgres.ts';
 import {
   checkPresentation,
   fitsKubectlApply,
   PRESENTATION,
   presentationAnnotation,
   presentationIn,
-} from './presentation-annotation.ts';
-import { answerOfTask, presentationOfTask } from './task-answer.ts';
-import { aSqlCatalogue } from './testing/catalogue.ts';
+} from './annotation.ts';
+import { answerOfTask, presentationOfTask } from '../task-answer.ts';
+import { aSqlCatalogue } from '../testing/catalogue.ts';
 
 type Statement = Presentation['statements'][number];
 

@@ -2,9 +2,10 @@
  * A percentile from a noised histogram. Its interval holds both the noise and the width of the
  * bins.
  */
-import type { Statistic } from './printable.ts';
-import { Z95, type Interval } from './gaussian.ts';
-import { total } from './scaling/histogram.ts';
+import { LOSS } from '../../tuning.ts';
+import type { Statistic } from '../../presentation/printable.ts';
+import { Z95, type Interval } from '../gaussian.ts';
+import { total } from '../clipping/histogram.ts';
 
 type Quantile = Extract<Statistic, { kind: 'quantile' }>;
 
@@ -42,11 +43,8 @@ const intervalAt = (
   return { low: binRange(statistic, Math.min(from, to)).low, high: binRange(statistic, Math.max(from, to)).high };
 };
 
-/** The odds that a heavy person's row is below the percentile differ by up to this factor. */
-const UNLIKE_ODDS = 9;
-
 /**
- * `lostShare` is the weight that scaling took from heavy people's rows, over the weight that it
+ * `lostShare` is the weight that clipping took from heavy people's rows, over the weight that it
  * left. Their rows may lie mostly on one side, which moves the percentile to another fraction.
  * The interval reaches `z` standard errors to each side.
  */
@@ -62,7 +60,7 @@ export const quantileInterval = (
     const lostBelow = (odds * p) / (odds * p + 1 - p);
     return intervalAt(statistic, Math.min(1, Math.max(0, p + lostShare * (p - lostBelow))), counts, deviation, z);
   };
-  return { low: intervalWith(UNLIKE_ODDS).low, high: intervalWith(1 / UNLIKE_ODDS).high };
+  return { low: intervalWith(LOSS.unlikeOdds).low, high: intervalWith(1 / LOSS.unlikeOdds).high };
 };
 
 /** Bins far from all rows hold noise alone. Leaving them out makes the estimate steadier. */

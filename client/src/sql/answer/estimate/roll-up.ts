@@ -2,11 +2,11 @@
  * Answers from a finer stored table, by picking its cells and adding them up. The true sums are
  * estimated on the whole stored table first, because its bound and histogram are about all cells.
  */
-import { weightAt } from '../cell-weights.ts';
-import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from './gaussian.ts';
-import type { PrintableAggregate } from './printable.ts';
-import { total } from './scaling/histogram.ts';
-import { normalsOf } from './scaling/true-sum.ts';
+import { weightAt } from '../../cell-weights.ts';
+import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../gaussian.ts';
+import type { PrintableAggregate } from '../../presentation/printable.ts';
+import { total } from '../clipping/histogram.ts';
+import { normalsOf } from '../clipping/restored-sum.ts';
 import { trueSumsOf, type AggregateAnswer, type EstimatedSum } from './true-sums.ts';
 
 /** How the cells of an answer follow from those of a stored table. */
