@@ -1,7 +1,7 @@
 /** The sentences that say what clipping did to an answer, and how much (ADR 0096). */
 import type { People, StatementResult } from '../answer/result.ts';
 import type { AddedBack } from '../answer/clipping/report.ts';
-import type { NoEstimate } from '../answer/estimate/true-sums.ts';
+import type { NoEstimate } from '../answer/sums.ts';
 import { formatNumber } from './values.ts';
 
 export const peopleText = ({ value, interval }: People): string =>

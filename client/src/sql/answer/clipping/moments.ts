@@ -3,20 +3,12 @@
  * The histogram is of the values themselves, so the losses are estimated for their plain sums:
  * L1 for x, and L2 for x². The sum of x - c then lacks L1, and that of (x - c)² lacks L2 - 2c L1.
  */
-import type { Estimate } from '@scs/protocol/sql';
 import { centringOf, clippingRange, momentsAt, withoutMiddles, type Moments, type ValueRange } from '../../centring.ts';
-import type { PrintableAggregate, PrintableSum } from '../../presentation/printable.ts';
-import type { AggregateAnswer, EstimatedSum } from '../estimate/true-sums.ts';
+import type { PrintableAggregate } from '../../presentation/printable.ts';
+import type { AggregateAnswer, EstimatedSum, PlainSum } from '../sums.ts';
 
 export interface ClippedMoments extends Moments {
   readonly range: ValueRange;
-}
-
-/** A sum as it would be without centring. */
-export interface PlainSum {
-  readonly sum: PrintableSum;
-  readonly released: Estimate;
-  readonly bound: number;
 }
 
 /** Undefined unless the sum at `index` is centred, and its bound is below its declared range's. */

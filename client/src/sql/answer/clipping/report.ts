@@ -5,7 +5,7 @@ import { Z95 } from '../gaussian.ts';
 import type { PrintableAggregate } from '../../presentation/printable.ts';
 import { total } from './histogram.ts';
 import { cancellation, estimateFraction, lostShares, quantilesOf } from './restored-sum.ts';
-import type { AggregateAnswer, EstimatedSum, NoEstimate } from '../estimate/true-sums.ts';
+import type { AggregateAnswer, EstimatedSum, NoEstimate } from '../sums.ts';
 
 export interface EstimatedAggregate {
   readonly aggregate: PrintableAggregate;

@@ -7,7 +7,8 @@ import type { PrintableAggregate, PrintableStatement } from '../../presentation/
 import { remembered } from '../remembered.ts';
 import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
 import type { EstimatedAggregate } from '../clipping/report.ts';
-import { trueSumsOf, type EstimatedSum } from './true-sums.ts';
+import type { EstimatedSum } from '../sums.ts';
+import { trueSumsOf } from './true-sums.ts';
 import { afterSelection, hiddenPeople, levelsOf, withoutFaintCells, type Levels } from './suppression.ts';
 import { reconciledSums } from './reconciled-sums.ts';
 

@@ -1,7 +1,7 @@
 /** Estimates of one sum in several tables that add up, with intervals that follow (ADR 0098). */
 import { SIMULATIONS } from '../gaussian.ts';
 import { total } from '../clipping/histogram.ts';
-import type { EstimatedSum } from './true-sums.ts';
+import type { EstimatedSum } from '../sums.ts';
 import { equationsOf, leastSquares, roundedTogether, type Table } from './margins.ts';
 
 export interface SumInTable {

@@ -7,7 +7,8 @@ import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../gaussian.ts
 import type { PrintableAggregate } from '../../presentation/printable.ts';
 import { total } from '../clipping/histogram.ts';
 import { normalsOf } from '../clipping/restored-sum.ts';
-import { trueSumsOf, type AggregateAnswer, type EstimatedSum } from './true-sums.ts';
+import type { AggregateAnswer, EstimatedSum } from '../sums.ts';
+import { trueSumsOf } from './true-sums.ts';
 
 /** How the cells of an answer follow from those of a stored table. */
 export interface RollUp {

@@ -5,7 +5,7 @@ import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from 
 import { quantileEstimate, quantileInterval } from './quantile.ts';
 import { once } from '../remembered.ts';
 import { lostShares, normalsOf, quantilesOf } from '../clipping/restored-sum.ts';
-import type { EstimatedSum } from './true-sums.ts';
+import type { EstimatedSum } from '../sums.ts';
 
 /** A measure in a cell. NaN stands for NULL. */
 export interface NoisedValue {

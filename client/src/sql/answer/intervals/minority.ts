@@ -8,7 +8,7 @@ import type { EstimatedAggregate } from '../clipping/report.ts';
 import { total } from '../clipping/histogram.ts';
 import { populationOf } from '../clipping/tail.ts';
 import { lostShares, quantilesOf } from '../clipping/restored-sum.ts';
-import type { EstimatedSum } from '../estimate/true-sums.ts';
+import type { EstimatedSum } from '../sums.ts';
 import { widened } from './possible.ts';
 
 /** The minority's norm, and what it would have lost as a share of what all others add. */

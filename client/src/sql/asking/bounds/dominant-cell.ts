@@ -10,7 +10,7 @@ import { takesWeights, weightAt, weightsAlong } from '../../cell-weights.ts';
 import type { PrintableAggregate } from '../../presentation/printable.ts';
 import type { DerivableAnswer } from '../../answer/estimate/roll-up.ts';
 import { total } from '../../answer/clipping/histogram.ts';
-import type { AggregateAnswer } from '../../answer/estimate/true-sums.ts';
+import type { AggregateAnswer } from '../../answer/sums.ts';
 
 /** A noised sum for one value of a dimension, over all values of the others. */
 export interface Part {

@@ -5,7 +5,7 @@
 import { Z95, type Interval } from '../../answer/gaussian.ts';
 import { estimatedSums } from '../../answer/estimate/roll-up.ts';
 import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
-import type { EstimatedSum } from '../../answer/estimate/true-sums.ts';
+import type { EstimatedSum } from '../../answer/sums.ts';
 import { centringOf, momentsAt, type Moments } from '../../centring.ts';
 import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';
 import { CELL_SIZE, LOSS } from '../../tuning.ts';

@@ -5,7 +5,7 @@
 import { parseDay, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError } from '../../../errors.ts';
 import { total, type NormHistogram } from '../../answer/clipping/histogram.ts';
-import type { AggregateAnswer } from '../../answer/estimate/true-sums.ts';
+import type { AggregateAnswer } from '../../answer/sums.ts';
 import { noiseKept, weightAt } from '../../cell-weights.ts';
 import { assemble, sumPlan } from '../../planner/assemble/assemble.ts';
 import { isMeasured, overOf, sizedAs } from '../../planner/assemble/sums-statements.ts';

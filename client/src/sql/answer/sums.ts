@@ -1,0 +1,64 @@
+/** An aggregate's sums as a Task released them, and as they are estimated. */
+import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
+import type { CellWeights } from '../cell-weights.ts';
+import type { ValueRange } from '../centring.ts';
+import type { PrintableSum } from '../presentation/printable.ts';
+import type { NormHistogram } from './clipping/histogram.ts';
+import type { Loss } from './clipping/loss.ts';
+import type { TrueSum } from './clipping/restored-sum.ts';
+
+/** The answer to one private aggregate. */
+export interface AggregateAnswer {
+  /** As the Task gave them, so with their `weights`. */
+  readonly sums: readonly Estimate[];
+  /** For each sum, the weights of its cells, if it has any. */
+  readonly weights?: readonly (CellWeights | undefined)[] | undefined;
+  /** How many people were clipped. Absent if nobody can be. */
+  readonly scaledDown: Estimate | undefined;
+  /** The same among the sums that have histograms. Set only beside a bound that has none. */
+  readonly scaledDownUnderFound?: Estimate | undefined;
+  /** How many people had more events than a join's row carries. Absent if nobody can. */
+  readonly clipped?: Estimate | undefined;
+  /** Whether its Task clearly left out people above the record cap. */
+  readonly hasCappedPeople?: boolean;
+  /** The bound of each sum. Absent where the sums were added up without bounds. */
+  readonly bounds?: readonly number[] | undefined;
+  /** For each sum, the histogram that its bound was chosen from, if there was one. */
+  readonly histograms?: readonly (NormHistogram | null)[] | undefined;
+  /** The Task that gave the answer. */
+  readonly release?: {
+    readonly task: string;
+    readonly threshold: number;
+    readonly plan: { readonly statements: readonly Statement[] };
+  };
+  /** The statement of that Task's plan which the answer is to. */
+  readonly planned?: SumsStatement;
+}
+
+/** `outgrown` means that more people were clipped than the histogram allows for. */
+export type NoEstimate = 'guessed' | 'noHistogram' | 'outgrown';
+
+export interface EstimatedSum extends TrueSum {
+  readonly noised: Estimate;
+  /** A cell's noise is the deviation of `noised` over its weight. */
+  readonly weights?: CellWeights;
+  /** Set for centred values that were clipped: the range whose middle they are counted from. */
+  readonly range?: ValueRange;
+  /** Set with `range`. The losses are those of this sum. */
+  readonly plain?: PlainSum | undefined;
+  /** Set if people were clipped, or may have been. */
+  readonly losses?: readonly Loss[];
+  /** Whether the losses allow for a minority far above the mean. */
+  readonly mayHideMinority?: boolean;
+  /** Whether the interval reaches out to one that lies beyond all of `losses`. */
+  readonly hasFarMinority?: boolean;
+  /** Set if the sum may be biased. */
+  readonly noEstimate?: NoEstimate;
+}
+
+/** A sum as it would be without centring. */
+export interface PlainSum {
+  readonly sum: PrintableSum;
+  readonly released: Estimate;
+  readonly bound: number;
+}
