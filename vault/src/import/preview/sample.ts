@@ -174,12 +174,18 @@ export class Sample implements AsyncDisposable {
       'people DESC, hash(value)',
       MAX_LISTED_VALUES + 1,
     );
+    // Nearly every free text has a shape of its own, and DuckDB can't spill lists of examples to
+    // disk. So the commonest shapes are chosen first, and only they get examples.
     const shapes = await byColumn(
-      `SELECT place, file, sum(n)::INT AS rows, [min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES}) AS examples,
-         sum(sum(n)) OVER own AS total, sum(count(*)) OVER own AS different, max(max(length(value))) OVER own AS longest,
-         bool_or(bool_or(is_shared)) OVER own AS shared
-       FROM (SELECT place, file, value, count(*) AS n, min(person) < max(person) AS is_shared ${cells} GROUP BY ALL)
-       GROUP BY place, file, ${SHAPE} WINDOW own AS (PARTITION BY place)`,
+      `WITH counted AS MATERIALIZED (SELECT *, hash(${SHAPE}) AS shape FROM (
+         SELECT place, file, value, count(*) AS n, min(person) < max(person) AS is_shared ${cells} GROUP BY ALL)),
+       totals AS (SELECT place, sum(n) AS total, count(*) AS different, max(length(value)) AS longest,
+         bool_or(is_shared) AS shared FROM counted GROUP BY place),
+       commonest AS (FROM (SELECT place, file, shape, sum(n)::INT AS rows, min(value) AS lowest FROM counted GROUP BY ALL)
+         QUALIFY row_number() OVER (PARTITION BY place ORDER BY rows DESC, lowest) <= ${MAX_SHAPES})
+       FROM totals JOIN (
+         SELECT place, file, shape, rows, [min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES}) AS examples
+         FROM counted JOIN commonest USING (place, file, shape) GROUP BY ALL) USING (place)`,
       'rows DESC, examples[1]',
       MAX_SHAPES,
     );
