@@ -43,6 +43,8 @@ export const planSnapshots = (
   const snapshotFor = async (plan: Plan): Promise<LocalSnapshot> => {
     const select = await selectFor(plan);
     if (last?.select === select) return last.snapshot;
+    // All joins and the sort hold buffers at once, which the limit for reading a file can't fit.
+    if (linkedSources(plan).length > 0) await scratch.sql.run("SET memory_limit = '2GiB'");
     using open = new DisposableStack();
     const written = open.adopt(await writeSnapshot(scratch, select), ({ path }) => rmSync(path, { force: true }));
     const snapshot = await openSnapshot(scratch, written, open);
