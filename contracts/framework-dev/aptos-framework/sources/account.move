@@ -11,6 +11,8 @@ module aptos_framework::account {
 
     /// There is an account at that address.
     const EACCOUNT_ALREADY_EXISTS: u64 = 1;
+    /// There is no account at that address.
+    const EACCOUNT_DOES_NOT_EXIST: u64 = 2;
 
     struct Account has key, store {
         authentication_key: vector<u8>,

@@ -5,4 +5,12 @@ module aptos_framework::event {
     }
 
     native fun emit_event<T: drop>(msg: &T);
+
+    #[test_only]
+    native public fun emitted_events<T: drop + store>(): vector<T>;
+
+    #[test_only]
+    public fun was_event_emitted<T: drop + store>(msg: &T): bool {
+        std::vector::contains(&emitted_events<T>(), msg)
+    }
 }

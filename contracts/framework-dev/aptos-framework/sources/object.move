@@ -21,6 +21,8 @@ module aptos_framework::object {
     const ENO_UNGATED_TRANSFERS: u64 = 3;
     /// The signer doesn't own the object, nor an object above it.
     const ENOT_OBJECT_OWNER: u64 = 4;
+    /// The object was made to stay.
+    const ECANNOT_DELETE: u64 = 5;
     /// Objects are nested too deep.
     const EMAXIMUM_NESTING: u64 = 6;
     /// The object holds no resource of that type.
@@ -57,12 +59,21 @@ module aptos_framework::object {
         can_delete: bool
     }
 
+    struct DeleteRef has drop, store {
+        self: address
+    }
+
     struct ExtendRef has drop, store {
         self: address
     }
 
     struct TransferRef has drop, store {
         self: address
+    }
+
+    struct LinearTransferRef has drop {
+        self: address,
+        owner: address
     }
 
     struct DeriveRef has drop, store {
@@ -103,6 +114,11 @@ module aptos_framework::object {
         create_object_internal(owner_address, transaction_context::generate_auid_address(), true)
     }
 
+    /// An object that can't be deleted.
+    public fun create_sticky_object(owner_address: address): ConstructorRef {
+        create_object_internal(owner_address, transaction_context::generate_auid_address(), false)
+    }
+
     public(friend) fun create_user_derived_object(creator_address: address, derive_ref: &DeriveRef): ConstructorRef {
         let object = create_user_derived_object_address(creator_address, derive_ref.self);
         create_object_internal(creator_address, object, false)
@@ -116,6 +132,11 @@ module aptos_framework::object {
     }
 
     // References, and what they allow
+
+    public fun generate_delete_ref(self: &ConstructorRef): DeleteRef {
+        assert!(self.can_delete, error::permission_denied(ECANNOT_DELETE));
+        DeleteRef { self: self.self }
+    }
 
     public fun generate_extend_ref(self: &ConstructorRef): ExtendRef {
         ExtendRef { self: self.self }
@@ -134,6 +155,10 @@ module aptos_framework::object {
         account::create_signer(self.self)
     }
 
+    public fun address_from_constructor_ref(self: &ConstructorRef): address {
+        self.self
+    }
+
     public fun object_from_constructor_ref<T: key>(self: &ConstructorRef): Object<T> {
         address_to_object<T>(self.self)
     }
@@ -145,6 +170,19 @@ module aptos_framework::object {
     public fun set_untransferable(self: &ConstructorRef) acquires ObjectCore {
         borrow_global_mut<ObjectCore>(self.self).allow_ungated_transfer = false;
         move_to(&account::create_signer(self.self), Untransferable {});
+    }
+
+    public fun address_from_delete_ref(self: &DeleteRef): address {
+        self.self
+    }
+
+    public fun object_from_delete_ref<T: key>(self: &DeleteRef): Object<T> {
+        address_to_object<T>(self.self)
+    }
+
+    /// The object is gone; resources left at its address can't be reached through it any more.
+    public fun delete(self: DeleteRef) acquires ObjectCore {
+        let ObjectCore { guid_creation_num: _, owner: _, allow_ungated_transfer: _ } = move_from<ObjectCore>(self.self);
     }
 
     public fun generate_signer_for_extending(self: &ExtendRef): signer {
@@ -159,12 +197,37 @@ module aptos_framework::object {
         borrow_global_mut<ObjectCore>(self.self).allow_ungated_transfer = false;
     }
 
+    public fun enable_ungated_transfer(self: &TransferRef) acquires ObjectCore {
+        assert!(!exists<Untransferable>(self.self), error::permission_denied(EOBJECT_NOT_TRANSFERRABLE));
+        borrow_global_mut<ObjectCore>(self.self).allow_ungated_transfer = true;
+    }
+
+    /// Good for one transfer from the present owner.
+    public fun generate_linear_transfer_ref(self: &TransferRef): LinearTransferRef acquires ObjectCore {
+        assert!(!exists<Untransferable>(self.self), error::permission_denied(EOBJECT_NOT_TRANSFERRABLE));
+        LinearTransferRef { self: self.self, owner: borrow_global<ObjectCore>(self.self).owner }
+    }
+
+    public fun transfer_with_ref(self: LinearTransferRef, to: address) acquires ObjectCore {
+        assert!(!exists<Untransferable>(self.self), error::permission_denied(EOBJECT_NOT_TRANSFERRABLE));
+        assert!(borrow_global<ObjectCore>(self.self).owner == self.owner, error::permission_denied(ENOT_OBJECT_OWNER));
+        set_owner(self.self, to)
+    }
+
     // Objects
 
     public fun address_to_object<T: key>(object: address): Object<T> {
         assert!(exists<ObjectCore>(object), error::not_found(EOBJECT_DOES_NOT_EXIST));
         assert!(exists_at<T>(object), error::not_found(ERESOURCE_DOES_NOT_EXIST));
         Object { inner: object }
+    }
+
+    public fun is_object(object: address): bool {
+        exists<ObjectCore>(object)
+    }
+
+    public fun object_exists<T: key>(object: address): bool {
+        exists<ObjectCore>(object) && exists_at<T>(object)
     }
 
     public fun object_address<T: key>(self: &Object<T>): address {
@@ -271,10 +334,11 @@ module aptos_framework::object {
     fun an_object_moves_with_its_owner(alice: &signer) acquires ObjectCore {
         let (made, box) = new_thing(alice, b"box");
         let (_, coin) = new_thing(alice, b"coin");
-        assert!(made.self == create_object_address(&@0xa11ce, b"box"), 0);
+        assert!(made.address_from_constructor_ref() == create_object_address(&@0xa11ce, b"box"), 0);
         transfer_to_object(alice, coin, box);
         transfer(alice, box, @0xb0b);
         assert!(is_owner(box, @0xb0b) && owns(coin, @0xb0b) && !owns(coin, @0xa11ce), 1);
+        assert!(object_exists<Thing>(box.object_address()) && !is_object(@0xb0b), 2);
     }
 
     #[test(alice = @0xa11ce), expected_failure(abort_code = 0x80001, location = Self)]
@@ -301,6 +365,11 @@ module aptos_framework::object {
         let made = create_object(signer::address_of(alice));
         let extend = made.generate_extend_ref();
         move_to(&extend.generate_signer_for_extending(), Thing {});
-        assert!(owner(address_to_object<Thing>(extend.address_from_extend_ref())) == @0xa11ce, 0);
+        let moving = made.generate_transfer_ref();
+        moving.disable_ungated_transfer();
+        transfer_with_ref(moving.generate_linear_transfer_ref(), @0xb0b);
+        assert!(owner(address_to_object<Thing>(extend.address_from_extend_ref())) == @0xb0b, 0);
+        made.generate_delete_ref().delete();
+        assert!(!is_object(extend.address_from_extend_ref()), 1);
     }
 }

@@ -3,7 +3,7 @@ module aptos_framework::primary_fungible_store {
     use std::option::Option;
     use std::signer;
     use std::string::String;
-    use aptos_framework::fungible_asset::{Self, FungibleAsset, FungibleStore, MintRef};
+    use aptos_framework::fungible_asset::{Self, BurnRef, FungibleAsset, FungibleStore, MintRef, TransferRef};
     use aptos_framework::object::{Self, ConstructorRef, DeriveRef, Object};
 
     /// On the asset's metadata object: the right to make its primary stores.
@@ -88,6 +88,30 @@ module aptos_framework::primary_fungible_store {
         mint_ref.mint_to(store, amount)
     }
 
+    public fun burn(burn_ref: &BurnRef, owner: address, amount: u64) {
+        burn_ref.burn_from(primary_store(owner, burn_ref.burn_ref_metadata()), amount)
+    }
+
+    public fun set_frozen_flag(transfer_ref: &TransferRef, owner: address, frozen: bool) acquires DeriveRefPod {
+        let store = ensure_primary_store_exists(owner, transfer_ref.transfer_ref_metadata());
+        transfer_ref.set_frozen_flag(store, frozen)
+    }
+
+    public fun withdraw_with_ref(transfer_ref: &TransferRef, owner: address, amount: u64): FungibleAsset {
+        transfer_ref.withdraw_with_ref(primary_store(owner, transfer_ref.transfer_ref_metadata()), amount)
+    }
+
+    public fun deposit_with_ref(transfer_ref: &TransferRef, owner: address, fa: FungibleAsset) acquires DeriveRefPod {
+        let store = ensure_primary_store_exists(owner, transfer_ref.transfer_ref_metadata());
+        transfer_ref.deposit_with_ref(store, fa)
+    }
+
+    public fun transfer_with_ref(transfer_ref: &TransferRef, from: address, to: address, amount: u64) acquires DeriveRefPod {
+        let source = primary_store(from, transfer_ref.transfer_ref_metadata());
+        let target = ensure_primary_store_exists(to, transfer_ref.transfer_ref_metadata());
+        transfer_ref.transfer_with_ref(source, target, amount)
+    }
+
     #[test_only]
     use std::option;
     #[test_only]
@@ -96,28 +120,35 @@ module aptos_framework::primary_fungible_store {
     use aptos_framework::fungible_asset::Metadata;
 
     #[test_only]
-    fun new_asset(creator: &signer): (MintRef, Object<Metadata>) {
+    fun new_asset(creator: &signer): (MintRef, TransferRef, BurnRef, Object<Metadata>) {
         let made = object::create_named_object(creator, b"TEST");
         create_primary_store_enabled_fungible_asset(
             &made, option::none(), string::utf8(b"Test"), string::utf8(b"TEST"), 8, string::utf8(b""), string::utf8(b"")
         );
-        (fungible_asset::generate_mint_ref(&made), made.object_from_constructor_ref::<Metadata>())
+        (
+            fungible_asset::generate_mint_ref(&made),
+            fungible_asset::generate_transfer_ref(&made),
+            fungible_asset::generate_burn_ref(&made),
+            made.object_from_constructor_ref::<Metadata>()
+        )
     }
 
     #[test(alice = @0xa11ce)]
     fun anyone_can_be_paid(alice: &signer) acquires DeriveRefPod {
-        let (minting, metadata) = new_asset(alice);
+        let (minting, moving, burning, metadata) = new_asset(alice);
         mint(&minting, @0xa11ce, 100);
         transfer(alice, metadata, @0xb0b, 40);
         deposit(@0xc, withdraw(alice, metadata, 10));
-        assert!(balance(@0xa11ce, metadata) == 50 && balance(@0xb0b, metadata) == 40 && balance(@0xc, metadata) == 10, 0);
-        assert!(fungible_asset::supply(metadata) == option::some(100) && balance(@0xd, metadata) == 0, 1);
+        transfer_with_ref(&moving, @0xb0b, @0xc, 15);
+        burn(&burning, @0xc, 5);
+        assert!(balance(@0xa11ce, metadata) == 50 && balance(@0xb0b, metadata) == 25 && balance(@0xc, metadata) == 20, 0);
+        assert!(fungible_asset::supply(metadata) == option::some(95) && balance(@0xd, metadata) == 0, 1);
         assert!(object::is_owner(primary_store(@0xb0b, metadata), @0xb0b), 2);
     }
 
     #[test(alice = @0xa11ce), expected_failure(abort_code = 0x50003, location = aptos_framework::object)]
     fun a_primary_store_stays_with_its_owner(alice: &signer) acquires DeriveRefPod {
-        let (minting, metadata) = new_asset(alice);
+        let (minting, _, _, metadata) = new_asset(alice);
         mint(&minting, @0xa11ce, 1);
         object::transfer(alice, primary_store(@0xa11ce, metadata), @0xb0b);
     }

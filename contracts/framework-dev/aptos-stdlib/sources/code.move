@@ -56,6 +56,14 @@ module aptos_framework::code {
         policy: u8
     }
 
+    public fun upgrade_policy_compat(): UpgradePolicy {
+        UpgradePolicy { policy: COMPATIBLE }
+    }
+
+    public fun upgrade_policy_immutable(): UpgradePolicy {
+        UpgradePolicy { policy: IMMUTABLE }
+    }
+
     /// Publishes the modules under the signer's account and notes the package in its registry. New modules run `init_module`.
     public entry fun publish_package_txn(owner: &signer, metadata_serialized: vector<u8>, code: vector<vector<u8>>) acquires PackageRegistry {
         let pack = from_bcs::from_bytes<PackageMetadata>(metadata_serialized);

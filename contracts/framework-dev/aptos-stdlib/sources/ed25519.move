@@ -2,7 +2,9 @@
 /// small order and encodings that aren't canonical, as the genuine framework's native does. What is left between the two: a
 /// signer who deliberately adds a torsion component passes here and not there. That can only harm the signer.
 module aptos_std::ed25519 {
+    use std::bcs;
     use std::error;
+    use std::hash;
     use std::vector;
 
     /// A public key has 32 bytes.
@@ -12,6 +14,13 @@ module aptos_std::ed25519 {
 
     const PUBLIC_KEY_NUM_BYTES: u64 = 32;
     const SIGNATURE_NUM_BYTES: u64 = 64;
+    /// Last byte of an authentication key's preimage: one Ed25519 key.
+    const SIGNATURE_SCHEME_ID: u8 = 0;
+
+    struct SignedMessage<MessageType> has drop {
+        type_info: aptos_std::type_info::TypeInfo,
+        inner: MessageType
+    }
 
     /// Bytes that may or may not be a point of the curve.
     struct UnvalidatedPublicKey has copy, drop, store {
@@ -32,10 +41,32 @@ module aptos_std::ed25519 {
         Signature { bytes }
     }
 
+    public fun unvalidated_public_key_to_bytes(pk: &UnvalidatedPublicKey): vector<u8> {
+        pk.bytes
+    }
+
+    public fun signature_to_bytes(sig: &Signature): vector<u8> {
+        sig.bytes
+    }
+
     public fun signature_verify_strict(signature: &Signature, public_key: &UnvalidatedPublicKey, message: vector<u8>): bool {
         let r = vector::slice(&signature.bytes, 0, 32);
         is_strict_point(&public_key.bytes) && is_strict_point(&r)
             && verify_internal(message, public_key.bytes, signature.bytes)
+    }
+
+    public fun signature_verify_strict_t<T: drop>(signature: &Signature, public_key: &UnvalidatedPublicKey, data: T): bool {
+        signature_verify_strict(signature, public_key, bcs::to_bytes(&new_signed_message(data)))
+    }
+
+    public fun new_signed_message<T: drop>(data: T): SignedMessage<T> {
+        SignedMessage { type_info: aptos_std::type_info::type_of<T>(), inner: data }
+    }
+
+    public fun unvalidated_public_key_to_authentication_key(pk: &UnvalidatedPublicKey): vector<u8> {
+        let bytes = pk.bytes;
+        bytes.push_back(SIGNATURE_SCHEME_ID);
+        hash::sha3_256(bytes)
     }
 
     /// Canonical (y below 2^255 - 19) and not one of the points whose order divides 8. The sign bit is not part of y.

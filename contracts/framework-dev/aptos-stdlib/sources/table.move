@@ -4,6 +4,8 @@ module aptos_std::table {
     const EALREADY_EXISTS: u64 = 0x10064;
     const ENOT_FOUND: u64 = 0x10065;
 
+    friend aptos_std::table_with_length;
+
     struct Table<phantom K: copy + drop, phantom V> has store {
         handle: address
     }
@@ -41,6 +43,10 @@ module aptos_std::table {
         self.borrow_mut(key)
     }
 
+    public fun upsert<K: copy + drop, V: drop>(self: &mut Table<K, V>, key: K, value: V) {
+        if (self.contains(key)) *self.borrow_mut(key) = value else self.add(key, value)
+    }
+
     /// Aborts if the key isn't there.
     public fun remove<K: copy + drop, V>(self: &mut Table<K, V>, key: K): V {
         let Box { val } = remove_box<K, V, Box<V>>(self, key);
@@ -56,21 +62,29 @@ module aptos_std::table {
         drop_unchecked_box<K, V, Box<V>>(self)
     }
 
+    /// Only for a caller that counts: the native doesn't look whether the table is empty.
+    public(friend) fun destroy_known_empty_unsafe<K: copy + drop, V>(self: Table<K, V>) {
+        destroy_empty_box<K, V, Box<V>>(&self);
+        drop_unchecked_box<K, V, Box<V>>(self)
+    }
+
     native fun new_table_handle<K, V>(): address;
     native fun add_box<K: copy + drop, V, B>(table: &mut Table<K, V>, key: K, val: Box<V>);
     native fun borrow_box<K: copy + drop, V, B>(table: &Table<K, V>, key: K): &Box<V>;
     native fun borrow_box_mut<K: copy + drop, V, B>(table: &mut Table<K, V>, key: K): &mut Box<V>;
     native fun contains_box<K: copy + drop, V, B>(table: &Table<K, V>, key: K): bool;
     native fun remove_box<K: copy + drop, V, B>(table: &mut Table<K, V>, key: K): Box<V>;
+    native fun destroy_empty_box<K: copy + drop, V, B>(table: &Table<K, V>);
     native fun drop_unchecked_box<K: copy + drop, V, B>(table: Table<K, V>);
 
     #[test]
     fun entries_come_back_as_they_were_put() {
         let t = new<u64, vector<u8>>();
         t.add(1, b"one");
-        t.add(2, b"two");
-        assert!(*t.borrow(1) == b"one" && *t.borrow(2) == b"two", 0);
-        *t.borrow_mut_with_default(3, b"") = vector[7];
+        t.upsert(2, b"two");
+        t.upsert(2, b"zwei");
+        assert!(*t.borrow(1) == b"one" && *t.borrow(2) == b"zwei", 0);
+        t.borrow_mut_with_default(3, b"").push_back(7);
         assert!(t.remove(3) == vector[7] && !t.contains(3), 1);
         assert!(*t.borrow_with_default(9, &b"none") == b"none", 2);
         t.drop_unchecked();

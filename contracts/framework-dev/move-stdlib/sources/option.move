@@ -6,6 +6,8 @@ module std::option {
     const EOPTION_IS_SET: u64 = 0x40000;
     /// A value was asked for where there is none.
     const EOPTION_NOT_SET: u64 = 0x40001;
+    /// `from_vec` was given more than one element.
+    const EOPTION_VEC_TOO_LONG: u64 = 0x40002;
 
     struct Option<Element> has copy, drop, store {
         vec: vector<Element>
@@ -17,6 +19,11 @@ module std::option {
 
     public fun some<Element>(e: Element): Option<Element> {
         Option { vec: vector[e] }
+    }
+
+    public fun from_vec<Element>(vec: vector<Element>): Option<Element> {
+        assert!(vec.length() <= 1, EOPTION_VEC_TOO_LONG);
+        Option { vec }
     }
 
     public fun is_none<Element>(self: &Option<Element>): bool {
@@ -41,6 +48,10 @@ module std::option {
         self.vec.borrow_mut(0)
     }
 
+    public fun borrow_with_default<Element>(self: &Option<Element>, default_ref: &Element): &Element {
+        if (self.is_some()) self.vec.borrow(0) else default_ref
+    }
+
     public fun get_with_default<Element: copy + drop>(self: &Option<Element>, default: Element): Element {
         if (self.is_some()) *self.vec.borrow(0) else default
     }
@@ -61,6 +72,16 @@ module std::option {
         old
     }
 
+    public fun swap_or_fill<Element>(self: &mut Option<Element>, e: Element): Option<Element> {
+        let old = if (self.is_some()) some(self.extract()) else none();
+        self.fill(e);
+        old
+    }
+
+    public fun destroy_with_default<Element: drop>(self: Option<Element>, default: Element): Element {
+        if (self.is_some()) self.extract() else default
+    }
+
     public fun destroy_some<Element>(self: Option<Element>): Element {
         assert!(self.is_some(), EOPTION_NOT_SET);
         let Option { vec } = self;
@@ -73,6 +94,11 @@ module std::option {
         assert!(self.is_none(), EOPTION_IS_SET);
         let Option { vec } = self;
         vec.destroy_empty()
+    }
+
+    public fun to_vec<Element>(self: Option<Element>): vector<Element> {
+        let Option { vec } = self;
+        vec
     }
 
     public inline fun for_each_ref<Element>(self: &Option<Element>, f: |&Element|) {
@@ -99,9 +125,10 @@ module std::option {
         o.fill(7);
         assert!(*o.borrow() == 7 && o.contains(&7), 1);
         assert!(o.swap(8) == 7, 2);
-        assert!(o.get_with_default(1) == 8, 3);
-        assert!(o.destroy_some() == 8, 4);
-        assert!(some(3u8).map(|x| (x as u64) + 1) == some(4u64), 5);
+        assert!(o.swap_or_fill(9) == some(8), 3);
+        assert!(o.get_with_default(1) == 9, 4);
+        assert!(o.destroy_some() == 9, 5);
+        assert!(some(3u8).map(|x| (x as u64) + 1) == some(4u64), 6);
     }
 
     #[test, expected_failure(abort_code = EOPTION_NOT_SET)]
