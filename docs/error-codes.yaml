@@ -453,7 +453,8 @@ topics:
       YearExhausted:
         cause: |-
           A pilot's Vault counts the year over all tables and usages, so it may have less left than the masters show.
-        fix: Ask for a smaller epsilon, or wait until 1 January.
+          It also lets slices read it at most 10,000 times a year.
+        fix: Wait until 1 January. If only the budget is short, a smaller epsilon may still fit.
       CatalogueNotAccepted:
         cause: In a pilot, a vote has added or changed a table that the Vault offers or the Task reads.
         fix: Ask the Vault's owner to [accept them](concepts/pilot.md#what-a-pilot-refuses) in `spec.semanticVersion`.
