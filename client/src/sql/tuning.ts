@@ -30,7 +30,7 @@ export const BOUND_CHOICE = {
   suppressionMargin: 2.5,
 };
 
-/** Clipping within a declared range. Evidence: the tuning half of sql-studies. */
+/** Clipping within a declared range. Evidence: sql-studies, without its held-out half. */
 export const RANGE_CHOICE = {
   /**
    * The whole range's interval rests on no model, so clipping must narrow it by this factor. From 1
@@ -44,6 +44,8 @@ export const RANGE_CHOICE = {
    * With 1, CPS1988's deviation has a coverage of 75 % under the policy for a study.
    */
   outliersInSquares: 20,
+  /** In place of `FAR_MINORITY.deviations`. With 1, the made-up minority's mean holds in 70 %. */
+  minorityDeviations: 2,
 };
 
 /**

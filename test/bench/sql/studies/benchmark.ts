@@ -106,7 +106,7 @@ export const sqlStudies = async (runs: number): Promise<BenchReport> => {
   return {
     name: 'sql-studies',
     work: [
-      `Each table lies in two Vaults, with the ranges that \`try\` infers. Each question is asked ${runs} times with the defaults, and a made-up one twice as often. None takes more than a tenth, so nine share one budget. DuckDB gives the truth, and a number that is not shown counts as a miss.`,
+      `Each table lies in two Vaults, with the ranges that \`try\` infers. Each question is asked ${runs} times with the defaults, and a made-up one twice as often. None takes more than a tenth, so nine share one budget. DuckDB gives the truth, and a number that is not shown counts as a miss. An empty cell that noise lifts into view counts as shown, so that share can pass 100 %.`,
       'Release 5 ran under the policy for production. So the second column shows the gain of the method, and the third that of the policy. The best fixed bound knows the data, and pays for no search.',
       `The data come from Rdatasets. Held out: ${credits(HELD_OUT)}. For tuning: ${credits(TUNING)}.`,
     ],

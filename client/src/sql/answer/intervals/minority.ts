@@ -2,7 +2,7 @@
  * Noise can hide a small minority that holds most of a sum, and no smooth tail leads to it. So an
  * interval reaches as far as the heaviest minority that the noised counts do not rule out.
  */
-import { FAR_MINORITY } from '../../tuning.ts';
+import { FAR_MINORITY, RANGE_CHOICE } from '../../tuning.ts';
 import { evenNormals, Z95 } from '../gaussian.ts';
 import type { EstimatedAggregate } from '../clipping/report.ts';
 import { total } from '../clipping/histogram.ts';
@@ -27,7 +27,8 @@ const hiddenMinority = ({ aggregate, answer, sums }: EstimatedAggregate, index: 
   // wide.
   const ofOneRow = sum.scale === 'count' ? 1 : (sum.rowLimit ?? Infinity);
   const reach = Math.min(FAR_MINORITY.timesMean * mean, minority < deviation ? Infinity : ofOneRow);
-  const margin = FAR_MINORITY.deviations * deviation * Math.sqrt(FAR_MINORITY.bins);
+  const deviations = sums[index]!.plain ? RANGE_CHOICE.minorityDeviations : FAR_MINORITY.deviations;
+  const margin = deviations * deviation * Math.sqrt(FAR_MINORITY.bins);
   const edge = edges.findLast(
     (_, bin) =>
       bin > last &&

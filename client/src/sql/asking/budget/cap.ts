@@ -1,7 +1,7 @@
 /** A limit on what all questions of a session cost together. */
 import { formatSym } from '@scs/protocol/core';
 import { ScsError } from '../../../errors.ts';
-import { costOf, obstacleTo, type Cost, type QuoteContext } from '../quote-context.ts';
+import { costOf, type Cost, type QuoteContext } from '../quote-context.ts';
 import type { TaskRequest } from '../runner.ts';
 
 export interface Spent {
