@@ -115,7 +115,7 @@ module.exports = {
       comment: 'A result must open after the planner has changed (ADR 0093).',
       severity: 'error',
       from: { path: '^client/src/sql/(answer/|output/|legacy/|presentation/(format|printable))', pathNot: tests },
-      to: { path: `${planner}|^client/src/sql/asking/(budget|present)\\.ts$` },
+      to: { path: `${planner}|^client/src/sql/asking/(budget/split|present)\\.ts$` },
     },
     {
       name: 'the-client-by-its-entry-points',

@@ -190,7 +190,7 @@ if (LONG_RUN)
       for (let seed = 0; seed < runs; seed++) {
         const { rows } = (await asked(newVaults(seed), text, { rho: 20, maxRho: 20, bounds })).statements[0]!.result;
         expect(rows).toHaveLength(truth.length);
-        intervals.push(...rows.map((row, i) => ({ ...row[3]!.interval!, truth: Number(truth[i]![3]) })));
+        intervals.push(...rows.map((row, i) => ({ ...row[3]!.interval!.unbiased!, truth: Number(truth[i]![3]) })));
       }
       const covered =
         intervals.filter(({ low, high, truth: value }) => low <= value && value <= high).length / intervals.length;

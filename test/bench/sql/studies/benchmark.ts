@@ -1,4 +1,4 @@
-/** What a study of a few thousand people gets by default: the method's gain, and the policy's. */
+/** Measures default answers on a few thousand people: the method's gain, and the policy's. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';

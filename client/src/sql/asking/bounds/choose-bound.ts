@@ -139,7 +139,7 @@ export const chooseUpperLimit = (
   return RANGE_CHOICE.leastGain * expectedHalfWidth(best, noise) < Z95 * noise * sizeAt(end) ? best.limit : end;
 };
 
-/** What the histogram says about a bound that was chosen from it, and then rounded. */
+/** The choice behind a bound that came from this histogram, and was then rounded. */
 export const choiceNear = (
   bound: number,
   histogram: NormHistogram,

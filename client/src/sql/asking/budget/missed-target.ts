@@ -38,7 +38,7 @@ const shortfall = (
   const needed = roundedUp((factor ** 2 * rhoOf([budget])) / share / forAnswer / pricing.epochRho);
   const people = `${roundedUp(factor)} times the people`;
   const isInReach = needed <= Math.min(1, pricing.taskRho / pricing.epochRho);
-  return `about ${percent(error)}. The target of ${percent(pricing.error)} takes about ${isInReach ? `--budget ${percent(needed)}, or ${people}` : `${people}, as no budget is enough`}`;
+  return `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${lasting < error ? 'at least' : 'about'} ${isInReach ? `--budget ${percent(needed)}, or ${people}` : `${people}, as no budget is enough`}`;
 };
 
 /** `missOf` gives the error 0 where it is not known. */
