@@ -128,12 +128,19 @@ test('an enterprise that reaches only two masters makes nothing, and can try aga
   expect(await may('elm', 'create', 'tasks', '-n', 'roastery')).toBe(false);
 });
 
+test("a member can't join into another's folder", async () => {
+  const access = read('mill/group/kubeconfig');
+  await expect(accept('elm', 'mill')).rejects.toThrow("is another party's folder");
+  expect(read('mill/group/kubeconfig')).toBe(access);
+});
+
 test('joining and admitting can be repeated', async () => {
   const secrets = read('elm/group/secrets.yaml');
   rmSync(at('elm/group/secrets.yaml'));
   await accept('elm');
   expect(read('elm/group/secrets.yaml')).toBe(secrets);
   await expect(operator('admit', 'elm', 'oak')).rejects.toThrow('oak has no open application');
+  await expect(operator('admit', 'elm=0x1')).rejects.toThrow(/belongs to 0x.*nobody was admitted/);
   expect(await operator('admit', 'elm')).toMatch(/enterprise elm \(0x.*elm is a member/s);
   expect(await operator('admit', 'elm')).toBe('elm is a member.');
   expect(await accept('elm')).toContain('elm is a member');

@@ -35,7 +35,8 @@ const unwritable = (path: string) => (cause: Error) =>
 export const writePrivate = async (path: string, content: string | Uint8Array): Promise<void> => {
   const partial = `${path}.partial`;
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-    .then(() => writeFile(partial, content, { mode: 0o600, flush: true }))
+    .then(() => rm(partial, { force: true }))
+    .then(() => writeFile(partial, content, { mode: 0o600, flag: 'wx', flush: true }))
     .then(() => rename(partial, path))
     .catch(unwritable(path));
 };
@@ -96,7 +97,7 @@ export class GroupFolder {
   /** Settings that exist are kept, because the user may have added to them. */
   async writeSettings(settings: Omit<GroupSettings, 'genesis'>): Promise<void> {
     const files = {
-      '.gitignore': 'keys/\nkubeconfig*\nsecrets.yaml*\n',
+      '.gitignore': 'keys/\nkubeconfig*\nsecrets.yaml*\n*.invitation*\n',
       [SETTINGS_FILE]: `${printYaml({ genesis: GENESIS_FILE, ...settings })}\n`,
     };
     for (const [name, text] of Object.entries(files))

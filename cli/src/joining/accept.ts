@@ -4,7 +4,7 @@ import { CoreV1Api } from '@kubernetes/client-node';
 import { genesisDigest, isPilot, type Genesis } from '@scs/protocol/governance';
 import { proxyFor, reachMaster } from '@scs/runtime';
 import { apiCaller, connect, Kubeconfig, kubeConfig } from '@scs/client/cluster';
-import { printYaml, readPublicFile, ScsError, UsageError, withTexts } from '@scs/client/core';
+import { printYaml, readPublicFile, readText, ScsError, SETTINGS_FILE, UsageError, withTexts } from '@scs/client/core';
 import { printGenesis } from '../commands/group/genesis.ts';
 import { secretsOf } from '../commands/group/secrets.ts';
 import { VERSION } from '../commands/version.ts';
@@ -84,6 +84,13 @@ const checkName = async (name: string, holder: string | undefined, keys: string)
   );
 };
 
+/** Joining would overwrite another party's token, Secrets and values. */
+const checkFolder = async (folder: GroupFolder, keys: string): Promise<void> => {
+  const file = folder.at(SETTINGS_FILE);
+  if (existsSync(file) && !new RegExp(`${keys}(?![\\w-])`).test(await readText(file, "a group's settings")))
+    throw new UsageError(`${folder.path} is another party's folder. Give --out with a new one.`);
+};
+
 const useUp = async (member: Invocation, { name }: Invitation): Promise<void> => {
   const config = kubeConfig(member);
   const secret = { namespace: MEMBERS_NAMESPACE, name: secretNames(name).invitation };
@@ -119,6 +126,7 @@ export const acceptInvitation = async (
     );
   const access = token ? kubeconfigOf(invitation, token) : folder.at(KUBECONFIG);
   const keys = `keys/${role}-${name}`;
+  await checkFolder(folder, keys);
   const texts = {
     namespace,
     keys: folder.at(keys),

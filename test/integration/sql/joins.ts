@@ -148,6 +148,7 @@ interface Noised {
   readonly value: number;
   readonly low: number;
   readonly high: number;
+  readonly unbiased?: { readonly low: number; readonly high: number };
 }
 type Answer = {
   readonly statements: readonly { readonly rows: readonly Record<string, Noised | string | number>[] }[];
@@ -171,7 +172,8 @@ export const joinScenes = (systemOf: () => ConsoleSystem, ending: AsyncDisposabl
           (one) => !key || String(one[key] as string) === String(truth[key] as string),
         );
         for (const [column, exact] of Object.entries(truth).filter(([name]) => name !== key)) {
-          const { value, low, high } = row![column] as Noised;
+          const noised = row![column] as Noised;
+          const { value, low, high } = { ...noised, ...noised.unbiased };
           expect(Math.abs(value - Number(exact)), JSON.stringify([column, row])).toBeLessThan(1.5 * (high - low));
           expect(Math.min(value - low, high - value)).toBeLessThan(Number(exact) / 2);
         }

@@ -74,7 +74,7 @@ export const invite: CliCommand = {
   help: `kubectl symphony invite NAME [--submitter]
 
 Gives a new member an account in the masters' cluster, and writes the file for "join --invitation". The file is a secret,
-and works once within three days. Another invitation of that name ends it.
+and works until the member joins, for at most three days. Another invitation of that name ends it.
 
   --submitter           the member asks questions (default: it is an enterprise, and keeps data)
   -n, --namespace NS    the enterprise's namespace, or that of the submitter's Tasks (default: NAME, or the only one)
@@ -159,7 +159,7 @@ const applicationOf = async (invocation: Invocation, name: string, proposals: re
       change.enterprise === actor?.spec.address &&
       change.application === actor.status?.statements
     )
-      return [{ proposal, status, address: change.enterprise }];
+      return [{ name, proposal, status, address: change.enterprise }];
   }
   throw new ScsError(
     'ActorUnknown',
@@ -168,16 +168,19 @@ const applicationOf = async (invocation: Invocation, name: string, proposals: re
 };
 
 export const admit: CliCommand = {
-  help: `kubectl symphony admit NAME...
+  help: `kubectl symphony admit NAME[=ADDRESS]...
 
 Votes for these enterprises with two masters' keys, and closes the epoch, so that they are members at once. Other accepted
 proposals then apply too. Where different people hold the masters' keys, each runs "vote" instead.
+
+Any invited member can apply under a name that is still free. At a terminal, you confirm the addresses. In a script, give them.
 
 ${OPERATOR_HELP}`,
   options: { ...clusterOptions, ...genesisOptions },
   arguments: Infinity,
   run: async (invocation) => {
-    const names = [...new Set(invocation.positionals)];
+    const named = invocation.positionals.map((argument) => argument.split('='));
+    const names = [...new Set(named.map(([name = '']) => name))];
     if (names.length === 0)
       throw new UsageError('Whom? Give the names; kubectl symphony proposals lists who has applied.');
     const { folder, genesis } = await operatorsGroup(invocation);
@@ -186,9 +189,14 @@ ${OPERATOR_HELP}`,
     const voters = await Promise.all(masters.map((keys) => voter(withTexts(invocation, { keys }))));
     const proposals = await listProposals(invocation);
     const applications = (await Promise.all(names.map((name) => applicationOf(invocation, name, proposals)))).flat();
+    for (const [name, address] of named) {
+      const found = applications.find((application) => application.name === name)?.address;
+      if (found && address !== undefined && found !== address.toLowerCase())
+        throw new ScsError('NameTaken', `The name ${name} belongs to ${found}, so nobody was admitted. Invite your applicant under another name.`);
+    }
     if (applications.length > 0) {
       for (const { status } of applications) invocation.out(status.difference.join('\n  '));
-      await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
+      if (named.some(([, address]) => address === undefined)) await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
       for (const { proposal, status } of applications)
         if (status.state === 'open') for (const cast of voters) await cast(proposal, true);
       const name = `welcome-${invocation.now().getTime()}`;
