@@ -33,7 +33,7 @@ demo: ## The main job: a report over three Vaults on a real cluster, beside the 
 	@# npm leaves a core idle, so the cluster's programs are fetched meanwhile.
 	@$(if $(CONTEXT),,node test/demo/prefetch.mjs &) node scripts/host/packages.mjs demo; code=$$?; wait; exit $$code
 	@node test/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
-tour: ## The scenes after the demo: settlement, joins across Vaults, a new member, refusals
+tour: ## The scenarios after the demo: settlement, joins across Vaults, a new member, refusals
 	@$(call prepare,all,$(FOR_DEMO))
 	@node test/demo/main.ts --tour $(if $(CONTEXT),--context $(CONTEXT))
 

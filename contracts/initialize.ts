@@ -165,7 +165,7 @@ export const initializeScs = async (input: {
     if (!(cause instanceof Error) || !/(EXECUTION|IO)_LIMIT_REACHED/.test(cause.message)) throw cause;
     throw new Error(
       `The genesis has ${genesis.allocations.length} allocations, too many for one transaction. ${cause.message}. ` +
-        'Allocate to fewer accounts, build the genesis anew, and transfer the rest afterwards.',
+        'Allocate to fewer accounts, build the genesis again, and transfer the rest afterwards.',
     );
   });
   return hash;

@@ -593,7 +593,7 @@ spec:
                         - rule: "!format.dns1123Subdomain().validate(self).hasValue()"
                           message: "this is no name of a StorageClass: lowercase letters, digits, - and ."
                     rebuildAt:
-                      description: Writes a lost copy anew from the Vault's volume, which you vouch is the latest. Give the entry that
+                      description: Rebuilds a lost copy from the Vault's volume, which you vouch is the latest. Give the entry that
                         JournalLost names.
                       type: integer
                       minimum: 1

@@ -622,7 +622,7 @@ B5:
     - vault/src/crash.test.ts
 B6:
   says: >-
-    A Vault sends a released output again and never computes it anew. It draws the noise from a key
+    A Vault sends a released output again and never recomputes it. It draws the noise from a key
     of its own, the snapshot and the final list of eligible subjects, so that a slice that runs
     again gives the same bytes and costs nothing.
   code:
@@ -1100,7 +1100,7 @@ P5:
 K1:
   says: >-
     A query costs a base fee, a fee for each Vault and its public size band, and a fee for epsilon.
-    A dear SQL plan pays for its Vaults several times, and one beyond a stated cost is rejected.
+    An expensive SQL plan pays for its Vaults several times, and one beyond a stated cost is rejected.
     A program adds a fee for its declared fuel, for as many subjects as the size bands allow.
     A training pays the base fee and epsilon once, and its Vaults and an aggregator in each round.
     No price depends on how many records or people matched. Parse is free, within a quota for each
@@ -1108,10 +1108,10 @@ K1:
   code:
     - protocol/src/rules/execution/parse-batch.ts#takeParseBatch
     - protocol/src/rules/admission/pricing.ts#priceOf
-    - protocol/src/sql/dear-plans.ts#priceFactorOf
+    - protocol/src/sql/expensive-plans.ts#priceFactorOf
   test:
     - protocol/src/rules/admission/pricing.test.ts
-    - protocol/src/rules/resolution/dear-plans.test.ts
+    - protocol/src/rules/resolution/expensive-plans.test.ts
     - protocol/src/economy/economics.test.ts
     - protocol/src/rules/execution/parse-batch.test.ts
 K2:

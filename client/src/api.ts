@@ -76,7 +76,7 @@ export interface AskOptions extends WaitOptions {
   readonly lookups?:
     | Readonly<Record<string, readonly Readonly<Record<string, string | number | bigint | boolean | null>>[]>>
     | undefined;
-  /** Asks anew, although an answer is stored. */
+  /** Asks again, although an answer is stored. */
   readonly fresh?: boolean | undefined;
   /**
    * The day that current_date stands for: a date, or a weekday such as 'monday' for the latest one.
@@ -490,7 +490,7 @@ export interface Client {
   readonly spent: Spending;
 }
 
-/** An error that the caller can mend. Troubleshooting in the manual explains each code. */
+/** An error that the caller can fix. Troubleshooting in the manual explains each code. */
 export interface CodedError extends Error {
   readonly code: string;
   /** For a statement that is refused: the index in its text at which the cause begins. */

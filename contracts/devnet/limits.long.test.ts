@@ -96,13 +96,13 @@ describe('one transaction', () => {
     expect(fees[0]).toBeGreaterThan(entries);
     expect(fees[0]).toBeLessThan(entries * 1.3);
     const poor = await fundedAccount(devnet.aptos);
-    const dear = await call(
+    const expensive = await call(
       devnet.aptos,
       poor,
       { function: jar('sow'), functionArguments: [100] },
       { maxGasAmount: 300_000 },
     );
-    expect(dear).toMatchObject({ success: false, vm_status: 'Out of gas', gas_used: '300000' });
+    expect(expensive).toMatchObject({ success: false, vm_status: 'Out of gas', gas_used: '300000' });
   });
 
   test('of 64 KiB is taken, of one byte more is not', async () => {

@@ -294,7 +294,7 @@ describe('what a Vault may do', () => {
     await group.until(() => !existsSync(join(scratch, 'records')));
   });
 
-  test('B8: a Vault that was restored with another snapshot has it counted anew', async () => {
+  test('B8: a Vault that was restored with another snapshot has it counted again', async () => {
     await using group = await TestGroup.start();
     const vault = group.vaults.get(alder)!;
     const cells = (file: string) => {

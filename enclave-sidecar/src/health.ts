@@ -32,7 +32,7 @@ export const startHealth = async (role: string, address: HealthOptions): Promise
       '# HELP scs_enclave_retries_total Attempts that failed and were tried again.',
       '# TYPE scs_enclave_retries_total counter',
       `scs_enclave_retries_total{role="${role}"} ${retries}`,
-      '# HELP scs_enclave_overruns_total Ranges that took longer than their public time.',
+      '# HELP scs_enclave_overruns_total Ranges that took longer than their padded time.',
       '# TYPE scs_enclave_overruns_total counter',
       `scs_enclave_overruns_total{role="${role}"} ${overruns}`,
       '# HELP process_resident_memory_bytes Resident memory.',

@@ -44,7 +44,7 @@ export interface EnclaveSession {
   readonly joinBuckets?: readonly string[];
   /** Reports the current phase, for health and metrics. */
   readonly enter: (phase: EnclavePhase) => void;
-  /** Counts work of the executor that took longer than its public time. */
+  /** Counts work of the executor that took longer than its padded time. */
   readonly countOverrun?: () => void;
 }
 /** The reason why an enclave is not needed any more. */

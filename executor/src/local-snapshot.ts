@@ -105,7 +105,7 @@ export class LocalSnapshot implements Disposable {
   }
 
   /**
-   * The values of each sum of each statement of a report, with nobody scaled down. After a `run` of
+   * The values of each sum of each statement of a report, with nobody clipped. After a `run` of
    * the same sums, the records are not read again.
    */
   unboundedSums(plan: Plan): Promise<ExecutorOutcome<number[][][]>> {

@@ -1,4 +1,4 @@
-/** The executor answers at a public time (rule B4). No test here reads a real clock. */
+/** The executor answers at a padded time (rule B4). No test here reads a real clock. */
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
@@ -174,7 +174,7 @@ test('B4: the cost holds however the records are spread among the people', () =>
   );
 });
 
-test('B4: a plan whose public time is beyond the window fails whatever its work would take', async () => {
+test('B4: a plan whose padded time is beyond the window fails whatever its work would take', async () => {
   expect(await released(aReportPlan(hostile(SECRET)), plain, { timeoutMs: 20 })).toMatchObject({
     code: 'ExecutorTimeout',
   });

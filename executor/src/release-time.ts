@@ -47,7 +47,7 @@ const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanIn
 const LAST_CLASS = 3 / 4;
 
 /**
- * An overrun goes to the next doubling of the public time, or to the last class of the policy's
+ * An overrun goes to the next doubling of the padded time, or to the last class of the policy's
  * window. The task's deadline plays no part, because the submitter chooses it.
  */
 export const releaseMs = (publicMs: number, busyMs: number, windowMs: number): number => {

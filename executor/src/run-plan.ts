@@ -31,7 +31,7 @@ const threadsFor = async (files: PlanInputs, most: number): Promise<number> => {
   return Math.min(most, Math.ceil(segments.reduce((bytes, { size }) => bytes + size, 0) / BYTES_PER_THREAD));
 };
 
-/** With a pace, an outcome is held until its public time (rule B4). */
+/** With a pace, an outcome is held until its padded time (rule B4). */
 interface Pace {
   readonly machine: Machine;
   readonly onOverrun?: OnOverrun | undefined;
@@ -95,7 +95,7 @@ export const runPlan = async (
 
 /**
  * Runs each plan in its own DuckDB instance, because a lock can't be undone, and holds each outcome
- * until its public time.
+ * until its padded time.
  */
 export class PlanRunner {
   readonly #threads: number;

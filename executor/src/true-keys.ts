@@ -7,7 +7,7 @@ import { contributionsOf } from './kernel/statements.ts';
 import { select, type Word } from './kernel/words.ts';
 import { ColumnSql, withSteps } from './scan/column-sql.ts';
 import { argumentIn } from './sql/frames.ts';
-import { viewOf } from './sql/open-text.ts';
+import { viewOf } from './sql/free-text.ts';
 import { compileRelation } from './sql/relations.ts';
 import type { TextOrigin } from './sql/values.ts';
 import { wordOf } from './sql/whole.ts';

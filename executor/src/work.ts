@@ -113,7 +113,7 @@ const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> 
     ports.log.info({ task: work.task }, 'the work was withdrawn');
     return undefined;
   }
-  if (overran) ports.log.warn({ task: work.task, code: 'Overrun' }, 'the plan took longer than its public time');
+  if (overran) ports.log.warn({ task: work.task, code: 'Overrun' }, 'the plan took longer than its padded time');
   if (!outcome.ok) ports.log.warn({ task: work.task, code: outcome.fault.code }, 'the plan gave no answer');
   const reply = await report(outcome, work.round, overran, ports);
   if (reply.released) return { code: 'Released' };

@@ -1,6 +1,6 @@
 /**
  * The Aptos SDK's HTTP client. A node is untrusted, so requests have a deadline and a size limit,
- * and do not follow redirects. It uses node:http, which takes far less processor time than fetch.
+ * and do not follow redirects. It uses node:http, which takes far less CPU time than fetch.
  */
 import { request as httpRequest, validateHeaderValue, type IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';

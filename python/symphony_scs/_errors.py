@@ -7,7 +7,7 @@ from pathlib import Path
 
 
 class ScsError(Exception):
-    """An error that the caller can mend. The manual's Troubleshooting explains each `code`.
+    """An error that the caller can fix. The manual's Troubleshooting explains each `code`.
 
     `message` names the cause, and says what to do. For a statement that is refused, `position` is
     the index in its text at which the cause begins.

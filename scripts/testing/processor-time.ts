@@ -1,5 +1,5 @@
 /**
- * Runs before each test file, and notes the processor time that the file takes. Unlike its
+ * Runs before each test file, and notes the CPU time that the file takes. Unlike its
  * duration, that time hardly depends on what else runs on the machine.
  */
 import { existsSync, readFileSync } from 'node:fs';

@@ -272,7 +272,7 @@ export const chain = async (quick: boolean): Promise<BenchReport> => {
     return {
       name: 'chain',
       work: [
-        `Batches of the contracts on the embedded devnet, sent by the SDK, within Aptos' limits. All accounts were touched before. Gas is the devnet's own: read the ratios. A task: one escrow debited, one worker credited. Paths lead through a state of four entries; how many siblings they have depends on the batch's number, 2 to 4, and is all that differs between batches of 1 and of 10,000 tasks. Claims: ${claims.toLocaleString('en-US')} of a root with ${leaves.toLocaleString('en-US')} leaves, in the bare VM, per second of processor time. Trees: per processor time, each once; beside them as many bare SHA3-256 of 65 bytes by node:crypto as the tree has nodes.`,
+        `Batches of the contracts on the embedded devnet, sent by the SDK, within Aptos' limits. All accounts were touched before. Gas is the devnet's own: read the ratios. A task: one escrow debited, one worker credited. Paths lead through a state of four entries; how many siblings they have depends on the batch's number, 2 to 4, and is all that differs between batches of 1 and of 10,000 tasks. Claims: ${claims.toLocaleString('en-US')} of a root with ${leaves.toLocaleString('en-US')} leaves, in the bare VM, per second of CPU time. Trees: per CPU time, each once; beside them as many bare SHA3-256 of 65 bytes by node:crypto as the tree has nodes.`,
       ],
       tables: [
         settlement,

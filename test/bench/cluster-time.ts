@@ -1,5 +1,5 @@
 /**
- * The processor time of the embedded cluster by program, from /proc. Other work on the machine is
+ * The CPU time of the embedded cluster by program, from /proc. Other work on the machine is
  * not counted. A pod that ends between two readings is missing from the second.
  */
 import { readdirSync, readFileSync } from 'node:fs';
@@ -63,7 +63,7 @@ const reading = (): ClusterTime => {
   return time;
 };
 
-/** Returns the elapsed milliseconds of `work`, and the cluster's processor time meanwhile. */
+/** Returns the elapsed milliseconds of `work`, and the cluster's CPU time meanwhile. */
 export const clusterTimeOf = async (work: () => Promise<unknown>): Promise<{ ms: number; time: ClusterTime }> => {
   const [before, start] = [reading(), Date.now()];
   await work();

@@ -108,7 +108,7 @@ export const dividends = async (producers: number): Promise<BenchReport> => {
     ],
     tables: [
       {
-        head: [`${producers.toLocaleString('en-US')} producers`, 'time', 'processor time'],
+        head: [`${producers.toLocaleString('en-US')} producers`, 'time', 'CPU time'],
         rows: [
           ['an epoch: amounts, tree, journal and root', seconds(epoch.wallMs), seconds(epoch.processorMs)],
           [`one of its ${writes.length} journalled writes, median`, milliseconds(median(writes)), ''],

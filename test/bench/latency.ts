@@ -38,12 +38,12 @@ interface Stage {
   readonly group: DemoGroup;
   readonly stop: () => void;
 }
-/** With `attach`, the demo that already runs; else a demo's cluster made anew. */
+/** With `attach`, the demo that already runs; else a demo's cluster made again. */
 export const stageOf = async (attach: boolean): Promise<Stage> => {
   if (!attach) {
     await assertNoDemo();
-    const scene = await setUp('bench', undefined, demoScript);
-    return { kubeconfig: scene.kubeconfig, submitter: scene.as.roastery, group: scene.group, stop: scene.stop };
+    const scenario = await setUp('bench', undefined, demoScript);
+    return { kubeconfig: scenario.kubeconfig, submitter: scenario.as.roastery, group: scenario.group, stop: scenario.stop };
   }
   const measurement =
     decodeGenesis(readFileSync(join(groupFolder('demo'), 'genesis.bin'))).policy.enclave.measurements[0] ?? '';
@@ -127,7 +127,7 @@ const timeTable = (columns: readonly (readonly [string, ClusterTime, number])[])
     ...columns.map(([, time, count]) => milliseconds(programs.reduce((ms, p) => ms + (time.get(p) ?? 0), 0) / count)),
   ];
   return {
-    head: ['processor time', ...columns.map(([heading]) => heading)],
+    head: ['CPU time', ...columns.map(([heading]) => heading)],
     rows: [...PROGRAMS.map((program) => row(program, [program])), row('the whole cluster', PROGRAMS)],
   };
 };
@@ -202,7 +202,7 @@ export const latency = async (quick: boolean, attach: boolean): Promise<BenchRep
     return {
       name: 'latency',
       work: [
-        `The embedded cluster with the demo's system and data. ${runs} tasks (the campaign's query, epsilon ${EPSILON}), each applied when the one before has its result, so that they share settlement batches. Then ${JOBS} bare Jobs, each of three pods of a Node image that end at once. Both run from the POST of a ready manifest until a watch shows the end. The plugin opens the result in the benchmark's process, so its own start is left out. Processor time is that of the cluster's processes, without the plugin. For the tasks at once it counts until the last is settled.`,
+        `The embedded cluster with the demo's system and data. ${runs} tasks (the campaign's query, epsilon ${EPSILON}), each applied when the one before has its result, so that they share settlement batches. Then ${JOBS} bare Jobs, each of three pods of a Node image that end at once. Both run from the POST of a ready manifest until a watch shows the end. The plugin opens the result in the benchmark's process, so its own start is left out. CPU time is that of the cluster's processes, without the plugin. For the tasks at once it counts until the last is settled.`,
       ],
       tables: [
         {

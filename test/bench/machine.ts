@@ -8,7 +8,7 @@ export const machine = (): string => {
 };
 
 /**
- * Processor time of this process and its threads, which other work on the machine hardly changes.
+ * CPU time of this process and its threads, which other work on the machine hardly changes.
  */
 export const processorMs = (): number => {
   const { user, system } = process.cpuUsage();

@@ -46,8 +46,8 @@ import { throughput } from './throughput/benchmark.ts';
 
 const usage = `node test/bench/main.ts [options] [benchmark ...]
 
-  latency      apply to completed on the embedded cluster, beside a bare Job (starts that cluster anew)
-  throughput   tasks/s with fake pods, beside bare Jobs; memory and processor time
+  latency      apply to completed on the embedded cluster, beside a bare Job (starts a new cluster)
+  throughput   tasks/s with fake pods, beside bare Jobs; memory and CPU time
   memory       what 10,000 finished tasks add to a master's memory, beside its disk
   years        a master's memory and start after many tasks that it forgets, beside those after 10,000
   wide-rules   one task over 10 to 1,000 Vaults in the rules, also on SEV-SNP and TDX, beside its bare signatures
@@ -57,23 +57,23 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   timing       whether a clock tells neighbouring data apart under hostile statements; how long the recipes are held
   vault        reservations, queries, import, 1 M to 10 M records, beside bare DuckDB
   sources      a million rows from PostgreSQL into a Vault, beside DuckDB's bare copy
-  pods         one slice as one, two and eight pods: the wait, the processor time and the bytes
+  pods         one slice as one, two and eight pods: the wait, the CPU time and the bytes
   dividends    an epoch's dividends for a million producers, and their proofs, beside bare hashing
   delivery     a night's 100,000 rows into a Vault of 30 M records, beside an empty Vault
   living       a Vault that changes: questions with real enclaves beside bare DuckDB, revocations, memory, the volume
-  size         a Vault that grows: processor time and memory of its imports and of a question, beside bare DuckDB
+  size         a Vault that grows: CPU time and memory of its imports and of a question, beside bare DuckDB
   question     one question over 100 M records that skip the import, beside bare DuckDB
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
   sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
   sql-studies  nine questions on each of eight public data sets, under two policies, beside release 5; RELEASE_5=CHECKOUT measures that again
   sql-breakdowns whether the top three departments of each age are found or called uncertain
-  sql-keys     how many of the ten commonest values of an open text are found
+  sql-keys     how many of the ten commonest values of a free text are found
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
   key-join     10 M order lines and orders, joined within a Vault, beside bare DuckDB
   tpch         the error and time of TPC-H's queries over three Vaults, beside DuckDB
-  sql-wait     the command sql from Enter to the answer, beside its Task (starts the embedded cluster anew)
-  sql-report   twenty statements in one Task, beside one (starts the embedded cluster anew)
+  sql-wait     the command sql from Enter to the answer, beside its Task (starts a new cluster)
+  sql-report   twenty statements in one Task, beside one (starts a new cluster)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
   lookalike    the AUC of a model from a list of 5,000 among 100,000 people, beside pooled training
   compute      one rule over a million subjects, built in and as a module, beside bare DuckDB and wasmtime
@@ -92,7 +92,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
 
 Without names: all, in this order. The figures go into test/bench/results.md and the manual, unless the machine is busy.
   --quick      small sizes, to see that it works; writes nothing
-  --attach     latency, sql-wait, sql-report: on the demo that runs already, instead of a cluster made anew
+  --attach     latency, sql-wait, sql-report: on the demo that runs already, instead of a new cluster
   --tasks N,M  throughput: these numbers of tasks instead of 100,1000; living, years: one number instead of 1000, 20000
   --records N,M  vault, living, size, try: these numbers of records instead of 1000000,10000000; delivery, question, sql-speed, pods: one number
   --people N,M   joins: these numbers of people a side instead of 1000000

@@ -7,7 +7,7 @@ import { buildPlugin } from '../../cli/build.ts';
 import { median, milliseconds, times } from './figures.ts';
 import type { BenchReport } from './report.ts';
 
-/** The processor time of the ended children, which Linux counts in hundredths of a second. */
+/** The CPU time of the ended children, which Linux counts in hundredths of a second. */
 const childrenMs = (): number => {
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ');
   return 10 * (Number(fields[13]) + Number(fields[14]));
@@ -49,6 +49,6 @@ export const pluginStart = async (quick: boolean): Promise<BenchReport> => {
     work: [
       `The median of ${runs} runs of each command, in turn with the others, in steps of 10 ms. \`sql --check\` plans two statements over the demo's catalogue.`,
     ],
-    tables: [{ head: ['command', 'processor time', 'times'], rows }],
+    tables: [{ head: ['command', 'CPU time', 'times'], rows }],
   };
 };

@@ -84,11 +84,11 @@ export const pods = async (records: number, repeats: number): Promise<BenchRepor
     name: 'pods',
     work: [
       `The demo's histogram over ${records.toLocaleString('en')} records in ${ranges.length} ranges, from the opening of the slice until its output reaches the Vault; the median of ${repeats}. ` +
-        'Each pod is a sidecar and an executor with one thread, as processes on this machine that have loaded their code. The processor time is that of all pods and the Vault. Every run gave the same bytes.',
+        'Each pod is a sidecar and an executor with one thread, as processes on this machine that have loaded their code. The CPU time is that of all pods and the Vault. Every run gave the same bytes.',
     ],
     tables: [
       {
-        head: ['pods', 'wait', 'beside one', 'processor time', 'beside one', "of it, the Vault's", 'largest process'],
+        head: ['pods', 'wait', 'beside one', 'CPU time', 'beside one', "of it, the Vault's", 'largest process'],
         rows: PODS.map((count) => [
           String(count),
           ...beside(count, ({ wallMs }) => wallMs),

@@ -146,9 +146,9 @@ export const privacy = async (quick: boolean): Promise<BenchReport> => {
   return {
     name: 'privacy',
     work: [
-      `${count.toLocaleString('en')} draws a row, ours keyed and of fixed work in vectors of ${VECTOR}, OpenDP's (${PACKAGE}, from Python) from the system's randomness in one vector; processor time. ` +
+      `${count.toLocaleString('en')} draws a row, ours keyed and of fixed work in vectors of ${VECTOR}, OpenDP's (${PACKAGE}, from Python) from the system's randomness in one vector; CPU time. ` +
         "Fit: Pearson's chi-square against the exact distribution, over the value that 1 in 10,000 true samples exceeds; below 1 it fits.",
-      'Steps and races are of a second of processor time, too; races are in a Vault’s store on disk.',
+      'Steps and races are of a second of CPU time, too; races are in a Vault’s store on disk.',
     ],
     tables: [
       { head: ['sampler', 'ours', 'OpenDP', 'times', 'fit, ours', 'fit, OpenDP'], rows },

@@ -1,4 +1,4 @@
-/** Memory and processor time of running processes, from /proc. */
+/** Memory and CPU time of running processes, from /proc. */
 import { readFileSync } from 'node:fs';
 
 const TICKS_PER_SECOND = 100; // USER_HZ, fixed on Linux
@@ -14,7 +14,7 @@ export interface ProcessUsage {
 const kibibytes = (status: string, field: string): number =>
   Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0) * 1024;
 
-/** Reads the processor time of a process, and of its children that have ended, from its `stat`. */
+/** Reads the CPU time of a process, and of its children that have ended, from its `stat`. */
 export const statOf = (stat: string): { readonly ownMs: number; readonly childrenMs: number } => {
   // The command's name stands in parentheses and may hold spaces; fields are counted behind it.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -49,7 +49,7 @@ export const identify = (name: string, pid: number): ProcessRecord => ({
 const plainEnvironment = (): NodeJS.ProcessEnv => ({
   PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`,
   HOME: process.env['HOME'] ?? '/',
-  // Kubernetes' programs collect their garbage a quarter as often: processor time is scarcer here
+  // Kubernetes' programs collect their garbage a quarter as often: CPU time is scarcer here
   // than memory.
   GOGC: '400',
 });

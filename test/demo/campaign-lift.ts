@@ -10,7 +10,7 @@ import { repository } from './folders.ts';
 import { withEnterprises, type GroupFiles } from './group.ts';
 import { decide } from './joining.ts';
 import { asRoastery } from './report.ts';
-import type { DemoScene } from './scenario.ts';
+import type { DemoScenario } from './scenario.ts';
 import { applySecrets, CLUB, installEnterprise, until, waitForVault } from './system.ts';
 
 const DOMAIN = 'brand.contact';
@@ -33,31 +33,31 @@ export const withClub = ({ group, catalogue }: GroupFiles): GroupFiles => {
   return { catalogue, group: withEnterprises(group, (all) => [...all, club]) };
 };
 
-const install = async ({ kubectl, kubeconfig, group, images }: DemoScene): Promise<void> => {
+const install = async ({ kubectl, kubeconfig, group, images }: DemoScenario): Promise<void> => {
   await applySecrets(kubectl, group, CLUB);
   await installEnterprise(kubeconfig, group, images, CLUB);
 };
 
 /** A change of the catalogue takes effect with the next epoch, which the masters begin at once. */
-const approveJoins = async (scene: DemoScene): Promise<string> => {
-  const decided = await decide(scene, 'campaigns', 'Brands measure their campaigns.', '-f', CATALOGUE_CHANGE);
-  await decide(scene, 'campaigns-now', 'The club need not wait.', '--close-epoch');
+const approveJoins = async (scenario: DemoScenario): Promise<string> => {
+  const decided = await decide(scenario, 'campaigns', 'Brands measure their campaigns.', '-f', CATALOGUE_CHANGE);
+  await decide(scenario, 'campaigns-now', 'The club need not wait.', '--close-epoch');
   await until(`the domain ${DOMAIN}`, 300_000, async () =>
-    (await scene.kubectl.attempt('get', 'domain', DOMAIN)).code === 0 ? true : undefined,
+    (await scenario.kubectl.attempt('get', 'domain', DOMAIN)).code === 0 ? true : undefined,
   );
   return decided;
 };
 
-const importInto = async ({ group, kubeconfig }: DemoScene, ...options: readonly string[]): Promise<void> => {
+const importInto = async ({ group, kubeconfig }: DemoScenario, ...options: readonly string[]): Promise<void> => {
   const environment = { KUBECONFIG: kubeconfig, PATH: `${dirname(await ensureKubectl())}:${process.env['PATH']}` };
   const { code, stderr } = await group.trySymphony(['vault', 'import', 'members', '-n', CLUB, ...options], environment);
   if (code !== 0) throw new Error(`kubectl symphony vault import: ${stderr}`);
 };
 
 /** Returns the last lines of the deciding vote: the approval of joins, the votes and the state. */
-export const openClub = async (scene: DemoScene): Promise<string> => {
-  const { kubectl, group, data } = scene;
-  const [decided] = await Promise.all([approveJoins(scene), install(scene)]);
+export const openClub = async (scenario: DemoScenario): Promise<string> => {
+  const { kubectl, group, data } = scenario;
+  const [decided] = await Promise.all([approveJoins(scenario), install(scenario)]);
   await kubectl.applyText(
     readFileSync(inExamples('campaign-lift/vault.yaml'), 'utf8')
       .replace('${club}', group.addressOf(`enterprise-${CLUB}`))
@@ -65,8 +65,8 @@ export const openClub = async (scene: DemoScene): Promise<string> => {
   );
   await waitForVault(kubectl, CLUB, 'members');
   const mapping = readFileSync(CONTACTS_MAPPING, 'utf8');
-  await importInto(scene, '--domain', DOMAIN, '-f', data.club.contacts, '--mapping', mapping);
-  await importInto(scene, '--consents', '-f', data.club.consents);
+  await importInto(scenario, '--domain', DOMAIN, '-f', data.club.contacts, '--mapping', mapping);
+  await importInto(scenario, '--consents', '-f', data.club.consents);
   await kubectl('wait', '-n', CLUB, 'vault/members', '--for=condition=Ready', '--timeout=300s');
   await kubectl('wait', `domain/${DOMAIN}`, '--for=jsonpath={.status.vaults}=1', '--timeout=300s');
   return decided.split('\n').slice(-4).join('\n');
@@ -81,5 +81,5 @@ export const optionsOf = (name: JoinedQuestion, epsilon: string): readonly strin
 ];
 
 /** Returns what the plugin printed. */
-export const askJoined = (scene: DemoScene, name: JoinedQuestion, epsilon: string, format = 'text'): Promise<string> =>
-  asRoastery(scene, 'sql', '-f', JOINED_QUESTIONS[name], ...optionsOf(name, epsilon), '--name', name, '-o', format);
+export const askJoined = (scenario: DemoScenario, name: JoinedQuestion, epsilon: string, format = 'text'): Promise<string> =>
+  asRoastery(scenario, 'sql', '-f', JOINED_QUESTIONS[name], ...optionsOf(name, epsilon), '--name', name, '-o', format);

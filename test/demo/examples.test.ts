@@ -13,7 +13,7 @@ const files = globSync('**', { cwd: folder, withFileTypes: true })
   .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
 const isTask = (file: string): boolean => /^\W*kind"?: *"?Task\b/m.test(readFileSync(join(folder, file), 'utf8'));
 
-test('every Task manifest has a truth, against which a scene holds its result', () => {
+test('every Task manifest has a truth, against which a scenario holds its result', () => {
   expect(files.filter(isTask).toSorted()).toEqual(Object.keys({ ...purchaseExamples, ...receiptExamples }).toSorted());
 });
 

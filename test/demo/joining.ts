@@ -8,10 +8,10 @@ import type { DemoData } from './data.ts';
 import { dataFolder } from './folders.ts';
 import { demoFiles, type GroupFiles } from './group.ts';
 import { APPLICANTS_BINDING, MADE_BY_DEMO } from './ownership.ts';
-import { followTo, followToEnd, submit, type DemoScene, type TaskManifest } from './scenario.ts';
+import { followTo, followToEnd, submit, type DemoScenario, type TaskManifest } from './scenario.ts';
 import { faucet, importFile, installEnterprise, namespaceObject, NEWCOMER, waitForVault } from './system.ts';
 
-export type JoiningScene = DemoScene<Pick<DemoData, 'records' | 'consents'>>;
+export type JoiningScenario = DemoScenario<Pick<DemoData, 'records' | 'consents'>>;
 type Say = (text: string) => void;
 const STAKE = '100';
 const ENTERPRISE = `enterprise-${NEWCOMER}`;
@@ -27,37 +27,37 @@ export const withFreePlace = async (): Promise<GroupFiles> => {
 export const releasedBy = ({ status }: Task): string[] =>
   status?.vaults?.flatMap((part) => (part.state === 'released' ? [part.vault] : [])) ?? [];
 
-const plugin = async ({ group }: JoiningScene, kubeconfig: string, ...args: readonly string[]): Promise<string> => {
+const plugin = async ({ group }: JoiningScenario, kubeconfig: string, ...args: readonly string[]): Promise<string> => {
   const { code, stdout, stderr } = await group.symphonyAs(kubeconfig, ...args);
   if (code !== 0) throw new Error(`kubectl symphony ${args[0]}: ${stderr}`);
   return stdout.trimEnd();
 };
 /** Runs the plugin with the newcomer's key and only an applicant's permissions. */
-export const asNewcomer = async (scene: JoiningScene, ...args: readonly string[]): Promise<string> =>
+export const asNewcomer = async (scenario: JoiningScenario, ...args: readonly string[]): Promise<string> =>
   plugin(
-    scene,
-    await scene.cluster.userKubeconfig(NEWCOMER),
+    scenario,
+    await scenario.cluster.userKubeconfig(NEWCOMER),
     ...args,
     '--keys',
-    scene.group.keys(ENTERPRISE),
+    scenario.group.keys(ENTERPRISE),
     '--chain-url',
-    `${scene.chainUrl}/v1`,
+    `${scenario.chainUrl}/v1`,
   );
-const asMaster = (scene: JoiningScene, master: number, ...args: readonly string[]): Promise<string> =>
-  plugin(scene, scene.kubeconfig, ...args, '--keys', scene.group.keys(`master-${master}`));
+const asMaster = (scenario: JoiningScenario, master: number, ...args: readonly string[]): Promise<string> =>
+  plugin(scenario, scenario.kubeconfig, ...args, '--keys', scenario.group.keys(`master-${master}`));
 /** Master 0 proposes a change, and master 1 agrees. */
 export const decide = async (
-  scene: JoiningScene,
+  scenario: JoiningScenario,
   name: string,
   reason: string,
   ...change: readonly string[]
 ): Promise<string> => {
-  await asMaster(scene, 0, 'propose', name, '--reason', reason, ...change);
-  return asMaster(scene, 1, 'vote', name, 'yes');
+  await asMaster(scenario, 0, 'propose', name, '--reason', reason, ...change);
+  return asMaster(scenario, 1, 'vote', name, 'yes');
 };
 
 /** The genesis gave the newcomer nothing, so the roastery sends it SYM, as any wallet would. */
-const sendStake = async ({ group, chainUrl }: JoiningScene): Promise<void> => {
+const sendStake = async ({ group, chainUrl }: JoiningScenario): Promise<void> => {
   const aptos = new Aptos(Object.assign(new AptosConfig({ network: Network.CUSTOM }), { fullnode: `${chainUrl}/v1` }));
   const seed = await readFile(join(group.keys('submitter-roastery'), 'actor.key'), 'utf8');
   const signer = Account.fromPrivateKey({ privateKey: new Ed25519PrivateKey(`0x${seed.trim()}`, false) });
@@ -77,9 +77,9 @@ const sendStake = async ({ group, chainUrl }: JoiningScene): Promise<void> => {
   });
 };
 
-const apply = async (scene: JoiningScene): Promise<string> => {
-  await sendStake(scene);
-  await scene.kubectl.apply({
+const apply = async (scenario: JoiningScenario): Promise<string> => {
+  await sendStake(scenario);
+  await scenario.kubectl.apply({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'ClusterRoleBinding',
     metadata: { name: APPLICANTS_BINDING, labels: MADE_BY_DEMO },
@@ -87,10 +87,10 @@ const apply = async (scene: JoiningScene): Promise<string> => {
     subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: NEWCOMER }],
   });
   return asNewcomer(
-    scene,
+    scenario,
     'join',
     '--agent',
-    scene.group.keys(`agent-${NEWCOMER}`),
+    scenario.group.keys(`agent-${NEWCOMER}`),
     '-n',
     NEWCOMER,
     '--compute',
@@ -99,7 +99,7 @@ const apply = async (scene: JoiningScene): Promise<string> => {
   );
 };
 
-const install = async ({ kubectl, kubeconfig, group, images }: JoiningScene, { spec }: TaskManifest): Promise<void> => {
+const install = async ({ kubectl, kubeconfig, group, images }: JoiningScenario, { spec }: TaskManifest): Promise<void> => {
   await kubectl.apply(namespaceObject(NEWCOMER));
   await kubectl.applyText(await group.symphony('keygen', 'secrets', group.keys(`agent-${NEWCOMER}`), '-n', NEWCOMER));
   await installEnterprise(kubeconfig, group, images, NEWCOMER);
@@ -118,15 +118,15 @@ const install = async ({ kubectl, kubeconfig, group, images }: JoiningScene, { s
 };
 
 /** The newcomer gets cedar's people, so each of them is in two Vaults under one privacy limit. */
-const load = async ({ kubectl, data }: JoiningScene, domain: string): Promise<void> => {
+const load = async ({ kubectl, data }: JoiningScenario, domain: string): Promise<void> => {
   await waitForVault(kubectl, NEWCOMER);
   await importFile(kubectl, NEWCOMER, data.records.cedar, ['--domain', domain]);
   await importFile(kubectl, NEWCOMER, data.consents.cedar, ['--consents']);
   await kubectl('wait', '-n', NEWCOMER, 'vault/shoppers', '--for=condition=Ready', '--timeout=180s');
 };
 
-const ask = async (scene: JoiningScene, name: string, question: TaskManifest): Promise<void> => {
-  const { code, stderr } = await submit(scene, name, question);
+const ask = async (scenario: JoiningScenario, name: string, question: TaskManifest): Promise<void> => {
+  const { code, stderr } = await submit(scenario, name, question);
   if (code !== 0) throw new Error(stderr);
 };
 
@@ -134,11 +134,11 @@ const ask = async (scene: JoiningScene, name: string, question: TaskManifest): P
  * The task `during` ran while the vote took effect. `after` has its result but is not settled yet.
  */
 export const joinByVote = async (
-  scene: JoiningScene,
+  scenario: JoiningScenario,
   question: TaskManifest,
   say: Say,
 ): Promise<{ during: Task; after: Task }> => {
-  const { group } = scene;
+  const { group } = scenario;
   await group.symphony(
     'keygen',
     'enterprise',
@@ -150,28 +150,28 @@ export const joinByVote = async (
   );
   await group.symphony('keygen', 'agent', '--enterprise', group.keys(ENTERPRISE), '--out', group.keys(''));
   say(`$ kubectl symphony join, and beside it helm install scs-enterprise -n ${NEWCOMER}`);
-  await Promise.all([apply(scene).then(say), install(scene, question)]);
+  await Promise.all([apply(scenario).then(say), install(scenario, question)]);
 
   say('\n$ kubectl symphony vote, by masters 0 and 2, while the roastery asks a question');
-  await asMaster(scene, 0, 'vote', `admit-${NEWCOMER}-1`, 'yes');
-  await ask(scene, 'during-the-vote', question);
-  await followTo(scene, 'during-the-vote', 'resolving', 60_000);
-  say(await asMaster(scene, 2, 'vote', `admit-${NEWCOMER}-1`, 'yes'));
-  await decide(scene, `welcome-${NEWCOMER}`, 'The newcomer need not wait.', '--close-epoch');
+  await asMaster(scenario, 0, 'vote', `admit-${NEWCOMER}-1`, 'yes');
+  await ask(scenario, 'during-the-vote', question);
+  await followTo(scenario, 'during-the-vote', 'resolving', 60_000);
+  say(await asMaster(scenario, 2, 'vote', `admit-${NEWCOMER}-1`, 'yes'));
+  await decide(scenario, `welcome-${NEWCOMER}`, 'The newcomer need not wait.', '--close-epoch');
 
   say(`\nThe masters close the epoch. The Vault of ${NEWCOMER} starts, and loads the same people as cedar's.`);
-  await load(scene, question.spec.query.domain);
-  await ask(scene, 'after-the-vote', question);
-  const after = await followTo(scene, 'after-the-vote', 'awaiting_settlement', 300_000);
-  return { during: await followToEnd(scene, 'during-the-vote', 300_000), after };
+  await load(scenario, question.spec.query.domain);
+  await ask(scenario, 'after-the-vote', question);
+  const after = await followTo(scenario, 'after-the-vote', 'awaiting_settlement', 300_000);
+  return { during: await followToEnd(scenario, 'during-the-vote', 300_000), after };
 };
 
 /** The enterprise leaves while `task` is unsettled. Resolves with that task once it has left. */
-export const leaveInOrder = async (scene: JoiningScene, task: Task, say: Say): Promise<Task> => {
-  const { kubectl, group } = scene;
-  say(`\n$ kubectl symphony leave\n${await asNewcomer(scene, 'leave')}`);
-  const ended = await followToEnd(scene, task.metadata.name, 300_000);
-  await decide(scene, `farewell-${NEWCOMER}`, 'Its tasks have ended.', '--close-epoch');
+export const leaveInOrder = async (scenario: JoiningScenario, task: Task, say: Say): Promise<Task> => {
+  const { kubectl, group } = scenario;
+  say(`\n$ kubectl symphony leave\n${await asNewcomer(scenario, 'leave')}`);
+  const ended = await followToEnd(scenario, task.metadata.name, 300_000);
+  await decide(scenario, `farewell-${NEWCOMER}`, 'Its tasks have ended.', '--close-epoch');
   const own = `--field-selector=spec.address=${group.addressOf(ENTERPRISE)}`;
   await kubectl('wait', 'actors', own, '--for=jsonpath={.status.state}=left', '--timeout=300s');
   say(`\n$ kubectl get actors\n${(await kubectl('get', 'actors')).trimEnd()}`);

@@ -1,5 +1,5 @@
 /**
- * `make demo` installs a group and narrates its first answer. With `--tour`, the other scenes
+ * `make demo` installs a group and narrates its first answer. With `--tour`, the other scenarios
  * follow. `--context kind-NAME` uses a cluster of kind.
  */
 import { join } from 'node:path';

@@ -5,7 +5,7 @@ import { copyFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ensureKubectl } from '../cluster/cluster.ts';
 import { run } from '../../scripts/host/run.ts';
-import type { DemoScene } from './scenario.ts';
+import type { DemoScenario } from './scenario.ts';
 import { SYSTEM } from './system.ts';
 
 /** It differs from the tutorial's, which would otherwise get a stored answer and no Task. */
@@ -19,7 +19,7 @@ const FORWARDED_PORT = 18_080;
  * this machine, but any other cluster needs a new port-forward.
  */
 const chainAccess = async (
-  { kubectl, kubeconfig }: Pick<DemoScene, 'kubectl' | 'kubeconfig'>,
+  { kubectl, kubeconfig }: Pick<DemoScenario, 'kubectl' | 'kubeconfig'>,
   isEmbedded: boolean,
 ): Promise<string> => {
   if (isEmbedded)
@@ -33,17 +33,17 @@ const chainAccess = async (
  * programs. Pasting the same question again shows the stored answer.
  */
 export const ownQuestion = async (
-  scene: Pick<DemoScene, 'group' | 'as' | 'kubectl' | 'kubeconfig'>,
+  scenario: Pick<DemoScenario, 'group' | 'as' | 'kubectl' | 'kubeconfig'>,
   isEmbedded = true,
 ): Promise<string> => {
-  const { group, as } = scene;
+  const { group, as } = scenario;
   const [kubectl, kubeconfig] = [await ensureKubectl(), join(group.folder, 'roastery.kubeconfig')];
   copyFileSync(as.roastery, kubeconfig);
   copyFileSync(as.stranger, join(group.folder, 'stranger.kubeconfig'));
   await run(kubectl, ['--kubeconfig', kubeconfig, 'config', 'set-context', '--current', '--namespace=roastery']);
   return `cd ${group.folder}
 export PATH=$PWD/bin:${dirname(kubectl)}:$PATH
-export KUBECONFIG=$PWD/roastery.kubeconfig SCS_GENESIS=$PWD/genesis.bin SCS_KEYS=$PWD/keys/submitter-roastery ${await chainAccess(scene, isEmbedded)}
+export KUBECONFIG=$PWD/roastery.kubeconfig SCS_GENESIS=$PWD/genesis.bin SCS_KEYS=$PWD/keys/submitter-roastery ${await chainAccess(scenario, isEmbedded)}
 question="${QUESTION}"
 kubectl symphony tables
 kubectl symphony sql --explain "$question"

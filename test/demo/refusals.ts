@@ -4,12 +4,12 @@
  */
 import type { Task } from '@scs/protocol/resources';
 import { kubectlOf } from '../cluster/kubectl.ts';
-import { campaign, followToEnd, signedManifest, submit, type DemoScene, type TaskManifest } from './scenario.ts';
+import { campaign, followToEnd, signedManifest, submit, type DemoScenario, type TaskManifest } from './scenario.ts';
 
 export interface RefusalCase {
   readonly what: string;
   readonly expected: string;
-  readonly show: (scene: DemoScene) => Promise<{ readonly lines: readonly string[]; readonly asExpected: boolean }>;
+  readonly show: (scenario: DemoScenario) => Promise<{ readonly lines: readonly string[]; readonly asExpected: boolean }>;
 }
 const TIMEOUT_MS = 600_000;
 
@@ -23,12 +23,12 @@ const rejected = (
 ): RefusalCase => ({
   what,
   expected: reason,
-  show: async (scene) => {
+  show: async (scenario) => {
     const manifest = campaign(change);
     manifest.metadata.namespace = as;
-    const submitted = await submit(scene, name, manifest, as);
+    const submitted = await submit(scenario, name, manifest, as);
     if (submitted.code !== 0) return { lines: [submitted.stderr.trim()], asExpected: false };
-    const { status } = await followToEnd(scene, name, TIMEOUT_MS, undefined, as);
+    const { status } = await followToEnd(scenario, name, TIMEOUT_MS, undefined, as);
     return {
       lines: [`${status?.state}: ${status?.reason}`, status?.message ?? ''],
       asExpected: status?.state === 'rejected' && status.reason === reason,
@@ -39,16 +39,16 @@ const rejected = (
 const namedByAnother: RefusalCase = {
   what: 'a submitter named by somebody else',
   expected: 'PresenterNotAllowed',
-  show: async (scene) => {
+  show: async (scenario) => {
     const task = campaign();
     task.metadata.namespace = 'stranger';
-    const manifest = await signedManifest(scene, 'not-mine', task, 'stranger');
+    const manifest = await signedManifest(scenario, 'not-mine', task, 'stranger');
     const named = manifest.replaceAll(
-      scene.group.addressOf('submitter-stranger'),
-      scene.group.addressOf('submitter-roastery'),
+      scenario.group.addressOf('submitter-stranger'),
+      scenario.group.addressOf('submitter-roastery'),
     );
-    await (await kubectlOf(scene.as.stranger)).applyText(named);
-    const { status } = await followToEnd(scene, 'not-mine', TIMEOUT_MS, undefined, 'stranger');
+    await (await kubectlOf(scenario.as.stranger)).applyText(named);
+    const { status } = await followToEnd(scenario, 'not-mine', TIMEOUT_MS, undefined, 'stranger');
     return {
       lines: [`${status?.state}: ${status?.reason}`, status?.message ?? ''],
       asExpected: status?.reason === 'PresenterNotAllowed',
@@ -60,13 +60,13 @@ const namedByAnother: RefusalCase = {
 const alteredAfterSigning: RefusalCase = {
   what: 'a signature that does not fit: altered after signing',
   expected: 'SignatureInvalid',
-  show: async (scene) => {
+  show: async (scenario) => {
     const name = 'altered';
-    const manifest = await signedManifest(scene, name, campaign());
+    const manifest = await signedManifest(scenario, name, campaign());
     await (
-      await kubectlOf(scene.as.roastery)
+      await kubectlOf(scenario.as.roastery)
     ).applyText(manifest.replace(/epsilon: ["']?0\.5["']?/, 'epsilon: "0.25"'));
-    const { status } = await followToEnd(scene, name, TIMEOUT_MS);
+    const { status } = await followToEnd(scenario, name, TIMEOUT_MS);
     return {
       lines: [`${status?.state}: ${status?.reason}`, status?.message ?? ''],
       asExpected: status?.reason === 'SignatureInvalid',
@@ -81,20 +81,20 @@ const alteredAfterSigning: RefusalCase = {
 const suppressed: RefusalCase = {
   what: 'cells under the minimum cardinality: suppressed, paid, budget spent',
   expected: 'at least one suppressed cell, and a charge',
-  show: async (scene) => {
+  show: async (scenario) => {
     const name = 'coffee-by-band';
     const submitted = await submit(
-      scene,
+      scenario,
       name,
       campaign((spec) => {
         spec.query.groupBy = 'age_band';
       }),
     );
     if (submitted.code !== 0) return { lines: [submitted.stderr.trim()], asExpected: false };
-    const { status } = await followToEnd(scene, name, TIMEOUT_MS);
-    const { stdout } = await scene.group.trySymphony(
-      ['result', `task/${name}`, '--keys', scene.group.keys('submitter-roastery'), '-n', 'roastery'],
-      { KUBECONFIG: scene.as.roastery },
+    const { status } = await followToEnd(scenario, name, TIMEOUT_MS);
+    const { stdout } = await scenario.group.trySymphony(
+      ['result', `task/${name}`, '--keys', scenario.group.keys('submitter-roastery'), '-n', 'roastery'],
+      { KUBECONFIG: scenario.as.roastery },
     );
     return {
       lines: [...stdout.trimEnd().split('\n'), `charged ${status?.fee?.charged} SYM`],
@@ -111,15 +111,15 @@ const MAX_TRIES = 12;
 const exhausted: RefusalCase = {
   what: 'the same query again and again: the budget ends',
   expected: 'BudgetExhausted',
-  show: async (scene) => {
+  show: async (scenario) => {
     const ended: Task[] = [];
     while (ended.length < MAX_TRIES && !ended.some(({ status }) => status?.state === 'rejected')) {
       const names = [1, 2, 3].map((n) => `again-${ended.length + n}`);
       for (const name of names) {
-        const { code, stderr } = await submit(scene, name, campaign());
+        const { code, stderr } = await submit(scenario, name, campaign());
         if (code !== 0) return { lines: [stderr.trim()], asExpected: false };
       }
-      ended.push(...(await Promise.all(names.map((name) => followToEnd(scene, name, TIMEOUT_MS)))));
+      ended.push(...(await Promise.all(names.map((name) => followToEnd(scenario, name, TIMEOUT_MS)))));
     }
     const refused = ended.filter(({ status }) => status?.state !== 'completed');
     return {

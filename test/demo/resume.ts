@@ -8,7 +8,7 @@ import { prepareData } from './data.ts';
 import { existingGroup, type DemoGroup } from './group.ts';
 import { assertNamesFree } from './ownership.ts';
 import { REPORT_TASK } from './report.ts';
-import { fundAll, submittersOf, type DemoScene } from './scenario.ts';
+import { fundAll, submittersOf, type DemoScenario } from './scenario.ts';
 import { CLUB, NAMESPACES, openSystem, SYSTEM } from './system.ts';
 
 /** Benchmarks install other groups on the same cluster. */
@@ -43,7 +43,7 @@ const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> 
 };
 
 /** Returns undefined unless the demo has asked its report there, and no tour has followed. */
-export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScene | undefined> => {
+export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScenario | undefined> => {
   const group = existingGroup(name);
   if (!group || (!context && !isRunning('default'))) return undefined;
   const cluster = await (context ? namedCluster(context, group.folder) : embeddedCluster(false));

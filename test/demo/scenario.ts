@@ -38,17 +38,17 @@ import {
 } from './system.ts';
 
 /**
- * The settings that differ between scenes: the group's files, its Vault manifests and their
+ * The settings that differ between scenarios: the group's files, its Vault manifests and their
  * records.
  */
-export interface SceneScript<Data> {
+export interface ScenarioScript<Data> {
   /** A description that is shown while the records are prepared. */
   readonly records: string;
   readonly prepare: () => Promise<Data>;
   readonly files: GroupFiles;
   /** Additional Helm arguments for each enterprise. */
   readonly enterpriseValues: readonly string[];
-  /** Images that no pod of the scene runs. They are neither built nor loaded. */
+  /** Images that no pod of the scenario runs. They are neither built nor loaded. */
   readonly unusedImages?: readonly string[];
   /** Leaves `installPlugin` to the caller, because that build takes long. */
   readonly withoutPlugin?: boolean;
@@ -58,7 +58,7 @@ export interface SceneScript<Data> {
   readonly manifest: (group: DemoGroup, enterprise: Enterprise) => string;
   readonly load: (kubectl: DemoSystem['kubectl'], enterprise: Enterprise, data: Data) => Promise<void>;
 }
-export const demoScript: SceneScript<DemoData> = {
+export const demoScript: ScenarioScript<DemoData> = {
   records: 'records: The Complete Journey, 1,469,307 grocery transactions, split over three Vaults',
   prepare: prepareData,
   files: demoFiles,
@@ -70,7 +70,7 @@ export const demoScript: SceneScript<DemoData> = {
 /** Helm arguments with which each task gets pods of its own, named after it. */
 export const COLD = ['--set', 'slices.warm.least=0'];
 
-export interface DemoScene<Data = DemoData> extends DemoSystem {
+export interface DemoScenario<Data = DemoData> extends DemoSystem {
   readonly cluster: ClusterUnderTest;
   readonly data: Data;
   readonly images: Images;
@@ -86,8 +86,8 @@ export const ESCROW = '200';
 export const setUp = async <Data>(
   name: string,
   context: string | undefined,
-  script: SceneScript<Data>,
-): Promise<DemoScene<Data>> => {
+  script: ScenarioScript<Data>,
+): Promise<DemoScenario<Data>> => {
   const named = context === undefined ? undefined : await namedCluster(context, groupFolder(name));
   if (named || script.clusterName === undefined) await assertReplaceable(named);
   // Each step starts as soon as it can, to keep all cores busy.
@@ -108,20 +108,20 @@ export const setUp = async <Data>(
     const loading = step('the other images into the cluster', () =>
       cluster.load(images.filter((image) => !isForMasters(image))),
     );
-    const [scene] = await Promise.all([
+    const [scenario] = await Promise.all([
       keying.then((group) => install(cluster, group, script, preparing, loading)),
       loading,
     ]);
-    return scene;
+    return scenario;
   });
-  const [scene] = await Promise.all([
+  const [scenario] = await Promise.all([
     installing,
     preparing,
     // The first question needs both, and a core is idle while the images load and Helm installs.
     keying.then((group) => Promise.all([loadPostgres(), group.symphony('sql', '--help')])),
     script.withoutPlugin ? undefined : step('the plugin', () => installPlugin(name)),
   ]);
-  return scene;
+  return scenario;
 };
 
 const assertReplaceable = async (named: ClusterUnderTest | undefined): Promise<void> => {
@@ -144,10 +144,10 @@ const openNamespaces = ({ kubeconfig }: ClusterUnderTest, group: DemoGroup, isUs
 const install = async <Data>(
   cluster: ClusterUnderTest,
   group: DemoGroup,
-  script: SceneScript<Data>,
+  script: ScenarioScript<Data>,
   data: Promise<Data>,
   loading: Promise<void>,
-): Promise<DemoScene<Data>> => {
+): Promise<DemoScenario<Data>> => {
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
   await step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', async () => {
@@ -181,7 +181,7 @@ const install = async <Data>(
   }
 };
 
-export const submittersOf = async (cluster: ClusterUnderTest): Promise<DemoScene['as']> => ({
+export const submittersOf = async (cluster: ClusterUnderTest): Promise<DemoScenario['as']> => ({
   roastery: await cluster.userKubeconfig('roastery'),
   stranger: await cluster.userKubeconfig('stranger'),
 });
@@ -201,7 +201,7 @@ export const fundAll = async ({ group, chainUrl }: DemoSystem): Promise<void> =>
 const openEnterprise = async <Data>(
   kubectl: Kubectl,
   group: DemoGroup,
-  script: SceneScript<Data>,
+  script: ScenarioScript<Data>,
   enterprise: Enterprise,
   data: Promise<Data>,
 ): Promise<void> => {
@@ -257,48 +257,48 @@ export interface TaskManifest {
 }
 
 type Submitter = 'roastery' | 'stranger';
-type Stage = Pick<DemoScene, 'group' | 'as'>;
+type Stage = Pick<DemoScenario, 'group' | 'as'>;
 /** Writes the manifest of task `name` and returns its path. */
 export const manifestFile = async (
-  scene: Pick<Stage, 'group'>,
+  scenario: Pick<Stage, 'group'>,
   name: string,
   manifest: TaskManifest,
 ): Promise<string> => {
-  const file = join(scene.group.folder, `task-${name}.yaml`);
+  const file = join(scenario.group.folder, `task-${name}.yaml`);
   await writeFile(file, stringify({ ...manifest, metadata: { ...manifest.metadata, name } }));
   return file;
 };
 /**
  * Signs with `keys` and creates as Kubernetes user `as`. Resolves with exit code and both streams.
  */
-export const submit = async (scene: Stage, name: string, manifest: TaskManifest, as: Submitter = 'roastery') => {
-  const file = await manifestFile(scene, name, manifest);
-  return scene.group.symphonyAs(scene.as[as], 'submit', '-f', file, '--keys', scene.group.keys(`submitter-${as}`));
+export const submit = async (scenario: Stage, name: string, manifest: TaskManifest, as: Submitter = 'roastery') => {
+  const file = await manifestFile(scenario, name, manifest);
+  return scenario.group.symphonyAs(scenario.as[as], 'submit', '-f', file, '--keys', scenario.group.keys(`submitter-${as}`));
 };
 /** Signed, as text for kubectl apply. */
 export const signedManifest = async (
-  scene: Stage,
+  scenario: Stage,
   name: string,
   manifest: TaskManifest,
   keys: Submitter = 'roastery',
 ): Promise<string> =>
-  scene.group.symphony(
+  scenario.group.symphony(
     'sign',
     '-f',
-    await manifestFile(scene, name, manifest),
+    await manifestFile(scenario, name, manifest),
     '--keys',
-    scene.group.keys(`submitter-${keys}`),
+    scenario.group.keys(`submitter-${keys}`),
   );
 
 /** Waits until a task has reached `state` or has ended. */
 export const followTo = (
-  scene: Pick<DemoSystem, 'tasks'>,
+  scenario: Pick<DemoSystem, 'tasks'>,
   name: string,
   state: TaskState,
   timeoutMs: number,
 ): Promise<Task> =>
   until(`task ${name} to be ${state}`, timeoutMs, async () => {
-    const task = scene.tasks.get('roastery', name);
+    const task = scenario.tasks.get('roastery', name);
     return ENDED.has(task?.status?.state) || task?.status?.history?.some((entry) => entry.state === state)
       ? task
       : undefined;
@@ -307,7 +307,7 @@ export const followTo = (
 const ENDED = new Set<string | undefined>(['completed', 'rejected', 'timed_out']);
 /** Follows a task to its end, and calls `onChange` once per transition. */
 export const followToEnd = async (
-  scene: DemoSystem,
+  scenario: DemoSystem,
   name: string,
   timeoutMs: number,
   onChange: (entry: NonNullable<TaskStatus['history']>[number]) => void = () => undefined,
@@ -315,7 +315,7 @@ export const followToEnd = async (
 ): Promise<Task> => {
   let seen = 0;
   return until(`task ${name} to end`, timeoutMs, async () => {
-    const task = scene.tasks.get(namespace, name);
+    const task = scenario.tasks.get(namespace, name);
     for (const entry of task?.status?.history?.slice(seen) ?? []) {
       seen += 1;
       onChange(entry);

@@ -11,7 +11,7 @@ import { ownQuestion } from './own-question.ts';
 import { proofSummary } from './proof-summary.ts';
 import { asRoastery, besideTruth, REPORT_BUDGET, REPORT_FILE, REPORT_TASK } from './report.ts';
 import { resumeDemo } from './resume.ts';
-import { demoScript, setUp, type DemoScene } from './scenario.ts';
+import { demoScript, setUp, type DemoScenario } from './scenario.ts';
 import { NAMESPACES, TEE_LABEL } from './system.ts';
 import { TOUR } from './tour.ts';
 import { purchaseView } from './truth.ts';
@@ -28,7 +28,7 @@ const announceChanges = (context: string): void => {
 };
 
 /** The genesis has room for the enterprises that the tour adds. */
-const install = async (context: string | undefined, records: Promise<unknown>): Promise<DemoScene> => {
+const install = async (context: string | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
   if (context) announceChanges(context);
   const files = withClub(await withFreePlace());
   const prepare = (): Promise<DemoData> => records.then(demoScript.prepare);
@@ -41,22 +41,22 @@ const install = async (context: string | undefined, records: Promise<unknown>): 
   });
 };
 
-const askReport = async (scene: DemoScene): Promise<void> => {
+const askReport = async (scenario: DemoScenario): Promise<void> => {
   title(`kubectl symphony sql -f examples/sql/report.sql ${REPORT_BUDGET.join(' ')}: two questions in one Task`);
   say(readFileSync(REPORT_FILE, 'utf8'));
   const json = await step('a small Task finds the bounds, and a second one answers', () =>
-    asRoastery(scene, 'sql', '-f', REPORT_FILE, ...REPORT_BUDGET, '--name', REPORT_TASK, '-o', 'json'),
+    asRoastery(scenario, 'sql', '-f', REPORT_FILE, ...REPORT_BUDGET, '--name', REPORT_TASK, '-o', 'json'),
   );
-  const text = await besideTruth(scene, json, purchaseView);
+  const text = await besideTruth(scenario, json, purchaseView);
   title('The answer, which only the submitter can open, beside the truth');
   say('The truth is the same SQL on the raw files, with the same consents. In a real group nobody sees it.\n');
   say(text);
 };
 
 /** `verify` fails, and the demo with it, if any check does. */
-const summarizeProof = async (scene: DemoScene): Promise<void> => {
+const summarizeProof = async (scenario: DemoScenario): Promise<void> => {
   title(`kubectl symphony verify task/${REPORT_TASK}: the proof in short, without waiting for the chain`);
-  const printed = await asRoastery(scene, 'verify', `task/${REPORT_TASK}`, '-o', 'json');
+  const printed = await asRoastery(scenario, 'verify', `task/${REPORT_TASK}`, '-o', 'json');
   say(proofSummary((JSON.parse(printed) as { checks: ProofCheck[] }).checks));
 };
 
@@ -65,12 +65,12 @@ const announceTour = (context: string | undefined): void => {
   for (const { about } of TOUR) say(`- ${about}`);
 };
 
-const handOver = async (scene: DemoScene, context: string | undefined): Promise<void> => {
+const handOver = async (scenario: DemoScenario, context: string | undefined): Promise<void> => {
   const removal = context ? `kind delete cluster --name ${context.slice('kind-'.length)}` : 'make clean-cluster';
   title(`Done. The cluster goes on until \`${removal}\` removes it.`);
-  say(`To look around as its administrator: kubectl --kubeconfig ${scene.kubeconfig} get scp -A`);
+  say(`To look around as its administrator: kubectl --kubeconfig ${scenario.kubeconfig} get scp -A`);
   title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
-  say(await ownQuestion(scene, context === undefined));
+  say(await ownQuestion(scenario, context === undefined));
 };
 
 /** `records` ends when another process has prepared the records, or has failed to. */
@@ -82,18 +82,18 @@ export const showDemo = async (
   if (tour) await records;
   const resumed = tour ? await resumeDemo(groupOf(context), context) : undefined;
   if (tour && !resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
-  const scene = resumed ?? (await install(context, records));
+  const scenario = resumed ?? (await install(context, records));
   try {
-    if (!resumed) await askReport(scene);
-    if (!tour) await summarizeProof(scene);
-    if (!resumed || !hasPlugin(scene.group)) {
+    if (!resumed) await askReport(scenario);
+    if (!tour) await summarizeProof(scenario);
+    if (!resumed || !hasPlugin(scenario.group)) {
       say();
       await step('the plugin kubectl-symphony, for your own questions', () => installPlugin(groupOf(context)));
     }
-    if (tour) for (const { show } of TOUR) await show(scene);
+    if (tour) for (const { show } of TOUR) await show(scenario);
     else announceTour(context);
-    await handOver(scene, context);
+    await handOver(scenario, context);
   } finally {
-    scene.stop();
+    scenario.stop();
   }
 };

@@ -1,6 +1,6 @@
 /** Makes decisions of two masters through the plugin, as their operators would (rule G5). */
 import { writeFile } from 'node:fs/promises';
-import type { DemoScene } from '../demo/scenario.ts';
+import type { DemoScenario } from '../demo/scenario.ts';
 import { forward, SYSTEM } from '../demo/system.ts';
 
 /**
@@ -8,7 +8,7 @@ import { forward, SYSTEM } from '../demo/system.ts';
  * master is not ready.
  */
 export const publicPorts = async (
-  { kubeconfig }: Pick<DemoScene, 'kubeconfig'>,
+  { kubeconfig }: Pick<DemoScenario, 'kubeconfig'>,
   signal: AbortSignal,
 ): Promise<string> =>
   (await Promise.all([0, 1, 2].map((i) => forward(kubeconfig, SYSTEM, `pod/scs-master-${i}-0`, 7444, signal)))).join(
@@ -17,7 +17,7 @@ export const publicPorts = async (
 
 /** Adds the approvals of two masters to the statement in `file`. */
 export const approve = async (
-  { group }: Pick<DemoScene, 'group'>,
+  { group }: Pick<DemoScenario, 'group'>,
   file: string,
   masters: readonly [number, number],
 ): Promise<void> => {

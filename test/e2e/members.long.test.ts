@@ -1,14 +1,14 @@
 /** Members that fail, lie, join and leave. */
-import { inTurn, together } from './installation/scene.ts';
+import { inTurn, together } from './installation/scenario.ts';
 import { fullScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
-import { agreement } from './scenes/agreement.ts';
-import { challenge } from './scenes/challenge.ts';
-import { joining } from './scenes/joining.ts';
-import { lyingEnclaves } from './scenes/lying-enclaves.ts';
-import { secrecy } from './scenes/secrecy.ts';
-import { settlement } from './scenes/settlement.ts';
-import { warmPods } from './scenes/warm-pods.ts';
+import { agreement } from './scenarios/agreement.ts';
+import { challenge } from './scenarios/challenge.ts';
+import { joining } from './scenarios/joining.ts';
+import { lyingEnclaves } from './scenarios/lying-enclaves.ts';
+import { secrecy } from './scenarios/secrecy.ts';
+import { settlement } from './scenarios/settlement.ts';
+import { warmPods } from './scenarios/warm-pods.ts';
 
 useSystem(fullScript);
 

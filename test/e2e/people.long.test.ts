@@ -1,16 +1,16 @@
 /** People's rights and budgets, owners' rules, the limits for production, and restored Vaults. */
-import { inTurn, together } from './installation/scene.ts';
+import { inTurn, together } from './installation/scenario.ts';
 import { fullScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
-import { approvals } from './scenes/approvals.ts';
-import { budget } from './scenes/budget.ts';
-import { club } from './scenes/campaign-lift.ts';
-import { hospitals } from './scenes/hospitals.ts';
-import { receipts } from './scenes/receipts.ts';
-import { restore } from './scenes/restore.ts';
-import { secrecy } from './scenes/secrecy.ts';
-import { settlement } from './scenes/settlement.ts';
-import { subjectRights } from './scenes/subject-rights.ts';
+import { approvals } from './scenarios/approvals.ts';
+import { budget } from './scenarios/budget.ts';
+import { club } from './scenarios/campaign-lift.ts';
+import { hospitals } from './scenarios/hospitals.ts';
+import { receipts } from './scenarios/receipts.ts';
+import { restore } from './scenarios/restore.ts';
+import { secrecy } from './scenarios/secrecy.ts';
+import { settlement } from './scenarios/settlement.ts';
+import { subjectRights } from './scenarios/subject-rights.ts';
 
 useSystem(fullScript);
 

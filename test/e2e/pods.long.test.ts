@@ -1,13 +1,13 @@
 /** Pods and nodes that fail in the middle of a task, and the end of an installation. */
-import { inTurn } from './installation/scene.ts';
+import { inTurn } from './installation/scenario.ts';
 import { fullScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
-import { killedPods } from './scenes/killed-pods.ts';
-import { podTroubles } from './scenes/pod-troubles.ts';
-import { revocation } from './scenes/revocation.ts';
-import { secrecy } from './scenes/secrecy.ts';
-import { settlement } from './scenes/settlement.ts';
-import { uninstalling } from './scenes/uninstalling.ts';
+import { killedPods } from './scenarios/killed-pods.ts';
+import { podTroubles } from './scenarios/pod-troubles.ts';
+import { revocation } from './scenarios/revocation.ts';
+import { secrecy } from './scenarios/secrecy.ts';
+import { settlement } from './scenarios/settlement.ts';
+import { uninstalling } from './scenarios/uninstalling.ts';
 
 useSystem(fullScript);
 

@@ -1,19 +1,19 @@
 /** Every example and recipe on all of the demo's records, each beside its truth. */
-import { inTurn, together } from './installation/scene.ts';
+import { inTurn, together } from './installation/scenario.ts';
 import { fullScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
-import { activation } from './scenes/activation.ts';
-import { campaignLift, club } from './scenes/campaign-lift.ts';
-import { completeJourney } from './scenes/complete-journey.ts';
-import { examples } from './scenes/examples.ts';
-import { lookalikes } from './scenes/lookalikes.ts';
-import { measures } from './scenes/measures.ts';
-import { ownData } from './scenes/own-data.ts';
-import { refusalsScene } from './scenes/refusals.ts';
-import { secrecy } from './scenes/secrecy.ts';
-import { settlement } from './scenes/settlement.ts';
-import { shop } from './scenes/shop.ts';
-import { ownQuestionScene, recipesScene } from './scenes/sql.ts';
+import { activation } from './scenarios/activation.ts';
+import { campaignLift, club } from './scenarios/campaign-lift.ts';
+import { completeJourney } from './scenarios/complete-journey.ts';
+import { examples } from './scenarios/examples.ts';
+import { lookalikes } from './scenarios/lookalikes.ts';
+import { measures } from './scenarios/measures.ts';
+import { ownData } from './scenarios/own-data.ts';
+import { refusalsScenario } from './scenarios/refusals.ts';
+import { secrecy } from './scenarios/secrecy.ts';
+import { settlement } from './scenarios/settlement.ts';
+import { shop } from './scenarios/shop.ts';
+import { ownQuestionScenario, recipesScenario } from './scenarios/sql.ts';
 
 useSystem(fullScript);
 
@@ -23,12 +23,12 @@ inTurn('before other tasks are planned', shop);
 together(
   'questions',
   examples,
-  recipesScene,
+  recipesScenario,
   campaignLift,
   lookalikes,
-  ownQuestionScene,
+  ownQuestionScenario,
   activation,
-  refusalsScene,
+  refusalsScenario,
   measures,
 );
 together('after the last result', settlement, secrecy);

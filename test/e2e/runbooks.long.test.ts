@@ -11,7 +11,7 @@ import type { Task } from '@scs/protocol/resources';
 import type { Image } from '../../images/oci/build-image.ts';
 import { prepareData } from '../demo/data.ts';
 import type { DemoGroup } from '../demo/group.ts';
-import { demoScript, ESCROW, setUp, type DemoScene } from '../demo/scenario.ts';
+import { demoScript, ESCROW, setUp, type DemoScenario } from '../demo/scenario.ts';
 import { diagnose, SYSTEM } from '../demo/system.ts';
 import { untilChainAnswers, upgradeChart } from './agreement/chart.ts';
 import { nextImage } from './agreement/images.ts';
@@ -28,7 +28,7 @@ const MINUTES = 60_000;
 /** Background tasks, in addition to those that the tests wait for. */
 const IN_FLIGHT = 1;
 const MORE_ESCROW = '400';
-let scene: DemoScene;
+let scenario: DemoScenario;
 let masters: MastersUnderTest;
 let stream: TaskStream;
 let upgraded: Image;
@@ -42,35 +42,35 @@ const install = async (): Promise<void> => {
     .replace('aggregatorReplace: 60s', 'aggregatorReplace: 280s')
     .replace('maxDelay: 6s', 'maxDelay: 1s');
   const files = { ...demoScript.files, group };
-  scene = await setUp(CLUSTER, undefined, {
+  scenario = await setUp(CLUSTER, undefined, {
     ...demoScript,
     files,
     clusterName: CLUSTER,
     prepare: () => prepareData().then(sampleOf),
     unusedImages: ['scs-reader'],
   });
-  masters = new MastersUnderTest(scene);
+  masters = new MastersUnderTest(scenario);
   upgraded = await nextImage();
-  await scene.cluster.load([upgraded]);
-  const { keys, symphony } = scene.group;
-  await symphony('fund', MORE_ESCROW, '--keys', keys('submitter-roastery'), '--chain-url', `${scene.chainUrl}/v1`);
-  stream = await TaskStream.start(scene, IN_FLIGHT);
+  await scenario.cluster.load([upgraded]);
+  const { keys, symphony } = scenario.group;
+  await symphony('fund', MORE_ESCROW, '--keys', keys('submitter-roastery'), '--chain-url', `${scenario.chainUrl}/v1`);
+  stream = await TaskStream.start(scenario, IN_FLIGHT);
   await stream.answered();
 };
 useOwnCluster(install, async () => {
   await stream?.stop();
   await masters?.heal();
-  scene?.stop();
-  if (scene) await tallyTasks(scene);
+  scenario?.stop();
+  if (scenario) await tallyTasks(scenario);
 });
 
 const asRoastery = (...args: readonly string[]) =>
-  scene.group.symphony(
+  scenario.group.symphony(
     ...args,
     '--keys',
-    scene.group.keys('submitter-roastery'),
+    scenario.group.keys('submitter-roastery'),
     '--chain-url',
-    `${scene.chainUrl}/v1`,
+    `${scenario.chainUrl}/v1`,
   );
 
 /** Waits until the group is healthy and a task from after the fault has its result. */
@@ -81,7 +81,7 @@ const whole = async (): Promise<readonly MasterRow[]> => {
 };
 /** Verifies the task with the current genesis file. */
 const proven = async (task: string): Promise<void> => {
-  const stdout = await asRoastery('verify', `task/${task}`, '-n', 'roastery', '--kubeconfig', scene.as.roastery);
+  const stdout = await asRoastery('verify', `task/${task}`, '-n', 'roastery', '--kubeconfig', scenario.as.roastery);
   expect(stdout).toMatch(/^ok +chain /m);
   expect(stdout).not.toMatch(/FAIL/);
 };
@@ -93,15 +93,15 @@ const stage = (name: string, run: () => Promise<void>, limit = 10): void =>
         indexes.map(async (i) => `\nlog of master ${i}\n${await masters.recentLogLines(i)}`),
       );
       throw new Error(
-        `${String(cause)}\n${(await masters.table()).text}\n${await diagnose(scene.kubeconfig)}${said.join('')}`,
+        `${String(cause)}\n${(await masters.table()).text}\n${await diagnose(scenario.kubeconfig)}${said.join('')}`,
         { cause },
       );
     });
   });
 /** Continues with a later genesis file. */
 const goOnWith = (group: DemoGroup): void => {
-  scene = { ...scene, group };
-  masters = new MastersUnderTest(scene);
+  scenario = { ...scenario, group };
+  masters = new MastersUnderTest(scenario);
 };
 
 stage('two are killed and come back: alone the third decides nothing, and says so', async () => {
@@ -135,7 +135,7 @@ stage('all three are killed at once, and one is cut off when they are back: they
 stage(
   'the disk of one is lost while the chain is away for a minute: nothing is decided, nothing is lost, and it is told everything',
   async () => {
-    await scene.kubectl('scale', '-n', SYSTEM, 'statefulset/scs-devnet', '--replicas=0');
+    await scenario.kubectl('scale', '-n', SYSTEM, 'statefulset/scs-devnet', '--replicas=0');
     // The fault lasts longer than the signatures of every block in flight are valid.
     const aMinute = sleep(MINUTES);
     await masters.untilShown('ChainAway', ({ rows }) =>
@@ -143,17 +143,17 @@ stage(
     );
     await masters.scale(2, 0);
     await masters.gone(2);
-    await scene.kubectl('delete', 'pvc', '-n', SYSTEM, 'data-scs-master-2-0', '--timeout=300s');
+    await scenario.kubectl('delete', 'pvc', '-n', SYSTEM, 'data-scs-master-2-0', '--timeout=300s');
     await masters.scale(2, 1);
     await aMinute;
-    await upgradeChart(scene, scene.group, scene.images.master);
-    await untilChainAnswers(scene);
+    await upgradeChart(scenario, scenario.group, scenario.images.master);
+    await untilChainAnswers(scenario);
     expect(await whole()).toHaveLength(3);
   },
 );
 
 stage('X4: an upgrade, one master after the other: the group never loses its two', async () => {
-  await upgradeChart(scene, scene.group, upgraded.ref);
+  await upgradeChart(scenario, scenario.group, upgraded.ref);
   for (const index of indexes) {
     const { rows } = await masters.untilHealthy();
     await masters.restart([index]);
@@ -163,10 +163,10 @@ stage('X4: an upgrade, one master after the other: the group never loses its two
       expect(others.map((row) => row.condition)).toEqual(['fine', 'fine']);
       return others.some((row) => row.height > (rows[row.index]?.height ?? 0)) ? true : undefined;
     });
-    await scene.kubectl('wait', '-n', SYSTEM, `pod/${masters.podOf(index)}`, '--for=condition=Ready', '--timeout=300s');
+    await scenario.kubectl('wait', '-n', SYSTEM, `pod/${masters.podOf(index)}`, '--for=condition=Ready', '--timeout=300s');
   }
   expect(await whole()).toHaveLength(3);
-  const running = await scene.kubectl(
+  const running = await scenario.kubectl(
     'get',
     'pods',
     '-n',
@@ -176,30 +176,30 @@ stage('X4: an upgrade, one master after the other: the group never loses its two
     '-o',
     'jsonpath={..image}',
   );
-  expect(running).not.toContain(scene.images.master);
+  expect(running).not.toContain(scenario.images.master);
 });
 
 stage(
   "G5, P5: another durable key takes a master's seat, by the runbook; each task stays proven by the masters of its time",
   async () => {
-    const place = { scene, masters, seat: 1, image: upgraded.ref };
+    const place = { scenario, masters, seat: 1, image: upgraded.ref };
     const next = await handOver(place);
     await upgradeMasters(place, next);
     goOnWith(next);
     // The enterprises' programs learn the next committee from the masters. Their charts follow in
-    // the next scene.
+    // the next scenario.
     expect(await whole()).toHaveLength(3);
     await proven(stream.submitted[0]!);
   },
 );
 
 stage('N9: recovered by offline keys, by the runbook, the group goes on with the tasks that were running', async () => {
-  const place = { scene, masters, image: upgraded.ref };
+  const place = { scenario, masters, image: upgraded.ref };
   // Without one agent, a task stays in the others' enclaves until the recovery is over.
   const agents = (replicas: number) =>
-    scene.kubectl('scale', '-n', 'alder', 'deployment/scs-agent', `--replicas=${replicas}`);
+    scenario.kubectl('scale', '-n', 'alder', 'deployment/scs-agent', `--replicas=${replicas}`);
   await agents(0);
-  await scene.kubectl(
+  await scenario.kubectl(
     'wait',
     '-n',
     'alder',
@@ -213,7 +213,7 @@ stage('N9: recovered by offline keys, by the runbook, the group goes on with the
   const next = await recover(place);
   goOnWith(next);
   await agents(1);
-  await upgradeEnterprises(scene, next);
+  await upgradeEnterprises(scenario, next);
   expect(await whole()).toHaveLength(3);
   await proven(stream.submitted[0]!);
 });
@@ -224,7 +224,7 @@ stage(
     await stream.finish();
     for (const master of indexes) expect(await masters.replayed(master)).toMatch(REPLAYED);
     for (const task of stream.submitted) await proven(task);
-    const { items } = JSON.parse(await scene.kubectl('get', 'tasks', '-n', 'roastery', '-o', 'json')) as {
+    const { items } = JSON.parse(await scenario.kubectl('get', 'tasks', '-n', 'roastery', '-o', 'json')) as {
       items: Task[];
     };
     expect(items.map((task) => task.metadata.name).toSorted()).toEqual(stream.submitted.toSorted());

@@ -5,17 +5,17 @@
  * Every other scenario is in one of the `*.long.test.ts` files. Each of those has its own
  * installation, and should fit into one shard of `make test-long`.
  */
-import { together } from './installation/scene.ts';
+import { together } from './installation/scenario.ts';
 import { smallScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
-import { computeAndTrain } from './scenes/examples.ts';
-import { killedMaster } from './scenes/killed-master.ts';
-import { mainJob } from './scenes/main-job.ts';
-import { oneReceipt } from './scenes/receipts.ts';
-import { joinAcrossVaults, report } from './scenes/report-and-join.ts';
-import { revokedConsent } from './scenes/revoked-consent.ts';
-import { secrecy } from './scenes/secrecy.ts';
-import { settlement } from './scenes/settlement.ts';
+import { computeAndTrain } from './scenarios/examples.ts';
+import { killedMaster } from './scenarios/killed-master.ts';
+import { mainJob } from './scenarios/main-job.ts';
+import { oneReceipt } from './scenarios/receipts.ts';
+import { joinAcrossVaults, report } from './scenarios/report-and-join.ts';
+import { revokedConsent } from './scenarios/revoked-consent.ts';
+import { secrecy } from './scenarios/secrecy.ts';
+import { settlement } from './scenarios/settlement.ts';
 
 useSystem(smallScript);
 

@@ -330,7 +330,7 @@ describe('a network that fails', () => {
     });
     const leaf = certifiedBatch(batchOf(1n, [[submitters[0].accountAddress.toStringLong(), 30n]]));
     await expect(poor.settle({ leaf })).rejects.toMatchObject({ transient: false, fault: { code: 'GasInsufficient' } });
-    expect(await poor.gas()).toEqual({ balance: 0n, dearest: 0n });
+    expect(await poor.gas()).toEqual({ balance: 0n, highestCost: 0n });
   });
 
   test('contracts of another genesis, and none', async () => {

@@ -123,7 +123,7 @@ test('two consoles, a lost reply and a double click make one task', async () => 
   expect(await namesLike('audience-')).toHaveLength(1);
   await page.unrouteAll();
   await go('ask');
-  await activate(button('Ask anew'));
+  await activate(button('Ask again'));
   await expectManifest(`${(await namesLike('audience-'))[0]}-2`);
 });
 
@@ -370,7 +370,7 @@ test('the page names an expired certificate, a cluster that is away and a plugin
   await expectText(card('What to expect', other.tab), /SYM.*The cluster does not answer/s);
   await expectUsable('away', other.tab);
   await kubectl('delete', 'task', 'refused', '-n', 'roastery');
-  line.mend();
+  line.fix();
   await go('tasks', other.tab);
   await expectText(other.tab, /^Questions(?!.*(refused|does not answer))/s);
   await other.stop();

@@ -24,7 +24,7 @@ import { verifyTask } from '@scs/client/internal/verify/verify-task.ts';
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
-import { forgettingScenes } from './masters/forgetting-scenes.ts';
+import { forgettingScenarios } from './masters/forgetting-scenarios.ts';
 import { InProcessGroup, until } from './masters/group.ts';
 import { serveEnterprise } from '../group/enterprise.ts';
 
@@ -153,7 +153,7 @@ test('G1: under version 3 fees and thresholds change, and resolve, Vaults and ve
   await accept('close-1', '--close-epoch');
   await untilSaid('it holds since epoch 2', 'proposals', 'third');
   await accept(
-    'dearer',
+    'costlier',
     '--set',
     'fees.query.base=3',
     '--set',
@@ -207,7 +207,7 @@ test('S6: a change adds a domain, and new, resolve and import --check use it onc
   expect(await plugin(...check)).toContain('loyalty.tier');
 });
 
-forgettingScenes({
+forgettingScenarios({
   group: () => group,
   store: () => stores[0]!,
   tasks: ['second', 'third'],

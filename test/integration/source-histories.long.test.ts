@@ -1,7 +1,7 @@
 /** A Vault's records beside their source: generated histories of tables, and comparisons. */
 import { afterAll, beforeAll, beforeEach, describe, vi } from 'vitest';
-import { comparisonScenes } from './sources/comparisons.ts';
-import { catalogScenarios, historyScenes } from './sources/histories.ts';
+import { comparisonScenarios } from './sources/comparisons.ts';
+import { catalogScenarios, historyScenarios } from './sources/histories.ts';
 import { startSources, type Sources } from './sources/system.ts';
 
 const cleanup = new AsyncDisposableStack();
@@ -14,9 +14,9 @@ afterAll(() => cleanup.disposeAsync());
 beforeEach(() => system.emptyVault());
 
 describe('databases', () => {
-  comparisonScenes(() => system);
+  comparisonScenarios(() => system);
 });
 describe('tables', () => {
-  historyScenes(() => system);
+  historyScenarios(() => system);
   catalogScenarios(() => system);
 });

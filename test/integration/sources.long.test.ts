@@ -2,11 +2,11 @@
  * A Vault's sources against the real thing: PostgreSQL, an object store, and files' own writers.
  */
 import { afterAll, beforeAll, describe, vi } from 'vitest';
-import { databaseScenes, hardDatabaseScenarios } from './sources/databases.ts';
-import { fileScenes } from './sources/files.ts';
-import { runningVaultScene } from './sources/running-vault.ts';
+import { databaseScenarios, hardDatabaseScenarios } from './sources/databases.ts';
+import { fileScenarios } from './sources/files.ts';
+import { runningVaultScenario } from './sources/running-vault.ts';
 import { startSources, type Sources } from './sources/system.ts';
-import { tableScenes } from './sources/tables.ts';
+import { tableScenarios } from './sources/tables.ts';
 
 const cleanup = new AsyncDisposableStack();
 let system: Sources;
@@ -17,17 +17,17 @@ beforeAll(async () => {
 afterAll(() => cleanup.disposeAsync());
 
 describe('files', () => {
-  fileScenes(() => system);
+  fileScenarios(() => system);
 });
 describe('databases', () => {
-  databaseScenes(() => system);
+  databaseScenarios(() => system);
 });
 describe('databases, in hard cases', () => {
   hardDatabaseScenarios(() => system);
 });
 describe('tables', () => {
-  tableScenes(() => system);
+  tableScenarios(() => system);
 });
 describe('a running Vault', () => {
-  runningVaultScene(() => system);
+  runningVaultScenario(() => system);
 });

@@ -2,10 +2,10 @@
 import { afterAll, beforeAll } from 'vitest';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
-import { forJoins, joinScenes } from './sql/joins.ts';
-import { manyVaultsScenes } from './sql/many-vaults.ts';
-import { pythonScene } from './sql/python.ts';
-import { weeklyReportScene } from './sql/weekly-report.ts';
+import { forJoins, joinScenarios } from './sql/joins.ts';
+import { manyVaultsScenarios } from './sql/many-vaults.ts';
+import { pythonScenario } from './sql/python.ts';
+import { weeklyReportScenario } from './sql/weekly-report.ts';
 
 const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
@@ -16,8 +16,8 @@ beforeAll(async () => {
 });
 afterAll(() => ending.disposeAsync());
 
-weeklyReportScene(() => system);
-manyVaultsScenes(() => system);
-pythonScene(() => system);
+weeklyReportScenario(() => system);
+manyVaultsScenarios(() => system);
+pythonScenario(() => system);
 // These add people and a Vault, and leave a joiner that lies, so they come last.
-joinScenes(() => system, ending);
+joinScenarios(() => system, ending);

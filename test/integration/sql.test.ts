@@ -18,8 +18,8 @@ import { runSlice } from '../e2e/challenges/liar-slice.ts';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
 import { fitScenario } from './sql/fit.ts';
-import { libraryScenes } from './sql/library.ts';
-import { serveScenes } from './sql/serve-scenes.ts';
+import { libraryScenarios } from './sql/library.ts';
+import { serveScenarios } from './sql/serve-scenarios.ts';
 
 const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
@@ -167,8 +167,8 @@ test("an audience by a model's score is kept, replays byte for byte, and verifie
   expect(await system.command(['verify', 'likely'])).toMatch(/^ok +sql +recomputation/m);
 });
 
-libraryScenes(() => system);
-if (LONG_RUN) serveScenes(() => system);
+libraryScenarios(() => system);
+if (LONG_RUN) serveScenarios(() => system);
 fitScenario(() => system);
 
 // Birch loses stake, so this comes last.

@@ -115,7 +115,7 @@ beforeAll(async () => {
   await submit('own', withOwnProgram());
   await submit('few-round-01', aTrainTask().maxFee('1'));
   await submit('few', aTrainTask().epsilon('0.3').minimum(5_000));
-  // I2: no enclave outlives its round, and a master that starts anew has the model from its log.
+  // I2: no enclave outlives its round, and a master that starts again has the model from its log.
   await Promise.race([
     until('a second round', async () => (await tasks()).some(({ spec }) => spec?.round?.number === 2)),
     fault.promise,

@@ -2,7 +2,7 @@
 
     python3 test/privacy/opendp-samplers.py 100000 laplace:2 gaussian:10
 
-Each argument is a mechanism and its scale; the output has the seconds of processor time that one vector of zeros took, and how often each value came.
+Each argument is a mechanism and its scale; the output has the seconds of CPU time that one vector of zeros took, and how often each value came.
 """
 
 import collections

@@ -123,7 +123,7 @@ class Submitter implements AsyncDisposable {
 }
 
 const TASKS_AT_ONCE = 10;
-/** Returns the cluster's processor time for each of several Tasks, from creation to settlement. */
+/** Returns the cluster's CPU time for each of several Tasks, from creation to settlement. */
 const clusterMsPerTask = async ({ submitter, group }: Running, plugin: string, file: string): Promise<number> => {
   const env = { ...process.env, KUBECONFIG: submitter, SCS_GENESIS: join(group, 'genesis.bin') };
   const sign = ['sign', '-f', file, '--keys', join(group, 'keys/submitter-roastery')];
@@ -240,7 +240,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
   await submitter[Symbol.asyncDispose]();
   say(`${submitter.answered} questions were answered meanwhile, and none failed.`);
   const ms = await step('the cost of a Task in this release', timed(plugin));
-  say(`A Task takes ${seconds(ms)} of the cluster's processor time, ${times(ms, formerMs)} that of release 4.`);
+  say(`A Task takes ${seconds(ms)} of the cluster's CPU time, ${times(ms, formerMs)} that of release 4.`);
 };
 
 export const tryUpgrade = async (folder: string): Promise<void> => {

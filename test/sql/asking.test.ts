@@ -98,7 +98,7 @@ describe('Tasks and budget', () => {
       expect((await asked(vaults, BY_BRAND, budgetRequest)).statements[0]!.result).toEqual(first.statements[0]!.result);
     const rewritten = await asked(vaults, 'select sum(spend) / 100 as dollars from retail.purchase group by brand');
     expect(answerLines(rewritten, NOW).at(-1)).toBe(
-      'Stored result of task/sql-2, 3 hours old, from 3 of 3 Vaults. It cost nothing; --fresh asks anew.',
+      'Stored result of task/sql-2, 3 hours old, from 3 of 3 Vaults. It cost nothing; --fresh asks again.',
     );
     expect(purposes(vaults)).toEqual(['bounds', 'answer']);
     await asked(vaults, BY_BRAND, { fresh: true });

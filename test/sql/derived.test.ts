@@ -108,7 +108,7 @@ test('a question that does not follow from the stored table is paid for', async 
     ['it has another sum', over(YEAR, 'brand', 'sum(spend)')],
     ['the stored table left a value out', 'SELECT avg(spend), count(*) FROM purchase'],
     ['it is too inaccurate', over(YEAR), { within: 20 }],
-    ['it is asked anew', over(YEAR), { fresh: true }],
+    ['it is asked again', over(YEAR), { fresh: true }],
     ['it has a bound by hand', over(YEAR), { bounds: new Map([['count(*)', 9]]) }],
   ];
   for (const [why, text, request] of cases) {

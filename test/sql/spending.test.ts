@@ -126,7 +126,7 @@ describe('by default', () => {
     expect((await analyst.explain(all)).statements[0]!.columns[0]!.sums[0]!.percent).toBeCloseTo(100 * halfWidth, 0);
   });
 
-  test('a stored answer that is far noisier than the target error is bought anew', async () => {
+  test('a stored answer that is far noisier than the target error is bought again', async () => {
     const analyst = anAnalyst('few');
     await analyst.ask(PEOPLE, { budget: 0.01 });
     expect((await analyst.ask(PEOPLE)).halfWidth).toBeLessThan(0.06);
@@ -230,15 +230,15 @@ describe('before a payment', () => {
   });
 });
 
-test('K1: a dear report is quoted at its higher price, and one beyond the limit is refused unpaid', async () => {
+test('K1: an expensive report is quoted at its higher price, and one beyond the limit is refused unpaid', async () => {
   const submitter = new Submitter(aPolicy(), SIZE_BANDS.many);
   const quote = (statements: number) => {
     const sums = Array.from({ length: statements }, (_, i) => `sum(spend${` / 1.${i + 1}1`.repeat(10)})`);
     const report = reportOf(sums.map((sum) => `SELECT ${sum} AS part FROM retail.purchase;`).join('\n'));
     return submitter.quote(report, { budget: 10, bounds: { part: 1 } }, groups.many.runner({ seed: 1 }));
   };
-  const [ordinary, dear, tooDear] = [await quote(1), await quote(6), await quote(50)];
-  expect([ordinary.obstacle, dear.obstacle]).toEqual([undefined, undefined]);
-  expect(dear.cost().price).toBeGreaterThan(ordinary.cost().price);
-  expect(tooDear.obstacle?.message).toMatch(/^The report could take \d+ s for a million records, and the limit is 300/);
+  const [ordinary, expensive, tooExpensive] = [await quote(1), await quote(6), await quote(50)];
+  expect([ordinary.obstacle, expensive.obstacle]).toEqual([undefined, undefined]);
+  expect(expensive.cost().price).toBeGreaterThan(ordinary.cost().price);
+  expect(tooExpensive.obstacle?.message).toMatch(/^The report could take \d+ s for a million records, and the limit is 300/);
 });

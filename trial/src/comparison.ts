@@ -59,7 +59,7 @@ export class Comparison {
   /** Counts one draw. Its intervals count as they are printed. */
   add(draw: StatementResult): void {
     const pairs = counterparts(this.#result, draw);
-    // A draw that found other keys of an open text means other people by the rest.
+    // A draw that found other keys of a free text means other people by the rest.
     const hasSameRows = pairs.size === draw.rows.length && pairs.size === this.#result.rows.length;
     const comparable = [...pairs].filter(([row]) => hasSameRows || row.every(({ text }) => text !== OTHER_KEY));
     for (const [row, drawnRow] of comparable)

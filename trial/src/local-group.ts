@@ -114,7 +114,7 @@ export class LocalGroup {
   /**
    * Each statement's result without noise or bounds. A join still reads only the events that its
    * rows carry, and the result's `clipped` counts the people who had more. Give the noised `answer`
-   * to compare with, so that both have the same keys of an open text. Throws ScsError.
+   * to compare with, so that both have the same keys of a free text. Throws ScsError.
    */
   async truth(report: Report, postgres: Postgres, answer?: ReportAnswer): Promise<StatementResult[]> {
     const planned = await this.withTrueFindings(report, postgres, answer);

@@ -1,4 +1,4 @@
-/** The keys of open texts for a true answer (ADR 0115). */
+/** The keys of free texts for a true answer (ADR 0115). */
 import { MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
 import { OTHER_KEY, searchesOf, withKeys, withKeysOf, withoutFindings, type Report } from '@scs/client/planner';
 import { sketchPlan, type ReportAnswer } from '@scs/client/sql';

@@ -108,7 +108,7 @@ test('while no master tells the catalogue in force, files wait', async () => {
   expect(await hasImports(store)).toBe(true);
 });
 
-test('a wrong cell is named by file, column and row until it is mended', async () => {
+test('a wrong cell is named by file, column and row until it is repaired', async () => {
   await aFile('2017-03-32');
   expect(await load(() => aFile())).toEqual([
     'SourceFailed: ValueInvalid: a.csv: column purchase.day, row 1: expected a date, YYYY-MM-DD; for another form, give the attribute a dateFormat. It is tried again.',
@@ -163,7 +163,7 @@ test('a source is read on its schedule, across restarts, and is late when nothin
   expect((await statusAt(loader, '2026-03-03T04:00:00Z')).late).toBe('nothing new has come for over 26 hours');
 });
 
-test('a source that fails is late after an hour, holds up no other, and is mended without a restart', async () => {
+test('a source that fails is late after an hour, holds up no other, and is repaired without a restart', async () => {
   await aFile();
   await deliverAt('1.csv');
   let first: Source = { ...nightly, schedule: { cron: '61 2 * * *' } };

@@ -198,7 +198,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     ]),
     aborted(ending, ending).then(() => sleep(STOP_GRACE_MS)),
   ]);
-  if (broken.signal.aborted) throw new StoreError('StoreBroken', "the Vault's file must be opened anew", undefined);
+  if (broken.signal.aborted) throw new StoreError('StoreBroken', "the Vault's file must be opened again", undefined);
 };
 
 const sourceLocations = (config: VaultConfig): SourceLocations => ({

@@ -98,7 +98,7 @@ const Submit = ({
         <p role="status">
           This was submitted already, as <a href={linkTo(question)}>{question.name}</a>.
         </p>
-        <button onClick={() => rename(freeName())}>Ask anew, under another name</button>
+        <button onClick={() => rename(freeName())}>Ask again, under another name</button>
       </div>
     );
   return (

@@ -90,7 +90,7 @@ export const AskButton = ({ asker }: { readonly asker: Asker }) => {
       {(estimate?.stored || question.fresh) && (
         <label class="row">
           <input type="checkbox" checked={question.fresh} onChange={toggleFresh} />
-          Ask anew, and pay again
+          Ask again, and pay
         </label>
       )}
     </div>

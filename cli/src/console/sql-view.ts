@@ -204,7 +204,7 @@ const rowsOf = ({ groupBy, result: { columns, rows, suppressed, cells } }: Print
 
 /** A reader must still see that an answer is old or provisional. */
 export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, 'origin' | 'costs'> => {
-  const lines = taskNotes(answer, now).map((line) => line.replace('; --fresh asks anew', ''));
+  const lines = taskNotes(answer, now).map((line) => line.replace('; --fresh asks again', ''));
   const costs = lines.filter((line) => answer.tasks.some(({ task }) => line.includes(`task/${task}`)));
   const [oldest] = answer.tasks.flatMap((task) => (task.stored ? task.createdAt.toISOString() : [])).toSorted();
   const stored = oldest ? [`This uses a stored result of ${oldest.slice(0, 16).replace('T', ' ')} UTC.`] : [];

@@ -106,7 +106,7 @@ const takenNames = (base: Catalogue, changes: readonly CatalogueChange[]): reado
     const name = fullName(change.attribute);
     const holder = base.queryAttributes.find((attribute) => fullName(attribute) === name);
     if (!holder) return [];
-    const message = `${holder.domain} has a column ${name} already; a table file can mend that one, or give another table the same name (docs/concepts/semantics.md)`;
+    const message = `${holder.domain} has a column ${name} already; a table file can fix that one, or give another table the same name (docs/concepts/semantics.md)`;
     return [{ name, message }];
   });
 

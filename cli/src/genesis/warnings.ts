@@ -55,7 +55,7 @@ const oldProtocol = ({ protocolVersion }: Genesis): readonly string[] => {
   ];
 };
 
-/** Before `lastingShares`, a submitter gets its share anew in each epoch (B2, B4). */
+/** Before `lastingShares`, a submitter gets its share again in each epoch (B2, B4). */
 const greedySubmitter = ({ policy: { privacy }, actors, protocolVersion }: Genesis): readonly string[] => {
   if (actors.filter(({ role }) => role === 'submitter').length < 2) return [];
   const shares = versionHas(protocolVersion, 'lastingShares') ? 1 : (privacy.replenishEpochs ?? Infinity);

@@ -1,6 +1,6 @@
 /**
  * Judges the policy of Kata's agent before its digest enters a genesis, where a mistake takes a
- * vote to mend (ADR 0088). It reads the data that genpolicy appends to Kata's rules.
+ * vote to fix (ADR 0088). It reads the data that genpolicy appends to Kata's rules.
  */
 import { parseJsonAs } from '@scs/protocol/core';
 import * as z from 'zod';

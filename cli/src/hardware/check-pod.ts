@@ -16,7 +16,7 @@ const checkForPeerPods = (text: string, path: string): void => {
   if (lacking)
     throw new ScsError(
       'InitdataInvalid',
-      `${path} lacks ${lacking}, which a peer pod needs. Make policy and initdata anew, from kubectl symphony attest prepare on.`,
+      `${path} lacks ${lacking}, which a peer pod needs. Make policy and initdata again, from kubectl symphony attest prepare on.`,
     );
 };
 

@@ -46,7 +46,7 @@ export const runServer = async (invocation: Invocation, port: number, caps: Caps
   err(capsLine(caps));
   const refresh = (): Promise<void> =>
     answerer.refresh().catch((error: unknown) => {
-      if (!signal.aborted) err(`Warning: the catalogue could not be read anew. ${String(error)}`);
+      if (!signal.aborted) err(`Warning: the catalogue could not be read again. ${String(error)}`);
     });
   using _ = setInterval(() => void refresh(), REFRESH_MS);
   if (!signal.aborted) await once(signal, 'abort');

@@ -91,7 +91,7 @@ describe('wrong usage: exit code 2 and a way on', () => {
   });
 });
 
-describe('what the user can mend: exit code 1', () => {
+describe('what the user can fix: exit code 1', () => {
   test.each([
     [
       ['account'],

@@ -102,7 +102,7 @@ const withBoundsFound = async (
     if (preparation.search)
       throw new ScsError(
         'BoundsUnknown',
-        `The common values of the open text are not known. Add --find-bounds to pay ${formatSym(price)} SYM and a part of the budget for Tasks that find them, or name the values with WHERE ... IN (...).`,
+        `The common values of the free text are not known. Add --find-bounds to pay ${formatSym(price)} SYM and a part of the budget for Tasks that find them, or name the values with WHERE ... IN (...).`,
       );
     const labels = preparation.budgets.flatMap(({ sums }) =>
       sums.filter(({ source }) => source === 'unknown').map(({ sum }) => sum.label),

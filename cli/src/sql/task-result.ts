@@ -50,7 +50,7 @@ const printKeys = ({ out }: Invocation, format: string, release: ReleasedTask): 
   const searches = findingsIn(release).map(({ fingerprints, keys }) => (keys ? { keys } : { fingerprints }));
   if (format === 'json') return out(JSON.stringify({ searches }, null, 2));
   if (format === 'csv') throw new UsageError('This Task searched for the keys of another. Use -o text or json.');
-  out('This Task searched for the common values of open text. Another Task has the answer.');
+  out('This Task searched for the common values of free text. Another Task has the answer.');
   for (const { fingerprints, keys } of searches)
     out(
       keys

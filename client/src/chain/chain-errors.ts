@@ -18,7 +18,7 @@ export const abortAdvice: Readonly<Record<string, string>> = {
   'escrow::EscrowInsufficient':
     'The escrow holds less than that. See kubectl symphony account, and ask for at most what escrow says.',
   'escrow::WithdrawalPending':
-    'A withdrawal is under way: collect it when it is ripe (kubectl symphony withdraw), or end it with --cancel and ask anew.',
+    'A withdrawal is under way: collect it when it is ripe (kubectl symphony withdraw), or end it with --cancel and ask again.',
   'escrow::NoWithdrawal':
     'No withdrawal is under way: none was asked for, it expired unused, or settled tasks took all of it. Ask with kubectl symphony withdraw AMOUNT.',
   'escrow::WithdrawalNotRipe':
@@ -33,7 +33,7 @@ export const abortAdvice: Readonly<Record<string, string>> = {
   'staking::Expelled': 'This account lost stake and membership in this role, for good: it cannot bond again.',
   'staking::StakeInsufficient': 'Less is bonded in this role than that. See kubectl symphony account.',
   'staking::UnbondPending':
-    'An unbonding is under way: collect it when it is ripe (kubectl symphony unstake), or end it with --cancel and ask anew.',
+    'An unbonding is under way: collect it when it is ripe (kubectl symphony unstake), or end it with --cancel and ask again.',
   'staking::NoUnbond': 'Nothing is unbonding in this role. Ask with kubectl symphony unstake AMOUNT.',
   'staking::UnbondNotRipe': 'What is unbonding is not ripe yet. kubectl symphony account shows when.',
   'staking::BadSignature':

@@ -73,7 +73,7 @@ const unusualSpaceHint = (text: string): string => {
   const at = text.search(/[\u00a0\u2000-\u200b\u202f\u3000]/);
   return at < 0
     ? ''
-    : `\nLine ${text.slice(0, at).split('\n').length} has a character that only looks like a space: type it anew.`;
+    : `\nLine ${text.slice(0, at).split('\n').length} has a character that only looks like a space: type it again.`;
 };
 
 const lineAt = (lines: LineCounter, node: unknown): number =>

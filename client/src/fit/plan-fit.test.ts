@@ -61,7 +61,7 @@ test.each<[string, FitSpec, object[]]>([
   expect(planned(rest, fit).columns).toMatchObject([...columns, { name: 'defaulted' }]),
 );
 
-test('32 features are not too dear', () => {
+test('32 features are not too expensive', () => {
   const features = range(32).map((i) => `, amount + ${i} AS x${i}`);
   expect(costProblem(planned(`${features.join('')} FROM loan`, LOGISTIC).plan)).toBeUndefined();
 });

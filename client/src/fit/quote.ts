@@ -88,8 +88,8 @@ export const fitQuoteOf = async (
 ): Promise<TrainingQuote> => {
   if (options.clip) throw new UsageError('The limits of --clip cost budget, so explain the fit without it.');
   const { terms, policy, quorum, noiseShares, setting } = quoteContext;
-  const tooDear = costProblem(planned.plan);
-  if (tooDear) throw new ScsError('SqlTooLarge', explain({ code: 'SpecInvalid', problem: tooDear }));
+  const tooExpensive = costProblem(planned.plan);
+  if (tooExpensive) throw new ScsError('SqlTooLarge', explain({ code: 'SpecInvalid', problem: tooExpensive }));
   const epsilon = epsilonOf(options, quoteContext);
   const unpriced = {
     class: 'train' as const,

@@ -228,7 +228,7 @@ test('a vector is a table of its own, and its intervals are not said to hold tog
     - A sum is suppressed where fewer people than the minimum could make it up: rare.
     - Noise: discrete Gaussian. It moves a sum by at most ±16 in 95 of 100 cases.
     - Each interval holds by itself, so among 20 sums, expect one that misses.
-    - Note that each subject's numbers are scaled down to length 1 if they are longer, and the interval is of those scaled numbers.
+    - Note that each subject's numbers are clipped to length 1 if they are longer, and the interval is of those clipped numbers.
 
     -- Subjects
     count (people)  95 %

@@ -22,7 +22,7 @@ const isSignedWith = async ({ spec }: SignedTask, keys: string): Promise<boolean
   }
 };
 
-/** `keys` is the reader's key folder. A Task without a presentation is planned anew to be read. */
+/** `keys` is the reader's key folder. A Task without a presentation is planned again to be read. */
 export const uncheckedWarning = async (
   task: SignedTask,
   keys: string,

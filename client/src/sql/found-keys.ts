@@ -1,4 +1,4 @@
-/** The cells of an open text whose values the statement does not name (ADR 0115). */
+/** The cells of a free text whose values the statement does not name (ADR 0115). */
 import { isDeepStrictEqual } from 'node:util';
 import type { Dimension, Expression } from '@scs/protocol/sql';
 

@@ -43,7 +43,7 @@ const unsealed = async (text: string, resultSeed: string): Promise<PlanHistogram
 
 /**
  * The sealed histograms of a manifest that is signed again with its plan. An edit may have changed
- * the result key, so they are sealed anew, and that takes `resultSeed`. Throws ScsError.
+ * the result key, so they are sealed again, and that takes `resultSeed`. Throws ScsError.
  */
 export const keptHistograms = async (
   earlier: Pick<Task, 'metadata' | 'spec'>,
@@ -59,7 +59,7 @@ export const keptHistograms = async (
   } catch {
     throw new ScsError(
       'PresentationInvalid',
-      `The manifest was changed after it was signed, and these keys don't open the histograms behind its bounds. Remove spec.sqlPlan to have it planned anew.`,
+      `The manifest was changed after it was signed, and these keys don't open the histograms behind its bounds. Remove spec.sqlPlan to have it planned again.`,
     );
   }
 };

@@ -41,7 +41,7 @@ columns:
 const read = (text: string, base?: Catalogue): Catalogue =>
   withTableFile(text, 'tables.yaml', 'CatalogueInvalid', base);
 const study = read(STUDY, aCatalogue());
-const mended = (from: string, to: string, base = study): Catalogue => read(STUDY.replace(from, to), base);
+const repaired = (from: string, to: string, base = study): Catalogue => read(STUDY.replace(from, to), base);
 const columnOf = (catalogue: Catalogue, table: string, name: string) =>
   tableOf(catalogue, table)?.columns.find((column) => column.name === name);
 const fieldOf = (catalogue: Catalogue, name: string) =>
@@ -155,12 +155,12 @@ describe('a table that is set again', () => {
     ['age', '[0, 110]', '[18, 120]'],
     ['grade', '[8, 9, 10, 12]', 'integer'],
   ])('keeps the records of %s from %s to %s', (name, from, to) => {
-    expect(columnOf(mended(from, to), 'study.patient', name)).not.toEqual(columnOf(study, 'study.patient', name));
-    expect(recordAttributesOf(mended(from, to), 'study.patient')).toEqual(recordAttributesOf(study, 'study.patient'));
+    expect(columnOf(repaired(from, to), 'study.patient', name)).not.toEqual(columnOf(study, 'study.patient', name));
+    expect(recordAttributesOf(repaired(from, to), 'study.patient')).toEqual(recordAttributesOf(study, 'study.patient'));
   });
 
   test('stores a column with other places in a new field, and keeps the old one', () => {
-    const after = mended('places: 2, range', 'places: 3, range');
+    const after = repaired('places: 2, range', 'places: 3, range');
     expect(fieldOf(after, 'creatinine')).toBe('study.patient.v2.creatinine');
     expect(
       recordAttributesOf(after, 'study.patient').find(({ name }) => name === 'study.patient.creatinine'),
@@ -169,16 +169,16 @@ describe('a table that is set again', () => {
   });
 
   test('keeps the records of a column that is renamed, grouped, or left out and brought back', () => {
-    const renamed = mended('died: boolean', 'dead: { type: boolean, from: died }');
+    const renamed = repaired('died: boolean', 'dead: { type: boolean, from: died }');
     expect([fieldOf(renamed, 'died'), fieldOf(renamed, 'dead')]).toEqual([undefined, 'study.patient.died']);
     expect(fieldOf(read(STUDY, renamed), 'died')).toBe('study.patient.died');
-    expect(fieldOf(mended('spend: integer', 'free: { trueFor: [0], from: spend }'), 'free')).toBe(
+    expect(fieldOf(repaired('spend: integer', 'free: { trueFor: [0], from: spend }'), 'free')).toBe(
       'study.patient.spend',
     );
   });
 
   test('turns an identifier into a text and back, and withdraws its approvals meanwhile', () => {
-    const after = mended('{ identifier: email, joins: [mailing] }', 'text');
+    const after = repaired('{ identifier: email, joins: [mailing] }', 'text');
     expect(unapprovedJoin(after, 'person.email', ['mailing', 'study.patient'])).toBeDefined();
     expect(recordAttributesOf(after, 'study.patient').map(({ name }) => name)).toContain('person.email');
     expect(tableOf(read(STUDY, after), 'study.patient')).toEqual(tableOf(study, 'study.patient'));
@@ -197,7 +197,7 @@ describe('a table that is set again', () => {
   test('inherits the columns of its family, and may not repeat one', () => {
     const family = read('table: study\ncolumns: { site: [north, south] }', study);
     expect(columnOf(family, 'study.diagnosis', 'site')?.values).toEqual(['north', 'south']);
-    expect(() => mended('died: boolean', 'site: text', family)).toThrow('both have a column site');
+    expect(() => repaired('died: boolean', 'site: text', family)).toThrow('both have a column site');
   });
 });
 

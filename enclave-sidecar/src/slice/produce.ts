@@ -1,7 +1,7 @@
 /**
  * Counts a slice's snapshot once, and asks for the release until the Vault has stored an output
  * (rules A3, B3, B6, C2; ADR 0070). When subjects revoke meanwhile, their part is subtracted, and
- * the noise is drawn anew from the seed of the shorter list.
+ * the noise is drawn again from the seed of the shorter list.
  */
 import type { Attestation } from '@scs/protocol/attestation';
 import { encodeCanonical, paddedDurationMs } from '@scs/protocol/core';

@@ -24,7 +24,7 @@ import {
 import { modulo } from './dates.ts';
 import { compileExpression, indexAmong } from './expressions.ts';
 import { argumentIn, type Row } from './frames.ts';
-import { viewOf } from './open-text.ts';
+import { viewOf } from './free-text.ts';
 import { compileRelation, type PersonPart } from './relations.ts';
 import { mapped, rankAmong } from './search.ts';
 import { onceForEach } from './sorting.ts';

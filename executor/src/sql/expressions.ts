@@ -12,7 +12,7 @@ import {
 import { word, type Word } from '../kernel/for-operators.ts';
 import { divide, multiply, toDecimal, toInteger } from './arithmetic.ts';
 import { datePart, dateTrunc, spansBetween } from './dates.ts';
-import { identityOf, named, orderOf, TEXT_FUNCTIONS, viewOf, withSameOrigins } from './open-text.ts';
+import { identityOf, named, orderOf, TEXT_FUNCTIONS, viewOf, withSameOrigins } from './free-text.ts';
 import { exp, ln, log, power, sqrt } from './real-functions.ts';
 import { scannedEquality } from './records.ts';
 import { lookUp, mapped } from './search.ts';

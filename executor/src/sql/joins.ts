@@ -6,7 +6,7 @@ import { MAX_SUBJECT_PAIRS, type Relation } from '@scs/protocol/sql';
 import { word, type Person, type Word } from '../kernel/for-operators.ts';
 import { unify } from './expressions.ts';
 import { ONE_ROW, stored, type Frame, type Row } from './frames.ts';
-import { identityOf } from './open-text.ts';
+import { identityOf } from './free-text.ts';
 import { flagKey, orderKeys, sortRows } from './sorting.ts';
 import { boolean, sameKind, type Value } from './values.ts';
 import { all, any, choose, flag, literal, masked, minus, not, spanning, whole, ZERO, type Whole } from './whole.ts';

@@ -2,7 +2,7 @@
 import { groupNames, scaledNumber } from '@scs/protocol/catalogue';
 import { DECIMAL_DIGITS, type ColumnSource } from '@scs/protocol/sql';
 import { word, type Decoding, type Person, type Word } from '../kernel/for-operators.ts';
-import { pointerRange } from './open-text.ts';
+import { pointerRange } from './free-text.ts';
 import { ascending, lookUp, mapped, rankAmong } from './search.ts';
 import { boolean, codesOf, DAYS, sortedTexts, TIMESTAMPS, type Value } from './values.ts';
 import { all, clamp, literal, masked, ONE_WORD, spanning, times, whole, wordOf, type Range } from './whole.ts';

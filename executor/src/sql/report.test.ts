@@ -142,7 +142,7 @@ describe('B7: scaling', () => {
     }
   });
 
-  test('a vector that passes its bound by less than one output unit is scaled down too', async () => {
+  test('a vector that passes its bound by less than one output unit is clipped too', async () => {
     const bound = 2 ** 20;
     const rows = [bought('a', 'COFFEE', bound), bought('a', 'TEA', 2)];
     const plan = planOf([scan('category', 'spend')], byCategory, [sum(spend, String(bound))]);

@@ -12,8 +12,8 @@ const written = (name: string, select: string): Promise<string> =>
   writeQuery(join(folder.path, `${name}.parquet`), select);
 
 const MIB = 1024 * 1024;
-const dear = [{ value: call('gt', column('spend'), integer(500)), cells: [true, false] }];
-const single = planOf([scan('spend', 'basket')], dear, [
+const expensive = [{ value: call('gt', column('spend'), integer(500)), cells: [true, false] }];
+const single = planOf([scan('spend', 'basket')], expensive, [
   sum({ fn: 'sum', value: call('divide', call('toDecimal', column('spend')), integer(7)) }, '900'),
   sum({ fn: 'countDistinct', value: column('basket') }, '3'),
 ]);

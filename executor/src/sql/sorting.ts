@@ -4,7 +4,7 @@
  * into a few unsigned words, with the first key in the highest bits.
  */
 import { resized, word, type Person, type Size, type Word } from '../kernel/for-operators.ts';
-import { identityOf, orderOf } from './open-text.ts';
+import { identityOf, orderOf } from './free-text.ts';
 import type { Value } from './values.ts';
 import { all, any, flag, literal, masked, minus, not, ZERO, type Whole } from './whole.ts';
 

@@ -22,7 +22,7 @@ export interface TextOrigin {
 
 /**
  * A decimal counts billionths, and a date days since 1970. A listed text is its place in `texts`,
- * counted from 1. A free text or a key points into its origins (open-text.ts). A boolean or a
+ * counted from 1. A free text or a key points into its origins (free-text.ts). A boolean or a
  * listed text that is NULL is 0. Any other NULL is some number of the range.
  */
 export interface Value extends Whole {

@@ -107,7 +107,7 @@ describe('list and watch', () => {
     expect(informer!.get('a', 'y')).toBeUndefined();
   });
 
-  test('an object made anew under the same name is a deletion and an addition', async () => {
+  test('an object made again under the same name is a deletion and an addition', async () => {
     const watch = await watching();
     watch.line({ type: 'MODIFIED', object: item('x', '11', 'another') });
     await untilTold(3);

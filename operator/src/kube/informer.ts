@@ -46,7 +46,7 @@ export interface Informer<T extends KubeObject> {
   list(): readonly T[];
   /** Cluster-scoped objects have no namespace. */
   get(namespace: string | undefined, name: string): T | undefined;
-  /** Returns the wall-clock time of the last event or attempt. A restart mends no API server. */
+  /** Returns the wall-clock time of the last event or attempt. A restart fixes no API server. */
   lastProgressAt(): number;
   /** Resolves when the informer has stopped. No change is delivered afterwards. */
   stop(): Promise<void>;

@@ -104,13 +104,13 @@ const sightOf = (world: World): Sight => {
   const chain = simulatedChain({ genesis: world.genesisDigest, committee, startMs: BigInt(GENESIS_TIME) });
   return { tasks: [], blobs: true, pending: [], chain };
 };
-interface Scene {
+interface Scenario {
   readonly world: World;
   readonly sight: Sight;
   readonly uid: string;
 }
 /** A world with one task in the given stage, seen by the voter. */
-const scene = (
+const scenario = (
   stage:
     | 'none'
     | 'accepted'
@@ -121,7 +121,7 @@ const scene = (
     | 'aggregating'
     | 'verifying'
     | 'awaiting',
-): Scene => {
+): Scenario => {
   const world = World.ready(genesis);
   const sight = sightOf(world);
   const task = aTask().named('one').signed(genesis);
@@ -152,7 +152,7 @@ const forged = <C extends Command & { signature: string }>(command: C): C => ({
   ...command,
   signature: '00'.repeat(64),
 });
-const record = ({ world, uid }: Scene) => world.task(uid);
+const record = ({ world, uid }: Scenario) => world.task(uid);
 
 describe('task.admit', () => {
   const admit = aTask().named('fresh').signed(genesis);
@@ -169,39 +169,39 @@ describe('task.admit', () => {
       'NamespaceNotListed',
     ],
   ])('%s', async (_what, command, tasks, answer) => {
-    const { world, sight } = scene('none');
+    const { world, sight } = scenario('none');
     expect(await answerTo(world, command, { ...sight, tasks })).toBe(answer);
   });
   test('N5: not before the voter itself has seen a forged stamp refused', async () => {
-    const { world, sight } = scene('none');
+    const { world, sight } = scenario('none');
     expect(await answerTo(world, admit, { ...sight, tasks: [seen(admit)], mayAdmit: false })).toBe('Unavailable');
   });
   test('K2: not without a fresh reading of the escrows, for which the task would be rejected', async () => {
-    const { world, sight } = scene('none');
+    const { world, sight } = scenario('none');
     world.time += world.genesis.policy.settlement.maxEscrowAgeMs + 60_000;
     expect(await answerTo(world, admit, { ...sight, tasks: [seen(admit)] })).toBe('Unavailable');
   });
   test('T9: not a Task that the voter has forgotten', async () => {
-    const { world, sight } = scene('none');
+    const { world, sight } = scenario('none');
     expect(await answerTo(world, admit, { ...sight, tasks: [seen(admit)], isForgotten: true })).toBe('AlreadyDecided');
   });
 });
 
 test('task.resolve: only of a task that waits for it', async () => {
-  const s = scene('accepted');
+  const s = scenario('accepted');
   expect(await answerTo(s.world, { type: 'task.resolve', uid: s.uid }, s.sight)).toBe('taken');
   expect(await answerTo(s.world, { type: 'task.resolve', uid: 'ff' }, s.sight)).toBe('TaskUnknown');
 });
 
 test('task.cancel: only when the voter itself finds the Task gone', async () => {
-  const s = scene('resolving');
+  const s = scenario('resolving');
   const command: Command = { type: 'task.cancel', uid: s.uid };
   expect(await answerTo(s.world, command, s.sight)).toBe('TaskStillThere');
   expect(await answerTo(s.world, command, { ...s.sight, tasks: [] })).toBe('taken');
 });
 
 test('vault.register: signed by its enterprise', async () => {
-  const s = scene('none');
+  const s = scenario('none');
   const command = registerCommand(s.world, anOffer(vaultNames[0]!, { revision: 1, sizeBand: 2 }));
   expect(await answerTo(s.world, command, s.sight)).toBe('taken');
   expect(await answerTo(s.world, forged(command), s.sight)).toBe('SignatureInvalid');
@@ -211,14 +211,14 @@ test('vault.register: signed by its enterprise', async () => {
 });
 
 test('vault.answer: signed by the Vault', async () => {
-  const s = scene('resolving');
+  const s = scenario('resolving');
   const command = answerCommand(s.world, record(s), vaultNames[0]!, s.world.sequence(vaultNames[0]!));
   expect(await answerTo(s.world, command, s.sight)).toBe('taken');
   expect(await answerTo(s.world, forged(command), s.sight)).toBe('SignatureInvalid');
 });
 
 test('task.dispatch: not before the Vaults have answered', async () => {
-  const s = scene('resolving');
+  const s = scenario('resolving');
   const command: Command = { type: 'task.dispatch', uid: s.uid };
   expect(await answerTo(s.world, command, s.sight)).not.toBe('taken');
   for (const vault of vaultNames) s.world.block(answerCommand(s.world, record(s), vault, s.world.sequence(vault)));
@@ -226,7 +226,7 @@ test('task.dispatch: not before the Vaults have answered', async () => {
 });
 
 test('enclave.ready: attested, for this Vault', async () => {
-  const s = scene('dispatched');
+  const s = scenario('dispatched');
   const command = sliceReadyCommand(s.world, record(s), vaultNames[0]!);
   expect(await answerTo(s.world, command, s.sight)).toBe('taken');
   expect(await answerTo(s.world, forged(command), s.sight)).toBe('SignatureInvalid');
@@ -237,14 +237,14 @@ test('enclave.ready: attested, for this Vault', async () => {
 });
 
 test('slice.release: signed by the Vault, for this envelope', async () => {
-  const s = scene('ready');
+  const s = scenario('ready');
   const command = releaseCommand(s.world, record(s), vaultNames[0]!, s.world.sequence(vaultNames[0]!));
   expect(await answerTo(s.world, command, s.sight)).toBe('taken');
   expect(await answerTo(s.world, forged(command), s.sight)).toBe('SignatureInvalid');
 });
 
 test('aggregator.replace: not before the aggregator has had its time', async () => {
-  const s = scene('aggregating');
+  const s = scenario('aggregating');
   const failed = record(s).aggregators![0]!;
   expect(await answerTo(s.world, { type: 'aggregator.replace', uid: s.uid, failed }, s.sight)).toBe('NotDue');
   s.world.time = record(s).deadline;
@@ -252,7 +252,7 @@ test('aggregator.replace: not before the aggregator has had its time', async () 
 });
 
 test('aggregate.evidence: verified by every master, and the sealed result is there', async () => {
-  const s = scene('aggregating');
+  const s = scenario('aggregating');
   const command = aggregateCommand(s.world, record(s), record(s).aggregators![0]!);
   expect(await answerTo(s.world, command, s.sight)).toBe('taken');
   expect(await answerTo(s.world, command, { ...s.sight, blobs: false })).toBe('ResultMissing');
@@ -266,20 +266,20 @@ test('aggregate.evidence: verified by every master, and the sealed result is the
 
 describe('tick', () => {
   test('T5: only when something is due', async () => {
-    const s = scene('verifying');
+    const s = scenario('verifying');
     expect(await answerTo(s.world, { type: 'tick' }, s.sight)).toBe('taken');
-    const quiet = scene('none');
+    const quiet = scenario('none');
     expect(await answerTo(quiet.world, { type: 'tick' }, quiet.sight)).toBe('NotDue');
   });
   test('T5: a voter who holds evidence refuses the tick that would expire its task', async () => {
-    const s = scene('aggregating');
+    const s = scenario('aggregating');
     const evidence = aggregateCommand(s.world, record(s), record(s).aggregators![0]!);
     s.world.time = record(s).finalDeadline;
     expect(await answerTo(s.world, { type: 'tick' }, { ...s.sight, pending: [evidence] })).toBe('EvidencePending');
     expect(await answerTo(s.world, { type: 'tick' }, s.sight)).toBe('taken');
   });
   /** Returns an honest master's verdict on a block that a peer builds from the same commands. */
-  const answerToBuilt = ({ world, sight }: Scene, commands: Command[]): Promise<string> => {
+  const answerToBuilt = ({ world, sight }: Scenario, commands: Command[]): Promise<string> => {
     const base = { height: world.height + 1n, generation: 0n, parent: '', time: world.time, proposer: LIAR };
     const block = buildBlock({
       rules: rulesOf(genesis, world.genesisDigest),
@@ -292,7 +292,7 @@ describe('tick', () => {
     return answerTo(world, { type: 'tick' }, { ...sight, pending: commands }, { commands: block.commands });
   };
   test('T5: releases that wait when their deadline comes go before the tick, so the log goes on', async () => {
-    const s = scene('ready');
+    const s = scenario('ready');
     s.world.time = record(s).deadline;
     expect(
       await answerToBuilt(
@@ -302,7 +302,7 @@ describe('tick', () => {
     ).toBe('taken');
   });
   test('T5, H5: a finding that waits goes before the tick that would slash its enterprise', async () => {
-    const s = scene('verifying');
+    const s = scenario('verifying');
     const vault = vaultNames[0]!;
     s.world.followUp();
     challenge(s.world, s.uid, { target: 'slice', vault });
@@ -315,7 +315,7 @@ describe('tick', () => {
     expect(await answerToBuilt(s, [finding])).toBe('taken');
   });
   test('T5: a release that its Vault has overtaken in the same block holds up no tick', async () => {
-    const s = scene('ready');
+    const s = scenario('ready');
     const other = s.world.runTo(s.world.submit(aTask().named('other').signed(genesis)), 'dispatched').uid;
     s.world.ready(other);
     const [later, overtaken] = [s.world.task(other), record(s)].map((task, i) =>
@@ -325,7 +325,7 @@ describe('tick', () => {
     expect(await answerToBuilt(s, [later!, overtaken!])).toBe('taken');
   });
   test('T5: evidence whose result no master has holds up no tick', async () => {
-    const s = scene('aggregating');
+    const s = scenario('aggregating');
     const evidence = aggregateCommand(s.world, record(s), record(s).aggregators![0]!);
     s.world.time = record(s).finalDeadline;
     expect(await answerTo(s.world, { type: 'tick' }, { ...s.sight, blobs: false, pending: [evidence] })).toBe('taken');
@@ -333,7 +333,7 @@ describe('tick', () => {
 });
 
 test('settlement.batch: not before it is due', async () => {
-  const s = scene('awaiting');
+  const s = scenario('awaiting');
   expect(await answerTo(s.world, { type: 'settlement.batch', number: 1n }, s.sight)).toBe('NotDue');
 });
 
@@ -412,7 +412,7 @@ describe('chain.observed', () => {
     expect(await answerTo(world, observed(world, { ...late, ledgerVersion: 2n, escrows }), sight)).toBe('taken');
   });
   test('P2: a batch that has not landed', async () => {
-    const s = scene('awaiting');
+    const s = scenario('awaiting');
     const { windows, settlement } = genesis.policy;
     s.world.advance(windows.challengeMs + settlement.maxDelayMs + 1_000);
     const chain = s.world.state.must('meta').chain!;
@@ -434,7 +434,7 @@ describe('chain.observed', () => {
 
 describe('the block itself', () => {
   const honest = async (change: Parameters<typeof answerTo>[3]): Promise<string> => {
-    const s = scene('accepted');
+    const s = scenario('accepted');
     return answerTo(s.world, { type: 'task.resolve', uid: s.uid }, s.sight, change);
   };
   test.each([

@@ -111,7 +111,7 @@ test('A5: the policy says which ratings and evaluations count', () => {
 });
 
 test.each(['signature', 'qeSignature'] as const)(
-  'A5: the other spelling of the %s is refused, and can be mended',
+  'A5: the other spelling of the %s is refused, and can be repaired',
   (name) => {
     const raw = fromHex(good.report);
     const s = parseTdxQuote(raw)![name].subarray(32);

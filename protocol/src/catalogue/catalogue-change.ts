@@ -2,7 +2,7 @@
  * The changes to the semantic catalogue that masters can approve (rules S1, S3, S4, S7, G5).
  * Nothing is ever removed, and no canonical attribute changes its meaning. A new meaning needs a
  * new attribute, which becomes the old one's successor.
- * Only `setTable` defines a query attribute anew under its name.
+ * Only `setTable` defines a query attribute again under its name.
  *
  *     proposed -> registered -> active -> deprecated -> retired -> superseded
  */

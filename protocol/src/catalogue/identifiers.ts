@@ -42,7 +42,7 @@ export const unapprovedJoin = (
     .find((pair) => !approvals.some((approval) => isApprovalOf(approval, pair)));
 };
 
-/** `problem` is the end of a sentence. `table` is the one whose file can mend it. */
+/** `problem` is the end of a sentence. `table` is the one whose file can fix it. */
 type IdentifierProblem = readonly [problem: string, table?: string];
 
 export const identifierProblems = function* (

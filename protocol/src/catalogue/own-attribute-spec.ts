@@ -62,6 +62,6 @@ export const OwnAttribute = z.object({
     .max(32)
     .optional()
     .describe('Attribute of this Vault that replaces it (S7).'),
-  description: z.string().max(500).default('').describe('What it means, for people.'),
+  description: z.string().max(500).default('').describe('A readable description.'),
 });
 export type OwnAttribute = z.infer<typeof OwnAttribute>;

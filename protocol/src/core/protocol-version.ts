@@ -84,8 +84,8 @@ export const INTRODUCED_IN = {
   forgetting: 4,
 
   // Version 5
-  /** A dear SQL plan has a higher price, and one beyond a stated cost is refused (ADR 0100). */
-  dearPlans: 5,
+  /** An expensive SQL plan has a higher price, and one beyond a stated cost is refused (ADR 0100). */
+  expensivePlans: 5,
   /** A plan can read several tables, and has operators that release 4 lacks (ADR 0110). */
   widerPlans: 5,
   /** A comparison of a person's own days hands the bounds of one on to the other (ADR 0111). */

@@ -28,7 +28,7 @@ const number = z
 export const Registration = z.object({
   number,
   publicKey: PublicKey.describe('Ed25519 key of the actor; its address follows from it.'),
-  role: z.enum(['enterprise', 'submitter', 'producer']).describe('What the actor is (N3, N4).'),
+  role: z.enum(['enterprise', 'submitter', 'producer']).describe('The actor’s role (N3, N4).'),
   name: label.describe('Name for people, which no other actor has.'),
   kubernetesUsers: z
     .array(

@@ -29,7 +29,7 @@ export const ChallengeSpec = z.strictObject({
     .describe('Uid of the Task.'),
   target: z
     .enum(challengeTargets)
-    .describe("What is doubted: one Vault's slice, a round of a training, the aggregation, or the whole result."),
+    .describe("The challenged part: one Vault's slice, a round of a training, the aggregation, or the whole result."),
   vault: z
     .string()
     .regex(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/)

@@ -76,7 +76,7 @@ export const Proof = z.object({
       stateRoot: DigestHex.describe('Root of the state after the block.'),
       block: DigestHex.describe('Digest of the block.'),
     })
-    .describe('What the masters voted for.'),
+    .describe('The proposal that the masters voted for.'),
   votes: z
     .array(
       z.object({

@@ -33,7 +33,7 @@ export const Program = z.object({
     .array(attribute)
     .min(1)
     .max(16)
-    .describe('What the program sees of each record: query attributes, or kept/FEATURE.'),
+    .describe('The program’s inputs per record: query attributes, or kept/FEATURE.'),
   parameters: z.array(z.int32()).max(1024).optional().describe('Numbers that the program gets beside the records.'),
   fuel: fuel
     .default(DEFAULT_PROGRAM_LIMITS.fuel)
@@ -82,7 +82,7 @@ const Output = z.object({
     ),
   features: z
     .object({
-      name: KeptName.describe('What later tasks call them. They replace earlier ones of that name.'),
+      name: KeptName.describe('The name that later tasks use for them. They replace earlier ones of that name.'),
       names: names.optional().describe("Names of a program's numbers."),
       expiresSeconds,
     })
@@ -118,7 +118,7 @@ export const Compute = z.object({
     .optional()
     .describe("Built in: a trained model's score of each subject."),
   program: Program.optional().describe("The submitter's own program, which sees one subject at a time."),
-  output: Output.describe('What comes out: one of vector, audience and features.'),
+  output: Output.describe('The output: one of vector, audience and features.'),
 });
 
 /** The scores of an audience in SQL are whole numbers from 0 to this. */

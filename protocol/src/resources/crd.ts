@@ -75,8 +75,8 @@ export function rootSchema(definition: Definition): Schema {
       apiVersion: { type: 'string', description: 'Version of this schema.' },
       kind: { type: 'string', description: 'Kind of this object.' },
       metadata: { type: 'object' },
-      spec: { description: definition.namespaced ? 'What is wanted.' : 'What was decided.', ...spec },
-      status: { description: 'What is so, as far as certified.', ...status },
+      spec: { description: definition.namespaced ? 'The desired state.' : 'The decision.', ...spec },
+      status: { description: 'The observed state, as far as it is certified.', ...status },
     },
   };
   annotate(root, definition);

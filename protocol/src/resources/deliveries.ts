@@ -48,7 +48,7 @@ export const corrections = {
     .enum(changeRules)
     .optional()
     .describe(
-      'What a row with a known key and other values does: refuse the file (the default), replace the record, add one, or nothing.',
+      'The action for a row with a known key and other values: refuse the file (the default), replace the record, add one, or nothing.',
     ),
   deleted: z
     .object({
@@ -106,5 +106,5 @@ export const consentFields = {
   unmatched: z
     .enum(['refuse', 'skip'])
     .default('refuse')
-    .describe('What a row that does not map does: refuse the file, or be left out and counted.'),
+    .describe('The action for an invalid row: refuse the file, or skip the row and count it.'),
 };

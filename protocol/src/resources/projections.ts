@@ -20,7 +20,7 @@ import { Address, CoveredPeriod, Decimal, DigestHex, Hex, PublicKey, Timestamp }
 
 const ordinal = z.int().min(0);
 const attributeName = z.string().min(1).max(100);
-const description = z.string().max(500).describe('What it means, for people.');
+const description = z.string().max(500).describe('A readable description.');
 const basisPoints = z.int().min(0).max(10_000);
 const milliseconds = z.int().min(0);
 /** Amounts of privacy can exceed what JSON numbers hold exactly. */
@@ -69,7 +69,7 @@ export const PolicyVersionSpec = z.object({
         "Largest spec.privacy.epsilon of a task. It holds for each Vault; a person's loss over all Vaults is larger.",
       ),
       yearlyEpsilon: Decimal.optional().describe(
-        'What a data subject may lose in a calendar year (B1). Budgets then come back by the calendar.',
+        'The privacy budget per subject and calendar year (B1). Budgets then come back by the calendar.',
       ),
       demo: z.boolean().optional().describe('The policy is not meant to protect real people.'),
       subjectLimits: z
@@ -80,7 +80,7 @@ export const PolicyVersionSpec = z.object({
           }),
         )
         .max(4)
-        .describe('What a data subject may lose by usage until the next replenishment (B1).'),
+        .describe('The privacy budget per subject and usage until the next replenishment (B1).'),
       deltaExponent: z
         .int()
         .min(3)
@@ -136,7 +136,7 @@ export const EpochSpec = z.object({
 export const EpochStatus = z.object({
   ...projected,
   state: z.enum(['Open', 'Closed']).optional().describe('Open for settlement, or closed (G2).'),
-  closedBy: z.enum(['capacity', 'governance']).optional().describe('What closed it before its time (G2).'),
+  closedBy: z.enum(['capacity', 'governance']).optional().describe('The reason why it closed early (G2).'),
   end: Timestamp.optional().describe('When it was closed, in log time.'),
   until: Timestamp.optional().describe(
     'When it ended; of an open one, when it will: with the first block from then on.',
@@ -173,7 +173,7 @@ export const SettlementStatus = z.object({
 export const ActorSpec = z.object({
   address: Address.describe('Account address on chain.'),
   publicKey: PublicKey.describe('Ed25519 key that signs for the actor (N5).'),
-  role: z.enum(['enterprise', 'submitter', 'producer']).describe('What the actor is (N3, N4).'),
+  role: z.enum(['enterprise', 'submitter', 'producer']).describe('The actor’s role (N3, N4).'),
   displayName: z.string().min(1).max(63).describe('Name for people.'),
   kubernetesUsers: z
     .array(z.string().min(1).max(256))
@@ -240,7 +240,7 @@ export const DomainStatus = z.object({
   ...projected,
   vaults: ordinal.optional().describe('Places that are held, of as many as spec.overlapBound says.'),
   away: ordinal.optional().describe('Vaults that do not answer: tasks go on without them.'),
-  heldBy: z.string().max(4096).optional().describe('Who holds the places, in words.'),
+  heldBy: z.string().max(4096).optional().describe('The holders of the places, in words.'),
   places: z
     .array(
       z.object({
@@ -344,7 +344,7 @@ export const CanonicalAttributeSpec = z.object({
     .optional()
     .describe('For type identifier: the domains across which governance lets it match people (S4).'),
   directlyQueryable: z.boolean().describe('Whether tasks may name it without a derivation.'),
-  successor: attributeName.optional().describe('What replaces it, once it is superseded.'),
+  successor: attributeName.optional().describe('Its successor, once it is superseded.'),
   description,
 });
 export const CanonicalAttributeStatus = z.object(attributeStatus);
@@ -426,11 +426,11 @@ export const QueryAttributeSpec = z.object({
     .object({
       from: attributeName.describe('Domain of the values.'),
       approved: z.boolean().describe('Whether queries may use it there.'),
-      why: z.string().min(1).max(500).describe('What governance said.'),
+      why: z.string().min(1).max(500).describe('Governance’s reason.'),
     })
     .optional()
-    .describe('What governance decided of deriving from another domain (S4); absent = not approved, or not needed.'),
-  successor: attributeName.optional().describe('What replaces it, once it is superseded.'),
+    .describe('Governance’s decision on deriving from another domain (S4); absent = not approved, or not needed.'),
+  successor: attributeName.optional().describe('Its successor, once it is superseded.'),
   description,
 });
 export const QueryAttributeStatus = z.object(attributeStatus);

@@ -16,7 +16,7 @@ export const ProposalSpec = z.object({
   reason: z.string().min(1).max(500).describe('Why the group should make the change.'),
   change: z.object({ kind: z.string().max(40).describe('Kind of change, such as policy or catalogue.') }).meta({
     description:
-      'What is to change. kubectl symphony propose --help has the fields of each kind; the masters check them.',
+      'The proposed change. kubectl symphony propose --help has the fields of each kind; the masters check them.',
     'x-kubernetes-preserve-unknown-fields': true,
   }),
   votes: z
@@ -37,8 +37,8 @@ export type ProposalSpec = z.infer<typeof ProposalSpec>;
 export const ProposalStatus = z.object({
   observedGeneration: z.int().min(0).describe('Generation of the spec that this status is about.'),
   state: z.enum(proposalStates).describe('Where it stands.'),
-  message: text.describe('What comes next, or why it is refused.'),
-  difference: z.array(text).max(256).describe('What it changes, a line for each thing.'),
+  message: text.describe('The next step, or the reason for the refusal.'),
+  difference: z.array(text).max(256).describe('The changes, one per line.'),
   tally: text.describe('The votes in short.'),
   votes: z
     .array(
@@ -78,7 +78,7 @@ export const proposalDefinition: Definition = {
       name: 'Message',
       jsonPath: '.status.message',
       priority: 1,
-      description: 'What comes next, or why it is refused.',
+      description: 'The next step, or the reason for the refusal.',
     },
     { name: 'Age', jsonPath: '.metadata.creationTimestamp', type: 'date', description: 'Time since creation.' },
   ],

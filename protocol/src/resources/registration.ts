@@ -9,7 +9,7 @@ import { Hex } from '../core/schemas.ts';
 import type { Definition } from './definition.ts';
 
 export const RegistrationSpec = z.object({
-  register: Registration.exactOptional().describe('Who registers, or applies as an enterprise.'),
+  register: Registration.exactOptional().describe('The actor that registers, or applies as an enterprise.'),
   amend: Amendment.exactOptional().describe("An actor's new list of Kubernetes users."),
   leave: Departure.exactOptional().describe('The enterprise that leaves.'),
   signature: Hex(64).describe("The actor's signature over the statement and the digest of the genesis."),
@@ -21,7 +21,7 @@ export const RegistrationStatus = z.object({
   state: z
     .enum(['Decided', 'Waiting', 'Refused'])
     .optional()
-    .describe('What the masters made of it. The Actor shows what follows.'),
+    .describe('The masters’ decision. The Actor shows what follows.'),
   reason: z.string().max(64).optional().describe('Why it waits or was refused, as a stable code.'),
   message: z.string().max(2048).optional().describe('The same in a sentence.'),
   conditions: z.array(Condition).max(8).optional().describe('Decided, for kubectl wait.'),

@@ -29,7 +29,7 @@ export const SliceStatus = z.object({
     .optional()
     .describe('Where it stands.'),
   reason: z.string().max(64).optional().describe('Why, as a stable PascalCase code.'),
-  message: z.string().max(1024).optional().describe('What is waited for and why, for people.'),
+  message: z.string().max(1024).optional().describe('A readable message that explains the wait.'),
   pod: z.string().max(253).optional().describe('Pod that runs it.'),
   attempt: z.int().min(0).optional().describe('Which attempt this is, from 0.'),
   observedGeneration: z.int().min(0).optional().describe('Generation of the spec that this status is about.'),

@@ -119,7 +119,7 @@ export const SourceStatus = z.object({
     .string()
     .max(1024)
     .optional()
-    .describe('What the last whole comparison could not repair; absent if nothing.'),
+    .describe('Differences that the last full comparison could not repair, if any.'),
   message: z.string().max(1024).optional().describe('Why the last read failed, as a code and a sentence.'),
   lastReadTime: time('When the last read began that succeeded').optional(),
   nextReadTime: time('When the next read is due').optional(),

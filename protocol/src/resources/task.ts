@@ -24,7 +24,7 @@ export { Predicate };
 export const SUBMITTED_BY = `${GROUP}/submitted-by`;
 
 export const Measure = z.object({
-  kind: z.enum(['sum', 'mean', 'quantile']).describe("Of the subjects' totals of the attribute."),
+  kind: z.enum(['sum', 'mean', 'quantile']).describe("The statistic, taken over the subjects' totals of the attribute."),
   attribute: attribute.describe('A measurable query attribute of the semantic catalogue.'),
   rank: z
     .string()
@@ -48,8 +48,8 @@ export const Query = z.object({
     .array(z.array(Predicate).min(2).max(4))
     .max(4)
     .optional()
-    .describe('Of each list at least one must hold, beside all of `where`.'),
-  count: z.enum(['subjects']).default('subjects').describe('What is counted.'),
+    .describe('Lists of alternatives. At least one in each list must hold, and so must all of `where`.'),
+  count: z.enum(['subjects']).default('subjects').describe('The unit that is counted.'),
   measures: z
     .array(Measure)
     .min(1)
@@ -75,10 +75,10 @@ export const Query = z.object({
 export const DEFAULT_QUORUM = 2;
 /** The fields that the actor signs, with defaults filled in. */
 export const TaskTerms = z.object({
-  class: z.enum(taskClasses).describe('What kind of work it is. Parse takes no Task: see spec.receipts of a Vault.'),
+  class: z.enum(taskClasses).describe('The kind of work. Parse takes no Task: see spec.receipts of a Vault.'),
   submitter: Address.describe('Account address of the actor who pays.'),
   usage: z.enum(usages).describe('The usage category that data subjects must have consented to.'),
-  query: Query.optional().describe('What is asked; for class query.'),
+  query: Query.optional().describe('The question; for class query.'),
   sql: z
     .string()
     .min(1)
@@ -106,8 +106,8 @@ export const TaskTerms = z.object({
   audience: Audience.optional().describe(
     'Each Vault keeps the people whom spec.sql selects; for class compute and usage marketing, in place of spec.compute.',
   ),
-  compute: Compute.optional().describe('What is computed; for class compute.'),
-  train: Train.optional().describe('What is trained; for class train.'),
+  compute: Compute.optional().describe('The computation; for class compute.'),
+  train: Train.optional().describe('The model to train; for class train.'),
   fit: FitSpec.optional().describe(
     'The model that is fitted to the rows of spec.sql; for class train, in place of spec.train.',
   ),
@@ -122,7 +122,7 @@ export const TaskTerms = z.object({
         .max(1_000_000)
         .describe('Cells whose noisy count is below are suppressed.'),
     })
-    .describe('What the answer may tell about a person at most.'),
+    .describe('The limits on what the answer may reveal about a person.'),
   coordination: z
     .object({
       quorum: z
@@ -193,7 +193,7 @@ export const TaskStatus = z.object({
     .string()
     .max(2048)
     .optional()
-    .describe('What is wrong, and what to change; or which Vaults the result lacks.'),
+    .describe('The problem and its remedy, or the Vaults that the result lacks.'),
   observedGeneration: z.int().min(0).optional().describe('Generation of the spec that this status is about.'),
   envelopeDigest: DigestHex.optional().describe('Digest of the certified envelope (E2).'),
   epoch: z.int().min(0).optional().describe('Epoch of admission.'),
@@ -204,8 +204,8 @@ export const TaskStatus = z.object({
       maximum: Decimal.describe('spec.maxFee.'),
       locked: Decimal.describe('Locked now.'),
       quoted: Decimal.optional().describe('Most that it will cost, known at dispatch.'),
-      charged: Decimal.optional().describe('What it did cost.'),
-      freed: Decimal.optional().describe('What was locked and not charged.'),
+      charged: Decimal.optional().describe('The amount charged.'),
+      freed: Decimal.optional().describe('The amount that was locked and not charged.'),
     })
     .optional()
     .describe('SYM of the escrow (K2).'),
@@ -215,7 +215,7 @@ export const TaskStatus = z.object({
         vault: z.string().max(128).describe('Namespace and name of the Vault.'),
         state: z.string().max(32).describe('Where its part stands.'),
         reason: z.string().max(64).optional().describe('Why it refused, as a stable PascalCase code.'),
-        message: z.string().max(1024).optional().describe('What would have to change.'),
+        message: z.string().max(1024).optional().describe('The change that is needed.'),
       }),
     )
     .max(1000)

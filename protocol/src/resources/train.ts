@@ -28,13 +28,13 @@ export const TrainingStatus = z.object({
   round: z
     .string()
     .max(5)
-    .describe('Of a round, its number and the most there may be, as in 2/3. Of a parent, those of its latest round.'),
+    .describe('A round’s number and the maximum, as in 2/3. A parent Task shows its latest round.'),
   rounds: z
     .array(
       z.object({
         task: z.string().max(63).describe("Name of the round's Task."),
-        outcome: z.enum(['running', 'verified', 'failed']).describe('What has come of it.'),
-        charged: Decimal.optional().describe('What it cost, in SYM.'),
+        outcome: z.enum(['running', 'verified', 'failed']).describe('The outcome so far.'),
+        charged: Decimal.optional().describe('The cost, in SYM.'),
       }),
     )
     .max(MAX_ROUNDS)

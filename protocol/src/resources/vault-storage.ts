@@ -28,7 +28,7 @@ export const S3Location = z.object({
     .regex(/^[A-Za-z0-9._/-]*$/)
     .max(200)
     .default('')
-    .describe('What names of objects begin with.'),
+    .describe('The prefix of object names.'),
   region,
   endpoint: endpoint.optional(),
 });
@@ -121,7 +121,7 @@ export const Journal = z.object({
     .min(1)
     .optional()
     .describe(
-      "Writes a lost copy anew from the Vault's volume, which you vouch is the latest. Give the entry that JournalLost names.",
+      "Rebuilds a lost copy from the Vault's volume, which you vouch is the latest. Give the entry that JournalLost names.",
     ),
   lost: z
     .boolean()
@@ -155,7 +155,7 @@ const CsvOptions = z.object({
     .min(1)
     .max(40)
     .optional()
-    .describe('Of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.'),
+    .describe('The character encoding of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.'),
   columns: z
     .array(column('Name of a column.'))
     .min(1)
@@ -193,7 +193,7 @@ export const Mapping = z.object({
     .array(z.string().max(254).describe('A marker.'))
     .max(20)
     .optional()
-    .describe('What stands for a missing value, beside an empty cell. Without it: NULL, NaN and the like.'),
+    .describe('Markers of a missing value, besides an empty cell. Without it: NULL, NaN and the like.'),
   timeZone: z
     .string()
     .regex(/^[A-Za-z][A-Za-z0-9/_+-]*$/)
@@ -209,7 +209,7 @@ export const Mapping = z.object({
     .max(100)
     .optional()
     .describe('Sheet of a workbook; the first that has the columns if absent.'),
-  csv: CsvOptions.optional().describe('What a CSV file does not tell of itself.'),
+  csv: CsvOptions.optional().describe('Options for reading CSV files.'),
   attributes: z
     .array(
       z.object({
@@ -221,7 +221,7 @@ export const Mapping = z.object({
           .max(40)
           .optional()
           .describe(
-            'Of dates written as text, in the terms of strptime: %d.%m.%Y. Of numbers: excel, unix-days, unix-seconds, unix-millis. Without it: YYYY-MM-DD.',
+            'The date format. For text, a strptime pattern such as %d.%m.%Y. For numbers: excel, unix-days, unix-seconds, unix-millis. Without it: YYYY-MM-DD.',
           ),
         latestYear: z
           .int()
@@ -233,35 +233,35 @@ export const Mapping = z.object({
           .array(z.string().max(254).describe('A marker.'))
           .max(100)
           .optional()
-          .describe('What else stands for a missing value in this column, such as -99.'),
+          .describe('Further markers of a missing value in this column, such as -99.'),
         scale: z
           .int()
           .min(0)
           .max(6)
           .optional()
-          .describe('Of amounts: decimal places that become part of the whole number. With 2, $12.50 is 1250.'),
+          .describe('For amounts: the decimal places that become part of the whole number. With 2, $12.50 is 1250.'),
         decimal: z
           .enum(['point', 'comma'])
           .optional()
-          .describe('Of amounts: the decimal mark. The other one may group thousands.'),
+          .describe('For amounts: the decimal mark. The other one may group thousands.'),
         round: z
           .boolean()
           .optional()
-          .describe('Of amounts: rounds the places beyond `scale`, a half away from zero. Without it they do not map.'),
+          .describe('For amounts: rounds the places beyond `scale`, a half away from zero. Without it they do not map.'),
         currency: z
           .string()
           .min(1)
           .max(3)
           .optional()
-          .describe('Of amounts: the sign that they may have, such as $, EUR or %. Those with another do not map.'),
+          .describe('For amounts: the sign that they may have, such as $, EUR or %. Those with another do not map.'),
         hashed: z
           .enum([...normalizations, 'exact'])
           .optional()
           .describe(
-            'Of identifiers that come as SHA-256 in hex or Base64: the rules by which they were spelled first, or exact for a code.',
+            'For identifiers hashed with SHA-256, in hex or Base64: the normalization that was applied first, or exact for a code.',
           ),
         countryCode: SubjectNaming.shape.countryCode.describe(
-          'Of phone numbers: the calling code of those that are written without one, such as 65.',
+          'For phone numbers: the calling code of those that are written without one, such as 65.',
         ),
         values: z
           .array(
@@ -272,7 +272,7 @@ export const Mapping = z.object({
           )
           .max(200)
           .default([])
-          .describe('What values stand for; with any given, others do not map.'),
+          .describe('A mapping of values. If it has entries, any other value is invalid.'),
         keepOthers: z.boolean().optional().describe('Reads the cells that `values` does not name as they are.'),
       }),
     )
@@ -283,20 +283,20 @@ export const Mapping = z.object({
     .enum(['ignore', 'report'])
     .optional()
     .describe(
-      'What columns that are not read do: nothing, or be reported by name, type and coverage band, in public (S3).',
+      'The action for unmapped columns: ignore them, or report their name, type and coverage band, in public (S3).',
     ),
   unmatched: z
     .enum(['refuse', 'skip'])
     .default('refuse')
     .describe(
-      'What a record that does not map does: refuse the file, or be left out and counted by column and reason.',
+      'The action for an invalid record: refuse the file, or skip it and count it by column and reason.',
     ),
 });
 export type Mapping = z.infer<typeof Mapping>;
 
 export const ConsentMapping = z.object({
   ...consentFields,
-  csv: CsvOptions.optional().describe('What a CSV file does not tell of itself.'),
+  csv: CsvOptions.optional().describe('Options for reading CSV files.'),
 });
 export type ConsentMapping = z.infer<typeof ConsentMapping>;
 

@@ -42,7 +42,7 @@ export const VaultSpec = z.object({
     )
     .min(1)
     .max(32)
-    .describe('What the Vault offers.'),
+    .describe('The tables that the Vault offers.'),
   actors: z
     .array(ActorReference)
     .max(1000)
@@ -124,7 +124,7 @@ export const VaultSpec = z.object({
     })
     .default({ size: '1Gi' })
     .describe('Volume of the records, consents and ledgers.'),
-  resources: Resources.default({ memoryMiB: 2048, scratchMiB: 256 }).describe("What the Vault's pod may use."),
+  resources: Resources.default({ memoryMiB: 2048, scratchMiB: 256 }).describe("The resources of the Vault's pod."),
   cloudSecret: z
     .string()
     .min(1)
@@ -142,7 +142,7 @@ export const VaultSpec = z.object({
       "Service account of the Vault's pod. Without `cloudSecret`, the cloud's role of that account opens buckets and KMS.",
     ),
   encryption: Encryption.optional().describe(
-    "What wraps the key of the Vault's file; absent = the Secret <vault>-data-key.",
+    "The key that encrypts the data key of the Vault's file; absent = the Secret <vault>-data-key.",
   ),
   journal: Journal.optional().describe(
     'Encrypted copy of the journal outside the volume, written before each step takes effect; without a claim or bucket the agent makes a claim for it.',

@@ -288,7 +288,7 @@ test('bounds of an offer: each usage and class once, so that a record stays smal
   expect(many({ classes: Array.from({ length: 5000 }, () => 'query' as const) })).toBeUndefined();
 });
 
-test('M4: an aggregator that starts anew again and again spoils its own turn only', () => {
+test('M4: an aggregator that starts again again and again spoils its own turn only', () => {
   const world = World.ready(genesis);
   const uid = world.submit(aTask());
   world.answer(uid);

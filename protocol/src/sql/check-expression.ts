@@ -15,7 +15,7 @@ import {
   timestampTraces,
   type Traced,
 } from './lineage.ts';
-import { isTextFunction } from './open-text.ts';
+import { isTextFunction } from './free-text.ts';
 import type { ColumnType, Constant, Expression, FunctionName } from './plan-expressions.ts';
 import { MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_NODES } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';

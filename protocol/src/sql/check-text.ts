@@ -1,15 +1,15 @@
-/** Checks the functions and the sums of open text (rules S2, B4, ADR 0115). */
+/** Checks the functions and the sums of free text (rules S2, B4, ADR 0115). */
 import { bitCount, type KeyBits } from './key-search.ts';
 import type { Traced } from './lineage.ts';
 import {
   canSeek,
   floatingPlaces,
-  isOpenText,
+  isFreeText,
   MAX_FLOATING_PLACES,
   MAX_TEXT_CHARACTERS,
   patternParts,
   type TextFunction,
-} from './open-text.ts';
+} from './free-text.ts';
 import type { Statement } from './plan.ts';
 import { PlanError, type PlanPath } from './problem.ts';
 import type { TableColumn } from './tables.ts';
@@ -21,7 +21,7 @@ interface Text extends Traced {
   readonly shows: ReadonlySet<TableColumn>;
 }
 
-const isOpen = ({ shows }: Text): boolean => [...shows].some(isOpenText);
+const isOpen = ({ shows }: Text): boolean => [...shows].some(isFreeText);
 
 const isPattern = (text: string): boolean => {
   const parts = patternParts(text);
@@ -32,7 +32,7 @@ const isCount = (number: number | undefined, least: number): boolean =>
   number !== undefined && number >= least && number <= MAX_TEXT_CHARACTERS + 1;
 
 /**
- * `value` is that of the sum. The joiner has no open text, and a norm of bits tells nothing new.
+ * `value` is that of the sum. The joiner has no free text, and a norm of bits tells nothing new.
  */
 export const checkKeyBits = (
   of: KeyBits,

@@ -2,7 +2,7 @@
 import { MAX_DAY, MIN_DAY } from './constants.ts';
 import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from './plan-expressions.ts';
 import { searchCost, TEXT_COSTS, textFunctionCost } from './text-cost.ts';
-import { isTextFunction, type TextFunction } from './open-text.ts';
+import { isTextFunction, type TextFunction } from './free-text.ts';
 
 /** The most values that each of some attributes can have, NULL included. */
 export type Attributes = ReadonlyMap<string, number>;

@@ -4,7 +4,7 @@
 export { readAnswers, readCapped, type Estimate, type StatementAnswer } from './answer.ts';
 export { checkBudget, checkPlan, checkRowsPlan } from './check.ts';
 export * from './constants.ts';
-export { costProblem, priceFactorOf } from './dear-plans.ts';
+export { costProblem, priceFactorOf } from './expensive-plans.ts';
 export * from './encoding.ts';
 export * from './join/check.ts';
 export { circuitOf, type Circuit } from './join/circuit.ts';
@@ -14,7 +14,7 @@ export { rowLayout, sidePlan, type RowField } from './join/row.ts';
 export * from './layout.ts';
 export * from './key-search.ts';
 export { noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
-export * from './open-text.ts';
+export * from './free-text.ts';
 export * from './plan-expressions.ts';
 export * from './plan.ts';
 export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';

@@ -1,5 +1,5 @@
 /**
- * The sums that find the common values of an open text (ADR 0115). Each of a person's distinct
+ * The sums that find the common values of a free text (ADR 0115). Each of a person's distinct
  * texts adds the same amount to a run of numbers: plus for a bit that is set, and minus for one
  * that is not. The run has the norm 1, and the person's vector is then bounded like any other.
  *

@@ -1,6 +1,6 @@
 /**
  * Where each number of a report stands in a slice's output. Statements follow each other. A
- * statement of sums has its sums in order and then its counts of people scaled down, and last any
+ * statement of sums has its sums in order and then its counts of people clipped, and last any
  * count of those clipped. One of norms has its histograms. A sum goes cell by cell, with a
  * histogram's bins inside each cell. Cells are in row-major order: the last dimension changes
  * fastest. Under a record cap, the count of people above it follows the last statement.

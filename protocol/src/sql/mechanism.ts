@@ -17,7 +17,7 @@ const BOUND_BITS = 24;
 
 /**
  * The output counts in units of 2^-shift. A power of two keeps whole numbers exact, so a person who
- * is not scaled down adds no rounding error, unless the bound is above 2^25.
+ * is not clipped adds no rounding error, unless the bound is above 2^25.
  */
 export interface Units {
   readonly shift: number;

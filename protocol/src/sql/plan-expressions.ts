@@ -1,7 +1,7 @@
 /** The types and expressions of a SQL plan (ADR 0064). */
 import * as z from 'zod';
 import { MAX_LISTED_VALUES } from '../catalogue/catalogue.ts';
-import { textFunctions } from './open-text.ts';
+import { textFunctions } from './free-text.ts';
 
 export const MAX_LIST_LENGTH = MAX_LISTED_VALUES;
 
@@ -11,7 +11,7 @@ export const MAX_LIST_LENGTH = MAX_LISTED_VALUES;
  *   integer   saturates at plus or minus 10^18
  *   decimal   has nine digits after the point, rounds half away from zero, and saturates likewise
  *   date      saturates at 0001-01-01 and 9999-12-31
- *   text      is one of a public list or open (open-text.ts), and is ordered by its bytes
+ *   text      is one of a public list or open (free-text.ts), and is ordered by its bytes
  *   timestamp has microseconds and no zone, and saturates at the ends of those two days
  *
  * A column can also have the type `key`. A key is only grouped by, joined on and counted.

@@ -183,7 +183,7 @@ export const Contribution = z.discriminatedUnion('fn', [
    */
   z.strictObject({ fn: z.literal('histogram'), value: Expression, edges, filter }),
   /**
-   * These two find the common values of an open text, in a statement of one cell (key-search.ts).
+   * These two find the common values of a free text, in a statement of one cell (key-search.ts).
    */
   z.strictObject({ fn: z.literal('sketch'), value: Expression, buckets: z.int().min(1).max(MAX_EDGES), filter }),
   z.strictObject({
@@ -209,7 +209,7 @@ const weight = z.int().min(1).max(MAX_WEIGHT);
 
 export const Sum = z.strictObject({
   of: Contribution,
-  /** The bound: a person's vector is scaled down to this L2 norm, from 0.000001 to 10^18. */
+  /** The bound: a person's vector is clipped to this L2 norm, from 0.000001 to 10^18. */
   length: decimal,
   weight,
   /** Sums of one statement with the same number are all scaled by the person's smallest factor. */
@@ -227,7 +227,7 @@ export const SumsStatement = z.strictObject({
    * times the overlap bound, all numbers of the cell are suppressed (rule S5).
    */
   sums: z.array(Sum).min(1).max(MAX_SUMS),
-  /** Each counts the people who were scaled down in any of these sums, which are given by index. */
+  /** Each counts the people who were clipped in any of these sums, which are given by index. */
   scaledDown: z
     .array(z.strictObject({ sums: z.array(z.int().min(0).max(MAX_SUMS)).min(1).max(MAX_SUMS), weight }))
     .max(MAX_SUMS),

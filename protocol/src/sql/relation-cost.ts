@@ -69,7 +69,7 @@ export const costOfTables = (needed: readonly Table[]): number => {
   return sumOf(Array.from(tables, ({ cost }) => cost));
 };
 
-/** The open texts of which an aggregate may keep the least or the greatest. */
+/** The free texts of which an aggregate may keep the least or the greatest. */
 const extremesIn = ({ args }: Costed): readonly Costed[] => args.filter(({ type }) => type === 'open');
 
 /** Groups by subject and by the attributes of `keys`. The result has no columns yet. */
@@ -220,7 +220,7 @@ const product = (
       ...(value.attribute !== undefined && { attribute: prefix + value.attribute }),
     },
   ]);
-  // Each table that reads the pairs makes them anew.
+  // Each table that reads the pairs makes them again.
   const keys = on.map((pair) => left.columns.get(pair.left)!);
   const pairing = step(COSTS.pair + COSTS.pairColumn * (columns + left.columns.size) + COSTS.group * on.length, keys);
   const attributes = [...attributesOf(brought.map(([, value]) => value)).keys(), prefix];

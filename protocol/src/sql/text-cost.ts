@@ -1,6 +1,6 @@
 /** The tariff of steps over free text (cost.ts). */
 import { runsOf, type KeyBits } from './key-search.ts';
-import { floatingPlaces, patternParts, prefixOf, type TextFunction } from './open-text.ts';
+import { floatingPlaces, patternParts, prefixOf, type TextFunction } from './free-text.ts';
 import type { Expression } from './plan-expressions.ts';
 
 export const TEXT_COSTS = {
@@ -60,7 +60,7 @@ interface Step {
   readonly attribute?: string;
 }
 
-/** The number of open texts by which rows are grouped to compute these values. */
+/** The number of free texts by which rows are grouped to compute these values. */
 export const groupedTexts = (values: readonly Step[]): number => {
   const steps = new Set(values);
   // A loop over a Set also visits the steps that are added meanwhile.

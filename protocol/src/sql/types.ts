@@ -1,5 +1,5 @@
 /** The type rules of a plan's functions, which the checker and the compiler share. */
-import { TEXT_RESULT_TYPES } from './open-text.ts';
+import { TEXT_RESULT_TYPES } from './free-text.ts';
 import type { ColumnType, FunctionName, ValueType } from './plan-expressions.ts';
 
 type Types = readonly ColumnType[];

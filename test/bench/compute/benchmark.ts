@@ -101,7 +101,7 @@ const underWasmtime = async (folder: string, numbers: Int32Array): Promise<Measu
 
 /** The last row is the baseline. */
 const table = (title: string, rows: readonly (readonly [string, Measured])[]) => ({
-  head: [title, 'processor time', 'times'],
+  head: [title, 'CPU time', 'times'],
   rows: rows.map(([name, { ms }]) => [name, seconds(ms), times(ms, rows.at(-1)![1].ms)]),
 });
 

@@ -1,7 +1,7 @@
 """A module under wasmtime with fuel: python3 under-wasmtime.py MODULE RECORDS.
 
 RECORDS has ten records of three int32 for each subject. The loop over the subjects is WebAssembly
-too, so that no call from Python is measured. Prints who was selected and the processor time.
+too, so that no call from Python is measured. Prints who was selected and the CPU time.
 """
 import json
 import sys

@@ -128,7 +128,7 @@ export const joins = async (sizes: readonly number[], quick: boolean): Promise<B
   return {
     name: 'joins',
     work: [
-      `A lift study counts people, buyers and spend by arm. Two Vaults have one record for each person, and ${100 * SHARED} % of the people are in both. Executors, sidecars and the joiner are processes of their own with the product's code: they read Parquet, make rows, commit to them, sort, pad and seal them, and open and join them. Files stand in for gRPC and the bucket, and no segment is decrypted. Times are processor time without the start of Node. The answer has no noise, and equals that of DuckDB, which joins the same files in the clear on one thread.`,
+      `A lift study counts people, buyers and spend by arm. Two Vaults have one record for each person, and ${100 * SHARED} % of the people are in both. Executors, sidecars and the joiner are processes of their own with the product's code: they read Parquet, make rows, commit to them, sort, pad and seal them, and open and join them. Files stand in for gRPC and the bucket, and no segment is decrypted. Times are CPU time without the start of Node. The answer has no noise, and equals that of DuckDB, which joins the same files in the clear on one thread.`,
       `OpenMined PSI (${PSI}) needs no enclave, and only counts the matches. It took ${seconds(psi)} for ${count(psiPeople)} people a side; its column is that time scaled in proportion, and was not measured.`,
     ],
     tables: [

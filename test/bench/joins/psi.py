@@ -1,4 +1,4 @@
-"""psi.py PEOPLE SHARED: OpenMined PSI counts the people on both sides. Prints its processor time in ms."""
+"""psi.py PEOPLE SHARED: OpenMined PSI counts the people on both sides. Prints its CPU time in ms."""
 import sys
 import time
 

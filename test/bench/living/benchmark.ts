@@ -24,7 +24,7 @@ const questions = (of: QuestionFigures): BenchTable => ({
     ['bare DuckDB groups the same rows by subject and cell', '', seconds(of.bareMs)],
     ['a question at rest', seconds(of.atRestMs), `${times(of.atRestMs, of.bareMs)} bare`],
     ['a question under change', seconds(of.changingMs), `${times(of.changingMs, of.atRestMs)} at rest`],
-    ['processor time of sidecar and executor, at rest', seconds(of.enclaveMs), ''],
+    ['CPU time of sidecar and executor, at rest', seconds(of.enclaveMs), ''],
     ['the volume, and its segments', mebibytes(of.volumeBytes), mebibytes(of.segmentBytes)],
     ...Object.entries(of.peaks).map(([name, bytes]) => [`most memory: ${name}`, mebibytes(bytes), '']),
   ],
@@ -92,7 +92,7 @@ export const size = async (sizes: readonly number[]): Promise<BenchReport> => {
     name: 'size',
     work: [
       "The Vault, the enclaves and the question of the benchmark `living`. One Vault grows to each size in turn, and is asked there. Its answer is checked against the Vault's tables. A household has ten records until there are ten million households, so the imports up to 100 million records also create accounts.",
-      'Times are processor times, with the time for each million records in brackets.',
+      'Times are CPU times, with the time for each million records in brackets.',
     ],
     tables: [
       {
@@ -122,13 +122,13 @@ export const largeQuestion = async (records: number): Promise<BenchReport> => {
     name: 'question',
     work: [
       "The Vault, the enclaves and the question of the benchmark `living`, at rest. Records and consents are written by SQL, ten records to a household, and an earlier reservation has listed who consents. The answer is checked against the Vault's tables. Bare DuckDB groups the same rows by subject and cell; the better of two runs.",
-      "Processor time is the work before the answer's time is padded. The submitter waits for the elapsed time.",
+      "CPU time is the work before the answer's time is padded. The submitter waits for the elapsed time.",
     ],
     tables: [
       {
         head: [`${count(records)} records`, 'question', 'bare DuckDB', 'ratio'],
         rows: [
-          ['processor time', ...beside(asked.vaultMs + asked.enclaveMs, bare.processorMs)],
+          ['CPU time', ...beside(asked.vaultMs + asked.enclaveMs, bare.processorMs)],
           ['of it, the executor', seconds(asked.executorMs), '', ''],
           ['of it, the sidecar', seconds(asked.enclaveMs - asked.executorMs), '', ''],
           ['of it, the Vault and the masters', seconds(asked.vaultMs), '', ''],

@@ -29,10 +29,10 @@ export interface Asked {
   readonly task: string;
   /** From the Vault's first sight of the task until the masters have decided its release. */
   readonly wallMs: number;
-  /** The processor time of sidecar and executor in that span. */
+  /** The CPU time of sidecar and executor in that span. */
   readonly enclaveMs: number;
   readonly executorMs: number;
-  /** The processor time of Vault and masters in that span, without that of watching the pod. */
+  /** The CPU time of Vault and masters in that span, without that of watching the pod. */
   readonly vaultMs: number;
   readonly sidecarPeakBytes: number;
   readonly executorPeakBytes: number;

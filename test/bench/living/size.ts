@@ -7,7 +7,7 @@ import { startRealGroup, type Asked } from './real-group.ts';
 import { bytesBelow, Shop } from './shop.ts';
 import { check, groupBare } from './truth.ts';
 
-/** Times are processor times. Those of imports and cuts include the smaller sizes'. */
+/** Times are CPU times. Those of imports and cuts include the smaller sizes'. */
 export interface SizeFigures {
   readonly records: number;
   readonly households: number;

@@ -41,7 +41,7 @@ export const memory = async (quick: boolean): Promise<BenchReport> => {
     return {
       name: 'memory',
       work: [
-        `One process runs the parts of a master that keep something for each task: the state and its SQLite file, the index, blobs, streams, the cache of Task objects, and the projection of status and result. The tasks are copies of one settled query over three Vaults. Nothing is forgotten, no Task object is deleted and no nonce expires. The API server is a stand-in, and there is no agreement. The heap may take 512 MiB, half of the chart's limit. Memory is read after a garbage collection. A start on the full disk, with the list of all Tasks, takes ${seconds(again.processorMs)} of processor time.`,
+        `One process runs the parts of a master that keep something for each task: the state and its SQLite file, the index, blobs, streams, the cache of Task objects, and the projection of status and result. The tasks are copies of one settled query over three Vaults. Nothing is forgotten, no Task object is deleted and no nonce expires. The API server is a stand-in, and there is no agreement. The heap may take 512 MiB, half of the chart's limit. Memory is read after a garbage collection. A start on the full disk, with the list of all Tasks, takes ${seconds(again.processorMs)} of CPU time.`,
       ],
       tables: [
         {

@@ -112,7 +112,7 @@ export const receipts = async (quick: boolean): Promise<BenchReport> => {
   return {
     name: 'receipts',
     work: [
-      'Each picture is read with one thread, and speed is by processor time. A field is right if it equals its label, a merchant in all letters and digits. ' +
+      'Each picture is read with one thread, and speed is by CPU time. A field is right if it equals its label, a merchant in all letters and digits. ' +
         `Prices of items are scored by F1. "Sure" counts the right ones among dates and totals with a confidence of ${RELIABLE_CONFIDENCE} or more. ` +
         '"Right spend" counts, among the receipts that a folder keeps unseen, those whose records add up to the labelled total. Those that are not stored "with lines" are stored as their total. ' +
         (tesseract

@@ -81,7 +81,7 @@ interface Outcome {
   readonly error: number;
   readonly bounds: string;
 }
-interface Scene {
+interface Scenario {
   readonly db: DuckDBConnection;
   readonly catalogue: Catalogue;
   readonly group: LocalGroup;
@@ -95,7 +95,7 @@ interface Scene {
 const askScs = async (
   text: string,
   truth: Cells,
-  { catalogue, group, runs }: Scene,
+  { catalogue, group, runs }: Scenario,
 ): Promise<Outcome & { readonly tail: number }> => {
   const postgres = await loadPostgres();
   const report = planReport({ text, name: 'table' }, catalogue, postgres);
@@ -121,7 +121,7 @@ const askScs = async (
 
 const PeerOutput = z.array(z.object({ bounds: z.array(z.number()), tables: z.array(z.array(z.number())) }));
 
-const askPeers = async (question: Question, truth: Cells, { db, peerCells, pythonPath }: Scene): Promise<Outcome[]> => {
+const askPeers = async (question: Question, truth: Cells, { db, peerCells, pythonPath }: Scenario): Promise<Outcome[]> => {
   const keys = [...truth.keys()];
   const indexes = new Map(keys.map((key, index) => [key, index]));
   const totals = await db.runAndReadAll(statementOf(question, `subject, ${question.keys}`));
@@ -146,15 +146,15 @@ const askPeers = async (question: Question, truth: Cells, { db, peerCells, pytho
 
 const percent = (value: number): string => `${value.toFixed(1)} %`;
 
-const measure = async (scene: Scene): Promise<BenchTable[]> => {
+const measure = async (scenario: Scenario): Promise<BenchTable[]> => {
   const errors: string[][] = [];
   const bounds: string[][] = [];
   for (const question of QUESTIONS) {
     const { label } = question;
     const text = statementOf(question);
-    const truth = cellsOf((await scene.db.runAndReadAll(text)).getRows());
-    const scs = await step(`SCS: ${label}`, () => askScs(text, truth, scene));
-    const peers = await step(`Peers: ${label}`, () => askPeers(question, truth, scene));
+    const truth = cellsOf((await scenario.db.runAndReadAll(text)).getRows());
+    const scs = await step(`SCS: ${label}`, () => askScs(text, truth, scenario));
+    const peers = await step(`Peers: ${label}`, () => askPeers(question, truth, scenario));
     const figures = [scs.error, scs.tail, ...peers.map(({ error }) => error)];
     errors.push([label, String(truth.size), ...figures.map(percent)]);
     bounds.push([label, ...[scs, ...peers].map((outcome) => outcome.bounds)]);

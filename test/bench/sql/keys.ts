@@ -1,4 +1,4 @@
-/** How many of the commonest values of an open text a private search finds (ADR 0115). */
+/** How many of the commonest values of a free text a private search finds (ADR 0115). */
 import { searchesKeys } from '@scs/protocol/sql';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { findingsIn } from '@scs/client/internal/sql/asking/keys/search.ts';

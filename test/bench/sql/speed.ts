@@ -1,4 +1,4 @@
-/** The processor time of each SQL recipe in the executor, beside bare DuckDB. */
+/** The CPU time of each SQL recipe in the executor, beside bare DuckDB. */
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -179,7 +179,7 @@ export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Prom
     name: 'sql-speed',
     work: [
       `${data.records.toLocaleString('en')} purchases of ${data.households.toLocaleString('en')} households, copied from The Complete Journey, ` +
-        `sorted by household. The executor reads them in ${ranges.length} ranges, and the baselines as one Parquet file. Processor time on one thread, ${runs === 1 ? 'one run' : `the median of ${runs} runs`}. ` +
+        `sorted by household. The executor reads them in ${ranges.length} ranges, and the baselines as one Parquet file. CPU time on one thread, ${runs === 1 ? 'one run' : `the median of ${runs} runs`}. ` +
         `The executor has ${mebibytes(SLICE.memoryBytes)}, and the baselines have no limit.`,
       `${within} of ${timings.length} questions take at most ${MAX_RATIO} times the grouping.`,
     ],

@@ -1,6 +1,6 @@
 """Rounds of Flower's SecAgg+, its own workflow and clients in one process: flower.py SLICES LENGTH RUNS.
 
-Prints the processor time of each round in milliseconds. The numbers are those of benchmark.ts.
+Prints the CPU time of each round in milliseconds. The numbers are those of benchmark.ts.
 """
 
 import copy

@@ -148,7 +148,7 @@ const processor = (outcomes: readonly Outcome[]): BenchTable => {
   const ofTasks = (name: string, names: readonly string[]) =>
     row(name, ({ before, after }) => processorMs(after, names) - processorMs(before, names));
   return {
-    head: ['processor time a task', ...outcomes.map(({ count }) => `${count} tasks`)],
+    head: ['CPU time a task', ...outcomes.map(({ count }) => `${count} tasks`)],
     rows: [
       ...parts.map(([name, names]) => ofTasks(name, names)),
       ofTasks(

@@ -167,7 +167,7 @@ const followPods = (base: BenchCluster, enterprise: BenchEnterprise, signal: Abo
     },
   });
 
-/** Starts everything anew; `escrow` in SYM. */
+/** Starts everything again; `escrow` in SYM. */
 export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): Promise<BenchSystem> => {
   const ports = await choosePorts();
   const hasAgents = shape.vaults === undefined;

@@ -116,7 +116,7 @@ export const training = async (quick: boolean): Promise<BenchReport> => {
     name: 'training',
     work: [
       `The model of examples/propensity on all ${digits(all.flat().length, 4)} households of The Complete Journey. Each of ${splits.length} splits trains on 70 % and takes the AUC of the other 30 %; the table has the mean and, in brackets, the worst. The best single feature gives ${best.toFixed(3)}.`,
-      `The peers (${PEERS.join(', ')}) get the same scaled rows and the same epsilon at delta 10^-6. Time is processor time of all parties for sums, noise and step, without SQL, pods or settlement; Flower's includes its gRPC. Bytes are the numbers that one party sends in its largest round.`,
+      `The peers (${PEERS.join(', ')}) get the same scaled rows and the same epsilon at delta 10^-6. Time is CPU time of all parties for sums, noise and step, without SQL, pods or settlement; Flower's includes its gRPC. Bytes are the numbers that one party sends in its largest round.`,
     ],
     tables: [
       {

@@ -19,7 +19,7 @@ interface Small {
   readonly tasks: number;
   readonly reservations: Readonly<Record<'vault' | 'together' | 'committed' | 'bare', Timing>>;
   readonly queries: { readonly whole: readonly Timing[]; readonly steps: Readonly<Record<string, Timing>> };
-  /** Milliseconds of processor time. */
+  /** Milliseconds of CPU time. */
   readonly spared: Readonly<Record<string, number>>;
   readonly fsyncMs: number;
 }
@@ -36,7 +36,7 @@ const growth = (records: number, { pairs, importPeakBytes, peakBytes }: Large): 
     'Vault',
     'bare DuckDB',
     'times',
-    'by processor time',
+    'by CPU time',
   ],
   rows: pairs.map((pair) => {
     const { what, vault, bare } = pair;
@@ -75,7 +75,7 @@ export const vault = async (quick: boolean, sizes: readonly number[]): Promise<B
     ],
     tables: [
       {
-        head: ['durable, each over 100 subjects', 'rate', 'processor time each', 'times', 'by processor time'],
+        head: ['durable, each over 100 subjects', 'rate', 'CPU time each', 'times', 'by CPU time'],
         rows: [
           durable(`Vault, ${tasks} reservations one after the other`, tasks, reservations.vault),
           durable(`Vault, ${3 * tasks} reservations, 32 at a time`, 3 * tasks, reservations.together),
@@ -86,7 +86,7 @@ export const vault = async (quick: boolean, sizes: readonly number[]): Promise<B
       {
         head: [
           'what the writer’s memory spares each reservation',
-          'processor time, at best',
+          'CPU time, at best',
           'beside a whole one of 32 at a time',
         ],
         rows: Object.entries(small.spared).map(([what, ms]) => [
@@ -96,7 +96,7 @@ export const vault = async (quick: boolean, sizes: readonly number[]): Promise<B
         ]),
       },
       {
-        head: ['one query in 1,000 records, request to sealed output, without the masters', 'time', 'processor time'],
+        head: ['one query in 1,000 records, request to sealed output, without the masters', 'time', 'CPU time'],
         rows: [
           ['median', ...spent((all) => median(all))],
           ['90 %', ...spent((all) => quantile(all, 0.9))],
@@ -120,18 +120,18 @@ export const delivery = async (records: number): Promise<BenchReport> => {
   return {
     name: 'delivery',
     work: [
-      `A Parquet file of ${delivered} sales goes into a Vault of ${held} records, and into an empty one. The large Vault has ten records a subject, named by e-mail address, and one subject is erased. One sale in twenty is a new customer's; to the empty Vault all are new. Receipt numbers count up. Two threads, 1 GiB for DuckDB; the better of two runs by processor time. The earlier records are written by SQL, as their imports would have left them.`,
+      `A Parquet file of ${delivered} sales goes into a Vault of ${held} records, and into an empty one. The large Vault has ten records a subject, named by e-mail address, and one subject is erased. One sale in twenty is a new customer's; to the empty Vault all are new. Receipt numbers count up. Two threads, 1 GiB for DuckDB; the better of two runs by CPU time. The earlier records are written by SQL, as their imports would have left them.`,
     ],
     tables: [
       {
         head: [
           "a night's delivery",
           'large Vault',
-          'processor time, large',
+          'CPU time, large',
           'empty Vault',
-          'processor time, empty',
+          'CPU time, empty',
           'times',
-          'by processor time',
+          'by CPU time',
         ],
         rows: nights.map(({ what, large, empty }) => [
           what,

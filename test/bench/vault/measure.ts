@@ -18,7 +18,7 @@ export const measureTiming = async (work: () => Promise<unknown>): Promise<Timin
   await work();
   return { wallMs: performance.now() - wall, processorMs: processorMs() - processor };
 };
-/** The best of `runs`, by processor time; `prepare` comes before each and does not count. */
+/** The best of `runs`, by CPU time; `prepare` comes before each and does not count. */
 export const bestOf = async (
   runs: number,
   work: () => Promise<unknown>,

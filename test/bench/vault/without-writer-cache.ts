@@ -17,7 +17,7 @@ const ENDED = 100_000;
 const RUNS = 50;
 
 /**
- * Milliseconds of processor time for each statement, at best. `task` is reserved in the store,
+ * Milliseconds of CPU time for each statement, at best. `task` is reserved in the store,
  * which is of no use afterwards.
  */
 export const withoutWriterCache = async (

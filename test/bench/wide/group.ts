@@ -95,7 +95,7 @@ export const wideGroup = async (vaults: number): Promise<BenchReport> => {
             'Vaults in the result',
             'result after',
             'settled after',
-            'processor time of the busiest master',
+            'CPU time of the busiest master',
             'its memory',
             'beside: of all stand-ins',
           ],

@@ -1,5 +1,5 @@
 /**
- * Applies a file of blocks as a master does, and prints the processor time after each. It is a
+ * Applies a file of blocks as a master does, and prints the CPU time after each. It is a
  * process of its own, because the one that made the blocks remembers their signatures.
  */
 import { readFileSync } from 'node:fs';

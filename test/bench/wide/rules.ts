@@ -143,7 +143,7 @@ export const wideRules = async (quick: boolean): Promise<BenchReport> => {
     return {
       name: 'wide-rules',
       work: [
-        "The demo's query over one Vault at each of many enterprises, from admission to settlement. A new process decodes and applies the blocks, with each state root. That is a master's work in the rules, and `replay` does the same. Reports and quotes are signed under a root of the tests, and all come from one chip. A challenge has every slice replayed. `verify` makes its checks on a saved result. All times are processor times.",
+        "The demo's query over one Vault at each of many enterprises, from admission to settlement. A new process decodes and applies the blocks, with each state root. That is a master's work in the rules, and `replay` does the same. Reports and quotes are signed under a root of the tests, and all come from one chip. A challenge has every slice replayed. `verify` makes its checks on a saved result. All times are CPU times.",
       ],
       tables: [
         {

@@ -27,7 +27,7 @@ export interface Internet extends Disposable {
   /** Drops every packet, without a word to either side. */
   cut(): Promise<void>;
   /** Ends a cut. The firewall comes back with another address, so no connection survives. */
-  mend(): Promise<void>;
+  fix(): Promise<void>;
 }
 
 export const connect = async (outside: Namespace, inside: Namespace): Promise<Internet> => {
@@ -64,7 +64,7 @@ export const connect = async (outside: Namespace, inside: Namespace): Promise<In
     firewall,
     delay: (milliseconds) => tell(String(milliseconds)),
     cut: () => tell('cut'),
-    mend: async () => {
+    fix: async () => {
       await firewall.ip(
         `address add ${natAddress(host + 1)} dev wire`,
         `address delete ${natAddress(host++)} dev wire`,

@@ -1,14 +1,14 @@
-/** The masters' chart, as the scenes upgrade it. */
+/** The masters' chart, as the scenarios upgrade it. */
 import { tally } from '../../../scripts/testing/tally.ts';
 import type { DemoGroup } from '../../demo/group.ts';
-import type { DemoScene } from '../../demo/scenario.ts';
+import type { DemoScenario } from '../../demo/scenario.ts';
 import { installMasters, until } from '../../demo/system.ts';
 
 /**
  * Also reverts changes made outside Helm. The chain's clock is adjustable, so that no test waits
  * for three times the escrow delay.
  */
-export const upgradeChart = ({ kubeconfig, images }: DemoScene, group: DemoGroup, master: string): Promise<void> => {
+export const upgradeChart = ({ kubeconfig, images }: DemoScenario, group: DemoGroup, master: string): Promise<void> => {
   tally('Helm upgrades');
   return installMasters(kubeconfig, group, { ...images, master }, [
     '--set',
@@ -18,7 +18,7 @@ export const upgradeChart = ({ kubeconfig, images }: DemoScene, group: DemoGroup
 };
 
 /** The port-forward to the chain restarts with the chain's pod. */
-export const untilChainAnswers = async ({ chainUrl }: Pick<DemoScene, 'chainUrl'>): Promise<void> => {
+export const untilChainAnswers = async ({ chainUrl }: Pick<DemoScenario, 'chainUrl'>): Promise<void> => {
   const answers = (): Promise<boolean> =>
     fetch(`${chainUrl}/v1`).then(
       (reply) => reply.ok,

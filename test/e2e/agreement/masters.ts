@@ -1,4 +1,4 @@
-/** Observes and controls a scene's three masters: their status table, pods and processes. */
+/** Observes and controls a scenario's three masters: their status table, pods and processes. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { run } from '../../../scripts/host/run.ts';
 import { ensureKubectl } from '../../cluster/cluster.ts';
 import { signalContainer } from '../../cluster/containers.ts';
 import { healPods, partitionPods } from '../../cluster/network.ts';
-import type { DemoScene } from '../../demo/scenario.ts';
+import type { DemoScenario } from '../../demo/scenario.ts';
 import { deletePods, SYSTEM, until, waitForPod } from '../../demo/system.ts';
 import { CLUSTER } from '../names.ts';
 
@@ -38,13 +38,13 @@ const rowOf = ({ master, condition, primary, height = 0 }: MasterSummary): Maste
 const NOBODY: GroupSummary = { masters: [], notes: [] };
 
 export class MastersUnderTest {
-  readonly #scene: DemoScene;
-  constructor(scene: DemoScene) {
-    this.#scene = scene;
+  readonly #scenario: DemoScenario;
+  constructor(scenario: DemoScenario) {
+    this.#scenario = scenario;
   }
   async table(): Promise<MastersTable> {
-    const { stdout } = await this.#scene.group.symphonyAs(
-      this.#scene.kubeconfig,
+    const { stdout } = await this.#scenario.group.symphonyAs(
+      this.#scenario.kubeconfig,
       'masters',
       '-n',
       SYSTEM,
@@ -85,7 +85,7 @@ export class MastersUnderTest {
     return `scs-master-${index}-0`;
   }
   async #field(index: number, path: string): Promise<string> {
-    return this.#scene.kubectl('get', 'pod', '-n', SYSTEM, this.podOf(index), '-o', `jsonpath={${path}}`);
+    return this.#scenario.kubectl('get', 'pod', '-n', SYSTEM, this.podOf(index), '-o', `jsonpath={${path}}`);
   }
   async signal(index: number, signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): Promise<void> {
     await signalContainer(await this.#field(index, '.status.containerStatuses[0].containerID'), signal, CLUSTER);
@@ -102,20 +102,20 @@ export class MastersUnderTest {
     return healPods();
   }
   async scale(index: number, replicas: 0 | 1): Promise<void> {
-    await this.#scene.kubectl('scale', '-n', SYSTEM, `statefulset/scs-master-${index}`, `--replicas=${replicas}`);
+    await this.#scenario.kubectl('scale', '-n', SYSTEM, `statefulset/scs-master-${index}`, `--replicas=${replicas}`);
   }
   /** Waits until its pod has ended by itself. */
   async gone(index: number): Promise<void> {
-    await this.#scene.kubectl('wait', '-n', SYSTEM, `pod/${this.podOf(index)}`, '--for=delete', '--timeout=300s');
+    await this.#scenario.kubectl('wait', '-n', SYSTEM, `pod/${this.podOf(index)}`, '--for=delete', '--timeout=300s');
   }
   async setImage(index: number, image: string): Promise<void> {
-    await this.#scene.kubectl('set', 'image', '-n', SYSTEM, `statefulset/scs-master-${index}`, `master=${image}`);
-    await deletePods(this.#scene.kubectl, SYSTEM, this.podOf(index));
-    await waitForPod(this.#scene.kubectl, SYSTEM, this.podOf(index));
+    await this.#scenario.kubectl('set', 'image', '-n', SYSTEM, `statefulset/scs-master-${index}`, `master=${image}`);
+    await deletePods(this.#scenario.kubectl, SYSTEM, this.podOf(index));
+    await waitForPod(this.#scenario.kubectl, SYSTEM, this.podOf(index));
   }
   /** Restarts masters as a chart upgrade does, and resolves when the old pods are gone. */
   restart(which: readonly number[]): Promise<void> {
-    return deletePods(this.#scene.kubectl, SYSTEM, ...which.map((i) => this.podOf(i)));
+    return deletePods(this.#scenario.kubectl, SYSTEM, ...which.map((i) => this.podOf(i)));
   }
   /**
    * Waits until one of these masters has logged the words, in its current or previous container.
@@ -123,7 +123,7 @@ export class MastersUnderTest {
   async untilLogged(by: readonly number[], words: string): Promise<void> {
     const log = (index: number, ...more: readonly string[]) =>
       // There may be no previous log, or no pod yet.
-      this.#scene.kubectl('logs', '-n', SYSTEM, this.podOf(index), '--tail=-1', ...more).catch(() => '');
+      this.#scenario.kubectl('logs', '-n', SYSTEM, this.podOf(index), '--tail=-1', ...more).catch(() => '');
     await until(`a log that says ${words}`, 5 * MINUTES, async () => {
       const logs = await Promise.all(by.flatMap((i) => [log(i), log(i, '--previous')]));
       return logs.some((text) => text.includes(words)) ? true : undefined;
@@ -132,7 +132,7 @@ export class MastersUnderTest {
   /** Returns the end of its current and previous log. An unreadable log is empty. */
   async recentLogLines(index: number, lines = 80): Promise<string> {
     const read = (...more: readonly string[]) =>
-      this.#scene.kubectl('logs', '-n', SYSTEM, this.podOf(index), `--tail=${lines}`, ...more).catch(String);
+      this.#scenario.kubectl('logs', '-n', SYSTEM, this.podOf(index), `--tail=${lines}`, ...more).catch(String);
     return `${await read('--previous')}\n-- restarted --\n${await read()}`;
   }
 
@@ -140,12 +140,12 @@ export class MastersUnderTest {
   async saveLog(index: number, file: string): Promise<void> {
     const line = '"$0" exec -n "$1" "$2" -- /usr/local/bin/node /app/main.mjs log > "$3"';
     await run('sh', ['-c', line, await ensureKubectl(), SYSTEM, this.podOf(index), file], {
-      env: { PATH: process.env['PATH'], HOME: process.env['HOME'], KUBECONFIG: this.#scene.kubeconfig },
+      env: { PATH: process.env['PATH'], HOME: process.env['HOME'], KUBECONFIG: this.#scenario.kubeconfig },
     });
   }
   /** Runs `replay` on a master's log (X1). */
   async replayed(index: number): Promise<string> {
-    const { group } = this.#scene;
+    const { group } = this.#scenario;
     const folder = mkdtempSync(join(tmpdir(), 'scs-log-'));
     const file = join(folder, 'log');
     try {

@@ -2,13 +2,13 @@
 import { join } from 'node:path';
 import { advanceTime } from '../../../contracts/devnet/testing/devnet.ts';
 import type { DemoGroup } from '../../demo/group.ts';
-import type { DemoScene } from '../../demo/scenario.ts';
+import type { DemoScenario } from '../../demo/scenario.ts';
 import { SYSTEM, waitForPod } from '../../demo/system.ts';
 import { upgradeChart } from './chart.ts';
 import { indexes, type MastersUnderTest } from './masters.ts';
 
 interface RecoverySetup {
-  readonly scene: DemoScene;
+  readonly scenario: DemoScenario;
   readonly masters: MastersUnderTest;
   /** Image that the masters run. */
   readonly image: string;
@@ -17,8 +17,8 @@ interface RecoverySetup {
 /**
  * Resolves with the group of the next genesis file. The caller upgrades the enterprises' charts.
  */
-export const recover = async ({ scene, masters, image }: RecoverySetup): Promise<DemoGroup> => {
-  const { group, chainUrl } = scene;
+export const recover = async ({ scenario, masters, image }: RecoverySetup): Promise<DemoGroup> => {
+  const { group, chainUrl } = scenario;
   const file = (name: string): string => join(group.folder, name);
   const chain = ['--chain-url', `${chainUrl}/v1`];
   const publisher = ['--keys', group.keys('publisher')];
@@ -48,7 +48,7 @@ export const recover = async ({ scene, masters, image }: RecoverySetup): Promise
     ...chain,
   );
   const next = group.withGenesis(file('genesis-2.bin'));
-  await upgradeChart(scene, next, image);
-  for (const i of indexes) await waitForPod(scene.kubectl, SYSTEM, masters.podOf(i));
+  await upgradeChart(scenario, next, image);
+  for (const i of indexes) await waitForPod(scenario.kubectl, SYSTEM, masters.podOf(i));
   return next;
 };

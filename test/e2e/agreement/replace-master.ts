@@ -6,7 +6,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tally } from '../../../scripts/testing/tally.ts';
 import { publicFile, type DemoGroup } from '../../demo/group.ts';
-import type { DemoScene } from '../../demo/scenario.ts';
+import type { DemoScenario } from '../../demo/scenario.ts';
 import { enterprises } from '../../demo/data.ts';
 import { faucet, installEnterprise, SYSTEM } from '../../demo/system.ts';
 import { approve, publicPorts } from '../governance.ts';
@@ -15,7 +15,7 @@ import { indexes, type MastersUnderTest } from './masters.ts';
 
 const MINUTES = 60_000;
 interface ReplacementSetup {
-  readonly scene: DemoScene;
+  readonly scenario: DemoScenario;
   readonly masters: MastersUnderTest;
   /** The seat whose key is replaced. */
   readonly seat: number;
@@ -27,13 +27,13 @@ interface ReplacementSetup {
  * Steps 1 to 5: the other two approve, the epoch ends, and the masters hand over. Resolves with the
  * group of the next genesis file.
  */
-export const handOver = async ({ scene, masters, seat }: ReplacementSetup): Promise<DemoGroup> => {
-  const { group, chainUrl } = scene;
+export const handOver = async ({ scenario, masters, seat }: ReplacementSetup): Promise<DemoGroup> => {
+  const { group, chainUrl } = scenario;
   const [approver, other] = indexes.filter((i) => i !== seat) as [number, number];
   const file = (name: string) => join(group.folder, name);
   const way = new AbortController();
   try {
-    const reached = ['--keys', group.keys(`master-${approver}`), '--masters', await publicPorts(scene, way.signal)];
+    const reached = ['--keys', group.keys(`master-${approver}`), '--masters', await publicPorts(scenario, way.signal)];
     await rm(file('new'), { recursive: true, force: true });
     await mkdir(file('new'), { mode: 0o700 });
     await group.symphony(
@@ -47,7 +47,7 @@ export const handOver = async ({ scene, masters, seat }: ReplacementSetup): Prom
     );
     const statement = await group.symphony('replace', 'propose', '--master', `${seat}`, '--keys', newKeys(group, seat));
     await writeFile(file('replace.json'), statement);
-    await approve(scene, file('replace.json'), [approver, other]);
+    await approve(scenario, file('replace.json'), [approver, other]);
     await group.symphony('decide', '-f', file('replace.json'), ...reached);
     await faucet(chainUrl, publicFile(newKeys(group, seat)).gasAddress!);
     await masters.untilShown(
@@ -70,16 +70,16 @@ const newKeys = (group: DemoGroup, seat: number): string => join(group.folder, '
  * genesis file.
  */
 export const upgradeMasters = async (
-  { scene, masters, seat, image }: ReplacementSetup,
+  { scenario, masters, seat, image }: ReplacementSetup,
   next: DemoGroup,
 ): Promise<void> => {
-  await scene.kubectl('delete', 'pvc', '-n', SYSTEM, `data-scs-master-${seat}-0`, '--wait=false');
-  await scene.kubectl.applyText(await next.symphony('keygen', 'secrets', newKeys(next, seat), '-n', SYSTEM));
-  await upgradeChart(scene, next, image);
+  await scenario.kubectl('delete', 'pvc', '-n', SYSTEM, `data-scs-master-${seat}-0`, '--wait=false');
+  await scenario.kubectl.applyText(await next.symphony('keygen', 'secrets', newKeys(next, seat), '-n', SYSTEM));
+  await upgradeChart(scenario, next, image);
   await masters.restart(indexes);
 };
 /** The end of step 7. */
-export const upgradeEnterprises = async ({ kubeconfig, images }: DemoScene, next: DemoGroup): Promise<void> => {
+export const upgradeEnterprises = async ({ kubeconfig, images }: DemoScenario, next: DemoGroup): Promise<void> => {
   tally('Helm upgrades', enterprises.length);
   for (const enterprise of enterprises) await installEnterprise(kubeconfig, next, images, enterprise);
 };

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { ensureKubectl } from '../../cluster/cluster.ts';
-import { campaign, submit, type DemoScene } from '../../demo/scenario.ts';
+import { campaign, submit, type DemoScenario } from '../../demo/scenario.ts';
 
 const NAMESPACE = 'roastery';
 const ENDED = new Set(['completed', 'rejected', 'timed_out']);
@@ -17,7 +17,7 @@ const small = () =>
   });
 
 export class TaskStream {
-  readonly #scene: DemoScene;
+  readonly #scenario: DemoScenario;
   readonly #watch: ChildProcess;
   readonly #states = new Map<string, string>();
   readonly #waiting = new Set<() => void>();
@@ -28,19 +28,19 @@ export class TaskStream {
   #workers: Promise<unknown> = Promise.resolve();
   #stopping = false;
 
-  private constructor(scene: DemoScene, watch: ChildProcess) {
-    this.#scene = scene;
+  private constructor(scenario: DemoScenario, watch: ChildProcess) {
+    this.#scenario = scenario;
     this.#watch = watch;
     if (watch.stdout) createInterface({ input: watch.stdout }).on('line', (line) => this.#heard(line));
   }
   /** Keeps `inFlight` tasks under way until `stop`. */
-  static async start(scene: DemoScene, inFlight: number): Promise<TaskStream> {
+  static async start(scenario: DemoScenario, inFlight: number): Promise<TaskStream> {
     const format = 'jsonpath={.metadata.name} {.status.state}{"\\n"}';
     const watch = spawn(await ensureKubectl(), ['get', 'tasks', '-n', NAMESPACE, '--watch', '-o', format], {
-      env: { ...process.env, KUBECONFIG: scene.kubeconfig },
+      env: { ...process.env, KUBECONFIG: scenario.kubeconfig },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    const stream = new TaskStream(scene, watch);
+    const stream = new TaskStream(scenario, watch);
     stream.#workers = Promise.all(Array.from({ length: inFlight }, () => stream.#work()));
     stream.#workers.catch(() => undefined); // `finish` and any waiting caller report the error.
     return stream;
@@ -62,7 +62,7 @@ export class TaskStream {
   async #submit(): Promise<string> {
     const name = `stream-${String(this.submitted.length).padStart(3, '0')}`;
     this.submitted.push(name);
-    const { code, stderr } = await submit(this.#scene, name, small());
+    const { code, stderr } = await submit(this.#scenario, name, small());
     if (code !== 0) this.failures.push(`${name}: ${stderr}`);
     return name;
   }

@@ -2,10 +2,10 @@
 import { expect } from 'vitest';
 import type { Task } from '@scs/protocol/resources';
 import type { Enterprise } from '../../demo/data.ts';
-import type { DemoScene } from '../../demo/scenario.ts';
+import type { DemoScenario } from '../../demo/scenario.ts';
 
 export interface ExampleRun<Data> {
-  readonly scene: DemoScene<Data>;
+  readonly scenario: DemoScenario<Data>;
   /** A copy of the manifest's folder. */
   readonly folder: string;
   /** Runs the plugin as the submitter, and returns what it printed. It must succeed. */

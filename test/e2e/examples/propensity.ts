@@ -24,9 +24,9 @@ const parametersOf = (model: string): number[] => TrainedModel.parse(JSON.parse(
  * I1, I2, B7: the model is about as good as one of pooled rows without noise, and its card says so.
  */
 const checkModel = async (completed: CompletedExample<DemoData>): Promise<void> => {
-  const { scene, task, result, symphony } = completed;
+  const { scenario, task, result, symphony } = completed;
   expect(task.status?.training?.rounds?.map(({ outcome }) => outcome)).toEqual(['verified', 'verified', 'verified']);
-  const all = await Promise.all(enterprises.map((name) => households(scene.data, name)));
+  const all = await Promise.all(enterprises.map((name) => households(scenario.data, name)));
   const rows = all.flat().flatMap(({ row, usages }) => (usages.includes('training') ? [row] : []));
   const auc = exactAuc(propensity, parametersOf(await modelOf(completed)), rows);
   expect(auc).toBeGreaterThan(exactAuc(propensity, trainOn(propensity, [rows]).parameters, rows) - 0.03);
@@ -35,18 +35,18 @@ const checkModel = async (completed: CompletedExample<DemoData>): Promise<void> 
   expect(Math.abs(subjects.all - rows.length)).toBeLessThan(45);
   expect(Math.abs(quality.value - auc)).toBeLessThan(6 * quality.noise + 0.02);
   expect(await symphony('result', 'task/redeemers', '-o', 'onnx')).toContain(JSON.stringify(quality));
-  expect(await symphony('verify', 'task/redeemers', '--chain-url', `${scene.chainUrl}/v1`)).toMatch(/^ok +model /m);
+  expect(await symphony('verify', 'task/redeemers', '--chain-url', `${scenario.chainUrl}/v1`)).toMatch(/^ok +model /m);
 };
 
 /**
  * Each Vault reaches about its best share, and nobody who scores lower than a household left out.
  */
-const checkAudience = async ({ scene, folder, result, activate }: CompletedExample<DemoData>): Promise<void> => {
+const checkAudience = async ({ scenario, folder, result, activate }: CompletedExample<DemoData>): Promise<void> => {
   const scoreOf = scorer({ ...propensity, parameters: parametersOf(await readFile(join(folder, 'model.json'), 'utf8')) });
   let size = 0;
   for (const name of enterprises) {
     const reached = new Set(await activate(name));
-    const own = (await households(scene.data, name, SHIFT_DAYS)).filter(({ usages }) => usages.includes('marketing'));
+    const own = (await households(scenario.data, name, SHIFT_DAYS)).filter(({ usages }) => usages.includes('marketing'));
     const scores = (isReached: boolean) => own.filter(({ subject }) => reached.has(subject) === isReached).map(({ row }) => scoreOf(row));
     expect(scores(true)).toHaveLength(reached.size);
     expect(Math.min(...scores(true))).toBeGreaterThanOrEqual(Math.max(...scores(false)));

@@ -56,7 +56,7 @@ const households = ({ records, consents }: DemoData, { usage, where = 'true', ha
 type Check = (completed: CompletedExample<DemoData>, truth: readonly Household[]) => Promise<void>;
 const asks = (question: Question, ...checks: readonly Check[]): Example<DemoData> => ({
   check: async (completed) => {
-    const truth = await households(completed.scene.data, question);
+    const truth = await households(completed.scenario.data, question);
     for (const check of checks) await check(completed, truth);
   },
 });
@@ -133,10 +133,10 @@ export const purchaseExamples: Examples<DemoData> = {
     after: 'compute/keep-habits.yaml',
   },
   'sql/task.yaml': {
-    check: async ({ scene, result }) => {
+    check: async ({ scenario, result }) => {
       const { statements } = await result<{ statements: SqlAnswer[] }>();
       expect(statements.map(({ rows }) => rows.length)).toEqual([4]);
-      await expectNearTruth(scene.data, statements, 0.3);
+      await expectNearTruth(scenario.data, statements, 0.3);
     },
   },
   ...propensityExamples,

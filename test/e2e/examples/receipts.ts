@@ -7,7 +7,7 @@ export const receiptExamples: Examples<DemoData> = {
   'retail/coffee-in-singapore.yaml': {
     check: async ({ result }) => expectCounts(await result(), await trueCoffeeBuyers(people)),
   },
-  // scenes/activation.ts activates such an audience and compares its members.
+  // scenarios/activation.ts activates such an audience and compares its members.
   'retail/luckin-coupon.yaml': {
     check: async ({ result }) => {
       const audiences = await Promise.all(enterprises.map((name) => trueAudience(people, name)));

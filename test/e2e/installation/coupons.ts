@@ -7,7 +7,7 @@ import { issue, newAuthority } from '../../cluster/pki/certificates.ts';
 import { userId } from '../../../images/oci/build-image.ts';
 import { buildNodeImage } from '../../cluster/system-images.ts';
 import type { Kubectl } from '../../cluster/kubectl.ts';
-import type { DemoScene } from '../../demo/scenario.ts';
+import type { DemoScenario } from '../../demo/scenario.ts';
 
 const NAMESPACE = 'roastery';
 export const authority = newAuthority('e2e-ca');
@@ -67,7 +67,7 @@ export const vaultSecrets = (namespace: string, marksKey: string): readonly obje
   secret('coupons', namespace, { key: activationKey, 'ca.crt': authority.certificate }),
 ];
 
-export const startCoupons = async ({ cluster, kubectl }: DemoScene): Promise<void> => {
+export const startCoupons = async ({ cluster, kubectl }: DemoScenario): Promise<void> => {
   await cluster.load([await buildNodeImage()]);
   const labels = { app: 'coupons' };
   await kubectl.apply(tlsSecret('coupons-tls', NAMESPACE, `coupons.${NAMESPACE}.svc`), {

@@ -1,4 +1,4 @@
-/** Gives a scene the shell of a reader of the manual, and takes that reader's Vaults away. */
+/** Gives a scenario the shell of a reader of the manual, and takes that reader's Vaults away. */
 import { copyFile, mkdtemp, symlink } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -26,7 +26,7 @@ export const aReadersShell = async (): Promise<Shell> => {
   return { cwd, env };
 };
 
-/** The Vaults stay until their Tasks have settled, and go before other scenes count pods. */
+/** The Vaults stay until their Tasks have settled, and go before other scenarios count pods. */
 export const closeVaults = async (vault: string, namespaces: readonly string[]): Promise<void> => {
   const { kubectl } = system;
   const { items } = JSON.parse(await kubectl('get', 'tasks', '-n', 'roastery', '-o', 'json')) as { items: Task[] };

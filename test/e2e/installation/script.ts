@@ -12,7 +12,7 @@ import { withClub } from '../../demo/campaign-lift.ts';
 import { prepareData, type DemoData, type Enterprise } from '../../demo/data.ts';
 import { dataFolder, repository } from '../../demo/folders.ts';
 import { demoFiles, withEnterprises, type DemoGroup } from '../../demo/group.ts';
-import type { SceneScript } from '../../demo/scenario.ts';
+import type { ScenarioScript } from '../../demo/scenario.ts';
 import { importFile, loadRecords, vaultManifest } from '../../demo/system.ts';
 import { CLUSTER } from '../names.ts';
 import { COUPONS_URL, vaultSecrets } from './coupons.ts';
@@ -55,7 +55,7 @@ const groupFile = ({ microRho, trainingMicroRho, ...perTask }: Limits): string =
       actorShareBasisPoints: 10_000,
       replenishEpochs: 10_000,
     },
-    // No scene waits for one of these windows to pass, but many tasks stand in line at once.
+    // No scenario waits for one of these windows to pass, but many tasks stand in line at once.
     windows: {
       ...windows,
       answer: '300s',
@@ -64,7 +64,7 @@ const groupFile = ({ microRho, trainingMicroRho, ...perTask }: Limits): string =
       aggregatorReplace: '280s',
     },
     settlement: { ...settlement, maxDelay: '2s' },
-    // A scene that needs the next epoch has the masters close this one.
+    // A scenario that needs the next epoch has the masters close this one.
     epoch: { length: '2h' },
     parse: { digestKey: hash('sha256', MARKS_KEY) },
   });
@@ -142,7 +142,7 @@ const EXACT_LIMITS: Limits = {
 };
 
 /** All of the demo's records, the receipts of 9,000 people, and the club. */
-export const fullScript: SceneScript<DemoData> = {
+export const fullScript: ScenarioScript<DemoData> = {
   clusterName: CLUSTER,
   records: 'records: The Complete Journey, and made-up receipts of 9,000 people',
   prepare: () => writePeople().then(prepareData),
@@ -157,7 +157,7 @@ export const fullScript: SceneScript<DemoData> = {
 };
 
 /** Few records and few pods: alder alone reads receipts and hosts aggregators. */
-export const smallScript: SceneScript<DemoData> = {
+export const smallScript: ScenarioScript<DemoData> = {
   ...fullScript,
   records: 'records: a fifth of the households of The Complete Journey',
   prepare: () => prepareData().then(sampleOf),

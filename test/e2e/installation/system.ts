@@ -5,32 +5,32 @@ import type { Task } from '@scs/protocol/resources';
 import { tally } from '../../../scripts/testing/tally.ts';
 import { ensureKubectl } from '../../cluster/cluster.ts';
 import { enterprises, type DemoData, type Enterprise } from '../../demo/data.ts';
-import { setUp, type DemoScene, type SceneScript } from '../../demo/scenario.ts';
+import { setUp, type DemoScenario, type ScenarioScript } from '../../demo/scenario.ts';
 import { installEnterprise, type Images } from '../../demo/system.ts';
 import { CLUSTER } from '../names.ts';
 import { useOwnCluster } from '../own-cluster.ts';
 import { startCoupons } from './coupons.ts';
 
-/** How long a scene waits for anything, on the slowest machine. */
+/** How long a scenario waits for anything, on the slowest machine. */
 export const PATIENCE_MS = 10 * 60_000;
 /** The roastery deposits this beside the demo's escrow, because many tasks lock fees at once. */
 export const MORE_ESCROW = '2000';
 
-/** It is set before the first test of any scene. */
-export let system: DemoScene;
+/** It is set before the first test of any scenario. */
+export let system: DemoScenario;
 let installedValues: readonly string[];
 
 /** A training runs no pod itself. Each of its rounds is a Task that does. */
 const ranOnPods = ({ status }: Task): boolean =>
   !status?.training?.rounds?.length && (status?.history ?? []).some(({ state }) => state === 'dispatched');
 
-export const tallyTasks = async ({ kubectl }: Pick<DemoScene, 'kubectl'>): Promise<void> => {
+export const tallyTasks = async ({ kubectl }: Pick<DemoScenario, 'kubectl'>): Promise<void> => {
   const { items } = JSON.parse(await kubectl('get', 'tasks', '-A', '-o', 'json')) as { items: Task[] };
   tally('Tasks on pods', items.filter(ranOnPods).length);
 };
 
 /** Installs the system before the file's first test, and removes it after the last. */
-export const useSystem = (script: SceneScript<DemoData>): void =>
+export const useSystem = (script: ScenarioScript<DemoData>): void =>
   useOwnCluster(
     async () => {
       installedValues = script.enterpriseValues;
@@ -83,8 +83,8 @@ const AS_INSTALLED = JSON.stringify({});
 const configured = new Map<Enterprise, string>();
 
 /**
- * Upgrades enterprises' charts, where they differ from this, and waits for their agents. A scene
- * asks for what it needs, so it depends on no other scene to leave it behind.
+ * Upgrades enterprises' charts, where they differ from this, and waits for their agents. A scenario
+ * asks for what it needs, so it depends on no other scenario to leave it behind.
  */
 export const configure = async (wanted: Configuration, which: readonly Enterprise[] = enterprises): Promise<void> => {
   const { kubeconfig, kubectl, group, images } = system;

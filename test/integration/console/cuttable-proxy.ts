@@ -18,7 +18,7 @@ export const cuttableProxyTo = async (server: string) => {
   return {
     server: `https://127.0.0.1:${await listen(relay, { host: '127.0.0.1', port: 0 })}`,
     cut,
-    mend: () => void (isUp = true),
+    fix: () => void (isUp = true),
     [Symbol.dispose]: () => {
       cut();
       relay.close();

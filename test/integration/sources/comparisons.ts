@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { CONSENTING } from '@scs/vault/internal/store/subjects/consents.ts';
 import type { Sources } from './system.ts';
 
-export const comparisonScenes = (system: () => Sources): void => {
+export const comparisonScenarios = (system: () => Sources): void => {
   const shop = (postgres: object = {}, mapping: object = { key: 'id', changed: 'replace' }) => {
     const server = { host: '127.0.0.1', port: system().postgres.port, database: 'postgres', secret: 'reader' };
     return {
@@ -52,7 +52,7 @@ export const comparisonScenes = (system: () => Sources): void => {
     expect(await held()).toEqual(expect.arrayContaining(['c1:tea', 'new:ale']));
   });
 
-  test('C4: a comparison brings a missed revocation without a time, and dates no known one anew', async () => {
+  test('C4: a comparison brings a missed revocation without a time, and dates no known one again', async () => {
     const { sql, follow, store } = system();
     await sql("UPDATE sales SET product = 'no' WHERE id IN (1, 40)");
     const { mapping: _, ...source } = shop();

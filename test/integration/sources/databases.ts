@@ -60,7 +60,7 @@ const startAgain = async (system: () => Sources): Promise<void> => {
   );
 };
 
-export const databaseScenes = (system: () => Sources): void => {
+export const databaseScenarios = (system: () => Sources): void => {
   const read = readerOf(system);
   beforeEach(() => startAgain(system));
 

@@ -26,7 +26,7 @@ const amount = (more: object = {}) => ({
 });
 const PAID = { where: [{ column: 'status', is: ['paid'] }] };
 
-export const fileScenes = (system: () => Sources): void => {
+export const fileScenarios = (system: () => Sources): void => {
   beforeAll(async () => {
     await system().write('files');
     for (const [name, text] of Object.entries(TEXTS)) await writeFile(join(system().volume, name), text);

@@ -42,7 +42,7 @@ const aHistory = (verbs: readonly string[], seed: number) => {
   return fc.sample(steps, { seed, numRuns: 1 })[0]!;
 };
 
-export const historyScenes = (system: () => Sources): void => {
+export const historyScenarios = (system: () => Sources): void => {
   const follow = async (source: object, expected: unknown, step: unknown): Promise<string> => {
     const said = await system().read({ ...source, mapping: { attributes } });
     expect(await system().held('"purchase.commodity", "purchase.day"'), `${JSON.stringify(step)}\n${said}`).toEqual(

@@ -83,7 +83,7 @@ const startVault = async (group: InProcessGroup, pod: string, extensions: string
   };
 };
 
-export const runningVaultScene = (system: () => Sources): void =>
+export const runningVaultScenario = (system: () => Sources): void =>
   test('sources of each kind go from the manifest to the status, and change while the Vault runs', async () => {
     const { folder, extensions, s3, postgres, credentials, sql, write } = system();
     await sql(`DROP TABLE IF EXISTS sales; CREATE TABLE sales AS SELECT 1 AS id, 'ann' AS customer,

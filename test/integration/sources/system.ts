@@ -1,4 +1,4 @@
-/** The servers, the writers and the Vault's store that the scenes of sources share. */
+/** The servers, the writers and the Vault's store that the scenarios of sources share. */
 import { spawn } from 'node:child_process';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import type { Sources } from './system.ts';
 
-export const tableScenes = (system: () => Sources): void => {
+export const tableScenarios = (system: () => Sources): void => {
   beforeEach(() => system().emptyVault());
 
   test.each(['delta', 'iceberg'])('%s: appends cost their own rows, and deletes arrive', async (format) => {

@@ -31,11 +31,11 @@ import { connectTo } from '../../sql/serve/served.ts';
 import type { ConsoleSystem, SystemOptions } from '../console/system.ts';
 import { until } from '../masters/group.ts';
 import { serveEnterprise } from '../../group/enterprise.ts';
-import { lookalikeScenes } from './lookalikes.ts';
+import { lookalikeScenarios } from './lookalikes.ts';
 import { servePlugin } from './served-plugin.ts';
 
 const [BRAND, CLUB] = ['brand.contact', 'alder/club'];
-/** The other scenes leave most of this usage's budget. */
+/** The other scenarios leave most of this usage's budget. */
 const USAGE = 'training';
 const example = (file: string): string => join(import.meta.dirname, '../../../examples/campaign-lift', file);
 
@@ -154,7 +154,7 @@ type Answer = {
   readonly statements: readonly { readonly rows: readonly Record<string, Noised | string | number>[] }[];
 };
 
-export const joinScenes = (systemOf: () => ConsoleSystem, ending: AsyncDisposableStack): void => {
+export const joinScenarios = (systemOf: () => ConsoleSystem, ending: AsyncDisposableStack): void => {
   let pooled: DuckDBConnection;
   const command = (...args: string[]): Promise<string> => systemOf().command(args);
 
@@ -226,7 +226,7 @@ export const joinScenes = (systemOf: () => ConsoleSystem, ending: AsyncDisposabl
       expect(truths).toHaveLength(3);
     });
 
-    lookalikeScenes(systemOf, example);
+    lookalikeScenarios(systemOf, example);
 
     test('J3, J4: attribution outlasts a slice and a joiner that die, and its replay matches', async () => {
       const doomed = new Set(['slice birch/shoppers', 'aggregator']);

@@ -17,7 +17,7 @@ const expectAround = ({ value, low, high }: Estimate, truth: number): void => {
   expect(high - low).toBeLessThan(truth);
 };
 
-export const libraryScenes = (system: () => ConsoleSystem): void => {
+export const libraryScenarios = (system: () => ConsoleSystem): void => {
   if (LONG_RUN)
     test("the library's example compiles against the built package, answers, and ends by itself", async () => {
       const { at, kubeconfig } = system();

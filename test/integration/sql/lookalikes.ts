@@ -7,7 +7,7 @@ import type { PlainFit } from '@scs/client';
 import type { ConsoleSystem } from '../console/system.ts';
 import { until } from '../masters/group.ts';
 
-export const lookalikeScenes = (systemOf: () => ConsoleSystem, example: (file: string) => string): void => {
+export const lookalikeScenarios = (systemOf: () => ConsoleSystem, example: (file: string) => string): void => {
   const command = (...args: string[]): Promise<string> => systemOf().command(args);
 
   test('a lookalike model holds the truth, replays, verifies, and selects an audience', async () => {

@@ -22,7 +22,7 @@ const terms = {
   maxFee: '30',
 };
 
-export const manyVaultsScenes = (systemOf: () => ConsoleSystem): void => {
+export const manyVaultsScenarios = (systemOf: () => ConsoleSystem): void => {
   const command = (args: readonly string[], input?: string) => systemOf().command(args, input);
   const json = async (...args: string[]) => JSON.parse(await command([...args, '-o', 'json']));
   const sql = (text: string, ...more: string[]) =>

@@ -23,7 +23,7 @@ export const pythonFailure = async (system: ConsoleSystem, name: string): Promis
   return code === 0 ? undefined : stdout + stderr;
 };
 
-export const pythonScene = (system: () => ConsoleSystem): void => {
+export const pythonScenario = (system: () => ConsoleSystem): void => {
   test("Python asks, explains and verifies under a cap, by the notebook's cells", async () =>
     expect(await pythonFailure(system(), 'with_group.py')).toBeUndefined());
 };

@@ -66,7 +66,7 @@ const fillRoot = async ({ at, group }: ConsoleSystem, token: string): Promise<vo
     execFileSync('tar', ['-xf', blobFile(digest), '--no-same-owner', '-C', at('pod')]);
 };
 
-export const weeklyReportScene = (system: () => ConsoleSystem): void =>
+export const weeklyReportScenario = (system: () => ConsoleSystem): void =>
   test("the weekly report's container writes its CSV to a volume, and for nothing to a bucket", async () => {
     const { at, group, tasks, command } = system();
     await fillRoot(system(), await install(system()));

@@ -66,7 +66,7 @@ const cutLink = async (analyst: Party, cedar: Party, internet: Internet): Promis
   const revoke = 'vault consent hospital -n cedar --subject cedar-101 --usage analytics --state revoked';
   await Promise.all([sleep(CUT_MS), cedar.run(`kubectl symphony ${revoke}`)]);
   assert.equal((await question.status()).state, 'dispatched');
-  await internet.mend();
+  await internet.fix();
   await question.assertWhole();
 };
 

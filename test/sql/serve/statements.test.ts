@@ -137,7 +137,7 @@ describe('questions', () => {
       `${BY_BRAND.replace('retail.', 'scs.retail.')} ORDER BY 1`,
     ])
       expect(await client.rows(wrapped)).toEqual(rows);
-    expect(said()).toMatch(/Stored result of task\/sql-\d+.* It cost nothing; scs.fresh asks anew/);
+    expect(said()).toMatch(/Stored result of task\/sql-\d+.* It cost nothing; scs.fresh asks again/);
     expect(newTasks()).toBe(2);
   });
 

@@ -1,4 +1,4 @@
-/** Decimals, booleans, listed numbers, timestamps and open text, through node-postgres. */
+/** Decimals, booleans, listed numbers, timestamps and free text, through node-postgres. */
 import { afterAll, expect, test } from 'vitest';
 import { withTableFile } from '@scs/client/tables';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';

@@ -40,7 +40,7 @@ test.each([
   await expect(checkVaults(await plan(text), aPolicy(), termsOf({}), clusterWith(vaults))).rejects.toThrow(problem);
 });
 
-test('--check refuses a report that is too dear', async () => {
+test('--check refuses a report that is too expensive', async () => {
   const report = await plan(`SELECT sum(a.dose * b.dose * c.dose) FROM prescription a
     JOIN prescription b USING (subject) JOIN prescription c USING (subject)`);
   expect(() => checkCost(report)).toThrow(/the limit is 300 s/);

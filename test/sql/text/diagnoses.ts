@@ -1,4 +1,4 @@
-/** A table with open text, and groups of Vaults that hold given rows of it. */
+/** A table with free text, and groups of Vaults that hold given rows of it. */
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { withTableFile } from '@scs/client/tables';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';

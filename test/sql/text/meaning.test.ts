@@ -1,4 +1,4 @@
-/** Without noise and bounds, a statement over open text gives what PostgreSQL gives. */
+/** Without noise and bounds, a statement over free text gives what PostgreSQL gives. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
@@ -120,12 +120,12 @@ test('a text counts up to its 128th character, and case is that of Unicode', asy
 
 test.each`
   sql                                                                                      | message
-  ${"SELECT count(*) FROM diagnosis WHERE code ~ '^E'"}                                    | ${"~ can't be computed on open text"}
+  ${"SELECT count(*) FROM diagnosis WHERE code ~ '^E'"}                                    | ${"~ can't be computed on free text"}
   ${'SELECT count(*) FROM diagnosis WHERE code LIKE cause'}                                | ${'each with constants'}
   ${"SELECT count(*) FROM diagnosis WHERE code LIKE 'E\\'"}                                | ${'ends with a backslash'}
   ${"SELECT count(*) FROM diagnosis WHERE code LIKE '%a____'"}                             | ${'at most 3 _ behind a %'}
   ${"SELECT count(replace(code, '.', '..')) FROM diagnosis"}                               | ${"can't lengthen"}
   ${'SELECT count(*) FROM diagnosis WHERE code > 9'}                                       | ${'Write a text in single quotes'}
-  ${'SELECT count(*) FROM diagnosis JOIN member USING (email) WHERE code = plan'}          | ${'Open text stays in its Vault'}
-  ${"SELECT code LIKE 'E%', count(*) FROM diagnosis JOIN member USING (email) GROUP BY 1"} | ${'Open text stays in its Vault'}
+  ${'SELECT count(*) FROM diagnosis JOIN member USING (email) WHERE code = plan'}          | ${'Free text stays in its Vault'}
+  ${"SELECT code LIKE 'E%', count(*) FROM diagnosis JOIN member USING (email) GROUP BY 1"} | ${'Free text stays in its Vault'}
 `('refuses $sql', ({ sql, message }) => expect(() => reportOf(sql)).toThrow(message));

@@ -165,7 +165,7 @@ const answer = async (
       await folders.read(say);
       return { ok: true };
     case 'POST /rotate-key':
-      say('encrypting the Vault anew');
+      say('encrypting the Vault again');
       await upkeep.rotate();
       return { ok: true };
     case 'POST /consent':

@@ -80,7 +80,7 @@ const storeWith = async (
  * One settled task that charged everybody in the store; the epoch of its batch is closed, unless it
  * is to stay `open`.
  */
-const scene = async (people: People, open = false, onStep?: (step: string) => void) => {
+const scenario = async (people: People, open = false, onStep?: (step: string) => void) => {
   const { store, folder } = await storeWith(people, onStep);
   const world = World.ready(genesis);
   const uid = world.submit(aTask().named('drawn').signed(genesis));
@@ -124,7 +124,7 @@ describe('K6: over HTTPS', () => {
     const producer = testKey('a producer');
     const { folder, remove } = await aFolder();
     cleanups.push(remove);
-    const { store, dividends } = await scene({ s1: producer.address, s2: BERT });
+    const { store, dividends } = await scenario({ s1: producer.address, s2: BERT });
     await dividends.runOnce();
     const issuer = await Issuer.make();
     let now = Date.UTC(2026, 5, 1);
@@ -151,7 +151,7 @@ describe('K6: over HTTPS', () => {
 
 describe('K6: a Vault publishes its dividends', () => {
   test('once the epoch is closed: every charged subject earns the same; proofs fit the certified root; the Vault signs receipts', async () => {
-    const { world, dividends, store } = await scene({ s1: ANNA, s2: ANNA, s3: BERT });
+    const { world, dividends, store } = await scenario({ s1: ANNA, s2: ANNA, s3: BERT });
     await dividends.runOnce();
     const root = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
     expect(root).toMatchObject({ total: 26_250_000n, count: 2n ** 21n });
@@ -179,7 +179,7 @@ describe('K6: a Vault publishes its dividends', () => {
   });
 
   test('not while the epoch is open, and not while a task of it is missing here', async () => {
-    const { world, dividends } = await scene({ s1: ANNA }, true);
+    const { world, dividends } = await scenario({ s1: ANNA }, true);
     await dividends.runOnce();
     expect(isPublished(world)).toBe(false);
     world.advance(LENGTH);
@@ -194,7 +194,7 @@ describe('K6: a Vault publishes its dividends', () => {
 
   if (LONG_RUN)
     test('after a lost reply, and in a new process: the same leaves, once', async () => {
-      const { world, masters, dividends, again, store } = await scene({ s1: ANNA, s2: BERT });
+      const { world, masters, dividends, again, store } = await scenario({ s1: ANNA, s2: BERT });
       masters.after = (command: Command) => {
         if (command.type === 'vault.dividends') throw new Error('the reply was lost');
       };
@@ -212,7 +212,7 @@ describe('K6: a Vault publishes its dividends', () => {
 
   if (LONG_RUN)
     test('B8: a Vault from an old backup has what was promised since, though who it was promised to is gone', async () => {
-      const { store, folder, masters, dividends, again } = await scene({ s1: ANNA, s2: BERT });
+      const { store, folder, masters, dividends, again } = await scenario({ s1: ANNA, s2: BERT });
       await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
       await dividends.runOnce();
       const promised = await dividends.earnedBy(BERT);
@@ -236,7 +236,7 @@ describe('K6: a Vault publishes its dividends', () => {
         if (step === 'dividends:before' && ++parts === 2) throw new Error('the Vault was killed');
       };
       const people = Object.fromEntries(accounts.map((account, i) => [`s${i}`, account]));
-      const { store, folder, world, dividends, again } = await scene(people, false, failSecondPart);
+      const { store, folder, world, dividends, again } = await scenario(people, false, failSecondPart);
       await mkdir(join(folder, 'restored', 'data'), { recursive: true });
       await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
       await rename(join(folder, 'data', 'store', 'old.db'), join(folder, 'restored', 'data', 'vault.db'));
@@ -261,7 +261,7 @@ describe('K6: a Vault publishes its dividends', () => {
 
   if (LONG_RUN)
     test('leaves as release 3 stored them, without a tree, give the same proofs at the first request', async () => {
-      const { store, dividends, again } = await scene({ s1: ANNA, s2: BERT });
+      const { store, dividends, again } = await scenario({ s1: ANNA, s2: BERT });
       await dividends.runOnce();
       const promised = await dividends.earnedBy(BERT);
       await store.database.write(async (sql) => {
@@ -303,7 +303,7 @@ describe('K6: a Vault publishes its dividends', () => {
   });
 
   test('an erased subject earns nothing more, and the others as much as before', async () => {
-    const { store, dividends } = await scene({ s1: ANNA, s2: BERT });
+    const { store, dividends } = await scenario({ s1: ANNA, s2: BERT });
     await store.erase('s2');
     await dividends.runOnce();
     expect((await dividends.earnedBy(BERT)).claims).toEqual([]);
@@ -314,7 +314,7 @@ describe('K6: a Vault publishes its dividends', () => {
 if (LONG_RUN)
   test('K6: a producer earns as much whether or not another knows its person, too', async () => {
     const earnedOf = async (people: People, producer: string): Promise<bigint> => {
-      const { dividends } = await scene(people);
+      const { dividends } = await scenario(people);
       await dividends.runOnce();
       return (await dividends.earnedBy(producer)).claims[0]!.amount;
     };
@@ -325,7 +325,7 @@ if (LONG_RUN)
 if (LONG_RUN)
   test('K1, K6: two Vaults whose contents differ in one subject show the same figures', async () => {
     const figuresOf = async (people: Readonly<Record<string, string>>) => {
-      const { world, dividends, masters } = await scene(people);
+      const { world, dividends, masters } = await scenario(people);
       await dividends.runOnce();
       const { root, ...figures } = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
       const { root: _, ...pot } = world.state.must('pot', potName(0, OURS));

@@ -91,7 +91,7 @@ test("C4: a subject's own revocation stands, whatever a later file says, until t
   expect(await charged('t2')).toEqual(['ann', 'bob']);
 });
 
-test('C4, B5: the same files again, byte by byte: nothing until they consent anew, then their records alone, and the charge stands', async () => {
+test('C4, B5: the same files again, byte by byte: nothing until they consent again, then their records alone, and the charge stands', async () => {
   const consents = 'ann,marketing,granted,2024-01-01T00:00:00Z\nbob,marketing,granted,2024-01-01T00:00:00Z\n';
   await bring(RECORDS);
   await say(consents);

@@ -148,7 +148,7 @@ if (LONG_RUN)
     expect(await records()).toMatchObject([{ day: '2017-03-01' }, { day: '2017-03-02' }]);
   });
 
-test('of many files the whole ones stay; the bad one is named with column and row, and the load goes on when it is mended', async () => {
+test('of many files the whole ones stay; the bad one is named with column and row, and the load goes on when it is repaired', async () => {
   const row = (name: string): string => `${HEADER}${name},ann,01.03.2017,1,2,,x\n`;
   await writeFile(join(folder, 'import', 'days', '1.csv'), row('r1'));
   await writeFile(join(folder, 'import', 'days', '2.csv'), `${row('r2')}r3,ann,02.03.2017,1,two,,x\n`);

@@ -32,7 +32,7 @@ const CORRECTION = {
 };
 const at = (time: string): ReceiptReading => aReceipt({ time: sure(time) });
 
-const aScene = async (manifest: object = {}, genesis = aReadingGenesis()) => {
+const aScenario = async (manifest: object = {}, genesis = aReadingGenesis()) => {
   const vault = await aReadingVault(genesis, manifest);
   const { receipts } = vault;
   const reader = await aCannedReader(vault, (picture) =>
@@ -47,7 +47,7 @@ const aScene = async (manifest: object = {}, genesis = aReadingGenesis()) => {
 
 describe("the person's way", () => {
   test('T1, C4: upload, check, correct and remove, over HTTPS', async () => {
-    const { folder, store, manifest, receipts, recordsOf } = await aScene({
+    const { folder, store, manifest, receipts, recordsOf } = await aScenario({
       rights: { tlsSecret: 'c', subjectKeys: true },
     });
     for (const [subject, { publicKey }] of Object.entries({ ann: ANN, ben: BEN }))
@@ -123,7 +123,7 @@ describe("the person's way", () => {
   });
 
   test('what is no receipt is a document, and a second picture of a receipt is not kept', async () => {
-    const { add, keep } = await aScene();
+    const { add, keep } = await aScenario();
     expect(await add('ann', CAT)).toMatchObject({
       state: 'document',
       message: 'It shows no receipt.',
@@ -134,7 +134,7 @@ describe("the person's way", () => {
   });
 
   test('C4: nothing is left of who erases, even while a picture is read', async () => {
-    const { add, keep, reader, store } = await aScene();
+    const { add, keep, reader, store } = await aScenario();
     await expect(add('nobody', CAT)).rejects.toThrow('ConsentMissing');
     await keep('ann', aReceipt(), ANN.address);
     reader.answers = (answer) => store.erase('ann').then(() => answer);
@@ -146,7 +146,7 @@ describe("the person's way", () => {
 
 describe('as a task', () => {
   test("K1: a person's quota comes back after a day, and the Vault's with the epoch", async () => {
-    const { add, clock, receipts, world, genesis } = await aScene(
+    const { add, clock, receipts, world, genesis } = await aScenario(
       { receipts: { perPersonPerDay: 1 } },
       aReadingGenesis(2),
     );
@@ -177,14 +177,14 @@ describe('as a task', () => {
   });
 
   test('A3: a reading that the evidence does not commit to is not stored', async () => {
-    const { add, reader } = await aScene();
+    const { add, reader } = await aScenario();
     reader.answers = (answer) => ({ ...answer, reading: aReceipt() });
     await expect(add('ann', CAT)).rejects.toThrow('ReaderFailed');
   });
 
   test('K4: one batch whose reply is lost, then rewards by score and cap, under the root of dividends', async () => {
-    const scene = await aScene();
-    const { keep, receipts, masters, world, genesis, clock } = scene;
+    const scenario = await aScenario();
+    const { keep, receipts, masters, world, genesis, clock } = scenario;
     for (const time of ['08:00', '09:00']) await keep('ann', at(time), ANN.address);
     for (const time of ['09:00', '10:00']) await keep('ben', at(time), BEN.address);
     await keep('ben', at('11:00'));
@@ -211,7 +211,7 @@ describe('as a task', () => {
     world.mint(1n);
     world.observe();
     world.advance(genesis.policy.epoch.lengthMs);
-    const dividends = new Dividends(scene);
+    const dividends = new Dividends(scenario);
     await dividends.runOnce();
     // Ben can't tell that Ann had one of his receipts first.
     expect((await dividends.earnedBy(ANN.address)).claims).toMatchObject([{ amount: 4_500n }]);
@@ -226,7 +226,7 @@ describe('as a task', () => {
 
   if (LONG_RUN)
     test("K4: a person's own receipt earns once, even if it was removed in between", async () => {
-      const { add, receipts } = await aScene();
+      const { add, receipts } = await aScenario();
       const keep = async (subject: string, text: string, account: string) =>
         receipts.keep(subject, (await add(subject, aReceipt({ text }))).document, {
           ...CORRECTION,
@@ -248,8 +248,8 @@ describe('as a task', () => {
 if (LONG_RUN)
   describe('an epoch in which a Vault has scores and no paid task', () => {
     const aClosedEpoch = async (surplus: bigint) => {
-      const scene = await aScene();
-      const { keep, receipts, world, genesis } = scene;
+      const scenario = await aScenario();
+      const { keep, receipts, world, genesis } = scenario;
       await keep('ann', aReceipt(), ANN.address);
       await receipts.sendDueBatches();
       const { epoch } = world.state.must('meta');
@@ -257,7 +257,7 @@ if (LONG_RUN)
       world.mint(1n);
       world.observe();
       world.advance(genesis.policy.epoch.lengthMs);
-      return { ...scene, dividends: new Dividends(scene), pot: () => world.state.must('pot', `${epoch}/${OURS}`) };
+      return { ...scenario, dividends: new Dividends(scenario), pot: () => world.state.must('pot', `${epoch}/${OURS}`) };
     };
 
     test.each([0n, 10_000n])(
@@ -295,8 +295,8 @@ if (LONG_RUN)
       onTestFinished(() => moto?.stop());
       await moto?.bucket('scans');
       const s3 = moto && { bucket: 'scans', prefix: 'p/', region: REGION, endpoint: moto.endpoint };
-      const scene = await aScene({ receipts: { perPersonPerDay: 0, folders: [{ path: 'in', s3 }] } });
-      const { folder, store, manifest, recordsOf } = scene;
+      const scenario = await aScenario({ receipts: { perPersonPerDay: 0, folders: [{ path: 'in', s3 }] } });
+      const { folder, store, manifest, recordsOf } = scenario;
       const blurred = aReceipt({ total: { value: 1, confidence: 30 } });
       const files = {
         'ann/2025/a.jpg': aReceipt(),
@@ -315,7 +315,7 @@ if (LONG_RUN)
       const pass = async (): Promise<string> => {
         const lines: string[] = [];
         const places = { folder, bucket: () => new S3Bucket(s3!, access) };
-        await new ReceiptFolders({ ...scene, spec: manifest.receipts!, enterprise: ENTERPRISE, places }).read((line) =>
+        await new ReceiptFolders({ ...scenario, spec: manifest.receipts!, enterprise: ENTERPRISE, places }).read((line) =>
           lines.push(line),
         );
         return lines.join('\n');
@@ -337,9 +337,9 @@ if (LONG_RUN)
       expect(await recordsOf('ben')).toEqual([]);
       // A person earns by a receipt that waited for them, and not by one that the enterprise has
       // claimed.
-      expect((await scene.keep('ann', aReceipt(), ANN.address)).reward.message).toContain('not yours');
-      await scene.keep('ben', blurred, BEN.address);
-      expect((await scene.receipts.list('ben')).account).toBe(BEN.address);
+      expect((await scenario.keep('ann', aReceipt(), ANN.address)).reward.message).toContain('not yours');
+      await scenario.keep('ben', blurred, BEN.address);
+      expect((await scenario.receipts.list('ben')).account).toBe(BEN.address);
       await store.erase('ann');
       for (const subject of ['ann', 'cleo'])
         await store.consent({ subject, usage: 'personal', state: 'granted', time: 2 });
@@ -347,9 +347,9 @@ if (LONG_RUN)
       expect(await recordsOf('ann')).toEqual([]);
       // A restored Vault has the journal, and not the list of files that were read since its
       // backup.
-      await scene.receipts.remove('ben', (await scene.add('ben', blurred)).document);
+      await scenario.receipts.remove('ben', (await scenario.add('ben', blurred)).document);
       await store.database.write((sql) => sql.run('DELETE FROM receipt_files'));
       expect(await pass()).toMatch(/done: 6 of 6.*2 kept as documents/);
-      expect([await recordsOf('ann'), (await scene.receipts.list('ben')).total]).toEqual([[], 1]);
+      expect([await recordsOf('ann'), (await scenario.receipts.list('ben')).total]).toEqual([[], 1]);
     },
   );

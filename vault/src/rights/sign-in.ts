@@ -25,7 +25,7 @@ const Answer = z.object({ id_token: z.string(), error: z.string() }).partial();
 
 /**
  * `folder` is read each time, so that a new secret needs no restart. Throws RequestRefused for a
- * wrong code, and otherwise SignInFailed, whose code tells the operator what to mend.
+ * wrong code, and otherwise SignInFailed, whose code tells the operator what to fix.
  */
 export const redeemCode = async (
   login: Login | undefined,

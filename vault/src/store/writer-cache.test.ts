@@ -40,12 +40,12 @@ const tasks = async (from: number, until: number): Promise<void> => {
 };
 
 if (LONG_RUN)
-  test('B2, N5: what ended is not kept in mind, and is known all the same, by a Vault started anew too', async () => {
+  test('B2, N5: what ended is not kept in mind, and is known all the same, by a Vault started again too', async () => {
     await tasks(0, 96);
     const before = await store.inspectCache((cache) => cache.size);
     await tasks(96, 320);
     expect(await store.inspectCache((cache) => cache.size)).toBeLessThanOrEqual(before);
-    for (const _ of ['as it is', 'started anew']) {
+    for (const _ of ['as it is', 'started again']) {
       expect(await store.reserve(ask(3))).toMatchObject({
         ok: true,
         reservation: { task: 't3', state: 'committed', used: 3n, ended: true },

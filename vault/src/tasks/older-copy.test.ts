@@ -94,7 +94,7 @@ test('B8: once its journal is declared lost, its budgets count as spent', async 
   expect(ours(await asked())).toMatchObject({ state: 'refused', refusal: { code: 'BudgetExhausted' } });
 });
 
-test('B8: its health says so, and it is not registered anew', async () => {
+test('B8: its health says so, and it is not registered again', async () => {
   await olderCopyAfter(asked);
   const tls = await certify(context.genesis);
   const server = await serveVault(tls, context);

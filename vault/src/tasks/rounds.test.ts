@@ -52,7 +52,7 @@ test.each<[string, () => TaskRecord, string | undefined]>([
   ['a round of another name', () => forged(first, 'coffee-round-01', {}), 'SignatureInvalid'],
 ])('N5: %s', (_, record, code) => expect(taskRefusal(record(), judge)?.code).toBe(code));
 
-test('I2, B6: a round is served once, and a slice that starts anew gets the same model key with the stored output', async () => {
+test('I2, B6: a round is served once, and a slice that starts again gets the same model key with the stored output', async () => {
   const { store } = await aStore({ vault: OURS });
   await fill(store, [bought('ann')], [{ ...granted('ann'), usage: 'training' }]);
   const { masters, context } = aGroup(store, undefined, manifest);

@@ -121,7 +121,7 @@ ${LOOKUP_HELP}
   --explain             pay nothing: show price, budget, the people needed and the expected intervals
   --budget PERCENT      spend this share of your budget (default ${DEFAULT_BUDGET_PERCENT}%)
   --epsilon E           in place of --budget: epsilon of all rounds together in each Vault
-  --fresh               fit anew, although this fit is stored
+  --fresh               fit again, although this fit is stored
   --usage USAGE         what people must have consented to: analytics (default), or training, which trees need
   -o, --output FORMAT   text, json, csv, onnx, or model: the file that an audience scores with
   --data PATH           fit to files on this machine, beside the fit without noise; one Vault, repeatable

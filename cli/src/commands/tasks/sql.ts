@@ -125,7 +125,7 @@ ${QUESTIONS_HELP}
   --budget PERCENT      spend this share of your budget
   --epsilon E           in place of --budget: epsilon of the whole report in each Vault
 ${BOUND_HELP}
-  --fresh               ask anew, although an answer and its bounds are stored
+  --fresh               ask again, although an answer and its bounds are stored
   --explain             pay nothing: show price, budget, privacy loss and the expected error of each column
   --check               pay nothing: exit code 0 if the statements can be asked; needs no keys, and with --catalogue no cluster
 ${CATALOGUE_HELP}

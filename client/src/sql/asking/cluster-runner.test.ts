@@ -163,7 +163,7 @@ test('an answer is found behind more Tasks than a list shows', async () => {
   expect(await runner.stored()).toHaveLength(1);
 });
 
-test('a result that the masters have yet to write again is not paid for anew', async () => {
+test('a result that the masters have yet to write again is not paid for again', async () => {
   const [stored] = await (await aRunner()).runner.stored();
   await expect(stored!.open()).rejects.toMatchObject({
     code: 'NoResult',

@@ -60,7 +60,7 @@ const tasksText = (preparation: Preparation): string => {
   if (search) {
     const requests = plannedRequests(preparation);
     const searching = requests.filter(({ purpose }) => purpose === 'keys').length > 1 ? 'two find' : 'one finds';
-    return `${requests.length}: ${searching} the common values of open text${bounds ? ', a small one finds the bounds,' : ''} and one answers`;
+    return `${requests.length}: ${searching} the common values of free text${bounds ? ', a small one finds the bounds,' : ''} and one answers`;
   }
   if (budgets.length === 0) return 'none: every answer is stored';
   if (!bounds) return '1';

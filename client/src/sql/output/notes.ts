@@ -106,11 +106,11 @@ const foundKeysNotes = ({ statement, result }: AnsweredStatement): string[] => {
       : 'which you see without the LIMIT';
   const noteOn = (count: number, isTopList = false): string => {
     if (count === 0)
-      return `No value of the open text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`;
+      return `No value of the free text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`;
     const values = count === 1 ? 'value' : 'values';
     return isTopList
       ? `A private search chose ${count} ${values} for this list. All others are in the row ${OTHER_KEY}. The search goes by people, not by rows, and can miss a value, above all a long one or one near the end of the list. Without the LIMIT you see all that it found.`
-      : `A private search found ${count} common ${values} of the open text. All others are in the row ${OTHER_KEY}, ${place}. The search can miss a value, above all a long one.`;
+      : `A private search found ${count} common ${values} of the free text. All others are in the row ${OTHER_KEY}, ${place}. The search can miss a value, above all a long one.`;
   };
   const notes = aggregates.flatMap(({ dimensions, isTopList }) =>
     dimensions.flatMap((one) => foundKeysIn(one) ?? []).map(({ keys }) => noteOn(keys.length, isTopList)),
@@ -189,7 +189,7 @@ const taskNote = (printable: PrintableTask, now: Date): string => {
   const { task, purpose, stored, vaults, chosen, coverage, privacyLoss, price } = printable;
   const covered = `${vaults} of ${coverage?.total ?? vaults} Vaults${chosen ? ` (${chosen})` : ''}`;
   if (stored)
-    return `Stored result of task/${task}, ${ageText(ageSeconds(printable, now))} old, from ${covered}. It cost nothing; --fresh asks anew.`;
+    return `Stored result of task/${task}, ${ageText(ageSeconds(printable, now))} old, from ${covered}. It cost nothing; --fresh asks again.`;
   const costs = [
     ...(price === undefined ? [] : [`${price} SYM`]),
     ...(privacyLoss ? [personLossText(privacyLoss, privacyLoss.vaults)] : []),

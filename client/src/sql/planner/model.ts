@@ -153,7 +153,7 @@ export interface PlannedStatement {
   readonly postProcessing: PostProcessing;
   /** The same without its last LIMIT and OFFSET, to find a row again under other noise. */
   readonly unlimitedPostProcessing: PostProcessing;
-  /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses anew. */
+  /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses again. */
   readonly aggregatesChosenRows: boolean;
   /** For example that some codes of a list match nothing. */
   readonly warnings: readonly string[];

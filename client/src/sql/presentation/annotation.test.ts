@@ -94,7 +94,7 @@ test.each<[string, () => Pick<Task, 'metadata' | 'spec'>, string]>([
   ['another format', () => carrying(withFields({ format: 2 })), CHANGED],
   ['other terms', () => carrying(signed(), { ...spec, maxFee: '1' }), CHANGED],
   [
-    'equal terms, signed anew',
+    'equal terms, signed again',
     () => carrying(signed(), { ...spec, authorization: { ...spec.authorization!, nonce: '00'.repeat(16) } }),
     CHANGED,
   ],

@@ -55,7 +55,7 @@ export const reportOn = async ({ database, input }: LocalSnapshot, report: Resol
 };
 
 export interface TestSnapshot extends LocalSnapshot {
-  /** No cell is suppressed. Without `bounded`, nobody is scaled down either. */
+  /** No cell is suppressed. Without `bounded`, nobody is clipped either. */
   readonly answer: (plan: SqlPlan, options?: { readonly bounded?: boolean }) => Promise<readonly StatementAnswer[]>;
 }
 

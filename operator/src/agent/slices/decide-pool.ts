@@ -62,7 +62,7 @@ const CONGESTED_MS = 5_000;
 /**
  * Doubles the pool while tasks wait, each time all of its pods are ready. The pool exceeds its
  * maximum only if tasks would otherwise miss their windows. A burst that moves well gets no pods,
- * because their start would take processor time from it.
+ * because their start would take CPU time from it.
  */
 export const poolSize = (
   size: number,

@@ -85,7 +85,7 @@ describe('three masters', () => {
   });
   test.each([
     ['the one that was away starts', [0]],
-    ['all start anew', [0, 1, 2]],
+    ['all start again', [0, 1, 2]],
   ])('agree at each height on the turn and the primary after %s, and it proposes again', async (_, started) => {
     begin(3, [1, 2]);
     const numbered = (word: string, length: number): string[] => Array.from({ length }, (__, i) => `${word} ${i}`);

@@ -31,7 +31,7 @@ test('N6: while others come right it is left to the primary, and no longer', () 
   expect(patience.shouldLeaveToPrimary('one')).toBe(false);
 });
 
-test('N6: four times the patience is the most, though it is decided anew all the time', () => {
+test('N6: four times the patience is the most, though it is decided again all the time', () => {
   const { clock, patience, showsAnother } = begin();
   const left = [1, 2, 3, 4].map(() => {
     patience.markDecided('one');
@@ -50,7 +50,7 @@ test('N6: what is wrong though nothing was decided is nobody’s work in hand', 
 
 test('N6: both that follow find their share of what a primary never shows', () => {
   const clock = fakeClock(0);
-  const followers = [0, 1].map(() => ({ patience: new FailoverDelay(clock, MS), mended: 0 }));
+  const followers = [0, 1].map(() => ({ patience: new FailoverDelay(clock, MS), repaired: 0 }));
   const undone = new Map<string, number>();
   for (let second = 0; second < 120; second += 1) {
     undone.set(`task/${second}`, second);
@@ -59,12 +59,12 @@ test('N6: both that follow find their share of what a primary never shows', () =
     const looking = followers[second % 2]!;
     for (const [task, since] of undone) {
       if ((second - since) * 1_000 < MS || looking.patience.shouldLeaveToPrimary(task)) continue;
-      looking.mended += 1;
+      looking.repaired += 1;
       undone.delete(task);
       for (const { patience } of followers) patience.markWritten(task);
     }
   }
-  expect(Math.min(...followers.map(({ mended }) => mended))).toBeGreaterThan(40);
+  expect(Math.min(...followers.map(({ repaired }) => repaired))).toBeGreaterThan(40);
 });
 
 test.each([

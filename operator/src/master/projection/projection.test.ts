@@ -208,7 +208,7 @@ describe('status', () => {
     expect(same({ ...whole, value: '00', digest: entryDigest(leaf.value) })).toBe(false);
   });
 
-  test('N6: what masters of an older build wrote is left alone, or both would mend it for ever', () => {
+  test('N6: what masters of an older build wrote is left alone, or both would fix it for ever', () => {
     const world = World.ready();
     const uid = world.submit(aTask().named('older').signed(world.genesis));
     world.runTo(uid, 'dispatched');

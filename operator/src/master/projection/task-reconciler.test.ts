@@ -13,7 +13,7 @@ import type { EventOccurrence } from '../../kube/events.ts';
 import type { ResultConfigMap } from './result-files.ts';
 import { TaskReconciler, type TaskReconcilerOptions } from './task-reconciler.ts';
 
-const scene = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'dispatched', isPrimary = true } = {}) => {
+const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'dispatched', isPrimary = true } = {}) => {
   const world = World.ready();
   const { uid, name, namespace } = world.runTo(world.submit(aTask().with({ ttlSecondsAfterFinished: 60 })), until);
   const clock = fakeClock(world.time);
@@ -65,7 +65,7 @@ const scene = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'dispa
 };
 
 test('N6: a result is written once, and again when it was altered or deleted; labels that others gave it stay', async () => {
-  const { server, store, look } = scene();
+  const { server, store, look } = scenario();
   await look();
   await look();
   expect(server.writes).toBe(1);
@@ -83,7 +83,7 @@ test('N6: a result is written once, and again when it was altered or deleted; la
 });
 
 test('a ConfigMap that somebody makes under the name of a result, just after it was looked for, stays theirs', async () => {
-  const { server, store, events, look } = scene();
+  const { server, store, events, look } = scenario();
   server.meanwhile = () => void (server.map ?? store({ metadata: { name: 'theirs' }, data: { own: 'words' } }));
   const again = await look();
   await look(again!.requeueAfterMs);
@@ -92,7 +92,7 @@ test('a ConfigMap that somebody makes under the name of a result, just after it 
 });
 
 test('T4: a master that is not the primary also says what a deleted Task cost, in one event with the others', async () => {
-  const { server, events, look, cancel } = scene({ until: 'dispatched', isPrimary: false });
+  const { server, events, look, cancel } = scenario({ until: 'dispatched', isPrimary: false });
   server.hasTask = false;
   cancel();
   await look();
@@ -104,7 +104,7 @@ test('T4: a master that is not the primary also says what a deleted Task cost, i
 });
 
 test.each([true, false])('T7: an ended Task is deleted after its time by the primary alone: %s', async (isPrimary) => {
-  const { server, look, cancel } = scene({ until: 'dispatched', isPrimary });
+  const { server, look, cancel } = scenario({ until: 'dispatched', isPrimary });
   cancel();
   await look(59_000);
   expect(server.hasTask).toBe(true);

@@ -21,7 +21,7 @@ export const decideRollout = (pods: readonly (MasterPod | undefined)[], hasBegun
   const outdated = all.filter((i) => pods[i]?.isOutdated === true && !pods[i].isLeaving);
   const away = all.filter((i) => (pods[i]?.readyForMs ?? -1) < SETTLE_MS);
   if (outdated.length === 0) return hasBegun && away.length > 0 ? { kind: 'wait', masters: away } : { kind: 'done' };
-  // The one master that is away may go first. That is how a rollback mends a bad upgrade.
+  // The one master that is away may go first. That is how a rollback fixes a bad upgrade.
   const master = outdated.find((i) => away.every((other) => other === i));
   return master === undefined ? { kind: 'wait', masters: away } : { kind: 'restart', master };
 };

@@ -81,7 +81,7 @@ export class AptosSender {
   }
 
   async gas(): Promise<GasReading> {
-    return { balance: await this.#node.balance(this.#address), dearest: this.#highestCost };
+    return { balance: await this.#node.balance(this.#address), highestCost: this.#highestCost };
   }
 
   /** Runs work that sends a transaction after all earlier such work. */

@@ -41,7 +41,7 @@ export interface SettledBatch {
 export interface GasReading {
   readonly balance: bigint;
   /** The cost of this process's most expensive transaction, or 0 before the first. */
-  readonly dearest: bigint;
+  readonly highestCost: bigint;
 }
 
 /** Selects the bonds to read, and the leaves that may have landed (`from` <= number < `to`). */

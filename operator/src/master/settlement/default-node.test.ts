@@ -102,7 +102,7 @@ describe('gas', () => {
     expect(node.committed[0]).toMatchObject({ success: true, price: 200n });
   });
 
-  test('an account that is too poor is no transaction that is too dear, and the other way round', async () => {
+  test('an account that is too poor is no transaction that is too expensive, and the other way round', async () => {
     const { node, master } = await withNode();
     node.balance = 300_000n;
     const poor = { code: 'GasInsufficient', needed: 300_100n, transient: false };
@@ -123,7 +123,7 @@ describe('gas', () => {
     expect(await faultOf(sender.settle({ leaf: first }))).toMatchObject({ code: 'OutOfGas', transient: true });
     await sender.settle({ leaf: first });
     expect(node.committed.map(({ success }) => success)).toEqual([false, true]);
-    expect(await sender.gas()).toEqual({ balance: node.balance, dearest: 950_000n });
+    expect(await sender.gas()).toEqual({ balance: node.balance, highestCost: 950_000n });
   });
 });
 

@@ -4,10 +4,10 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { ChainError, type GasReading } from './chain.ts';
 import { GasWatch } from './gas-watch.ts';
 
-test('P4: too little gas is told at each look, until somebody funds the account; twenty of the dearest transactions must be left; a chain that is away changes nothing', async () => {
+test('P4: too little gas is told at each look, until somebody funds the account; twenty of the most expensive transactions must be left; a chain that is away changes nothing', async () => {
   const clock = fakeClock();
   const told: string[] = [];
-  const answers: (readonly [balance: bigint, dearest: bigint] | undefined)[] = [
+  const answers: (readonly [balance: bigint, highestCost: bigint] | undefined)[] = [
     [500_000_000n, 0n],
     [99_999_999n, 0n],
     undefined,
@@ -18,7 +18,7 @@ test('P4: too little gas is told at each look, until somebody funds the account;
   const gas = async (): Promise<GasReading> => {
     const answer = answers.shift();
     if (answer === undefined) throw new ChainError({ code: 'ChainUnavailable', detail: 'away' });
-    return { balance: answer[0], dearest: answer[1] };
+    return { balance: answer[0], highestCost: answer[1] };
   };
   const watch = new GasWatch({ chain: { gas }, clock, logger: silent, onLow: ({ reason }) => told.push(reason) });
   expect(watch.low()).toBeUndefined();

@@ -70,9 +70,9 @@ export class GasWatch {
   async #poll(): Promise<void> {
     const { chain, logger, onLow } = this.#options;
     try {
-      const { balance, dearest } = await chain.gas();
+      const { balance, highestCost } = await chain.gas();
       this.#balance = balance;
-      this.#highestCost = dearest;
+      this.#highestCost = highestCost;
     } catch (thrown) {
       return logger.warn(errorFields(thrown), 'the gas balance could not be read');
     }

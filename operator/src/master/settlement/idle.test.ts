@@ -40,7 +40,7 @@ const anIdleGroup = async () => {
       settledBatch: (batch) => real.settledBatch(batch),
       observe: (...asked) => (calls.escrows++, real.observe(...asked)),
       economy: (...asked) => (calls.economy++, real.economy(...asked)),
-      gas: async () => (calls.gas++, { balance: 10n ** 9n, dearest: 0n }),
+      gas: async () => (calls.gas++, { balance: 10n ** 9n, highestCost: 0n }),
     },
   });
   onTestFinished(async () => void (await group.stop()));

@@ -1,4 +1,4 @@
-/** Tells those who vote what columns make public, and what a mended one does (rule G5). */
+/** Tells those who vote what columns make public, and what a repaired one does (rule G5). */
 import { groupNames, isServed, type DerivationRule, type QueryAttribute } from '../catalogue.ts';
 
 const MAX_NAMED_VALUES = 10;
@@ -39,7 +39,7 @@ export const publishesRange = (column: QueryAttribute, old: QueryAttribute | und
   ![undefined, rangeOf(old?.derivation)].includes(rangeOf(column.derivation));
 
 /** Each statement continues a sentence that begins with the column's name. */
-export const mendingsOf = (column: QueryAttribute, before: QueryAttribute): string[] => {
+export const changesOfColumn = (column: QueryAttribute, before: QueryAttribute): string[] => {
   const { derivation: now } = column;
   const { derivation: old } = before;
   const gained = valuesBeyond(now, old);

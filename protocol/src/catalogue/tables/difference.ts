@@ -5,7 +5,7 @@ import { isServed, type Catalogue } from '../catalogue.ts';
 import { identifierName, identifiersOf } from '../identifiers.ts';
 import { connectedTables } from '../joined-tables.ts';
 import { homesOf } from '../lookup.ts';
-import { mendingsOf, publishesRange, publishesValues } from './column-difference.ts';
+import { changesOfColumn, publishesRange, publishesValues } from './column-difference.ts';
 
 const isSame = (a: unknown, b: unknown): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
 
@@ -67,7 +67,7 @@ const attributeLines = (before: Catalogue, after: Catalogue, table: string): str
       kept.filter((column) => !isSame(column, old.get(column.name))),
     ),
     ...kept.flatMap((column) =>
-      mendingsOf(column, old.get(column.name) ?? column).map((statement) => `${table}.${column.name} ${statement}`),
+      changesOfColumn(column, old.get(column.name) ?? column).map((statement) => `${table}.${column.name} ${statement}`),
     ),
     ...listing(
       `${table} makes public the listed values of`,

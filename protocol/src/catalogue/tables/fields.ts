@@ -94,7 +94,7 @@ export const setFields = (edit: TableEdit, { columns, fields = [] }: TableDefini
     const implied = impliedField(ofField, from);
     if (!implied || declared.some(({ name }) => name === from)) continue;
     const old = findField(edit, from);
-    // Groups read integers as well as texts, so they alone are no reason to store a field anew.
+    // Groups read integers as well as texts, so they alone are no reason to store a field again.
     const fits =
       old && ofField.every(({ name, derivation }) => name !== from && sourceProblem(derivation, old) === undefined);
     if (!fits) setField(edit, ofField[0]!.name, implied, false);

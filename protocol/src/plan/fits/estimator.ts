@@ -25,7 +25,7 @@ export interface RealSegment extends VectorSegment {
   readonly read: (total: NoisedSums, parameters: readonly number[]) => Measured;
 }
 interface Contribution {
-  /** A longer vector of one person is scaled down to this L2 norm. */
+  /** A longer vector of one person is clipped to this L2 norm. */
   readonly norm: number;
   /** Writes into a zeroed array. */
   readonly write: (row: FeatureRow, into: Float64Array) => void;

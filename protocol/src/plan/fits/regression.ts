@@ -7,7 +7,7 @@
  *                    logistic: the gradient r x and the Hessian, for a step of Newton's method
  *   last round       r^2 x x', for standard errors that hold where the model does not
  *
- * The bounds of the rounds between follow from the columns' ranges, so nobody is scaled down there.
+ * The bounds of the rounds between follow from the columns' ranges, so nobody is clipped there.
  * Without noise, the coefficients are those of least squares and of maximum likelihood.
  */
 import { aucOf } from '../models/auc.ts';

@@ -35,7 +35,7 @@ export const ModelSpec = z.object({
     .min(1)
     .max(MAX_FEATURES)
     .optional()
-    .describe('What the model knows of a subject; for logistic and trees.'),
+    .describe('The model’s features; for logistic and trees.'),
   label: z
     .object({
       where: predicates.describe('The label is yes for a subject with a record that matches.'),
@@ -44,7 +44,7 @@ export const ModelSpec = z.object({
         .describe('A subject without a record that matches has no label; all have one if absent.'),
     })
     .optional()
-    .describe('What the model predicts; for logistic and trees.'),
+    .describe('The label that the model predicts; for logistic and trees.'),
   items: attribute.optional().describe('A query attribute whose buckets are the items; for kind items.'),
   rounds: z
     .int()

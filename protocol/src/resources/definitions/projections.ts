@@ -163,7 +163,7 @@ export const QueryAttribute = projection(
   'QueryAttribute',
   'queryattributes',
   ['qa'],
-  'What tasks may name: derived from a canonical attribute, never finer than its granularity (S2).',
+  'An attribute that tasks may name: derived from a canonical attribute, never finer than its granularity (S2).',
   { spec: QueryAttributeSpec, status: QueryAttributeStatus },
   [
     { name: 'Attribute', jsonPath: '.spec.name', description: 'Name in the catalogue.' },

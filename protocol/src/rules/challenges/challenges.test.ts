@@ -30,7 +30,7 @@ const { executionMs, challengeMs } = aGenesis().policy.windows;
 
 const verified = (world: World, name = 'coffee'): string =>
   world.runTo(world.submit(aTask().named(name).epsilon('0.1')), 'awaiting_settlement').uid;
-const scene = (world = World.ready()) => ({ world, uid: verified(world) });
+const scenario = (world = World.ready()) => ({ world, uid: verified(world) });
 const under = (world: World, prefix: string) =>
   [...world.state.map.keys()].filter((key) => key.startsWith(prefix)).toSorted();
 const steps = (world: World, id: string) =>
@@ -40,7 +40,7 @@ const UNTOUCHED = { balance: parseSym('100'), locked: 0n };
 
 describe('a confirmed challenge', () => {
   test('H1, H3, T8: refunds the submitter, slashes the liar alone, and spends no budget', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const odometers = () => under(world, 'odometer/').map((key) => world.state.map.get(key));
     const before = odometers();
     const id = challenge(world, uid, {}, 'stranger');
@@ -88,7 +88,7 @@ describe('a confirmed challenge', () => {
     ['before', 4_000n],
     ['after', 10_000n],
   ])('K7: %s the end of its epoch leaves %i of 10000 in node rewards', (when, rewarded) => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     world.mint(10_000n);
     world.observe();
     challenge(world, uid, SLICE);
@@ -180,7 +180,7 @@ describe('a confirmed challenge', () => {
 
 describe('the bond', () => {
   test('H4: of an unfounded challenge goes to the treasury, and the window ends when it would have', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const { deadline, charge } = world.task(uid);
     const id = challenge(world, uid, SLICE, 'stranger');
     world.advance(1000);
@@ -204,7 +204,7 @@ describe('the bond', () => {
     ['ReplayUnstable', 'returned', 'completed'],
     ['ReviewLapsed', 'returned', 'completed'],
   ] as const)('H3, H4: after %s is %s, and the task is %s', (finding, bond, state) => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const id = challenge(world, uid, finding === 'ReplayUnstable' ? SLICE : SUM);
     if (finding === 'ReplayUnstable') replay(world, uid, VAULT, finding);
     else if (finding === 'ReviewLapsed') world.advance(2 * executionMs);
@@ -235,7 +235,7 @@ describe('H2, H4: a challenge is refused at no cost', () => {
     ['TaskUnknown', { taskUid: 'abc' }, 'stranger'],
     ['DisclosureMissing', SUM, 'stranger'],
   ])('%s: %o by %s', (reason, spec, by, prepare) => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     prepare?.(world, uid);
     const before = world.task(uid);
     expect(steps(world, challenge(world, uid, spec, by))).toEqual([`refused ${reason}`]);
@@ -248,7 +248,7 @@ describe('H2, H4: a challenge is refused at no cost', () => {
   });
 
   test('twenty times an epoch in the log, which holds up no other actor and no bonded challenge', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const unfit = (i: number, by?: string) => challengeCommand(world, uid, { taskUid: `abc${i}` }, by);
     expect(world.propose(...Array.from({ length: 21 }, (_, i) => unfit(i)))).toEqual(['TooManyRefusals']);
     expect(under(world, 'challenge/')).toHaveLength(20);
@@ -258,7 +258,7 @@ describe('H2, H4: a challenge is refused at no cost', () => {
   });
 
   test('and stays out of the log if it is altered or presented again', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const command = challengeCommand(world, uid);
     expect(world.propose({ ...command, name: 'other' }, command, command)).toEqual([
       'SignatureInvalid',
@@ -269,7 +269,7 @@ describe('H2, H4: a challenge is refused at no cost', () => {
 
 describe('a review', () => {
   test('P1: delays the settlement of its own task alone', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const other = verified(world, 'other');
     challenge(world, uid);
     world.settle();
@@ -277,7 +277,7 @@ describe('a review', () => {
   });
 
   test('H3: takes a fresh enclave, and another when that dies', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const found = { task: uid, vault: VAULT, finding: 'ReplayMatches' } as const;
     const reviewer = (start: number) => reviewerCommand(world, uid, VAULT, start);
     expect(world.faultOf(reviewer(1))).toBe('TooLate');
@@ -293,7 +293,7 @@ describe('a review', () => {
   });
 
   test('H5: that never comes is the fault of the enterprise, but a standstill of the masters is not', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const id = challenge(world, uid, SLICE);
     world.time += 10 * executionMs;
     world.advance(2 * executionMs - 1000);

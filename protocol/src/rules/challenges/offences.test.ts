@@ -17,7 +17,7 @@ type Aggregate = Extract<Command, { type: 'aggregate.evidence' }>;
 const VAULT = 'alder/shoppers';
 
 /** All Vaults have released; the aggregator is ready. */
-const scene = () => {
+const scenario = () => {
   const world = World.ready();
   const uid = world.submit(aTask());
   world.answer(uid);
@@ -57,7 +57,7 @@ const accusation = (command: Command): Command => offenceReportFor(command)!;
 
 describe('G3: a Vault that signs two outputs for one slice', () => {
   test('is penalized once', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const second = released(world, uid, { outputCommitment: digestOf('another output') });
     expect(world.faultOf(second)).toBe('Conflicts');
     world.block(accusation(second));
@@ -108,7 +108,7 @@ describe('G3: a Vault that signs two outputs for one slice', () => {
     ['one of a task that there is not', { task: '00000000-0000-4000-8000-000000000000' }, undefined, 'TaskUnknown'],
     ['other evidence', { evidence: digestOf('evidence') }, undefined, undefined],
   ] as const)('%s: %s', (_, change, seed, code) => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     expect(world.faultOf(accusation(released(world, uid, change, seed)))).toBe(code);
   });
   test('nothing is proven before its release is decided', () => {
@@ -124,7 +124,7 @@ describe('G3: a Vault that signs two outputs for one slice', () => {
 
 describe('G3: an aggregator that signs other inputs than were released', () => {
   test('is penalized, its enterprise by name', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const false_ = aggregated(world, uid, [{ vault: VAULT, outputCommitment: digestOf('made up') }]);
     expect(world.faultOf(false_)).toBe('EvidenceInvalid');
     world.block(accusation(false_));
@@ -133,7 +133,7 @@ describe('G3: an aggregator that signs other inputs than were released', () => {
     expect(world.task(uid).state).toBe('verifying');
   });
   test('what another key signed, or what is true, proves nothing', () => {
-    const { world, uid } = scene();
+    const { world, uid } = scenario();
     const inputs = [{ vault: VAULT, outputCommitment: digestOf('made up') }];
     expect(world.faultOf(accusation(aggregated(world, uid, inputs, vaultKey(VAULT).seed)))).toBe('EvidenceInvalid');
     expect(world.faultOf(accusation(aggregated(world, uid)))).toBe('EvidenceInvalid');

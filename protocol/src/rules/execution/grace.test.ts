@@ -39,7 +39,7 @@ test.each([
   },
 );
 
-test('M4: the grace begins anew with each enclave and each release', () => {
+test('M4: the grace begins again with each enclave and each release', () => {
   const world = World.ready();
   const { uid } = world.runTo(world.submit(aTask().quorum(1)), 'dispatched');
   world.ready(uid, [alder, birch]);

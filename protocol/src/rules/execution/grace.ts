@@ -1,6 +1,6 @@
 /**
  * A task that has its quorum waits only a short grace for its other Vaults (rule M4, ADR 0084),
- * first for their answers and then for their outputs. The grace begins anew whenever a Vault makes
+ * first for their answers and then for their outputs. The grace begins again whenever a Vault makes
  * progress, and never outlasts the stage's window.
  */
 import { graceMsOf } from '../../governance/policy.ts';

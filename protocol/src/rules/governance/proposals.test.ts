@@ -143,14 +143,14 @@ describe('G5: refusals', () => {
 
   test('what contradicts an accepted proposal waits for the next epoch', () => {
     const own = aWorld();
-    const dearer = aProposal(setting({ 'fees.query.base': 2 }));
-    own.block(aVote(own, dearer, 2));
+    const costlier = aProposal(setting({ 'fees.query.base': 2 }));
+    own.block(aVote(own, costlier, 2));
     accept(own, cheaper.change, 'cheaper');
-    expect(refusal(own, aVote(own, dearer, 0))).toContain(
+    expect(refusal(own, aVote(own, costlier, 0))).toContain(
       'proposal cheaper is accepted and decides fees.query.base already',
     );
     closeEpoch(own);
-    own.block(aVote(own, dearer, 0));
+    own.block(aVote(own, costlier, 0));
     expect(recordOf(own, 'change')).toMatchObject({ state: 'accepted', difference: ['fees.query.base: 0.5 -> 2 SYM'] });
   });
 });

@@ -33,7 +33,7 @@ test('S1, G5: one vote adds a table of 200 columns', () => {
   );
 });
 
-test('S1, S6: voters read what a mended type costs, and the earlier version stays', () => {
+test('S1, S6: voters read what a repaired type costs, and the earlier version stays', () => {
   const world = new World();
   enacted(world, setTable(decimal('dose')));
   const earlier = world.state.must('meta').semanticVersion;

@@ -181,7 +181,7 @@ describe('S4: what may be approved', () => {
   ])('%s is refused', (_case, changes, problem) =>
     expect(applyCatalogueChanges(catalogue, changes)).toEqual({ ok: false, problem }),
   );
-  test('withdrawn: refused again; approved anew: served again', () => {
+  test('withdrawn: refused again; approved again: served again', () => {
     expect(resolve(after(approve(), withdraw)).ok).toBe(false);
     expect(resolve(after(approve(), withdraw, approve())).ok).toBe(true);
     expect(catalogueProblem(after(approve(), withdraw))).toBeUndefined();

@@ -96,9 +96,9 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   );
   if (!resolution.ok) return end(draft, task, resolution.rejection, ctx);
   const { warnings } = resolution.value;
-  const pricesCost = has(draft, 'dearPlans');
-  const tooDear = pricesCost ? costRejection(resolution.value.plan) : undefined;
-  if (tooDear) return end(draft, task, tooDear, ctx);
+  const pricesCost = has(draft, 'expensivePlans');
+  const tooExpensive = pricesCost ? costRejection(resolution.value.plan) : undefined;
+  if (tooExpensive) return end(draft, task, tooExpensive, ctx);
   const priced = pricesCost ? withPriceFactor(resolution.value.plan) : resolution.value.plan;
   const plan = has(draft, 'recordCap') ? withRecordCap(priced) : priced;
   const selection = plan.join

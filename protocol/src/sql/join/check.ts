@@ -28,7 +28,7 @@ import {
 import { checkGraph, checkRelations, checkSize, checkStatement } from '../check.ts';
 import { checkCuts, type Cut } from '../granularity.ts';
 import { tablesIn } from '../plan-tables.ts';
-import { isTextFunction } from '../open-text.ts';
+import { isTextFunction } from '../free-text.ts';
 import { isRealFunction, type ValueType } from '../plan-expressions.ts';
 import { inputsOf } from '../plan.ts';
 import { PlanError, type PlanPath } from '../problem.ts';

@@ -4,7 +4,7 @@
  */
 import { groupNames } from '../../catalogue/catalogue.ts';
 import { compareTexts, MAX_DAY, MIN_DAY } from '../constants.ts';
-import { UNNAMED_TEXT } from '../open-text.ts';
+import { UNNAMED_TEXT } from '../free-text.ts';
 import type { Constant, ValueType } from '../plan-expressions.ts';
 import type { Relation } from '../plan.ts';
 import type { ResolvedSql } from '../sources.ts';
@@ -48,8 +48,8 @@ interface ValueField {
 
 export type RowField = GroupsField | ValueField;
 
-/** An open text reaches the joiner as one of the texts that the plan names, or as the rest. */
-const namesOfOpenTexts = (plan: ResolvedJoin): readonly Constant[] => {
+/** A free text reaches the joiner as one of the texts that the plan names, or as the rest. */
+const namesOfFreeTexts = (plan: ResolvedJoin): readonly Constant[] => {
   if (!plan.sides.some(({ sources }) => sources.some(({ derivation }) => derivation.kind === 'text'))) return [];
   const compared = [
     ...nodesIn([plan.sides.map(({ relations }) => relations), plan.relations, plan.statements]),
@@ -69,7 +69,7 @@ export const textsOf = (plan: ResolvedJoin): readonly string[] => {
     ([node]) => ('type' in node && node.type === 'text' ? (node.op === 'lookup' ? node.to : [node.value]) : []),
   );
   return [
-    ...new Set([...listed, ...[...written, ...namesOfOpenTexts(plan)].filter((text) => typeof text === 'string')]),
+    ...new Set([...listed, ...[...written, ...namesOfFreeTexts(plan)].filter((text) => typeof text === 'string')]),
   ].toSorted(compareTexts);
 };
 

@@ -125,7 +125,7 @@ export const sqlCoverage = async (categories: number, draws: number): Promise<Be
   };
   const ofDemo = await measureAll([report], { ofRelease4: draws, noise: true });
   const ofMusic = await measureAll(music);
-  // Its statistics have many bounds, so most draws run the executor anew.
+  // Its statistics have many bounds, so most draws run the executor again.
   const ofHealth = await measureAll(health, { draws: fewer });
   const ofJoins = await measureAll(joined);
   const isAsInDemo = ({ rho }: Row): boolean => rho === RHOS.at(-1);

@@ -21,7 +21,7 @@ export const lostRevocationNotes = async (sql: Sql, { losses, impossible }: Stag
     : revocationNote(
         sql,
         "(FROM checked WHERE state = 'revoked') ANTI JOIN spoken USING (number, usage)",
-        'are left out, because their rows do not map; those subjects may still consent, so mend the rows',
+        'are left out, because their rows do not map; those subjects may still consent, so fix the rows',
       );
 
 /** Counts the revocations whose subjects consent all the same. */

@@ -298,7 +298,7 @@ if (LONG_RUN)
       duplicates: 1n,
     });
     await expect(bring('ann ale r2', KEYED)).rejects.toThrow('changed: replace');
-    await expect(bring('ann ale r2', REPLACING)).rejects.toThrow('deliver its period anew');
+    await expect(bring('ann ale r2', REPLACING)).rejects.toThrow('deliver its period again');
     await bring('ann tea r1; ann jam r2', { ...KEYED, ...MONTHLY });
     await bring('ann ale r2', REPLACING);
     expect(await held()).toEqual(['ann:ale', 'ann:tea']);

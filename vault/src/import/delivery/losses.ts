@@ -16,7 +16,7 @@ export interface LossGuard {
 export const heldBack = (source: string, why: string): ImportError =>
   new ImportError(
     'SourceShrinks',
-    `${why}, so nothing was changed. Mend the source; or, if this is meant, run: kubectl symphony vault sources VAULT --confirm ${source}`,
+    `${why}, so nothing was changed. Fix the source; or, if this is meant, run: kubectl symphony vault sources VAULT --confirm ${source}`,
   );
 
 /**

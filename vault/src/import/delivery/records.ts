@@ -91,7 +91,7 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
   const read = await countRows(sql, 'incoming');
   const changes: Changes[] = isKeyed(staged) ? [await dropRepeatsInFile(step)] : [];
   if (step.hasOneRow) await assertOneRowEach(step);
-  // A delivery that replaces records mends their digests.
+  // A delivery that replaces records fixes their digests.
   if (!replacement && mapping.changed !== 'replace') await keepFormerDigests(step);
   const gone = goneFrom === undefined ? {} : { gone: await countGone(step, goneFrom) };
   const period = replacement && (await replacePeriod(step, replacement));

@@ -1,7 +1,7 @@
 /**
  * A revocation without a time counts from the import that first brings it (rule C4). The table
  * `undated_revocations` tells an export that repeats it from a person who has revoked again. In
- * doubt it counts anew.
+ * doubt it counts again.
  *
  * A revocation is a repeat if the source's last delivery had it, or the last file of the same name.
  * In a read of a whole table, it is one if any read had it since the row last said otherwise.

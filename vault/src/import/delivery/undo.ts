@@ -91,7 +91,7 @@ const undo = async (
       : []),
     ...(isOfTable(report)
       ? [
-          `note: the next read of ${String(report['source'])} brings all its rows again; mend the rows or the mapping before then, or remove the source`,
+          `note: the next read of ${String(report['source'])} brings all its rows again; fix the rows or the mapping before then, or remove the source`,
         ]
       : []),
     `done: import ${id} is taken back: ${removed} records are removed, ${restored} records are restored`,

@@ -19,7 +19,7 @@ import { columnOf } from '../delivery/staged-people.ts';
 import { originalColumn } from '../cells/checked.ts';
 
 const UNLINKED =
-  'the record with this key came in with an earlier release, which kept no link between the two; deliver its period anew (mapping.replaces, or import --replace 2026-03), and later corrections find it';
+  'the record with this key came in with an earlier release, which kept no link between the two; deliver its period again (mapping.replaces, or import --replace 2026-03), and later corrections find it';
 
 /**
  * Drops the rows without a match that repeat such a record. Throws ImportError KeyChanged for a row

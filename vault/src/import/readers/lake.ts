@@ -15,7 +15,7 @@ import { usesOf } from './read-columns.ts';
 import { digestOf, type Reading, type SourceReader } from './reader.ts';
 
 export interface TableVersion {
-  /** Identifies the version, also against a table that was made anew in the same place. */
+  /** Identifies the version, also against a table that was made again in the same place. */
   readonly id: string;
   readonly number: number;
 }

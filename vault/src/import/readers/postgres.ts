@@ -144,7 +144,7 @@ const beginAtCursor = async (
   };
   let before: Position = stored.type === type ? stored : {};
   let reached = await highest(before);
-  // The table was put back or numbered anew, if nothing is left above the floor.
+  // The table was put back or numbered again, if nothing is left above the floor.
   if (reached === undefined && before.floor !== undefined) reached = await highest((before = {}));
   const next = advance(before, { reached, open: await lastingTransactions(engine, before, signal) });
 

@@ -27,13 +27,13 @@ interface Shown {
 const opened = async (
   open: (folder: string) => Promise<VaultStore>,
   shown: string,
-  mend?: (before: Shown) => void,
+  fix?: (before: Shown) => void,
 ): Promise<VaultStore> => {
   const { folder, remove } = await aFolder();
   const store = await open(folder);
   onTestFinished(() => store.close().then(remove));
   const before = JSON.parse(await readFile(join(FORMAT_4, shown), 'utf8')) as Shown;
-  mend?.(before);
+  fix?.(before);
   expect(await shownBy(store)).toMatchObject(before);
   expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
   return store;

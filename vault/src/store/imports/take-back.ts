@@ -22,7 +22,7 @@ export type TakeBack = z.infer<typeof TakeBack>;
 
 /**
  * Returns the import's ID and those of the imports that brought the same file's rows for subjects
- * who had returned. A restored Vault numbers its imports anew, so it finds them by the digest.
+ * who had returned. A restored Vault numbers its imports again, so it finds them by the digest.
  */
 export const importsBehind = async (
   sql: Sql,

@@ -284,7 +284,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       await replayAccounts(sql, e.accounts);
       await replayConsents(sql, e);
       if (e.more) return;
-      // The journal does not say which revocations this export had, so the next ones count anew.
+      // The journal does not say which revocations this export had, so the next ones count again.
       await sql.run('DELETE FROM undated_revocations');
       return sql.run("INSERT INTO imports VALUES ('consents', '', $digest, $sequence::BIGINT)", {
         digest: e.digest,

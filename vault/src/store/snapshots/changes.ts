@@ -17,7 +17,7 @@
  * 2. If a range has tombstones, append a segment of them.
  * 3. If it has new records or partial deletes, append a segment with the new records and the
  *    remaining ones.
- * 4. If that would make the range too large, cut it anew from the database, into as many ranges as
+ * 4. If that would make the range too large, cut it again from the database, into as many ranges as
  *    it needs.
  *
  * For example, Ann's jam is deleted, Bob is erased, and Cem buys rum:

@@ -147,7 +147,7 @@ test('B4: it counts against the odometer of each domain read', async () => {
 });
 
 if (LONG_RUN)
-  test('C2: the Vault started anew knows what the task reads', async () => {
+  test('C2: the Vault started again knows what the task reads', async () => {
     await fill(store, [bought('ann')], [granted('ann')]);
     await accounts([['ann', 'A']]);
     await reserve('t1');

@@ -1,5 +1,5 @@
 /**
- * Finds the common values of open texts in two Tasks (ADR 0115). The first finds their
+ * Finds the common values of free texts in two Tasks (ADR 0115). The first finds their
  * fingerprints, and the second spells them. Both are kept like bounds, so asking again is free.
  */
 import { noiseDraws } from '@scs/protocol/plan';
@@ -163,7 +163,7 @@ const withFindings = (
 export const storedKeys = async (report: Report, rho: number, tasks: readonly StoredTask[]): Promise<KeyFindings> => {
   const open = searchesOf(report);
   if (open.length > MAX_SEARCHES)
-    throw new ScsError('SqlTooLarge', `A report finds the keys of ${MAX_SEARCHES} open texts at most. Split it.`);
+    throw new ScsError('SqlTooLarge', `A report finds the keys of ${MAX_SEARCHES} free texts at most. Split it.`);
   const each = rho / (open.length + report.statements.filter(({ aggregates }) => aggregates.length > 0).length);
   let findings: KeyFindings = {
     keys: new Map(),

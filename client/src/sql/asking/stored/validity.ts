@@ -41,5 +41,5 @@ export const laterPeriodWarning = (
   );
   if (later.length === 0) return undefined;
   const others = later.length > MAX_NAMED_VAULTS ? `, and ${later.length - MAX_NAMED_VAULTS} more` : '';
-  return `Vaults have announced later data since task/${metadata.name} was answered: ${later.slice(0, MAX_NAMED_VAULTS).join(', ')}${others}. The stored answer lacks it, and --fresh asks anew.`;
+  return `Vaults have announced later data since task/${metadata.name} was answered: ${later.slice(0, MAX_NAMED_VAULTS).join(', ')}${others}. The stored answer lacks it, and --fresh asks again.`;
 };

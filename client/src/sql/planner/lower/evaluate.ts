@@ -6,7 +6,7 @@ import type { Node } from 'libpg-query';
 import { formatDay, isTime, MAX_LIST_LENGTH, periods, type Constant, type Expression } from '@scs/protocol/sql';
 import type { Postgres, Rows } from '../../postgres.ts';
 import { as, columnNode, findAll, functionName, lastName, rewrite } from '../../syntax-tree.ts';
-import { isOpenValue, notForOpenText } from './open-text.ts';
+import { isOpenValue, notForFreeText } from './free-text.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
 import { findBinding, translate, type Scope } from '../bind/scope.ts';
@@ -253,7 +253,7 @@ export const evaluate = (node: Node, scope: Scope): Value => {
     const given = translate(part, scope);
     const value = printsDayOnly(node) ? dated(given, 'timestamp') : given;
     if (identifies(value)) throw misusedIdentity(value, part);
-    if (isOpenValue(value, scope)) throw notForOpenText(nameOf(node), node);
+    if (isOpenValue(value, scope)) throw notForFreeText(nameOf(node), node);
     if (isInterval(value.type)) throw notComputable(node);
     const known = values.findIndex(
       (other) => other.type === value.type && keyOf(other.expression) === keyOf(value.expression),

@@ -22,7 +22,7 @@ import {
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
-import { isOpenValue, openTextFunction, textPart } from './open-text.ts';
+import { isOpenValue, freeTextFunction, textPart } from './free-text.ts';
 import { valuesOf } from '../algebra/facts.ts';
 
 /** Undefined if the plan can't compute it for these arguments. */
@@ -229,7 +229,7 @@ export const translateFunction = (node: Node, functionCall: FuncCall, scope: Sco
   if (ofReals) return translateReal(node, functionCall, ofReals, scope);
   const translation = FUNCTIONS.get(functionName(functionCall));
   const args = translation ? (functionCall.args ?? []).map((argument) => translate(argument, scope)) : [];
-  const value = translation?.(args, scope, node) ?? openTextFunction(node, scope) ?? evaluate(node, scope);
+  const value = translation?.(args, scope, node) ?? freeTextFunction(node, scope) ?? evaluate(node, scope);
   const makesBands = scope.context.report.matching && /^(floor|width_bucket)$/.test(functionName(functionCall));
   return makesBands ? { ...value, expression: inWholeNumbers(value.expression, scope.relation.facts) } : value;
 };

@@ -4,7 +4,7 @@ import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql'
 import { as, binaryOperation, lastName, locationOf, nameNodes } from '../../syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
 import { listedItems, warnOfTextOrder } from './listed-values.ts';
-import { isOpenValue, openTextPattern } from './open-text.ts';
+import { isOpenValue, freeTextPattern } from './free-text.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
@@ -365,4 +365,4 @@ const nativeOperator = (node: Node, expression: A_Expr, scope: Scope): Value | u
 };
 
 export const translateOperator = (node: Node, expression: A_Expr, scope: Scope): Value =>
-  openTextPattern(expression, scope) ?? nativeOperator(node, expression, scope) ?? evaluate(node, scope);
+  freeTextPattern(expression, scope) ?? nativeOperator(node, expression, scope) ?? evaluate(node, scope);

@@ -1,4 +1,4 @@
-/** Makes room in GROUP BY for the values of open texts, which a search finds later (ADR 0115). */
+/** Makes room in GROUP BY for the values of free texts, which a search finds later (ADR 0115). */
 import type { FuncCall, Node, SelectStmt } from 'libpg-query';
 import { cellCount, type Dimension } from '@scs/protocol/sql';
 import { as, findOwn, locationOf } from '../../syntax-tree.ts';
@@ -6,7 +6,7 @@ import { dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../../fou
 import { VAULT } from '../algebra/relation.ts';
 import { columnsIn, withOrigin, type Value } from '../algebra/value.ts';
 import { fingerprint, namedTarget, type Scope, type Target } from '../bind/scope.ts';
-import { isOpenValue } from '../lower/open-text.ts';
+import { isOpenValue } from '../lower/free-text.ts';
 import { Refusal } from '../refusal.ts';
 import { quoteLiteral } from '../../names.ts';
 
@@ -24,7 +24,7 @@ export const isSearched = ({ node, value }: Key, scope: Scope): boolean => {
   if (!isOpenValue(value, scope) || columnsIn(value.expression).includes(VAULT)) return false;
   if (!scope.context.report.matching) return true;
   const message =
-    'Open text stays in its Vault, so a join across Vaults does not find its values. Ask its table alone for the commonest, and name them with WHERE ... IN (...).';
+    'Free text stays in its Vault, so a join across Vaults does not find its values. Ask its table alone for the commonest, and name them with WHERE ... IN (...).';
   throw new Refusal('SqlCellsUnknown', message, node);
 };
 

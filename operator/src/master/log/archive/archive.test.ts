@@ -277,7 +277,7 @@ describe('damage', () => {
     expect(archive.holes(600n)).toEqual([]);
     expect((await read(archive)).length).toBe(600);
   });
-  test('beside a log’s file that began anew the files are taken in again', async () => {
+  test('beside a log’s file that began again the files are taken in again', async () => {
     const { folder } = await archived();
     close();
     const fresh = folderWith(all.slice(512));

@@ -109,7 +109,7 @@ const advice: { readonly [F in DiskErrorCode]: string } = {
   DiskFormat: 'The file was written by a newer program. Run that version or later.',
   DiskFull: 'The volume is full. Enlarge it; nothing was lost.',
   DiskFailed:
-    'The volume does not take writes. Mend or replace it: what was written last may be gone, and nothing more is said.',
+    'The volume does not take writes. Fix or replace it: what was written last may be gone, and nothing more is said.',
   VoteExists: 'This master has voted at that height already and never votes twice. Two processes may share its key.',
 };
 export class DiskError extends Error {

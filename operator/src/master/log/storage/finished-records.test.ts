@@ -133,15 +133,15 @@ test('nothing of a state is stored before its certificate holds', async () => {
 test.each([
   ['another record', world.state.map.get(`task/${second}`)!],
   ['no record', utf8('{')],
-])('an entry that became %s on the disk is neither shown nor judged by, and a start mends it', (_, value) => {
+])('an entry that became %s on the disk is neither shown nor judged by, and a start fixes it', (_, value) => {
   const { replica, start, file } = aMaster();
   file.run('UPDATE entries SET value = ? WHERE key = ?', value, `task/${refused}`);
   const corrupt: unknown = expect.objectContaining({ code: 'DiskCorrupt' });
   expect(() => replica.leaf(`task/${refused}`)).toThrow(corrupt);
   expect(() => tried(replica, { type: 'task.cancel', uid: refused })).toThrow(corrupt);
-  const mended = start();
-  expect(shelved(mended)).toEqual(FINISHED);
-  expect(mended.leaf(`task/${refused}`)?.value).toBe(hex(world.state.map.get(`task/${refused}`)!));
+  const repaired = start();
+  expect(shelved(repaired)).toEqual(FINISHED);
+  expect(repaired.leaf(`task/${refused}`)?.value).toBe(hex(world.state.map.get(`task/${refused}`)!));
 });
 
 test('T7: a finished wide task leaves the memory with its pieces, and a start finds every task whole', () => {

@@ -139,7 +139,7 @@ export const simulatedChain = (setup: { genesis: string; committee: Committee; s
     mintDue: () => answer(economy.mintDue),
     report: (proof) => answer(() => economy.report(proof)),
     economyOutside: economy.outside,
-    gas: () => answer(() => ({ balance: 10n ** 10n, dearest: 0n })),
+    gas: () => answer(() => ({ balance: 10n ** 10n, highestCost: 0n })),
     deposit: (address, amount) => {
       const { balance, withdrawing, debt } = escrowOf(address);
       const repaid = debt < amount ? debt : amount;

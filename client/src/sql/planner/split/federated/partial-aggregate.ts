@@ -91,7 +91,7 @@ export const clippingOf = (splitter: Splitter, partial: PartialAggregate) => {
   return { tree: { operator: { op: 'aggregate' as const, keys: [], aggregates }, inputs }, isClipped: column(name) };
 };
 
-/** The joiner can't tell apart the values of an open text that the plan does not name. */
+/** The joiner can't tell apart the values of a free text that the plan does not name. */
 const checkNamed = (expression: Expression, rows: PersonRelation): void => {
   const isTested = expression.op === 'in' || expression.op === 'lookup' || expression.op === 'isNull';
   if (isTested && operandsOf(expression).every(isLeaf)) return;
@@ -100,7 +100,7 @@ const checkNamed = (expression: Expression, rows: PersonRelation): void => {
   const { type, points } = valuesOf(expression, rows.facts);
   if (type !== 'text' || points) return;
   const message =
-    'Open text stays in its Vault, except for the values that the statement names. Name them with WHERE ... IN (...), or test the text in WHERE or FILTER of its own table.';
+    'Free text stays in its Vault, except for the values that the statement names. Name them with WHERE ... IN (...), or test the text in WHERE or FILTER of its own table.';
   throw new Refusal('SqlUnsupported', message, origins.get(expression));
 };
 

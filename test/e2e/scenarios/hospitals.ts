@@ -1,0 +1,93 @@
+/**
+ * examples/hospitals, by the commands of its README. From here on the group has the policy
+ * `study`. It keeps its windows and its epochs, because a challenge window of an hour would
+ * outlast the run.
+ */
+import { copyFile, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { usages } from '@scs/protocol/governance';
+import type { PlainFit } from '@scs/client';
+import { enterprises } from '../../demo/data.ts';
+import { decide } from '../../demo/joining.ts';
+import { asRoastery, sqlAnswersOf } from '../../demo/report.ts';
+import { COLD, followToEnd } from '../../demo/scenario.ts';
+import { until } from '../../demo/system.ts';
+import { runBlock, shellBlocksOf, type Shell } from '../../group/shell-blocks.ts';
+import { expectFitsNearTruth } from '../examples/hospital-fits.ts';
+import { expectStudyNearTruth, FILES, README } from '../examples/hospitals.ts';
+import { aReadersShell, closeVaults } from '../installation/reader.ts';
+import { scenario } from '../installation/scenario.ts';
+import { configure, PATIENCE_MS, system } from '../installation/system.ts';
+
+const STEPS = ['generate', 'try', 'vote', 'import', 'ask', 'fit'] as const;
+
+/** The demo's budgets come back with each epoch, and this group's only by a vote. */
+const replenishWithTheEpoch = async (): Promise<void> => {
+  for (const usage of usages) await decide(system, `fresh-${usage}`, 'The study begins.', '--replenish', usage);
+};
+
+export const hospitals = scenario('three hospitals', () => {
+  let shell: Shell;
+  let blocks: readonly string[];
+  const run = (step: (typeof STEPS)[number]): Promise<string> => runBlock(blocks[STEPS.indexOf(step)]!, shell);
+
+  beforeAll(async () => {
+    blocks = await shellBlocksOf(README);
+    shell = await aReadersShell();
+    for (const file of Object.values(FILES)) await copyFile(file, join(shell.cwd, basename(file)));
+    await Promise.all([run('generate'), replenishWithTheEpoch(), configure({ values: COLD })]);
+  });
+  afterAll(async () => {
+    await rm(shell.cwd, { recursive: true });
+    await closeVaults('hospital', enterprises);
+  });
+
+  test('a trial answers the report', async () => {
+    expect(await run('try')).toMatch(/^I10 [^]*A group would take 40% of your budget/m);
+  });
+
+  test('G5, C5: the masters vote for the limits and the tables, and each hospital imports its files', async () => {
+    expect(blocks).toHaveLength(STEPS.length);
+    expect(await run('vote')).toMatch(/loss in a year: .* -> epsilon 5 at delta 10\^-6/);
+    await run('import');
+  });
+
+  test('the report is near its truth, and its proof holds', async () => {
+    expect(await run('ask')).toMatch(/answered by 3 of 3 Vaults[^]*^ok +numbers /m);
+    await expectStudyNearTruth(shell.cwd, await sqlAnswersOf(system, 'study'));
+  });
+
+  test("B1: the year's budget pays for no more than is left", async () => {
+    const report = ['-f', FILES.report, '--lookup', `conditions=${FILES.conditions}`];
+    await expect(asRoastery(system, 'sql', ...report, '--budget', '95%', '--fresh')).rejects.toThrow('BudgetExhausted');
+  });
+
+  test('it settles, and the proof then reaches the chain', async () => {
+    expect((await followToEnd(system, 'study', PATIENCE_MS)).status?.state).toBe('completed');
+    expect(await asRoastery(system, 'verify', 'task/study', '--chain-url', `${system.chainUrl}/v1`)).toMatch(
+      /^ok +chain /m,
+    );
+  });
+
+  test('I1, H3: a regression, two curves and hazard ratios are near their truth, stand a challenge, and verify', async () => {
+    const asAnalyst = (command: string): Promise<string> =>
+      runBlock(`kubectl symphony ${command} -n roastery --kubeconfig roastery.kubeconfig`, shell);
+    const challenged = async (round: string): Promise<string> => {
+      const listed = async () =>
+        (await system.kubectl('get', 'task', round, '-n', 'roastery', '--ignore-not-found')) || undefined;
+      await until(round, PATIENCE_MS, listed);
+      return asAnalyst(`challenge task/${round} --vault cedar/hospital --reason Surprising`);
+    };
+    // The window is a few seconds here, so the challenge can't wait for the end of the fit.
+    const [printed, verdict] = await Promise.all([run('fit'), challenged('risk-round-04')]);
+    expect(printed).toMatch(/odds ratio[^]*● F +○ M[^]*^Log-rank test/m);
+    expect(verdict).toMatch(/^not_confirmed .* byte for byte/m);
+    const settled = async (name: string): Promise<PlainFit> => {
+      expect((await followToEnd(system, name, PATIENCE_MS)).status?.state).toBe('completed');
+      expect(await asAnalyst(`verify task/${name}`)).toMatch(/^ok +model [^]*^ok +sql /m);
+      return JSON.parse(await asAnalyst(`result task/${name} -o json`)) as PlainFit;
+    };
+    expectFitsNearTruth(await settled('risk'), await settled('survival'), await settled('hazards'));
+  });
+});
