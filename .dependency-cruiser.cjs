@@ -42,7 +42,7 @@ const usersOfSpecQuery = [
   '^executor/src/jobs\\.ts$',
   '^client/src/(session|entry-points/query)\\.ts$',
   '^cli/src/(commands/tasks/result|task/(expected-error|resolve-task|task-summary))\\.ts$',
-  '^cli/src/console/(console|result-view|result-series)\\.ts$',
+  '^cli/src/console/(console|result-view)\\.ts$',
 ];
 
 module.exports = {

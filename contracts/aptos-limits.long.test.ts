@@ -3,7 +3,7 @@
  * (rules P1, K5, K7). A decided batch above a limit could never land (ADR 0108).
  */
 import { MAX_TRANSFERS, packClaims, type Transfer } from '@scs/protocol/economy';
-import { dividendTree, UNRESTRICTED_TERMS } from '@scs/protocol/testing/dividend-tree.ts';
+import { dividendTree, UNRESTRICTED_TERMS } from '@scs/protocol/testing/economy/dividend-tree.ts';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { maxExecutionGas, maxIoGas } from './devnet/limits.ts';

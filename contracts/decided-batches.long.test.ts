@@ -11,7 +11,7 @@ import { aWorldOfEnterprises, releaseAll } from '@scs/protocol/testing/many-vaul
 import { aPilot } from '@scs/protocol/testing/pilot.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { approveVersion } from '@scs/protocol/testing/version-change.ts';
+import { approveVersion } from '@scs/protocol/testing/governance/version-change.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bcsBytes, bcsVector, u64Bytes } from './devnet/bytes.ts';

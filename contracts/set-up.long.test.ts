@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { AccountAddress } from '@aptos-labs/ts-sdk';
 import { genesisDigest } from '@scs/protocol/governance';
 import { encodeGenesisFile } from '@scs/protocol/log';
-import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/replacement.ts';
+import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/governance/replacement.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';

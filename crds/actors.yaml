@@ -68,7 +68,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What was decided.
+              description: The decision.
               type: object
               properties:
                 address:
@@ -87,7 +87,7 @@ spec:
                     - enterprise
                     - submitter
                     - producer
-                  description: What the actor is (N3, N4).
+                  description: The actor’s role (N3, N4).
                 displayName:
                   type: string
                   minLength: 1
@@ -126,7 +126,7 @@ spec:
                 - rule: has(self.enterprise) == (self.role == 'enterprise')
                   message: spec.enterprise is for enterprises, and needed there
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -251,7 +251,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

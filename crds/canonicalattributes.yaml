@@ -66,7 +66,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What was decided.
+              description: The decision.
               type: object
               properties:
                 name:
@@ -163,14 +163,14 @@ spec:
                   type: boolean
                   description: Whether tasks may name it without a derivation.
                 successor:
-                  description: What replaces it, once it is superseded.
+                  description: Its successor, once it is superseded.
                   type: string
                   minLength: 1
                   maxLength: 100
                 description:
                   type: string
                   maxLength: 500
-                  description: What it means, for people.
+                  description: A readable description.
               required:
                 - name
                 - domain
@@ -178,7 +178,7 @@ spec:
                 - directlyQueryable
                 - description
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -303,7 +303,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

@@ -79,7 +79,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 task:
@@ -99,7 +99,7 @@ spec:
                     - round
                     - aggregation
                     - result
-                  description: "What is doubted: one Vault's slice, a round of a training, the aggregation, or the whole result."
+                  description: "The challenged part: one Vault's slice, a round of a training, the aggregation, or the whole result."
                 vault:
                   description: The Vault of the slice, as namespace/name.
                   type: string
@@ -155,7 +155,7 @@ spec:
                   message: "spec is immutable: create another Challenge"
                   reason: FieldValueForbidden
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 state:
@@ -343,7 +343,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

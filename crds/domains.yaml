@@ -73,7 +73,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What was decided.
+              description: The decision.
               type: object
               properties:
                 name:
@@ -149,13 +149,13 @@ spec:
                 description:
                   type: string
                   maxLength: 500
-                  description: What it means, for people.
+                  description: A readable description.
               required:
                 - name
                 - overlapBound
                 - description
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -280,7 +280,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array
@@ -321,7 +321,7 @@ spec:
                   maximum: 9007199254740991
                   format: int64
                 heldBy:
-                  description: Who holds the places, in words.
+                  description: The holders of the places, in words.
                   type: string
                   maxLength: 4096
                 places:

@@ -73,7 +73,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What was decided.
+              description: The decision.
               type: object
               properties:
                 number:
@@ -98,7 +98,7 @@ spec:
                 - policyVersion
                 - start
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -223,7 +223,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array
@@ -258,7 +258,7 @@ spec:
                     - Open
                     - Closed
                 closedBy:
-                  description: What closed it before its time (G2).
+                  description: The reason why it closed early (G2).
                   type: string
                   enum:
                     - capacity

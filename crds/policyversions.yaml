@@ -62,7 +62,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What was decided.
+              description: The decision.
               type: object
               properties:
                 version:
@@ -173,7 +173,7 @@ spec:
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
                       description: Largest spec.privacy.epsilon of a task. It holds for each Vault; a person's loss over all Vaults is larger.
                     yearlyEpsilon:
-                      description: What a data subject may lose in a calendar year (B1). Budgets then come back by the calendar.
+                      description: The privacy budget per subject and calendar year (B1). Budgets then come back by the calendar.
                       type: string
                       maxLength: 21
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
@@ -202,7 +202,7 @@ spec:
                         required:
                           - usage
                           - microRho
-                      description: What a data subject may lose by usage until the next replenishment (B1).
+                      description: The privacy budget per subject and usage until the next replenishment (B1).
                     deltaExponent:
                       description: Delta is 10 to the power of minus this, where limits are told as (epsilon, delta) (B7).
                       type: integer
@@ -301,7 +301,7 @@ spec:
                 - epochLengthMs
                 - measurements
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -426,7 +426,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

@@ -41,7 +41,7 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.message
-          description: What comes next, or why it is refused.
+          description: The next step, or the reason for the refusal.
           priority: 1
         - name: Age
           type: date
@@ -66,7 +66,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What was decided.
+              description: The decision.
               type: object
               properties:
                 reason:
@@ -83,7 +83,7 @@ spec:
                       description: Kind of change, such as policy or catalogue.
                   required:
                     - kind
-                  description: What is to change. kubectl symphony propose --help has the fields of each kind; the masters check them.
+                  description: The proposed change. kubectl symphony propose --help has the fields of each kind; the masters check them.
                   x-kubernetes-preserve-unknown-fields: true
                 votes:
                   description: Votes on their way to the log, as kubectl symphony vote adds them. Removing one takes nothing back.
@@ -120,7 +120,7 @@ spec:
                 - reason
                 - change
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -142,14 +142,14 @@ spec:
                 message:
                   type: string
                   maxLength: 1000
-                  description: What comes next, or why it is refused.
+                  description: The next step, or the reason for the refusal.
                 difference:
                   maxItems: 256
                   type: array
                   items:
                     type: string
                     maxLength: 1000
-                  description: What it changes, a line for each thing.
+                  description: The changes, one per line.
                 tally:
                   type: string
                   maxLength: 1000
@@ -320,7 +320,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

@@ -66,8 +66,8 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: "What tasks may name: derived from a canonical attribute, never finer than its granularity (S2). Written by
-            the masters from genesis and log; editing it changes nothing and is repaired (G7)."
+          description: "An attribute that tasks may name: derived from a canonical attribute, never finer than its granularity
+            (S2). Written by the masters from genesis and log; editing it changes nothing and is repaired (G7)."
           required:
             - spec
           properties:
@@ -80,7 +80,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What was decided.
+              description: The decision.
               type: object
               properties:
                 name:
@@ -240,7 +240,7 @@ spec:
                   minLength: 1
                   maxLength: 32
                 crossDomain:
-                  description: What governance decided of deriving from another domain (S4); absent = not approved, or not needed.
+                  description: Governance’s decision on deriving from another domain (S4); absent = not approved, or not needed.
                   type: object
                   properties:
                     from:
@@ -255,20 +255,20 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 500
-                      description: What governance said.
+                      description: Governance’s reason.
                   required:
                     - from
                     - approved
                     - why
                 successor:
-                  description: What replaces it, once it is superseded.
+                  description: Its successor, once it is superseded.
                   type: string
                   minLength: 1
                   maxLength: 100
                 description:
                   type: string
                   maxLength: 500
-                  description: What it means, for people.
+                  description: A readable description.
               required:
                 - name
                 - domain
@@ -277,7 +277,7 @@ spec:
                 - groupable
                 - description
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -402,7 +402,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

@@ -61,11 +61,11 @@ spec:
             metadata:
               type: object
             spec:
-              description: What was decided.
+              description: The decision.
               type: object
               properties:
                 register:
-                  description: Who registers, or applies as an enterprise.
+                  description: The actor that registers, or applies as an enterprise.
                   type: object
                   properties:
                     number:
@@ -85,7 +85,7 @@ spec:
                         - enterprise
                         - submitter
                         - producer
-                      description: What the actor is (N3, N4).
+                      description: The actor’s role (N3, N4).
                     name:
                       type: string
                       maxLength: 63
@@ -207,7 +207,7 @@ spec:
                 - rule: "[has(self.register), has(self.amend), has(self.leave)].exists_one(given, given)"
                   message: give one of spec.register, spec.amend and spec.leave
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -217,7 +217,7 @@ spec:
                   maximum: 9007199254740991
                   format: int64
                 state:
-                  description: What the masters made of it. The Actor shows what follows.
+                  description: The masters’ decision. The Actor shows what follows.
                   type: string
                   enum:
                     - Decided

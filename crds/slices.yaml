@@ -81,7 +81,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 taskUid:
@@ -135,7 +135,7 @@ spec:
                 - rule: self.role == 'review' || (self.role == 'slice') == has(self.vault)
                   message: a slice names its Vault, an aggregator names none
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 state:
@@ -153,7 +153,7 @@ spec:
                   type: string
                   maxLength: 64
                 message:
-                  description: What is waited for and why, for people.
+                  description: A readable message that explains the wait.
                   type: string
                   maxLength: 1024
                 pod:
@@ -282,7 +282,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

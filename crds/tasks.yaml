@@ -99,7 +99,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 class:
@@ -109,7 +109,7 @@ spec:
                     - query
                     - compute
                     - train
-                  description: "What kind of work it is. Parse takes no Task: see spec.receipts of a Vault."
+                  description: "The kind of work. Parse takes no Task: see spec.receipts of a Vault."
                 submitter:
                   type: string
                   maxLength: 66
@@ -124,7 +124,7 @@ spec:
                     - training
                   description: The usage category that data subjects must have consented to.
                 query:
-                  description: What is asked; for class query.
+                  description: The question; for class query.
                   type: object
                   properties:
                     domain:
@@ -178,7 +178,7 @@ spec:
                               !self.until.matches('-(02-3.|0[469]-31|11-31)$'))"
                             message: until is a day that no calendar has
                     anyOf:
-                      description: Of each list at least one must hold, beside all of `where`.
+                      description: Lists of alternatives. At least one in each list must hold, and so must all of `where`.
                       maxItems: 4
                       type: array
                       items:
@@ -227,7 +227,7 @@ spec:
                               message: until is a day that no calendar has
                     count:
                       default: subjects
-                      description: What is counted.
+                      description: The unit that is counted.
                       type: string
                       enum:
                         - subjects
@@ -245,7 +245,7 @@ spec:
                               - sum
                               - mean
                               - quantile
-                            description: Of the subjects' totals of the attribute.
+                            description: The statistic, taken over the subjects' totals of the attribute.
                           attribute:
                             type: string
                             minLength: 1
@@ -354,7 +354,7 @@ spec:
                   required:
                     - expiresSeconds
                 compute:
-                  description: What is computed; for class compute.
+                  description: The computation; for class compute.
                   type: object
                   properties:
                     domain:
@@ -657,7 +657,7 @@ spec:
                             minLength: 1
                             maxLength: 100
                             description: Name of a query attribute of the semantic catalogue.
-                          description: "What the program sees of each record: query attributes, or kept/FEATURE."
+                          description: "The program’s inputs per record: query attributes, or kept/FEATURE."
                         parameters:
                           description: Numbers that the program gets beside the records.
                           maxItems: 1024
@@ -749,7 +749,7 @@ spec:
                               type: string
                               maxLength: 64
                               pattern: ^[a-z][a-z0-9_-]*$
-                              description: What later tasks call them. They replace earlier ones of that name.
+                              description: The name that later tasks use for them. They replace earlier ones of that name.
                             names:
                               description: Names of a program's numbers.
                               minItems: 1
@@ -768,12 +768,12 @@ spec:
                           required:
                             - name
                             - expiresSeconds
-                      description: "What comes out: one of vector, audience and features."
+                      description: "The output: one of vector, audience and features."
                   required:
                     - domain
                     - output
                 train:
-                  description: What is trained; for class train.
+                  description: The model to train; for class train.
                   type: object
                   properties:
                     domain:
@@ -837,7 +837,7 @@ spec:
                             - trees
                           description: Logistic regression, item-to-item recommendation, or gradient-boosted trees.
                         features:
-                          description: What the model knows of a subject; for logistic and trees.
+                          description: The model’s features; for logistic and trees.
                           minItems: 1
                           maxItems: 32
                           type: array
@@ -914,7 +914,7 @@ spec:
                               - kind
                               - most
                         label:
-                          description: What the model predicts; for logistic and trees.
+                          description: The label that the model predicts; for logistic and trees.
                           type: object
                           properties:
                             where:
@@ -1026,7 +1026,7 @@ spec:
                             minLength: 1
                             maxLength: 100
                             description: Name of a query attribute of the semantic catalogue.
-                          description: "What the program sees of each record: query attributes, or kept/FEATURE."
+                          description: "The program’s inputs per record: query attributes, or kept/FEATURE."
                         fuel:
                           default: 50000
                           description: Instructions for one subject at most. Price and time follow from it.
@@ -1161,7 +1161,7 @@ spec:
                   required:
                     - epsilon
                     - minimumResultCardinality
-                  description: What the answer may tell about a person at most.
+                  description: The limits on what the answer may reveal about a person.
                   x-kubernetes-validations:
                     - rule: self.epsilon.matches('[1-9]')
                       message: epsilon must be above zero
@@ -1323,7 +1323,7 @@ spec:
                 - rule: self.usage == 'marketing' || !has(self.query) || !has(self.query.audience)
                   message: an audience is for usage marketing
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 state:
@@ -1344,7 +1344,7 @@ spec:
                   type: string
                   maxLength: 64
                 message:
-                  description: What is wrong, and what to change; or which Vaults the result lacks.
+                  description: The problem and its remedy, or the Vaults that the result lacks.
                   type: string
                   maxLength: 2048
                 observedGeneration:
@@ -1395,12 +1395,12 @@ spec:
                       maxLength: 21
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
                     charged:
-                      description: What it did cost.
+                      description: The amount charged.
                       type: string
                       maxLength: 21
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
                     freed:
-                      description: What was locked and not charged.
+                      description: The amount that was locked and not charged.
                       type: string
                       maxLength: 21
                       pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
@@ -1427,7 +1427,7 @@ spec:
                         type: string
                         maxLength: 64
                       message:
-                        description: What would have to change.
+                        description: The change that is needed.
                         type: string
                         maxLength: 1024
                     required:
@@ -1506,7 +1506,7 @@ spec:
                     round:
                       type: string
                       maxLength: 5
-                      description: Of a round, its number and the most there may be, as in 2/3. Of a parent, those of its latest round.
+                      description: A round’s number and the maximum, as in 2/3. A parent Task shows its latest round.
                     rounds:
                       description: The rounds of a parent that have begun.
                       maxItems: 16
@@ -1524,9 +1524,9 @@ spec:
                               - running
                               - verified
                               - failed
-                            description: What has come of it.
+                            description: The outcome so far.
                           charged:
-                            description: What it cost, in SYM.
+                            description: The cost, in SYM.
                             type: string
                             maxLength: 21
                             pattern: ^(0|[1-9][0-9]{0,11})(\.[0-9]{1,8})?$
@@ -1752,7 +1752,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

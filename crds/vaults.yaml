@@ -84,7 +84,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 enterprise:
@@ -150,7 +150,7 @@ spec:
                       - name
                       - usages
                       - classes
-                  description: What the Vault offers.
+                  description: The tables that the Vault offers.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -439,7 +439,7 @@ spec:
                   default:
                     memoryMiB: 2048
                     scratchMiB: 256
-                  description: What the Vault's pod may use.
+                  description: The resources of the Vault's pod.
                   type: object
                   properties:
                     memoryMiB:
@@ -481,7 +481,7 @@ spec:
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 encryption:
-                  description: What wraps the key of the Vault's file; absent = the Secret <vault>-data-key.
+                  description: The key that encrypts the data key of the Vault's file; absent = the Secret <vault>-data-key.
                   type: object
                   properties:
                     kms:
@@ -532,7 +532,7 @@ spec:
                           description: Bucket.
                         prefix:
                           default: ""
-                          description: What names of objects begin with.
+                          description: The prefix of object names.
                           type: string
                           maxLength: 200
                           pattern: ^[A-Za-z0-9._/-]*$
@@ -565,7 +565,7 @@ spec:
                           description: Container.
                         prefix:
                           default: ""
-                          description: What names of objects begin with.
+                          description: The prefix of object names.
                           type: string
                           maxLength: 200
                           pattern: ^[A-Za-z0-9._/-]*$
@@ -630,7 +630,7 @@ spec:
                           description: Bucket.
                         prefix:
                           default: ""
-                          description: What names of objects begin with.
+                          description: The prefix of object names.
                           type: string
                           maxLength: 200
                           pattern: ^[A-Za-z0-9._/-]*$
@@ -663,7 +663,7 @@ spec:
                           description: Container.
                         prefix:
                           default: ""
-                          description: What names of objects begin with.
+                          description: The prefix of object names.
                           type: string
                           maxLength: 200
                           pattern: ^[A-Za-z0-9._/-]*$
@@ -728,7 +728,7 @@ spec:
                           description: Bucket.
                         prefix:
                           default: ""
-                          description: What names of objects begin with.
+                          description: The prefix of object names.
                           type: string
                           maxLength: 200
                           pattern: ^[A-Za-z0-9._/-]*$
@@ -761,7 +761,7 @@ spec:
                           description: Container.
                         prefix:
                           default: ""
-                          description: What names of objects begin with.
+                          description: The prefix of object names.
                           type: string
                           maxLength: 200
                           pattern: ^[A-Za-z0-9._/-]*$
@@ -956,13 +956,13 @@ spec:
                             pattern: ^[A-Za-z0-9/_:+-]+$
                           unmatched:
                             default: refuse
-                            description: "What a row that does not map does: refuse the file, or be left out and counted."
+                            description: "The action for an invalid row: refuse the file, or skip the row and count it."
                             type: string
                             enum:
                               - refuse
                               - skip
                           csv:
-                            description: What a CSV file does not tell of itself.
+                            description: Options for reading CSV files.
                             type: object
                             properties:
                               delimiter:
@@ -971,7 +971,7 @@ spec:
                                 maxLength: 1
                                 pattern: ^[^"\r\n]$
                               encoding:
-                                description: Of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.
+                                description: The character encoding of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.
                                 type: string
                                 minLength: 1
                                 maxLength: 40
@@ -1023,7 +1023,7 @@ spec:
                             description: Bucket.
                           prefix:
                             default: ""
-                            description: What names of objects begin with.
+                            description: The prefix of object names.
                             type: string
                             maxLength: 200
                             pattern: ^[A-Za-z0-9._/-]*$
@@ -1056,7 +1056,7 @@ spec:
                             description: Container.
                           prefix:
                             default: ""
-                            description: What names of objects begin with.
+                            description: The prefix of object names.
                             type: string
                             maxLength: 200
                             pattern: ^[A-Za-z0-9._/-]*$
@@ -1243,8 +1243,8 @@ spec:
                               maxLength: 200
                               description: Name of a column.
                           changed:
-                            description: "What a row with a known key and other values does: refuse the file (the default), replace the record, add
-                              one, or nothing."
+                            description: "The action for a row with a known key and other values: refuse the file (the default), replace the record,
+                              add one, or nothing."
                             type: string
                             enum:
                               - refuse
@@ -1310,7 +1310,7 @@ spec:
                             description: "Files repeat what earlier files had: records that are held already, with equal values, are left out."
                             type: boolean
                           missing:
-                            description: "What stands for a missing value, beside an empty cell. Without it: NULL, NaN and the like."
+                            description: "Markers of a missing value, besides an empty cell. Without it: NULL, NaN and the like."
                             maxItems: 20
                             type: array
                             items:
@@ -1363,7 +1363,7 @@ spec:
                             minLength: 1
                             maxLength: 100
                           csv:
-                            description: What a CSV file does not tell of itself.
+                            description: Options for reading CSV files.
                             type: object
                             properties:
                               delimiter:
@@ -1372,7 +1372,7 @@ spec:
                                 maxLength: 1
                                 pattern: ^[^"\r\n]$
                               encoding:
-                                description: Of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.
+                                description: The character encoding of files that are neither UTF-8 nor UTF-16, such as windows-1252 or shift_jis.
                                 type: string
                                 minLength: 1
                                 maxLength: 40
@@ -1405,8 +1405,8 @@ spec:
                                   maxLength: 200
                                   description: Column that it is read from.
                                 dateFormat:
-                                  description: "Of dates written as text, in the terms of strptime: %d.%m.%Y. Of numbers: excel, unix-days, unix-seconds,
-                                    unix-millis. Without it: YYYY-MM-DD."
+                                  description: "The date format. For text, a strptime pattern such as %d.%m.%Y. For numbers: excel, unix-days,
+                                    unix-seconds, unix-millis. Without it: YYYY-MM-DD."
                                   type: string
                                   maxLength: 40
                                   pattern: ^[^\r\n]+$
@@ -1417,7 +1417,7 @@ spec:
                                   maximum: 2099
                                   format: int64
                                 missing:
-                                  description: What else stands for a missing value in this column, such as -99.
+                                  description: Further markers of a missing value in this column, such as -99.
                                   maxItems: 100
                                   type: array
                                   items:
@@ -1425,27 +1425,27 @@ spec:
                                     maxLength: 254
                                     description: A marker.
                                 scale:
-                                  description: "Of amounts: decimal places that become part of the whole number. With 2, $12.50 is 1250."
+                                  description: "For amounts: the decimal places that become part of the whole number. With 2, $12.50 is 1250."
                                   type: integer
                                   minimum: 0
                                   maximum: 6
                                   format: int64
                                 decimal:
-                                  description: "Of amounts: the decimal mark. The other one may group thousands."
+                                  description: "For amounts: the decimal mark. The other one may group thousands."
                                   type: string
                                   enum:
                                     - point
                                     - comma
                                 round:
-                                  description: "Of amounts: rounds the places beyond `scale`, a half away from zero. Without it they do not map."
+                                  description: "For amounts: rounds the places beyond `scale`, a half away from zero. Without it they do not map."
                                   type: boolean
                                 currency:
-                                  description: "Of amounts: the sign that they may have, such as $, EUR or %. Those with another do not map."
+                                  description: "For amounts: the sign that they may have, such as $, EUR or %. Those with another do not map."
                                   type: string
                                   minLength: 1
                                   maxLength: 3
                                 hashed:
-                                  description: "Of identifiers that come as SHA-256 in hex or Base64: the rules by which they were spelled first, or exact
+                                  description: "For identifiers hashed with SHA-256, in hex or Base64: the normalization that was applied first, or exact
                                     for a code."
                                   type: string
                                   enum:
@@ -1454,14 +1454,14 @@ spec:
                                     - meta
                                     - exact
                                 countryCode:
-                                  description: "Of phone numbers: the calling code of those that are written without one, such as 65."
+                                  description: "For phone numbers: the calling code of those that are written without one, such as 65."
                                   type: integer
                                   minimum: 1
                                   maximum: 999
                                   format: int64
                                 values:
                                   default: []
-                                  description: What values stand for; with any given, others do not map.
+                                  description: A mapping of values. If it has entries, any other value is invalid.
                                   maxItems: 200
                                   type: array
                                   items:
@@ -1491,7 +1491,7 @@ spec:
                             x-kubernetes-list-map-keys:
                               - attribute
                           others:
-                            description: "What columns that are not read do: nothing, or be reported by name, type and coverage band, in public
+                            description: "The action for unmapped columns: ignore them, or report their name, type and coverage band, in public
                               (S3)."
                             type: string
                             enum:
@@ -1499,7 +1499,7 @@ spec:
                               - report
                           unmatched:
                             default: refuse
-                            description: "What a record that does not map does: refuse the file, or be left out and counted by column and reason."
+                            description: "The action for an invalid record: refuse the file, or skip it and count it by column and reason."
                             type: string
                             enum:
                               - refuse
@@ -1747,7 +1747,7 @@ spec:
                         pattern: ^[a-z][a-z0-9]*(_[a-z0-9]+)*$
                       description:
                         default: ""
-                        description: What it means, for people.
+                        description: A readable description.
                         type: string
                         maxLength: 500
                     required:
@@ -1835,7 +1835,7 @@ spec:
                                 description: Bucket.
                               prefix:
                                 default: ""
-                                description: What names of objects begin with.
+                                description: The prefix of object names.
                                 type: string
                                 maxLength: 200
                                 pattern: ^[A-Za-z0-9._/-]*$
@@ -1991,7 +1991,7 @@ spec:
                     has(self.serviceAccountName) : has(self.importVolumeClaim))"
                   message: receipts.folders need importVolumeClaim, or a bucket (s3) with cloudSecret or serviceAccountName
             status:
-              description: What is so, as far as certified.
+              description: The observed state, as far as it is certified.
               type: object
               properties:
                 observedGeneration:
@@ -2061,7 +2061,7 @@ spec:
                         type: string
                         maxLength: 200
                       differs:
-                        description: What the last whole comparison could not repair; absent if nothing.
+                        description: Differences that the last full comparison could not repair, if any.
                         type: string
                         maxLength: 1024
                       message:
@@ -2182,7 +2182,7 @@ spec:
                         - height
                         - stateRoot
                         - block
-                      description: What the masters voted for.
+                      description: The proposal that the masters voted for.
                     votes:
                       maxItems: 3
                       type: array

@@ -15,7 +15,7 @@ N1:
     master may be away or lie.
   code:
     - operator/src/master/log/anchored-log.ts#AnchoredLog
-    - operator/src/master/log/validate-block.ts#validateBlock
+    - operator/src/master/log/blocks/validate-block.ts#validateBlock
     - operator/src/master/witness.ts#createWitness
   test:
     - operator/src/master/log/anchored-log.test.ts
@@ -77,7 +77,7 @@ N5:
     - protocol/src/task/authorization.ts#authorizationMessage
   test:
     - protocol/src/rules/admission/admission.test.ts
-    - test/integration/charts.test.ts
+    - test/integration/charts/charts.test.ts
 N6:
   says: >-
     The status of a custom resource shows what the masters' log says and decides nothing. It carries
@@ -85,7 +85,7 @@ N6:
     disagrees.
   code:
     - operator/src/master/projection/task-reconciler.ts#TaskReconciler
-    - operator/src/master/projection/proof.ts#proofOf
+    - operator/src/master/projection/results/proof.ts#proofOf
     - operator/src/master/projection/failover-delay.ts#FailoverDelay
     - protocol/src/core/merkle.ts#verifyEntryPath
     - protocol/src/log/wide-task.ts#splitTask
@@ -101,7 +101,7 @@ N7:
     cluster and chain bears the block out. It votes for a block once its own chain node shows that
     the register took it, and never for two blocks of one height.
   code:
-    - operator/src/master/log/block-signer.ts#BlockSigner
+    - operator/src/master/log/blocks/block-signer.ts#BlockSigner
     - operator/src/master/log/voting.ts#voteFor
     - operator/src/master/api/buffer-limit.ts#limitBufferedBytes
   test:
@@ -109,7 +109,7 @@ N7:
     - operator/src/master/log/sync/sync-state.test.ts
     - operator/src/master/api/buffer-limit.test.ts
     - operator/src/master/alerts.test.ts
-    - test/integration/chart-values.test.ts
+    - test/integration/charts/chart-values.test.ts
 N8:
   says: >-
     Each master has a chain node of its own. A master's signature for the register expires, and the
@@ -120,7 +120,7 @@ N8:
   test:
     - operator/src/master/log/cross-checked-register.test.ts
     - operator/src/master/log/storage/disk.test.ts
-    - test/integration/chart-values.test.ts
+    - test/integration/charts/chart-values.test.ts
 N9:
   says: >-
     While the chain is away, nothing is decided and nothing is lost. A new generation of masters
@@ -149,7 +149,7 @@ N10:
     - proto/src/tls.ts#callerIdentity
   test:
     - operator/src/agent/slices/decide-slice.test.ts
-    - test/integration/charts.test.ts
+    - test/integration/charts/charts.test.ts
     - proto/src/tls.test.ts
 
 T1:
@@ -171,9 +171,9 @@ T1:
     - enclave-sidecar/src/enclave.test.ts
     - vault/src/activation/activate.test.ts
     - protocol/src/rules/resolution/compute.test.ts
-    - test/integration/compute-in-vault.long.test.ts
+    - test/integration/slices/compute-in-vault.long.test.ts
     - vault/src/receipts/receipts.test.ts
-    - test/integration/reader-slice.long.test.ts
+    - test/integration/slices/reader-slice.long.test.ts
 T2:
   says: >-
     A task moves forward through `accepted`, `resolving`, `dispatched`, `verifying`,
@@ -239,7 +239,7 @@ T7:
     - operator/src/master/log/storage/finished-records.ts#FinishedRecords
   test:
     - operator/src/master/log/storage/finished-records.test.ts
-    - test/integration/charts.test.ts
+    - test/integration/charts/charts.test.ts
 T8:
   says: >-
     The submitter gets the sealed result as soon as the command that fixes the charge is decided.
@@ -247,7 +247,7 @@ T8:
     it wrong marks it as invalid, and one that goes unanswered marks it as unconfirmed.
   code:
     - protocol/src/rules/execution/aggregation.ts#aggregateEvidence
-    - operator/src/master/projection/result-files.ts#resultFiles
+    - operator/src/master/projection/results/result-files.ts#resultFiles
   test:
     - protocol/src/rules/apply.test.ts
     - protocol/src/rules/challenges/challenges.test.ts
@@ -344,7 +344,7 @@ S3:
     - protocol/src/rules/governance/catalogue-versions.ts#changeCatalogue
     - protocol/src/rules/members/own-attributes.ts#updateOwnAttributes
     - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
-    - vault/src/tasks/task-checks.ts#taskRefusal
+    - vault/src/tasks/checks/task-checks.ts#taskRefusal
   test:
     - vault/src/import/local-attributes.test.ts
     - vault/src/import/own-attributes.test.ts
@@ -438,7 +438,7 @@ C1:
     - protocol/src/resources/vault-choice.ts#matchingVaults
     - protocol/src/rules/budget/consent.ts#hasConsented
     - protocol/src/rules/resolution/vault-selection.ts#selectVaults
-    - vault/src/tasks/task-checks.ts#taskRefusal
+    - vault/src/tasks/checks/task-checks.ts#taskRefusal
   test:
     - protocol/src/rules/budget/consent.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
@@ -449,7 +449,7 @@ C2:
     Vault has stored its output. The slice subtracts the subject's part before it adds noise.
     Released output stays as it is.
   code:
-    - vault/src/store/attempts.ts#refreshReservation
+    - vault/src/store/tasks/attempts.ts#refreshReservation
     - vault/src/tasks/release.ts#storeAndRelease
     - enclave-sidecar/src/slice/ranges/count-snapshot.ts#subtractRevoked
     - vault/src/store/subjects/revocations.ts#RevocationHolds
@@ -500,7 +500,7 @@ C5:
     and holds no fee and no budget.
   code:
     - protocol/src/rules/members/register-vault.ts#registerVault
-    - vault/src/tasks/task-checks.ts#taskRefusal
+    - vault/src/tasks/checks/task-checks.ts#taskRefusal
     - vault/src/store/budget/quotas.ts#quotaProblem
     - protocol/src/rules/permissions/submitter-rule.ts#ruleRefusal
     - protocol/src/rules/permissions/requests.ts#isCovered
@@ -533,7 +533,7 @@ B1:
     - protocol/src/rules/members/remove-vault.ts#removeVault
     - operator/src/agent/vaults/deleted-vaults.ts#deregisterDeletedVaults
   test:
-    - test/privacy/budget.long.test.ts
+    - test/privacy/accounting/budget.long.test.ts
     - protocol/src/rules/budget/vault-share.test.ts
     - protocol/src/rules/budget/schedule.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
@@ -549,12 +549,12 @@ B2:
   code:
     - protocol/src/rules/budget/odometer.ts#settleOdometers
     - protocol/src/rules/budget/replenishment.ts#replenishDue
-    - vault/src/store/task-steps.ts#reserveTask
+    - vault/src/store/tasks/task-steps.ts#reserveTask
     - vault/src/store/budget/replenish.ts#replenish
   test:
-    - test/privacy/budget.long.test.ts
+    - test/privacy/accounting/budget.long.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
-    - protocol/src/testing/ledger.test.ts
+    - protocol/src/testing/economy/ledger.test.ts
     - protocol/src/rules/budget/replenishment.test.ts
     - vault/src/store/budget/replenish.test.ts
     - vault/src/crash.test.ts
@@ -582,7 +582,7 @@ B4:
     whose tasks overrun their CPU time, until an owner resumes it.
   code:
     - protocol/src/rules/budget/odometer.ts#headroomFor
-    - vault/src/tasks/task-checks.ts#taskRefusal
+    - vault/src/tasks/checks/task-checks.ts#taskRefusal
     - protocol/src/core/size-class.ts#encodePadded
     - vault/src/tasks/reply-timing.ts#ReplyDelay
     - vault/src/store/suspensions.ts#Suspensions
@@ -610,10 +610,10 @@ B5:
     A subject's reserved and spent budget together never exceed the limit, in whatever order tasks,
     crashes and retries come. Charges are rounded up.
   code:
-    - vault/src/store/task-steps.ts#reserveTask
+    - vault/src/store/tasks/task-steps.ts#reserveTask
     - protocol/src/rules/budget/odometer.ts#reserveOdometers
   test:
-    - protocol/src/testing/ledger.test.ts
+    - protocol/src/testing/economy/ledger.test.ts
     - protocol/src/rules/budget/budget-walk.test.ts
     - protocol/src/rules/properties.test.ts
     - vault/src/store/budget/budget-walk.test.ts
@@ -659,7 +659,7 @@ B7:
     - executor/src/measures.test.ts
     - protocol/src/privacy/accounting.test.ts
     - protocol/src/privacy/privacy-audit.test.ts
-    - test/privacy/exact.test.ts
+    - test/privacy/exact/exact.test.ts
     - protocol/src/sql/mechanism.test.ts
     - executor/src/sql/report.test.ts
 B8:
@@ -675,9 +675,9 @@ B8:
     - vault/src/journal/folder-copy.ts#FolderCopy
     - vault/src/journal/bucket-copy.ts#BucketCopy
     - vault/src/backup/backup.ts#restoreBackup
-    - vault/src/tasks/rollback-check.ts#nextJournalHead
+    - vault/src/tasks/checks/rollback-check.ts#nextJournalHead
   test:
-    - vault/src/tasks/rollback-check.test.ts
+    - vault/src/tasks/checks/rollback-check.test.ts
     - protocol/src/rules/members/register-vault.test.ts
     - protocol/src/rules/lying-proposer.test.ts
     - vault/src/store/journaling/journal-copy.test.ts
@@ -800,7 +800,7 @@ M1:
   test:
     - operator/src/agent/slices/decide-slice.test.ts
     - enclave-sidecar/src/enclave.test.ts
-    - test/integration/slice-ranges.test.ts
+    - test/integration/slices/slice-ranges.test.ts
 M2:
   says: >-
     Neither the submitter nor the enterprise that it belongs to aggregates its task. The aggregator signs
@@ -885,7 +885,7 @@ J2:
     - protocol/src/rules/joins/join-vaults.ts#selectJoinedVaults
     - protocol/src/rules/joins/withdrawal.ts#endWithdrawnJoins
     - protocol/src/resources/matching.ts#matchingRefusal
-    - vault/src/tasks/task-checks.ts#joinRefusal
+    - vault/src/tasks/checks/task-checks.ts#joinRefusal
     - vault/src/tasks/bind-join.ts#bindJoin
   test:
     - vault/src/tasks/bind-join.test.ts
@@ -926,11 +926,11 @@ J5:
     - protocol/src/plan/join.ts#planOfVault
     - protocol/src/sql/mechanism.ts#replacementFactor
     - enclave-sidecar/src/join/join-sides.ts#joinSides
-    - vault/src/store/attempts.ts#eligibleFor
+    - vault/src/store/tasks/attempts.ts#eligibleFor
   test:
     - protocol/src/sql/join/circuit.test.ts
-    - test/privacy/joins.long.test.ts
-    - test/privacy/join-probe.long.test.ts
+    - test/privacy/joins/joins.long.test.ts
+    - test/privacy/joins/join-probe.long.test.ts
     - protocol/src/rules/joins/joins.test.ts
     - vault/src/store/subjects/matching.test.ts
 J6:
@@ -941,7 +941,7 @@ J6:
     - enclave-sidecar/src/join/binding.ts#bindingOf
     - enclave-sidecar/src/join/joiner.ts#joinSet
     - vault/src/tasks/bind-join.ts#bindJoin
-    - vault/src/store/join-bindings.ts#bindOnce
+    - vault/src/store/tasks/join-bindings.ts#bindOnce
   test:
     - enclave-sidecar/src/join/binding.test.ts
     - vault/src/tasks/bind-join.test.ts
@@ -1108,7 +1108,7 @@ K1:
   code:
     - protocol/src/rules/execution/parse-batch.ts#takeParseBatch
     - protocol/src/rules/admission/pricing.ts#priceOf
-    - protocol/src/sql/expensive-plans.ts#priceFactorOf
+    - protocol/src/sql/cost/expensive-plans.ts#priceFactorOf
   test:
     - protocol/src/rules/admission/pricing.test.ts
     - protocol/src/rules/resolution/expensive-plans.test.ts
@@ -1180,7 +1180,7 @@ K6:
     - protocol/src/economy/dividend-shares.ts#dividendRate
     - vault/src/dividends/dividends.ts#Dividends
   test:
-    - test/privacy/dividends.long.test.ts
+    - test/privacy/accounting/dividends.long.test.ts
     - contracts/scs/tests/dividends_tests.move
     - contracts/differential.test.ts
     - protocol/src/rules/settlement/dividend-pots.test.ts
@@ -1333,7 +1333,7 @@ G7:
     - protocol/src/rules/genesis-state.ts#initialState
     - operator/src/master/projection/projector.ts#Projector
   test:
-    - test/integration/charts.test.ts
+    - test/integration/charts/charts.test.ts
 
 X1:
   says: >-

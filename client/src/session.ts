@@ -23,7 +23,7 @@ import { pinned } from './kube/pinned.ts';
 import { tryCluster } from './kube/optional-cluster.ts';
 import { withOwnRules } from './permissions/ruled-quote.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
-import { queryAnswer } from './query/answer.ts';
+import { queryAnswer } from './spec-query/answer.ts';
 import { openProof } from './result/open-proof.ts';
 import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';

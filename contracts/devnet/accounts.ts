@@ -1,6 +1,6 @@
 import { BcsReader } from './bcs-reader.ts';
 import { bcsBytes, concat, u64Bytes } from './bytes.ts';
-import { knownAddress, resourceKey, structType } from './state-keys.ts';
+import { knownAddress, resourceKey, structType } from './state/state-keys.ts';
 import type { StateAccess } from './vm/vm.ts';
 
 /**

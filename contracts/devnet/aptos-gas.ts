@@ -3,8 +3,8 @@
  * v1.48 (ADR 0108). The VM has Aptos' prices for instructions and natives, and its own for storage.
  */
 import { bytesOf } from './bytes.ts';
-import { overlay, type Overlay } from './overlay.ts';
-import { splitKey } from './state-keys.ts';
+import { overlay, type Overlay } from './state/overlay.ts';
+import { splitKey } from './state/state-keys.ts';
 import type { RawEvent } from './vm/vm.ts';
 
 /** Both are in Aptos' internal gas. */

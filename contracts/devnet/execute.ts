@@ -3,7 +3,7 @@ import { aptosGas, isState, watched, type AptosGas } from './aptos-gas.ts';
 import type { Signers } from './authenticate.ts';
 import * as limits from './limits.ts';
 import { callForVm } from './vm/module-metadata.ts';
-import { overlay, type Overlay } from './overlay.ts';
+import { overlay, type Overlay } from './state/overlay.ts';
 import { invalidTransaction } from './api-error.ts';
 import type { SignedTransaction } from './transaction.ts';
 import type { VmEnvironment, RawEvent, Vm } from './vm/vm.ts';

@@ -2,11 +2,11 @@ import { writeAccount, writeChain, writeGas } from './accounts.ts';
 import { bcsVector, concat, sha3 } from './bytes.ts';
 import { faucetAddress } from './faucet-key.ts';
 import type { FrameworkBundle } from './framework.ts';
-import { overlay } from './overlay.ts';
-import { knownAddress, resourceKey, structType } from './state-keys.ts';
-import type { DevnetStore } from './store.ts';
+import { overlay } from './state/overlay.ts';
+import { knownAddress, resourceKey, structType } from './state/state-keys.ts';
+import type { DevnetStore } from './state/store.ts';
 import type { Vm } from './vm/vm.ts';
-import { blockHash, nextStateRoot } from './state-root.ts';
+import { blockHash, nextStateRoot } from './state/state-root.ts';
 
 export type GenesisOptions = {
   readonly chainId: number;

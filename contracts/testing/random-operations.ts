@@ -11,7 +11,7 @@ import {
   type SettledTask,
   type Transfer,
 } from '@scs/protocol/economy';
-import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
+import { dividendTree } from '@scs/protocol/testing/economy/dividend-tree.ts';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { promised } from './model.ts';
 import type { ModelState } from './model-state.ts';

@@ -15,13 +15,13 @@ import {
   slashKey,
   stakeMessage,
 } from '@scs/protocol/economy';
-import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
+import { dividendTree } from '@scs/protocol/testing/economy/dividend-tree.ts';
 import { fromHex, sign } from '@scs/protocol/core';
 import { encodeGovernanceLeaf, governanceKey } from '@scs/protocol/governance';
 import { aptosGas, watched, type AptosGas } from '../devnet/aptos-gas.ts';
 import { bcsBytes, bcsVector, u64Bytes } from '../devnet/bytes.ts';
 import type { DevnetChain } from '../devnet/chain.ts';
-import { overlay } from '../devnet/overlay.ts';
+import { overlay } from '../devnet/state/overlay.ts';
 import { parseVmError } from '../devnet/vm/vm-status.ts';
 import { certifiedLeaf, committeeKeys, genesisOfModel, masterOf, offeredClaim, offeredVote } from './certified.ts';
 import type { CertifiedBytes } from './certified.ts';

@@ -17,10 +17,10 @@ import {
   type TaskResult,
 } from '@scs/protocol/task';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { noiseCells } from '@scs/protocol/testing/noise.ts';
+import { noiseCells } from '@scs/protocol/testing/privacy/noise.ts';
 import { aCatalogueOfNumbers, chipOf, MEASUREMENT, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { MAX_SQL_OUTPUT_VALUES, readAnswers, unitsOf } from '@scs/protocol/sql';
-import { column, planOf, scan, sum as sumOf } from '@scs/protocol/testing/sql.ts';
+import { column, planOf, scan, sum as sumOf } from '@scs/protocol/testing/sql/sql.ts';
 import { open, packSealed, seal, unpackSealed } from '@scs/proto';
 import { simulatedTee } from './attestation/tee.ts';
 import { TestGroup } from './testing/group.ts';

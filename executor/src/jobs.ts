@@ -24,7 +24,7 @@ import { addRow } from './kernel/rows.ts';
 import { addStatement } from './kernel/statements.ts';
 import { statementOperators } from './sql/contributions.ts';
 import { identifierOf, partialFields } from './sql/join-side.ts';
-import { queryOperators } from './sql/query.ts';
+import { queryOperators } from './sql/spec-query/operators.ts';
 
 export interface ReportResult extends PlanResult {
   /** The values of each sum of each statement, with nobody clipped. No slice asks for them. */

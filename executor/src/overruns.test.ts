@@ -1,7 +1,7 @@
 /** The executor tells its own overruns from those of a busy machine (rule B4). */
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
+import { planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { jobOf } from './jobs.ts';
 import { StartedDatabase } from './locked-database.ts';
 import { prepare } from './prepare.ts';

@@ -5,8 +5,18 @@ import { afterAll, expect, test } from 'vitest';
 import { programMs, type Plan } from '@scs/protocol/plan';
 import type { Expression } from '@scs/protocol/sql';
 import { aModule } from '@scs/protocol/testing/modules.ts';
-import { EMAIL, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
-import { call, column, constant, DOMAIN, integer, planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
+import { EMAIL, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql/sql-join.ts';
+import {
+  call,
+  column,
+  constant,
+  DOMAIN,
+  integer,
+  planOf,
+  scan,
+  sqlCatalogue,
+  sum,
+} from '@scs/protocol/testing/sql/sql.ts';
 import { boundOverPeople } from './cost.ts';
 import type { Timer } from './locked-database.ts';
 import { releaseMs } from './release-time.ts';

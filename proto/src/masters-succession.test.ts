@@ -15,7 +15,7 @@ import {
 import { applyBlock, initialState } from '@scs/protocol/rules';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
-import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/replacement.ts';
+import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/governance/replacement.ts';
 import { createAuthority, issueCertificate } from './authority.ts';
 import { leafToWire } from './certified-leaf.ts';
 import { CertifiedLeafSchema, Masters as MastersService, SuccessionReplySchema } from './gen/scs/v1/masters_pb.ts';

@@ -13,7 +13,7 @@ import {
   type SettledTask,
   type Transfer,
 } from '@scs/protocol/economy';
-import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
+import { dividendTree } from '@scs/protocol/testing/economy/dividend-tree.ts';
 import { fromHex } from '@scs/protocol/core';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { fundedAccount, startDevnet } from '../../contracts/devnet/testing/devnet.ts';

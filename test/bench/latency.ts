@@ -43,7 +43,12 @@ export const stageOf = async (attach: boolean): Promise<Stage> => {
   if (!attach) {
     await assertNoDemo();
     const scenario = await setUp('bench', undefined, demoScript);
-    return { kubeconfig: scenario.kubeconfig, submitter: scenario.as.roastery, group: scenario.group, stop: scenario.stop };
+    return {
+      kubeconfig: scenario.kubeconfig,
+      submitter: scenario.as.roastery,
+      group: scenario.group,
+      stop: scenario.stop,
+    };
   }
   const measurement =
     decodeGenesis(readFileSync(join(groupFolder('demo'), 'genesis.bin'))).policy.enclave.measurements[0] ?? '';

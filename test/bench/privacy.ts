@@ -8,8 +8,8 @@
 import { resolve } from 'node:path';
 import * as z from 'zod';
 import { discreteGaussian, discreteLaplace } from '@scs/protocol/privacy';
-import { chiSquareLimit, chiSquareOf } from '@scs/protocol/testing/goodness-of-fit.ts';
-import { walkBudget } from '@scs/protocol/testing/budget-walk.ts';
+import { chiSquareLimit, chiSquareOf } from '@scs/protocol/testing/privacy/goodness-of-fit.ts';
+import { walkBudget } from '@scs/protocol/testing/privacy/budget-walk.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { raceRevocations } from '@scs/vault/testing/revocation-race.ts';
 import { run } from '../../scripts/host/run.ts';

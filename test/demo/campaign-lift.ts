@@ -81,5 +81,10 @@ export const optionsOf = (name: JoinedQuestion, epsilon: string): readonly strin
 ];
 
 /** Returns what the plugin printed. */
-export const askJoined = (scenario: DemoScenario, name: JoinedQuestion, epsilon: string, format = 'text'): Promise<string> =>
+export const askJoined = (
+  scenario: DemoScenario,
+  name: JoinedQuestion,
+  epsilon: string,
+  format = 'text',
+): Promise<string> =>
   asRoastery(scenario, 'sql', '-f', JOINED_QUESTIONS[name], ...optionsOf(name, epsilon), '--name', name, '-o', format);

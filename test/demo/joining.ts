@@ -99,7 +99,10 @@ const apply = async (scenario: JoiningScenario): Promise<string> => {
   );
 };
 
-const install = async ({ kubectl, kubeconfig, group, images }: JoiningScenario, { spec }: TaskManifest): Promise<void> => {
+const install = async (
+  { kubectl, kubeconfig, group, images }: JoiningScenario,
+  { spec }: TaskManifest,
+): Promise<void> => {
   await kubectl.apply(namespaceObject(NEWCOMER));
   await kubectl.applyText(await group.symphony('keygen', 'secrets', group.keys(`agent-${NEWCOMER}`), '-n', NEWCOMER));
   await installEnterprise(kubeconfig, group, images, NEWCOMER);

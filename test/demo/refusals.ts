@@ -9,7 +9,9 @@ import { campaign, followToEnd, signedManifest, submit, type DemoScenario, type 
 export interface RefusalCase {
   readonly what: string;
   readonly expected: string;
-  readonly show: (scenario: DemoScenario) => Promise<{ readonly lines: readonly string[]; readonly asExpected: boolean }>;
+  readonly show: (
+    scenario: DemoScenario,
+  ) => Promise<{ readonly lines: readonly string[]; readonly asExpected: boolean }>;
 }
 const TIMEOUT_MS = 600_000;
 

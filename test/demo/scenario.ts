@@ -273,7 +273,14 @@ export const manifestFile = async (
  */
 export const submit = async (scenario: Stage, name: string, manifest: TaskManifest, as: Submitter = 'roastery') => {
   const file = await manifestFile(scenario, name, manifest);
-  return scenario.group.symphonyAs(scenario.as[as], 'submit', '-f', file, '--keys', scenario.group.keys(`submitter-${as}`));
+  return scenario.group.symphonyAs(
+    scenario.as[as],
+    'submit',
+    '-f',
+    file,
+    '--keys',
+    scenario.group.keys(`submitter-${as}`),
+  );
 };
 /** Signed, as text for kubectl apply. */
 export const signedManifest = async (

@@ -89,7 +89,9 @@ const showRefusals = async (scenario: DemoScenario): Promise<void> => {
 
 const showMasters = async (scenario: DemoScenario): Promise<void> => {
   title('kubectl symphony masters: how far each is, and who proposes next');
-  say((await scenario.group.trySymphony(['masters', '-n', SYSTEM], { KUBECONFIG: scenario.kubeconfig })).stdout.trimEnd());
+  say(
+    (await scenario.group.trySymphony(['masters', '-n', SYSTEM], { KUBECONFIG: scenario.kubeconfig })).stdout.trimEnd(),
+  );
 };
 
 interface TourScenario {

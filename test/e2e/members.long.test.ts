@@ -5,7 +5,7 @@ import { useSystem } from './installation/system.ts';
 import { agreement } from './scenarios/agreement.ts';
 import { challenge } from './scenarios/challenge.ts';
 import { joining } from './scenarios/joining.ts';
-import { lyingEnclaves } from './scenarios/lying-enclaves.ts';
+import { lyingEnclaves } from './scenarios/failures/lying-enclaves.ts';
 import { secrecy } from './scenarios/secrecy.ts';
 import { settlement } from './scenarios/settlement.ts';
 import { warmPods } from './scenarios/warm-pods.ts';

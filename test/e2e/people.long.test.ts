@@ -7,7 +7,7 @@ import { budget } from './scenarios/budget.ts';
 import { club } from './scenarios/campaign-lift.ts';
 import { hospitals } from './scenarios/hospitals.ts';
 import { receipts } from './scenarios/receipts.ts';
-import { restore } from './scenarios/restore.ts';
+import { restore } from './scenarios/failures/restore.ts';
 import { secrecy } from './scenarios/secrecy.ts';
 import { settlement } from './scenarios/settlement.ts';
 import { subjectRights } from './scenarios/subject-rights.ts';

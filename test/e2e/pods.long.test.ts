@@ -2,8 +2,8 @@
 import { inTurn } from './installation/scenario.ts';
 import { fullScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
-import { killedPods } from './scenarios/killed-pods.ts';
-import { podTroubles } from './scenarios/pod-troubles.ts';
+import { killedPods } from './scenarios/failures/killed-pods.ts';
+import { podTroubles } from './scenarios/failures/pod-troubles.ts';
 import { revocation } from './scenarios/revocation.ts';
 import { secrecy } from './scenarios/secrecy.ts';
 import { settlement } from './scenarios/settlement.ts';

@@ -163,7 +163,14 @@ stage('X4: an upgrade, one master after the other: the group never loses its two
       expect(others.map((row) => row.condition)).toEqual(['fine', 'fine']);
       return others.some((row) => row.height > (rows[row.index]?.height ?? 0)) ? true : undefined;
     });
-    await scenario.kubectl('wait', '-n', SYSTEM, `pod/${masters.podOf(index)}`, '--for=condition=Ready', '--timeout=300s');
+    await scenario.kubectl(
+      'wait',
+      '-n',
+      SYSTEM,
+      `pod/${masters.podOf(index)}`,
+      '--for=condition=Ready',
+      '--timeout=300s',
+    );
   }
   expect(await whole()).toHaveLength(3);
   const running = await scenario.kubectl(

@@ -9,7 +9,7 @@ import { together } from './installation/scenario.ts';
 import { smallScript } from './installation/script.ts';
 import { useSystem } from './installation/system.ts';
 import { computeAndTrain } from './scenarios/examples.ts';
-import { killedMaster } from './scenarios/killed-master.ts';
+import { killedMaster } from './scenarios/failures/killed-master.ts';
 import { mainJob } from './scenarios/main-job.ts';
 import { oneReceipt } from './scenarios/receipts.ts';
 import { joinAcrossVaults, report } from './scenarios/report-and-join.ts';

@@ -13,7 +13,7 @@ import { WorldGroup } from '@scs/proto/testing/group.ts';
 import { certify } from '@scs/proto/testing/parties.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { ServerOptions } from '@scs/vault/internal/grpc-server.ts';
-import type { OutputToStore } from '@scs/vault/internal/store/task-steps.ts';
+import type { OutputToStore } from '@scs/vault/internal/store/tasks/task-steps.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { aGroupForAllClasses, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';

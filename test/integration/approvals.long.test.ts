@@ -18,7 +18,7 @@ import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';
 import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
 import { RuleNotes } from '@scs/vault/internal/permissions/rule-notes.ts';
-import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/tasks/rollback-check.ts';
+import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/tasks/checks/rollback-check.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import type { VaultContext } from '../group/enterprise.ts';
 import { startSystem, type ConsoleSystem } from './console/system.ts';

@@ -27,7 +27,7 @@ import {
 } from '@scs/operator/internal/master/settlement/testing/chain-contract.ts';
 import { describeEconomy } from '@scs/operator/internal/master/settlement/testing/economy-contract.ts';
 import type { Chain } from '../../operator/src/master/settlement/chain.ts';
-import { blindTree } from '@scs/protocol/testing/blind-tree.ts';
+import { blindTree } from '@scs/protocol/testing/economy/blind-tree.ts';
 import {
   buildBatch,
   dividendKey,

@@ -6,7 +6,7 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
 import type { Page } from 'playwright-core';
 import { describe, expect, test, vi } from 'vitest';
-import { answerView } from '@scs/cli/internal/console/sql-view.ts';
+import { answerView } from '@scs/cli/internal/console/sql/sql-view.ts';
 import { answerTo, aResult } from '@scs/client/testing/query-answer.ts';
 import { aCatalogue } from '@scs/protocol/testing/genesis.ts';
 import type { TaskChanges } from '@scs/cli/internal/console/api.ts';

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION } from '@scs/protocol/resources';
 import { chipOf } from '@scs/protocol/testing/genesis.ts';
-import { aRegistration } from '@scs/protocol/testing/joining.ts';
+import { aRegistration } from '@scs/protocol/testing/governance/joining.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
 import { anOffer } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';

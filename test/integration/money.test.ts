@@ -15,7 +15,7 @@ import {
   type DividendTerms,
   type Transfer,
 } from '@scs/protocol/economy';
-import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
+import { dividendTree } from '@scs/protocol/testing/economy/dividend-tree.ts';
 import { encodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey, testKey } from '@scs/protocol/testing/keys.ts';

@@ -7,7 +7,7 @@ import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Source } from '@scs/protocol/resources';
 import { AzureBucket } from '@scs/vault/internal/azure/bucket.ts';
-import { startAzurite } from '@scs/vault/testing/azurite.ts';
+import { startAzurite } from '@scs/vault/testing/cloud/azurite.ts';
 import { listBackups, makeBackup, pruneBackups, restoreBackup } from '@scs/vault/internal/backup/backup.ts';
 import { BucketBackupStorage } from '@scs/vault/internal/backup/storage.ts';
 import { importSources } from '@scs/vault/testing/import-sources.ts';
@@ -27,7 +27,7 @@ import {
   VAULT,
 } from '@scs/vault/testing/a-store.ts';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
-import { liftPlan } from '@scs/protocol/testing/sql-join.ts';
+import { liftPlan } from '@scs/protocol/testing/sql/sql-join.ts';
 import * as joins from '@scs/enclave-sidecar/testing/join-group.ts';
 import { PART_BYTES, S3Bucket, type Bucket } from '@scs/runtime/cloud';
 import { SEAWEED_KEYS, startSeaweed } from '../cluster/seaweed.ts';

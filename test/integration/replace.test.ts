@@ -29,7 +29,7 @@ import {
   SuccessionReplySchema,
   type SubmitRequest,
 } from '@scs/proto';
-import { replacementLink } from '@scs/protocol/testing/replacement.ts';
+import { replacementLink } from '@scs/protocol/testing/governance/replacement.ts';
 import { symphony } from '../../cli/src/testing/cli.ts';
 import { genesisOf, keyGroup } from '../../cli/src/testing/key-group.ts';
 

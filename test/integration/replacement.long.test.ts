@@ -12,7 +12,7 @@ import { committeeOf, decodeBlock } from '@scs/protocol/log';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { encodeLogged } from '@scs/protocol/rules';
 import { enterprises } from '@scs/protocol/testing/genesis.ts';
-import { replacementCommand } from '@scs/protocol/testing/replacement.ts';
+import { replacementCommand } from '@scs/protocol/testing/governance/replacement.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { ConfigMap, scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';

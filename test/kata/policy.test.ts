@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readInitdata } from '@scs/cli/internal/hardware/initdata.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
-import { TDX_ROOT } from '@scs/protocol/testing/tdx.ts';
+import { TDX_ROOT } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { guestAnnotations } from '@scs/runtime';
 import { enclavePods } from './enclave-pods.ts';
 import { asPeerPod } from './peer-pod.ts';

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { selectBest, selectionSeed, tieBreakersOf } from '@scs/protocol/privacy';
 import { thresholdEpsilon } from '@scs/protocol/plan';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { differenceOf, exactLoss, rhoOf } from './exact-loss.ts';
+import { differenceOf, exactLoss, rhoOf } from './exact/exact-loss.ts';
 import { sampledLeak, thresholdMeter, type LossMeter } from './measured-loss.ts';
 import { ANN } from './people.ts';
 import { statedOutput } from './stated-noise.ts';

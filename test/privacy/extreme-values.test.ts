@@ -10,7 +10,7 @@ import {
   type SqlPlan,
 } from '@scs/protocol/sql';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import { generatedPlan } from '@scs/protocol/testing/sql-generator.ts';
+import { generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
 import {
   call,
   column,
@@ -22,7 +22,7 @@ import {
   scan,
   sqlCatalogue,
   sum,
-} from '@scs/protocol/testing/sql.ts';
+} from '@scs/protocol/testing/sql/sql.ts';
 import { generatedRecords } from '@scs/executor/internal/sql/testing/records.ts';
 import {
   reportOn,

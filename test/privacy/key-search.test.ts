@@ -3,12 +3,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { resolveTerms } from '@scs/protocol/rules';
 import { fingerprintOf, type Expression, type KeyBits } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { call, column, integer, planOf, scan, sum } from '@scs/protocol/testing/sql.ts';
+import { call, column, integer, planOf, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { catalogue, DIAGNOSIS, snapshotOf } from '../sql/text/diagnoses.ts';
-import { differenceOf, exactLoss, leaksIn, rhoOf } from './exact-loss.ts';
-import { exactNumbers } from './exact-runs.ts';
+import { differenceOf, exactLoss, leaksIn, rhoOf } from './exact/exact-loss.ts';
+import { exactNumbers } from './exact/exact-runs.ts';
 
 const LONG = `${'🙂'.repeat(60)}!`;
 const MANY = Array.from({ length: 500 }, (_, i) => `code ${i}`);

@@ -19,7 +19,7 @@ import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { manifestOf, mastersOf, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { bring, say, SHOP, type ShopTable } from '../sql/links/shop-vault.ts';
-import { differenceOf, exactLoss, leaksIn, rhoOf } from './exact-loss.ts';
+import { differenceOf, exactLoss, leaksIn, rhoOf } from './exact/exact-loss.ts';
 import { ObserverView } from './observer-view.ts';
 import { ANN } from './people.ts';
 import { runRealSlice, type SliceSetting } from './real-slice.ts';

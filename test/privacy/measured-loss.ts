@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import { outputParts } from '@scs/protocol/plan';
 import { noisedOutput } from '@scs/enclave-sidecar/internal/slice/output.ts';
-import { differenceOf, type Observation } from './exact-loss.ts';
+import { differenceOf, type Observation } from './exact/exact-loss.ts';
 
 /** An estimate of rho, and the variance of that estimate. */
 interface LossEstimate {

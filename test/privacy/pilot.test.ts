@@ -42,7 +42,7 @@ import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { openSlice } from '@scs/vault/internal/tasks/open-slice.ts';
 import { pilotManifestProblem } from '@scs/vault/internal/tasks/pilot.ts';
 import type { ReleaseContext } from '@scs/vault/internal/tasks/release.ts';
-import { taskRefusal } from '@scs/vault/internal/tasks/task-checks.ts';
+import { taskRefusal } from '@scs/vault/internal/tasks/checks/task-checks.ts';
 import { ENTERPRISE, manifestOf, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
 import { serveVault } from '@scs/vault/testing/a-server.ts';
 import { SliceEnclave } from '@scs/vault/testing/a-slice.ts';

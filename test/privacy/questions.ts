@@ -12,8 +12,8 @@ import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
 import { computing, type Computing } from '@scs/protocol/testing/compute.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
-import { generatedPlan } from '@scs/protocol/testing/sql-generator.ts';
-import { call, column, DOMAIN, integer, planOf, scan, sum, text } from '@scs/protocol/testing/sql.ts';
+import { generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
+import { call, column, DOMAIN, integer, planOf, scan, sum, text } from '@scs/protocol/testing/sql/sql.ts';
 import { withTableFile } from '@scs/client/tables';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 

@@ -10,8 +10,8 @@ import { assemble, overOf, planAudience, planReport, sumsStatement } from '@scs/
 import { loadPostgres, type Postgres } from '@scs/client/postgres';
 import { statementOver } from '../sql/tables/generate.ts';
 import { catalogueOf, generatedTables, snapshotOfTables, type GeneratedTable } from '../sql/tables/schemas.ts';
-import { differenceOf, exactLoss, leaksIn, rhoOf } from './exact-loss.ts';
-import { exactNumbers } from './exact-runs.ts';
+import { differenceOf, exactLoss, leaksIn, rhoOf } from './exact/exact-loss.ts';
+import { exactNumbers } from './exact/exact-runs.ts';
 import { audit } from './neighbours.ts';
 import { ANN, ANNS, crowd, type Purchase } from './people.ts';
 import { aCatalogueWithRefunds, type AuditQuestion, type SubjectEvent } from './questions.ts';

@@ -11,7 +11,7 @@ import { resolvedPlan, snapshotOfRows } from '@scs/executor/internal/sql/testing
 import { aReportPlan } from '@scs/executor/testing/join-plans.ts';
 import { measured } from '@scs/executor/testing/work-of.ts';
 import { SqlPlan, TABLE_COLUMN, type Relation } from '@scs/protocol/sql';
-import { call, column, date, filter, planOf, project, scan, text } from '@scs/protocol/testing/sql.ts';
+import { call, column, date, filter, planOf, project, scan, text } from '@scs/protocol/testing/sql/sql.ts';
 
 const DIAGNOSIS = 'study.diagnosis';
 const tables = readFileSync(new URL('../../examples/hospitals/tables.yaml', import.meta.url), 'utf8');

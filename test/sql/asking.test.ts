@@ -2,9 +2,9 @@
  * From a report to its printed answer, through the real compiler and noise, with simulated Tasks.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { choicesOf } from '@scs/cli/internal/console/choices.ts';
-import { sqlOfQuestion } from '@scs/cli/internal/console/form-sql.ts';
-import { answerView, unitsIn } from '@scs/cli/internal/console/sql-view.ts';
+import { choicesOf } from '@scs/cli/internal/console/spec-query/choices.ts';
+import { sqlOfQuestion } from '@scs/cli/internal/console/spec-query/form-sql.ts';
+import { answerView, unitsIn } from '@scs/cli/internal/console/sql/sql-view.ts';
 import { Z95 } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { ask, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';

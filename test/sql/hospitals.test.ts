@@ -9,7 +9,7 @@ import { maxStarterEpsilon } from '@scs/cli/internal/task/starter-epsilon.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { policyInForce, vaultLimit } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
-import { enact } from '@scs/protocol/testing/proposals.ts';
+import { enact } from '@scs/protocol/testing/governance/proposals.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { studyPolicy } from '@scs/trial';
 

@@ -21,7 +21,7 @@ import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { decodeGenesis } from '@scs/protocol/governance';
 import { partsOf, questionOf } from '@scs/protocol/rules';
-import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { LOOKALIKE } from './joins/shoppers.ts';
 import { recipes } from './recipes.ts';
 

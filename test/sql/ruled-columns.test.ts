@@ -14,9 +14,9 @@ import { computing } from '@scs/protocol/testing/compute.ts';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { aJoin } from '@scs/protocol/testing/joins.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
-import { Chance, generatedPlan } from '@scs/protocol/testing/sql-generator.ts';
-import { attributionPlan, BRAND, joinCatalogue, liftPlan, overlapPlan } from '@scs/protocol/testing/sql-join.ts';
-import { CATEGORIES, column, DOMAIN, planOf, scan, sum } from '@scs/protocol/testing/sql.ts';
+import { Chance, generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
+import { attributionPlan, BRAND, joinCatalogue, liftPlan, overlapPlan } from '@scs/protocol/testing/sql/sql-join.ts';
+import { CATEGORIES, column, DOMAIN, planOf, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 
 const VAULT = 'alder/shoppers';

@@ -240,5 +240,7 @@ test('K1: an expensive report is quoted at its higher price, and one beyond the 
   const [ordinary, expensive, tooExpensive] = [await quote(1), await quote(6), await quote(50)];
   expect([ordinary.obstacle, expensive.obstacle]).toEqual([undefined, undefined]);
   expect(expensive.cost().price).toBeGreaterThan(ordinary.cost().price);
-  expect(tooExpensive.obstacle?.message).toMatch(/^The report could take \d+ s for a million records, and the limit is 300/);
+  expect(tooExpensive.obstacle?.message).toMatch(
+    /^The report could take \d+ s for a million records, and the limit is 300/,
+  );
 });

@@ -45,7 +45,7 @@ import {
   type SettlementLeaf,
   type Slash,
 } from '@scs/protocol/economy';
-import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
+import { dividendTree } from '@scs/protocol/testing/economy/dividend-tree.ts';
 
 export const digestOf = (text: string): string => hex(sha3(utf8(text)));
 export const seed = (n: number): string => digestOf(`SCS vector seed ${n}`);

@@ -11,7 +11,7 @@ import { mountedCredentials, PART_BYTES, S3Bucket } from '@scs/runtime/cloud';
 import { KmsSource } from './keys/kms-source.ts';
 import { BadDay, cutOff, halfAnAnswer, kmsError, s3Error, type ProxiedRequest } from './testing/bad-day.ts';
 import { aFolder } from './testing/a-store.ts';
-import { access, Moto, REGION } from './testing/moto.ts';
+import { access, Moto, REGION } from './testing/cloud/moto.ts';
 
 let moto: Moto;
 let day: BadDay;

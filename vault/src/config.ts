@@ -8,7 +8,7 @@ import { decodeGenesisFile } from '@scs/protocol/log';
 import { VaultSpec } from '@scs/protocol/resources';
 import type { TlsFiles } from '@scs/proto';
 import { HOST_PORT, LISTEN } from '@scs/runtime';
-import { isKeySet } from './rights/tokens.ts';
+import { isKeySet } from './rights/authentication/tokens.ts';
 import { pilotManifestProblem } from './tasks/pilot.ts';
 
 const hostPort = z.string().regex(HOST_PORT, 'expected host:port');

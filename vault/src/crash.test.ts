@@ -13,7 +13,7 @@ import {
   releaseReservation,
   reserve,
   type Account,
-} from '@scs/protocol/testing/ledger.ts';
+} from '@scs/protocol/testing/economy/ledger.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { aGroup, OTHERS, OURS } from './testing/a-group.ts';

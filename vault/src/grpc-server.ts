@@ -62,7 +62,7 @@ import { addReaderService } from './receipts/reader-service.ts';
 import type { ReaderQueue } from './receipts/reader-queue.ts';
 import type { Refusal } from './tasks/refusal.ts';
 import { storeAndRelease, type ReleaseContext } from './tasks/release.ts';
-import { peekNextJournalHead, ROLLED_BACK_HEALTH, refreshedRollbackRefusal } from './tasks/rollback-check.ts';
+import { peekNextJournalHead, ROLLED_BACK_HEALTH, refreshedRollbackRefusal } from './tasks/checks/rollback-check.ts';
 import { ConcurrencyLimit, mapped, streamReply, type Streamed } from './stream-reply.ts';
 
 export interface VaultHealthStatus {

@@ -9,7 +9,7 @@ import type { CatalogueChange } from '@scs/protocol/catalogue';
 import { ConsentMapping, type Mapping, type Source } from '@scs/protocol/resources';
 import { MastersUnavailable } from '@scs/proto';
 import { memoryLogger, silent } from '@scs/runtime/testing/loggers.ts';
-import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
+import { aCatalogueChange } from '@scs/protocol/testing/governance/catalogue-change.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { Catalogues } from './tasks/catalogues.ts';
 import { hasImports, SourceLoader } from './loading.ts';

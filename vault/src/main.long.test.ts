@@ -12,7 +12,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
 import { RulesReport } from '@scs/protocol/resources';
 import { encodeSqlPlan } from '@scs/protocol/sql';
-import { planOf, scan } from '@scs/protocol/testing/sql.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import {
@@ -27,7 +27,7 @@ import {
 import { certify, type Parties } from '@scs/proto/testing/parties.ts';
 import { freePort } from '@scs/runtime/testing/ports.ts';
 import { httpfsExtension } from '../scripts/fetch-extensions.ts';
-import { Moto, REGION } from './testing/moto.ts';
+import { Moto, REGION } from './testing/cloud/moto.ts';
 import { manifestOf } from './testing/a-group.ts';
 import { PAGE, send, writeCertificate } from './testing/a-rights.ts';
 import { aFolder, openStore, parquetOf, PRODUCER } from './testing/a-store.ts';

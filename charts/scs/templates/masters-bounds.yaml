@@ -39,7 +39,7 @@ spec:
   validationActions: [Deny]
 ---
 # A result is known by its name and its label; one that has lost the label, by the masters having written it. They tell their own in the same way
-# (operator/src/master/projection/result-files.ts).
+# (operator/src/master/projection/results/result-files.ts).
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -11,7 +11,7 @@ import { encodeGenesis } from '@scs/protocol/governance';
 import { aCatalogueOfNumbers, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
+import { aCatalogueChange } from '@scs/protocol/testing/governance/catalogue-change.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { certifiedLeaf } from '@scs/protocol/testing/log.ts';
 import { notFound, testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';

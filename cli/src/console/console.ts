@@ -11,15 +11,15 @@ import type { ConsoleApi } from './api.ts';
 import { spendingOf } from './bills.ts';
 import { budgetView } from './budget-view.ts';
 import { challengeOnce, challengesOf } from './challenges.ts';
-import { choicesOf } from './choices.ts';
+import { choicesOf } from './spec-query/choices.ts';
 import { earningsOf } from './earnings.ts';
 import { chainHealth, mastersHealth, seesHealth, settlementHealth, vaultsHealth } from './health.ts';
 import { readGroupState } from './in-force.ts';
-import { previewOf, submitOnce } from './question.ts';
+import { previewOf, submitOnce } from './spec-query/question.ts';
 import { Named, request } from './requests.ts';
 import { defectPrinter, showPage } from './show-page.ts';
 import { cachedFor, ConsoleSources, valueOf } from './sources.ts';
-import { sqlRoutes, type RoutesOf } from './sql-routes.ts';
+import { sqlRoutes, type RoutesOf } from './sql/sql-routes.ts';
 import { TaskFeed } from './task-feed.ts';
 import { viewOf } from './task-view.ts';
 

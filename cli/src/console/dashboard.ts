@@ -6,7 +6,7 @@ import { Refusal, SqlError, withConditions, type Report } from '@scs/client/plan
 import { loadPostgres, nameQuoter } from '@scs/client/postgres';
 import type { Dashboard, SavedQuestion } from './api-sql.ts';
 import { request } from './requests.ts';
-import type { SqlSources } from './sql-asking.ts';
+import type { SqlSources } from './sql/sql-asking.ts';
 
 type Planner = Pick<SqlSources['session'], 'rules' | 'catalogueFor' | 'plan'>;
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { API_VERSION } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { planOf, scan } from '@scs/protocol/testing/sql.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { symphony } from '../testing/cli.ts';

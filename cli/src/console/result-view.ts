@@ -10,10 +10,10 @@ import { factRows, modelRows, reachRows } from '../model/card-lines.ts';
 import type { ModelCard } from '../model/card.ts';
 import type { AnswerTable } from './api-sql.ts';
 import type { ModelFormat, ResultView, TaskName } from './api.ts';
-import { fitAnswerView } from './fit-view.ts';
-import { modelSeries, querySeries, WEIGHTS_NOTE } from './result-series.ts';
+import { fitAnswerView } from './sql/fit-view.ts';
+import { modelSeries, querySeries, WEIGHTS_NOTE } from './spec-query/result-series.ts';
 import { valueOf, type ConsoleSources } from './sources.ts';
-import { answerView, unitsIn } from './sql-view.ts';
+import { answerView, unitsIn } from './sql/sql-view.ts';
 
 const weightsTable = ({ features }: ModelCard, weights: readonly number[]): AnswerTable => ({
   columns: [

@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { Invocation } from '../shell/command.ts';
 import { openInBrowser } from './browser.ts';
 import { serve } from './server.ts';
-import type { SqlSources } from './sql-asking.ts';
+import type { SqlSources } from './sql/sql-asking.ts';
 
 export interface PageOptions {
   readonly port: number;

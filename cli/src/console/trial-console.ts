@@ -6,8 +6,8 @@ import { trialFitter, type FileRecords, type Trial, type TrialRecords } from '@s
 import type { Invocation } from '../shell/command.ts';
 import type { ConsoleApi } from './api.ts';
 import { defectPrinter, showPage } from './show-page.ts';
-import type { SqlSources } from './sql-asking.ts';
-import { sqlRoutes, type RoutesOf } from './sql-routes.ts';
+import type { SqlSources } from './sql/sql-asking.ts';
+import { sqlRoutes, type RoutesOf } from './sql/sql-routes.ts';
 
 const areFiles = (records: TrialRecords): records is FileRecords => !records.isDummy;
 

@@ -13,7 +13,7 @@ import { decideMessage, decodeCanonical, encodeCanonical, sign, type CertifiedLe
 import { encodeGenesis, signSeat } from '@scs/protocol/governance';
 import { encodeGenesisFile, encodeSuccession, recoveryMessage, type Succession } from '@scs/protocol/log';
 import { masterKey, testKey } from '@scs/protocol/testing/keys.ts';
-import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/replacement.ts';
+import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/governance/replacement.ts';
 import { saveResult } from '@scs/client/internal/result/saved-result.ts';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { settledTask, type SettledTask } from '@scs/client/testing/settled-task.ts';

@@ -1,7 +1,7 @@
 /** C5: a SQL client finds the submitter's rule in the table's comment. */
 import { expect, test } from 'vitest';
 import { tablesOf } from '@scs/protocol/sql';
-import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { withRulesInComments } from './rule-comments.ts';
 
 test('only a table with a rule gets it in its comment', () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { TDX_ROOT } from '@scs/protocol/testing/tdx.ts';
+import { TDX_ROOT } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { AGENT_POLICY, aRelease } from '../testing/a-release.ts';
 import { symphony } from '../testing/cli.ts';
 import { keyGroup } from '../testing/key-group.ts';

@@ -11,7 +11,7 @@ import { encodeTaskResult, type TaskResult } from '@scs/protocol/task';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
-import { resultJson } from '@scs/client/internal/query/json.ts';
+import { resultJson } from '@scs/client/internal/spec-query/json.ts';
 import { expectedError } from './expected-error.ts';
 import { symphony } from '../testing/cli.ts';
 

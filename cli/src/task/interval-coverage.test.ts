@@ -7,9 +7,9 @@ import { computing } from '@scs/protocol/testing/compute.ts';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
-import { displayMeasure } from '@scs/client/internal/query/measures.ts';
-import { vectorSums } from '@scs/client/internal/query/vector.ts';
-import { resultWarnings } from '@scs/client/internal/query/warnings.ts';
+import { displayMeasure } from '@scs/client/internal/spec-query/measures.ts';
+import { vectorSums } from '@scs/client/internal/spec-query/vector.ts';
+import { resultWarnings } from '@scs/client/internal/spec-query/warnings.ts';
 import { resolveTask } from './resolve-task.ts';
 
 const RUNS = 200;

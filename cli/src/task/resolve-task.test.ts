@@ -8,7 +8,7 @@ import { encodeGenesis } from '@scs/protocol/governance';
 import { planDigest } from '@scs/protocol/plan';
 import { aCatalogue, aCatalogueOfNumbers, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { epsilonOfRho, lossText, privacyLoss } from '@scs/protocol/privacy';
-import { aPolicyWith } from '@scs/protocol/testing/shared-noise.ts';
+import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { resolvedLines, resolveTask } from './resolve-task.ts';

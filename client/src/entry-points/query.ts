@@ -1,6 +1,6 @@
 /** Reads the results of `spec.query` and `spec.compute`, and foretells their noise. */
-export * from '../query/answer.ts';
-export * from '../query/interval.ts';
-export { measureName, type MeasureDisplay } from '../query/measures.ts';
-export * from '../query/suppression.ts';
-export { clippingNote, featureBounds } from '../query/vector.ts';
+export * from '../spec-query/answer.ts';
+export * from '../spec-query/interval.ts';
+export { measureName, type MeasureDisplay } from '../spec-query/measures.ts';
+export * from '../spec-query/suppression.ts';
+export { clippingNote, featureBounds } from '../spec-query/vector.ts';

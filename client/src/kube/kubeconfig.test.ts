@@ -7,7 +7,7 @@ import { connect as dial } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { AUTHORITY, certificate } from '@scs/protocol/testing/x509.ts';
+import { AUTHORITY, certificate } from '@scs/protocol/testing/enclaves/x509.ts';
 import { close, listen } from '@scs/runtime';
 import type { Settings } from '../settings.ts';
 import { apiCaller, connect } from './client.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tablesOf, type Table } from '@scs/protocol/sql';
-import { BRAND, joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
-import { DOMAIN } from '@scs/protocol/testing/sql.ts';
+import { BRAND, joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
+import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { JOIN_STARTERS, joinStarter, type OfferedTable } from './starters.ts';
 
 const catalogue = joinCatalogue();

@@ -2,7 +2,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { TaskResult } from '@scs/protocol/task';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { queryAnswer } from '../query/answer.ts';
+import { queryAnswer } from '../spec-query/answer.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 
 /** Three Vaults answer at epsilon 0.5, unless `changes` say otherwise. */

@@ -24,7 +24,7 @@ import {
   type TaskResult,
 } from '@scs/protocol/task';
 import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
-import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
+import { aCatalogueChange } from '@scs/protocol/testing/governance/catalogue-change.ts';
 import { offerCompute } from '@scs/protocol/testing/compute.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import {

@@ -4,7 +4,7 @@ import { minGasUnitPrice } from '../limits.ts';
 import { notFound } from '../api-error.ts';
 import { renderStored } from './transactions.ts';
 import { numberParam, type ApiRequest, type ApiResponse, type Route } from './request.ts';
-import type { BlockRow } from '../store.ts';
+import type { BlockRow } from '../state/store.ts';
 
 /** Returns the ledger info. `git_hash` identifies the devnet. */
 export const ledgerInfo = (chain: DevnetChain) => {

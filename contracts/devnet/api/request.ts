@@ -1,7 +1,7 @@
 import { fromHex, addressBytes } from '../bytes.ts';
 import type { DevnetChain } from '../chain.ts';
 import { MoveTypeError, type StructType } from '../vm/move-types.ts';
-import { structType } from '../state-keys.ts';
+import { structType } from '../state/state-keys.ts';
 import type { ReadEntry } from '../vm/modules.ts';
 import { invalidInput, notFound } from '../api-error.ts';
 

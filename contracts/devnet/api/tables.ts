@@ -5,7 +5,7 @@ import { MoveJsonError, decodeValue, encodeValue } from '../vm/move-json.ts';
 import { MoveTypeError, parseType } from '../vm/move-types.ts';
 import { invalidInput, notFound } from '../api-error.ts';
 import { layoutsOf } from './render.ts';
-import { tableItemKey } from '../state-keys.ts';
+import { tableItemKey } from '../state/state-keys.ts';
 import { addressParam, jsonBody, readerOf, type ApiRequest, type ApiResponse, type Route } from './request.ts';
 
 const ItemRequest = z.object({ key_type: z.string(), value_type: z.string(), key: z.json() });

@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { hex } from '../bytes.ts';
 import type { DevnetChain } from '../chain.ts';
 import { DevnetApiError, notFound } from '../api-error.ts';
-import { renderChanges } from '../changes.ts';
-import type { StoredTransaction } from '../store.ts';
+import { renderChanges } from '../state/changes.ts';
+import type { StoredTransaction } from '../state/store.ts';
 import { addressParam, hashParam, limitQuery, numberParam, numberQuery } from './request.ts';
 import type { ApiRequest, ApiResponse, Route } from './request.ts';
 

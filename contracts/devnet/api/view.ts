@@ -6,7 +6,7 @@ import { viewGas } from '../limits.ts';
 import type { FunctionAbi, ReadEntry } from '../vm/modules.ts';
 import { encodeValue, fromVmJson, MoveJsonError, type Json, type Layouts } from '../vm/move-json.ts';
 import { isIdentifier, MoveTypeError, parseType, substitute, type MoveType } from '../vm/move-types.ts';
-import { overlay } from '../overlay.ts';
+import { overlay } from '../state/overlay.ts';
 import { invalidInput } from '../api-error.ts';
 import { layoutsOf } from './render.ts';
 import { readFunctionCall } from '../transaction.ts';

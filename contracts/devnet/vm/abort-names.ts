@@ -3,7 +3,7 @@ import { PackageMetadata } from '../../toolchain/package-metadata.ts';
 import { bcs } from '@mysten/bcs';
 import { addressBytes, keyOf, sha3 } from '../bytes.ts';
 import type { ReadEntry } from './modules.ts';
-import { resourceKey, structType } from '../state-keys.ts';
+import { resourceKey, structType } from '../state/state-keys.ts';
 import type { AbortName, VmFailure } from './vm-status.ts';
 
 const Registry = bcs.struct('PackageRegistry', { packages: bcs.vector(PackageMetadata) });

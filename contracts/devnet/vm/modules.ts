@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { addressBytes, keyOf, sha3 } from '../bytes.ts';
 import { parseType, substitute, type MoveType, type StructType } from './move-types.ts';
-import { moduleKey } from '../state-keys.ts';
+import { moduleKey } from '../state/state-keys.ts';
 import type { Vm } from './vm.ts';
 
 /** A module's ABI, which has the same form in the VM and in the Aptos API. */

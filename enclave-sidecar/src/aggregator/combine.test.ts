@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { countEpsilon, epsilonShare, type Plan, type PlanCompute, type PlanProgram } from '@scs/protocol/plan';
 import { commitTo, encodeTaskResult, verifyResultOpening, withOpening } from '@scs/protocol/task';
 import { MAX_SQL_OUTPUT_VALUES, unitsOf } from '@scs/protocol/sql';
-import { column, planOf, scan, sum } from '@scs/protocol/testing/sql.ts';
+import { column, planOf, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { combine, sumOutputs } from './combine.ts';
 
 const plan = (minimumResultCardinality: number, overlapBound: number, cells = 1): Plan => ({

@@ -7,7 +7,7 @@ import { JOIN, joinSetOf, runningReview, type TaskRecord } from '@scs/protocol/t
 import { challenge, slashesOf } from '@scs/protocol/testing/challenges.ts';
 import { aPolicy, enterprises, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { BRAND, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
+import { BRAND, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql/sql-join.ts';
 import { brokenSide } from '../testing/broken-side.ts';
 import type { TestEnclave } from '../testing/enclave.ts';
 import type { TestGroup } from '../testing/group.ts';

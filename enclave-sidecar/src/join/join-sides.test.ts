@@ -14,8 +14,8 @@ import {
   resolvedJoin,
   rowFields,
   type Group,
-} from '@scs/protocol/testing/sql-join.ts';
-import { call, column, DOMAIN, integer, sum as sumOf } from '@scs/protocol/testing/sql.ts';
+} from '@scs/protocol/testing/sql/sql-join.ts';
+import { call, column, DOMAIN, integer, sum as sumOf } from '@scs/protocol/testing/sql/sql.ts';
 import { joinRows, rowsOf, type JoinSettings, type TestSubject, type TestRows } from '../testing/join-rows.ts';
 import { sideIndex } from './in-process.ts';
 import { requireRoom } from './room.ts';

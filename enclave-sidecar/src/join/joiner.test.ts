@@ -5,7 +5,7 @@ import { JOIN, joinedCommitment, joinSetOf, runningReview } from '@scs/protocol/
 import { challenge } from '@scs/protocol/testing/challenges.ts';
 import { enterprises, MEASUREMENT, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { liftPlan, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
+import { liftPlan, resolvedJoin } from '@scs/protocol/testing/sql/sql-join.ts';
 import type { TestGroup } from '../testing/group.ts';
 import { joinedVaults, liftSubjects, liftTruth, openJoin, startJoin, startSide } from '../testing/join-group.ts';
 import { rowsOf } from '../testing/join-rows.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { challenge } from '@scs/protocol/testing/challenges.ts';
 import { chipOf, MEASUREMENT, vaultNames } from '@scs/protocol/testing/genesis.ts';
-import { enact } from '@scs/protocol/testing/proposals.ts';
+import { enact } from '@scs/protocol/testing/governance/proposals.ts';
 import { simulatedTee } from '../attestation/tee.ts';
 import { TestGroup } from '../testing/group.ts';
 

@@ -2,7 +2,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import { rowLayout, type ResolvedJoin } from '@scs/protocol/sql';
 import { JOIN_KEY_BYTES, JOIN_TAG_BYTES, joinRowBytes } from '@scs/protocol/task';
-import { rowFields, type Group } from '@scs/protocol/testing/sql-join.ts';
+import { rowFields, type Group } from '@scs/protocol/testing/sql/sql-join.ts';
 import { paddedRows, sealedSide, sideIndex, type VaultRows } from '../join/in-process.ts';
 import { joinSides, type JoinSide } from '../join/join-sides.ts';
 import type { Instantiate } from '../join/oblivious/engine.ts';

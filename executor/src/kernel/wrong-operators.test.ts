@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
 import { outputVectors, unitsOf, type Statement } from '@scs/protocol/sql';
-import { column, sum } from '@scs/protocol/testing/sql.ts';
+import { column, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { Batch, batchBytes, newMemory } from './batch.ts';
 import { double, fixedSize, word, type Entry, type Person, type Word } from './for-operators.ts';
 import { Program } from './program.ts';

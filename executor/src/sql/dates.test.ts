@@ -1,6 +1,6 @@
 /** Generated records seldom fall on the few days on which the ISO calendar has another year. */
 import { expect, test } from 'vitest';
-import { constant } from '@scs/protocol/testing/sql.ts';
+import { constant } from '@scs/protocol/testing/sql/sql.ts';
 import { compileExpression } from './expressions.ts';
 import { evaluated } from './testing/evaluate.ts';
 

@@ -1,7 +1,17 @@
 /** test/sql holds windows and functions against PostgreSQL. These are their other promises. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { MAX_EXPRESSION_DEPTH, type Expression, type RealFunction, type Relation } from '@scs/protocol/sql';
-import { call, column, constant, filter, integer, planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
+import {
+  call,
+  column,
+  constant,
+  filter,
+  integer,
+  planOf,
+  scan,
+  sqlCatalogue,
+  sum,
+} from '@scs/protocol/testing/sql/sql.ts';
 import { aReportPlan } from '../testing/join-plans.ts';
 import { measured } from '../testing/work-of.ts';
 import { compileExpression } from './expressions.ts';

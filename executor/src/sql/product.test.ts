@@ -13,7 +13,7 @@ import {
   scan,
   sqlCatalogue,
   sum,
-} from '@scs/protocol/testing/sql.ts';
+} from '@scs/protocol/testing/sql/sql.ts';
 import { runPlan } from '../run-plan.ts';
 import { temporaryFolder, writeQuery } from '../testing/parquet.ts';
 import { resolvedPlan } from './testing/run-on-rows.ts';

@@ -10,7 +10,7 @@ import {
   type ResolvedSql,
   type SqlPlan,
 } from '@scs/protocol/sql';
-import { generatedPlan } from '@scs/protocol/testing/sql-generator.ts';
+import { generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
 import {
   call,
   column,
@@ -22,7 +22,7 @@ import {
   scan,
   sqlCatalogue,
   sum,
-} from '@scs/protocol/testing/sql.ts';
+} from '@scs/protocol/testing/sql/sql.ts';
 import { generatedRecords } from './testing/records.ts';
 import { referenceVectors } from './testing/reference.ts';
 import { answerOnRows, reportOn, resolvedPlan, snapshotOfRows, type TestSnapshot } from './testing/run-on-rows.ts';

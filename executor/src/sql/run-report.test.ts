@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
-import { call, column, DOMAIN, integer, planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
+import { call, column, DOMAIN, integer, planOf, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { runPlan } from '../run-plan.ts';
 import { temporaryFolder, writeQuery } from '../testing/parquet.ts';
 import { resolvedPlan } from './testing/run-on-rows.ts';

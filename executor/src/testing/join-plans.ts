@@ -1,6 +1,6 @@
 import type { Plan } from '@scs/protocol/plan';
 import type { ResolvedJoin, ResolvedSql } from '@scs/protocol/sql';
-import { membersOf } from '@scs/protocol/testing/sql-join.ts';
+import { membersOf } from '@scs/protocol/testing/sql/sql-join.ts';
 
 /** For tests: the plan that a slice gives its executor for a report. */
 export const aReportPlan = (sql: ResolvedSql | ResolvedJoin, domain = 'retail.purchase'): Plan => ({

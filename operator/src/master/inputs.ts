@@ -8,7 +8,7 @@ import { checkSum } from './challenges/check-sum.ts';
 import type { AnchoredLog } from './log/anchored-log.ts';
 import type { Rules } from './log/rules-port.ts';
 import type { Witness } from './log/log.ts';
-import type { MasterOptions } from './master-options.ts';
+import type { MasterOptions } from './startup/master-options.ts';
 import type { Projector } from './projection/projector.ts';
 import { CandidateCollector } from './candidate-collector.ts';
 import { witnessRegistration } from './registrations.ts';

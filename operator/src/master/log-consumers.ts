@@ -12,7 +12,7 @@ import { ForgottenTasks } from './forgetting/forgotten-tasks.ts';
 import { replacementsOf } from './links.ts';
 import type { AnchoredLog } from './log/anchored-log.ts';
 import { Archivist } from './log/archive/archivist.ts';
-import type { MasterOptions } from './master-options.ts';
+import type { MasterOptions } from './startup/master-options.ts';
 import { archiveMetrics, forgettingMetrics, masterMetrics } from './metrics.ts';
 import { Projector } from './projection/projector.ts';
 import { staleReadingReason } from './settlement/stale-reading.ts';

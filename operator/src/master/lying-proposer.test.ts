@@ -21,8 +21,8 @@ import {
 import { aTask, type AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
-import { buildBlock } from './log/build-block.ts';
-import { validateBlock, type ValidateBlockOptions } from './log/validate-block.ts';
+import { buildBlock } from './log/blocks/build-block.ts';
+import { validateBlock, type ValidateBlockOptions } from './log/blocks/validate-block.ts';
 import { rulesOf } from './rules.ts';
 import { simulatedChain, type SimulatedChain } from './settlement/testing/simulated-chain.ts';
 import type { ObservedTask, TaskObject } from './task-objects.ts';

@@ -17,17 +17,17 @@ import { parseHostPort, realClock } from '@scs/runtime';
 import { createCluster } from '../kube/client.ts';
 import { createRegistry, startHealth } from '../kube/health.ts';
 import { probe, type Check } from '../kube/probe.ts';
-import { readConfig, type MasterConfig } from './config.ts';
+import { readConfig, type MasterConfig } from './startup/config.ts';
 import { printLog, printState, serveLog } from './log/log-socket.ts';
 import { crossCheckedRegister } from './log/cross-checked-register.ts';
 import { startMaster, type Master } from './master.ts';
-import { MASTER_MANAGER } from './projection/result-files.ts';
+import { MASTER_MANAGER } from './projection/results/result-files.ts';
 import { rollOut } from './rollout/rollout.ts';
 import { chainOn } from './settlement/aptos-chain.ts';
 import { apiKeyOf, AptosNode } from './settlement/aptos-node.ts';
 import { AptosRegister } from './settlement/aptos-register.ts';
 import { AptosSender } from './settlement/aptos-sender.ts';
-import { describeStartupFailure } from './startup-failure.ts';
+import { describeStartupFailure } from './startup/startup-failure.ts';
 import { openStorage, type StorageOptions } from './storage.ts';
 
 const secret = async (folder: string, file: string): Promise<string> => {

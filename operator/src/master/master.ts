@@ -14,7 +14,7 @@ import { successionLinksOf } from './links.ts';
 import { startServers } from './listen.ts';
 import { AnchoredLog } from './log/anchored-log.ts';
 import { loadStateInTurns } from './log/storage/load-state.ts';
-import type { MasterOptions } from './master-options.ts';
+import type { MasterOptions } from './startup/master-options.ts';
 import { followProposals } from './projection/proposal-reconciler.ts';
 import { reconcileRegistrations } from './registrations.ts';
 import { rulesOf } from './rules.ts';

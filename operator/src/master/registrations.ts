@@ -13,7 +13,7 @@ import { scpKind } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { createWorkQueue, type Requeue } from '../kube/work-queue.ts';
 import type { Log } from './log/log.ts';
-import type { MasterOptions } from './master-options.ts';
+import type { MasterOptions } from './startup/master-options.ts';
 import { writeStatus } from './projection/write-object.ts';
 
 type RegisterCommand = Extract<Command, { type: 'actor.register' }>;

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import type { Attestation } from '@scs/protocol/attestation';
 import { fromHex, utf8 } from '@scs/protocol/core';
 import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
-import { A_SLICE, AN_HOUR } from '@scs/protocol/testing/hardware.ts';
-import { attestSnp, testChip } from '@scs/protocol/testing/snp-certificates.ts';
-import { attestTdx, tdxFiles } from '@scs/protocol/testing/tdx.ts';
+import { A_SLICE, AN_HOUR } from '@scs/protocol/testing/enclaves/hardware.ts';
+import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
+import { attestTdx, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { assembleAttestation } from './assemble.ts';
 import { parseGuestEvidence } from './guest-evidence.ts';
 

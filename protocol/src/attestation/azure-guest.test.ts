@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Policy } from '../governance/policy.ts';
-import { attestOnAzure, type AzureChanges } from '../testing/azure.ts';
-import { A_SLICE, AN_HOUR, onHardware } from '../testing/hardware.ts';
-import { attestSnp, testChip } from '../testing/snp-certificates.ts';
-import { attestTdx, TDX_MEASUREMENT, TDX_ROOT } from '../testing/tdx.ts';
+import { attestOnAzure, type AzureChanges } from '../testing/enclaves/azure.ts';
+import { A_SLICE, AN_HOUR, onHardware } from '../testing/enclaves/hardware.ts';
+import { attestSnp, testChip } from '../testing/enclaves/snp-certificates.ts';
+import { attestTdx, TDX_MEASUREMENT, TDX_ROOT } from '../testing/enclaves/tdx.ts';
 import { Attestation, reportData } from './attestation.ts';
 import { cloudAsChip, type Guest } from './guest.ts';
 import { attestationFault, guestOf } from './verify-attestation.ts';

@@ -5,9 +5,9 @@ import { type Attestation } from './attestation.ts';
 import { counterReportData } from './legacy/counter.ts';
 import type { SnpReport } from './snp-report.ts';
 import { MEASUREMENT } from '../testing/genesis.ts';
-import { A_SLICE, AN_HOUR, onHardware } from '../testing/hardware.ts';
-import { attestSnp, testChip, withOtherS, type TestChip } from '../testing/snp-certificates.ts';
-import { FOR_YEARS } from '../testing/x509.ts';
+import { A_SLICE, AN_HOUR, onHardware } from '../testing/enclaves/hardware.ts';
+import { attestSnp, testChip, withOtherS, type TestChip } from '../testing/enclaves/snp-certificates.ts';
+import { FOR_YEARS } from '../testing/enclaves/x509.ts';
 import { cloudAsChip } from './guest.ts';
 
 const milan = testChip('c1'.repeat(64), 0xd318_0000_0000_0204n);

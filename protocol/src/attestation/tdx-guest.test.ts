@@ -4,9 +4,9 @@ import { LONG_RUN } from '../testing/long-run.ts';
 import { attestationFault, guestOf } from './verify-attestation.ts';
 import { reportData, type Attestation } from './attestation.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
-import { A_SLICE, AN_HOUR, onHardware } from '../testing/hardware.ts';
-import { attestTdx, intel, PPID, TDX_ROOT, type TdxChanges } from '../testing/tdx.ts';
-import { AUTHORITY, certificate, FOR_YEARS, otherS } from '../testing/x509.ts';
+import { A_SLICE, AN_HOUR, onHardware } from '../testing/enclaves/hardware.ts';
+import { attestTdx, intel, PPID, TDX_ROOT, type TdxChanges } from '../testing/enclaves/tdx.ts';
+import { AUTHORITY, certificate, FOR_YEARS, otherS } from '../testing/enclaves/x509.ts';
 import { encodeTdxQuote, parseTdxQuote } from './tdx-quote.ts';
 import { P256, readCertificate, revocationList } from './x509.ts';
 

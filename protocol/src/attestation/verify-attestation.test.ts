@@ -18,7 +18,7 @@ import {
   meetsMinimumTcb,
   type SnpReport,
 } from './snp-report.ts';
-import { attestSnp, testChip } from '../testing/snp-certificates.ts';
+import { attestSnp, testChip } from '../testing/enclaves/snp-certificates.ts';
 
 const key = (byte: string) => byte.repeat(32);
 const address = `0x${key('0a')}`;

@@ -1,6 +1,6 @@
 /** K6: every real leaf has a valid proof, and the tree does not reveal how many there are. */
 import { expect, test } from 'vitest';
-import { blindTree } from '../testing/blind-tree.ts';
+import { blindTree } from '../testing/economy/blind-tree.ts';
 import { dividendLeaf } from './dividends.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
 import { rootFromPath } from './settlement-layout.ts';

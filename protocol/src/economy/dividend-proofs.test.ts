@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { dividendProofsJson, parseDividendProofs } from './dividend-proofs.ts';
-import { dividendTree } from '../testing/dividend-tree.ts';
+import { dividendTree } from '../testing/economy/dividend-tree.ts';
 
 const account = `0x${'1a'.repeat(32)}`;
 const proofs = { account, claims: [dividendTree(7n, [{ account, amount: 5n }]).claim(0)] };

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { noisedExcess } from './dividend-shares.ts';
-import { dividendShares } from '../testing/dividend-shares.ts';
+import { dividendShares } from '../testing/economy/dividend-shares.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
 import { digestOf, testKey } from '../testing/keys.ts';
 

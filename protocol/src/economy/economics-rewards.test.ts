@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { formatSym, parseSym } from '../core/amounts.ts';
-import { dividendShares } from '../testing/dividend-shares.ts';
+import { dividendShares } from '../testing/economy/dividend-shares.ts';
 import { DEFAULT_ECONOMY, qualities } from './parameters.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
 import { decodeNodeRewards, nodeRewardsKey } from './inflation.ts';

@@ -5,7 +5,7 @@ import { aGenesis } from '../testing/genesis.ts';
 import { aJoin, ALDER, joiningWorld, matchingOf, offer } from '../testing/joins.ts';
 import { actorKey } from '../testing/keys.ts';
 import { aTrainTask, roundCommand } from '../testing/rounds.ts';
-import { aWorldOfShops, vaultsOfShops } from '../testing/shared-noise.ts';
+import { aWorldOfShops, vaultsOfShops } from '../testing/privacy/shared-noise.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import type { Genesis } from './genesis.ts';

@@ -7,10 +7,10 @@ import { replenishments, replenishmentTime } from '../rules/budget/replenishment
 import { budgetShareOfVault } from '../rules/budget/vault-share.ts';
 import { policyInForce } from '../rules/common/context.ts';
 import { aGenesis } from '../testing/genesis.ts';
-import { accept, closeEpoch, enact } from '../testing/proposals.ts';
-import { aPolicyWith } from '../testing/shared-noise.ts';
+import { accept, closeEpoch, enact } from '../testing/governance/proposals.ts';
+import { aPolicyWith } from '../testing/privacy/shared-noise.ts';
 import { aTask } from '../testing/task.ts';
-import { moveToVersion } from '../testing/version-change.ts';
+import { moveToVersion } from '../testing/governance/version-change.ts';
 import { World } from '../testing/world.ts';
 import { explainLimit } from './explain-policy.ts';
 import type { Policy } from './policy.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { rhoOfEpsilon } from '../core/amounts.ts';
 import { outputLength } from './output-layout.ts';
 import type { Plan, PlanMeasure } from './plan.ts';
-import { noiseCells } from '../testing/noise.ts';
+import { noiseCells } from '../testing/privacy/noise.ts';
 import { quantileOfHistogram } from '../privacy/histogram-quantile.ts';
 import { epsilonShare, histogramVariance, measureScale, noiseOutput, rhoOfParts } from './output-noise.ts';
 

@@ -10,7 +10,7 @@ import { firstPolicy } from '../governance/proposal.ts';
 import { resolveTerms } from '../rules/resolution/plan-of-terms.ts';
 import { computing } from '../testing/compute.ts';
 import { aCatalogueOfNumbers, aGenesis, aPolicy } from '../testing/genesis.ts';
-import { epsilonLowerBound } from '../testing/least-epsilon.ts';
+import { epsilonLowerBound } from '../testing/privacy/least-epsilon.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../testing/rounds.ts';
 import { aTask, type TaskBuilder } from '../testing/task.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { digitThresholds } from './laplace.ts';
-import { chiSquareLimit, chiSquareOf } from '../testing/goodness-of-fit.ts';
+import { chiSquareLimit, chiSquareOf } from '../testing/privacy/goodness-of-fit.ts';
 import { DRAW_BYTES, keyedBytes, thresholdBytes } from './keyed-random.ts';
 import { acceptanceThresholds, candidateFrom, rejectionParameters } from './gaussian.ts';
 import { fastCandidates, fastGaussian } from './fast-gaussian.ts';

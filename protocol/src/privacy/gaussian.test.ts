@@ -11,7 +11,7 @@ import {
   rejectionParameters,
   type Variance,
 } from './gaussian.ts';
-import { chiSquareLimit, chiSquareOf } from '../testing/goodness-of-fit.ts';
+import { chiSquareLimit, chiSquareOf } from '../testing/privacy/goodness-of-fit.ts';
 
 const seedOf = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 const FULL = 1n << BigInt(DRAW_BITS);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { LONG_RUN } from '../testing/long-run.ts';
 import { digitsOf, digitThresholds, discreteLaplace, queryScale, type Scale } from './laplace.ts';
-import { noiseCells } from '../testing/noise.ts';
+import { noiseCells } from '../testing/privacy/noise.ts';
 
 const seedOf = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 const FULL = 1n << 384n;

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { LONG_RUN } from '../testing/long-run.ts';
 import { discreteLaplace, queryScale, sumScale } from './laplace.ts';
 import type { PlanMeasure } from '../plan/plan.ts';
-import { epsilonLowerBound } from '../testing/least-epsilon.ts';
+import { epsilonLowerBound } from '../testing/privacy/least-epsilon.ts';
 import { epsilonOfRho } from './accounting.ts';
 import { discreteGaussian, gaussianVariance } from './gaussian.ts';
 import { noiseOutput } from '../plan/output-noise.ts';

@@ -24,7 +24,9 @@ export { Predicate };
 export const SUBMITTED_BY = `${GROUP}/submitted-by`;
 
 export const Measure = z.object({
-  kind: z.enum(['sum', 'mean', 'quantile']).describe("The statistic, taken over the subjects' totals of the attribute."),
+  kind: z
+    .enum(['sum', 'mean', 'quantile'])
+    .describe("The statistic, taken over the subjects' totals of the attribute."),
   attribute: attribute.describe('A measurable query attribute of the semantic catalogue.'),
   rank: z
     .string()
@@ -189,11 +191,7 @@ export const TaskStatus = z.object({
     .max(64)
     .optional()
     .describe('Why it was rejected or timed out, or why a training stopped, as a stable PascalCase code (T6).'),
-  message: z
-    .string()
-    .max(2048)
-    .optional()
-    .describe('The problem and its remedy, or the Vaults that the result lacks.'),
+  message: z.string().max(2048).optional().describe('The problem and its remedy, or the Vaults that the result lacks.'),
   observedGeneration: z.int().min(0).optional().describe('Generation of the spec that this status is about.'),
   envelopeDigest: DigestHex.optional().describe('Digest of the certified envelope (E2).'),
   epoch: z.int().min(0).optional().describe('Epoch of admission.'),

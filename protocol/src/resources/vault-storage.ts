@@ -247,7 +247,9 @@ export const Mapping = z.object({
         round: z
           .boolean()
           .optional()
-          .describe('For amounts: rounds the places beyond `scale`, a half away from zero. Without it they do not map.'),
+          .describe(
+            'For amounts: rounds the places beyond `scale`, a half away from zero. Without it they do not map.',
+          ),
         currency: z
           .string()
           .min(1)
@@ -288,9 +290,7 @@ export const Mapping = z.object({
   unmatched: z
     .enum(['refuse', 'skip'])
     .default('refuse')
-    .describe(
-      'The action for an invalid record: refuse the file, or skip it and count it by column and reason.',
-    ),
+    .describe('The action for an invalid record: refuse the file, or skip it and count it by column and reason.'),
 });
 export type Mapping = z.infer<typeof Mapping>;
 

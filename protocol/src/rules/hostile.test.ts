@@ -11,7 +11,7 @@ import { Command, decodeCommand, encodeCommand, type VaultOffer } from '../log/c
 import { signStatement } from '../core/statements.ts';
 import { sign } from '../core/keys.ts';
 import { authorizationMessage } from '../task/authorization.ts';
-import { aCatalogueChange } from '../testing/catalogue-change.ts';
+import { aCatalogueChange } from '../testing/governance/catalogue-change.ts';
 import { aGenesis, vaultNames } from '../testing/genesis.ts';
 import { actorKey, digestOf, masterKey, vaultKey } from '../testing/keys.ts';
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { anyPlan, Chance } from '../testing/sql-generator.ts';
+import { anyPlan, Chance } from '../testing/sql/sql-generator.ts';
 import {
   call,
   column,
@@ -14,7 +14,7 @@ import {
   sqlCatalogue,
   sum,
   text,
-} from '../testing/sql.ts';
+} from '../testing/sql/sql.ts';
 import { checkBudget, checkPlan } from './check.ts';
 import { decodeSqlPlan, encodeSqlPlan } from './encoding.ts';
 import type { DatePart, Expression, Period } from './plan-expressions.ts';

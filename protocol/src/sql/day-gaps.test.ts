@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { explain } from '../core/rejection.ts';
 import { resolveTerms } from '../rules/resolution/plan-of-terms.ts';
 import { aCatalogue, aGenesis, aPolicy } from '../testing/genesis.ts';
-import { call, column, date, DOMAIN, filter, integer, planOf, scan, sqlCatalogue } from '../testing/sql.ts';
+import { call, column, date, DOMAIN, filter, integer, planOf, scan, sqlCatalogue } from '../testing/sql/sql.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import { checkPlan } from './check.ts';

@@ -4,7 +4,7 @@
 export { readAnswers, readCapped, type Estimate, type StatementAnswer } from './answer.ts';
 export { checkBudget, checkPlan, checkRowsPlan } from './check.ts';
 export * from './constants.ts';
-export { costProblem, priceFactorOf } from './expensive-plans.ts';
+export { costProblem, priceFactorOf } from './cost/expensive-plans.ts';
 export * from './encoding.ts';
 export * from './join/check.ts';
 export { circuitOf, type Circuit } from './join/circuit.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { column, planOf, scan, sum } from '../testing/sql.ts';
+import { column, planOf, scan, sum } from '../testing/sql/sql.ts';
 import { readAnswers, readCapped } from './answer.ts';
 import { addSqlNoise, noisedVectors, suppressCells, unitsOf } from './mechanism.ts';
 

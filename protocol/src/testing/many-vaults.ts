@@ -3,12 +3,12 @@ import { reportData, type Attestation, type EnclaveIdentity } from '../attestati
 import type { Command, VaultOffer } from '../log/commands.ts';
 import type { Genesis } from '../governance/genesis.ts';
 import { aGenesis, MEASUREMENT } from './genesis.ts';
-import { onHardware } from './hardware.ts';
+import { onHardware } from './enclaves/hardware.ts';
 import { actorKey } from './keys.ts';
-import { attestSnp, testChip } from './snp-certificates.ts';
+import { attestSnp, testChip } from './enclaves/snp-certificates.ts';
 import { anOffer, answerCommand, registerCommand, releaseCommand, sliceReadyCommand } from './statements.ts';
 import { aTask, type TaskBuilder } from './task.ts';
-import { attestTdx, PPID, TDX_ROOT } from './tdx.ts';
+import { attestTdx, PPID, TDX_ROOT } from './enclaves/tdx.ts';
 import { World } from './world.ts';
 
 export const shopNames = (count: number): readonly string[] =>

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { build } from 'esbuild';
 import { outputVectors, unitsOf } from '@scs/protocol/sql';
-import { ARMS, EMAIL, liftPlan } from '@scs/protocol/testing/sql-join.ts';
+import { ARMS, EMAIL, liftPlan } from '@scs/protocol/testing/sql/sql-join.ts';
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
 import { run } from '../../../scripts/host/run.ts';
 import { mebibytes, seconds, times } from '../figures.ts';

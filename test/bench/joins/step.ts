@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { outputSize, rowLayout } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass, pseudonymRanges, SubjectSet, type JoinSideSize } from '@scs/protocol/task';
-import { liftPlan, membersOf, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
+import { liftPlan, membersOf, resolvedJoin } from '@scs/protocol/testing/sql/sql-join.ts';
 import { partialShapes, rowPooling, subjectsParquet } from '@scs/proto';
 import { allowHeapToDouble } from '@scs/runtime';
 import { hashedInto } from '@scs/enclave-sidecar/internal/join/binding.ts';

@@ -26,7 +26,7 @@ import { memoryCluster } from '@scs/operator/internal/master/forgetting/testing/
 import { Archivist } from '@scs/operator/internal/master/log/archive/archivist.ts';
 import type { Rules } from '@scs/operator/internal/master/log/rules-port.ts';
 import { loadStateInTurns } from '@scs/operator/internal/master/log/storage/load-state.ts';
-import type { ResultConfigMap } from '@scs/operator/internal/master/projection/result-files.ts';
+import type { ResultConfigMap } from '@scs/operator/internal/master/projection/results/result-files.ts';
 import { rulesOf } from '@scs/operator/internal/master/rules.ts';
 import { openStorage } from '@scs/operator/internal/master/storage.ts';
 

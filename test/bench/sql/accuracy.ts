@@ -121,7 +121,11 @@ const askScs = async (
 
 const PeerOutput = z.array(z.object({ bounds: z.array(z.number()), tables: z.array(z.array(z.number())) }));
 
-const askPeers = async (question: Question, truth: Cells, { db, peerCells, pythonPath }: Scenario): Promise<Outcome[]> => {
+const askPeers = async (
+  question: Question,
+  truth: Cells,
+  { db, peerCells, pythonPath }: Scenario,
+): Promise<Outcome[]> => {
   const keys = [...truth.keys()];
   const indexes = new Map(keys.map((key, index) => [key, index]));
   const totals = await db.runAndReadAll(statementOf(question, `subject, ${question.keys}`));

@@ -15,8 +15,8 @@ import {
 } from '@scs/protocol/plan';
 import { resolveTerms, vaultLimit } from '@scs/protocol/rules';
 import { aCatalogue, aPolicy } from '@scs/protocol/testing/genesis.ts';
-import { aPolicyWith } from '@scs/protocol/testing/shared-noise.ts';
-import { planOf, scan } from '@scs/protocol/testing/sql.ts';
+import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { noisedVectors, type ResolvedSql } from '@scs/protocol/sql';
 import { rhoFor } from '@scs/client/internal/sql/asking/ask.ts';

@@ -14,7 +14,7 @@ import {
   type SlicePayload,
   type TaskRecord,
 } from '@scs/protocol/task';
-import { noiseCells } from '@scs/protocol/testing/noise.ts';
+import { noiseCells } from '@scs/protocol/testing/privacy/noise.ts';
 import { identityOf } from '@scs/protocol/rules';
 import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { digestOf } from '@scs/protocol/testing/keys.ts';

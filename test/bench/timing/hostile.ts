@@ -7,7 +7,7 @@ import { aJoinPlan, aReportPlan } from '@scs/executor/testing/join-plans.ts';
 import { writeQuery } from '@scs/executor/testing/parquet.ts';
 import type { Plan } from '@scs/protocol/plan';
 import type { Aggregate, Expression, Relation, SqlPlan } from '@scs/protocol/sql';
-import { EMAIL, reachPlan, resolvedJoin, sideOf } from '@scs/protocol/testing/sql-join.ts';
+import { EMAIL, reachPlan, resolvedJoin, sideOf } from '@scs/protocol/testing/sql/sql-join.ts';
 import {
   call,
   column,
@@ -22,7 +22,7 @@ import {
   sqlCatalogue,
   sum,
   text,
-} from '@scs/protocol/testing/sql.ts';
+} from '@scs/protocol/testing/sql/sql.ts';
 
 /** Nobody but Ann spends more. */
 const MOST_CENTS = 5_000;

@@ -8,7 +8,7 @@ import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import { configMapFiles, taskFrom } from '@scs/client/internal/kube/objects.ts';
 import { readProof } from '@scs/client/internal/result/proof.ts';
 import { saveResult } from '@scs/client/internal/result/saved-result.ts';
-import type { ResultConfigMap } from '@scs/operator/internal/master/projection/result-files.ts';
+import type { ResultConfigMap } from '@scs/operator/internal/master/projection/results/result-files.ts';
 import {
   TaskReconciler,
   type TaskReconcilerOptions,

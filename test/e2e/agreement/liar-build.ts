@@ -4,7 +4,7 @@
  */
 import type { Block, Command } from '@scs/protocol/log';
 import { isTerminal } from '@scs/protocol/rules';
-import { buildBlock as honest, type BuildInput } from '../../../operator/src/master/log/build-block.ts';
+import { buildBlock as honest, type BuildInput } from '../../../operator/src/master/log/blocks/build-block.ts';
 
 export type { BuildInput };
 export const buildBlock = (input: BuildInput): Block | undefined => {

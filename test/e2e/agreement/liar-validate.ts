@@ -6,7 +6,7 @@ import {
   type ValidateBlockOptions,
   UNAVAILABLE,
   type BlockVerdict,
-} from '../../../operator/src/master/log/validate-block.ts';
+} from '../../../operator/src/master/log/blocks/validate-block.ts';
 
 export { UNAVAILABLE };
 export type { ValidateBlockOptions, BlockVerdict };

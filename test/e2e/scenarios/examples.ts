@@ -82,8 +82,9 @@ const testEach = (files: readonly string[], change?: (manifest: TaskManifest) =>
     });
 };
 
-export const computeAndTrain = scenario('T1: a computation and a training complete, verify and are near the truth', () =>
-  testEach(['propensity/train.yaml', 'compute/own-program.yaml', 'compute/lapsed-regulars.yaml'], exact),
+export const computeAndTrain = scenario(
+  'T1: a computation and a training complete, verify and are near the truth',
+  () => testEach(['propensity/train.yaml', 'compute/own-program.yaml', 'compute/lapsed-regulars.yaml'], exact),
 );
 
 export const examples = scenario('T1: each example completes, verifies and is near the truth', () => {

@@ -8,7 +8,7 @@ import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import { isApiError } from '@scs/operator/internal/kube/errors.ts';
 import { ConfigMap, scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { MASTER_MANAGER } from '@scs/operator/internal/master/projection/result-files.ts';
+import { MASTER_MANAGER } from '@scs/operator/internal/master/projection/results/result-files.ts';
 import { roundObject } from '@scs/operator/internal/master/projection/training.ts';
 import { writeStatus } from '@scs/operator/internal/master/projection/write-object.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';

@@ -10,7 +10,7 @@ import { symphony } from '@scs/cli/testing/cli.ts';
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import { witnessRegistration } from '@scs/operator/internal/master/registrations.ts';
 import { encodeGenesis } from '@scs/protocol/governance';
-import { aRegistration } from '@scs/protocol/testing/joining.ts';
+import { aRegistration } from '@scs/protocol/testing/governance/joining.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
 import { until, type InProcessGroup } from './group.ts';
 

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { Mapping } from '@scs/protocol/resources';
-import { xorshift32 } from '@scs/protocol/testing/budget-walk.ts';
+import { xorshift32 } from '@scs/protocol/testing/privacy/budget-walk.ts';
 import { ImportError, textRows, type FileFormat } from '@scs/ingest';
 import { checkRecords } from '@scs/vault/internal/import/check.ts';
 import { DOMAIN, PRODUCER } from '@scs/vault/testing/a-store.ts';

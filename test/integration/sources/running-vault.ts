@@ -17,7 +17,7 @@ import { vaultHealth } from '@scs/operator/internal/agent/vaults/vault-health.ts
 import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, StatefulSet } from '@scs/operator/internal/kube/objects.ts';
-import { startAzurite } from '@scs/vault/testing/azurite.ts';
+import { startAzurite } from '@scs/vault/testing/cloud/azurite.ts';
 import { run } from '../../../scripts/host/run.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { SEAWEED_KEYS } from '../../cluster/seaweed.ts';

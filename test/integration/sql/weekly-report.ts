@@ -7,7 +7,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { access, Moto, REGION } from '@scs/vault/testing/moto.ts';
+import { access, Moto, REGION } from '@scs/vault/testing/cloud/moto.ts';
 import { S3Bucket } from '@scs/runtime/cloud';
 import { buildImage } from '../../../images/oci/build-image.ts';
 import { blobFile } from '../../../images/oci/oci.ts';

@@ -21,7 +21,7 @@ import {
   type SignedPlan,
 } from '@scs/protocol/sql';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { seededRandom, type Random } from '../purchases.ts';
 import { recipes } from '../recipes.ts';
 import { approving, hospitals, postgres, reportOf } from './plans.ts';

@@ -13,7 +13,7 @@ import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { decodeGenesis } from '@scs/protocol/governance';
 import { isCovered, partsOf, type Parameter, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan, type SqlPlan } from '@scs/protocol/sql';
-import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { groupOf, snapshotOf, somePurchases } from '../purchases.ts';
 import { recipes } from '../recipes.ts';
 import * as diagnoses from '../text/diagnoses.ts';

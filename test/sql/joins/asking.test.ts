@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { BRAND, EMAIL, joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { BRAND, EMAIL, joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { Engine } from '@scs/cli/internal/serve/engine/engine.ts';
 import { DEFAULT_SETTINGS } from '@scs/cli/internal/serve/settings.ts';
 import { NO_PARAMETERS } from '@scs/cli/internal/serve/wire/messages.ts';

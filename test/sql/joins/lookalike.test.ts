@@ -1,7 +1,7 @@
 /** A model whose label comes from a join, through the real joiner and noise (ADR 0126). */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { fitAnswerView, fitEstimateView } from '@scs/cli/internal/console/fit-view.ts';
+import { fitAnswerView, fitEstimateView } from '@scs/cli/internal/console/sql/fit-view.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import type { PlainFit } from '@scs/client';
 import { quoteLookalike } from '@scs/client/fit';
@@ -12,7 +12,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { quoteOf, reportQuoteContext, termsOf } from '@scs/client/sql';
 import { inner, type FitSpec } from '@scs/protocol/plan';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
-import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import type { LocalGroup } from '@scs/trial';
 import {
   aucOf,

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { tablesOf } from '@scs/protocol/sql';
-import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
 import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';

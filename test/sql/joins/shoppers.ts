@@ -5,7 +5,7 @@ import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gau
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { eigenpairs, inner, times, withEigenvalues } from '@scs/protocol/plan';
-import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import type { LocalGroup } from '@scs/trial';
 import { groupOf, vaultsOf } from './people.ts';
 

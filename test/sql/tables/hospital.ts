@@ -1,7 +1,7 @@
 /** For tests: a hospital's four tables and a shop's one, with NULLs, ties and missing people. */
 import { join } from 'node:path';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { Chance } from '@scs/protocol/testing/sql-generator.ts';
+import { Chance } from '@scs/protocol/testing/sql/sql-generator.ts';
 import { withTableFile } from '@scs/client/tables';
 import { writeParquet, type Row } from '@scs/executor/testing/parquet.ts';
 

@@ -10,7 +10,7 @@ import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
 import { LocalSnapshot } from '@scs/trial';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { decodeSignedPlan, priceFactorOf } from '@scs/protocol/sql';
-import { Chance } from '@scs/protocol/testing/sql-generator.ts';
+import { Chance } from '@scs/protocol/testing/sql/sql-generator.ts';
 import { planAudience } from '@scs/client/planner';
 import { reviewRequest, useOfRows } from '@scs/client/sql';
 import type { FittedModel, ModelTerm, ModelTree } from '@scs/client/internal/fit/model-file.ts';

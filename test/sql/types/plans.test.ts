@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { MAX_TIMESTAMP, MIN_TIMESTAMP, tableOf } from '@scs/protocol/sql';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import { generatedPlan } from '@scs/protocol/testing/sql-generator.ts';
+import { generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
 import { referenceVectors } from '@scs/executor/internal/sql/testing/reference.ts';
 import { resolvedPlan, snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { recordOf, someVisits, studyCatalogue } from './patients.ts';

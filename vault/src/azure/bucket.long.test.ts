@@ -3,9 +3,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { ACCOUNT_KEY, startAzurite, type Azurite } from '../testing/azurite.ts';
+import { ACCOUNT_KEY, startAzurite, type Azurite } from '../testing/cloud/azurite.ts';
 import { BadDay, halfAnAnswer, type ProxiedRequest } from '../testing/bad-day.ts';
-import { access } from '../testing/moto.ts';
+import { access } from '../testing/cloud/moto.ts';
 import { AzureBucket } from './bucket.ts';
 
 const cleanup = new AsyncDisposableStack();

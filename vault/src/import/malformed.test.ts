@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { xorshift32 } from '@scs/protocol/testing/budget-walk.ts';
+import { xorshift32 } from '@scs/protocol/testing/privacy/budget-walk.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { bought, DOMAIN, fill, parquetOf, PRODUCER } from '../testing/a-store.ts';

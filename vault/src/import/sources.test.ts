@@ -12,7 +12,7 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { S3Bucket } from '@scs/runtime/cloud';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, CATALOGUE, DOMAIN, openStore, parquetOf, PRODUCER } from '../testing/a-store.ts';
-import { access, Moto, REGION } from '../testing/moto.ts';
+import { access, Moto, REGION } from '../testing/cloud/moto.ts';
 import { importRecords } from './import.ts';
 import { importReports } from './report.ts';
 import { importSources } from '../testing/import-sources.ts';

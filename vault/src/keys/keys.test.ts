@@ -9,7 +9,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { clientSettings } from '@scs/runtime/cloud';
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../testing/a-store.ts';
-import { access, Moto, REGION } from '../testing/moto.ts';
+import { access, Moto, REGION } from '../testing/cloud/moto.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { KeyManager, newDataKey, type KeyRing } from './key-file.ts';
 import type { KeySource } from './key-source.ts';

@@ -8,9 +8,9 @@ import { awaitsOwners, isHeld, type TaskRecord } from '@scs/protocol/task';
 import { errorCode, type Logger } from '@scs/runtime';
 import { partOf } from '../tasks/duty.ts';
 import type { Refusal } from '../tasks/refusal.ts';
-import { cachedRollbackRefusal } from '../tasks/rollback-check.ts';
+import { cachedRollbackRefusal } from '../tasks/checks/rollback-check.ts';
 import { sendAnswer, type UnsignedAnswer, type StatementSender } from '../tasks/statements.ts';
-import { heldTaskRefusal, ownResolution, taskPolicy, type TaskCheckContext } from '../tasks/task-checks.ts';
+import { heldTaskRefusal, ownResolution, taskPolicy, type TaskCheckContext } from '../tasks/checks/task-checks.ts';
 import { NOT_APPROVED } from './approvals.ts';
 import { newRequest } from './new-request.ts';
 

@@ -4,7 +4,7 @@ import type { Logger } from '@scs/runtime';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { CertifiedLeafReader } from '../tasks/certified.ts';
 import { refusal, type Refusal } from '../tasks/refusal.ts';
-import { cachedRollbackRefusal } from '../tasks/rollback-check.ts';
+import { cachedRollbackRefusal } from '../tasks/checks/rollback-check.ts';
 
 /** It names neither the task nor the cause, which may follow from a record. */
 const SUSPENDED = refusal(

@@ -18,7 +18,7 @@ import { Receipt } from '../rights/receipts-api.ts';
 import { ENTERPRISE, OURS } from '../testing/a-group.ts';
 import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
 import { openRights, send, signed, type Sent } from '../testing/a-rights.ts';
-import { access, Moto, REGION } from '../testing/moto.ts';
+import { access, Moto, REGION } from '../testing/cloud/moto.ts';
 import { ReceiptFolders } from './folders.ts';
 
 const [ANN, BEN] = [testKey('ann'), testKey('ben')];
@@ -257,7 +257,11 @@ if (LONG_RUN)
       world.mint(1n);
       world.observe();
       world.advance(genesis.policy.epoch.lengthMs);
-      return { ...scenario, dividends: new Dividends(scenario), pot: () => world.state.must('pot', `${epoch}/${OURS}`) };
+      return {
+        ...scenario,
+        dividends: new Dividends(scenario),
+        pot: () => world.state.must('pot', `${epoch}/${OURS}`),
+      };
     };
 
     test.each([0n, 10_000n])(
@@ -315,8 +319,8 @@ if (LONG_RUN)
       const pass = async (): Promise<string> => {
         const lines: string[] = [];
         const places = { folder, bucket: () => new S3Bucket(s3!, access) };
-        await new ReceiptFolders({ ...scenario, spec: manifest.receipts!, enterprise: ENTERPRISE, places }).read((line) =>
-          lines.push(line),
+        await new ReceiptFolders({ ...scenario, spec: manifest.receipts!, enterprise: ENTERPRISE, places }).read(
+          (line) => lines.push(line),
         );
         return lines.join('\n');
       };

@@ -6,7 +6,7 @@ import type { z } from 'zod';
 import { dividendProofsJson } from '@scs/protocol/economy';
 import { usages } from '@scs/protocol/governance';
 import type { ConsentKind } from '@scs/protocol/resources';
-import { lastReportedHead } from '../tasks/rollback-check.ts';
+import { lastReportedHead } from '../tasks/checks/rollback-check.ts';
 import { readAuditView } from '../store/budget/audit-view.ts';
 import { listDocuments, MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import {
@@ -34,8 +34,8 @@ import {
   useShape,
   type RightsContext,
 } from './shapes.ts';
-import type { Caller } from './authenticate.ts';
-import { publicLogin } from './sign-in.ts';
+import type { Caller } from './authentication/authenticate.ts';
+import { publicLogin } from './authentication/sign-in.ts';
 import { wordsAnswer } from './words.ts';
 
 /** A request that the operation's schemas have validated. */

@@ -22,9 +22,9 @@ import { problemOf, problems, RequestRefused, type ProblemCode } from './problem
 import { RateLimit } from './rate-limit.ts';
 import { Picture } from './receipts-api.ts';
 import type { RightsContext } from './shapes.ts';
-import { redeemCode } from './sign-in.ts';
-import { digestOf } from './signed-request.ts';
-import { Authenticator, type Caller, type ReceivedRequest } from './authenticate.ts';
+import { redeemCode } from './authentication/sign-in.ts';
+import { digestOf } from './authentication/signed-request.ts';
+import { Authenticator, type Caller, type ReceivedRequest } from './authentication/authenticate.ts';
 
 export interface RightsOptions extends RightsContext {
   readonly host: string;

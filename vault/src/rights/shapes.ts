@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import type { Usage } from '@scs/protocol/governance';
 import type { Catalogues } from '../tasks/catalogues.ts';
 import type { Dividends } from '../dividends/dividends.ts';
-import { vaultBudgetLimit, type TaskCheckContext } from '../tasks/task-checks.ts';
+import { vaultBudgetLimit, type TaskCheckContext } from '../tasks/checks/task-checks.ts';
 import type { Receipts } from '../receipts/receipts.ts';
 import type { StoredDocument } from '../store/subjects/documents.ts';
 import type { SubjectConsents, SubjectUse, SubjectUses } from '../store/subjects/subject-view.ts';

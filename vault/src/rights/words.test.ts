@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { aPolicyWith } from '@scs/protocol/testing/shared-noise.ts';
+import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { manifestOf } from '../testing/a-group.ts';
 import type { RightsContext } from './shapes.ts';
 import { wordsAnswer } from './words.ts';

@@ -17,10 +17,10 @@ import type { ConsentEntry } from '@scs/protocol/rules';
 import type { SubjectSet } from '@scs/protocol/task';
 import type { JournalCopy } from '../journal/copy.ts';
 import { recordRequest, type RequestEntry } from './statement-requests.ts';
-import { bindOnce, type JoinBinding } from './join-bindings.ts';
+import { bindOnce, type JoinBinding } from './tasks/join-bindings.ts';
 import { syncAtStartup, moveCopy, assertNoCopyNeeded } from './journaling/sync.ts';
 import { appendAccessLog, type AccessKind } from './subjects/access-log.ts';
-import { WORDS_PER_STEP, type TaskStepContext } from './attempts.ts';
+import { WORDS_PER_STEP, type TaskStepContext } from './tasks/attempts.ts';
 import type { WriterCache } from './writer-cache.ts';
 import { eraseSubject } from './subjects/consents.ts';
 import type { Decision } from './subjects/decision-rows.ts';
@@ -79,7 +79,7 @@ import {
   type ReserveOutcome,
   type ReserveRequest,
   type StoreOutputOutcome,
-} from './task-steps.ts';
+} from './tasks/task-steps.ts';
 import { saveUse, type UseToSave } from './uses/save-use.ts';
 import { Writer } from './writer.ts';
 

@@ -7,13 +7,13 @@ import { isDigest } from '@scs/protocol/core';
 import { affiliationInGenesis, sideOf, type Actor } from '@scs/protocol/governance';
 import { joinSetOf, type JoinSet, type TaskRecord } from '@scs/protocol/task';
 import { permittedHosts } from '@scs/protocol/resources';
-import { bindingOfTask } from '../store/join-bindings.ts';
+import { bindingOfTask } from '../store/tasks/join-bindings.ts';
 import { certifiedActor } from './certified.ts';
-import { joinerRefusal } from './enclave-check.ts';
+import { joinerRefusal } from './checks/enclave-check.ts';
 import { admitEnclave, INPUTS_GONE } from './open-slice.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import type { ReleaseContext } from './release.ts';
-import { joinRefusal } from './task-checks.ts';
+import { joinRefusal } from './checks/task-checks.ts';
 
 export interface BindJoinRequest {
   readonly task: string;

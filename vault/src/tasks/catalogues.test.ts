@@ -4,7 +4,7 @@
  */
 import { beforeEach, expect, test } from 'vitest';
 import { semanticVersion, type CatalogueChange } from '@scs/protocol/catalogue';
-import { aCatalogueChange } from '@scs/protocol/testing/catalogue-change.ts';
+import { aCatalogueChange } from '@scs/protocol/testing/governance/catalogue-change.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';

@@ -13,7 +13,7 @@ import {
   reserve,
   type Ledger,
   type LedgerStep,
-} from '@scs/protocol/testing/ledger.ts';
+} from '@scs/protocol/testing/economy/ledger.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';

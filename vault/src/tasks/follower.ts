@@ -20,18 +20,25 @@ import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { newRequest } from '../permissions/new-request.ts';
 import { certifiedTask } from './certified.ts';
 import { dutyOf, endedForApproval, isFinished, partOf } from './duty.ts';
-import { vaultBudgetLimit, nonceOf, localReplenishments, readingOf, taskPolicy, taskRefusal } from './task-checks.ts';
+import {
+  vaultBudgetLimit,
+  nonceOf,
+  localReplenishments,
+  readingOf,
+  taskPolicy,
+  taskRefusal,
+} from './checks/task-checks.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { encodeReadSet } from '../store/snapshots/read-set.ts';
 import { rowsRefusal } from './ranges/join-rows.ts';
 import { refusal, type Refusal } from './refusal.ts';
-import { cachedRollbackRefusal } from './rollback-check.ts';
+import { cachedRollbackRefusal } from './checks/rollback-check.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
 import { StoreError } from '../store/database/database.ts';
-import type { ReserveOutcome, ReserveRequest } from '../store/task-steps.ts';
+import type { ReserveOutcome, ReserveRequest } from '../store/tasks/task-steps.ts';
 import { sendAnswer, type ReservationAnswer } from './statements.ts';
-import { timeProblem } from './time-check.ts';
-import { versionRefusal } from './version-check.ts';
+import { timeProblem } from './checks/time-check.ts';
+import { versionRefusal } from './checks/version-check.ts';
 import { pilotYearLimit } from './pilot.ts';
 
 export interface TaskFollowerOptions extends ReleaseContext {

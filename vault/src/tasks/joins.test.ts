@@ -4,8 +4,15 @@ import { expect, test } from 'vitest';
 import { outputLength } from '@scs/protocol/plan';
 import { joinSetOf } from '@scs/protocol/task';
 import { aJoin, ALDER, BIRCH, CEDAR, joiningWorld, matchingOf, offer } from '@scs/protocol/testing/joins.ts';
-import { attributionPlan, BRAND, EMAIL, joinCatalogue, liftPlan, overlapPlan } from '@scs/protocol/testing/sql-join.ts';
-import { DOMAIN } from '@scs/protocol/testing/sql.ts';
+import {
+  attributionPlan,
+  BRAND,
+  EMAIL,
+  joinCatalogue,
+  liftPlan,
+  overlapPlan,
+} from '@scs/protocol/testing/sql/sql-join.ts';
+import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { importRecords } from '../import/import.ts';
 import { encodeReadSet } from '../store/snapshots/read-set.ts';
@@ -20,7 +27,7 @@ import { rowsRefusal, signRowUrls } from './ranges/join-rows.ts';
 import { openRange, scratchFolder } from './ranges/opened-ranges.ts';
 import { SegmentBucket } from './ranges/segment-bucket.ts';
 import { storeAndRelease } from './release.ts';
-import { readingOf, taskRefusal } from './task-checks.ts';
+import { readingOf, taskRefusal } from './checks/task-checks.ts';
 
 const manifestFor = (name: string, matching: object | undefined) =>
   manifestOf({ domains: [{ name, usages: ['marketing'], classes: ['query'] }], matching });

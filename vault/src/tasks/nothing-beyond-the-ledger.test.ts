@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { fromHex } from '@scs/protocol/core';
 import type { SliceOutput, SnapshotInput } from '@scs/protocol/task';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { noiseCells } from '@scs/protocol/testing/noise.ts';
+import { noiseCells } from '@scs/protocol/testing/privacy/noise.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';

@@ -20,18 +20,18 @@ import {
 import { isPilot } from '@scs/protocol/governance';
 import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { certifiedEnvelope, certifiedTask } from './certified.ts';
-import { enclaveRefusal, reviewerRefusal } from './enclave-check.ts';
+import { enclaveRefusal, reviewerRefusal } from './checks/enclave-check.ts';
 import { sealForOldSidecar, wholeFileSnapshot } from './legacy/whole-file.ts';
-import { joinRefusal, taskRefusal } from './task-checks.ts';
+import { joinRefusal, taskRefusal } from './checks/task-checks.ts';
 import { modelKeyOf, noiseSeed } from './noise-seed.ts';
 import { sealInput, type SealedPart } from './ranges/sealed-stream.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
-import { cachedRollbackRefusal } from './rollback-check.ts';
+import { cachedRollbackRefusal } from './checks/rollback-check.ts';
 import { decodeReadSet, encodeReadSet, withoutKept } from '../store/snapshots/read-set.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
-import { mustBind } from '../store/join-bindings.ts';
-import { commitmentsOf } from '../store/task-steps.ts';
+import { mustBind } from '../store/tasks/join-bindings.ts';
+import { commitmentsOf } from '../store/tasks/task-steps.ts';
 import { NOT_IN_PILOT } from './pilot.ts';
 import { hasOpeningsLeft, MAX_OPENINGS_A_YEAR } from '../store/budget/own-year.ts';
 

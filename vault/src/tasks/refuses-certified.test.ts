@@ -19,7 +19,7 @@ import {
 } from '@scs/protocol/task';
 import { aGenesis, chipOf } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
-import { aPolicyWith } from '@scs/protocol/testing/shared-noise.ts';
+import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';

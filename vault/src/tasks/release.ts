@@ -22,15 +22,15 @@ import { open, type MastersPort } from '@scs/proto';
 import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { certifiedTask } from './certified.ts';
 import { dutyOf, isFinished, partOf } from './duty.ts';
-import { enclaveRefusal } from './enclave-check.ts';
+import { enclaveRefusal } from './checks/enclave-check.ts';
 import { storedCommitmentOf } from './legacy/whole-file.ts';
-import { taskRefusal, type TaskCheckContext } from './task-checks.ts';
+import { taskRefusal, type TaskCheckContext } from './checks/task-checks.ts';
 import type { ReplyDelay } from './reply-timing.ts';
 import { refusal, type Refusal } from './refusal.ts';
-import { cachedRollbackRefusal } from './rollback-check.ts';
+import { cachedRollbackRefusal } from './checks/rollback-check.ts';
 import { sendReleaseStatement } from './statements.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
-import type { OutputToStore } from '../store/task-steps.ts';
+import type { OutputToStore } from '../store/tasks/task-steps.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 
 export interface ReleaseContext extends TaskCheckContext {

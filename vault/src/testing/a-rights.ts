@@ -12,7 +12,7 @@ import type { VaultSpec } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { createAuthority, issueCertificate } from '@scs/proto';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { digestOf, parametersOf, signatureBase } from '../rights/signed-request.ts';
+import { digestOf, parametersOf, signatureBase } from '../rights/authentication/signed-request.ts';
 import { startRights, type RightsOptions, type RightsServer } from '../rights/server.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { genesisFor, manifestOf } from './a-group.ts';

@@ -18,7 +18,7 @@ import { readAuditView } from '../store/budget/audit-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { Catalogues } from '../tasks/catalogues.ts';
 import type { TaskFollowerOptions } from '../tasks/follower.ts';
-import { heldTaskRefusal, ownResolution, taskRefusal } from '../tasks/task-checks.ts';
+import { heldTaskRefusal, ownResolution, taskRefusal } from '../tasks/checks/task-checks.ts';
 import { UseLog } from '../uses/use-log.ts';
 import { mastersOf, OURS } from './a-group.ts';
 import type { ReleasedStore } from './released-stores.ts';

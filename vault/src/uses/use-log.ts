@@ -27,8 +27,8 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { acceptedVersion, Catalogues } from '../tasks/catalogues.ts';
 import type { CertifiedLeafReader } from '../tasks/certified.ts';
 import { partOf } from '../tasks/duty.ts';
-import { cachedRollbackRefusal, rollbackRefusal } from '../tasks/rollback-check.ts';
-import { readsOf, taskPolicy, vaultBudgetLimit, type TaskCheckContext } from '../tasks/task-checks.ts';
+import { cachedRollbackRefusal, rollbackRefusal } from '../tasks/checks/rollback-check.ts';
+import { readsOf, taskPolicy, vaultBudgetLimit, type TaskCheckContext } from '../tasks/checks/task-checks.ts';
 import { vaultSummary } from './summary.ts';
 
 export interface UseLogOptions extends TaskCheckContext {

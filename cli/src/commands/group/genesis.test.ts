@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseSym } from '@scs/protocol/core';
 import { decodeGenesis, genesisDigest } from '@scs/protocol/governance';
-import { testChip } from '@scs/protocol/testing/snp-certificates.ts';
+import { testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
 import { readPublicFile } from '@scs/client/internal/keys/key-folder.ts';
 import { semanticVersion, tryChanges } from '@scs/protocol/catalogue';
 import { parseTableFile } from '@scs/client/tables';

@@ -192,11 +192,15 @@ ${OPERATOR_HELP}`,
     for (const [name, address] of named) {
       const found = applications.find((application) => application.name === name)?.address;
       if (found && address !== undefined && found !== address.toLowerCase())
-        throw new ScsError('NameTaken', `The name ${name} belongs to ${found}, so nobody was admitted. Invite your applicant under another name.`);
+        throw new ScsError(
+          'NameTaken',
+          `The name ${name} belongs to ${found}, so nobody was admitted. Invite your applicant under another name.`,
+        );
     }
     if (applications.length > 0) {
       for (const { status } of applications) invocation.out(status.difference.join('\n  '));
-      if (named.some(([, address]) => address === undefined)) await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
+      if (named.some(([, address]) => address === undefined))
+        await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
       for (const { proposal, status } of applications)
         if (status.state === 'open') for (const cast of voters) await cast(proposal, true);
       const name = `welcome-${invocation.now().getTime()}`;

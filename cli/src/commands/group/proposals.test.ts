@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { replacementCommand } from '@scs/protocol/testing/replacement.ts';
+import { replacementCommand } from '@scs/protocol/testing/governance/replacement.ts';
 import { printApproval } from '../../governance/approval.ts';
 import { symphony } from '../../testing/cli.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { API_VERSION, type Task, type TaskSpec, type TaskState } from '@scs/protocol/resources';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
-import { planOf, scan } from '@scs/protocol/testing/sql.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { lockedBy } from '../../money/locked.ts';

@@ -9,7 +9,7 @@ import type { Task } from '@scs/protocol/resources';
 import { encodeSqlPlan, tablesOf, withSources } from '@scs/protocol/sql';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { planOf, scan, sqlCatalogue } from '@scs/protocol/testing/sql.ts';
+import { planOf, scan, sqlCatalogue } from '@scs/protocol/testing/sql/sql.ts';
 import { ScsError } from '../../errors.ts';
 import { toCliError } from '../../kube/api-errors.ts';
 import { MAX_TASKS, type KubeAccess } from '../../kube/client.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { unitsOf } from '@scs/protocol/sql';
-import { planOf, scan } from '@scs/protocol/testing/sql.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { cappedPeople, cappedWarning } from './capped.ts';
 
 /** The count's noise has a standard deviation of 4. */

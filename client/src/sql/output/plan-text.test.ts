@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { encodeSqlPlan, tableOf } from '@scs/protocol/sql';
-import { generatedPlan } from '@scs/protocol/testing/sql-generator.ts';
-import { attributionPlan } from '@scs/protocol/testing/sql-join.ts';
-import { column, constant, DOMAIN, planOf, project, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql.ts';
+import { generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
+import { attributionPlan } from '@scs/protocol/testing/sql/sql-join.ts';
+import { column, constant, DOMAIN, planOf, project, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { describePlan } from './plan-text.ts';
 
 test('a column that has the name of another is shown with its source', () => {

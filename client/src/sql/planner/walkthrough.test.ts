@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { tablesOf } from '@scs/protocol/sql';
-import { joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { evenBudget, sumsPlan } from '../asking/budget/split.ts';
 import { loadPostgres, type Postgres } from '../postgres.ts';
 import { as } from '../syntax-tree.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { formatDay } from '@scs/protocol/sql';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { attributionPlan, BRAND, CAMPAIGNS, membersOf, resolvedJoin } from '@scs/protocol/testing/sql-join.ts';
+import { attributionPlan, BRAND, CAMPAIGNS, membersOf, resolvedJoin } from '@scs/protocol/testing/sql/sql-join.ts';
 import { AccessTrace, disassembled } from '../../testing/access-trace.ts';
 import { joinRows, rowsOf, type TestSubject } from '../../testing/join-rows.ts';
 import { joinerModule } from './kernels.ts';

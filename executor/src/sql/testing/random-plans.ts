@@ -14,8 +14,8 @@ import type {
   WindowFunction,
 } from '@scs/protocol/sql';
 import { dateParts, periods } from '@scs/protocol/sql';
-import { Chance } from '@scs/protocol/testing/sql-generator.ts';
-import { call, column, constant, integer, planOf, scan, sum, text } from '@scs/protocol/testing/sql.ts';
+import { Chance } from '@scs/protocol/testing/sql/sql-generator.ts';
+import { call, column, constant, integer, planOf, scan, sum, text } from '@scs/protocol/testing/sql/sql.ts';
 import type { TestRecord } from './run-on-rows.ts';
 
 const TABLE = 's.t';

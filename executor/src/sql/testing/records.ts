@@ -1,8 +1,8 @@
 /**
  * For tests: records for `sqlCatalogue`, with missing values, refunds and the ends of every range.
  */
-import { Chance } from '@scs/protocol/testing/sql-generator.ts';
-import { CATEGORIES } from '@scs/protocol/testing/sql.ts';
+import { Chance } from '@scs/protocol/testing/sql/sql-generator.ts';
+import { CATEGORIES } from '@scs/protocol/testing/sql/sql.ts';
 import type { TestRecord } from './run-on-rows.ts';
 
 const DAYS = [

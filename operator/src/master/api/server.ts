@@ -23,7 +23,7 @@ import { encodeSuccession, piecesToSend, type Command, type Succession } from '@
 import { itemOf } from '@scs/protocol/rules';
 import { errorCode } from '@scs/runtime';
 import { viewNow, type CertifiedView, type ArchiveBatches } from '../forgetting/archive-batches.ts';
-import { commandOfBytes } from '../log/command-bytes.ts';
+import { commandOfBytes } from '../log/blocks/command-bytes.ts';
 import type { Log } from '../log/log.ts';
 import { involvesEnterprise, type TaskIndex } from '../task-index.ts';
 import { proposeOrAccuse } from './accuse.ts';

@@ -12,7 +12,7 @@ import type { KubeObject } from '../../kube/objects.ts';
 import { createWorkQueue, type Requeue, type WorkQueue } from '../../kube/work-queue.ts';
 import type { Log } from '../log/log.ts';
 import type { Rules } from '../log/rules-port.ts';
-import type { MasterOptions } from '../master-options.ts';
+import type { MasterOptions } from '../startup/master-options.ts';
 import { sameStatus } from '../projection/compare-status.ts';
 import { writeStatus } from '../projection/write-object.ts';
 import type { TaskIndex } from '../task-index.ts';

@@ -3,7 +3,7 @@ import { formatSym, type CertifiedLeaf } from '@scs/protocol/core';
 import type { ChallengeRecord } from '@scs/protocol/task';
 import type { ChallengeStatus } from '@scs/protocol/resources';
 import { hasClosed } from '@scs/protocol/rules';
-import { shortProofOf } from '../projection/proof.ts';
+import { shortProofOf } from '../projection/results/proof.ts';
 
 const rfc3339 = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z');
 

@@ -19,7 +19,7 @@ import type { Blobs } from '../api/blobs.ts';
 import type { ArchiveStore } from '../log/archive/archive-store.ts';
 import type { Log } from '../log/log.ts';
 import type { Disk } from '../log/storage/disk.ts';
-import { successionFile, type ResultConfigMap } from '../projection/result-files.ts';
+import { successionFile, type ResultConfigMap } from '../projection/results/result-files.ts';
 import { expiryOf } from '../projection/resync-queue.ts';
 import { TaskReconciler } from '../projection/task-reconciler.ts';
 import { resultName } from '../projection/task-status.ts';

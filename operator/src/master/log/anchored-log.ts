@@ -27,17 +27,17 @@ import { CatchUpScheduler } from './sync/catch-up-scheduler.ts';
 import { PeerMonitor } from './peer-monitor.ts';
 import type { VoteReply, PeerTip, Peer, PeerHandlers, BlockProposal, SignResult } from './peers.ts';
 import { type SyncState, syncStateOf } from './sync/sync-state.ts';
-import { BlockProposer } from './block-proposer.ts';
+import { BlockProposer } from './blocks/block-proposer.ts';
 import type { AnchoredBlock, OrderRegister } from './register.ts';
 import { RegisterWatch } from './register-watch.ts';
 import { ReplicaError, type ReplicaOptions } from './replica.ts';
 import { ReplicaLog } from './replica-log.ts';
 import type { Rules } from './rules-port.ts';
-import { BlockSigner } from './block-signer.ts';
+import { BlockSigner } from './blocks/block-signer.ts';
 import { afterBlock, primaryAt, proposerOrderAt, recentBlocksAt, type RecentBlocks } from './turns.ts';
 import { voteFor } from './voting.ts';
 import { VotePool } from './vote-pool.ts';
-import { WaitingCommands } from './waiting-commands.ts';
+import { WaitingCommands } from './blocks/waiting-commands.ts';
 
 export interface AnchoredLogOptions extends Pick<ReplicaOptions, 'archiveBatches' | 'stored'> {
   readonly genesis: Genesis;

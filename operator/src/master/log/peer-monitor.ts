@@ -2,7 +2,7 @@
 import type { Certificate } from '@scs/protocol/core';
 import type { Command } from '@scs/protocol/log';
 import { monotonic, type Clock } from '@scs/runtime';
-import { bytesOfCommand } from './command-bytes.ts';
+import { bytesOfCommand } from './blocks/command-bytes.ts';
 import { type MasterCondition, conditionOf } from './condition.ts';
 import type { Peer } from './peers.ts';
 

@@ -15,7 +15,7 @@ import {
 } from '@scs/protocol/rules';
 import type { ScpKind } from '../../kube/kinds.ts';
 import { odometersOf } from './odometers.ts';
-import { proofField } from './proof.ts';
+import { proofField } from './results/proof.ts';
 import { flatRule } from './flat-rule.ts';
 import { domainSlotStatus } from './domain-slots.ts';
 import { settlementNames, settlementObject } from './settlement-object.ts';

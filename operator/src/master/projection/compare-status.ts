@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { digestFault, entryDigest, type CertifiedDigest, type Committee } from '@scs/protocol/core';
 import { sameJson } from '../../kube/same-json.ts';
-import type { StatusProof } from './proof.ts';
+import type { StatusProof } from './results/proof.ts';
 
 export { sameJson };
 

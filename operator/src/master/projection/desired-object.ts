@@ -2,7 +2,7 @@
 import type { CertifiedLeaf } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
-import type { StatusProof } from './proof.ts';
+import type { StatusProof } from './results/proof.ts';
 
 export interface DesiredObject {
   readonly labels?: Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DomainStatus } from '@scs/protocol/resources';
 import { aGenesis, aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
-import { aRegistration } from '@scs/protocol/testing/joining.ts';
+import { aRegistration } from '@scs/protocol/testing/governance/joining.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';

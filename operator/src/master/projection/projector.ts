@@ -29,7 +29,7 @@ import type { ConditionReason } from './conditions.ts';
 import { FailoverDelay } from './failover-delay.ts';
 import { expiryOf, ResyncQueue, RESYNC_TICK_MS } from './resync-queue.ts';
 import { provedEntryDigest, sameJson, sameStatus } from './compare-status.ts';
-import { successionFile } from './result-files.ts';
+import { successionFile } from './results/result-files.ts';
 import { TaskReconciler } from './task-reconciler.ts';
 import { writeSpec, writeStatus, type ProjectedObject } from './write-object.ts';
 

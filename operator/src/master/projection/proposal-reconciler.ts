@@ -11,7 +11,7 @@ import { scpKind } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { createWorkQueue, type Requeue } from '../../kube/work-queue.ts';
 import type { AnchoredLog } from '../log/anchored-log.ts';
-import type { MasterOptions } from '../master-options.ts';
+import type { MasterOptions } from '../startup/master-options.ts';
 import { decideProposalStep } from './proposal-status.ts';
 import { sameJson, sameStatus } from './compare-status.ts';
 import { writeSpec, writeStatus } from './write-object.ts';

@@ -12,7 +12,7 @@ import {
 } from '@scs/protocol/rules';
 import { Ballot, readProposal, type Proposal, type ProposalRecord } from '@scs/protocol/governance';
 import type { ProposalSpec, ProposalStatus } from '@scs/protocol/resources';
-import { shortProofOf } from './proof.ts';
+import { shortProofOf } from './results/proof.ts';
 import type { ProjectionSources } from './desired-object.ts';
 
 type ProposalStatusFields = Omit<ProposalStatus, 'observedGeneration'>;

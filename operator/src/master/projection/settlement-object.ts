@@ -7,7 +7,7 @@ import { formatSym, leafKinds, type LeafKind } from '@scs/protocol/core';
 import { batchKey, decodeBatch, decodeDividendRoot, decodeNodeRewards, settlementSums } from '@scs/protocol/economy';
 import type { SettlementRecord, State } from '@scs/protocol/log';
 import { economyIn, leafName, nextPendingBatch, policyInForce, waitingCount } from '@scs/protocol/rules';
-import { proofField } from './proof.ts';
+import { proofField } from './results/proof.ts';
 import type { ProjectionSources, DesiredObject } from './desired-object.ts';
 
 /** Settlements accumulate without limit, so only the newest of each kind get an object. */

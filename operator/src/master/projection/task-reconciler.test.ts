@@ -10,7 +10,7 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { ApiError } from '../../kube/errors.ts';
 import type { EventOccurrence } from '../../kube/events.ts';
-import type { ResultConfigMap } from './result-files.ts';
+import type { ResultConfigMap } from './results/result-files.ts';
 import { TaskReconciler, type TaskReconcilerOptions } from './task-reconciler.ts';
 
 const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'dispatched', isPrimary = true } = {}) => {

@@ -25,9 +25,9 @@ import {
   sameFiles,
   type ResultConfigMap,
   type ResultFiles,
-} from './result-files.ts';
-import { evidenceInConfigMap, evidenceInLog } from './result-evidence.ts';
-import { inPages, readPage, readPages, withPagedFiles, type FoundPage } from './result-pages.ts';
+} from './results/result-files.ts';
+import { evidenceInConfigMap, evidenceInLog } from './results/result-evidence.ts';
+import { inPages, readPage, readPages, withPagedFiles, type FoundPage } from './results/result-pages.ts';
 import { RoundStarter } from './round-starter.ts';
 import { sameStatus, sameJson } from './compare-status.ts';
 import { resultName, taskStatus } from './task-status.ts';

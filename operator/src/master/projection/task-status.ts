@@ -13,7 +13,7 @@ import {
 } from '@scs/protocol/task';
 import { cutUtf8 } from '../../kube/text.ts';
 import { failureReason, waitingForOwners, wasRejectedAtAdmission, taskConditions } from './conditions.ts';
-import { shortProofOf } from './proof.ts';
+import { shortProofOf } from './results/proof.ts';
 import { chargeOfRounds, finalRound, stopReason, trainingStatus } from './training.ts';
 
 const SUFFIX = '-result';

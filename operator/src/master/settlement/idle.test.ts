@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseSym } from '@scs/protocol/core';
 import { committeeOf, type Command } from '@scs/protocol/log';
 import { SUBMITTED_BY } from '@scs/protocol/resources';
-import { closeEpoch } from '@scs/protocol/testing/proposals.ts';
+import { closeEpoch } from '@scs/protocol/testing/governance/proposals.ts';
 import { aTask, type AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';

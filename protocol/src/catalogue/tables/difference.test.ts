@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { joinCatalogue } from '../../testing/sql-join.ts';
+import { joinCatalogue } from '../../testing/sql/sql-join.ts';
 import { tableDifference } from './difference.ts';
 
 test.each([

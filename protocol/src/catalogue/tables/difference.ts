@@ -67,7 +67,9 @@ const attributeLines = (before: Catalogue, after: Catalogue, table: string): str
       kept.filter((column) => !isSame(column, old.get(column.name))),
     ),
     ...kept.flatMap((column) =>
-      changesOfColumn(column, old.get(column.name) ?? column).map((statement) => `${table}.${column.name} ${statement}`),
+      changesOfColumn(column, old.get(column.name) ?? column).map(
+        (statement) => `${table}.${column.name} ${statement}`,
+      ),
     ),
     ...listing(
       `${table} makes public the listed values of`,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { walkBudget } from '../../testing/budget-walk.ts';
+import { walkBudget } from '../../testing/privacy/budget-walk.ts';
 
 /** A million of them: `make bench`. */
 test.each([1, 2])(

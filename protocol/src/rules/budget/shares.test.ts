@@ -4,14 +4,14 @@ import { parseSym } from '../../core/amounts.ts';
 import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { aGenesis, vaultNames } from '../../testing/genesis.ts';
-import { aRegistration } from '../../testing/joining.ts';
+import { aRegistration } from '../../testing/governance/joining.ts';
 import { aJoin, ALDER, BIRCH, joiningWorld, offer } from '../../testing/joins.ts';
 import { actorKey } from '../../testing/keys.ts';
-import { accept, closeEpoch, enact } from '../../testing/proposals.ts';
-import { aPolicyWith } from '../../testing/shared-noise.ts';
+import { accept, closeEpoch, enact } from '../../testing/governance/proposals.ts';
+import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
 import { anOffer, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
-import { approveVersion } from '../../testing/version-change.ts';
+import { approveVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 
 const limits = (each: bigint) => ({ personal: each, marketing: each, analytics: each, training: each });

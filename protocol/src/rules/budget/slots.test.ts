@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { VaultOffer } from '../../log/commands.ts';
 import { signStatement } from '../../core/statements.ts';
 import type { Usage } from '../../governance/policy.ts';
-import { aCatalogueChange } from '../../testing/catalogue-change.ts';
+import { aCatalogueChange } from '../../testing/governance/catalogue-change.ts';
 import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { masterKey } from '../../testing/keys.ts';
 import { LONG_RUN } from '../../testing/long-run.ts';

@@ -6,7 +6,7 @@ import type { VaultOffer } from '../../log/commands.ts';
 import { aCatalogue, aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { anOffer, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
-import { moveToVersion } from '../../testing/version-change.ts';
+import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { odometerOf } from './odometer.ts';
 import { largestShare } from './vault-share.ts';

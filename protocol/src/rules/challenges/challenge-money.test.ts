@@ -12,9 +12,9 @@ import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { LONG_RUN } from '../../testing/long-run.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { aTask } from '../../testing/task.ts';
-import { approveVersion } from '../../testing/version-change.ts';
+import { approveVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
-import { closeEpoch } from '../../testing/proposals.ts';
+import { closeEpoch } from '../../testing/governance/proposals.ts';
 import { feeSplitOf } from '../settlement/fee-split.ts';
 import { REPAIR_TIME_MS } from './verdicts.ts';
 

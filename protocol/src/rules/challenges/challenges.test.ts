@@ -14,7 +14,7 @@ import {
   slashesOf as slashes,
 } from '../../testing/challenges.ts';
 import { aGenesis, vaultNames } from '../../testing/genesis.ts';
-import { closeEpoch } from '../../testing/proposals.ts';
+import { closeEpoch } from '../../testing/governance/proposals.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { aggregateCommand, enclaveKey } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';

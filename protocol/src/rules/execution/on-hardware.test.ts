@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest';
 import { reportData, type Attestation, type EnclaveIdentity } from '../../attestation/attestation.ts';
 import { MEASUREMENT } from '../../testing/genesis.ts';
-import { onHardware } from '../../testing/hardware.ts';
-import { attestSnp, testChip, withOtherS } from '../../testing/snp-certificates.ts';
+import { onHardware } from '../../testing/enclaves/hardware.ts';
+import { attestSnp, testChip, withOtherS } from '../../testing/enclaves/snp-certificates.ts';
 import { sliceReadyCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
-import { attestTdx, PPID, TDX_ROOT } from '../../testing/tdx.ts';
+import { attestTdx, PPID, TDX_ROOT } from '../../testing/enclaves/tdx.ts';
 import { World } from '../../testing/world.ts';
 
 const chip = testChip('c1'.repeat(64), 1n);

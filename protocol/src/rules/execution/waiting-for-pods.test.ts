@@ -4,7 +4,7 @@ import { graceMsOf } from '../../governance/policy.ts';
 import { aGenesis, enterprises, vaultNames } from '../../testing/genesis.ts';
 import { readyCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
-import { moveToVersion } from '../../testing/version-change.ts';
+import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 
 const [alder, birch, cedar] = vaultNames as [string, string, string];

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { semanticVersion, type CanonicalAttribute, type QueryAttribute } from '../../catalogue/catalogue.ts';
 import { applyCatalogueChanges, nextState, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
 import { encodeCommand, decodeCommand, type Command, type LocalAttribute } from '../../log/commands.ts';
-import { aCatalogueChange } from '../../testing/catalogue-change.ts';
+import { aCatalogueChange } from '../../testing/governance/catalogue-change.ts';
 import { aCatalogue, aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';

@@ -6,12 +6,12 @@ import { parameters, printedValue } from '../../governance/policy-parameters.ts'
 import { explainPolicy } from '../../governance/explain-policy.ts';
 import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';
 import { aPolicy, enterprises, MEASUREMENT, vaultNames } from '../../testing/genesis.ts';
-import { onHardware } from '../../testing/hardware.ts';
+import { onHardware } from '../../testing/enclaves/hardware.ts';
 import { masterKey } from '../../testing/keys.ts';
-import { enact } from '../../testing/proposals.ts';
+import { enact } from '../../testing/governance/proposals.ts';
 import { sliceReadyCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
-import { PPID, TDX_ROOT } from '../../testing/tdx.ts';
+import { PPID, TDX_ROOT } from '../../testing/enclaves/tdx.ts';
 import { World } from '../../testing/world.ts';
 import { policyInForce } from '../common/context.ts';
 

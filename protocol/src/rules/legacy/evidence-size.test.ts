@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { aCatalogue, aGenesis, vaultNames } from '../../testing/genesis.ts';
-import { onHardware } from '../../testing/hardware.ts';
+import { onHardware } from '../../testing/enclaves/hardware.ts';
 import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';

@@ -27,7 +27,7 @@ import {
   replacementLink,
   withdrawalOf,
   type ReplacementOptions,
-} from '../../testing/replacement.ts';
+} from '../../testing/governance/replacement.ts';
 import { applyBlock } from '../apply.ts';
 import { initialState } from '../genesis-state.ts';
 import { encodeLogged, replayNext, replayStart } from '../replay.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { formatSym } from '../../core/amounts.ts';
 import type { VaultAnswer } from '../../log/commands.ts';
 import { challenge, slashesOf } from '../../testing/challenges.ts';
-import { anAmendment } from '../../testing/joining.ts';
+import { anAmendment } from '../../testing/governance/joining.ts';
 import { aTrainTask, aWorldForTraining } from '../../testing/rounds.ts';
 import { registerCommand, signedAnswer } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';

@@ -9,7 +9,7 @@ import { withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { programMs } from '../../plan/programs/limits.ts';
 import type { Rejection } from '../../core/rejection.ts';
-import { costProblem, priceFactorOf } from '../../sql/expensive-plans.ts';
+import { costProblem, priceFactorOf } from '../../sql/cost/expensive-plans.ts';
 import { joinWork } from '../../sql/join/circuit.ts';
 import { isJoin } from '../../sql/join/plan.ts';
 import { subjectsOfBand } from '../settlement/dividend-pots.ts';

@@ -4,7 +4,7 @@ import type { QueryAttribute } from '../../catalogue/catalogue.ts';
 import type { VaultOffer } from '../../log/commands.ts';
 import { utf8 } from '../../core/encoding/bytes.ts';
 import { noiseOutput } from '../../plan/output-noise.ts';
-import { noiseCells } from '../../testing/noise.ts';
+import { noiseCells } from '../../testing/privacy/noise.ts';
 import { Plan } from '../../plan/plan.ts';
 import { explain } from '../../core/rejection.ts';
 import { computing, offerCompute, type Computing } from '../../testing/compute.ts';

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { explain } from '../../core/rejection.ts';
 import { encodePlan } from '../../plan/plan.ts';
-import { priceFactorOf, standardSeconds } from '../../sql/expensive-plans.ts';
+import { priceFactorOf, standardSeconds } from '../../sql/cost/expensive-plans.ts';
 import type { Expression } from '../../sql/plan-expressions.ts';
 import type { SqlPlan } from '../../sql/plan.ts';
 import { aCatalogue, aGenesis, aPolicy } from '../../testing/genesis.ts';
-import { attributionPlan } from '../../testing/sql-join.ts';
-import { call, column, constant, planOf, project, scan, sqlCatalogue, sum } from '../../testing/sql.ts';
+import { attributionPlan } from '../../testing/sql/sql-join.ts';
+import { call, column, constant, planOf, project, scan, sqlCatalogue, sum } from '../../testing/sql/sql.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { vaultsPrice } from '../admission/fees.ts';

@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import type { Catalogue } from '../../catalogue/catalogue.ts';
 import { explain } from '../../core/rejection.ts';
-import { standardSeconds } from '../../sql/expensive-plans.ts';
+import { standardSeconds } from '../../sql/cost/expensive-plans.ts';
 import type { Relation, SqlPlan } from '../../sql/plan.ts';
 import { aCatalogue, aGenesis, aPolicy } from '../../testing/genesis.ts';
-import { call, column, date, planOf, project, scan, sqlCatalogue } from '../../testing/sql.ts';
+import { call, column, date, planOf, project, scan, sqlCatalogue } from '../../testing/sql/sql.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { resolveTerms } from './plan-of-terms.ts';

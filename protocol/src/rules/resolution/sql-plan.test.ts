@@ -4,11 +4,22 @@ import { OwnAttribute } from '../../catalogue/own-attribute-spec.ts';
 import { ownOfManifest } from '../../catalogue/own-attributes.ts';
 import { explain } from '../../core/rejection.ts';
 import { Plan } from '../../plan/plan.ts';
-import { aCatalogueChange } from '../../testing/catalogue-change.ts';
+import { aCatalogueChange } from '../../testing/governance/catalogue-change.ts';
 import { aCatalogue, aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
-import { call, CATEGORIES, column, date, DOMAIN, filter, planOf, scan, sqlCatalogue, sum } from '../../testing/sql.ts';
+import {
+  call,
+  CATEGORIES,
+  column,
+  date,
+  DOMAIN,
+  filter,
+  planOf,
+  scan,
+  sqlCatalogue,
+  sum,
+} from '../../testing/sql/sql.ts';
 import { aTask, type TaskBuilder } from '../../testing/task.ts';
-import { moveToVersion } from '../../testing/version-change.ts';
+import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { resolveTerms } from './plan-of-terms.ts';
 

@@ -5,9 +5,9 @@ import type { Expression } from '../../sql/plan-expressions.ts';
 import type { RowsPlan } from '../../sql/rows-plan.ts';
 import { offerCompute } from '../../testing/compute.ts';
 import { aCatalogue, aGenesis } from '../../testing/genesis.ts';
-import { call, column, date, DOMAIN, integer, planOf, scan, sqlCatalogue } from '../../testing/sql.ts';
+import { call, column, date, DOMAIN, integer, planOf, scan, sqlCatalogue } from '../../testing/sql/sql.ts';
 import { aTask, type TaskBuilder } from '../../testing/task.ts';
-import { moveToVersion } from '../../testing/version-change.ts';
+import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { isCovered, partsOf, questionOf } from '../permissions/requests.ts';
 

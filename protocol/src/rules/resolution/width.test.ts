@@ -8,7 +8,7 @@ import { forfeitedShares } from '../settlement/fee-split.ts';
 import { aWideTask, aWorldOfEnterprises, releaseAll } from '../../testing/many-vaults.ts';
 import { aggregateCommand, evidenceAt, releaseCommand, sliceEvidence } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
-import { attestTdx } from '../../testing/tdx.ts';
+import { attestTdx } from '../../testing/enclaves/tdx.ts';
 import { World } from '../../testing/world.ts';
 import { widthRejection } from './width.ts';
 

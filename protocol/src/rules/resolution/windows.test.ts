@@ -3,7 +3,7 @@ import { explain } from '../../core/rejection.ts';
 import type { Expression } from '../../sql/plan-expressions.ts';
 import type { Relation } from '../../sql/plan.ts';
 import { aCatalogue, aGenesis } from '../../testing/genesis.ts';
-import { call, column, planOf, project, scan, sqlCatalogue, sum } from '../../testing/sql.ts';
+import { call, column, planOf, project, scan, sqlCatalogue, sum } from '../../testing/sql/sql.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Command } from '../../log/commands.ts';
 import { aGenesis, aPolicy } from '../../testing/genesis.ts';
-import { aProposal, aVote, closeEpoch, enact } from '../../testing/proposals.ts';
+import { aProposal, aVote, closeEpoch, enact } from '../../testing/governance/proposals.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Chance } from '../../testing/sql-generator.ts';
+import { Chance } from '../../testing/sql/sql-generator.ts';
 import {
   attributionPlan,
   evaluateCircuit,
@@ -12,8 +12,8 @@ import {
   rowFields,
   sideOf,
   type Group,
-} from '../../testing/sql-join.ts';
-import { call, column, constant, date, DOMAIN, scan, sum } from '../../testing/sql.ts';
+} from '../../testing/sql/sql-join.ts';
+import { call, column, constant, date, DOMAIN, scan, sum } from '../../testing/sql/sql.ts';
 import { MAX_DAY, MIN_DAY } from '../constants.ts';
 import { decodeReportPlan, decodeSqlPlan, encodeSqlPlan } from '../encoding.ts';
 import { noisedVectors } from '../mechanism.ts';

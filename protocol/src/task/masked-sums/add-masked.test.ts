@@ -3,7 +3,7 @@ import { assert, describe, expect, test } from 'vitest';
 import { fromHex, hex } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { digestOf } from '../../testing/keys.ts';
-import { addendOf, membersOf } from '../../testing/members.ts';
+import { addendOf, membersOf } from '../../testing/governance/members.ts';
 import { addMasked, unmask } from './add-masked.ts';
 import { addPoints, commitTo, IDENTITY_POINT, addBlinded, type BlindedVector } from './curve.ts';
 import { maskOutput, shareKeys, type Masked, type MaskTerms, type MaskSetMember } from './masking.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { ARMS, joinCatalogue } from '@scs/protocol/testing/sql-join.ts';
+import { ARMS, joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { LocalSnapshot, type LocalGroup } from '@scs/trial';
 import { prepareData } from '../../../demo/data.ts';
 import { REPORT_FILE } from '../../../demo/report.ts';

@@ -1,4 +1,4 @@
-/** Requests signed by a subject's key in the browser (RFC 9421), as vault/src/rights/signed-request.ts reads them. */
+/** Requests signed by a subject's key in the browser (RFC 9421), as vault/src/rights/authentication/signed-request.ts reads them. */
 const PKCS8_ED25519 = '302e020100300506032b657004220420';
 const LIFE_SECONDS = 60;
 

@@ -17,8 +17,8 @@ import {
   reserve,
   type Ledger,
   type LedgerStep,
-} from '@scs/protocol/testing/ledger.ts';
-import { xorshift32 } from '@scs/protocol/testing/budget-walk.ts';
+} from '@scs/protocol/testing/economy/ledger.ts';
+import { xorshift32 } from '@scs/protocol/testing/privacy/budget-walk.ts';
 import { aFolder } from '../../testing/a-store.ts';
 import { DyingHost, HereHost, type StoreHost } from '../../testing/store-hosts.ts';
 

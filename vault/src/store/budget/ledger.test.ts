@@ -15,7 +15,7 @@ import {
   type Account,
   type Ledger,
   type LedgerStep,
-} from '@scs/protocol/testing/ledger.ts';
+} from '@scs/protocol/testing/economy/ledger.ts';
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../../testing/a-store.ts';
 import { consentsNow } from '../../testing/consents-now.ts';
 import { addConsents } from '../subjects/consents.ts';

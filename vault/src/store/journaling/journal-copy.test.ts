@@ -13,7 +13,7 @@ import type { StoreOptions } from '../store-options.ts';
 import type { VaultStore } from '../vault-store.ts';
 import { EntrySeal, JournalError, type JournalCopy } from '../../journal/copy.ts';
 import { FolderCopy } from '../../journal/folder-copy.ts';
-import { access, Moto, REGION } from '../../testing/moto.ts';
+import { access, Moto, REGION } from '../../testing/cloud/moto.ts';
 import { BucketCopy } from '../../journal/bucket-copy.ts';
 import { packSubjectIds, unpackSubjectIds } from '../../journal/subject-ids.ts';
 

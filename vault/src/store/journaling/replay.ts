@@ -27,11 +27,11 @@ import { AppendBuffer } from '../database/append-buffer.ts';
 import { idOfCommitment } from '../snapshots/segment-rows.ts';
 import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
 import { recordOwnDecision } from '../subjects/own-revocations.ts';
-import { JoinBinding, recordBinding } from '../join-bindings.ts';
+import { JoinBinding, recordBinding } from '../tasks/join-bindings.ts';
 import { recordRequest } from '../statement-requests.ts';
 import { recordIncidents } from '../suspensions.ts';
 import { replayUse, UseEntry } from '../uses/use-table.ts';
-import { listAllKeptParts } from '../kept-parts.ts';
+import { listAllKeptParts } from '../tasks/kept-parts.ts';
 import { applyReplenishment } from '../budget/replenish.ts';
 import { quotaUseRow } from '../budget/quota-uses.ts';
 import {

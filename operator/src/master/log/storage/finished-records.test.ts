@@ -9,7 +9,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import { aWideTask, aWorldOfEnterprises } from '@scs/protocol/testing/many-vaults.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { resultFiles } from '../../projection/result-files.ts';
+import { resultFiles } from '../../projection/results/result-files.ts';
 import { rulesOf } from '../../rules.ts';
 import type { Peer } from '../peers.ts';
 import { Replica } from '../replica.ts';

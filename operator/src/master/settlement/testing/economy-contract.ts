@@ -12,7 +12,7 @@ import {
   slashKey,
   type Slash,
 } from '@scs/protocol/economy';
-import { dividendTree } from '@scs/protocol/testing/dividend-tree.ts';
+import { dividendTree } from '@scs/protocol/testing/economy/dividend-tree.ts';
 import { ChainError } from '../chain.ts';
 import type { EconomySnapshot } from '../chain.ts';
 import {

@@ -148,7 +148,7 @@ export const SegmentFileSchema: GenMessage<SegmentFile> = /*@__PURE__*/
  * `audience`: where the plan keeps one, a bit for each eligible subject in ascending order.
  * `features`: where the plan keeps them, a row of int32, little endian, for each of those; `audience` then says who took part.
  * For an audience of the best part they are the scores, and the sidecar selects. For a join they are the subjects' rows.
- * `overran`: the work took longer than its public time.
+ * `overran`: the work took longer than its padded time.
  *
  * @generated from message scs.v1.FinishRequest
  */

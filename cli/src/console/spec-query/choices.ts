@@ -1,0 +1,45 @@
+/** Derives the form's options from a catalogue (rules S2, S4). */
+import { formatEpsilon } from '@scs/protocol/core';
+import { usages } from '@scs/protocol/governance';
+import { groupNames, isWithoutPeople, lineageOf, type QueryAttribute } from '@scs/protocol/catalogue';
+import { MAX_CELLS } from '@scs/protocol/plan';
+import { maxStarterEpsilon } from '../../task/starter-epsilon.ts';
+import type { AttributeChoice, Choices } from '../api.ts';
+import type { ConsoleGroupView } from '../in-force.ts';
+
+const attributeOf = ({ name, description, derivation, granularity, groupable }: QueryAttribute): AttributeChoice => ({
+  name,
+  description,
+  kind: derivation.kind === 'aggregate' ? derivation.unit : 'buckets',
+  buckets: [...groupNames(derivation)],
+  finest: granularity.minimumDays ?? granularity.minimumBuckets ?? 1,
+  groupable: groupable && groupNames(derivation).length <= MAX_CELLS,
+});
+
+/** Domains with more Vaults come first. */
+export const choicesOf = ({ genesis: { catalogue, policy }, domains }: ConsoleGroupView): Choices => {
+  const vaultsIn = (name: string): number => domains.find(({ spec }) => spec.name === name)?.status.vaults ?? 0;
+  const usable = catalogue.queryAttributes.filter(
+    ({ state, derivation }) =>
+      (state === 'active' || state === 'deprecated') &&
+      (derivation.kind === 'aggregate' || groupNames(derivation).length > 0),
+  );
+  return {
+    domains: catalogue.domains
+      .filter((domain) => !isWithoutPeople(domain))
+      .filter(({ name }) => vaultsIn(name) > 0 || !catalogue.domains.some(({ parent }) => parent === name))
+      .toSorted((a, b) => vaultsIn(b.name) - vaultsIn(a.name))
+      .map(({ name, description }) => {
+        const lineage = lineageOf(catalogue, name);
+        return {
+          name,
+          description,
+          attributes: usable.filter(({ domain }) => lineage.includes(domain)).map(attributeOf),
+        };
+      }),
+    usages,
+    maxEpsilon: formatEpsilon(policy.privacy.maxEpsilonPerTask),
+    maxStarterEpsilon: maxStarterEpsilon({ policy, catalogue }),
+    minimum: policy.privacy.minimumResultCardinality,
+  };
+};

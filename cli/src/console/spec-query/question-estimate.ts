@@ -1,0 +1,64 @@
+/** Predicts a question's price and noise, and how often the budget allows it. */
+import { domainsRead } from '@scs/protocol/plan';
+import type { TaskSpec } from '@scs/protocol/resources';
+import { availabilityOf, quorumOfAll, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
+import { vaultRequirementsOf, budgetFrom } from '../../task/cluster-state.ts';
+import { resolveTask, withAvailability, type ResolvedTask } from '../../task/resolve-task.ts';
+import type { BudgetView, QuestionEstimate } from '../api.ts';
+import { returnOf } from '../budget-view.ts';
+import { lossView, priceText } from '../cost-view.ts';
+import type { ConsoleGroupView } from '../in-force.ts';
+
+const noiseOf = ({ expected, forecast }: ResolvedTask): QuestionEstimate['noise'] =>
+  forecast
+    ? [
+        {
+          figure: `${forecast.subjectsNeeded.toLocaleString('en-US')} subjects`,
+          meaning: 'are needed for a model close to one without noise',
+        },
+      ]
+    : expected.errors;
+
+/**
+ * With `all`, the quorum is the number of Vaults that accept the task. Throws ScsError with the
+ * masters' message.
+ */
+export const estimateQuestion = (written: TaskSpec, all: boolean, now: ConsoleGroupView): QuestionEstimate => {
+  const { genesis, domains } = now;
+  const planned = resolveTask(written, genesis, undefined);
+  const shown = domainsRead(planned.plan).map(
+    (name) => domains.find((domain) => domain.spec.name === name)?.status ?? {},
+  );
+  const odometers = shown.map((status) => status.odometers ?? []);
+  const places = shown.map((status) => status.places ?? []);
+  const vaults = availabilityOf(
+    vaultRequirementsOf(written, planned.plan),
+    places,
+    budgetFrom(odometers, written, planned),
+  );
+  const ofAll = vaults ? quorumOfAll(vaults) : vaultsByGenesis(genesis, written);
+  const quorum = all ? ofAll : written.coordination.quorum;
+  const spec = withQuorum(written, quorum);
+  const room = budgetFrom(odometers, spec, planned, vaults);
+  const sizeBands = vaults && vaults.asked.length >= quorum ? vaults.asked.map(({ sizeBand }) => sizeBand) : undefined;
+  const priced = resolveTask(spec, genesis, sizeBands);
+  const resolved = vaults ? withAvailability(priced, vaults, quorum) : priced;
+  const { privacyLoss, vaults: answering } = resolved.expected;
+  const budget: BudgetView = {
+    tasks: Number(room.tasks),
+    vaults: room.vaults.map(({ vault, left }) => ({ vault, left: Number(left), limit: Number(room.actorShare) })),
+    returnsAt: returnOf(now),
+  };
+  return {
+    quotes: resolved.quotes.map(({ amount, over }) => ({
+      amount: priceText(amount),
+      over,
+    })),
+    noise: noiseOf(resolved),
+    privacyLoss: lossView(privacyLoss, answering),
+    quorum,
+    suppressedBelow: resolved.suppression.below,
+    warnings: resolved.warnings,
+    budget: now.problem ? { problem: now.problem } : { value: budget },
+  };
+};

@@ -1,0 +1,105 @@
+/**
+ * Turns a question from the form into a Task. The name is derived from the question and the
+ * submitter. The API server accepts each name once, so no retry from any console submits it twice.
+ */
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { API_VERSION, TaskTerms, type TaskSpec } from '@scs/protocol/resources';
+import { parseWithSchema, printYaml, ScsError } from '@scs/client/core';
+import {
+  asksAllVaults,
+  longestDeadline,
+  signTask,
+  vaultsByGenesis,
+  withChoiceParsed,
+  withQuorum,
+} from '@scs/client/tasks';
+import { nameQuoter } from '@scs/client/postgres';
+import { PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
+import { keysOf } from '../../shell/options.ts';
+import type { TaskName, Preview, ConsoleQuestion } from '../api.ts';
+import { sqlOfQuestion } from './form-sql.ts';
+import type { ConsoleGroupView } from '../in-force.ts';
+import { estimateQuestion } from './question-estimate.ts';
+import { valueOf, type ConsoleSources } from '../sources.ts';
+import { describeQuestion } from '../task-view.ts';
+
+const WHAT = 'The question';
+const VALID_SECONDS = 900;
+const ANY_FEE = '999999999';
+/** The schema drops `file`, so a page can't make the plugin read one. */
+const Terms = TaskTerms.omit({ submitter: true, resultKey: true, maxFee: true });
+const Asked = z.object({
+  namespace: z.string().max(63),
+  name: z.string().max(253),
+  maxFee: z.string().max(21),
+  spec: Terms,
+});
+const Draft = z.looseObject({ spec: z.looseObject({}) });
+
+/** The deadline depends only on the policy, so it is left out. */
+const fingerprint = (spec: TaskSpec): string =>
+  createHash('sha256')
+    .update(JSON.stringify([spec.submitter, Terms.parse({ ...spec, deadlineSeconds: undefined })]))
+    .digest('hex');
+/** The name is short enough to be extended for a training's rounds. */
+const nameOf = (spec: TaskSpec): string =>
+  `${describeQuestion(spec).replace(' for ', ' ').slice(0, 30)} ${fingerprint(spec).slice(0, 6)}`
+    .toLowerCase()
+    .replace(/[^a-z0-9]+/g, '-');
+const yamlOf = ({ namespace, name, maxFee, spec }: ConsoleQuestion): string =>
+  printYaml({ apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace }, spec: { ...spec, maxFee } });
+
+export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, input: unknown): Promise<Preview> => {
+  const draft = parseWithSchema(Draft, input, WHAT, 'ManifestInvalid');
+  const all = asksAllVaults(draft.spec);
+  const terms = {
+    ...(!now.problem && { deadlineSeconds: longestDeadline(now.genesis.policy) }),
+    ...withChoiceParsed(all ? withQuorum(draft.spec, 1) : draft.spec, '"Vaults"'),
+  };
+  const asked = parseWithSchema(Asked, { ...draft, spec: terms }, WHAT, 'ManifestInvalid');
+  const submitter = valueOf(await sources.toReply(() => sources.actor()))?.address ?? PLACEHOLDER_SUBMITTER.submitter;
+  const spec = parseWithSchema(
+    TaskTerms,
+    { ...PLACEHOLDER_SUBMITTER, ...asked.spec, submitter, maxFee: asked.maxFee || ANY_FEE },
+    WHAT,
+    'ManifestInvalid',
+  );
+  const estimate = await sources.toReply(() => estimateQuestion(spec, all, now));
+  const quorum = all ? (valueOf(estimate)?.quorum ?? vaultsByGenesis(now.genesis, spec)) : spec.coordination.quorum;
+  const question = {
+    ...asked,
+    spec: withQuorum(asked.spec, quorum),
+    name: asked.name || nameOf(withQuorum(spec, quorum)),
+    maxFee: asked.maxFee || (valueOf(estimate)?.quotes.at(-1)?.amount ?? '0'),
+  };
+  // A copy of the manifest may be used later with other Vaults, so it keeps `quorum: all`.
+  const shown = all ? { ...question, spec: withQuorum(question.spec, 'all') } : question;
+  return {
+    question,
+    yaml: yamlOf(shown),
+    outlook: estimate,
+    sql: sqlOfQuestion(spec, await nameQuoter()),
+  };
+};
+
+export const submitOnce = async (sources: ConsoleSources, input: unknown): Promise<TaskName> => {
+  const question = parseWithSchema(Asked, input, WHAT, 'ManifestInvalid');
+  const { namespace, name } = question;
+  const { invocation, kube } = sources;
+  const signing = {
+    keys: keysOf(invocation),
+    genesis: await sources.genesis(),
+    now: invocation.now(),
+    validSeconds: VALID_SECONDS,
+  };
+  const task = await signTask({ ...signing, yaml: yamlOf(question), file: WHAT, namespace });
+  try {
+    await kube.createTask(task, false);
+  } catch (cause) {
+    if (!(cause instanceof ScsError) || cause.code !== 'AlreadyExists') throw cause;
+    if (fingerprint((await kube.task(name, namespace)).spec) !== fingerprint(task.spec))
+      throw new ScsError(cause.code, `Another question has the name ${name} in ${namespace}. Choose another name.`);
+  }
+  return { namespace, name };
+};

@@ -1,0 +1,77 @@
+/**
+ * Keeps saved questions as files of SQL. The browser's storage would lose them, because each start
+ * of the console has another port and so another origin.
+ */
+import { randomUUID } from 'node:crypto';
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+import * as z from 'zod';
+import { fileReadError, isErrno, readText, ScsError } from '@scs/client/core';
+import type { Invocation } from '../../shell/command.ts';
+import type { SavedQuestion, SavedQuestions } from '../api-sql.ts';
+import { request } from '../requests.ts';
+
+const ENDING = '.sql';
+const MAX_NAME_BYTES = 200;
+const Name = z.object({ name: z.string() });
+const Saving = Name.extend({ sql: z.string(), replace: z.boolean() });
+
+export const questionFolder = ({ text, variable }: Invocation): string => {
+  const data = variable('XDG_DATA_HOME') ?? join(variable('HOME') ?? homedir(), '.local/share');
+  return resolve(text('questions') ?? join(data, 'symphony/questions'));
+};
+
+const pathOf = (folder: string, name: string): string => {
+  if (/^[^./\\\p{Cc}][^/\\\p{Cc}]*$/u.test(name) && Buffer.byteLength(name) <= MAX_NAME_BYTES)
+    return join(folder, name + ENDING);
+  throw new ScsError(
+    'NameInvalid',
+    'The name becomes that of a file. Keep it short, without a slash or a leading dot.',
+  );
+};
+
+export const savedQuestions = async (folder: string): Promise<SavedQuestions> => {
+  const files = await readdir(folder).catch((cause: unknown) => {
+    if (isErrno(cause, 'ENOENT')) return [];
+    throw fileReadError(cause, folder, 'a folder of questions');
+  });
+  const [questions, unreadable]: [SavedQuestion[], string[]] = [[], []];
+  for (const file of files
+    .filter((one) => one.endsWith(ENDING) && !one.startsWith('.'))
+    .toSorted((a, b) => a.localeCompare(b)))
+    try {
+      questions.push({ name: file.slice(0, -ENDING.length), sql: await readText(join(folder, file), 'SQL') });
+    } catch (cause) {
+      if (!(cause instanceof ScsError)) throw cause;
+      unreadable.push(cause.message);
+    }
+  return { folder, questions, unreadable };
+};
+
+const changing = async (folder: string, change: () => Promise<void>): Promise<SavedQuestions> => {
+  await change().catch((cause: unknown) => {
+    if (cause instanceof ScsError || !(cause instanceof Error && 'code' in cause)) throw cause;
+    throw new ScsError(
+      'FileUnwritable',
+      `${cause.message}. Start the console with another folder: --questions FOLDER.`,
+    );
+  });
+  return savedQuestions(folder);
+};
+
+export const saveQuestion = (folder: string, input: unknown): Promise<SavedQuestions> =>
+  changing(folder, async () => {
+    const { name, sql, replace } = request(Saving, input);
+    const [path, text] = [pathOf(folder, name), `${sql.trimEnd()}\n`];
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    // A full disk must not cost the earlier text, so a replacement is written beside it first.
+    const first = replace ? join(folder, `.${randomUUID()}`) : path;
+    await writeFile(first, text, { flag: 'wx' }).catch((cause: unknown) => {
+      throw isErrno(cause, 'EEXIST') ? new ScsError('AlreadyExists', `Another question is saved as ${name}.`) : cause;
+    });
+    if (replace) await rename(first, path);
+  });
+
+export const forgetQuestion = (folder: string, input: unknown): Promise<SavedQuestions> =>
+  changing(folder, async () => rm(pathOf(folder, request(Name, input).name), { force: true }));

@@ -1,0 +1,176 @@
+/** Quotes and asks the editor's SQL. A question goes on when its page is left or reloaded. */
+import * as z from 'zod';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { usages } from '@scs/protocol/governance';
+import { FitSpec } from '@scs/protocol/plan';
+import type { FitOptions } from '@scs/client';
+import { ScsError, UsageError } from '@scs/client/core';
+import { fitColumnNames, type FitAnswer, type FitQuote } from '@scs/client/fit';
+import { loadPostgres } from '@scs/client/postgres';
+import type { PrintableAnswer, Quote, QuoteOptions, ShownTable } from '@scs/client/sql';
+import { SqlError, todayOf, type Report, type SqlSource } from '@scs/client/planner';
+import type { Invocation } from '../../shell/command.ts';
+import type { ApiReply } from '../api.ts';
+import type { FitChoice } from '../api-fit.ts';
+import type { Asking, SqlApi, SqlQuestion } from '../api-sql.ts';
+import { fitAnswerView, fitEstimateView } from './fit-view.ts';
+import { kubeName, request } from '../requests.ts';
+import { answerView, estimateView, withFieldNames } from './sql-view.ts';
+
+export interface SqlSources {
+  readonly invocation: Invocation;
+  /** A group's `Session`, or a `Trial`. */
+  readonly session: {
+    rules(): Promise<{ readonly catalogue: Catalogue }>;
+    tables(): Promise<ShownTable[]>;
+    /** A trial lets a text name its table. */
+    catalogueFor?(text: string): Promise<Catalogue>;
+    plan(source: SqlSource): Promise<Report>;
+    quote(source: SqlSource, options: QuoteOptions): Promise<Quote>;
+    ask(source: SqlSource, options: QuoteOptions): Promise<PrintableAnswer>;
+  };
+  readonly fitter: {
+    quoteFit(source: SqlSource, options: FitOptions): Promise<FitQuote>;
+    fit(source: SqlSource, options: FitOptions): Promise<FitAnswer>;
+  };
+  /** Returns errors that the user can fix as values. */
+  toReply<T>(work: () => T | Promise<T>): Promise<ApiReply<T>>;
+}
+
+const setting = z.string().max(100);
+const Question = z.object({
+  sql: z.string(),
+  namespace: kubeName,
+  usage: z.enum(usages),
+  budget: setting,
+  within: setting,
+  questions: setting.default(''),
+  vaults: z.string().default(''),
+  quorum: setting,
+  fresh: z.boolean(),
+  fit: FitSpec.omit({ columns: true, rounds: true }).optional(),
+});
+const Which = z.object({ id: z.string().max(64) });
+const Paid = Question.extend({ ...Which.shape, maxFee: z.string().regex(/^\d{1,10}(\.\d{1,8})?$/) });
+const KEPT_ANSWERS = 20;
+
+/** Takes "2.5", "±1,000" and "5 %". A comma that might be a decimal point is refused. */
+const numberOf = (text: string, most: number, problem: string): number | undefined => {
+  const bare = text.replace(/^\s*±|%\s*$/, '').trim();
+  if (bare === '') return undefined;
+  const number = /^(\d*\.?\d+|[1-9]\d{0,2}(,\d{3})+)$/.test(bare) ? Number(bare.replaceAll(',', '')) : 0;
+  if (number > 0 && number <= most) return number;
+  throw new UsageError(problem);
+};
+const accuracyOf = (text: string): QuoteOptions['within'] => {
+  const isShare = text.trimEnd().endsWith('%');
+  const problem = "The accuracy is a share such as 2%, or a number above 0 in the column's unit, such as 100.";
+  const number = numberOf(text, isShare ? 100 : 1e18, problem);
+  return isShare && number !== undefined ? `${number}%` : number;
+};
+const optionsOf = ({
+  namespace,
+  usage,
+  budget,
+  within,
+  questions,
+  vaults,
+  quorum,
+  fresh,
+}: z.infer<typeof Question>): QuoteOptions => ({
+  namespace,
+  usage,
+  vaults,
+  fresh,
+  budget: numberOf(budget, 100, 'The budget is a percentage above 0 and up to 100, such as 2.5.'),
+  within: accuracyOf(within),
+  questions: numberOf(questions.replace('.', 'x'), 1_000_000, '"Questions to come" is a whole number, such as 200.'),
+  quorum: numberOf(quorum.replace(/^all$/, '').replace('.', 'x'), 1000, '"Fewest Vaults" is a whole number, or all.'),
+});
+const sourceOf = ({ sql }: Pick<SqlQuestion, 'sql'>) => ({ text: sql, name: 'The statement' });
+
+const fitOptionsOf = ({ kind, label, time, event, by, until }: FitChoice, options: QuoteOptions): FitOptions => {
+  const { within: _within, questions: _questions, ...shared } = options;
+  const isTimed = kind === 'survival' || kind === 'cox';
+  if (isTimed && time && event) return { ...shared, kind, time, event, by: kind === 'cox' ? undefined : by, until };
+  if (!isTimed && label) return { ...shared, kind, label };
+  const missing = isTimed ? 'the columns with the time and the event' : 'the column to predict';
+  throw new ScsError('ManifestInvalid', `Choose ${missing}.`);
+};
+
+/** Throws SqlError. */
+const rowColumnsOf = async ({ session, invocation }: SqlSources, source: SqlSource): Promise<string[]> => {
+  const catalogue = (await session.catalogueFor?.(source.text)) ?? (await session.rules()).catalogue;
+  return fitColumnNames(source, catalogue, await loadPostgres(), todayOf(undefined, invocation.now()));
+};
+export const rowColumns = (sources: SqlSources, input: unknown): Promise<string[]> =>
+  rowColumnsOf(sources, sourceOf(request(Question.pick({ sql: true }), input))).catch((error: unknown) => {
+    if (error instanceof SqlError) return [];
+    throw error;
+  });
+
+/** A refusal needs no cluster, so it comes before any problem with one. */
+export const quoteOf = async (sources: SqlSources, input: unknown): Promise<ReturnType<SqlApi['quote']>> => {
+  const { session, fitter } = sources;
+  const question = request(Question, input);
+  try {
+    if (question.fit) {
+      // Columns can be chosen only from a statement that holds, so its refusal comes first.
+      await rowColumnsOf(sources, sourceOf(question));
+      const options = fitOptionsOf(question.fit, optionsOf(question));
+      return { estimate: fitEstimateView(await fitter.quoteFit(sourceOf(question), options)) };
+    }
+    const quote = await session.quote(sourceOf(question), optionsOf(question));
+    return { estimate: estimateView(quote, (await session.rules()).catalogue) };
+  } catch (error) {
+    if (error instanceof SqlError)
+      return { refusal: { code: error.code, message: withFieldNames(error.reason), position: error.position } };
+    throw error instanceof ScsError ? new ScsError(error.code, withFieldNames(error.message)) : error;
+  }
+};
+
+export class Askings {
+  readonly #sources: SqlSources;
+  readonly #onDefect: (cause: unknown) => void;
+  readonly #byId = new Map<string, Asking>();
+
+  constructor(sources: SqlSources, onDefect: (cause: unknown) => void) {
+    this.#sources = sources;
+    this.#onDefect = onDefect;
+  }
+
+  find(input: unknown): Asking | null {
+    return this.#byId.get(request(Which, input).id) ?? null;
+  }
+
+  begin(input: unknown): Asking {
+    const { id, maxFee, ...question } = request(Paid, input);
+    if (!this.#byId.has(id)) {
+      const options = { ...optionsOf(question), maxFee };
+      const ended = [...this.#byId].filter(([, { outcome }]) => outcome);
+      for (const [old] of ended.slice(0, -KEPT_ANSWERS)) this.#byId.delete(old);
+      this.#byId.set(id, { question });
+      void this.#run(id, question, options);
+    }
+    return this.#byId.get(id)!;
+  }
+
+  async #run(id: string, question: SqlQuestion, options: QuoteOptions): Promise<void> {
+    const { session, fitter, invocation } = this.#sources;
+    const source = sourceOf(question);
+    const followed: QuoteOptions = { ...options, onProgress: (progress) => this.#byId.set(id, { question, progress }) };
+    const outcome = await this.#sources.toReply(async () => {
+      try {
+        if (question.fit)
+          return fitAnswerView(await fitter.fit(source, fitOptionsOf(question.fit, followed)), invocation);
+        const answer = await session.ask(source, followed);
+        return answerView(answer, (await session.rules()).catalogue, invocation.now());
+      } catch (cause) {
+        if (cause instanceof ScsError) throw cause;
+        this.#onDefect(cause);
+        throw new ScsError('Defect', 'The plugin failed. Its terminal has the details.');
+      }
+    });
+    this.#byId.set(id, { question, outcome });
+  }
+}

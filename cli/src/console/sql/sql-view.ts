@@ -1,0 +1,243 @@
+/** Presents tables, quotes of SQL, and answers to the page. */
+import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
+import type { Constant } from '@scs/protocol/sql';
+import { ScsError } from '@scs/client/core';
+import {
+  answerCsv,
+  figuresOf,
+  forecastIn,
+  granularityText,
+  isMarked,
+  JOIN_QUESTIONS,
+  JOIN_STARTERS,
+  joinStarter,
+  KEY_USE,
+  leftOutWarnings,
+  needsEarlierTasks,
+  percentOfEpoch,
+  plainText,
+  sqlTypeOf,
+  taskNotes,
+  typeName,
+  type PrintableAnswer,
+  type PrintableTable,
+  type Quote,
+  type ResultColumn,
+  type ResultValue,
+  type ShownTable,
+} from '@scs/client/sql';
+import type { AnswerRow, AnswerValue, AnswerView, JoinStarterView, SqlEstimate, TableView, Unit } from '../api-sql.ts';
+import { lossView, priceText } from '../cost-view.ts';
+
+const CURRENCIES = [
+  ['$', /\b(dollars?|USD)\b/i],
+  ['€', /\b(euros?|EUR)\b/i],
+] as const;
+const isCents = (unit = ''): boolean => /\bcents$/i.test(unit);
+const signsIn = (text: string): string[] => CURRENCIES.flatMap(([sign, words]) => (words.test(text) ? [sign] : []));
+
+export type UnitReader = (unit: string | undefined) => Unit;
+/**
+ * Cents are money. The currency is the one in the unit, as in "EUR cents", or else the only one
+ * that the descriptions of the domain's amounts name.
+ */
+export const unitsIn = (catalogue: Catalogue, ...domains: readonly string[]): UnitReader => {
+  const lineage = domains.flatMap((domain) => lineageOf(catalogue, domain));
+  const amounts = catalogue.queryAttributes.filter((one) => lineage.includes(one.domain) && isCents(one.unit));
+  const described = signsIn(amounts.map(({ description }) => description).join(' '));
+  return (unit) => {
+    const signs = unit === 'cents' ? described : signsIn(unit ?? '');
+    return isCents(unit) ? { unit, currency: signs.length === 1 ? signs[0] : '' } : { unit };
+  };
+};
+
+const SUBJECT = { name: 'subject', sqlName: 'subject', type: 'key', description: 'The person or household.' };
+export const tableView = ({ table, vaults, rules }: ShownTable, quoted: (name: string) => string): TableView => ({
+  name: table.name,
+  sqlName: quoted(table.name),
+  description: table.description,
+  columns: [
+    ...(table.withoutPeople ? [] : [{ ...SUBJECT, groupable: false, granularity: '' }]),
+    ...(table.identifiers ?? []).map(({ name, description }) => ({
+      name,
+      sqlName: quoted(name),
+      type: 'identifier',
+      description,
+      groupable: false,
+      granularity: KEY_USE,
+    })),
+    ...table.columns.map((column) => {
+      const { name, unit, values, range, groupable, attribute } = column;
+      const description = `${attribute.state === 'deprecated' ? 'Deprecated. ' : ''}${attribute.description}`;
+      const granularity = range ? `${range.low} to ${range.high}` : granularityText(column);
+      return {
+        name,
+        sqlName: quoted(name),
+        type: sqlTypeOf(column),
+        unit,
+        values,
+        groupable,
+        description,
+        granularity,
+      };
+    }),
+  ],
+  vaults: vaults?.map(({ vault, period }) => ({ vault, period: period && `${period.first} to ${period.last}` })),
+  rules,
+});
+
+export const joinStarterViews = (
+  catalogue: Catalogue,
+  tables: readonly ShownTable[],
+  quoted: (name: string) => string,
+): JoinStarterView[] =>
+  JOIN_STARTERS.flatMap((kind) => {
+    try {
+      return [{ kind, asks: JOIN_QUESTIONS[kind], sql: joinStarter(kind, catalogue, tables, { quoted }) }];
+    } catch (error) {
+      if (error instanceof ScsError) return [];
+      throw error;
+    }
+  });
+
+/** The library's messages name the command's flags, and the page has fields for them. */
+export const withFieldNames = (message: string): string =>
+  message
+    .replace('larger --budget', 'larger budget')
+    .replace('--budget ', 'a budget of ')
+    .replace('--questions', '"Questions to come"')
+    .replace('--within ', 'an accuracy of ')
+    .replace('--vaults', '"Vaults"')
+    .replace('--quorum', '"Fewest Vaults"')
+    .replace('--by', '"A curve for each"')
+    .replace('--until', '"Until"')
+    .replace('--usage', '"Purpose"');
+
+export const costView = ({
+  quoteContext,
+  cost,
+  obstacle,
+  isStored,
+}: Pick<Quote, 'quoteContext' | 'cost' | 'obstacle' | 'isStored'>): Omit<
+  SqlEstimate,
+  'findsBounds' | 'statements'
+> => ({
+  price: priceText(cost.price),
+  stored: isStored,
+  quorum: quoteContext.quorum,
+  budget: { takes: percentOfEpoch(cost.rho, quoteContext), left: percentOfEpoch(quoteContext.leftRho, quoteContext) },
+  privacyLoss: lossView(cost.privacyLoss, Math.max(1, quoteContext.vaults.length)),
+  suppressedBelow: quoteContext.setting.threshold,
+  obstacle: obstacle && { code: obstacle.code, message: withFieldNames(obstacle.message) },
+});
+
+export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
+  const { preparation, quoteContext, paceWarning } = quote;
+  const general = [...leftOutWarnings(quoteContext), ...(paceWarning ? [withFieldNames(paceWarning)] : [])];
+  const { tables } = preparation.report;
+  const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
+  return {
+    ...costView(quote),
+    findsBounds: needsEarlierTasks(preparation),
+    statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
+      title: statement.title,
+      cells,
+      warnings: [...(i === 0 ? general : []), ...warnings],
+      errors: columns.flatMap(({ name, isSum, sums }) =>
+        sums.map(({ label, unit, halfWidth, timesBound, percent }) => ({
+          column: name,
+          from: isSum ? undefined : label,
+          halfWidth,
+          timesBound,
+          percent,
+          ...unitOf(unit),
+        })),
+      ),
+    })),
+  };
+};
+
+const valueOf = (column: ResultColumn, shown: ResultValue): AnswerValue => {
+  const { text, interval } = shown;
+  if (text === null) return null;
+  if (interval) {
+    const { low, high, ...figures } = figuresOf(text, interval);
+    const end = (number: number): number | null => (Number.isFinite(number) ? number : null);
+    return {
+      ...figures,
+      low: end(low),
+      high: end(high),
+      mostlyNoise: isMarked(shown),
+      noiseOnly: column.noiseOnly === true,
+      ...(shown.trial && { truth: shown.trial.truth }),
+    };
+  }
+  const type = typeName(column);
+  return type === 'number' ? Number(text) : type === 'boolean' ? text.startsWith('t') : plainText(column, text);
+};
+
+/**
+ * Where the rows are the statement's cells, the suppressed cells join them: at their places if the
+ * rows are in the order of the cells, and otherwise at the end.
+ */
+const rowsOf = ({ groupBy, result: { columns, rows, suppressed, cells } }: PrintableTable): AnswerRow[] => {
+  const shown = rows.map((row) => ({ values: row.map((value, i) => valueOf(columns[i]!, value)) }));
+  if (cells === 1 && suppressed.length === 1) return shown.map((row) => ({ ...row, suppressed: true }));
+  if (!groupBy || rows.length + suppressed.length !== cells) return shown;
+  const showing = groupBy.map(({ key }) => columns.findIndex((column) => column.key === key));
+  if (showing.includes(-1)) return shown;
+
+  const keyOf = (column: ResultColumn, key: Constant = null) =>
+    valueOf(column, { text: key === null ? null : String(key) });
+  const gaps = suppressed.map((own) => ({
+    values: columns.map((column) => (column.key === undefined ? null : keyOf(column, own[column.key]))),
+    suppressed: true,
+  }));
+  const ranks = showing.map(
+    (at, i) => new Map(groupBy[i]!.values.map((key, rank) => [keyOf(columns[at]!, key), rank])),
+  );
+  const cellOf = ({ values }: AnswerRow): number =>
+    showing.reduce((cell, at, i) => cell * ranks[i]!.size + (ranks[i]!.get(values[at]!) ?? NaN), 0);
+  const isInOrder = shown.every((row, i) => i === 0 || cellOf(shown[i - 1]!) < cellOf(row));
+  return isInOrder ? [...shown, ...gaps].toSorted((a, b) => cellOf(a) - cellOf(b)) : [...shown, ...gaps];
+};
+
+/** A reader must still see that an answer is old or provisional. */
+export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, 'origin' | 'costs'> => {
+  const lines = taskNotes(answer, now).map((line) => line.replace('; --fresh asks again', ''));
+  const costs = lines.filter((line) => answer.tasks.some(({ task }) => line.includes(`task/${task}`)));
+  const [oldest] = answer.tasks.flatMap((task) => (task.stored ? task.createdAt.toISOString() : [])).toSorted();
+  const stored = oldest ? [`This uses a stored result of ${oldest.slice(0, 16).replace('T', ' ')} UTC.`] : [];
+  return { origin: [...stored, ...lines.filter((line) => !costs.includes(line))], costs };
+};
+
+export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): AnswerView => {
+  const answering = answer.tables.flatMap(({ tasks }) => tasks);
+  const unitOf = unitsIn(catalogue, ...answering.flatMap(({ domains }) => domains));
+  return {
+    warnings: answer.warnings,
+    tables: answer.tables.map((table) => {
+      const { title, sql, result, notes } = table;
+      const loose = result.columns.filter((column) => column.noised && typeName(column) !== 'number');
+      const names = loose.map(({ name }) => name).join(', ');
+      return {
+        title,
+        sql,
+        csv: answerCsv({ ...answer, tables: [table] }),
+        columns: result.columns.map((column) => ({
+          name: column.name,
+          type: typeName(column),
+          noised: column.noised,
+          ...unitOf(column.unit),
+        })),
+        rows: rowsOf(table),
+        notes: [
+          ...(names ? [`These columns follow from noised numbers and have no interval: ${names}.`] : []),
+          ...notes,
+        ],
+      };
+    }),
+    ...originOf(answer, now),
+    tasks: answer.trial ? [] : [...new Set(answering.map(({ task }) => task))],
+  };
+};

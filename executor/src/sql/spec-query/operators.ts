@@ -1,0 +1,59 @@
+/** The operators of `spec.query`: the cells in which a person has records, and the totals there. */
+import type { Plan } from '@scs/protocol/plan';
+import type { Expression } from '@scs/protocol/sql';
+import { addIntegers, fixedSize, word, type QueryOperators } from '../../kernel/for-operators.ts';
+import { compileExpression } from '../expressions.ts';
+import { constant, Lowering } from '../lowering.ts';
+import { compileRelation } from '../relations.ts';
+import { clamp, ONE_WORD, totalRange, whole, wordOf } from '../whole.ts';
+
+/** Lists may overlap, so a record's group is all the cells that list its value, as a text. */
+const groupOf = ({ group: { column: from, cells } }: Plan, lowering: Lowering): Expression => {
+  const unlisted = cells.flatMap(({ values }, cell) => (values === undefined ? [cell] : [])).join();
+  if (from === undefined) return constant('text', unlisted);
+  const cellsByValue = new Map<string, number[]>();
+  for (const [cell, { values }] of cells.entries())
+    for (const value of new Set(values)) cellsByValue.set(value, [...(cellsByValue.get(value) ?? []), cell]);
+  const groups = Map.groupBy(cellsByValue.keys(), (value) => cellsByValue.get(value)!.join());
+  const buckets = Array.from(groups, ([name, values]) => ({ name, values }));
+  return lowering.source('group', { kind: 'bucket', from, buckets, otherwise: unlisted });
+};
+
+export const queryOperators =
+  (plan: Plan): QueryOperators =>
+  (person) => {
+    const lowering = new Lowering();
+    const group = groupOf(plan, lowering);
+    const measured = (plan.measures ?? []).map(({ column }) => lowering.number(column));
+    const matching = lowering.matching(plan.where);
+    const readers = [group, ...measured].map((value) => ({ value }));
+    const records = compileRelation(person, lowering.part, matching, readers);
+
+    // A spare cell takes the records that don't match.
+    const spare = plan.group.cells.length;
+    const isPresent = person.array(fixedSize(spare + 1), 1);
+    const totals = measured.map(() => [person.array(fixedSize(spare + 1), 8), person.array(fixedSize(spare + 1), 8)]);
+    person.loop(records.rows, (index) => {
+      const { columns, live } = records.at(index);
+      const code = compileExpression(columns, group);
+      const cellsByCode = ['', ...code.texts!].map((text) => text.split(',').filter(Boolean));
+      const overlap = cellsByCode.reduce((most, { length }) => Math.max(most, length), 0);
+      for (let turn = 0; turn < overlap; turn++) {
+        const cells = cellsByCode.map((own) => BigInt(own[turn] ?? spare));
+        const cell = word.select(live, word.lookup(cells, wordOf(code)), spare);
+        isPresent.set(cell, 1);
+        for (const [i, arrays] of totals.entries()) {
+          const before = arrays.map((array) => array.get(cell));
+          const after = addIntegers(before, compileExpression(columns, measured[i]!).words);
+          for (const [part, array] of arrays.entries()) array.set(cell, after[part]!);
+        }
+      }
+    });
+    return (cell) => ({
+      isPresent: isPresent.at(cell),
+      totals: totals.map((arrays) => {
+        const words = arrays.map((array) => array.at(cell));
+        return wordOf(clamp(whole(words, totalRange(ONE_WORD)), ONE_WORD));
+      }),
+    });
+  };

@@ -1,0 +1,221 @@
+/**
+ * Builds a task's result ConfigMap, which holds the sealed result and everything that `verify`
+ * needs (rules M5, N6, P3, T8).
+ */
+import {
+  decodeCanonical,
+  encodeCanonical,
+  fromHex,
+  fromUtf8,
+  hex,
+  leafFault,
+  MASTERS,
+  utf8,
+  type CertifiedLeaf,
+  type Committee,
+} from '@scs/protocol/core';
+import {
+  batchKey,
+  decodeBatch,
+  encodeSettlementLeaf,
+  installmentRoot,
+  MAX_TRANSFERS,
+  listPath,
+  rootFromPath,
+} from '@scs/protocol/economy';
+import type { Genesis } from '@scs/protocol/governance';
+import { encodeSuccession, successionOf, listsOf, type SettlementRecord, type State } from '@scs/protocol/log';
+import { API_VERSION } from '@scs/protocol/resources';
+import { settlementLeafOf } from '@scs/protocol/rules';
+import { envelopeKey, type TaskRecord } from '@scs/protocol/task';
+import type { KubeObject } from '../../../kube/objects.ts';
+import type { Log } from '../../log/log.ts';
+import { leafFile } from './proof.ts';
+import { resultName } from '../task-status.ts';
+import type { TaskObject } from '../../task-objects.ts';
+
+const TASK_LABEL = 'scp.symphony.foundation/task';
+/** The field manager that all masters use. */
+export const MASTER_MANAGER = 'scs-master';
+
+export interface ResultConfigMap extends KubeObject {
+  metadata: KubeObject['metadata'] & { readonly managedFields?: readonly { readonly manager?: string }[] };
+  data?: Record<string, string>;
+  binaryData?: Record<string, string>;
+}
+export type ResultFiles = Pick<ResultConfigMap, 'data' | 'binaryData'>;
+
+/** Caches the last batch's leaves. A decided batch never changes, and its tasks ask in a row. */
+let lastLeaves: { readonly tasks: readonly string[]; readonly leaves: readonly Uint8Array[] } | undefined;
+const leavesOf = ({ tasks }: SettlementRecord, state: State): readonly Uint8Array[] => {
+  if (lastLeaves?.tasks !== tasks)
+    lastLeaves = { tasks, leaves: tasks.map((uid) => encodeSettlementLeaf(settlementLeafOf(state.must('task', uid)))) };
+  return lastLeaves.leaves;
+};
+
+/** Returns the Merkle path in the existing ConfigMap, without verifying it. */
+const pathInConfigMap = (found: Pick<ResultConfigMap, 'data'> | undefined): readonly Uint8Array[] =>
+  (found?.data?.['settlement.json']?.match(/[0-9a-f]{64}/g) ?? []).map(fromHex);
+
+/** Returns the index, count and Merkle path of the task's leaf in its batch. */
+const settlementFile = (record: TaskRecord, state: State, found: readonly Uint8Array[]): string | undefined => {
+  const batch = record.batch === undefined ? undefined : state.get('settlement', String(record.batch));
+  const bytes = batch && state.map.get(batchKey(batch.number));
+  if (!batch || !bytes) return undefined;
+  const [index, count] = [batch.tasks.indexOf(record.uid), batch.tasks.length];
+  // Reuse a valid path, because building one reads every record of the batch, often from disk.
+  const root = rootFromPath(index, count, encodeSettlementLeaf(settlementLeafOf(record)), found);
+  const path = root && hex(root) === decodeBatch(bytes).tasksRoot ? found : listPath(index, leavesOf(batch, state));
+  return fromUtf8(encodeCanonical({ index, count, path: path.map(hex) }));
+};
+
+/** Besides its Vaults' enterprises, a task has a debit, the masters and its aggregator. */
+const MIN_VAULTS_FOR_INSTALLMENTS = MAX_TRANSFERS - 1 - MASTERS;
+/** Returns the batches that paid a part of the task's charge before its last one (P1). */
+const installmentFiles = (record: TaskRecord, log: Pick<Log, 'leaf' | 'state'>): Record<string, string> => {
+  const files: Record<string, string> = {};
+  if (record.batch === undefined || record.parts.length < MIN_VAULTS_FOR_INSTALLMENTS) return files;
+  const root = installmentRoot(settlementLeafOf(record));
+  for (let back = 1n; ; back++) {
+    const leaf = log.leaf(batchKey(record.batch - back));
+    if (!leaf || decodeBatch(fromHex(leaf.value)).tasksRoot !== root) return files;
+    files[`installment-${back}.leaf`] = leafFile(leaf);
+  }
+};
+
+/** Leaves room for the other files in the ConfigMap. */
+const MAX_CATALOGUE_BYTES = 400_000;
+/** The catalogue, the sealed result and the task's record may take this much together. */
+const MAX_LARGE_FILES_BYTES = 900_000;
+/** The room for a wide task's installments, and for its files that are too small for pages. */
+const WIDE_FILES_BYTES = 200_000;
+/**
+ * Returns the catalogue that resolved the task, unless it is the one in the genesis (S6). It needs
+ * no certificate, because the envelope has its digest.
+ */
+const catalogueFile = ({ semanticVersion }: TaskRecord, state: State, room: number): string | undefined => {
+  if (semanticVersion === state.must('semantics').first) return undefined;
+  const bytes = state.map.get(`catalogue/${semanticVersion}`);
+  return bytes && bytes.length <= Math.min(MAX_CATALOGUE_BYTES, room) ? fromUtf8(bytes) : undefined;
+};
+
+/** Holds about thirty changes of masters and leaves room for the other files. */
+const MAX_SUCCESSION_BYTES = 200_000;
+/**
+ * Returns the succession links. They let a client verify a result from later masters offline,
+ * starting from the group's first genesis file (P5).
+ */
+export const successionFile = (genesis: Genesis): string | undefined => {
+  const { links } = successionOf(genesis);
+  const bytes = encodeSuccession(links);
+  return links.length > 0 && bytes.length <= MAX_SUCCESSION_BYTES ? fromUtf8(bytes) : undefined;
+};
+
+export const resultFiles = (
+  record: TaskRecord,
+  sealed: Uint8Array,
+  evidence: string | undefined,
+  log: Pick<Log, 'leaf' | 'state'>,
+  found?: Pick<ResultConfigMap, 'data'>,
+  succession?: string,
+): ResultFiles => {
+  const task = log.leaf(`task/${record.uid}`);
+  const envelope = log.leaf(envelopeKey(record.uid));
+  const batch = record.batch === undefined ? undefined : log.leaf(batchKey(record.batch));
+  const settlement = settlementFile(record, log.state(), pathInConfigMap(found));
+  const catalogue = catalogueFile(
+    record,
+    log.state(),
+    MAX_LARGE_FILES_BYTES - sealed.length - (task?.value.length ?? 0) - (record.wide ? WIDE_FILES_BYTES : 0),
+  );
+  const policy = log.leaf(`policy/${record.policyVersion}`);
+  const own = record.plan?.vault === undefined ? undefined : log.leaf(`own/${record.plan.vault}`);
+  return {
+    binaryData: { 'result.sealed': Buffer.from(sealed).toString('base64') },
+    data: {
+      ...(evidence !== undefined && { 'evidence.json': evidence }),
+      ...(task && { 'task.leaf': leafFile(task) }),
+      ...(record.wide && { 'parts.json': fromUtf8(encodeCanonical(listsOf(record))) }),
+      ...(envelope && { 'envelope.leaf': leafFile(envelope) }),
+      ...(batch && { 'batch.leaf': leafFile(batch) }),
+      ...installmentFiles(record, log),
+      ...(settlement && { 'settlement.json': settlement }),
+      ...(catalogue !== undefined && { 'catalogue.json': catalogue }),
+      ...(policy && { 'policy.leaf': leafFile(policy) }),
+      ...(own && { 'own.leaf': leafFile(own) }),
+      ...(succession !== undefined && { 'succession.json': succession }),
+      provisional: String(record.readyAt === undefined),
+    },
+  };
+};
+
+/**
+ * Builds the ConfigMap and keeps the labels, annotations and owners that others added to `found`.
+ * Kubernetes deletes it only when both `task` and `parent` are gone, so a training keeps the
+ * results of its rounds.
+ */
+export const resultConfigMap = (
+  task: TaskObject,
+  record: TaskRecord,
+  files: ResultFiles,
+  found?: ResultConfigMap,
+  parent?: TaskObject,
+  name = resultName(record.name),
+): ResultConfigMap => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: {
+    ...found?.metadata,
+    name,
+    namespace: record.namespace,
+    labels: { ...found?.metadata.labels, [TASK_LABEL]: record.uid },
+    ownerReferences: [
+      ...(found?.metadata.ownerReferences?.filter(({ kind, controller }) => kind !== 'Task' && !controller) ?? []),
+      {
+        apiVersion: API_VERSION,
+        kind: 'Task',
+        name: task.metadata.name,
+        uid: task.metadata.uid ?? record.uid,
+        controller: true,
+      },
+      ...(parent && parent !== task
+        ? [{ apiVersion: API_VERSION, kind: 'Task', name: parent.metadata.name, uid: parent.metadata.uid ?? '' }]
+        : []),
+    ],
+  },
+  ...files,
+});
+
+/**
+ * Returns whether the masters created the ConfigMap, for this Task or an earlier one of the same
+ * name. Masters never touch any other ConfigMap. Otherwise anyone who can create Tasks could have
+ * it overwritten and then deleted with the Task.
+ */
+export const isOwnedByMasters = (
+  { metadata: { labels, ownerReferences, managedFields } }: ResultConfigMap,
+  uid: string,
+): boolean =>
+  labels?.[TASK_LABEL] === uid ||
+  ownerReferences?.some((owner) => owner.uid === uid) === true ||
+  managedFields?.some(({ manager }) => manager === MASTER_MANAGER) === true;
+
+const isLeaf = (text: string, wanted: string, genesis: string, committee: Committee): boolean => {
+  try {
+    const found = decodeCanonical(utf8(text)) as CertifiedLeaf;
+    const mine = decodeCanonical(utf8(wanted)) as CertifiedLeaf;
+    return found.key === mine.key && found.value === mine.value && leafFault(found, genesis, committee) === undefined;
+  } catch {
+    return false; // An unreadable file is written again.
+  }
+};
+
+/** Compares result files. An older leaf is accepted if it verifies and has the same value. */
+export const sameFiles = (found: ResultFiles, wanted: ResultFiles, genesis: string, committee: Committee): boolean => {
+  const [have, want] = [found.data ?? {}, wanted.data ?? {}];
+  if (Object.keys(have).toSorted().join() !== Object.keys(want).toSorted().join()) return false;
+  if (Object.keys(found.binaryData ?? {}).join() !== 'result.sealed') return false;
+  if (found.binaryData?.['result.sealed'] !== wanted.binaryData?.['result.sealed']) return false;
+  return Object.entries(want).every(([name, text]) =>
+    name.endsWith('.leaf') ? isLeaf(have[name] ?? '', text, genesis, committee) : have[name] === text,
+  );
+};

@@ -1,0 +1,193 @@
+/** The tariff of a plan's expressions (cost.ts), and the attributes that decide their values. */
+import { MAX_DAY, MIN_DAY } from '../constants.ts';
+import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from '../plan-expressions.ts';
+import { searchCost, TEXT_COSTS, textFunctionCost } from './text-cost.ts';
+import { isTextFunction, type TextFunction } from '../free-text.ts';
+
+/** The most values that each of some attributes can have, NULL included. */
+export type Attributes = ReadonlyMap<string, number>;
+
+export interface Costed {
+  /** Other types need not be told apart. */
+  readonly type?: 'boolean' | 'decimal' | 'text' | 'open' | undefined;
+  /** The cost of its last step, after those of `args`. */
+  readonly cost: number;
+  readonly args: readonly Costed[];
+  /** Together with the subject, they decide the value. */
+  readonly attributes: Attributes;
+  /** Set for an attribute or a period of one. */
+  readonly attribute?: string;
+}
+
+export const attributesOf = (values: readonly Costed[]): Attributes =>
+  new Map(values.flatMap(({ attributes }) => [...attributes]));
+export const step = (cost: number, args: readonly Costed[], type?: Costed['type']): Costed => ({
+  type,
+  cost,
+  args,
+  attributes: attributesOf(args),
+});
+const asAttribute = (value: Costed, attribute: string, values: number): Costed => ({
+  ...value,
+  attribute,
+  attributes: new Map([[attribute, values + 1]]),
+});
+
+/** To prepare a step has a fixed cost, and takes as long as to compute it for so many rows. */
+const [PREPARING, PREPARING_ROWS] = [60_000, 12_000];
+
+/** The cost of computing these values for so many rows. A step that several share counts once. */
+export const computing = (rows: number, values: readonly Costed[]): number => {
+  const steps = new Set(values);
+  let sum = 0;
+  // A loop over a Set also visits the steps that are added meanwhile.
+  for (const { cost, args } of steps) {
+    sum += cost && PREPARING + (PREPARING_ROWS + rows) * cost;
+    for (const arg of args) steps.add(arg);
+  }
+  return sum;
+};
+
+/** A signed plan does not tell a column's type, or how many values it has. */
+export const scanned = (name: string): Costed => asAttribute(step(1, []), name, Infinity);
+
+/** The cost of each argument, among integers and among decimals. */
+type Costs = readonly [integers: number, decimals: number];
+const COMPARISON: Costs = [2, 9];
+const ROUNDING: Costs = [0, 400];
+const OF_FUNCTION: Readonly<Record<Exclude<FunctionName, TextFunction>, Costs>> = {
+  and: [2, 2],
+  or: [2, 2],
+  not: [2, 2],
+  isNull: [1, 1],
+  eq: COMPARISON,
+  ne: COMPARISON,
+  lt: COMPARISON,
+  le: COMPARISON,
+  gt: COMPARISON,
+  ge: COMPARISON,
+  same: [4, 12],
+  add: [20, 20],
+  subtract: [20, 20],
+  multiply: [35, 450],
+  divide: [220, 320],
+  modulo: [200, 220],
+  negate: [30, 30],
+  abs: [30, 30],
+  toDecimal: [0, 0],
+  round: ROUNDING,
+  floor: ROUNDING,
+  ceil: ROUNDING,
+  trunc: ROUNDING,
+  toTimestamp: [35, 35],
+  toDate: [40, 40],
+  timeOfDay: [40, 40],
+  addMonths: [220, 220],
+  monthsBetween: [220, 220],
+  yearsBetween: [220, 220],
+  exp: [400, 400],
+  ln: [450, 450],
+  log: [400, 400],
+  sqrt: [200, 200],
+  power: [450, 450],
+  least: [30, 50],
+  greatest: [30, 50],
+  coalesce: [22, 40],
+  case: [17, 30],
+};
+const TO_DECIMAL = 50;
+/** A product of an integer and a decimal, of which one is a small constant. */
+const SCALING = 120;
+/** A look into a table, as by which two texts get the same codes. */
+const LOOKUP = 15;
+/** One halving in the search for a number. */
+const HALVING = 130;
+const searching = (keys: number): number => HALVING * (2 + keys.toString(2).length);
+/** A longer list of IN is searched. */
+const MAX_COMPARED_NUMBERS = 128;
+/** The calendar is slower for a computed date, which may lie in any century. */
+const [PERIOD, COMPUTED_PERIOD] = [25, 180];
+
+const CONDITIONS = new Set<FunctionName>(['and', 'or', 'not', 'isNull', 'eq', 'ne', 'lt', 'le', 'gt', 'ge', 'same']);
+const ROUNDINGS = new Set<FunctionName>(['round', 'floor', 'ceil', 'trunc']);
+
+const isConstant = ({ cost, args, attribute }: Costed): boolean => cost === 0 && args.length === 0 && !attribute;
+
+const calledOnText = (op: TextFunction, operands: readonly Expression[], args: readonly Costed[]): Costed => {
+  const cost = textFunctionCost(op, operands);
+  if (op === 'like' || op === 'length') return step(cost, args, op === 'like' ? 'boolean' : undefined);
+  const { attribute } = args[0]!;
+  const result = step(cost, args, 'open');
+  return attribute
+    ? asAttribute(result, `${op} ${JSON.stringify(operands.slice(1))} of ${attribute}`, Infinity)
+    : result;
+};
+
+const called = (op: Exclude<FunctionName, TextFunction>, args: readonly Costed[]): Costed => {
+  if (op !== 'isNull' && args.some(({ type }) => type === 'open'))
+    return step(TEXT_COSTS.copy * args.length, args, CONDITIONS.has(op) ? 'boolean' : 'open');
+  if ((op === 'and' || op === 'or') && args.length === 1) return args[0]!;
+  if (isRealFunction(op)) return step(OF_FUNCTION[op][1] * args.length, args, 'decimal');
+  const isDecimal = op === 'toDecimal' || args.some(({ type }) => type === 'decimal');
+  const varying = args.filter((arg) => !isConstant(arg));
+  const converted = isDecimal ? varying.filter(({ type }) => type === undefined).length : 0;
+  const texts = varying.filter(({ type }) => type === 'text').length;
+  const recoded = CONDITIONS.has(op) && texts < 2 ? 0 : texts;
+  const cost = OF_FUNCTION[op][Number(isDecimal)]! * args.length + TO_DECIMAL * converted + LOOKUP * recoded;
+  if (CONDITIONS.has(op)) return step(cost, args, 'boolean');
+  return step(cost, args, ROUNDINGS.has(op) ? undefined : isDecimal ? 'decimal' : args.at(-1)!.type);
+};
+
+/** Such a product fits into 128 bits and needs no rounding, so nothing is divided. */
+const isScaling = (factors: readonly Expression[], args: readonly Costed[]): boolean =>
+  args.filter(({ type }) => type === 'decimal').length === 1 &&
+  factors.some((factor) => factor.op === 'constant' && Math.abs(Number(factor.value)) < 1e9);
+
+const SHORTEST_DAYS: Readonly<Record<Period, number>> = { week: 7, month: 28, quarter: 90, year: 365 };
+const VALUES_OF_PART: Readonly<Partial<Record<DatePart, number>>> = {
+  quarter: 4,
+  month: 12,
+  week: 53,
+  day: 31,
+  dow: 7,
+  isodow: 7,
+  doy: 366,
+};
+const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
+const mostPeriods = (period: Period): number => Math.ceil(ALL_DAYS / SHORTEST_DAYS[period]) + 1;
+
+export const costed = (expression: Expression, columns: ReadonlyMap<string, Costed>): Costed => {
+  if (expression.op === 'column') return columns.get(expression.name)!;
+  const typeOf = (type: string) => (type === 'boolean' || type === 'decimal' || type === 'text' ? type : undefined);
+  if (expression.op === 'constant') return step(0, [], typeOf(expression.type));
+  if ('args' in expression) {
+    const args = expression.args.map((arg) => costed(arg, columns));
+    if (isTextFunction(expression.op)) return calledOnText(expression.op, expression.args, args);
+    if (expression.op === 'multiply' && isScaling(expression.args, args)) return step(SCALING, args, 'decimal');
+    const result = called(expression.op, args);
+    const timestamp = expression.op === 'toDate' ? args[0]!.attribute : undefined;
+    return timestamp ? asAttribute(result, `day of ${timestamp}`, Infinity) : result;
+  }
+  const given = costed(expression.value, columns);
+  const names = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];
+  const value = given.type === 'open' ? step(searchCost(names.length), [given], 'text') : given;
+  if (expression.op === 'lookup')
+    return step(
+      2 * LOOKUP + (expression.keys ? searching(expression.from.length) : 0),
+      [value],
+      typeOf(expression.type),
+    );
+  if (expression.op === 'in') {
+    const { length } = expression.list;
+    const compared =
+      length > MAX_COMPARED_NUMBERS ? searching(length) : 2 * COMPARISON[Number(value.type === 'decimal')]! * length;
+    const isText = value.type === 'text' || expression.list.some((item) => !/^-?\d/.test(String(item)));
+    return step(isText ? Math.min(LOOKUP, compared) : compared, [value], 'boolean');
+  }
+  if (!value.attribute) return step(COMPUTED_PERIOD, [value]);
+  const result = step(PERIOD, [value]);
+  if (expression.op === 'dateTrunc')
+    return asAttribute(result, `${expression.period} of ${value.attribute}`, mostPeriods(expression.period));
+  const values = VALUES_OF_PART[expression.part] ?? mostPeriods('year') + 1;
+  return asAttribute(result, `${expression.part} in ${value.attribute}`, values);
+};

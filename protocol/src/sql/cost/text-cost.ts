@@ -1,0 +1,69 @@
+/** The tariff of steps over free text (cost.ts). */
+import { runsOf, type KeyBits } from '../key-search.ts';
+import { floatingPlaces, patternParts, prefixOf, type TextFunction } from '../free-text.ts';
+import type { Expression } from '../plan-expressions.ts';
+
+export const TEXT_COSTS = {
+  /** To copy a text into a table or out of it. */
+  copy: 100,
+  compare: 60,
+  /** To hash a text for each row, and to keep it for each group. */
+  group: 700,
+};
+
+const OF_FUNCTION: Readonly<Record<TextFunction, number>> = {
+  lower: 3000,
+  upper: 3000,
+  trim: 1500,
+  length: 200,
+  substring: 100,
+  right: 1200,
+  like: 1500,
+  splitPart: 4000,
+  replace: 4500,
+};
+/** To pass one character on the way to a part of the text. */
+const CHARACTER = 6;
+/** For each `_` behind a `%`. */
+const FLOATING_PLACE = 1000;
+
+/** The cost of finding a text among so many, by halving the list. */
+export const searchCost = (texts: number): number => {
+  const halvings = 32 - Math.clz32(texts);
+  return TEXT_COSTS.compare * (2 + halvings);
+};
+
+const patternCost = (pattern: string): number => {
+  const parts = patternParts(pattern) ?? [];
+  if (prefixOf(parts) !== undefined) return TEXT_COSTS.compare;
+  return OF_FUNCTION.like + FLOATING_PLACE * floatingPlaces(parts);
+};
+
+export const textFunctionCost = (op: TextFunction, args: readonly Expression[]): number => {
+  const constants = args.flatMap((arg) => (arg.op === 'constant' ? [String(arg.value)] : []));
+  if (op === 'like') return patternCost(constants.at(-1) ?? '');
+  const passed = op === 'substring' ? constants.reduce((sum, count) => sum + Number(count), 0) : 0;
+  return OF_FUNCTION[op] + CHARACTER * passed;
+};
+
+/** For each text of a person: its fingerprint, and each byte that is fetched and added up. */
+const BITS = { fingerprint: 2500, byte: 70 };
+
+export const keyBitsCost = (of: KeyBits): number => BITS.fingerprint + BITS.byte * Math.max(...runsOf(of));
+
+/** To turn the totals of each byte into those of its bits. */
+export const BIT_OUTPUT_COST = 5000;
+
+interface Step {
+  readonly type?: string | undefined;
+  readonly args: readonly Step[];
+  readonly attribute?: string;
+}
+
+/** The number of free texts by which rows are grouped to compute these values. */
+export const groupedTexts = (values: readonly Step[]): number => {
+  const steps = new Set(values);
+  // A loop over a Set also visits the steps that are added meanwhile.
+  for (const { args, attribute } of steps) if (!attribute) for (const arg of args) steps.add(arg);
+  return [...steps].filter(({ type }) => type === 'open').length;
+};

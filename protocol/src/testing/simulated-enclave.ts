@@ -1,1 +1,0 @@
-export * from '../attestation/simulated-enclave.ts';

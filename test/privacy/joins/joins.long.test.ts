@@ -1,0 +1,148 @@
+/** A join reveals no more of a person than the Vaults that hold them charge (J5). */
+import { afterAll, expect, test } from 'vitest';
+import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
+import { plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { loadPostgres } from '@scs/client/postgres';
+import { JoinPlan, type JoinerRelation, type NormsStatement, type SumsStatement } from '@scs/protocol/sql';
+import { attributionPlan, BRAND, CAMPAIGNS, EMAIL, joinCatalogue, sideOf } from '@scs/protocol/testing/sql/sql-join.ts';
+import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
+import type { TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { reportOf } from '@scs/protocol/plan';
+import { exactLoss, leaksIn, type Observation } from '../exact/exact-loss.ts';
+import { certifiedPlan, JoinAudit, type JoinedRecords } from './joins.ts';
+import { sampledLeak } from '../measured-loss.ts';
+import { ANN } from '../people.ts';
+
+const audit = new JoinAudit();
+afterAll(() => audit[Symbol.asyncDispose]());
+
+const DAYS = ['2017-03-01', '2017-06-01', '2017-09-01'];
+/** These records exceed every bound, in every cell. They take turns with the identifiers. */
+const recordsOf = (vault: number, subject: string, identifiers: readonly (string | null)[]): TestRecord[] =>
+  DAYS.map((day, i) => ({
+    subject,
+    [EMAIL]: identifiers[i % identifiers.length],
+    ...(vault === 0
+      ? { 'contact.campaign': CAMPAIGNS[i], 'contact.arm': 'sent', 'contact.day': day }
+      : { 'purchase.day': day, 'purchase.age': ['19-24', '65+', '?'][i], 'purchase.cents': (-1) ** i * 900_000 }),
+  }));
+
+/** Bob is in every Vault, and each other person in one. */
+const OTHERS = [
+  ['bob', 'cyd'],
+  ['bob', 'dan'],
+  ['bob', 'eve'],
+];
+/** Ann has these identifiers in each of the Vaults. */
+const withAnn = (...identifiers: readonly (readonly (string | null)[])[]): JoinedRecords =>
+  OTHERS.map((others, vault) => [
+    ...recordsOf(vault, ANN, identifiers[vault]!),
+    ...others.flatMap((who) => recordsOf(vault, who, [who])),
+  ]);
+
+const ONE = withAnn([ANN], [ANN], [ANN]);
+const SEVERAL = withAnn(['ann 1'], ['ann 2'], ['ann 3']);
+const PEOPLE: Readonly<Record<string, JoinedRecords>> = {
+  'one identifier': ONE,
+  'another identifier in each Vault': SEVERAL,
+  'the identifiers of others, and none': withAnn(['dan', 'eve', null], ['cyd', 'eve'], ['bob']),
+};
+const REMOVALS = [[0], [1], [0, 1, 2]];
+
+const leftJoin = (left: number, right: number, matched: string): JoinerRelation => ({
+  op: 'pair',
+  kind: 'left',
+  left,
+  right,
+  on: { op: 'constant', type: 'boolean', value: true },
+  order: [],
+  matched,
+});
+/** Statements over the full join of brand and retailers. */
+const ofAnybody = (...statements: (Pick<SumsStatement, 'dimensions' | 'sums'> | NormsStatement)[]) =>
+  certifiedPlan({
+    identifier: EMAIL,
+    sides: [BRAND, DOMAIN].map((domain) => sideOf(domain, [scan()], [], [], 1)),
+    relations: [
+      { op: 'anybody' },
+      { op: 'carried', side: 0, carry: 0 },
+      { op: 'carried', side: 1, carry: 0 },
+      leftJoin(0, 1, 'member'),
+      leftJoin(3, 2, 'shopper'),
+    ],
+    statements: statements.map((one) => ('kind' in one ? one : { kind: 'sums', input: 4, scaledDown: [], ...one })),
+  });
+
+const people = (weight: number) => sum({ fn: 'people' }, '1', { weight });
+const plusOrMinus = call('case', column('member'), integer(1000), integer(-1000));
+/** A person who leaves the brand moves to the other cell, and turns their sum around. */
+const moving = ofAnybody(
+  { dimensions: [{ value: column('member'), cells: [true, false] }], sums: [people(20)] },
+  { dimensions: [], sums: [people(1), sum({ fn: 'sum', value: plusOrMinus }, '10', { weight: 20 })] },
+);
+const counting = ofAnybody({ dimensions: [], sums: [people(1)] });
+const oneOrThousand = call('case', column('shopper'), integer(1000), integer(1));
+/** A mean, whose sum and count share a factor, and the bins of percentiles. */
+const averaging = ofAnybody({
+  dimensions: [{ value: column('member'), cells: [true, false] }],
+  sums: [
+    people(1),
+    sum({ fn: 'count' }, '100', { sharedFactor: 0 }),
+    sum({ fn: 'sum', value: plusOrMinus }, '10', { sharedFactor: 0 }),
+    sum({ fn: 'histogram', value: oneOrThousand, edges: ['10'] }),
+  ],
+});
+const findingBounds = ofAnybody({
+  kind: 'lengths',
+  input: 4,
+  dimensions: [],
+  histograms: [{ of: { fn: 'sum', value: oneOrThousand }, edges: ['10'], weight: 1 }],
+});
+const QUESTIONS = [moving, counting, averaging, findingBounds, certifiedPlan(attributionPlan(2))];
+
+test.each(Object.keys(PEOPLE))(
+  'J5, B7: with %s, Ann loses no more than she pays when she leaves one Vault or all',
+  async (title) => {
+    const observations: Observation[] = [];
+    for (const plan of QUESTIONS) observations.push(...(await audit.observe(plan, PEOPLE[title]!, REMOVALS)));
+    const losses = observations.map(exactLoss);
+    expect(leaksIn(losses)).toEqual([]);
+    // Questions in which Ann stays far below the bounds would hide missing clipping.
+    expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.8);
+    expect(observations.flatMap((seen) => sampledLeak(seen) ?? [])).toEqual([]);
+  },
+);
+
+/** Ann has the greatest value of each feature, so she adds a whole bound to each sum. */
+const LOOKALIKE = `SELECT email, email IN (SELECT email FROM contact) AS member,
+  least(count(*), 3) AS lines, least(greatest(sum(spend), -500), 500) AS cents, bool_or(age = 'old') AS is_old
+FROM purchase GROUP BY email`;
+
+test('J5: a lookalike model tells no more of whether Ann is listed, or shops, than she pays', async () => {
+  const source = { text: LOOKALIKE, name: 'statement' };
+  const report = planLookalike(source, { kind: 'logistic', label: 'member' }, joinCatalogue(), await loadPostgres())!;
+  const budget = { rho: 0.1, maxRho: 0.1, fresh: true };
+  const preparation = await prepare(report, budget, { draws: 3, threshold: 10 }, { stored: async () => [] });
+  const plan = certifiedPlan(JoinPlan.parse(plannedRequests(preparation)[0]!.plan));
+  const observations: Observation[] = [];
+  for (const records of Object.values(PEOPLE)) observations.push(...(await audit.observe(plan, records, REMOVALS)));
+  const losses = observations.map(exactLoss);
+  expect(leaksIn(losses)).toEqual([]);
+  // Leaving the list moves only the sums by label, which have half of the budget.
+  expect(losses[0]).toBeCloseTo(0.5, 1);
+});
+
+const withoutReplacement = ({ plan, ...seen }: Observation): Observation => ({
+  ...seen,
+  plan: { ...plan, sql: { domain: DOMAIN, relations: [], sources: [], statements: reportOf(plan)!.statements } },
+});
+const ofOneVault = (seen: Observation): Observation => ({ ...seen, vaults: seen.vaults.slice(0, 1) });
+
+test.each([
+  ['has the noise of a report within one Vault', moving, ONE, [0], withoutReplacement, 'more than their bound'],
+  ['adds the noise of one Vault only', counting, SEVERAL, [0, 1, 2], ofOneVault, 'rho is'],
+])('a join that %s is found out', async (_, plan, records, left, broken, told) => {
+  const seen = broken((await audit.observe(plan, records, [left]))[0]!);
+  expect(exactLoss(seen)).toContain(told);
+  expect(sampledLeak(seen)).toContain('rho is');
+});

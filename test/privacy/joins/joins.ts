@@ -1,0 +1,89 @@
+/**
+ * Joins three Vaults whose data differ in one person (J3, J5; ADR 0059). The masters' rules resolve
+ * the plan and its charge, and the real executor, pseudonyms and joiner give the exact numbers. The
+ * observer knows the noise of every Vault that Ann has not left, as if it were their own.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { planOfVault, type Plan } from '@scs/protocol/plan';
+import type { JoinPlan } from '@scs/protocol/sql';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { World } from '@scs/protocol/testing/world.ts';
+import { joinPlanOf } from '@scs/enclave-sidecar/internal/join/side.ts';
+import { joinedVaults, joining } from '@scs/enclave-sidecar/testing/join-group.ts';
+import { joinRows, type TestRows } from '@scs/enclave-sidecar/testing/join-rows.ts';
+import { snapshotOfRows, type TestRecord, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { differenceOf, rhoOf, type Observation } from '../exact/exact-loss.ts';
+import { ANN } from '../people.ts';
+
+/** The records of the brand and of two retailers. */
+export type JoinedRecords = readonly (readonly TestRecord[])[];
+
+export const certifiedPlan = (plan: JoinPlan): Plan => {
+  const world = World.ready(aGenesis({ catalogue: joinCatalogue() }));
+  const { rejection, plan: certified } = world.task(world.submit(joining(plan, aTask(), world)));
+  if (!certified) throw new Error(`the join is refused: ${JSON.stringify(rejection)}`);
+  return certified;
+};
+
+const rowsOf = async (snapshot: TestSnapshot, plan: Plan): Promise<Uint8Array> => {
+  const outcome = await snapshot.run(plan);
+  if (!outcome.ok) throw new Error(outcome.fault.message);
+  return outcome.value.features!;
+};
+
+const once = <Key, Value>(made: Map<Key, Value>, key: Key, make: () => Value): Value =>
+  made.get(key) ?? made.set(key, make()).get(key)!;
+
+/** It keeps snapshots and rows, because most data sets share most of their Vaults' records. */
+export class JoinAudit implements AsyncDisposable {
+  readonly #snapshots = new Map<string, Promise<TestSnapshot>>();
+  readonly #rows = new Map<Plan, Map<string, Promise<Uint8Array>>>();
+
+  /** The exact numbers, and the size of each message that the joiner reads. */
+  async #joined(plan: Plan, records: JoinedRecords) {
+    const vaults: TestRows[] = [];
+    for (const [i, member] of joinedVaults.entries()) {
+      const key = JSON.stringify(records[i]);
+      const snapshot = await once(this.#snapshots, key, () => snapshotOfRows(joinCatalogue(), records[i]!));
+      const made = once(this.#rows, plan, () => new Map<string, Promise<Uint8Array>>());
+      vaults.push({
+        ...member,
+        rows: [await once(made, key, () => rowsOf(snapshot, planOfVault(plan, member.vault)))],
+      });
+    }
+    const messages: unknown[] = [];
+    const numbers = await joinRows(joinPlanOf(plan), vaults, { onRead: (...message) => messages.push(message) });
+    // Nobody here is above the record cap.
+    return { numbers: [...numbers, 0n], messages };
+  }
+
+  /**
+   * Removes Ann from each of these lists of Vaults in turn, which charge her together. Throws if
+   * the joiner's messages differ.
+   */
+  async observe(plan: Plan, records: JoinedRecords, removals: readonly (readonly number[])[]): Promise<Observation[]> {
+    const whole = await this.#joined(plan, records);
+    const observations: Observation[] = [];
+    for (const left of removals) {
+      const rest = await this.#joined(
+        plan,
+        records.map((own, i) => (left.includes(i) ? own.filter(({ subject }) => subject !== ANN) : own)),
+      );
+      if (!isDeepStrictEqual(whole.messages, rest.messages)) throw new Error(`the joiner's messages tell of ${ANN}`);
+      observations.push({
+        plan,
+        vaults: left.map((i) => joinedVaults[i]!.vault),
+        difference: differenceOf(whole.numbers, rest.numbers),
+        steps: left.length,
+        chargedRho: left.length * rhoOf(plan.microRho),
+      });
+    }
+    return observations;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const snapshot of this.#snapshots.values()) (await snapshot)[Symbol.dispose]();
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * Authenticates callers (rules C4, K6): a subject by token or key, an auditor by key, and a
+ * producer by their account's key. All other requests get the same error.
+ */
+import type { IncomingHttpHeaders } from 'node:http';
+import { addressOf } from '@scs/protocol/core';
+import type { RightsSpec } from '@scs/protocol/resources';
+import type { Dividends } from '../../dividends/dividends.ts';
+import { subjectOfKey } from '../../store/subjects/subject-keys.ts';
+import type { VaultStore } from '../../store/vault-store.ts';
+import type { CallerRole } from '../api.ts';
+import { Nonces } from './nonces.ts';
+import { RequestRefused } from '../problem.ts';
+import { signerOf, type SignedBy } from './signed-request.ts';
+import { tokenReader, type TokenReader } from './tokens.ts';
+
+export type Caller =
+  | { readonly kind: 'subject'; readonly subject: string }
+  | { readonly kind: 'auditor'; readonly publicKey: string }
+  | { readonly kind: 'producer'; readonly account: string };
+export interface ReceivedRequest {
+  readonly method: string;
+  readonly target: string;
+  readonly headers: IncomingHttpHeaders;
+  /** If the body is `unread`, its later reader must check it against the Content-Digest header. */
+  readonly body: Uint8Array | 'unread';
+}
+export interface AuthenticationHooks {
+  readonly audience: CallerRole;
+  /**
+   * Queues the lookup of a key in the store, because anybody can generate keys. Throws
+   * RequestRefused and Busy.
+   */
+  readonly look: <T>(work: () => Promise<T>) => Promise<T>;
+  /**
+   * Throws RequestRefused if the caller may not proceed. It runs before the nonce is stored, so one
+   * caller cannot fill the nonce cache.
+   */
+  readonly admit: (caller: Caller) => void;
+}
+const text = (value: string | string[] | undefined): string => (typeof value === 'string' ? value : '');
+
+interface Signatures {
+  readonly signatureInput: string;
+  readonly signature: string;
+}
+/**
+ * Splits the caller's signature (`sig`) from that of a key to add (`new-key`). Either may be
+ * missing.
+ */
+const signaturesOf = (headers: IncomingHttpHeaders): { readonly own: Signatures; readonly newKey: Signatures } => {
+  const split = (name: string) => text(headers[name]).split(/(?:^|, ?)new-key=/, 2);
+  const [input = '', newInput = ''] = split('signature-input');
+  const [signature = '', newSignature = ''] = split('signature');
+  return {
+    own: { signatureInput: input, signature },
+    newKey: { signatureInput: `sig=${newInput}`, signature: `sig=${newSignature}` },
+  };
+};
+
+export class Authenticator {
+  readonly #rights: RightsSpec;
+  readonly #store: VaultStore;
+  readonly #now: () => number;
+  readonly #dividends: Pick<Dividends, 'hasEarnings'> | undefined;
+  readonly #nonces: Nonces;
+  readonly #readToken: TokenReader | undefined;
+
+  /** Throws if the manifest's key set is invalid. */
+  constructor(rights: RightsSpec, store: VaultStore, now: () => number, dividends?: Pick<Dividends, 'hasEarnings'>) {
+    this.#dividends = dividends;
+    this.#rights = rights;
+    this.#store = store;
+    this.#now = now;
+    this.#nonces = new Nonces(now());
+    this.#readToken = rights.oidc && tokenReader(rights.oidc, now);
+  }
+
+  /** Rejects with RequestRefused, IssuerUnavailable, Busy and StoreError. */
+  async authenticate(request: ReceivedRequest, hooks: AuthenticationHooks): Promise<Caller> {
+    const { headers } = request;
+    const { own } = signaturesOf(headers);
+    if (own.signatureInput !== '' || own.signature !== '') return this.#signed(request, own, hooks);
+    const token = /^Bearer ([A-Za-z0-9._~+/=-]+)$/i.exec(text(headers.authorization))?.[1];
+    const subject = token === undefined ? undefined : await this.#readToken?.(token);
+    if (subject === undefined) throw new RequestRefused('Unauthenticated');
+    const caller = { kind: 'subject', subject } as const;
+    hooks.admit(caller);
+    return caller;
+  }
+
+  /**
+   * Throws RequestRefused unless the key to add also signed the request. This check comes before
+   * any lookup, because a public key is no secret, and whether it is registered reveals something
+   * about its owner.
+   */
+  checkNewKey(request: ReceivedRequest, publicKey: string): void {
+    const by = this.#signerOf(request, signaturesOf(request.headers).newKey);
+    if (by?.publicKey !== publicKey) throw new RequestRefused('KeyNotProved');
+    this.#takeNonce(by);
+  }
+
+  async #signed(
+    request: ReceivedRequest,
+    own: Signatures,
+    { audience, look, admit }: AuthenticationHooks,
+  ): Promise<Caller> {
+    const by = this.#signerOf(request, own);
+    const caller = by && (await look(() => this.#holderOf(by.publicKey, audience)));
+    if (!caller) throw new RequestRefused('Unauthenticated');
+    admit(caller);
+    this.#takeNonce(by);
+    return caller;
+  }
+  #signerOf({ method, target, headers, body }: ReceivedRequest, signatures: Signatures): SignedBy | undefined {
+    const contentDigest = text(headers['content-digest']);
+    return signerOf({ method, target, body, contentDigest, ...signatures }, this.#store.keys.publicKey, this.#now());
+  }
+  #takeNonce(by: SignedBy): void {
+    const taken = this.#nonces.take(by, this.#now());
+    if (taken !== 'fresh') throw new RequestRefused(taken === 'full' ? 'Busy' : 'RequestReplayed');
+  }
+
+  /**
+   * One key may belong to an auditor, a subject and a producer. The role that the operation needs
+   * is tried first.
+   */
+  async #holderOf(publicKey: string, audience: CallerRole): Promise<Caller | undefined> {
+    const account = addressOf(publicKey);
+    const holders: Readonly<Record<Caller['kind'], () => Promise<Caller | undefined>>> = {
+      auditor: () =>
+        Promise.resolve(this.#rights.auditorKeys.includes(publicKey) ? { kind: 'auditor', publicKey } : undefined),
+      subject: async () => {
+        const subject = this.#rights.subjectKeys
+          ? await this.#store.database.readAtOnce((sql) => subjectOfKey(sql, publicKey))
+          : undefined;
+        return subject === undefined ? undefined : { kind: 'subject', subject };
+      },
+      producer: async () => ((await this.#dividends?.hasEarnings(account)) ? { kind: 'producer', account } : undefined),
+    };
+    const kinds = ['auditor', 'subject', 'producer'] as const;
+    for (const kind of kinds.toSorted((a, b) => Number(b === audience) - Number(a === audience))) {
+      const holder = await holders[kind]();
+      if (holder) return holder;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * An attempt of a reservation is a snapshot and a list of eligible subjects, with the consent
+ * receipt that binds them (rules B4, C2, C3). These functions run in the writer's transaction, work
+ * on bitmaps, and throw `Unprepared` for anything whose cost grows with the records.
+ */
+import { hex } from '@scs/protocol/core';
+import { SUBJECT_ID_LIMIT, SubjectSet } from '@scs/protocol/task';
+import { packSubjectIds } from '../../journal/subject-ids.ts';
+import { addDropped, addStep, cohortDomainOf, nextChange } from '../budget/cohorts.ts';
+import { chargedAbove, lastReservations } from '../budget/ledger.ts';
+import { consentReceipt, updateAttempt, type Reservation } from '../budget/reservations.ts';
+import type { Sql } from '../database/database.ts';
+import { commitmentById, type DataSnapshot } from '../snapshots/segment-rows.ts';
+import type { CurrentSnapshot, Snapshots } from '../snapshots/snapshots.ts';
+import { ERASED_SINCE } from '../subjects/erasures.ts';
+import { intersection, NOBODY, SubjectBits } from '../subjects/subject-bits.ts';
+import { Unprepared } from '../unprepared.ts';
+import type { WriterTransaction } from '../writer.ts';
+
+/** The results of a step's preparations, which it keeps from one run to the next. */
+export interface Prepared {
+  /** The records' versions at the first run. Later imports need not be in the snapshot. */
+  versions?: readonly bigint[];
+  /** The subjects who cannot afford the task, as of the usage's reservation `after`. */
+  overspent?: { readonly after: bigint | undefined; readonly subjects: SubjectSet };
+  /** The step has the ledger's turn, so it may change a cohort in several runs. */
+  changesInParts?: true;
+}
+/** The writer's transaction, together with the Vault's settings. */
+export interface TaskStepContext extends WriterTransaction {
+  /** The Vault's `namespace/name`. */
+  readonly vault: string;
+  readonly snapshots: Pick<Snapshots, 'current' | 'known' | 'update'>;
+  readonly prepared: Prepared;
+  /**
+   * Resolves when no other step reads the whole ledger or changes a cohort in parts. The turn lasts
+   * until the step ends.
+   */
+  readonly takeLedgerTurn: () => Promise<void>;
+  /** One step changes at most so many words of a cohort. */
+  readonly wordsPerStep: number;
+  /** Returns Unix time in milliseconds. */
+  readonly now: () => number;
+}
+/** A quarter of a million subjects, which take about 30 ms. */
+export const WORDS_PER_STEP = 8_192;
+
+type Asked = Pick<Reservation, 'domain' | 'usage' | 'ask' | 'join'>;
+
+/** Returns who consents to the task's usage and, for a join, to matching as well (C4). */
+const consentingTo = async ({ sql, cache }: TaskStepContext, { usage, join }: Asked): Promise<SubjectSet> => {
+  const toUsage = await cache.sets.consenting(sql, usage, cache.consentsAt);
+  return join ? intersection(toUsage, await cache.sets.consenting(sql, 'matching', cache.consentsAt)) : toUsage;
+};
+
+export const snapshotFor = ({ cache, snapshots, prepared }: TaskStepContext, readSet: string): CurrentSnapshot => {
+  const versions = (prepared.versions ??= cache.versions(readSet));
+  const current = snapshots.current(readSet, versions);
+  if (current) return current;
+  throw new Unprepared(() => snapshots.update(readSet, versions));
+};
+export const commitmentOf = async ({ sql, snapshots }: TaskStepContext, snapshot: bigint): Promise<string> =>
+  snapshots.known(snapshot)?.commitment ?? commitmentById(sql, snapshot);
+
+const setOf = async (sql: Sql, ids: string, values: Readonly<Record<string, bigint>>): Promise<SubjectSet> =>
+  SubjectSet.of(await sql.numbers(`SELECT id::UINTEGER FROM ${ids}`, values));
+
+/**
+ * Returns the subjects who cannot afford the task. The ledger is read only if the tasks of all
+ * domains together could have brought somebody that far, which depends on no subject (B4).
+ */
+const overspent = (
+  { cache, prepared, takeLedgerTurn }: TaskStepContext,
+  { usage, ask }: Asked,
+  limit: bigint,
+): SubjectSet => {
+  if (cache.highestCharge(usage) + ask <= limit) return NOBODY;
+  if (prepared.overspent && prepared.overspent.after === cache.lastReservation(usage))
+    return prepared.overspent.subjects;
+  throw new Unprepared(async (database) => {
+    await takeLedgerTurn();
+    prepared.overspent = await database.read(
+      async (sql) => ({
+        after: (await lastReservations(sql)).get(usage),
+        subjects: await chargedAbove(sql, usage, limit - ask),
+      }),
+      'ledger',
+    );
+  });
+};
+
+/** Returns the subjects who have records, consent and budget. The others are left out silently. */
+export const eligibleFor = async (
+  step: TaskStepContext,
+  asked: Asked,
+  limit: bigint,
+  { subjects, basis }: CurrentSnapshot,
+): Promise<SubjectSet> => {
+  const { sql, cache, lastAccount } = step;
+  const consenting = await consentingTo(step, asked);
+  let eligible = intersection(subjects, consenting).without(overspent(step, asked, limit));
+  // Somebody who was erased after the cut and is back must not be counted with their old records.
+  if (basis.versions.join() !== cache.versions(asked.domain).join())
+    eligible = eligible.without(await setOf(sql, 'erasures WHERE sequence > $cut::BIGINT', { cut: basis.sequence }));
+  if (lastAccount === undefined) return eligible;
+  return new SubjectBits(eligible).removeRange(Number(lastAccount) + 1, SUBJECT_ID_LIMIT).toSet();
+};
+
+/**
+ * Makes the `eligible` subjects the members of their cohort, and adds the step of a new
+ * reservation. Returns the reservation's ID and the cohort. A large change takes several runs.
+ */
+export const joinCohort = async (
+  { sql, cache, buffer, journal, wordsPerStep, prepared, takeLedgerTurn }: TaskStepContext,
+  asked: Asked,
+  eligible: SubjectSet,
+): Promise<{ readonly id: bigint; readonly cohort: bigint }> => {
+  const [{ usage }, domain] = [asked, cohortDomainOf(asked)];
+  const known = cache.sets.cohort(usage, domain);
+  const cohort = known?.at.cohort ?? (await cache.nextNumber(sql));
+  const change = nextChange(known?.members ?? NOBODY, eligible, wordsPerStep);
+  // Two steps that want different members would undo each other's first part for ever.
+  if (change && !change.isLast && !prepared.changesInParts)
+    throw new Unprepared(async () => {
+      await takeLedgerTurn();
+      prepared.changesInParts = true;
+    });
+  if (change) {
+    const at = { cohort, step: await cache.nextNumber(sql), usage, domain };
+    addStep(buffer, at, change);
+    cache.sets.advanceCohort(at, change.members);
+    journal('cohort', { ...at, joined: packSubjectIds(change.joined), gone: packSubjectIds(change.gone) });
+    if (!change.isLast) throw new Unprepared();
+  }
+  const own = { cohort, step: await cache.nextNumber(sql), usage, domain };
+  addStep(buffer, own);
+  cache.sets.advanceCohort(own, eligible);
+  return { id: own.step, cohort };
+};
+
+/** Builds the consent receipt of one attempt, and keeps its subjects in the writer's cache. */
+export const createAttempt = (
+  { cache, vault }: TaskStepContext,
+  of: Pick<Reservation, 'id' | 'task' | 'attempt'>,
+  snapshot: Pick<DataSnapshot, 'id' | 'commitment'>,
+  eligible: SubjectSet,
+): Pick<Reservation, 'attempt' | 'snapshot' | 'consentVersion' | 'consentNonce' | 'receipt'> => {
+  cache.sets.keepCharged(of, eligible);
+  const { nonce, receipt } = consentReceipt(
+    { vault, task: of.task, attempt: of.attempt },
+    snapshot.commitment,
+    eligible,
+  );
+  return { attempt: of.attempt, snapshot: snapshot.id, consentVersion: cache.consentsAt, consentNonce: nonce, receipt };
+};
+/** With this in the journal, a restored Vault can open the attempt's commitments (B8, H5). */
+export const journaledAttempt = ({ consentNonce, receipt }: Reservation, snapshot: string): object => ({
+  opening: { snapshot, consentNonce, receipt: hex(receipt) },
+});
+
+/** An open reservation has no snapshot if that was lost, or is newer than a restored backup. */
+export const lacksSnapshot = ({ snapshot, state }: Reservation): boolean => snapshot === 0n && state === 'reserved';
+
+/**
+ * Refunds the subjects who have revoked (C2). If there are any, or if the snapshot is missing, a
+ * new attempt begins. A snapshot that is there stays.
+ */
+export const refreshReservation = async (step: TaskStepContext, known: Reservation): Promise<Reservation> => {
+  const { sql, cache, buffer, journal } = step;
+  if (!lacksSnapshot(known) && known.consentVersion === cache.consentsAt) return known;
+  const fresh = lacksSnapshot(known) ? snapshotFor(step, known.domain).snapshot : undefined;
+  const charged = cache.sets.charged(known);
+  const consenting = await consentingTo(step, known);
+  const left = intersection(charged, consenting.without(await setOf(sql, ERASED_SINCE, { id: known.id })));
+  const dropped = charged.without(left).ids();
+  if (dropped.length === 0 && !fresh) return known;
+  const snapshot = fresh ?? { id: known.snapshot, commitment: await commitmentOf(step, known.snapshot) };
+  const next = { ...known, ...createAttempt(step, { ...known, attempt: known.attempt + 1n }, snapshot, left) };
+  cache.replace(next);
+  addDropped(buffer, next, dropped);
+  await buffer.flush();
+  await updateAttempt(sql, next);
+  journal('refresh', {
+    task: next.task,
+    attempt: next.attempt,
+    dropped: packSubjectIds(dropped),
+    ...journaledAttempt(next, snapshot.commitment),
+  });
+  return next;
+};

@@ -1,0 +1,67 @@
+/**
+ * An audience or features have a row for every charged subject, which is too much for one step of
+ * the writer. The output's step therefore stores them in compact parts, and the commit lists one
+ * part after the other before it makes them usable (rule T1).
+ */
+import type { SubjectSet } from '@scs/protocol/task';
+import { addMembers } from '../audiences.ts';
+import { membersAt } from '../budget/cohorts.ts';
+import type { Reservation } from '../budget/reservations.ts';
+import type { Sql } from '../database/database.ts';
+import { addFeatureValues } from '../snapshots/features.ts';
+import { ERASED_SINCE } from '../subjects/erasures.ts';
+
+/** A multiple of 8, so that each part begins at a byte of the bitmap. */
+const SUBJECTS_PER_PART = 8_192;
+
+/** `values` has equally many bytes for each charged subject. An audience has none. */
+export const storeKeptParts = (
+  sql: Sql,
+  task: string,
+  charged: SubjectSet,
+  bitmap: Uint8Array,
+  values?: Buffer,
+): Promise<void> => {
+  const ids = charged.ids();
+  const width = (values?.length ?? 0) / ids.length;
+  const parts = Array.from({ length: Math.ceil(ids.length / SUBJECTS_PER_PART) }, (_, part) => {
+    const [first, end] = [part * SUBJECTS_PER_PART, Math.min((part + 1) * SUBJECTS_PER_PART, ids.length)];
+    const bounds = [BigInt(ids[first]!), BigInt(ids[end - 1]! + 1)];
+    return [
+      task,
+      ...bounds,
+      bitmap.subarray(first / 8, Math.ceil(end / 8)),
+      values?.subarray(width * first, width * end) ?? null,
+    ];
+  });
+  return sql.append('kept_parts', parts);
+};
+
+/**
+ * Lists the task's next part, without the subjects erased meanwhile. Returns true if more follow.
+ */
+export const listKeptPart = async (
+  sql: Sql,
+  { id, task }: Reservation,
+  charged: () => SubjectSet,
+): Promise<boolean> => {
+  const [part, next] = await sql.rows('FROM kept_parts WHERE task = $task ORDER BY "from" LIMIT 2', { task });
+  if (!part) return false;
+  const [from, below] = [Number(part['from']), Number(part['below'])];
+  const [ids, bitmap] = [charged().ids(from, below), part['bitmap'] as Uint8Array];
+  const values = part['numbers'] instanceof Uint8Array ? Buffer.from(part['numbers']) : undefined;
+  await (values ? addFeatureValues(sql, task, ids, { bitmap, values }) : addMembers(sql, task, ids, bitmap));
+  await sql.run(
+    `DELETE FROM ${values ? 'feature_values' : 'audience_members'}
+       WHERE task = $task AND id >= ${from} AND id < ${below} AND id IN ${ERASED_SINCE}`,
+    { task, id },
+  );
+  await sql.run(`DELETE FROM kept_parts WHERE task = $task AND "from" = ${from}`, { task });
+  return next !== undefined;
+};
+/** For the replay of a commit, in a database that has the output but not the commit. */
+export const listAllKeptParts = async (sql: Sql, of: Reservation): Promise<void> => {
+  if ((await sql.rows('SELECT 1 FROM kept_parts WHERE task = $task LIMIT 1', { task: of.task })).length === 0) return;
+  const charged = await membersAt(sql, of.id, of.attempt);
+  while (await listKeptPart(sql, of, () => charged));
+};

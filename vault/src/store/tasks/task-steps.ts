@@ -1,0 +1,310 @@
+/**
+ * The steps of a task in the Vault's store (rules B2 to B6, C2, C3). Each is idempotent and runs
+ * within the writer's transaction, again from its start if it throws `Unprepared`. `vault-store.ts`
+ * describes their order.
+ */
+import { equalBytes, hex } from '@scs/protocol/core';
+import type { Usage } from '@scs/protocol/governance';
+import type { Quota } from '@scs/protocol/resources';
+import { consentCommitment } from '@scs/protocol/task';
+import { accessRow, type AccessKind } from '../subjects/access-log.ts';
+import {
+  commitmentOf,
+  createAttempt,
+  eligibleFor,
+  joinCohort,
+  journaledAttempt,
+  lacksSnapshot,
+  refreshReservation,
+  snapshotFor,
+  type TaskStepContext,
+} from './attempts.ts';
+import { isBitmapOfSize, recordAudience, type AudienceToKeep } from '../audiences.ts';
+import type { FlushedSql } from '../writer-cache.ts';
+import { coversAllSubjects, recordFeatureSet, type FeaturesToKeep } from '../snapshots/features.ts';
+import { yearProblem } from '../budget/own-year.ts';
+import { quotaUseRow } from '../budget/quota-uses.ts';
+import { quotaProblem } from '../budget/quotas.ts';
+import {
+  outputOfTask,
+  outputRow,
+  reservationRow,
+  settleOutput,
+  settleReservation,
+  type JoinTerms,
+  type Reservation,
+  type StoredOutput,
+} from '../budget/reservations.ts';
+import { shareProblem } from '../budget/submitter-share.ts';
+import { listKeptPart, storeKeptParts } from './kept-parts.ts';
+import type { DataSnapshot } from '../snapshots/segment-rows.ts';
+import { Unprepared } from '../unprepared.ts';
+
+export interface ReserveRequest {
+  readonly task: string;
+  readonly submitter: string;
+  readonly nonce: string;
+  /** The plan's read set, from `encodeReadSet`. */
+  readonly domain: string;
+  readonly usage: Usage;
+  readonly ask: bigint;
+  /** A subject's budget in micro-rho: the `subjectLimit` of the policy and the manifest. */
+  readonly limit: bigint;
+  /** The task's admission time in the masters' log, in milliseconds. Quotas use it. */
+  readonly time?: number;
+  /** A pilot's limit on all tasks of a year, in micro-rho. `time` is then the Vault's own. */
+  readonly yearLimit?: bigint;
+  readonly quotas?: readonly Quota[];
+  /** The part of `limit` that the submitter's rule gives it, in micro-rho (C5). */
+  readonly share?: bigint;
+  readonly join?: JoinTerms;
+  /** Says why a slice could not count a range of so many records in time, if it could not. */
+  readonly timeProblem?: (records: number) => string | undefined;
+}
+export type ReserveOutcome =
+  | { readonly ok: true; readonly reservation: Reservation }
+  | { readonly ok: false; readonly code: 'BudgetExhausted'; readonly left: bigint }
+  /** The request exceeds the manifest's quota or share for the actor (C5). */
+  | { readonly ok: false; readonly code: 'QuotaExceeded' | 'ShareExhausted'; readonly message: string }
+  | { readonly ok: false; readonly code: 'ReportTooSlow' | 'YearExhausted'; readonly message: string }
+  | { readonly ok: false; readonly code: 'NonceReused' };
+export interface OutputToStore {
+  readonly task: string;
+  readonly envelope: string;
+  readonly snapshotCommitment: string;
+  readonly consentCommitment: string;
+  /** The canonical encodings of the SliceOutput and the SignedSliceEvidence. */
+  readonly output: Uint8Array;
+  readonly evidence: Uint8Array;
+  /** Present if the plan keeps an audience (T1). */
+  readonly audience?: AudienceToKeep;
+  readonly features?: FeaturesToKeep;
+}
+export type StoreOutputOutcome =
+  | { readonly ok: true; readonly stored: StoredOutput; readonly reservation: Reservation }
+  /**
+   * - ConsentChanged: the output is not of the current list of subjects.
+   * - AlreadyStored: the first output is final (B6).
+   * - NotReserved: the reservation ended or never existed.
+   * - AudienceUnfit: the audience does not match the charged subjects.
+   */
+  | { readonly ok: false; readonly code: 'ConsentChanged' | 'AlreadyStored' | 'NotReserved' | 'AudienceUnfit' };
+
+export const commitmentsOf = (
+  reservation: Pick<Reservation, 'consentNonce' | 'receipt'>,
+  snapshot: Pick<DataSnapshot, 'commitment'>,
+): { snapshot: string; consent: string } => ({
+  snapshot: snapshot.commitment,
+  consent: consentCommitment(reservation.consentNonce, hex(reservation.receipt)),
+});
+
+const logAccess = ({ buffer, now }: TaskStepContext, what: AccessKind, { task, submitter }: Reservation): void =>
+  buffer.add('access', accessRow({ time: now(), what, task, by: submitter }));
+
+const flushingSql =
+  ({ sql, buffer }: TaskStepContext): FlushedSql =>
+  async () => {
+    await buffer.flush();
+    return sql;
+  };
+
+/** Decides from public information only whether to refuse a reservation (B4). */
+const reservationRefusal = async (
+  step: TaskStepContext,
+  request: ReserveRequest,
+): Promise<Exclude<ReserveOutcome, { ok: true }> | undefined> => {
+  const { cache } = step;
+  const flushed = flushingSql(step);
+  if (await cache.isNonceUsed(flushed, request.submitter, request.nonce)) return { ok: false, code: 'NonceReused' };
+  if (cache.lost) return { ok: false, code: 'BudgetExhausted', left: 0n };
+  const quotas = request.quotas ?? [];
+  const time = request.time ?? 0;
+  const uses = quotas.length === 0 ? [] : await cache.uses(flushed, request.submitter, time);
+  const message = quotaProblem(quotas, { ...request, time }, uses);
+  if (message !== undefined) return { ok: false, code: 'QuotaExceeded', message };
+  const beyondShare =
+    request.share === undefined ? undefined : await shareProblem(await flushed(), request, request.share);
+  if (beyondShare !== undefined) return { ok: false, code: 'ShareExhausted', message: beyondShare };
+  const { ask, yearLimit } = request;
+  const beyondYear = yearLimit === undefined ? undefined : await yearProblem(await flushed(), ask, yearLimit, time);
+  if (beyondYear !== undefined) return { ok: false, code: 'YearExhausted', message: beyondYear };
+  const left = request.limit - cache.odometer(request.usage, request.domain);
+  return request.ask > left ? { ok: false, code: 'BudgetExhausted', left: left > 0n ? left : 0n } : undefined;
+};
+
+/** The records of the largest range. A refusal is free, so it goes by a power of two (B4). */
+const rangeClass = ({ ranges }: DataSnapshot): number => {
+  const sizes = ranges.map(({ segments }) => segments.reduce((sum, { rows }) => sum + rows, 0));
+  return 2 ** Math.ceil(Math.log2(sizes.reduce((most, size) => Math.max(most, size), 1)));
+};
+
+/**
+ * Selects the eligible subjects, reserves their budget and takes the snapshot (B2, B4, B5). Only
+ * public information, such as the odometer, and the class of the largest range can refuse the task.
+ * Subjects who lack consent or budget are left out silently.
+ */
+export const reserveTask = async (step: TaskStepContext, request: ReserveRequest): Promise<ReserveOutcome> => {
+  const { cache, buffer, journal } = step;
+  const known = await cache.findReservation(flushingSql(step), request.task);
+  if (known) {
+    const needsSnapshot = lacksSnapshot(known) && !cache.hasOutput(known.task);
+    return { ok: true, reservation: needsSnapshot ? await refreshReservation(step, known) : known };
+  }
+  const refused = await reservationRefusal(step, request);
+  if (refused) return refused;
+  const { task, domain, usage, submitter, nonce, ask, join, time = 0 } = request;
+  const current = snapshotFor(step, domain);
+  const message = request.timeProblem?.(rangeClass(current.snapshot));
+  if (message !== undefined) return { ok: false, code: 'ReportTooSlow', message };
+  const eligible = await eligibleFor(step, request, request.limit, current);
+  const { id, cohort } = await joinCohort(step, request, eligible);
+  const attempt = createAttempt(step, { id, task, attempt: 1n }, current.snapshot, eligible);
+  const { snapshot: firstSnapshot, consent: firstConsent } = commitmentsOf(attempt, current.snapshot);
+  const asked = { id, task, domain, usage, submitter, nonce, ask, firstSnapshot, firstConsent, ...(join && { join }) };
+  const reservation: Reservation = { ...asked, ...attempt, used: 0n, state: 'reserved', ended: false };
+  cache.reserve(reservation, time);
+  buffer.add('reservations', reservationRow(reservation));
+  buffer.add('quota_uses', quotaUseRow({ task, submitter, usage, ask, time }));
+  logAccess(step, 'reserved', reservation);
+  journal('reserve', { ...asked, time: BigInt(time), cohort, ...journaledAttempt(reservation, firstSnapshot) });
+  return { ok: true, reservation };
+};
+
+/**
+ * Drops the subjects who have revoked (C2). Returns undefined if the task has no open reservation.
+ */
+export const refreshTask = async (
+  step: TaskStepContext,
+  task: string,
+  logged: boolean,
+): Promise<Reservation | undefined> => {
+  const known = step.cache.reservation(task);
+  if (known?.state !== 'reserved') return undefined;
+  const refreshed = step.cache.hasOutput(task) ? known : await refreshReservation(step, known);
+  if (logged) logAccess(step, 'opened', known);
+  return refreshed;
+};
+
+/**
+ * Stores the output and evidence under the Vault's own key (B3), in the transaction that checks
+ * consent for the last time (C2).
+ */
+export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStore): Promise<StoreOutputOutcome> => {
+  const { cache, buffer, journal } = step;
+  const known = cache.reservation(given.task);
+  if (!known) return { ok: false, code: 'NotReserved' };
+  const before = await existingOutput(step, given.task);
+  if (before)
+    return equalBytes(before.evidence, given.evidence)
+      ? { ok: true, stored: before, reservation: known }
+      : { ok: false, code: 'AlreadyStored' };
+  if (known.state !== 'reserved') return { ok: false, code: 'NotReserved' };
+  const current = await refreshReservation(step, known);
+  const expected = commitmentsOf(current, { commitment: await commitmentOf(step, current.snapshot) });
+  if (given.snapshotCommitment !== expected.snapshot || given.consentCommitment !== expected.consent)
+    return { ok: false, code: 'ConsentChanged' };
+  const { task, envelope, output, evidence } = given;
+  const audience = given.audience && (await storeAudience(step, current, given.audience));
+  const features = given.features && (await storeFeatures(step, current, given.features));
+  if ((given.audience && !audience) || (given.features && !features)) return { ok: false, code: 'AudienceUnfit' };
+  const stored: StoredOutput = { task, envelope, output, evidence, height: undefined };
+  cache.addOutput(task);
+  buffer.add('outputs', outputRow(stored));
+  journal('output', {
+    task,
+    envelope,
+    output: hex(output),
+    evidence: hex(evidence),
+    ...(audience && { audience }),
+    ...(features && { features }),
+  });
+  return { ok: true, stored, reservation: current };
+};
+const existingOutput = async (
+  { sql, cache, buffer }: TaskStepContext,
+  task: string,
+): Promise<StoredOutput | undefined> => {
+  if (!cache.hasOutput(task)) return undefined;
+  await buffer.flush();
+  return outputOfTask(sql, task);
+};
+
+/** Stores an output's audience (T1), and returns its part of the journal entry. */
+const storeAudience = async (
+  { sql, cache, now }: TaskStepContext,
+  of: Reservation,
+  { bitmap, expiresSeconds, name }: AudienceToKeep,
+): Promise<object | undefined> => {
+  const charged = cache.sets.charged(of);
+  if (!isBitmapOfSize(bitmap, charged.size)) return undefined;
+  const expires = BigInt(now() + 1000 * expiresSeconds);
+  await recordAudience(sql, { task: of.task, name, expires });
+  await storeKeptParts(sql, of.task, charged, bitmap);
+  return { expires, ...(name !== undefined && { name }), selected: hex(bitmap) };
+};
+/**
+ * Stores an output's features. The journal gets their name and expiry, but not their values (C4).
+ */
+const storeFeatures = async (
+  { sql, cache, now }: TaskStepContext,
+  of: Reservation,
+  given: FeaturesToKeep,
+): Promise<object | undefined> => {
+  const charged = cache.sets.charged(of);
+  if (!coversAllSubjects(given, charged.size)) return undefined;
+  const set = { name: given.name, expires: BigInt(now() + 1000 * given.expiresSeconds) };
+  await recordFeatureSet(sql, { task: of.task, ...set }, given.names);
+  await storeKeptParts(sql, of.task, charged, given.bitmap, given.values);
+  return set;
+};
+
+/**
+ * Spends `used` of the reservation (B2). `height` is the height of the decided release. Without it,
+ * no output leaves.
+ */
+export const commitTask = async (
+  step: TaskStepContext,
+  task: string,
+  used: bigint,
+  height: bigint | undefined,
+): Promise<void> => {
+  const { sql, cache, buffer, journal } = step;
+  const known = cache.reservation(task);
+  if (known?.state !== 'reserved') return;
+  if (used > known.ask) throw new Error('more is to be committed than was reserved');
+  await buffer.flush();
+  if (height !== undefined && (await listKeptPart(sql, known, () => cache.sets.charged(known)))) throw new Unprepared();
+  cache.settle(known, 'committed', used);
+  await settleReservation(sql, task, 'committed', used);
+  if (height !== undefined) logAccess(step, 'released', known);
+  await settleOutput(sql, task, height);
+  journal('commit', { task, used, ...(height !== undefined && { height }) });
+};
+
+/**
+ * Returns the budget of a task that ended before a release was decided (B2). Does nothing after a
+ * commit.
+ */
+export const releaseTask = async (step: TaskStepContext, task: string): Promise<void> => {
+  const { sql, cache, buffer, journal } = step;
+  const known = cache.reservation(task);
+  if (known?.state !== 'reserved') return;
+  await buffer.flush();
+  cache.settle(known, 'released', 0n);
+  await settleReservation(sql, task, 'released', 0n);
+  logAccess(step, 'given back', known);
+  journal('release', { task });
+};
+
+/** Deletes the output of a finished task, and lets go of its snapshot. The charge remains. */
+export const endTask = async ({ sql, cache, buffer }: TaskStepContext, task: string): Promise<void> => {
+  await buffer.flush();
+  cache.end(task);
+  await sql.run("UPDATE reservations SET ended = true WHERE task = $task AND state <> 'reserved'", { task });
+  await sql.run(
+    'DELETE FROM outputs o WHERE task = $task AND EXISTS (SELECT 1 FROM reservations r WHERE r.task = o.task AND r.ended)',
+    {
+      task,
+    },
+  );
+};

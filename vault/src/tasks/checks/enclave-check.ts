@@ -1,0 +1,106 @@
+/**
+ * A Vault gives data only to the enclave that the certified record names, and verifies that
+ * enclave's attestation itself (rules A2, A5, C5).
+ */
+import { attestationFault, guestOf } from '@scs/protocol/attestation';
+import type { Actor } from '@scs/protocol/governance';
+import { identityOf } from '@scs/protocol/rules';
+import {
+  JOIN,
+  type JoinSet,
+  periodOf,
+  runningReview,
+  type EnclaveRecord,
+  type HelperEnclave,
+  type TaskRecord,
+} from '@scs/protocol/task';
+import { partOf } from '../duty.ts';
+import { policyUnknown, taskPolicy, type TaskCheckContext } from './task-checks.ts';
+import { refusal, type Refusal } from '../refusal.ts';
+
+/** With `helper`, the certified enclave must be in order, and the helper must attest like it. */
+export const enclaveRefusal = (
+  record: TaskRecord,
+  sealKey: string,
+  judge: TaskCheckContext,
+  vault: string,
+  helper?: HelperEnclave,
+): Refusal | undefined => {
+  const part = partOf(record, vault);
+  if (record.state !== 'dispatched') return refusal('TooLate', `the task is ${record.state}`);
+  if (!part || (part.state !== 'reserved' && part.state !== 'ready' && part.state !== 'released'))
+    return refusal('TooLate', "this Vault's part of the task is not open");
+  const { enclave } = part;
+  if (!enclave) return refusal('EnclaveMissing', 'no enclave of this slice is certified yet');
+  if (enclave.sealKey !== sealKey) return refusal('EnclaveReplaced', 'another enclave of this slice is certified');
+  if (enclave.role !== 'slice' || enclave.task !== record.uid || enclave.subject !== vault)
+    return refusal('AttestationInvalid', 'the certified enclave is of another slice');
+  return attestationsRefusal(enclave, helper, record, judge, periodOf(record));
+};
+
+/** Checks the enclave that replays the slice in a review (H3). Throws MastersUnavailable. */
+export const reviewerRefusal = async (
+  record: TaskRecord,
+  sealKey: string,
+  judge: TaskCheckContext,
+  vault: string,
+  helper?: HelperEnclave,
+): Promise<Refusal | undefined> => {
+  const { enclave, judged } = runningReview(record, vault) ?? {};
+  if (enclave?.sealKey !== sealKey || !judged)
+    return refusal('EnclaveMissing', 'this enclave is not certified to review the slice');
+  const { policyVersion, time } = judged;
+  await judge.policies?.learn(policyVersion);
+  const reviewer = { ...enclave, task: record.uid, role: 'review', subject: vault } as const;
+  const refused = attestationsRefusal(reviewer, helper, { ...record, policyVersion }, judge, {
+    from: time,
+    until: time,
+  });
+  // A master that lags must not make this Vault look as if it withheld its inputs.
+  return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
+};
+
+/** Checks that the joiner of this set runs on a machine of `host` (J2). Throws as above. */
+export const joinerRefusal = async (
+  record: TaskRecord,
+  { joiner, isReplay }: JoinSet,
+  host: Actor,
+  judge: TaskCheckContext,
+): Promise<Refusal | undefined> => {
+  const { policyVersion } = (isReplay ? runningReview(record, JOIN)?.judged : undefined) ?? record;
+  await judge.policies?.learn(policyVersion);
+  const enclave = { ...joiner, task: record.uid, role: isReplay ? 'review' : 'aggregator' } as const;
+  const refused = attestationRefusal(enclave, { ...record, policyVersion }, judge, joiner.period, host);
+  return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
+};
+
+const attestationsRefusal = (
+  enclave: EnclaveRecord,
+  helper: HelperEnclave | undefined,
+  ...terms: readonly [record: TaskRecord, judge: TaskCheckContext, period: ReturnType<typeof periodOf>]
+): Refusal | undefined =>
+  attestationRefusal(enclave, ...terms) ?? (helper && attestationRefusal({ ...enclave, ...helper }, ...terms));
+
+const attestationRefusal = (
+  enclave: EnclaveRecord,
+  record: TaskRecord,
+  judge: TaskCheckContext,
+  period: ReturnType<typeof periodOf>,
+  member?: Actor,
+): Refusal | undefined => {
+  const { genesis, genesisDigest, manifest } = judge;
+  const { attestation } = enclave;
+  if (!attestation) return refusal('AttestationInvalid', 'the certified enclave has no attestation');
+  const policy = taskPolicy(record, judge);
+  if (!policy) return policyUnknown(record);
+  const bad = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, period, member);
+  if (bad) return refusal(bad.code, bad.problem);
+  const guest = guestOf(attestation, period);
+  return manifest.measurements.length === 0 ||
+    (typeof guest !== 'string' && manifest.measurements.includes(guest.measurement))
+    ? undefined
+    : refusal(
+        'AttestationInvalid',
+        "the measurement is not in this Vault's spec.measurements: its operator may add it, once it is known to be the right program",
+      );
+};

@@ -1,0 +1,115 @@
+/**
+ * B4, B8: the journal's numbers and heads that masters see tell nothing of who was in a task, and
+ * still show an older copy or a second one.
+ */
+import { mkdir, rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import type { Command } from '@scs/protocol/log';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { TaskFollower } from '../follower.ts';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import { openSlice } from '../open-slice.ts';
+import { storeAndRelease, type ReleaseContext } from '../release.ts';
+import type { JournalHead } from '../../journal/chain.ts';
+import type { VaultStore } from '../../store/vault-store.ts';
+import { aGroup, OTHERS, OURS } from '../../testing/a-group.ts';
+import { SliceEnclave } from '../../testing/a-slice.ts';
+import { bought, fill, granted, openStore } from '../../testing/a-store.ts';
+import { aStore } from '../../testing/store-for-test.ts';
+
+let store: VaultStore;
+let folder: string;
+let masters: WorldMasters;
+let context: ReleaseContext;
+const vaultOf = async (): Promise<void> => {
+  ({ store, folder } = await aStore({ vault: OURS }));
+  await fill(store, ['ann', 'bob'].map(bought), ['ann', 'bob', 'zoe'].map(granted));
+  ({ masters, context } = aGroup(store));
+};
+beforeEach(vaultOf);
+
+const settle = (uid: string, of = context): Promise<void> =>
+  new TaskFollower({ ...of, masters, log: silent }).reconcile(masters.world.task(uid));
+const reserved = async (of = context): Promise<string> => {
+  const uid = masters.world.submit(aTask());
+  await settle(uid, of);
+  return uid;
+};
+const released = async (uid: string): Promise<void> => {
+  const { world } = masters;
+  world.answer(uid, OTHERS);
+  const enclave = await SliceEnclave.start(world.genesisDigest, uid);
+  world.block(enclave.ready(uid));
+  const slice = await openSlice(uid, enclave.sealKey, context);
+  if (!slice.ok) throw new Error(slice.refusal.code);
+  const { input } = await enclave.receive(slice.parts, world.task(uid).envelope!);
+  if (input.kind !== 'snapshot') throw new Error('stored before anything was released');
+  expect(await storeAndRelease(await enclave.compute(uid, input, [1n, 0n, 0n]), context)).toMatchObject({ ok: true });
+};
+const journalIn = (command: Command): readonly JournalHead[] => {
+  if (command.type === 'slice.release') return [command.receipt.journal];
+  return command.type === 'vault.answer' && command.statement.answer.kind === 'reserved'
+    ? [command.statement.answer.journal]
+    : [];
+};
+const said = (): readonly JournalHead[] => masters.submitted.flatMap(journalIn);
+const revokes = (subject: string) => store.consent({ subject, usage: 'marketing', state: 'revoked', time: Date.now() });
+
+if (LONG_RUN)
+  test('B4, B8: receipts have the same numbers whoever revokes in between, and whoever is imported; no head is said twice', async () => {
+    const between = {
+      nobody: () => Promise.resolve(),
+      'somebody without records': () => revokes('zoe'),
+      'a subject of the task': () => revokes('ann'),
+      'an import of many': () =>
+        fill(
+          store,
+          Array.from({ length: 600 }, (_, i) => bought(`subject ${i}`)),
+          [],
+        ),
+    };
+    const numbers: (readonly bigint[])[] = [];
+    for (const happens of Object.values(between)) {
+      await vaultOf();
+      const uid = await reserved();
+      await happens();
+      await released(uid);
+      await reserved();
+      numbers.push(said().map(({ sequence }) => sequence));
+      expect(new Set(said().map(({ head }) => head)).size).toBe(said().length);
+    }
+    expect(numbers).toEqual(numbers.map(() => numbers[0]));
+  });
+
+test('B8: a Vault whose last statement had the sequence of its journal, as earlier versions say it, goes on from there', async () => {
+  const { world } = masters;
+  const { publicKey, noiseKeyCommitment } = store.keys;
+  const journal = await store.journal();
+  world.block(registerCommand(world, anOffer(OURS, { publicKey, noiseKeyCommitment, revision: 2, journal })));
+  await reserved();
+  expect(said().map(({ sequence }) => sequence)).toEqual([journal.sequence + 1n]);
+});
+
+/** A copy of the Vault as it is now, which runs beside it. */
+const copied = async (): Promise<ReleaseContext> => {
+  const copy = join(folder, 'data', 'store', 'copy.db');
+  await store.database.copyTo(copy, 'ab'.repeat(32));
+  await mkdir(join(folder, 'second', 'data'), { recursive: true });
+  await rename(copy, join(folder, 'second', 'data', 'vault.db'));
+  const second = await openStore(join(folder, 'second'), { vault: OURS });
+  onTestFinished(() => second.close());
+  return { ...context, store: second };
+};
+
+test('B8: of two copies of a Vault that run at once, one speaks', async () => {
+  await reserved();
+  const second = await copied();
+  const stateOf = (uid: string) => masters.world.task(uid).parts.find(({ vault }) => vault === OURS)!.state;
+  expect(stateOf(await reserved(second))).toBe('reserved');
+  expect(stateOf(await reserved())).toBe('asked');
+  expect(stateOf(await reserved(second))).toBe('reserved');
+});

@@ -1,0 +1,309 @@
+/**
+ * The Vault's own checks of a certified task (rules C1, C5, N5). The Vault trusts that the masters
+ * decided the task, but still applies its own rules. No check depends on a subject (B4). They read
+ * the record, the genesis, the manifest and the owners' approvals.
+ */
+import { identifiersOf, ownOfManifest, parseOwnName } from '@scs/protocol/catalogue';
+import { addressOf, equalBytes, instantMs, NEWEST_PROTOCOL, verifySignature } from '@scs/protocol/core';
+import { isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
+import {
+  domainsRead,
+  encodePlan,
+  planOfVault,
+  sharesNoise,
+  tablesLinked,
+  tablesRead,
+  tablesUsed,
+  type Plan,
+} from '@scs/protocol/plan';
+import { matchingRefusal, permittedActors, ruleFor, TrainingRound, type VaultSpec } from '@scs/protocol/resources';
+import {
+  asCertified,
+  isServed,
+  ownReplenishments,
+  questionOf,
+  resolveTerms,
+  ruleRefusal,
+  sharedNoiseProblem,
+  subjectLimit,
+  useRefusal,
+  wholeMicroRho,
+  type ColumnRead,
+} from '@scs/protocol/rules';
+import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
+import type { PolicyCache } from '@scs/proto';
+import { NOT_APPROVED, type Approvals } from '../../permissions/approvals.ts';
+import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from '../catalogues.ts';
+import { refusal, type Refusal } from '../refusal.ts';
+import { pilotRefusal } from '../pilot.ts';
+
+export interface TaskCheckContext {
+  readonly genesis: Genesis;
+  readonly genesisDigest: string;
+  readonly manifest: VaultSpec;
+  /** The Vault that owns the manifest, as `namespace/name`. */
+  readonly store: { readonly vault: string };
+  /** The catalogues that governance has adopted since the genesis. */
+  readonly catalogues?: Pick<Catalogues, 'of' | 'learn'>;
+  readonly policies?: PolicyCache;
+  /** Without them, no statement is approved. */
+  readonly approvals?: Approvals;
+}
+
+/**
+ * Returns the policy under which the task was admitted (G1), or undefined if the Vault has not
+ * fetched it yet.
+ */
+export const taskPolicy = (
+  { policyVersion }: TaskRecord,
+  { genesis, policies }: TaskCheckContext,
+): Policy | undefined => (policyVersion === genesis.policy.version ? genesis.policy : policies?.of(policyVersion));
+export const policyUnknown = ({ policyVersion }: TaskRecord): Refusal =>
+  refusal(
+    'PolicyUnknown',
+    `the masters have not shown policy version ${policyVersion} to this Vault: submit the task again`,
+  );
+
+/**
+ * Requires the submitter's signature, so an administrator of the API server cannot spend anyone's
+ * escrow or privacy budget (N5). A query is never free, whatever its task says.
+ */
+const authorizationRefusal = (
+  { namespace, name, spec }: TaskRecord,
+  { genesis, genesisDigest }: TaskCheckContext,
+): Refusal | undefined => {
+  const { authorization } = spec;
+  if (!authorization)
+    return refusal(
+      'AuthorizationMissing',
+      'the task must carry its actor’s signature: make it with kubectl symphony sign',
+    );
+  const { publicKey, nonce, expiry, signature } = authorization;
+  const expiryMs = instantMs(expiry);
+  if (expiryMs === undefined)
+    return refusal('SignatureInvalid', 'the authorization’s expiry is not a time: sign the task again');
+  const { chainId } = genesis.chain;
+  const message = authorizationMessage({
+    genesis: genesisDigest,
+    chainId,
+    namespace,
+    name,
+    spec,
+    nonce,
+    expiryMs: BigInt(expiryMs),
+  });
+  return addressOf(publicKey) === spec.submitter && verifySignature(publicKey, message, signature)
+    ? undefined
+    : refusal(
+        'SignatureInvalid',
+        'the signature does not fit the task and its submitter: sign the task as it is, by the key of spec.submitter',
+      );
+};
+
+/** A submitter's own program runs only if the manifest allows it (C5). */
+const programRefusal = ({ compute }: Plan, { programs }: VaultSpec): Refusal | undefined => {
+  if (compute?.program.kind !== 'module') return undefined;
+  const { digest } = compute.program;
+  return programs?.allow === 'all' || (programs?.allow === 'listed' && programs.digests?.includes(digest))
+    ? undefined
+    : refusal(
+        'ProgramNotAllowed',
+        `this Vault does not allow the program ${digest}; its operator may, in spec.programs`,
+      );
+};
+
+/** Returns the tables that this Vault reads for a plan, and what it fetches from other domains. */
+export const readingOf = (
+  plan: Plan,
+  { manifest, store }: TaskCheckContext,
+): Pick<Plan, 'domain' | 'crossed' | 'sql'> => {
+  if (!plan.join) return plan;
+  const own = planOfVault(plan, store.vault);
+  const source = manifest.matching?.identifiersIn;
+  // Without a source, the identifiers come from all tables that are read.
+  const isOwn = source === undefined || tablesRead(own).every((table) => table === source);
+  return isOwn ? own : { ...own, crossed: [{ domain: source, column: plan.join.identifier }] };
+};
+
+/** The manifest must list a join's identifier, all its Vaults and all its hosts (C5, J2). */
+export const joinRefusal = (
+  { plan, joinHosts }: TaskRecord,
+  { manifest, store }: TaskCheckContext,
+): Refusal | undefined => {
+  if (!plan?.join) return undefined;
+  const vaults = plan.join.vaults.map(({ vault }) => vault);
+  if (!vaults.includes(store.vault) || !joinHosts?.length)
+    return refusal('PlanMismatch', 'the certified join does not name this Vault, or no host of its joiner');
+  const join = { vault: store.vault, identifier: plan.join.identifier, vaults, hosts: joinHosts };
+  return matchingRefusal(manifest.matching, join);
+};
+
+/**
+ * Returns the task's nonce. A signature authorizes one task, or each round of one training once
+ * (N5, I1).
+ */
+export const nonceOf = ({ spec, uid }: TaskRecord): string =>
+  `${spec.authorization?.nonce ?? uid}${spec.round ? `/${spec.round.number}` : ''}`;
+const roundRefusal = ({ spec }: TaskRecord): Refusal | undefined =>
+  (spec.class === 'train' ? TrainingRound.safeParse(spec.round).success : spec.round === undefined)
+    ? undefined
+    : refusal('PlanMismatch', 'a training is asked round by round, and no other task has rounds');
+
+/** The Vault adds less than its whole noise only as its manifest and the policy allow (B9, C5). */
+const noiseRefusal = (
+  record: TaskRecord,
+  policy: Policy,
+  { genesis, manifest, store }: TaskCheckContext,
+): Refusal | undefined => {
+  const shared = record.plan?.sharedNoise;
+  const problem = sharedNoiseProblem(record, policy, genesis);
+  if (problem !== undefined) return refusal('PlanMismatch', problem);
+  return !shared || shared.whole?.includes(store.vault) || sharesNoise(manifest, policy)
+    ? undefined
+    : refusal(
+        'NoiseNotShared',
+        'this Vault no longer adds a share of the noise: submit the task again once the masters have its new offer',
+      );
+};
+
+/** Returns undefined if the Vault lacks the task's catalogue or policy. */
+export const ownResolution = (
+  record: TaskRecord,
+  context: TaskCheckContext,
+): ReturnType<typeof resolveTerms> | undefined => {
+  const { genesis, catalogues, manifest, store } = context;
+  const policy = taskPolicy(record, context);
+  const catalogue = catalogues ? catalogues.of(record.semanticVersion) : genesis.catalogue;
+  const attributes = ownOfManifest(manifest.attributes);
+  const ownOf = (vault: string) => (vault === store.vault ? attributes : undefined);
+  return policy && catalogue && resolveTerms(record.spec, catalogue, policy, record.epoch, ownOf);
+};
+
+/** Returns the columns that the task reads in this Vault, or undefined if it does not resolve. */
+export const readsOf = (record: TaskRecord, context: TaskCheckContext): readonly ColumnRead[] | undefined => {
+  const own = ownResolution(record, context);
+  if (!own?.ok) return undefined;
+  const tables = tablesUsed(own.value.plan, context.store.vault);
+  return own.value.reads.filter(({ table }) => tables.includes(table));
+};
+
+/** The plan must be the Vault's own resolution. Masters can't turn the time back (C5). */
+const submitterRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
+  const { manifest, store, approvals } = context;
+  const { spec, history } = record;
+  const rule = ruleFor(manifest, spec.submitter);
+  if (!rule) return undefined;
+  const reads = readsOf(record, context);
+  if (!reads) return refusal('PlanMismatch', 'this Vault can’t tell which columns the task reads');
+  const refused = ruleRefusal(rule, {
+    usage: plan.usage,
+    tables: tablesUsed(plan, store.vault),
+    reads,
+    readsKeptFeatures: plan.compute?.kept !== undefined,
+    time: Math.max(history[0]?.time ?? 0, Date.now()),
+  });
+  if (refused) return { ...refused, message: `${refused.message}; its operator may change it, in spec.rules` };
+  if (rule.statements !== 'approved') return undefined;
+  return approvals ? approvals.refusalOf(spec.submitter, questionOf(spec, store.vault)) : NOT_APPROVED;
+};
+
+/**
+ * The Vault resolves the plan itself from the terms, the catalogue and the policy, and compares it
+ * with the certified one (S6).
+ */
+const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
+  const { genesis, catalogues, manifest, store } = context;
+  const policy = taskPolicy(record, context);
+  if (!policy) return policyUnknown(record);
+  const outsidePilot = isPilot(genesis) && pilotRefusal(record, policy);
+  if (outsidePilot) return outsidePilot;
+  const version = record.semanticVersion;
+  const catalogue = catalogues ? catalogues.of(version) : genesis.catalogue;
+  if (!catalogue)
+    return refusal(
+      'CatalogueUnknown',
+      `semantic version ${version} is not known here: submit the task again once this Vault has heard of it`,
+    );
+  const lacking =
+    plan.join &&
+    [planOfVault(plan, store.vault).domain, manifest.matching?.identifiersIn ?? []]
+      .flat()
+      .find((domain) => !identifiersOf(catalogue, domain).some(({ column }) => column === plan.join?.identifier));
+  if (lacking !== undefined)
+    return refusal(
+      'MatchingNotOffered',
+      `the records of ${lacking} have no such identifier; see spec.matching.identifiersIn`,
+    );
+  const own = ownResolution(record, context);
+  // The Vault serves one of its own attributes only while the manifest lists it (S3, C5).
+  if (own?.ok === false && own.rejection.code === 'UnknownAttribute' && parseOwnName(own.rejection.attribute))
+    return refusal(
+      'AttributeNotOffered',
+      `this Vault serves no attribute ${own.rejection.attribute}; its operator may, in spec.attributes`,
+    );
+  if (own?.ok && equalBytes(encodePlan(asCertified(own.value.plan, plan)), encodePlan(plan)))
+    return noiseRefusal(record, policy, context);
+  return version !== (acceptedVersion(genesis, manifest) ?? version)
+    ? NOT_ACCEPTED
+    : refusal(
+        'PlanMismatch',
+        'the certified plan does not follow from the task’s terms by this Vault’s own resolution: do masters and Vault run the same version?',
+      );
+};
+
+const offerRefusal = ({ spec }: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
+  const use = { submitter: spec.submitter, class: spec.class, usage: plan.usage };
+  const offer = { domains: context.manifest.domains, actors: permittedActors(context.manifest) };
+  // The manifest must allow the use of every record (C1), and so of every domain that is read (S4).
+  const refusals = domainsRead(readingOf(plan, context)).map((domain) => useRefusal(offer, { ...use, domain }));
+  const disclosing = { ...offer, domains: offer.domains.filter(({ disclosed }) => disclosed) };
+  const linked = tablesLinked(readingOf(plan, context)).map((domain) => useRefusal(disclosing, { ...use, domain }));
+  return [...refusals, ...linked].find((refused) => refused !== undefined);
+};
+
+/** A held task has no certified plan yet, so `plan` is the Vault's own. */
+export const heldTaskRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined =>
+  offerRefusal(record, plan, context) ??
+  authorizationRefusal(record, context) ??
+  programRefusal(plan, context.manifest) ??
+  submitterRefusal(record, plan, context);
+
+/**
+ * Returns undefined if the Vault may reserve budget for the task. The store checks the remaining
+ * budget.
+ */
+export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refusal | undefined => {
+  const { plan, spec } = record;
+  if (!plan) return refusal('PlanMissing', 'the task is not resolved');
+  if (!isServed(spec.class, NEWEST_PROTOCOL))
+    return refusal('ClassNotOffered', `this Vault serves no tasks of class ${spec.class}`);
+  return (
+    offerRefusal(record, plan, context) ??
+    authorizationRefusal(record, context) ??
+    roundRefusal(record) ??
+    programRefusal(plan, context.manifest) ??
+    joinRefusal(record, context) ??
+    planRefusal(record, plan, context) ??
+    submitterRefusal(record, plan, context)
+  );
+};
+
+/**
+ * Returns a subject's budget for the usage in this Vault, in micro-rho (B1, C5). `part` is this
+ * Vault's share of the limit over all domains, as certified with the task.
+ */
+export const vaultBudgetLimit = (
+  plan: Pick<Plan, 'usage' | 'overlapBound'>,
+  { policy, manifest }: { readonly policy: Policy; readonly manifest: VaultSpec },
+  part?: bigint,
+): bigint => {
+  const own = manifest.limits.find(({ usage }) => usage === plan.usage)?.microRho;
+  const limit = subjectLimit(policy, plan.usage, plan.overlapBound, own === undefined ? undefined : wholeMicroRho(own));
+  return part !== undefined && part < limit ? part : limit;
+};
+/**
+ * Returns how many of the `count` certified replenishments of the usage apply in this Vault (B2,
+ * C5).
+ */
+export const localReplenishments = (usage: string, count: number, { limits }: Pick<VaultSpec, 'limits'>): number =>
+  ownReplenishments(count, limits.find((own) => own.usage === usage)?.replenishEvery);

@@ -1,0 +1,48 @@
+/** A report that can't end in time is refused before it costs any budget (rules B2, B4). */
+import { expect, test } from 'vitest';
+import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
+import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import { aGroup, genesisFor, OURS } from '../../testing/a-group.ts';
+import { bought, granted } from '../../testing/a-store.ts';
+import { aFilledStore } from '../../testing/store-for-test.ts';
+import { TaskFollower } from '../follower.ts';
+import { partOf } from '../duty.ts';
+import { timeProblem } from './time-check.ts';
+
+const PEOPLE = ['ann', 'bob', 'cem'];
+
+test('B4: a report that the window is too short for reserves nothing, and is told what works', async () => {
+  const { store } = await aFilledStore(PEOPLE.map(bought), PEOPLE.map(granted), OURS);
+  const { masters, context } = aGroup(store, { ...genesisFor(4), catalogue: aCatalogueOfNumbers() });
+  const [{ world }, { policy }] = [masters, context.genesis];
+  const answered = async (name: string, executionMs: number) => {
+    const task = aTask().named(name);
+    const uid = world.submit(task.sql(planOf([scan()])));
+    const genesis = { ...context.genesis, policy: { ...policy, windows: { ...policy.windows, executionMs } } };
+    await new TaskFollower({ ...context, genesis, log: silent }).reconcile(world.task(uid));
+    return { record: world.task(uid), reservation: await store.reservation(uid) };
+  };
+
+  const refused = await answered('refused', 1);
+  expect(refused.reservation).toBeUndefined();
+  expect(partOf(refused.record, OURS)!.state).toBe('refused');
+  expect(JSON.stringify(partOf(refused.record, OURS))).toMatch(/ReportTooSlow.*split it/);
+
+  const { record, reservation } = await answered('served', policy.windows.executionMs);
+  expect(reservation?.state).toBe('reserved');
+  expect(timeProblem(record, context, policy, 2 ** 24)).toBeUndefined();
+  const { recordCap: _, ...uncapped } = record.plan!;
+  expect(timeProblem({ ...record, plan: uncapped }, context, policy, 2 ** 27)).toMatch(
+    /memory.*activate protocol version 6/,
+  );
+  expect(timeProblem(record, context, policy, 2 ** 27)).toBeUndefined();
+  expect(timeProblem(record, context, policy, 2 ** 34)).toMatch(/outlast/);
+});
+
+test('B4: a free refusal goes by no finer size than a power of two', async () => {
+  const { store } = await aFilledStore(PEOPLE.map(bought), PEOPLE.map(granted), OURS);
+  const asked = { task: 't', submitter: 'x', nonce: 'n', domain: 'retail.purchase', ask: 1n, limit: 9n };
+  expect(await store.reserve({ ...asked, usage: 'marketing', timeProblem: String })).toMatchObject({ message: '4' });
+});
