@@ -1,4 +1,6 @@
-/** A scenario on the cluster asks the report of examples/hospitals. These checks need no cluster. */
+/**
+ * A scenario on the cluster asks the report of examples/hospitals. These checks need no cluster.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

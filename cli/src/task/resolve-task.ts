@@ -93,7 +93,8 @@ export interface ResolvedTask {
   readonly forecast?: Forecast;
   readonly suppression: Suppression;
   /**
-   * Maximum prices: for the named Vaults, or else for the cheapest and the most expensive possible set.
+   * Maximum prices: for the named Vaults, or else for the cheapest and the most expensive possible
+   * set.
    */
   readonly quotes: readonly PriceQuote[];
   /** Present if the cluster shows the Vaults that would be asked. */

@@ -1,4 +1,6 @@
-/** Reads `--policy`: the name of a shipped policy, a proposal, or the file of a group or genesis. */
+/**
+ * Reads `--policy`: the name of a shipped policy, a proposal, or the file of a group or genesis.
+ */
 import * as z from 'zod';
 import { ceilingProblem, Change, changedPolicy, type Policy } from '@scs/protocol/governance';
 import { parseYamlWithSchema, readText, ScsError, UsageError } from '@scs/client/core';

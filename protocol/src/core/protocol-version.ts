@@ -84,7 +84,9 @@ export const INTRODUCED_IN = {
   forgetting: 4,
 
   // Version 5
-  /** An expensive SQL plan has a higher price, and one beyond a stated cost is refused (ADR 0100). */
+  /**
+   * An expensive SQL plan has a higher price, and one beyond a stated cost is refused (ADR 0100).
+   */
   expensivePlans: 5,
   /** A plan can read several tables, and has operators that release 4 lacks (ADR 0110). */
   widerPlans: 5,

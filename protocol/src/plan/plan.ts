@@ -111,7 +111,9 @@ export const Plan = z.strictObject({
     .exactOptional(),
   /** A person with more records than this, in all tables that are read, adds nothing (B4). */
   recordCap: z.int().min(1).exactOptional(),
-  /** The masters set it for an expensive SQL plan, which pays the Vaults' fees so many times (K1). */
+  /**
+   * The masters set it for an expensive SQL plan, which pays the Vaults' fees so many times (K1).
+   */
   priceFactor: z.int().min(2).exactOptional(),
 });
 export type Plan = z.infer<typeof Plan>;

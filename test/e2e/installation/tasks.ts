@@ -1,4 +1,6 @@
-/** Submits the roastery's tasks and follows them. Each task needs a name that no scenario has used. */
+/**
+ * Submits the roastery's tasks and follows them. Each task needs a name that no scenario has used.
+ */
 import { expect } from 'vitest';
 import type { Task } from '@scs/protocol/resources';
 import { campaign, example, followTo, submit, type TaskManifest } from '../../demo/scenario.ts';
@@ -21,7 +23,9 @@ export const coffees = (usage: string, epsilon: string): TaskManifest =>
 export const ask = async (name: string, manifest: TaskManifest): Promise<void> =>
   expect((await submit(system, name, manifest)).stderr).toBe('');
 
-/** The tasks that got a result. The last scenario sees them settle, so no other has to wait for it. */
+/**
+ * The tasks that got a result. The last scenario sees them settle, so no other has to wait for it.
+ */
 export const answeredTasks: string[] = [];
 
 /** Waits until the task's charge is fixed and its result exists. */

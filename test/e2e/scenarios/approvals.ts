@@ -1,4 +1,6 @@
-/** C5 on the cluster, in the club's Vault. It restarts, so no scenario beside this one may use it. */
+/**
+ * C5 on the cluster, in the club's Vault. It restarts, so no scenario beside this one may use it.
+ */
 import { dirname } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Task, Vault } from '@scs/protocol/resources';

@@ -1,4 +1,6 @@
-/** test/integration/charts/charts.test.ts runs the command against a real API server, without nodes. */
+/**
+ * test/integration/charts/charts.test.ts runs the command against a real API server, without nodes.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -56,7 +56,8 @@ export const podTroubles = scenario('what goes wrong with pods and nodes is said
     await wholeResultOf('node-away');
   });
 
-  // Without a TEE node no enclave spends budget, so the last scenario shows that it was not charged.
+  // Without a TEE node no enclave spends budget, so the last scenario shows that it was not
+  // charged.
   test('T4: a deleted task is cancelled, and its slices go', async ({ onTestFinished }) => {
     await system.kubectl('label', 'nodes', '--all', `${TEE_LABEL}-`);
     onTestFinished(async () => void (await labelNodes()));

@@ -1,8 +1,8 @@
 /**
  * The budget ledger in SQL (rules B1, B2, B4, B5). It does for all subjects at once what
- * `protocol/src/testing/economy/ledger.ts` does for one at a time. A subject's privacy loss is the sum of
- * the reservations that charge it (the `ledger` view), so committing a reservation of a million
- * subjects changes one row. Amounts are in micro-rho.
+ * `protocol/src/testing/economy/ledger.ts` does for one at a time. A subject's privacy loss is the
+ * sum of the reservations that charge it (the `ledger` view), so committing a reservation of a
+ * million subjects changes one row. Amounts are in micro-rho.
  */
 import type { SubjectSet } from '@scs/protocol/task';
 import type { Sql } from '../database/database.ts';

@@ -124,7 +124,8 @@ export class Snapshots {
       for (const { from } of this.#rangesOf(readSet))
         if (await this.#inTurn(readSet, () => this.#merge(readSet, from))) await this.sweep();
     } catch (error) {
-      // Deleted records must not outstay their time for lack of room, and segments can be cut again.
+      // Deleted records must not outstay their time for lack of room, and segments can be cut
+      // again.
       const isFull = error instanceof StoreError && error.code === 'StorageFull';
       if (isFull && (await this.#holdsDeleted(readSet))) await this.#retire(readSet);
       throw error;

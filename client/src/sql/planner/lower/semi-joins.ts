@@ -1,9 +1,9 @@
 /**
- * Joins that only ask whether a row exists. A join that multiplies rows is expensive and has a limit,
- * but analysts write it, as in a self-join for "bought X and Y". Where a SELECT ignores duplicates,
- * a table of which it uses only the subject and keys can be reduced to its distinct rows first.
- * Where rows would still multiply, any table can, and a column that is only compared once is needed
- * only for its least or greatest value.
+ * Joins that only ask whether a row exists. A join that multiplies rows is expensive and has a
+ * limit, but analysts write it, as in a self-join for "bought X and Y". Where a SELECT ignores
+ * duplicates, a table of which it uses only the subject and keys can be reduced to its distinct
+ * rows first. Where rows would still multiply, any table can, and a column that is only compared
+ * once is needed only for its least or greatest value.
  */
 import type { ColumnRef, JoinExpr, Node, SelectStmt } from 'libpg-query';
 import {
