@@ -165,8 +165,10 @@ describe('questions', () => {
     expect(await client.rows(`${sql} WHERE spend > (SELECT avg(spend) FROM purchase)`)).toEqual([[true]]);
   });
 
-  test('a guessed bound comes with its warning', async () => {
-    await client.rows('SELECT sum(spend) FROM purchase WHERE spend > 1000000');
+  test('a sum over nobody needs an explicit budget, and its guessed bound comes with a warning', async () => {
+    const sql = 'SELECT sum(spend) FROM purchase WHERE spend > 1000000';
+    expect((await client.refusal(sql)).message).toContain('With scs.budget 10% it is asked anyway');
+    await client.query(`SET scs.budget = '10%'; ${sql}; RESET scs.budget`);
     expect(said()).toContain('It was guessed');
   });
 

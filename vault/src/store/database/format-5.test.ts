@@ -1,5 +1,6 @@
 /** The Vault that the fifth release left in `testing/release-a8b99ffa` opens whole, and goes on. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import type { VaultSummary } from '@scs/protocol/rules';
 import { aTask, type AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { activate } from '../../activation/activate.ts';
 import type { WebhookBatch } from '../../activation/webhook.ts';
@@ -26,7 +27,7 @@ import { readSubjectRecords, readSubjectUses } from '../subjects/subject-view.ts
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT }));
 afterAll(() => void vi.useRealTimers());
 
-const shown = recorded<{ log: unknown }>('shown.json');
+const shown = recorded<{ log: unknown; summary: VaultSummary }>('shown.json');
 const restored = recorded<object>('shown-restored.json');
 const verdicts = recorded<{ verdict: string; task: AdmitCommand }[]>('verdicts.json');
 
@@ -45,7 +46,10 @@ describe.each([
   const follow = (uid: string): Promise<void> => new TaskFollower(vault).reconcile(vault.world.task(uid));
 
   test('shows its subjects, owners and auditors all that it showed', async () => {
-    expect({ ...(await shownBy(vault.store)), ...(await shownToOwners(vault)) }).toMatchObject(before);
+    // Release 5 wrongly dated the grants of a legal basis before all months.
+    const consents = before.summary.consents.map((row) => ({ ...row, month: row.month || '2026-01' }));
+    const corrected = { ...before, summary: { ...before.summary, consents } };
+    expect({ ...(await shownBy(vault.store)), ...(await shownToOwners(vault)) }).toMatchObject(corrected);
     expect(await vault.store.database.read(firstBrokenSequence)).toBeUndefined();
   });
 
