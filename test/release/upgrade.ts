@@ -1,6 +1,6 @@
 /**
- * Upgrades a running group of release 4 as docs/operate/upgrading.md says: one command for each
- * chart, and a vote for each version. A submitter asks all the while, and every answer must be
+ * Upgrades a running group of release 5 as docs/operate/upgrading.md says: one command for each
+ * chart, and two votes. A submitter asks all the while, and every answer must be
  * near the truth.
  */
 import assert from 'node:assert/strict';
@@ -21,7 +21,7 @@ import { enterprises, withDuckDb, type DemoData } from '../demo/data.ts';
 import { assertNoDemo } from '../demo/resume.ts';
 import { diagnose, SYSTEM, until } from '../demo/system.ts';
 
-const RELEASE_4 = '7f3db1ca';
+const RELEASE_5 = 'a8b99ffa';
 const MINUTES = 60_000;
 const IMAGES = { master: 'master', agent: 'agent', vault: 'vault', sidecar: 'enclave-sidecar', executor: 'executor' };
 type Part = keyof typeof IMAGES;
@@ -34,7 +34,7 @@ interface Running {
   readonly group: string;
   readonly truth: readonly { readonly label: string; readonly count: number }[];
 }
-/** This runs in the checkout of release 4, with that release's own demo. */
+/** This runs in the checkout of release 5, with that release's own demo. */
 const SET_UP = `
   const { demoScript, setUp } = await import('./test/demo/scenario.ts');
   console.info = () => {};
@@ -59,9 +59,9 @@ const trueAnswer = ({ records, consents }: DemoData): Promise<Running['truth']> 
     return reader.getRows().map(([label, count]) => ({ label: String(label), count: Number(count) }));
   });
 
-const startRelease4 = async (checkout: string): Promise<Running> => {
+const startRelease5 = async (checkout: string): Promise<Running> => {
   await run('git', ['clone', '--quiet', repository, checkout]);
-  await run('git', ['checkout', '--quiet', RELEASE_4], { cwd: checkout });
+  await run('git', ['checkout', '--quiet', RELEASE_5], { cwd: checkout });
   await run('make', ['node_modules'], { cwd: checkout, timeoutMs: 20 * MINUTES });
   const printed = await run(process.execPath, ['--input-type=module', '-e', SET_UP], {
     cwd: checkout,
@@ -182,9 +182,9 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     await clusterMsPerTask(running, asking, cheap);
     return clusterMsPerTask(running, asking, cheap);
   };
-  const formerMs = await step('the cost of a Task in release 4', timed(join(running.group, 'bin/kubectl-symphony')));
+  const formerMs = await step('the cost of a Task in release 5', timed(join(running.group, 'bin/kubectl-symphony')));
   await using submitter = new Submitter(running, file);
-  await step('a question under release 4', () => submitter.another());
+  await step('a question under release 5', () => submitter.another());
 
   await step('a master that does not come back stops the upgrade', async () => {
     await helm('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=1000');
@@ -212,7 +212,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     assert.ok((await imagesOf('scs-slice')).every((image) => !image.endsWith(':next')));
   });
   await step('one vote, which holds from the end of the epoch', async () => {
-    await asMaster(0, 'propose', 'upgrade', '--reason=The next release', `--allow=${measurement}`, '--protocol=5');
+    await asMaster(0, 'propose', 'upgrade', '--reason=The next release', `--allow=${measurement}`);
     await asMaster(1, 'vote', 'upgrade', 'yes');
     // The demo's epoch would take up to ten minutes to end.
     await asMaster(0, 'propose', 'now', '--reason=No need to wait', '--close-epoch');
@@ -240,12 +240,12 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
   await submitter[Symbol.asyncDispose]();
   say(`${submitter.answered} questions were answered meanwhile, and none failed.`);
   const ms = await step('the cost of a Task in this release', timed(plugin));
-  say(`A Task takes ${seconds(ms)} of the cluster's CPU time, ${times(ms, formerMs)} that of release 4.`);
+  say(`A Task takes ${seconds(ms)} of the cluster's CPU time, ${times(ms, formerMs)} that of release 5.`);
 };
 
 export const tryUpgrade = async (folder: string): Promise<void> => {
   await assertNoDemo();
-  const running = await step('a group of release 4', () => startRelease4(join(folder, 'old')));
+  const running = await step('a group of release 5', () => startRelease5(join(folder, 'old')));
   try {
     await upgrade(running, folder);
   } catch (error) {
