@@ -18,7 +18,12 @@ test('every Task manifest has a truth, against which a scenario holds its result
 });
 
 /** Tests compute the paths of these files. */
-const UNNAMED = ['compute/program.wat', 'notebook/coffee.ipynb', ...enterprises.map((name) => `vaults/${name}.yaml`)];
+const UNNAMED = [
+  'compute/program.wat',
+  'demo/genesis.yaml',
+  'notebook/coffee.ipynb',
+  ...enterprises.map((name) => `vaults/${name}.yaml`),
+];
 
 test('every other file is named by a test', () => {
   const sources = globSync(['test/**/*.ts', '*/src/**/*.test.ts', 'charts/*.test.ts'], {

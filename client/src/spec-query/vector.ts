@@ -31,7 +31,7 @@ export const clippingNote = (bound: number, plan: Pick<Plan, 'compute'> | undefi
   const bounds = plan && featureBounds(plan);
   return bounds && Math.hypot(...bounds) <= bound
     ? undefined
-    : `each subject's numbers are clipped to length ${bound} if they are longer, and the interval is of those scaled numbers`;
+    : `each subject's numbers are clipped to length ${bound} if they are longer, and the interval is of those clipped numbers`;
 };
 
 export const vectorSums = (result: TaskResult, plan?: Plan): VectorSum[] => {

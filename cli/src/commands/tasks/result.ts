@@ -52,7 +52,8 @@ export const result: CliCommand = {
 kubectl symphony result -f FILE --keys FOLDER
 
 The result goes when its Task is deleted, and when spec.ttlSecondsAfterFinished is over. What --save writes stays: the Task and
-its result with the whole proof, sealed as in the cluster. With --keys it is opened, and an answer to SQL keeps its printed numbers.
+its result with the whole proof, sealed as in the cluster.
+With --keys it is opened, and an answer to SQL keeps its printed numbers.
 
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --save FILE           keep the result and its proof in this file
