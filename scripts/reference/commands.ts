@@ -58,12 +58,7 @@ const paragraphBlocks = (paragraph: string, common: CommonFlags): string[] => {
   return [...(text === '' ? [] : [rendered]), ...(own.length > 0 ? [flagTable(own)] : [])];
 };
 
-/** Throws when the help leaves out a flag that the command takes. */
 const commandSection = (command: LoadedCommand, common: CommonFlags): string[] => {
-  const mentioned = new Set(command.help.match(/(?<=--)[\w-]+/g));
-  const missing = Object.keys(command.options).find((flag) => !mentioned.has(flag));
-  if (missing !== undefined)
-    throw new Error(`The help of "${nameOf(command)}" does not mention its flag --${missing}.`);
   const [usage = '', ...paragraphs] = command.help.split(/\n{2,}/);
   const summary = withFullStop(command.summary.replace(/^./, (first) => first.toUpperCase()));
   const shared = splitFlags(command.help).flags.filter(([flag, meaning]) => common.get(flag) === meaning);

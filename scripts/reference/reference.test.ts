@@ -24,7 +24,7 @@ test('plain text keeps its characters in Markdown', () =>
   ));
 
 const aCommand = (help: string) => {
-  const command = { help, options: { file: { type: 'string' as const } }, run: async () => {} };
+  const command = { help, run: async () => {} };
   return { ...command, words: ['go'], summary: 'start', load: async () => command };
 };
 
@@ -32,9 +32,6 @@ test('a flag becomes a row with all of its lines', () =>
   expect(commandsPage([aCommand('go\n\n  -f, --file FILE   a|b\n                    or c')])).toContain(
     '| `-f, --file FILE` | a\\|b<br>or c |',
   ));
-
-test('a flag that the help leaves out is refused', () =>
-  expect(() => commandsPage([aCommand('go --files')])).toThrow('its flag --file.'));
 
 test('a flag of many commands is described once, unless a command gives it another meaning', () => {
   const usual = Array.from({ length: 15 }, () => aCommand('go\n\n  -f, --file FILE   a manifest'));

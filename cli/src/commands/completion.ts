@@ -37,7 +37,6 @@ and prints the lines that turn it on. Bash needs the package bash-completion. Pu
   source <(kubectl symphony completion bash)
   source <(kubectl symphony completion zsh)
   kubectl symphony completion fish | source`,
-  options: {},
   arguments: 1,
   run: async ({ positionals: [shell = ''], variable, out }) => {
     const lines = shells.get(shell);

@@ -53,11 +53,7 @@ Writes FOLDER/<kind>-<name>/ with secrets (mode 0600) and public.json, the only 
 
 Example: kubectl symphony keygen enterprise acme --out keys
          kubectl symphony keygen agent --enterprise keys/enterprise-acme --out keys`,
-  options: {
-    out: { type: 'string', default: '.' },
-    enterprise: { type: 'string' },
-    'simulated-root': { type: 'string' },
-  },
+  defaults: { out: '.' },
   arguments: 2,
   run: async (invocation) => {
     const content = await make(invocation.positionals[0], invocation.positionals[1], invocation);

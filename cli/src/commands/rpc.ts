@@ -126,7 +126,6 @@ export const rpc: CliCommand = {
 
 The Python package starts this command. It reads calls from standard input and prints their results, each as a line of
 JSON, until its input ends. The lines are private to the package of the same version.`,
-  options: {},
   run: async (invocation) => {
     const { piped, signal } = invocation;
     if (!piped) throw new UsageError('This command is for programs. To ask a question, use kubectl symphony sql.');

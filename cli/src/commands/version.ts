@@ -12,7 +12,6 @@ export const version: CliCommand = {
 Asks no cluster. "masters" shows what the masters run.
 
   -o, --output FORMAT   text or json`,
-  options: { output: { type: 'string', short: 'o', default: 'text' } },
   run: async (invocation) => {
     const shown = { version: VERSION, newestProtocol: NEWEST_PROTOCOL, node: process.versions.node };
     if (formatOf(invocation, ['text', 'json']) === 'json') invocation.out(JSON.stringify(shown, null, 2));

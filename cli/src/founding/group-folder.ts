@@ -22,7 +22,6 @@ import type { Invocation } from '../shell/command.ts';
 import { SEATS } from './group-file.ts';
 
 export const GENESIS_FILE = 'genesis.bin';
-export const folderOptions = { out: { type: 'string' }, registry: { type: 'string' } } as const;
 export const REGISTRY_HELP =
   "  --registry PREFIX     where your cluster pulls the release's images, such as registry.example/scs";
 

@@ -13,21 +13,11 @@ import {
   readChanges,
   type ParsedCatalogueChanges,
 } from '../genesis/catalogue-file.ts';
-import type { Invocation, CommandOptions } from '../shell/command.ts';
+import type { Invocation } from '../shell/command.ts';
 import { readManifestFile } from '../shell/manifest-file.ts';
 import { ALLOW_HELP, parseAllowOption, parseRetireOption } from '../source/allowed.ts';
 import { catalogueChangesIn, listProposals } from './objects.ts';
 
-export const changeOptions = {
-  set: { type: 'string', multiple: true },
-  allow: { type: 'string', multiple: true },
-  retire: { type: 'string', multiple: true },
-  replenish: { type: 'string' },
-  protocol: { type: 'string' },
-  dismiss: { type: 'string' },
-  'close-epoch': { type: 'boolean' },
-  file: { type: 'string', short: 'f' },
-} as const satisfies CommandOptions;
 export const CHANGE_HELP = `  --set NAME=VALUE      a parameter of the policy; explain policy --parameters lists them
 ${ALLOW_HELP}
   --retire HEX          a measurement or host data that is no longer allowed. These three repeat and combine

@@ -73,6 +73,11 @@ export const readSettings = async (given: string): Promise<Partial<Mapping>> => 
   return Object.fromEntries(Object.entries(checked(Mapping, read, given)).filter(([field]) => field in written));
 };
 
+export const MAPPING_HELP = `  --mapping MAPPING     settings that replace a guess: a file, or YAML such as 'timeZone: UTC';
+                        FILE=MAPPING is for one file; repeatable
+  --encoding NAME       of a CSV file that is neither UTF-8 nor UTF-16, such as windows-1252
+  --sheet NAME          the sheet of a workbook`;
+
 /** Reads each `--mapping [FILE=]MAPPING`, after `--encoding` and `--sheet`. Throws ScsError. */
 export const mappingsOption = async ({ text, texts, frames }: Invocation): Promise<FileMapping[]> => {
   const encoding = text('encoding');

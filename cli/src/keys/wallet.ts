@@ -20,12 +20,8 @@ import {
   type PublicFile,
 } from '@scs/client/core';
 import type { KubeAccess } from '@scs/client/cluster';
-import type { Invocation, CommandOptions } from '../shell/command.ts';
+import type { Invocation } from '../shell/command.ts';
 
-export const walletOptions = {
-  keys: { type: 'string' },
-  'wallet-secret': { type: 'string' },
-} as const satisfies CommandOptions;
 export const WALLET_HELP = `  --keys FOLDER         key folder of the account (or $SCS_KEYS)
   --wallet-secret S     or a Secret, [NAMESPACE/]NAME[:KEY]; KEY is actor.key unless named
                         or $SCS_WALLET_KEY: the key itself, 64 hex digits or ed25519-priv-0x...`;

@@ -3,10 +3,9 @@ import { join } from 'node:path';
 import type { TlsFiles } from '@scs/proto';
 import { HOST_PORT } from '@scs/runtime';
 import { readText, UsageError } from '@scs/client/core';
-import type { Invocation, CommandOptions } from '../shell/command.ts';
-import { keysOf, keysOptions } from '../shell/options.ts';
+import type { Invocation } from '../shell/command.ts';
+import { keysOf } from '../shell/options.ts';
 
-export const mastersOptions = { ...keysOptions, masters: { type: 'string' } } as const satisfies CommandOptions;
 export const MASTERS_HELP = `  --keys FOLDER         key folder of a master or an enterprise: whose certificate opens the connection
   --masters ADDRESSES   public ports of the three masters, in the order of the genesis; kubectl port-forward makes them reachable`;
 

@@ -10,18 +10,9 @@ import {
   type KubeAccess,
 } from '@scs/client/cluster';
 import { chainUrlOf, printYaml, ScsError, UsageError } from '@scs/client/core';
-import type { Invocation, CommandOptions } from '../shell/command.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../shell/options.ts';
-import { openWallet, WALLET_HELP, walletOptions, type Wallet } from '../keys/wallet.ts';
-
-export const chainOptions = {
-  ...kubeOptions,
-  ...genesisOptions,
-  'chain-url': { type: 'string' },
-  contract: { type: 'string' },
-  output: { type: 'string', short: 'o', default: 'text' },
-} as const satisfies CommandOptions;
-export const moneyOptions = { ...chainOptions, ...walletOptions } as const satisfies CommandOptions;
+import type { Invocation } from '../shell/command.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../shell/options.ts';
+import { openWallet, WALLET_HELP, type Wallet } from '../keys/wallet.ts';
 
 export const CHAIN_HELP = `  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL; its key in $SCS_CHAIN_API_KEY)
   --contract ADDRESS    address of the contracts (or $SCS_CONTRACT); spares the genesis where the chain alone is asked

@@ -4,11 +4,10 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import { describeAccountEvent, type AccountEvent, type CallOutcome, type ContractCall } from '@scs/client/cluster';
-import type { Invocation, CommandOptions } from '../shell/command.ts';
+import type { Invocation } from '../shell/command.ts';
 import { accountLines, readAccount, type AccountOutput } from './account-view.ts';
-import { MONEY_HELP, moneyOptions, openMoney, printerOf, alignColumns, type OpenedMoney } from './money.ts';
+import { MONEY_HELP, openMoney, printerOf, alignColumns, type OpenedMoney } from './money.ts';
 
-export const transactionOptions = { ...moneyOptions, 'dry-run': { type: 'boolean' } } as const satisfies CommandOptions;
 export const TRANSACTION_HELP = `  --dry-run             simulate on the chain: says what would happen and its gas, changes nothing
 ${MONEY_HELP}`;
 

@@ -3,6 +3,7 @@
  * script, so pressing tab starts no Node. It prints one candidate per line, and finally `:4` for
  * "no files" or `:0` for "files".
  */
+import { optionsOf } from './command.ts';
 import type { LoadedCommand } from './listed-command.ts';
 
 export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
@@ -32,7 +33,7 @@ const argumentsOf = (commands: readonly LoadedCommand[], { words, help, argument
 };
 
 const caseOf = (commands: readonly LoadedCommand[], command: LoadedCommand): string => {
-  const options = Object.entries(command.options);
+  const options = Object.entries(optionsOf(command));
   const valued = options.flatMap(([name, { type, short }]) =>
     type === 'string' ? [`--${name}`, ...(short ? [`-${short}`] : [])] : [],
   );

@@ -1,7 +1,7 @@
 /** Dispatch, help, exit codes, and that errors read well. */
 import { describe, expect, test, vi } from 'vitest';
 import { commands } from '../commands/index.ts';
-import { invoke, type Invocation } from './command.ts';
+import { invoke, optionsOf, type Invocation } from './command.ts';
 import { symphony, NOW } from '../testing/cli.ts';
 
 describe('help', () => {
@@ -34,11 +34,8 @@ describe('help', () => {
         expect(code).toBe(0);
         expect(out).toContain(`kubectl symphony ${name}`);
       }
-      // Every option is in the help, with its short form.
-      for (const [option, { short }] of Object.entries(command.options)) {
-        expect(command.help).toContain(`--${option}`);
-        if (short) expect(command.help).toContain(`-${short}, --${option}`);
-      }
+      const synopsis = command.help.split('\n\n')[0]!.replaceAll(/\| kubectl .*/g, '');
+      for (const option of synopsis.match(/(?<=--)[\w-]+/g) ?? []) expect(optionsOf(command)).toHaveProperty(option);
       expect(Math.max(...command.help.split('\n').map((line) => line.length))).toBeLessThanOrEqual(130);
       expect(command.help.trimEnd()).toBe(command.help);
     },
@@ -117,8 +114,14 @@ describe('what the user can fix: exit code 1', () => {
 
 const command = (run: (invocation: Invocation) => Promise<void>) => ({
   words: ['x'],
-  help: '',
-  options: {},
+  help: `x [--prose]
+
+  -f, --file FILE       a file, unlike
+                        --wrapped TEXT
+  -w, --watch           Flags take no value
+  --days N              a number
+  -o, --output FORMAT   text or json`,
+  defaults: { days: '7' },
   run,
 });
 const around = (out: string[]) => ({
@@ -130,6 +133,30 @@ const around = (out: string[]) => ({
   outBytes: () => undefined,
   input: () => Promise.resolve(''),
 });
+test.each([
+  [[], [undefined, [], false, '7', 'text']],
+  [
+    ['-wf', 'a', '--file=b', '--days=', '-o', 'json'],
+    ['b', ['a', 'b'], true, '', 'json'],
+  ],
+])('the lines of the help declare the options: %j', (args, expected) =>
+  invoke(
+    command(async ({ text, texts, flag }) =>
+      expect([text('file'), texts('file'), flag('watch'), text('days'), text('output')]).toEqual(expected),
+    ),
+    args,
+    around([]),
+  ),
+);
+test.each(['--prose', '--wrapped', '--system-namespace'])('%s has no line of its own, and is no option', (arg) =>
+  expect(
+    invoke(
+      command(async () => {}),
+      [arg],
+      around([]),
+    ),
+  ).rejects.toThrow(`Unknown option '${arg}'`),
+);
 test('an empty environment variable is no variable', async () => {
   await invoke(
     command(async ({ variable }) =>

@@ -5,14 +5,18 @@ import type { AskOptions, Progress } from '@scs/client';
 import { readText, UsageError } from '@scs/client/core';
 import { vaultsOption } from '@scs/client/sql';
 import { todayOf, type SqlSource } from '@scs/client/planner';
-import type { Invocation, CommandOptions } from '../shell/command.ts';
+import type { Invocation } from '../shell/command.ts';
 
-export const boundOptions = {
-  bound: { type: 'string', multiple: true },
-  today: { type: 'string' },
-} as const satisfies CommandOptions;
 export const BOUND_HELP = `  --bound SUM=N         for SQL: the most that one person adds to a sum, such as "sum(spend)=20000"; repeatable
   --today DAY           for SQL: current_date, as a date or a weekday such as monday for the latest (default: today in UTC)`;
+export const TODAY_HELP =
+  '  --today DAY           current_date, as a date or a weekday such as monday for the latest (default: today in UTC)';
+
+export const TASK_HELP = `  --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
+  --vaults CHOICE       ask only these Vaults: names, labels or the largest, such as "region=north, largest 10"
+  --quorum N            the fewest Vaults that must answer (default all)
+  --max-fee SYM         refuse to pay more in all
+  --name NAME           the name of the Task`;
 
 type Given = Pick<Invocation, 'text' | 'texts' | 'flag' | 'now'>;
 
@@ -58,10 +62,6 @@ export const percentOption = (invocation: Given, name: string, most: number): nu
     positive(text.endsWith('%') ? text.slice(0, -1).trim() : '', problem, most),
   );
 
-export const accuracyOptions = {
-  within: { type: 'string' },
-  questions: { type: 'string' },
-} as const satisfies CommandOptions;
 export const QUESTIONS_HELP =
   '  --questions N         how many questions the budget that is left must serve; one takes at most four even shares';
 export const MANIFEST_ACCURACY_HELP = `  --within PERCENT      for SQL: spend what this error takes, such as 5%; the manifest's epsilon is then the limit

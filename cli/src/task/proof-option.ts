@@ -4,7 +4,6 @@ import { taskName, type KubeAccess } from '@scs/client/cluster';
 import { decodeSavedResult, readProof, readSavedResult, type TaskProof } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
 
-export const savedOption = { file: { type: 'string', short: 'f' } } as const;
 export const SAVED_HELP = `  -f, --file FILE       what result --save wrote, in place of task/NAME: the cluster's Task may be gone`;
 
 /**

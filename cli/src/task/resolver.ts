@@ -8,14 +8,9 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import { parseYamlWithSchema, readText, UsageError } from '@scs/client/core';
 import { withCatalogueHint } from '@scs/client/cluster';
 import { CATALOGUE_HELP, rulesWithOverride } from '../genesis/catalogue-file.ts';
-import type { Invocation, CommandOptions } from '../shell/command.ts';
+import type { Invocation } from '../shell/command.ts';
 import { resolveTask, type ResolvedTask } from './resolve-task.ts';
 
-export const resolutionOptions = {
-  vaults: { type: 'string' },
-  catalogue: { type: 'string' },
-  'vault-manifest': { type: 'string' },
-} as const satisfies CommandOptions;
 export const RESOLUTION_HELP = `${CATALOGUE_HELP}
   --vault-manifest FILE manifest of the Vault whose own attributes the query names
   --vaults BANDS        public size band of each Vault that would be asked, such as 1,1,2`;

@@ -88,9 +88,7 @@ export const openRecords = async (invocation: Invocation, statement: string | un
   const { text, texts, now, signal } = invocation;
   if (texts('data').length > 0) return { records: await openFiles(invocation, statement) };
   const catalogue = await describedTables(invocation);
-  const ofFiles = ['subject', 'identifier', 'encoding', 'sheet', 'mapping'].find(
-    (name) => text(name) ?? texts(name)[0],
-  );
+  const ofFiles = ['subject', 'identifier', 'encoding', 'sheet', 'mapping'].find(text);
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
   const rules = catalogue ? { catalogue, policy: undefined } : await groupRules(invocation);
   return { records: dummyRecords(rules.catalogue, now, signal), policy: rules.policy };

@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../shell/command.ts';
-import { KUBE_HELP, kubeOptions } from '../shell/options.ts';
+import { KUBE_HELP } from '../shell/options.ts';
 import { execInVault, forwardedArguments, type VaultCall } from './exec.ts';
 import { concatInputs, type VaultCommandInput } from './input.ts';
 
@@ -64,14 +64,6 @@ const reach = (invocation: Invocation, args: readonly string[]): Reached => {
 
 export const vaultCommand = ({ verb, usage = [''], about, options = {}, run }: Verb): CliCommand => {
   const own = Object.entries(options).map(([name, [value, help]]) => ({ name, value, help, short: SHORT[name] }));
-  const parsed = own.map(({ name, value, short }) => {
-    const option = {
-      type: value ? 'string' : 'boolean',
-      ...(short && { short }),
-      ...(name === 'output' && { default: 'text' }),
-    } as const;
-    return [name, option] as const;
-  });
   const passed = Object.keys(options).filter((name) => !OWN.has(name));
   return {
     help: [
@@ -82,7 +74,6 @@ export const vaultCommand = ({ verb, usage = [''], about, options = {}, run }: V
       ),
       KUBE_HELP.replace('the task', 'the Vault'),
     ].join('\n'),
-    options: { ...kubeOptions, ...Object.fromEntries(parsed) },
     arguments: 1,
     run: (invocation) => run(invocation, reach(invocation, [verb, ...forwardedArguments(invocation, passed)])),
   };

@@ -4,7 +4,7 @@ import { genesisDigest } from '@scs/protocol/governance';
 import { readPublicFile, readSeed, ScsError, UsageError } from '@scs/client/core';
 import { connect, findGenesis } from '@scs/client/cluster';
 import type { CliCommand } from '../../shell/command.ts';
-import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
 
 export const agentAppoint: CliCommand = {
   help: `kubectl symphony agent appoint --keys keys/enterprise-acme --agent keys/agent-acme > agent.json
@@ -19,14 +19,7 @@ the agent's key of before.
   --joined              the enterprise is not in the genesis: it was voted in later
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...keysOptions,
-    agent: { type: 'string' },
-    joined: { type: 'boolean' },
-    number: { type: 'string', default: '1' },
-  },
+  defaults: { number: '1' },
   run: async (invocation) => {
     const folder = invocation.required('agent');
     const number = invocation.required('number');

@@ -7,7 +7,7 @@ import { connect, findGenesis, rulesInForce, withCatalogueHint, type RulesInForc
 import { CATALOGUE_HELP, catalogueOption } from '../../genesis/catalogue-file.ts';
 import { quietIfInterrupted, type CliCommand, type Invocation } from '../../shell/command.ts';
 import { readSettings, readSource, type GivenSource } from '../../import/mapping.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 
 const NEW_TABLE =
   'For a new table, run kubectl symphony table new NAME --from FILE, and give what it prints to --catalogue.';
@@ -87,19 +87,6 @@ exit code is 1 if a Vault would refuse the file.
 ${CATALOGUE_HELP}
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    check: { type: 'string' },
-    domain: { type: 'string' },
-    subject: { type: 'string' },
-    output: { type: 'string', short: 'o', default: 'text' },
-    consents: { type: 'boolean' },
-    mapping: { type: 'string', multiple: true },
-    source: { type: 'string' },
-    encoding: { type: 'string' },
-    catalogue: { type: 'string' },
-  },
   run: quietIfInterrupted(async (invocation) => {
     const given = invocation.text('source');
     const source = given === undefined ? undefined : await readSource(given, invocation.flag('consents'));

@@ -1,7 +1,7 @@
 /** `vault console` serves the owners' page of one Vault on this machine. */
 import { runOwnerConsole } from '../../console/owner/owner-console.ts';
 import type { CliCommand } from '../../shell/command.ts';
-import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions, portOf } from '../../shell/options.ts';
+import { GENESIS_HELP, KUBE_HELP, portOf } from '../../shell/options.ts';
 import { vaultName } from '../../vault/verb.ts';
 
 export const vaultConsole: CliCommand = {
@@ -14,12 +14,6 @@ It reaches the Vault as the other vault commands do, with your own rights, and n
   --no-open             print the link and start no browser ($BROWSER names another browser)
 ${GENESIS_HELP}
 ${KUBE_HELP.replace('the task', 'the Vault')}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    port: { type: 'string', default: '0' },
-    'no-open': { type: 'boolean' },
-  },
   arguments: 1,
   run: (invocation) => runOwnerConsole(invocation, vaultName(invocation.positionals[0]), portOf(invocation)),
 };

@@ -2,7 +2,7 @@
 import { useOutcomes } from '@scs/protocol/rules';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { filterOf } from '../../vault/log/log-filter.ts';
 import { CSV_HEADER, useCsv, useLines } from '../../vault/log/log-formats.ts';
 import { addressOf, ownersView, readLog } from '../../vault/log/read-log.ts';
@@ -52,20 +52,6 @@ A text is shown only if this machine's planner finds that it is what ran. Otherw
   -o, --output FORMAT   text, csv or json
 ${GENESIS_HELP}
 ${KUBE_HELP.replace('the task', 'the Vault')}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    since: { type: 'string' },
-    until: { type: 'string' },
-    submitter: { type: 'string' },
-    table: { type: 'string' },
-    column: { type: 'string' },
-    outcome: { type: 'string' },
-    task: { type: 'string' },
-    limit: { type: 'string' },
-    verify: { type: 'boolean' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   arguments: 1,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'csv', 'json']);

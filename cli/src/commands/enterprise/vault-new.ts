@@ -9,7 +9,7 @@ import { tablesOf } from '@scs/protocol/sql';
 import { connect, findGenesis, rulesInForce, type RulesInForce } from '@scs/client/cluster';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { membersOf, type Member, type Members } from '../../governance/members.ts';
 import { catalogueChangesIn, listProposals } from '../../governance/objects.ts';
 
@@ -103,16 +103,7 @@ Prints the manifest of a Vault that answers queries. "kubectl explain vault.spec
   --enterprise NAME     its owner (default: the enterprise of the namespace)
 ${GENESIS_HELP}
 ${KUBE_HELP.replace('of the task', 'of the Vault')}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    table: { type: 'string', multiple: true },
-    disclose: { type: 'string', multiple: true },
-    allow: { type: 'string', multiple: true },
-    usage: { type: 'string', multiple: true },
-    people: { type: 'string', default: '10000' },
-    enterprise: { type: 'string' },
-  },
+  defaults: { people: '10000' },
   arguments: 1,
   run: async (invocation) => {
     const [name = ''] = invocation.positionals;

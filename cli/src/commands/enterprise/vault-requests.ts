@@ -9,7 +9,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { inOneLine, plannedForApproval } from '@scs/client/sql';
 import { membersOf } from '../../governance/members.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { lookupsOption } from '../../sql/lookups.ts';
 import { todayOption } from '../../sql/options.ts';
 import { requestLines } from '../../vault/request-lines.ts';
@@ -121,12 +121,6 @@ A text is shown only if this machine's planner finds that it is what would run. 
   -o, --output FORMAT   text or json
 ${GENESIS_HELP}
 ${VAULT_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    all: { type: 'boolean' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   arguments: 2,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
@@ -168,17 +162,6 @@ Lets a submitter whose rule says "statements: approved" ask a statement, as ofte
   --renew               plan all approved texts again, if the notes of an upgrade say so
 ${GENESIS_HELP}
 ${VAULT_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    file: { type: 'string', short: 'f' },
-    for: { type: 'string' },
-    usage: { type: 'string' },
-    lookup: { type: 'string', multiple: true },
-    parameter: { type: 'string', multiple: true },
-    'plan-only': { type: 'boolean' },
-    renew: { type: 'boolean' },
-  },
   arguments: 2,
   run: async (invocation) => {
     const [name, word] = invocation.positionals;
@@ -211,7 +194,6 @@ Declines a request, or withdraws an approval. The Vault refuses that statement f
 
   --reason TEXT         one line for the submitter; the masters and the Task's other Vaults can read it too
 ${VAULT_HELP}`,
-  options: { ...kubeOptions, reason: { type: 'string' } },
   arguments: 2,
   run: async (invocation) => {
     const [name, word] = invocation.positionals;

@@ -1,7 +1,7 @@
 /** `vault resume` shows why submitters are suspended, and ends a suspension (ADR 0132). */
 import { Incident } from '@scs/protocol/rules';
 import type { CliCommand } from '../../shell/command.ts';
-import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { execInVault } from '../../vault/exec.ts';
 import { useLines } from '../../vault/log/log-formats.ts';
 import { addressOf, namesOf, ownersView, readLog } from '../../vault/log/read-log.ts';
@@ -16,7 +16,6 @@ Without --submitter, this shows those Tasks and changes nothing.
   --submitter NAME      serve this actor again, by name or address
 ${GENESIS_HELP}
 ${KUBE_HELP.replace('the task', 'the Vault')}`,
-  options: { ...kubeOptions, ...genesisOptions, submitter: { type: 'string' } },
   arguments: 1,
   run: async (invocation) => {
     const { out } = invocation;

@@ -9,12 +9,10 @@ import { getProposal, openProposal } from '../../governance/objects.ts';
 import { proposalLines } from '../../governance/view.ts';
 import { declareRegistration, ignoreErrorCode, readActorStanding } from '../../joining/objects.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { clusterOptions, genesisOptions, keysOptions } from '../../shell/options.ts';
 import { chipOf, CLUSTER_HELP, signerOf, type Signer } from './joining.ts';
 
 type Actor = Records['actor'];
 const VALIDITY_MS = 30 * 60_000;
-const texts = { type: 'string', multiple: true } as const;
 
 /** The key signs the whole list, so the entries that stay must not come from one master's word. */
 const certifiedActor = async (invocation: Invocation, { address, name, genesis }: Signer): Promise<Actor> => {
@@ -81,15 +79,6 @@ these flags repeats. Without them, the command shows today's users and chips.
   --add-chip ID         a chip on which its enclaves run, in hex, or cloud:NAME for a provider's VLEK
   --remove-chip ID      a chip on which they no longer run
 ${CLUSTER_HELP}`,
-  options: {
-    ...clusterOptions,
-    ...genesisOptions,
-    ...keysOptions,
-    'add-user': texts,
-    'remove-user': texts,
-    'add-chip': texts,
-    'remove-chip': texts,
-  },
   run: async (invocation) => {
     const chipsOf = (flag: string): string[] =>
       invocation

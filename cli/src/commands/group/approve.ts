@@ -5,16 +5,9 @@ import { parseYaml, readSeed, ScsError } from '@scs/client/core';
 import { connect, findGenesis } from '@scs/client/cluster';
 import { commandToDecide, printApproval, readApproval, withApproval } from '../../governance/approval.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { MASTERS_HELP, mastersOptions, masterEndpoints } from '../../masters/endpoints.ts';
+import { MASTERS_HELP, masterEndpoints } from '../../masters/endpoints.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
-import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
-
-const fileOptions = {
-  ...kubeOptions,
-  ...genesisOptions,
-  ...keysOptions,
-  file: { type: 'string', short: 'f' },
-} as const;
+import { GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
 
 const readFile = async (invocation: Invocation) => {
   const { file, yaml } = await readManifestFile(invocation);
@@ -38,7 +31,6 @@ kubectl symphony replace propose and replace withdraw write:
   --keys FOLDER         the master's key folder
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: fileOptions,
   run: async (invocation) => {
     const { content, file, genesis } = await readFile(invocation);
     const approved = withApproval(
@@ -57,7 +49,6 @@ export const decide: CliCommand = {
 ${MASTERS_HELP}
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: { ...fileOptions, ...mastersOptions },
   run: async (invocation) => {
     const { content, file, genesis } = await readFile(invocation);
     const command = commandToDecide(content, file, genesis);

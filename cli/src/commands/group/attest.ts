@@ -2,7 +2,6 @@
 import { UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 
-export const REGISTRY_OPTIONS = { 'registry-ca': { type: 'string' }, 'registry-proxy': { type: 'string' } } as const;
 export const REGISTRY_HELP = `  --registry-ca FILE    the authorities of a private registry, in PEM
   --registry-proxy URL  a proxy through which guests pull`;
 
@@ -18,13 +17,7 @@ for slices, aggregators, joiners and readers, and prints the command to run. It 
   --kata FOLDER         holds rules.rego and genpolicy-settings.json of Kata 4.1.0 or later
                         (default /opt/kata/share/defaults/kata-containers)
   --out FOLDER          where to write`,
-  options: {
-    registry: { type: 'string' },
-    image: { type: 'string', multiple: true },
-    'oci-version': { type: 'string' },
-    kata: { type: 'string', default: '/opt/kata/share/defaults/kata-containers' },
-    out: { type: 'string' },
-  },
+  defaults: { kata: '/opt/kata/share/defaults/kata-containers' },
   arguments: 1,
   run: async ({ positionals: [release], required, texts, out }) => {
     const [folder, ociVersion] = [required('out'), required('oci-version')];
@@ -48,11 +41,7 @@ evidence on port 8080, for kubectl symphony attest check.
   --initdata FILE       from measure or attest initdata
   --runtime-class NAME  Kata's class for your confidential nodes
   --memory GIB          the guest's memory: 3, or a multiple for the largest Vaults and joins (default 3)`,
-  options: {
-    initdata: { type: 'string' },
-    'runtime-class': { type: 'string' },
-    memory: { type: 'string', default: '3' },
-  },
+  defaults: { memory: '3' },
   run: async ({ required, out }) => {
     if (!/^[1-9]\d{0,2}$/.test(required('memory')))
       throw new UsageError('--memory is a whole number of GiB, such as 6.');
@@ -71,12 +60,6 @@ chart (hardware.initdata) take the same file.
   --image IMAGE         an image that guests may pull, by digest and as the chart names it; repeatable
 ${REGISTRY_HELP}
   --out FILE            where to write`,
-  options: {
-    policy: { type: 'string' },
-    image: { type: 'string', multiple: true },
-    ...REGISTRY_OPTIONS,
-    out: { type: 'string' },
-  },
   run: async (invocation) => {
     const { required, texts, out } = invocation;
     const [file, images] = [required('out'), texts('image')];
@@ -96,7 +79,6 @@ values that a genesis needs, the result of each check, and how to fetch missing 
   --collateral FOLDER   certificates, TCB info and revocation lists, under any names (default: the folder of FILE)
   --genesis FILE        check against its roots, first policy and chips. Without it the folder's roots are believed.
   --at TIME             judge dates as of this time (default: now)`,
-  options: { collateral: { type: 'string' }, genesis: { type: 'string' }, at: { type: 'string' } },
   arguments: 1,
   run: async (invocation) => {
     const [file] = invocation.positionals;

@@ -8,7 +8,7 @@ import { probeFindings } from '../../doctor/probes.ts';
 import { readRenderedChart } from '../../doctor/rendered-chart.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
-import { formatOf, kubeOptions } from '../../shell/options.ts';
+import { formatOf } from '../../shell/options.ts';
 
 const VERDICTS = { good: 'ok', idle: 'ok', waiting: 'note', bad: 'wrong' } as const;
 
@@ -36,11 +36,6 @@ then try the images, DNS, the masters and the chain, under the chart's NetworkPo
   -n, --namespace NS    namespace of the masters or of an enterprise (default: scs)
   --context NAME        kubeconfig context
   --kubeconfig FILE     kubeconfig file`,
-  options: {
-    ...kubeOptions,
-    file: { type: 'string', short: 'f' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   run: async (given) => {
     const invocation = { ...given, kubeConfig: ownKubeConfig(given) };
     const format = formatOf(invocation, ['text', 'json']);

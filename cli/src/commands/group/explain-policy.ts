@@ -3,7 +3,7 @@ import { explainPolicy, parameters, printedValue } from '@scs/protocol/governanc
 import { UsageError } from '@scs/client/core';
 import { certifiedPolicy, connect, findGenesis } from '@scs/client/cluster';
 import type { CliCommand } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 
 export const explainPolicyCommand: CliCommand = {
   help: `kubectl symphony explain policy [VERSION] [--parameters]
@@ -15,12 +15,6 @@ also says what a person can have lost so far.
   -o, --output FORMAT   text or json
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    parameters: { type: 'boolean' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   arguments: 1,
   run: async (invocation) => {
     const { out, positionals } = invocation;

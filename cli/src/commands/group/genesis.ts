@@ -52,12 +52,6 @@ bytes. Its digest is in every certificate. Both charts take the file.
   --out FILE            where to write
 ${ALLOW_HELP}; repeatable
   --measurement HEX     allow this enclave measurement (48 bytes) too; repeatable`,
-  options: {
-    file: { type: 'string', short: 'f' },
-    out: { type: 'string' },
-    allow: { type: 'string', multiple: true },
-    measurement: { type: 'string', multiple: true },
-  },
   run: async (invocation) => {
     const out = invocation.required('out');
     const file = invocation.required('file');
@@ -79,7 +73,6 @@ export const genesisShow: CliCommand = {
 FILE is a genesis file (default: $SCS_GENESIS, or the remembered group's).
 
   --catalogue FILE      print only the semantic version that this table file leads to; repeat it for each vote, in order`,
-  options: { catalogue: { type: 'string', multiple: true } },
   arguments: 1,
   run: async (invocation) => {
     const file = invocation.positionals[0] ?? genesisFileOf(invocation);

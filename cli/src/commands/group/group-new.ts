@@ -6,7 +6,6 @@ import { readSeed, readText, rememberedFolder, ScsError, SETTINGS_FILE, UsageErr
 import { FUNDS_TO_PUBLISH } from '../../founding/contracts.ts';
 import { readGroupFile, SEATS, SYSTEM_NAMESPACE, type GroupFile } from '../../founding/group-file.ts';
 import {
-  folderOptions,
   GENESIS_FILE,
   GroupFolder,
   namespaceObject,
@@ -135,12 +134,7 @@ remembers the group. It installs nothing. A second run keeps the keys and the ge
 ${REGISTRY_HELP}
   --release FOLDER      the release whose simulated enclave is allowed, unless --allow is given (default: .)
 ${ALLOW_HELP}; repeatable`,
-  options: {
-    ...folderOptions,
-    file: { type: 'string', short: 'f' },
-    release: { type: 'string', default: '.' },
-    allow: { type: 'string', multiple: true },
-  },
+  defaults: { release: '.' },
   run: async (invocation) => {
     const { out } = invocation;
     const { group, config, folder: path } = await readGroupFile(invocation.required('file'), invocation.text('out'));
@@ -166,7 +160,6 @@ export const groupUse: CliCommand = {
 
 Remembers a folder that "group new" or "join --invitation" wrote, or shows which is remembered. Its ${SETTINGS_FILE} has
 the defaults of --genesis, --keys, --kubeconfig and --chain-url. None of them counts beside --genesis or $SCS_GENESIS.`,
-  options: {},
   arguments: 1,
   run: async (invocation) => {
     const [path] = invocation.positionals;

@@ -20,7 +20,6 @@ import { OPERATOR_HELP, operatorsGroup } from '../../founding/group-folder.ts';
 import { installedGenesis } from '../../joining/invitation.ts';
 import { requiredUrl } from '../../money/money.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { clusterOptions, genesisOptions } from '../../shell/options.ts';
 import { forwardPort, kubectl } from '../../shell/programs.ts';
 
 const OCTAS_PER_MASTER = APT_PER_MASTER * 100_000_000;
@@ -74,12 +73,7 @@ A second run does only what is missing.
   --release FOLDER      the release, with its kit unpacked (default: .)
   --chain-url URL       use this node, ending in /v1, and no cluster (default: the group's first node, or its devnet)
 ${OPERATOR_HELP}`,
-  options: {
-    ...clusterOptions,
-    ...genesisOptions,
-    release: { type: 'string', default: '.' },
-    'chain-url': { type: 'string' },
-  },
+  defaults: { release: '.' },
   run: async (invocation) => {
     const { folder, genesis } = await operatorsGroup(invocation);
     const { contract, chainId } = genesis.chain;

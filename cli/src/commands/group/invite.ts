@@ -14,7 +14,6 @@ import { simulatedChip } from '../../keys/generate.ts';
 import { addressesOf } from '../../masters/endpoints.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirm.ts';
-import { clusterOptions, genesisOptions, kubeOptions } from '../../shell/options.ts';
 import { kubectl } from '../../shell/programs.ts';
 import { voter } from './proposals.ts';
 
@@ -85,17 +84,7 @@ and works until the member joins, for at most three days. Another invitation of 
   --chain-url URL       a chain node for the member, which needs none in a pilot
   --out FILE            where to write (default: NAME.invitation)
 ${OPERATOR_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    submitter: { type: 'boolean' },
-    days: { type: 'string', default: '365' },
-    renew: { type: 'boolean' },
-    server: { type: 'string' },
-    masters: { type: 'string' },
-    'chain-url': { type: 'string' },
-    out: { type: 'string' },
-  },
+  defaults: { days: '365' },
   arguments: 1,
   run: async (invocation) => {
     const [name = ''] = invocation.positionals;
@@ -176,7 +165,6 @@ proposals then apply too. Where different people hold the masters' keys, each ru
 Any invited member can apply under a name that is still free. At a terminal, you confirm the addresses. In a script, give them.
 
 ${OPERATOR_HELP}`,
-  options: { ...clusterOptions, ...genesisOptions },
   arguments: Infinity,
   run: async (invocation) => {
     const named = invocation.positionals.map((argument) => argument.split('='));

@@ -25,7 +25,7 @@ import {
   type PublicFile,
 } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { folderOptions, REGISTRY_HELP } from '../../founding/group-folder.ts';
+import { REGISTRY_HELP } from '../../founding/group-folder.ts';
 import { getProposal, openProposal, type ProposalObject } from '../../governance/objects.ts';
 import { proposalLines } from '../../governance/view.ts';
 import { acceptInvitation } from '../../joining/accept.ts';
@@ -40,10 +40,8 @@ import {
   type ActorStanding,
 } from '../../joining/objects.ts';
 import { parseAmountArgument, openChain, sym } from '../../money/money.ts';
-import { clusterOptions, GENESIS_HELP, genesisOptions, keysOf, keysOptions, kubeOptions } from '../../shell/options.ts';
+import { GENESIS_HELP, keysOf } from '../../shell/options.ts';
 
-const options = { ...clusterOptions, ...genesisOptions, ...keysOptions } as const;
-const [text, texts] = [{ type: 'string' }, { type: 'string', multiple: true }] as const;
 const CHAIN_HELP = '  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL)';
 export const CLUSTER_HELP = `${GENESIS_HELP}
   --context NAME        kubeconfig context of the masters' cluster
@@ -133,7 +131,6 @@ The key signs its own registration. No vote is needed.
   --user NAME           a Kubernetes user who may present its tasks; repeats (default: you)
   --affiliation ADDRESS the enterprise that it belongs to
 ${CLUSTER_HELP}`,
-  options: { ...options, name: text, user: texts, affiliation: text },
   run: async (invocation) => {
     const signer = await signerOf(invocation, 'submitter', 'producer');
     const [given, affiliation] = [invocation.texts('user'), invocation.text('affiliation')];
@@ -246,24 +243,6 @@ ${REGISTRY_HELP}
   --proposal NAME       name of the proposal, to ask again after one has failed
 ${CHAIN_HELP}
 ${CLUSTER_HELP}`,
-  options: {
-    ...options,
-    ...kubeOptions,
-    ...folderOptions,
-    invitation: text,
-    digest: text,
-    'no-probe': { type: 'boolean' },
-    agent: text,
-    compute: { type: 'boolean' },
-    chip: texts,
-    cloud: texts,
-    user: texts,
-    name: text,
-    stake: text,
-    reason: text,
-    proposal: text,
-    'chain-url': text,
-  },
   run: async (invocation) => {
     // A wrong chip must show before an invitation is used up.
     chipsOf(invocation);
@@ -300,7 +279,6 @@ The enterprise gets no new task, and finishes those that it has. Coming back tak
   --keys FOLDER         key folder of the enterprise; $SCS_KEYS does not count here
 ${CHAIN_HELP}
 ${CLUSTER_HELP}`,
-  options: { ...options, 'chain-url': text },
   run: async (invocation) => {
     invocation.required('keys');
     const signer = await signerOf(invocation, 'enterprise');

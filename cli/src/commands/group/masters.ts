@@ -4,7 +4,7 @@ import { connect, type KubeAccess } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { groupLines, summarizeGroup } from '../../masters/status-table.ts';
 import { type MasterMetricValues, parseMetrics } from '../../masters/metrics.ts';
-import { formatOf, kubeOptions } from '../../shell/options.ts';
+import { formatOf } from '../../shell/options.ts';
 
 const HEALTH_PORT = 8080;
 /** The namespace that the installation guide uses. */
@@ -79,8 +79,6 @@ of themselves; "verify" and "replay" check what they decided. Conditions are exp
   -n, --namespace NS    namespace of the masters (default: ${SYSTEM}, then the context's)
   --context NAME        kubeconfig context
   --kubeconfig FILE     kubeconfig file`,
-  options: { ...kubeOptions, output: { type: 'string', short: 'o', default: 'text' } },
-  arguments: 0,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
     const kube = connect(invocation);

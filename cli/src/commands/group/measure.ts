@@ -1,7 +1,7 @@
 /** `measure` derives a policy's allowed values from the images of a release (rule A2). */
 import { UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
-import { REGISTRY_HELP, REGISTRY_OPTIONS } from './attest.ts';
+import { REGISTRY_HELP } from './attest.ts';
 
 export const measure: CliCommand = {
   help: `kubectl symphony measure FOLDER
@@ -17,14 +17,6 @@ ${REGISTRY_HELP}
   --out FILE            where to write the initdata
   --initdata FILE       check that this initdata allows the release's images alone
   -o, --output FORMAT   text, json, or value: HEX=COMMIT alone, for --allow of genesis build and propose`,
-  options: {
-    policy: { type: 'string' },
-    registry: { type: 'string' },
-    ...REGISTRY_OPTIONS,
-    out: { type: 'string' },
-    initdata: { type: 'string' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   arguments: 1,
   run: async (invocation) => {
     const [release] = invocation.positionals;

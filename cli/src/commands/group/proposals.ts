@@ -6,7 +6,7 @@ import { voterProblem } from '@scs/protocol/rules';
 import { connect, findGenesis, withCurrentMasters } from '@scs/client/cluster';
 import { readSeed, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { CHANGE_HELP, changeOf, changeOptions } from '../../governance/change.ts';
+import { CHANGE_HELP, changeOf } from '../../governance/change.ts';
 import {
   addVote,
   getProposal,
@@ -17,19 +17,10 @@ import {
   type ProposalObject,
 } from '../../governance/objects.ts';
 import { proposalDigest, proposalIn, proposalLines, proposalTable } from '../../governance/view.ts';
-import {
-  formatOf,
-  GENESIS_HELP,
-  genesisOptions,
-  keysOf,
-  keysOptions,
-  KUBE_HELP,
-  kubeOptions,
-} from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
 
 /** A vote expires, so that one that is rejected now can't count unexpectedly much later. */
 const VOTE_VALIDITY_MS = 10 * 60_000;
-const voterOptions = { ...kubeOptions, ...genesisOptions, ...keysOptions } as const;
 
 const nameOf = ({ positionals: [word] }: Invocation): string => {
   if (!word) throw new UsageError("Give the proposal's name.");
@@ -79,7 +70,6 @@ ${CHANGE_HELP}
   --dry-run             check a change of the catalogue, print the manifest, and send nothing
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: { ...voterOptions, ...changeOptions, reason: { type: 'string' }, 'dry-run': { type: 'boolean' } },
   arguments: 1,
   run: async (invocation) => {
     const [name, reason] = [nameOf(invocation), invocation.required('reason')];
@@ -113,7 +103,6 @@ ends, a yes can become a no. A no stands.
   --digest HEX          sign only the text with this digest, as proposals NAME printed it
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: { ...voterOptions, digest: { type: 'string' } },
   arguments: 2,
   run: async (invocation) => {
     const [name, verdict, digest] = [nameOf(invocation), invocation.positionals[1], invocation.text('digest')];
@@ -138,7 +127,6 @@ export const proposals: CliCommand = {
 
   -o, --output FORMAT   text or json
 ${KUBE_HELP}`,
-  options: { ...kubeOptions, output: { type: 'string', short: 'o', default: 'text' } },
   arguments: 1,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);

@@ -24,11 +24,10 @@ import {
 } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { readMasterFolder } from '../../keys/master-folder.ts';
-import { CHAIN_HELP, chainOptions, openChain, openLedger, printerOf, alignColumns } from '../../money/money.ts';
-import { transact, TRANSACTION_HELP, transactionOptions } from '../../money/transact.ts';
-import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { CHAIN_HELP, openChain, openLedger, printerOf, alignColumns } from '../../money/money.ts';
+import { transact, TRANSACTION_HELP } from '../../money/transact.ts';
+import { GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
 
-const fileOption = { file: { type: 'string', short: 'f' } } as const;
 const FILE_HELP = `  -f, --file FILE       the recovery: what recover claim wrote`;
 const fileOf = async (invocation: Invocation) => {
   const file = invocation.required('file');
@@ -62,12 +61,6 @@ furthest.
   --out FILE            where to write the claim, which two recovery keys then sign
   --replace I=FOLDER    master I gets another durable key: that of this key folder (keygen master); repeatable
 ${CHAIN_HELP}`,
-  options: {
-    ...chainOptions,
-    log: { type: 'string' },
-    out: { type: 'string' },
-    replace: { type: 'string', multiple: true },
-  },
   run: async (invocation) => {
     const [log, out] = [invocation.required('log'), invocation.required('out')];
     const { ledger, found } = await openChain(invocation, () => connect(invocation));
@@ -99,7 +92,6 @@ ${FILE_HELP}
   --yes                 what it says is what you want
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: { ...kubeOptions, ...genesisOptions, ...keysOptions, ...fileOption, yes: { type: 'boolean' } },
   run: async (invocation) => {
     const { file, link } = await fileOf(invocation);
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
@@ -122,7 +114,6 @@ Whoever holds a certificate of a higher height may end it meanwhile. The account
 
 ${FILE_HELP}
 ${TRANSACTION_HELP}`,
-  options: { ...transactionOptions, ...fileOption },
   run: async (invocation) => {
     const { link } = await fileOf(invocation);
     return transact(invocation, async ({ genesis }) => [openCall(await genesis(), link)]);
@@ -137,7 +128,6 @@ a certificate of a higher block ends it. The account only pays gas.
 
   --log FILE            log of a master: kubectl exec ... main.mjs log > FILE; the last block is what counts
 ${TRANSACTION_HELP}`,
-  options: { ...transactionOptions, log: { type: 'string' } },
   run: async (invocation) => {
     const last = await lastLine(invocation.required('log'));
     return transact(invocation, async ({ genesis, ledger }) => [
@@ -150,7 +140,6 @@ export const recoverComplete: CliCommand = {
   help: `kubectl symphony recover complete --keys FOLDER
 
 ${TRANSACTION_HELP}`,
-  options: transactionOptions,
   run: (invocation) => transact(invocation, () => Promise.resolve([{ name: 'recovery::complete', args: [] }])),
 };
 
@@ -163,7 +152,6 @@ export const recoverStatus: CliCommand = {
   help: `kubectl symphony recover status
 
 ${CHAIN_HELP}`,
-  options: chainOptions,
   run: async (invocation) => {
     const print = printerOf<ShownStatus>(invocation, ({ generation, highest, pending }) =>
       alignColumns([
@@ -198,13 +186,6 @@ ${FILE_HELP}
   --second-url URL      another node's REST API, of somebody else: that the recovery is completed must be so at both
   --one-node            there is no other node (a devnet): believe the one
 ${CHAIN_HELP}`,
-  options: {
-    ...chainOptions,
-    ...fileOption,
-    out: { type: 'string' },
-    'second-url': { type: 'string' },
-    'one-node': { type: 'boolean' },
-  },
   run: async (invocation) => {
     const out = invocation.required('out');
     const { link } = await fileOf(invocation);

@@ -12,9 +12,9 @@ import { connect, findGenesis } from '@scs/client/cluster';
 import { printApproval, readApproval } from '../../governance/approval.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { readMasterFolder } from '../../keys/master-folder.ts';
-import { MASTERS_HELP, mastersOptions, masterEndpoints } from '../../masters/endpoints.ts';
+import { MASTERS_HELP, masterEndpoints } from '../../masters/endpoints.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
-import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
 
 export const replacePropose: CliCommand = {
   help: `kubectl symphony replace propose --master 1 --keys new/master-1 > replace.json
@@ -26,7 +26,6 @@ The new master says with its own key which seat it takes. Two of the three maste
   --keys FOLDER         key folder of the new master (keygen master)
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: { ...kubeOptions, ...genesisOptions, ...keysOptions, master: { type: 'string' } },
   run: async (invocation) => {
     const index = invocation.required('master');
     if (!/^[012]$/.test(index)) throw new UsageError(`--master takes 0, 1 or 2, not ${index}.`);
@@ -52,7 +51,6 @@ The seat stays with the master who has it. Two of the three masters approve it (
 anyone brings it to them (decide), before the end of the epoch. The key that was to take the seat can't be proposed again.
 
   -f, --file FILE       what replace propose or approve printed for the replacement; - reads standard input`,
-  options: { file: { type: 'string', short: 'f' } },
   run: async (invocation) => {
     const { file, yaml } = await readManifestFile(invocation);
     const { type, statement } = readApproval(parseYaml(yaml, file, 'ApprovalInvalid').value, file);
@@ -72,7 +70,6 @@ ${MASTERS_HELP}
   --out FILE            where to write
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: { ...kubeOptions, ...genesisOptions, ...mastersOptions, out: { type: 'string' } },
   run: async (invocation) => {
     const out = invocation.required('out');
     const { genesis } = await findGenesis(invocation, () => connect(invocation));

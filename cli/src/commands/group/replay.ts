@@ -20,7 +20,7 @@ import { connect, findGenesis, withMastersOf, type FoundGenesis } from '@scs/cli
 import { ScsError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { isCutOff, logLines } from '../../masters/log-lines.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 
 const PROGRESS_BLOCKS = 1000n;
 const PROGRESS_ENTRIES = 20_000;
@@ -44,15 +44,6 @@ A replay can begin at a certified state instead of the genesis. --save writes on
   -o, --output FORMAT   text or json
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    'chain-url': { type: 'string' },
-    file: { type: 'string', short: 'f' },
-    from: { type: 'string' },
-    save: { type: 'string' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
     const found = await findGenesis(invocation, () => connect(invocation));

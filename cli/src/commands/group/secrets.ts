@@ -45,7 +45,6 @@ The output holds private keys: pipe it, don't store it.
 Without --server-side, kubectl would copy the keys into an annotation.
 
   -n, --namespace NS    namespace of the Secrets`,
-  options: { namespace: { type: 'string', short: 'n' } },
   arguments: 1,
   run: async (invocation) => {
     const [folder] = invocation.positionals;

@@ -5,9 +5,8 @@ import { tableFileText, withTableFile } from '@scs/client/tables';
 import { asciiNameOf } from '@scs/ingest';
 import { isWithoutPeople, type ColumnDefinition } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
-import { mappingAdvice, mappingsOption } from '../../import/mapping.ts';
+import { MAPPING_HELP, mappingAdvice, mappingsOption } from '../../import/mapping.ts';
 import { quietIfInterrupted, type CliCommand, type Invocation } from '../../shell/command.ts';
-import { MAPPING_HELP } from '../../sql/shared-options.ts';
 
 /** This is the default of `inferTables`, which the help can't import without DuckDB. */
 const MINIMUM_PEOPLE = 10;
@@ -95,16 +94,6 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
 ${MAPPING_HELP}
 
   kubectl symphony table new study.patient --from north.csv --subject id > patient.yaml`,
-  options: {
-    from: { type: 'string', multiple: true },
-    subject: { type: 'string' },
-    'without-people': { type: 'string' },
-    identifier: { type: 'string' },
-    'min-people': { type: 'string' },
-    encoding: { type: 'string' },
-    sheet: { type: 'string' },
-    mapping: { type: 'string', multiple: true },
-  },
   arguments: 1,
   run: quietIfInterrupted(async (invocation) => {
     const minimumPeople = minimumPeopleOf(invocation);

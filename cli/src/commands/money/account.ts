@@ -4,7 +4,7 @@ import { UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { accountLines, readAccount, type AccountOutput } from '../../money/account-view.ts';
 import { lockedBy, lockedText, type LockedFees } from '../../money/locked.ts';
-import { MONEY_HELP, moneyOptions, openLedger, openMoney, printerOf } from '../../money/money.ts';
+import { MONEY_HELP, openLedger, openMoney, printerOf } from '../../money/money.ts';
 
 const onChain = async (invocation: Invocation): Promise<AccountOutput> => {
   const [address] = invocation.positionals;
@@ -23,7 +23,6 @@ Without ADDRESS the wallet's own. Looking needs no secret key. The chain does no
 that is added up from the tasks of one namespace, where -n, --context, --kubeconfig or $KUBECONFIG names a cluster.
 
 ${MONEY_HELP}`,
-  options: moneyOptions,
   arguments: 1,
   run: async (invocation) => {
     const print = printerOf<AccountOutput & { locked: LockedFees | undefined }>(invocation, (of) =>

@@ -6,7 +6,7 @@ import type { ContractCall } from '@scs/client/cluster';
 import { UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { parseAmountArgument } from '../../money/money.ts';
-import { transact, TRANSACTION_HELP, transactionOptions } from '../../money/transact.ts';
+import { transact, TRANSACTION_HELP } from '../../money/transact.ts';
 
 const depositAs = (word: string): CliCommand => ({
   help: `kubectl symphony ${word} AMOUNT
@@ -15,7 +15,6 @@ Moves AMOUNT SYM from the account into its escrow, from which settled tasks are 
 deposit and fund are the same.
 
 ${TRANSACTION_HELP}`,
-  options: transactionOptions,
   arguments: 1,
   run: (invocation) => {
     const [amount] = invocation.positionals;
@@ -43,8 +42,8 @@ kubectl symphony withdraw --cancel   ends the request
 
 It ripens after a delay longer than the longest task, and expires if it isn't collected in time. No master is needed.
 
+  --cancel              end the request
 ${TRANSACTION_HELP}`,
-  options: { ...transactionOptions, cancel: { type: 'boolean' } },
   arguments: 1,
   run: (invocation) => {
     const call = withdrawal(invocation);

@@ -10,9 +10,9 @@ import {
   toClaimOutput,
   type AssessedClaim,
 } from '../../money/dividend-file.ts';
-import { MONEY_HELP, moneyOptions, openMoney, printerOf } from '../../money/money.ts';
+import { MONEY_HELP, openMoney, printerOf } from '../../money/money.ts';
 import { readPot, readRewards, rewardLines, toRewardsOutput } from '../../money/reward-view.ts';
-import { transact, TRANSACTION_HELP, transactionOptions } from '../../money/transact.ts';
+import { transact, TRANSACTION_HELP } from '../../money/transact.ts';
 
 const judged = async (
   invocation: Invocation,
@@ -30,7 +30,6 @@ export const rewards: CliCommand = {
 
 ${DIVIDENDS_HELP}
 ${MONEY_HELP}`,
-  options: { ...moneyOptions, dividends: { type: 'string' } },
   run: async (invocation) => {
     const print = printerOf(invocation, rewardLines);
     const { ledger, wallet } = await openMoney(invocation);
@@ -80,6 +79,5 @@ transaction. Everything is simulated before the first transaction is sent.
 
 ${DIVIDENDS_HELP}
 ${TRANSACTION_HELP}`,
-  options: { ...transactionOptions, dividends: { type: 'string' } },
   run: (invocation) => transact(invocation, ({ ledger, wallet }) => claimCalls(invocation, ledger, wallet.address)),
 };

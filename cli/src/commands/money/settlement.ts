@@ -5,7 +5,7 @@
 import { connect, findGenesis, withCurrentMasters, type KubeAccess } from '@scs/client/cluster';
 import { chainUrlOf, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { CHAIN_HELP, chainOptions, openLedger, printerOf } from '../../money/money.ts';
+import { CHAIN_HELP, openLedger, printerOf } from '../../money/money.ts';
 import {
   batchNumberOf,
   settlementLines,
@@ -47,7 +47,6 @@ are shown of the tasks in the namespace (-n).
 
   --chain-only          ask the chain alone
 ${CHAIN_HELP}`,
-  options: { ...chainOptions, 'chain-only': { type: 'boolean' } },
   arguments: 1,
   run: async (invocation) => {
     const [word] = invocation.positionals;

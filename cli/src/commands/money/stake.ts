@@ -9,11 +9,10 @@ import type { ContractCall } from '@scs/client/cluster';
 import { readPublicFile, readSeed, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { parseAmountArgument } from '../../money/money.ts';
-import { transact, TRANSACTION_HELP, transactionOptions } from '../../money/transact.ts';
+import { transact, TRANSACTION_HELP } from '../../money/transact.ts';
 import type { Wallet } from '../../keys/wallet.ts';
 
 const ROLE_HELP = `  --role ROLE           master, enterprise or producer; what the key folder says unless given`;
-const options = { ...transactionOptions, role: { type: 'string' } } as const;
 
 const isRole = (word: string | undefined): word is StakeRole => word !== undefined && word in stakeRoles;
 const roleOf = (invocation: Invocation, { kind }: Wallet): StakeRole => {
@@ -54,7 +53,6 @@ How much each role needs is policy's to say. What is bonded can be slashed for p
 ${ROLE_HELP}
   --master-keys FOLDER  for role master: the master's key folder, whose durable key agrees
 ${TRANSACTION_HELP}`,
-  options: { ...options, 'master-keys': { type: 'string' } },
   arguments: 1,
   run: (invocation) => {
     const [text] = invocation.positionals;
@@ -82,9 +80,9 @@ kubectl symphony unstake --cancel   bonds it again, as from now
 
 Until it is collected it can still be slashed. It never expires. No master is needed.
 
+  --cancel              bond it again
 ${ROLE_HELP}
 ${TRANSACTION_HELP}`,
-  options: { ...options, cancel: { type: 'boolean' } },
   arguments: 1,
   run: (invocation) => {
     if (invocation.flag('cancel') && invocation.positionals.length > 0)

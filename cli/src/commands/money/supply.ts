@@ -2,7 +2,7 @@
 import { ScsError } from '@scs/client/core';
 import { connect } from '@scs/client/cluster';
 import type { CliCommand } from '../../shell/command.ts';
-import { CHAIN_HELP, chainOptions, openLedger, printerOf } from '../../money/money.ts';
+import { CHAIN_HELP, openLedger, printerOf } from '../../money/money.ts';
 import { readSupply, toSupplyOutput, supplyLines } from '../../money/supply-view.ts';
 
 export const supply: CliCommand = {
@@ -12,7 +12,6 @@ Reads every part at one ledger version and checks rule K9. Exit code 1 if a line
 of a genesis, the first supply is compared with nothing, and its line is left out.
 
 ${CHAIN_HELP}`,
-  options: chainOptions,
   run: async (invocation) => {
     const print = printerOf(invocation, supplyLines);
     const { ledger, found } = await openLedger(invocation, () => connect(invocation));

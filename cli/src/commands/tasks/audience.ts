@@ -20,9 +20,17 @@ import { checkQuorum, longestDeadline, quorumOfAll, signTask, vaultsByGenesis, w
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, keysIfGiven, keysOf, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP, lookupsOption, MODEL_HELP, modelsOption } from '../../sql/lookups.ts';
-import { askOptions, option, progressPrinter, sourceOption, todayOption, whole } from '../../sql/options.ts';
+import {
+  askOptions,
+  option,
+  progressPrinter,
+  sourceOption,
+  TASK_HELP,
+  TODAY_HELP,
+  todayOption,
+  whole,
+} from '../../sql/options.ts';
 import { FORMATS, printAnswer } from '../../sql/print.ts';
-import { TASK_HELP, taskOptions, TODAY_HELP } from '../../sql/shared-options.ts';
 import { fetchAvailability, PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
 import { resolvedJson, resolvedLines, resolveTask, withAvailability } from '../../task/resolve-task.ts';
 import { createOrReplace } from '../../task/reuse-name.ts';
@@ -160,12 +168,6 @@ ${TASK_HELP}
   -o, --output FORMAT   text, csv or json
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...taskOptions,
-    best: { type: 'string' },
-    model: { type: 'string', multiple: true },
-    days: { type: 'string' },
-  },
   arguments: 1,
   run,
 };

@@ -13,7 +13,7 @@ import { readRound } from '@scs/client/tasks';
 import { disclosureOf } from '../../challenge/disclose.ts';
 import { submitChallenge } from '../../challenge/objects.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
 import { proofLoader } from '../../task/proof-option.ts';
 
 const ChallengeRequest = ChallengeSpec.pick({ target: true, vault: true, round: true, reason: true, maxBond: true });
@@ -108,20 +108,6 @@ confirmed, you get it back with a share of the penalty. If it is unfounded, you 
   --dry-run             print the signed manifest for kubectl create, and send nothing
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...keysOptions,
-    ...genesisOptions,
-    reason: { type: 'string' },
-    target: { type: 'string' },
-    vault: { type: 'string' },
-    round: { type: 'string' },
-    disclose: { type: 'boolean' },
-    'max-bond': { type: 'string' },
-    name: { type: 'string' },
-    'no-wait': { type: 'boolean' },
-    'dry-run': { type: 'boolean' },
-  },
   arguments: 1,
   run: async (invocation) => {
     const [name, asked, keys] = [

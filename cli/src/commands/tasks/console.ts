@@ -1,9 +1,7 @@
 /** `console` serves the plugin as a web page on this machine. */
-import { UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
 import { runConsole } from '../../console/console.ts';
-import { GENESIS_HELP, genesisOptions, kubeOptions } from '../../shell/options.ts';
-import { mastersOptions } from '../../masters/endpoints.ts';
+import { GENESIS_HELP, portOf } from '../../shell/options.ts';
 
 export const consoleCommand: CliCommand = {
   help: `kubectl symphony console [--keys FOLDER] [--chain-url URL]
@@ -20,19 +18,5 @@ ${GENESIS_HELP}
   -n, --namespace NS    show this namespace alone (default: all if you may, else the context's)
   --context NAME        kubeconfig context
   --kubeconfig FILE     kubeconfig file`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...mastersOptions,
-    'chain-url': { type: 'string' },
-    questions: { type: 'string' },
-    port: { type: 'string', default: '0' },
-    'no-open': { type: 'boolean' },
-  },
-  run: async (invocation) => {
-    const port = Number(invocation.required('port'));
-    if (port !== 0 && !(Number.isInteger(port) && port >= 1024 && port <= 65_535))
-      throw new UsageError('--port takes 1024 to 65535.');
-    await runConsole(invocation, port);
-  },
+  run: (invocation) => runConsole(invocation, portOf(invocation)),
 };

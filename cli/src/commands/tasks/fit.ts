@@ -10,8 +10,16 @@ import { checkFitFormat, FIT_FORMATS, printFit, type FitFormat } from '../../mod
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP, lookupsOption } from '../../sql/lookups.ts';
-import { askOptions, option, progressPrinter, runsOption, sourceOption, whole } from '../../sql/options.ts';
-import { dataOptions, TASK_HELP, taskOptions, TODAY_HELP } from '../../sql/shared-options.ts';
+import {
+  askOptions,
+  option,
+  progressPrinter,
+  runsOption,
+  sourceOption,
+  TASK_HELP,
+  TODAY_HELP,
+  whole,
+} from '../../sql/options.ts';
 
 const optionsOf = (invocation: Invocation): FitOptions => {
   const { positionals, text } = invocation;
@@ -73,8 +81,10 @@ const fitFiles = async (invocation: Invocation, { source, options, format }: Req
   printFit(invocation, format, await fitter.fit(source, { ...options, onQuote, runs, signal, onRun: () => done++ }));
 };
 
+const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'table', 'encoding', 'sheet', 'mapping'];
+
 const fitInGroup = async (invocation: Invocation, { source, options, format }: Request): Promise<void> => {
-  const ofFiles = Object.keys(dataOptions).find((name) => invocation.text(name) ?? invocation.texts(name)[0]);
+  const ofFiles = FILE_OPTIONS.find(invocation.text);
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
   if (invocation.flag('explain')) {
     const session = new Session(invocation, { offline: isOffline(invocation) });
@@ -137,19 +147,6 @@ ${TODAY_HELP}
 ${TASK_HELP}
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...taskOptions,
-    ...dataOptions,
-    label: { type: 'string' },
-    time: { type: 'string' },
-    event: { type: 'string' },
-    by: { type: 'string' },
-    until: { type: 'string' },
-    rounds: { type: 'string' },
-    clip: { type: 'boolean' },
-    fresh: { type: 'boolean' },
-    usage: { type: 'string' },
-  },
   arguments: 2,
   run,
 };

@@ -6,7 +6,7 @@ import { ScsError, UsageError } from '@scs/client/core';
 import { rulesInForce, tryFindGenesis, withCatalogueHint } from '@scs/client/cluster';
 import { CATALOGUE_HELP, catalogueOption } from '../../genesis/catalogue-file.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { GENESIS_HELP, genesisOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { catalogueInUse, withVaults } from '../../sql/catalogue-in-use.ts';
 import { maxStarterEpsilon } from '../../task/starter-epsilon.ts';
 import { starters, starterTask, type Starter } from '../../task/starter-task.ts';
@@ -57,7 +57,6 @@ kubectl symphony new cohort > cohort.sql
 ${CATALOGUE_HELP}
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: { ...kubeOptions, ...genesisOptions, domain: { type: 'string' }, catalogue: { type: 'string' } },
   arguments: 2,
   run: async (invocation) => {
     const { text, out, err } = invocation;

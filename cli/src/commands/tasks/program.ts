@@ -38,7 +38,6 @@ Writes a small program with its build, a Task that runs it, and sample records. 
 ./program unless you name one. No file is overwritten.
 
   --language NAME       ${LANGUAGES.join(', ')}`,
-  options: { language: { type: 'string' } },
   arguments: 1,
   run: async ({ positionals: [folder = 'program'], required, out }) => {
     const starter = starters.get(required('language'));
@@ -66,11 +65,7 @@ conditions and the catalogue's rounding are not applied.
   --records FILE        CSV with a header
   -f, --file FILE       manifest of the Task (default: task.yaml)
   -o, --output FORMAT   text or json`,
-  options: {
-    records: { type: 'string' },
-    file: { type: 'string', short: 'f', default: 'task.yaml' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
+  defaults: { file: 'task.yaml' },
   run: async (invocation) => {
     const [format, records] = [formatOf(invocation, ['text', 'json']), invocation.required('records')];
     const { file, yaml } = await readManifestFile(invocation);

@@ -17,11 +17,11 @@ import { explainJson, manifestLines } from '@scs/client/sql';
 import { fetchAvailability, budgetOf, fetchLongestDeadline, PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
-import { RESOLUTION_HELP, resolutionOptions, resolver } from '../../task/resolver.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
+import { RESOLUTION_HELP, resolver } from '../../task/resolver.ts';
 import { resolvedJson, resolvedLines, withAvailability } from '../../task/resolve-task.ts';
 import { planManifest } from '../../sql/manifest.ts';
-import { accuracyOptions, BOUND_HELP, boundOptions, MANIFEST_ACCURACY_HELP } from '../../sql/options.ts';
+import { BOUND_HELP, MANIFEST_ACCURACY_HELP } from '../../sql/options.ts';
 
 export const resolve: CliCommand = {
   help: `kubectl symphony resolve -f task.yaml [--vaults BAND,BAND,...] [--budget] [--keys FOLDER]
@@ -45,17 +45,6 @@ ${MANIFEST_ACCURACY_HELP}
   -o, --output FORMAT   text or json
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...keysOptions,
-    file: { type: 'string', short: 'f' },
-    ...resolutionOptions,
-    ...boundOptions,
-    ...accuracyOptions,
-    budget: { type: 'boolean' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
     const resolveTask = resolver(invocation);

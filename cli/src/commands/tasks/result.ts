@@ -11,19 +11,10 @@ import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { printFit } from '../../model/print-fit.ts';
 import { showModel } from '../../model/show.ts';
-import {
-  formatOf,
-  GENESIS_HELP,
-  genesisOptions,
-  keysIfGiven,
-  keysOf,
-  keysOptions,
-  KUBE_HELP,
-  kubeOptions,
-} from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, keysIfGiven, keysOf, KUBE_HELP } from '../../shell/options.ts';
 import { printAnswer } from '../../sql/print.ts';
 import { printSqlResult } from '../../sql/task-result.ts';
-import { proofLoader, savedOption, SAVED_HELP } from '../../task/proof-option.ts';
+import { proofLoader, SAVED_HELP } from '../../task/proof-option.ts';
 
 /** Messages go to standard error, because standard output carries the result. */
 const save = async (invocation: Invocation, path: string, proof: TaskProof): Promise<void> => {
@@ -63,16 +54,6 @@ ${SAVED_HELP}
   --item NAME           -o model, of kind items: the item to score for
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...keysOptions,
-    ...savedOption,
-    'shift-days': { type: 'string' },
-    item: { type: 'string' },
-    save: { type: 'string' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   arguments: 1,
   run: async (invocation) => {
     const find = proofLoader(invocation);

@@ -3,8 +3,8 @@ import { parseSym } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
 import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions, portOf } from '../../shell/options.ts';
-import { accuracyOptions, askOptions, option, percentOption, QUESTIONS_HELP } from '../../sql/options.ts';
+import { GENESIS_HELP, KUBE_HELP, portOf } from '../../shell/options.ts';
+import { askOptions, option, percentOption, QUESTIONS_HELP } from '../../sql/options.ts';
 
 const DEFAULT_CAP_PERCENT = 50;
 
@@ -44,21 +44,6 @@ ${QUESTIONS_HELP}
   --minimum N           suppress cells of fewer people (default: the policy's minimum)
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...keysOptions,
-    cap: { type: 'string' },
-    'cap-budget': { type: 'string' },
-    'hide-noise': { type: 'boolean' },
-    port: { type: 'string', default: '0' },
-    'password-file': { type: 'string' },
-    budget: { type: 'string' },
-    ...accuracyOptions,
-    usage: { type: 'string', default: 'analytics' },
-    vaults: { type: 'string' },
-    quorum: { type: 'string' },
-    minimum: { type: 'string' },
-  },
+  defaults: { usage: 'analytics' },
   run,
 };

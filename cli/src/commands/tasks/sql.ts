@@ -21,17 +21,15 @@ import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 import { destinationOption } from '../../sql/destination.ts';
 import { LOOKUP_HELP, lookupsOption, MODEL_HELP, modelsOption } from '../../sql/lookups.ts';
 import {
-  accuracyOptions,
   askOptions,
   BOUND_HELP,
-  boundOptions,
   progressPrinter,
   QUESTIONS_HELP,
   sourceOption,
+  TASK_HELP,
   todayOption,
 } from '../../sql/options.ts';
 import { FORMATS, printAnswer } from '../../sql/print.ts';
-import { TASK_HELP, taskOptions } from '../../sql/shared-options.ts';
 
 const check = async (invocation: Invocation, source: SqlSource, format: string): Promise<void> => {
   const [{ catalogue, policy }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
@@ -136,18 +134,6 @@ ${TASK_HELP}
   --out FILE            write the answer to this file, or to s3://BUCKET/KEY; {today} stands for the day of current_date
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...taskOptions,
-    ...boundOptions,
-    model: { type: 'string', multiple: true },
-    ...accuracyOptions,
-    fresh: { type: 'boolean' },
-    check: { type: 'boolean' },
-    catalogue: { type: 'string' },
-    usage: { type: 'string', default: 'analytics' },
-    minimum: { type: 'string' },
-    out: { type: 'string' },
-  },
   arguments: 1,
   run,
 };

@@ -5,7 +5,7 @@ import { ScsError, UsageError } from '@scs/client/core';
 import { connect, MAX_TASKS, taskName, tryCluster, type KubeAccess, type TaskEvent } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
-import { KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { KUBE_HELP } from '../../shell/options.ts';
 import { printerOf, alignColumns } from '../../money/money.ts';
 import { LIST_HEAD, listRows, taskTree } from '../../task/task-list.ts';
 import { planOf, summaryLines, taskSummary } from '../../task/task-summary.ts';
@@ -91,11 +91,6 @@ Of a task in SQL it shows the plan, which is what runs. It is a view; "verify" c
   -w, --watch           print each change; of one task until it ends, with exit code 1 unless it completed
   -o, --output FORMAT   text, json or yaml
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    watch: { type: 'boolean', short: 'w' },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   arguments: 1,
   run: (invocation) => {
     const [word] = invocation.positionals;

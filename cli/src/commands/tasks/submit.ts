@@ -18,27 +18,18 @@ import { fetchAvailability, fetchLongestDeadline } from '../../task/cluster-stat
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
-import { GENESIS_HELP, genesisOptions, keysOf, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
-import { RESOLUTION_HELP, resolutionOptions, resolver } from '../../task/resolver.ts';
+import { GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
+import { RESOLUTION_HELP, resolver } from '../../task/resolver.ts';
 import { withAvailability, type ResolvedTask } from '../../task/resolve-task.ts';
 import { createOrReplace } from '../../task/reuse-name.ts';
 import { planManifest, type MissingBounds } from '../../sql/manifest.ts';
-import { accuracyOptions, BOUND_HELP, boundOptions, MANIFEST_ACCURACY_HELP } from '../../sql/options.ts';
+import { BOUND_HELP, MANIFEST_ACCURACY_HELP } from '../../sql/options.ts';
 
-const signOptions = {
-  ...kubeOptions,
-  ...genesisOptions,
-  ...keysOptions,
-  ...boundOptions,
-  ...accuracyOptions,
-  file: { type: 'string', short: 'f' },
-  name: { type: 'string' },
-  'valid-for': { type: 'string', default: '900' },
-} as const;
+const VALID_SECONDS = 900;
 const SIGN_HELP = `  -f, --file FILE       manifest of the Task; - reads standard input
   --keys FOLDER         the submitter's key folder (or $SCS_KEYS)
   --name NAME           another name than the manifest's
-  --valid-for SECONDS   how long the signature may be presented (default 900)
+  --valid-for SECONDS   how long the signature may be presented (default ${VALID_SECONDS})
 ${BOUND_HELP}
 ${MANIFEST_ACCURACY_HELP}
 ${GENESIS_HELP}
@@ -88,7 +79,7 @@ const signManifest = async (
   const resolve = resolver(invocation);
   invocation.required('file');
   const keys = keysOf(invocation);
-  const validSeconds = Number(invocation.required('valid-for'));
+  const validSeconds = Number(invocation.text('valid-for') ?? VALID_SECONDS);
   if (!Number.isInteger(validSeconds) || validSeconds < 1 || validSeconds > 86_400)
     throw new UsageError('--valid-for takes 1 to 86400 seconds.');
   const { genesis } = await findGenesis(invocation, kube);
@@ -127,7 +118,6 @@ the number of Vaults that take the task. For spec.sql it fills in spec.sqlPlan. 
 
   --find-bounds         for SQL: run a small Task that finds missing bounds, paid out of the manifest's epsilon and maxFee
 ${SIGN_HELP}`,
-  options: { ...signOptions, 'find-bounds': { type: 'boolean' } },
   run: async (invocation) => {
     const missingBounds = invocation.flag('find-bounds') ? 'find' : 'refuse';
     const { task } = await signManifest(invocation, () => connect(invocation), missingBounds);
@@ -147,7 +137,6 @@ For spec.sql it first runs a small Task where bounds are missing, out of the man
   --dry-run             create nothing: say whether "resolve" would refuse the task, and let the API server check it
 ${RESOLUTION_HELP}
 ${SIGN_HELP}`,
-  options: { ...signOptions, ...resolutionOptions, wait: { type: 'boolean' }, 'dry-run': { type: 'boolean' } },
   run: async (invocation) => {
     const dryRun = invocation.flag('dry-run');
     const kube = connect(invocation);

@@ -5,16 +5,9 @@ import { describeLines, tableJson, tablesLines } from '@scs/client/sql';
 import { findTable } from '@scs/client/planner';
 import { CATALOGUE_HELP } from '../../genesis/catalogue-file.ts';
 import type { CliCommand } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { catalogueInUse, withVaults } from '../../sql/catalogue-in-use.ts';
 
-const options = {
-  ...kubeOptions,
-  ...genesisOptions,
-  ...keysOptions,
-  catalogue: { type: 'string' },
-  output: { type: 'string', short: 'o', default: 'text' },
-} as const;
 const OPTIONS_HELP = `${CATALOGUE_HELP}
   --keys FOLDER         your key folder (or $SCS_KEYS), to see what the Vaults' rules let you ask
   -o, --output FORMAT   text or json
@@ -27,7 +20,6 @@ export const tables: CliCommand = {
 Lists each table with the Vaults that serve it, their size bands, and the periods that they say they cover.
 
 ${OPTIONS_HELP}`,
-  options,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
     const inUse = await catalogueInUse(invocation);
@@ -46,7 +38,6 @@ Shows each column that some Vault has, with its type, range, unit, granularity a
 together with it, and each Vault with its size band and the period that it covers.
 
 ${OPTIONS_HELP}`,
-  options,
   arguments: 1,
   run: async (invocation) => {
     const [format, name] = [formatOf(invocation, ['text', 'json']), invocation.positionals[0]];

@@ -1,10 +1,10 @@
 /** `try` answers statements over local files or dummy data, beside the truth. */
 import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
+import { MAPPING_HELP } from '../../import/mapping.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP } from '../../sql/lookups.ts';
-import { accuracyOptions, BOUND_HELP, boundOptions, QUESTIONS_HELP } from '../../sql/options.ts';
-import { dataOptions, MAPPING_HELP, statementOptions } from '../../sql/shared-options.ts';
+import { BOUND_HELP, QUESTIONS_HELP } from '../../sql/options.ts';
 
 export const tryCommand: CliCommand = {
   help: `kubectl symphony try --data north.csv --data south.csv "SELECT ..." [--runs 200]
@@ -38,16 +38,6 @@ ${BOUND_HELP}
   --no-open             with --console: print the link and start no browser
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...statementOptions,
-    ...dataOptions,
-    ...boundOptions,
-    ...accuracyOptions,
-    usage: { type: 'string', default: 'analytics' },
-    minimum: { type: 'string' },
-    console: { type: 'boolean' },
-    'no-open': { type: 'boolean' },
-  },
   arguments: 1,
   // Help and completion must work where DuckDB is not installed.
   run: async (invocation) => (await import('../../try/run.ts')).runTry(invocation),

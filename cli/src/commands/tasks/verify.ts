@@ -3,9 +3,9 @@ import { ScsError, UsageError } from '@scs/client/core';
 import { connect, generationOf, type FoundGenesis } from '@scs/client/cluster';
 import { failedChecks, passedChecks, SOURCE, verifyProof, type ProofCheck } from '@scs/client/tasks';
 import { pilotSentences } from '@scs/protocol/governance';
-import { proofLoader, SAVED_HELP, savedOption } from '../../task/proof-option.ts';
+import { proofLoader, SAVED_HELP } from '../../task/proof-option.ts';
 import type { CliCommand } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, genesisOptions, keysOptions, KUBE_HELP, kubeOptions } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 
 export const verify: CliCommand = {
   help: `kubectl symphony verify task/NAME [--keys FOLDER] [--chain-url URL] [--rebuild REPOSITORY]
@@ -24,16 +24,6 @@ ${SAVED_HELP}
   -o, --output FORMAT   text or json
 ${GENESIS_HELP}
 ${KUBE_HELP}`,
-  options: {
-    ...kubeOptions,
-    ...genesisOptions,
-    ...keysOptions,
-    ...savedOption,
-    'chain-url': { type: 'string' },
-    rebuild: { type: 'string' },
-    initdata: { type: 'string', multiple: true },
-    output: { type: 'string', short: 'o', default: 'text' },
-  },
   arguments: 1,
   run: async (invocation) => {
     const find = proofLoader(invocation);
