@@ -99,7 +99,7 @@ class Calls implements Disposable {
       case 'folder':
         return this.#folders.use((await import('@scs/trial')).privateFolder()).path;
       case 'try':
-        return this.#run('try', (await import('./tasks/try.ts')).tryCommand, params, signal);
+        return this.#run('try', (await import('./tasks/try.ts')).try, params, signal);
       case 'tryFit':
         return this.#run('fit', (await import('./tasks/fit.ts')).fit, params, signal);
       default:

@@ -16,5 +16,25 @@ export interface CommandList {
 }
 export type LoadedCommand = ListedCommand & CliCommand;
 
+/** A module exports the command `vault rotate-key` as `vaultRotateKey`. */
+type ExportName<Name extends string> = Name extends `${infer First} ${infer Rest}`
+  ? `${First}${Capitalize<ExportName<Rest>>}`
+  : Name extends `${infer First}-${infer Rest}`
+    ? `${First}${Capitalize<Rest>}`
+    : Name;
+
+export const listed = <Name extends string>(
+  name: Name,
+  loadModule: () => Promise<Record<ExportName<NoInfer<Name>>, CliCommand>>,
+  summary: string,
+): ListedCommand => {
+  const exported = name.replaceAll(/[ -](.)/g, (_, letter: string) => letter.toUpperCase()) as ExportName<Name>;
+  return { words: name.split(' '), summary, load: async () => (await loadModule())[exported] };
+};
+export const common: typeof listed = (name, loadModule, summary) => ({
+  ...listed(name, loadModule, summary),
+  common: true,
+});
+
 export const loadAll = (commands: readonly ListedCommand[]): Promise<LoadedCommand[]> =>
-  Promise.all(commands.map(async (listed) => ({ ...listed, ...(await listed.load()) })));
+  Promise.all(commands.map(async (command) => ({ ...command, ...(await command.load()) })));

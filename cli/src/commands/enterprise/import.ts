@@ -67,7 +67,7 @@ const checkRecords = async (invocation: Invocation, source: GivenSource | undefi
   await checkRecordFile(isJson ? { ...file, say: invocation.err } : file, rules.catalogue, check);
 };
 
-export const importCheck: CliCommand = {
+const importCheck: CliCommand = {
   help: `kubectl symphony import --check FILE [--domain DOMAIN] [--subject COLUMN] [--catalogue FILE]
 kubectl symphony import --check FILE --consents
 kubectl symphony import --check FILE --source source.yaml [--catalogue FILE]
@@ -103,3 +103,4 @@ ${KUBE_HELP}`,
     else await checkRecords(invocation, source);
   }),
 };
+export { importCheck as import };

@@ -5,7 +5,7 @@ import { certifiedPolicy, connect, findGenesis } from '@scs/client/cluster';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 
-export const explainPolicyCommand: CliCommand = {
+const explainPolicyCommand: CliCommand = {
   help: `kubectl symphony explain policy [VERSION] [--parameters]
 
 Explains the policy in force, or that version of it, as two masters have certified it. For the policy in force, it
@@ -34,3 +34,4 @@ ${KUBE_HELP}`,
     else out(sections.map(({ heading, sentences }) => [heading, ...sentences].join('\n  ')).join('\n\n'));
   },
 };
+export { explainPolicyCommand as explainPolicy };

@@ -1,103 +1,39 @@
 /** The commands that ask questions, and open and check the answers. */
-import type { ListedCommand } from '../../shell/listed-command.ts';
+import { common, listed, type ListedCommand } from '../../shell/listed-command.ts';
+
+const audience = () => import('../tasks/audience.ts');
+const challenge = () => import('../tasks/challenge.ts');
+const consolePage = () => import('../tasks/console.ts');
+const fit = () => import('../tasks/fit.ts');
+const program = () => import('../tasks/program.ts');
+const resolve = () => import('../tasks/resolve.ts');
+const result = () => import('../tasks/result.ts');
+const serve = () => import('../tasks/serve.ts');
+const sql = () => import('../tasks/sql.ts');
+const starter = () => import('../tasks/new.ts');
+const status = () => import('../tasks/status.ts');
+const submit = () => import('../tasks/submit.ts');
+const tables = () => import('../tasks/tables.ts');
+const trial = () => import('../tasks/try.ts');
+const verify = () => import('../tasks/verify.ts');
 
 export const forAnalysts: readonly ListedCommand[] = [
-  {
-    words: ['try'],
-    summary: 'ask your own files or dummy data, with no cluster',
-    common: true,
-    load: async () => (await import('../tasks/try.ts')).tryCommand,
-  },
-  {
-    words: ['tables'],
-    summary: 'list the tables that can be asked in SQL',
-    common: true,
-    load: async () => (await import('../tasks/tables.ts')).tables,
-  },
-  {
-    words: ['describe'],
-    summary: "show a table's columns, their values and its Vaults",
-    common: true,
-    load: async () => (await import('../tasks/tables.ts')).describe,
-  },
-  {
-    words: ['sql'],
-    summary: 'ask in SQL, and get the answer with its intervals',
-    common: true,
-    load: async () => (await import('../tasks/sql.ts')).sql,
-  },
-  {
-    words: ['fit'],
-    summary: 'fit a regression, trees or survival curves to a statement',
-    common: true,
-    load: async () => (await import('../tasks/fit.ts')).fit,
-  },
-  {
-    words: ['console'],
-    summary: 'ask, watch, see results and money in your browser',
-    common: true,
-    load: async () => (await import('../tasks/console.ts')).consoleCommand,
-  },
-  {
-    words: ['audience'],
-    summary: 'select people in SQL, whom their Vaults keep for a message',
-    load: async () => (await import('../tasks/audience.ts')).audienceCommand,
-  },
-  {
-    words: ['serve'],
-    summary: "answer psql, pandas and dashboards, in PostgreSQL's protocol",
-    load: async () => (await import('../tasks/serve.ts')).serve,
-  },
-  {
-    words: ['status'],
-    summary: 'list tasks; show where one stands, what it waits for, its fee',
-    common: true,
-    load: async () => (await import('../tasks/status.ts')).status,
-  },
-  {
-    words: ['verify'],
-    summary: 'check the chain of proof of a task or a saved result',
-    common: true,
-    load: async () => (await import('../tasks/verify.ts')).verify,
-  },
-  {
-    words: ['new'],
-    summary: 'write a commented Task manifest, or a join in SQL, to begin with',
-    load: async () => (await import('../tasks/new.ts')).newTask,
-  },
-  {
-    words: ['resolve'],
-    summary: 'say what a task would ask and cost at most; charges nothing',
-    load: async () => (await import('../tasks/resolve.ts')).resolve,
-  },
-  {
-    words: ['sign'],
-    summary: 'sign a Task manifest and print it, for kubectl apply',
-    load: async () => (await import('../tasks/submit.ts')).signCommand,
-  },
-  {
-    words: ['submit'],
-    summary: 'sign a Task manifest and apply it',
-    load: async () => (await import('../tasks/submit.ts')).submit,
-  },
-  {
-    words: ['result'],
-    summary: 'open the sealed result of a task; keep it in a file',
-    load: async () => (await import('../tasks/result.ts')).result,
-  },
-  {
-    words: ['challenge'],
-    summary: 'object to a result within its window, against a bond',
-    load: async () => (await import('../tasks/challenge.ts')).challenge,
-  },
-  {
-    words: ['program', 'new'],
-    summary: 'make the project of a program for compute tasks',
-    load: async () => (await import('../tasks/program.ts')).programNew,
-  },
-  {
-    words: ['program', 'test'],
-    summary: "run a task's program here on sample records",
-    load: async () => (await import('../tasks/program.ts')).programTest,
-  },
+  common('try', trial, 'ask your own files or dummy data, with no cluster'),
+  common('tables', tables, 'list the tables that can be asked in SQL'),
+  common('describe', tables, "show a table's columns, their values and its Vaults"),
+  common('sql', sql, 'ask in SQL, and get the answer with its intervals'),
+  common('fit', fit, 'fit a regression, trees or survival curves to a statement'),
+  common('console', consolePage, 'ask, watch, see results and money in your browser'),
+  listed('audience', audience, 'select people in SQL, whom their Vaults keep for a message'),
+  listed('serve', serve, "answer psql, pandas and dashboards, in PostgreSQL's protocol"),
+  common('status', status, 'list tasks; show where one stands, what it waits for, its fee'),
+  common('verify', verify, 'check the chain of proof of a task or a saved result'),
+  listed('new', starter, 'write a commented Task manifest, or a join in SQL, to begin with'),
+  listed('resolve', resolve, 'say what a task would ask and cost at most; charges nothing'),
+  listed('sign', submit, 'sign a Task manifest and print it, for kubectl apply'),
+  listed('submit', submit, 'sign a Task manifest and apply it'),
+  listed('result', result, 'open the sealed result of a task; keep it in a file'),
+  listed('challenge', challenge, 'object to a result within its window, against a bond'),
+  listed('program new', program, 'make the project of a program for compute tasks'),
+  listed('program test', program, "run a task's program here on sample records"),
 ];

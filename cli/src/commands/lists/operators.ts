@@ -1,168 +1,53 @@
 /** The commands that found, govern and repair a group. */
-import type { ListedCommand } from '../../shell/listed-command.ts';
+import { common, listed, type ListedCommand } from '../../shell/listed-command.ts';
+
+const approve = () => import('../group/approve.ts');
+const attest = () => import('../group/attest.ts');
+const doctor = () => import('../group/doctor.ts');
+const genesis = () => import('../group/genesis.ts');
+const groupNew = () => import('../group/group-new.ts');
+const groupPublish = () => import('../group/group-publish.ts');
+const invite = () => import('../group/invite.ts');
+const masters = () => import('../group/masters.ts');
+const measure = () => import('../group/measure.ts');
+const proposals = () => import('../group/proposals.ts');
+const recover = () => import('../group/recover.ts');
+const replace = () => import('../group/replace.ts');
+const replay = () => import('../group/replay.ts');
+const settlement = () => import('../money/settlement.ts');
+const supply = () => import('../money/supply.ts');
 
 export const forOperators: readonly ListedCommand[] = [
-  {
-    words: ['group', 'new'],
-    summary: 'found a group: write its keys, genesis, Secrets and Helm values',
-    load: async () => (await import('../group/group-new.ts')).groupNew,
-  },
-  {
-    words: ['group', 'publish'],
-    summary: "publish a new group's contracts on its chain",
-    load: async () => (await import('../group/group-publish.ts')).groupPublish,
-  },
-  {
-    words: ['group', 'use'],
-    summary: 'choose the group that the plugin remembers',
-    load: async () => (await import('../group/group-new.ts')).groupUse,
-  },
-  {
-    words: ['invite'],
-    summary: 'write the file with which a member joins',
-    load: async () => (await import('../group/invite.ts')).invite,
-  },
-  {
-    words: ['admit'],
-    summary: 'vote enterprises in at once',
-    load: async () => (await import('../group/invite.ts')).admit,
-  },
-  {
-    words: ['propose'],
-    summary: 'ask the masters to change policy, catalogue, protocol or epoch',
-    common: true,
-    load: async () => (await import('../group/proposals.ts')).propose,
-  },
-  {
-    words: ['vote'],
-    summary: "vote on a proposal with a master's durable key",
-    common: true,
-    load: async () => (await import('../group/proposals.ts')).vote,
-  },
-  {
-    words: ['proposals'],
-    summary: 'list the proposals, or show what one changes and who voted how',
-    load: async () => (await import('../group/proposals.ts')).proposals,
-  },
-  {
-    words: ['doctor'],
-    summary: 'say what is wrong with a cluster, the masters or an enterprise',
-    common: true,
-    load: async () => (await import('../group/doctor.ts')).doctor,
-  },
-  {
-    words: ['masters'],
-    summary: 'show how far each master is, who proposes next, and what hinders any',
-    load: async () => (await import('../group/masters.ts')).masters,
-  },
-  {
-    words: ['measure'],
-    summary: "compute what a policy must allow for a release's images",
-    load: async () => (await import('../group/measure.ts')).measure,
-  },
-  {
-    words: ['genesis', 'build'],
-    summary: 'make the genesis file from public keys, policy and catalogue',
-    load: async () => (await import('../group/genesis.ts')).genesisBuild,
-  },
-  {
-    words: ['genesis', 'show'],
-    summary: 'say what a genesis file holds',
-    load: async () => (await import('../group/genesis.ts')).genesisShow,
-  },
-  {
-    words: ['attest', 'prepare'],
-    summary: "write all that Kata's genpolicy needs",
-    load: async () => (await import('../group/attest.ts')).attestPrepare,
-  },
-  {
-    words: ['attest', 'initdata'],
-    summary: 'write what a confidential guest may run',
-    load: async () => (await import('../group/attest.ts')).attestInitdata,
-  },
-  {
-    words: ['attest', 'pod'],
-    summary: "print a pod that serves a machine's evidence, under your policy",
-    load: async () => (await import('../group/attest.ts')).attestPod,
-  },
-  {
-    words: ['attest', 'check'],
-    summary: "check a machine's SEV-SNP report or TDX quote as the masters do",
-    load: async () => (await import('../group/attest.ts')).attestCheck,
-  },
-  {
-    words: ['replay'],
-    summary: 'rebuild the state from the log and compare it with what the masters certified',
-    load: async () => (await import('../group/replay.ts')).replay,
-  },
-  {
-    words: ['settlement'],
-    summary: 'show a settlement batch: root, transaction, tasks and their states',
-    load: async () => (await import('../money/settlement.ts')).settlement,
-  },
-  {
-    words: ['supply'],
-    summary: 'show where all SYM is, and check that it adds up',
-    load: async () => (await import('../money/supply.ts')).supply,
-  },
-  {
-    words: ['approve'],
-    summary: "add a master's approval to a statement that needs two",
-    load: async () => (await import('../group/approve.ts')).approve,
-  },
-  {
-    words: ['decide'],
-    summary: "bring a statement to the masters that two of them approved, or an agent's appointment",
-    load: async () => (await import('../group/approve.ts')).decide,
-  },
-  {
-    words: ['replace', 'propose'],
-    summary: "write the statement that gives a master's seat to another durable key",
-    load: async () => (await import('../group/replace.ts')).replacePropose,
-  },
-  {
-    words: ['replace', 'withdraw'],
-    summary: 'write the statement that takes back a replacement before the epoch ends',
-    load: async () => (await import('../group/replace.ts')).replaceWithdraw,
-  },
-  {
-    words: ['replace', 'finish'],
-    summary: 'write the genesis file with which all programs go on after a replacement',
-    load: async () => (await import('../group/replace.ts')).replaceFinish,
-  },
-  {
-    words: ['recover', 'claim'],
-    summary: 'say from where, and with which masters, a lost group goes on',
-    load: async () => (await import('../group/recover.ts')).recoverClaim,
-  },
-  {
-    words: ['recover', 'sign'],
-    summary: 'sign a recovery with one of the three offline keys',
-    load: async () => (await import('../group/recover.ts')).recoverSign,
-  },
-  {
-    words: ['recover', 'open'],
-    summary: 'bring a signed recovery to the chain; its delay begins',
-    load: async () => (await import('../group/recover.ts')).recoverOpen,
-  },
-  {
-    words: ['recover', 'cancel'],
-    summary: 'end a recovery by a block that was certified above the height it starts from',
-    load: async () => (await import('../group/recover.ts')).recoverCancel,
-  },
-  {
-    words: ['recover', 'complete'],
-    summary: "make a recovery's masters the chain's, after the delay; anyone may",
-    load: async () => (await import('../group/recover.ts')).recoverComplete,
-  },
-  {
-    words: ['recover', 'status'],
-    summary: 'generation of the masters on chain, and the recovery under way',
-    load: async () => (await import('../group/recover.ts')).recoverStatus,
-  },
-  {
-    words: ['recover', 'finish'],
-    summary: 'write the genesis file with which all programs go on',
-    load: async () => (await import('../group/recover.ts')).recoverFinish,
-  },
+  listed('group new', groupNew, 'found a group: write its keys, genesis, Secrets and Helm values'),
+  listed('group publish', groupPublish, "publish a new group's contracts on its chain"),
+  listed('group use', groupNew, 'choose the group that the plugin remembers'),
+  listed('invite', invite, 'write the file with which a member joins'),
+  listed('admit', invite, 'vote enterprises in at once'),
+  common('propose', proposals, 'ask the masters to change policy, catalogue, protocol or epoch'),
+  common('vote', proposals, "vote on a proposal with a master's durable key"),
+  listed('proposals', proposals, 'list the proposals, or show what one changes and who voted how'),
+  common('doctor', doctor, 'say what is wrong with a cluster, the masters or an enterprise'),
+  listed('masters', masters, 'show how far each master is, who proposes next, and what hinders any'),
+  listed('measure', measure, "compute what a policy must allow for a release's images"),
+  listed('genesis build', genesis, 'make the genesis file from public keys, policy and catalogue'),
+  listed('genesis show', genesis, 'say what a genesis file holds'),
+  listed('attest prepare', attest, "write all that Kata's genpolicy needs"),
+  listed('attest initdata', attest, 'write what a confidential guest may run'),
+  listed('attest pod', attest, "print a pod that serves a machine's evidence, under your policy"),
+  listed('attest check', attest, "check a machine's SEV-SNP report or TDX quote as the masters do"),
+  listed('replay', replay, 'rebuild the state from the log and compare it with what the masters certified'),
+  listed('settlement', settlement, 'show a settlement batch: root, transaction, tasks and their states'),
+  listed('supply', supply, 'show where all SYM is, and check that it adds up'),
+  listed('approve', approve, "add a master's approval to a statement that needs two"),
+  listed('decide', approve, "bring a statement to the masters that two of them approved, or an agent's appointment"),
+  listed('replace propose', replace, "write the statement that gives a master's seat to another durable key"),
+  listed('replace withdraw', replace, 'write the statement that takes back a replacement before the epoch ends'),
+  listed('replace finish', replace, 'write the genesis file with which all programs go on after a replacement'),
+  listed('recover claim', recover, 'say from where, and with which masters, a lost group goes on'),
+  listed('recover sign', recover, 'sign a recovery with one of the three offline keys'),
+  listed('recover open', recover, 'bring a signed recovery to the chain; its delay begins'),
+  listed('recover cancel', recover, 'end a recovery by a block that was certified above the height it starts from'),
+  listed('recover complete', recover, "make a recovery's masters the chain's, after the delay; anyone may"),
+  listed('recover status', recover, 'generation of the masters on chain, and the recovery under way'),
+  listed('recover finish', recover, 'write the genesis file with which all programs go on'),
 ];

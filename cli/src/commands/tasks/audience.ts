@@ -148,7 +148,7 @@ const run = async (invocation: Invocation): Promise<void> => {
   );
 };
 
-export const audienceCommand: CliCommand = {
+const audienceCommand: CliCommand = {
   help: `kubectl symphony audience "SELECT subject FROM ... WHERE ..." --keys FOLDER [--explain]
 kubectl symphony audience "SELECT subject FROM ... ORDER BY score(NAME) DESC" --best 10% --model NAME=FILE --keys FOLDER
 
@@ -171,3 +171,4 @@ ${KUBE_HELP}`,
   arguments: 1,
   run,
 };
+export { audienceCommand as audience };

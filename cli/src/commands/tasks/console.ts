@@ -3,7 +3,7 @@ import type { CliCommand } from '../../shell/command.ts';
 import { runConsole } from '../../console/console.ts';
 import { GENESIS_HELP, portOf } from '../../shell/options.ts';
 
-export const consoleCommand: CliCommand = {
+const consoleCommand: CliCommand = {
   help: `kubectl symphony console [--keys FOLDER] [--chain-url URL]
 
 Serves a page on 127.0.0.1 and opens it. Your keys stay on this machine, and the page shows what your kubeconfig may see.
@@ -20,3 +20,4 @@ ${GENESIS_HELP}
   --kubeconfig FILE     kubeconfig file`,
   run: (invocation) => runConsole(invocation, portOf(invocation)),
 };
+export { consoleCommand as console };

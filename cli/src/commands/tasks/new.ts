@@ -32,7 +32,7 @@ const printStatements = async (invocation: Invocation, kind: JoinStarter | 'coho
   );
 };
 
-export const newTask: CliCommand = {
+const newTask: CliCommand = {
   help: `kubectl symphony new ${KINDS.join('|')} [NAME] > task.yaml
 
 ${Object.entries(starters)
@@ -94,3 +94,4 @@ ${KUBE_HELP}`,
       err('No cluster gave a catalogue. Replace the words in capitals, or give --genesis FILE or --catalogue FILE.');
   },
 };
+export { newTask as new };

@@ -109,7 +109,7 @@ const signManifest = async (
   return { task, preview: () => preview(task.spec) };
 };
 
-export const signCommand: CliCommand = {
+export const sign: CliCommand = {
   help: `kubectl symphony sign -f task.yaml --keys FOLDER | kubectl apply -f -
 
 Fills in spec.submitter and spec.resultKey from the key folder, signs the spec, and prints the manifest. "quorum: all" becomes

@@ -6,7 +6,7 @@ import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
 import { LOOKUP_HELP } from '../../sql/lookups.ts';
 import { BOUND_HELP, QUESTIONS_HELP } from '../../sql/options.ts';
 
-export const tryCommand: CliCommand = {
+const tryCommand: CliCommand = {
   help: `kubectl symphony try --data north.csv --data south.csv "SELECT ..." [--runs 200]
 kubectl symphony try --data FOLDER [--console]
 kubectl symphony try [--table FILE] "SELECT ..."
@@ -42,3 +42,4 @@ ${KUBE_HELP}`,
   // Help and completion must work where DuckDB is not installed.
   run: async (invocation) => (await import('../../try/run.ts')).runTry(invocation),
 };
+export { tryCommand as try };
