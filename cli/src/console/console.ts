@@ -17,7 +17,7 @@ import { chainHealth, mastersHealth, seesHealth, settlementHealth, vaultsHealth 
 import { readGroupState } from './in-force.ts';
 import { previewOf, submitOnce } from './spec-query/question.ts';
 import { Named, request } from './requests.ts';
-import { defectPrinter, showPage } from './show-page.ts';
+import { showPage } from './show-page.ts';
 import { cachedFor, ConsoleSources, valueOf } from './sources.ts';
 import { sqlRoutes, type RoutesOf } from './sql/sql-routes.ts';
 import { TaskFeed } from './task-feed.ts';
@@ -38,7 +38,7 @@ const routesOf = (sources: ConsoleSources, feed: TaskFeed): RoutesOf<ConsoleApi>
       usages,
     }),
     rights: async () => ({ health: await seesHealth(sources) }),
-    ...sqlRoutes(sources, defectPrinter(sources.invocation)),
+    ...sqlRoutes(sources),
     budget: async () => {
       const [group, { address }] = await Promise.all([now(), sources.actor()]);
       if (group.problem) throw new ScsError(group.problem.code, group.problem.message);

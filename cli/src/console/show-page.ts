@@ -1,6 +1,5 @@
 /** Serves the console's page and routes, and opens it in the browser. */
 import { inspect } from 'node:util';
-import type { Invocation } from '../shell/command.ts';
 import { openInBrowser } from './browser.ts';
 import { serve } from './server.ts';
 import type { SqlSources } from './sql/sql-asking.ts';
@@ -16,11 +15,6 @@ export interface PageOptions {
   readonly run: () => Promise<unknown>;
 }
 
-export const defectPrinter =
-  ({ err }: Invocation) =>
-  (cause: unknown): void =>
-    err(inspect(cause));
-
 export const showPage = async (sources: SqlSources, options: PageOptions): Promise<void> => {
   const { port, page, routes, power, run } = options;
   const { invocation } = sources;
@@ -32,7 +26,8 @@ export const showPage = async (sources: SqlSources, options: PageOptions): Promi
   const { pageFiles } = await import('../../bundler/page-files.ts');
   const files = new Map(await pageFiles());
   if (page !== undefined) files.set('index.html', files.get(page) ?? '');
-  const { link, close } = await serve({ port, files, routes: new Map(replying), onDefect: defectPrinter(invocation) });
+  const onDefect = (cause: unknown): void => invocation.err(inspect(cause));
+  const { link, close } = await serve({ port, files, routes: new Map(replying), onDefect });
   invocation.out(link);
   invocation.err(`The console runs at this link, which ${power}: keep it to yourself. Ctrl-C ends it.`);
   let removeLink: (() => Promise<void>) | undefined;

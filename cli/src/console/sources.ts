@@ -20,6 +20,7 @@ import {
 import { keysOf, readPublicFile, ScsError, withTexts } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../shell/command.ts';
 import { Session } from '@scs/client/sql';
+import { onErrorCode } from '../shell/errors.ts';
 import type { TaskName, ApiProblem, ApiReply } from './api.ts';
 
 const Page = z.object({
@@ -148,13 +149,8 @@ export class ConsoleSources {
    */
   async readWidestScope<T>(read: (namespace: string | undefined) => Promise<T>): Promise<T> {
     const named = this.invocation.text('namespace');
-    try {
-      return await read(named);
-    } catch (cause) {
-      if (named === undefined && cause instanceof ScsError && cause.code === 'Forbidden')
-        return read(this.kube.namespace);
-      throw cause;
-    }
+    if (named !== undefined) return read(named);
+    return read(undefined).catch(onErrorCode('Forbidden', () => read(this.kube.namespace)));
   }
 
   /** Runs a command on a task, and returns what it prints. */

@@ -6,7 +6,7 @@ import { printYaml } from '@scs/client/core';
 import { fitTitle } from '@scs/client/fit';
 import { describePlan } from '@scs/client/sql';
 import { PRESENTATION, unverifiedPresentation } from '@scs/client/tasks';
-import { coverageNote, coverageOfStatus, taskSummary } from '../task/task-summary.ts';
+import { coverageNote, coverageOfStatus, STAGES, taskSummary } from '../task/task-summary.ts';
 import type { StatusTone, TaskRow, TaskView } from './api.ts';
 import { capitalizeFirst, firstComment, titleOfColumns } from './titles.ts';
 
@@ -78,12 +78,11 @@ export const rowOf = (task: Task, me: string | undefined): TaskRow => {
   };
 };
 
-const STEPS = ['Accepted', 'Resolved', 'Dispatched', 'Verified', 'Completed'];
 const stepsOf = (task: Task): TaskView['steps'] => {
   const { conditions, waitingFor, deadline, message, reason } = taskSummary(task);
-  const found = STEPS.map((type) => conditions.find((condition) => condition.type === type));
+  const found = STAGES.map((type) => conditions.find((condition) => condition.type === type));
   const next = found.findIndex((condition) => condition?.status !== 'True');
-  return STEPS.map((name, i) => {
+  return STAGES.map((name, i) => {
     const condition = found[i];
     if (condition?.status === 'True')
       return { name, mood: 'good', message: condition.message, at: condition.lastTransitionTime };

@@ -5,7 +5,7 @@ import { ScsError, UsageError } from '@scs/client/core';
 import { trialFitter, type FileRecords, type Trial, type TrialRecords } from '@scs/trial';
 import type { Invocation } from '../shell/command.ts';
 import type { ConsoleApi } from './api.ts';
-import { defectPrinter, showPage } from './show-page.ts';
+import { showPage } from './show-page.ts';
 import type { SqlSources } from './sql/sql-asking.ts';
 import { sqlRoutes, type RoutesOf } from './sql/sql-routes.ts';
 
@@ -40,7 +40,7 @@ export const runTrialConsole = async (invocation: Invocation, trial: Trial, reco
   invocation.err(trial.warning);
   return showPage(sources, {
     port: 0,
-    routes: { ...sqlRoutes(sources, defectPrinter(invocation)), ...around },
+    routes: { ...sqlRoutes(sources), ...around },
     power: 'shows the truth about your files',
     run: async () => signal.aborted || once(signal, 'abort'),
   });

@@ -6,6 +6,7 @@ import * as z from 'zod';
 import type { Genesis } from '@scs/protocol/governance';
 import { loadGenesis } from '@scs/client/cluster';
 import {
+  fileWriteError,
   genesisFileOf,
   groupPointer,
   parseYamlWithSchema,
@@ -27,8 +28,7 @@ export const REGISTRY_HELP =
 
 const Values = z.object({ image: z.object({ registry: z.string().optional() }).optional() });
 
-const unwritable = (path: string) => (cause: Error) =>
-  Promise.reject(new ScsError('FileUnwritable', `${path} can't be written: ${cause.message}`));
+const unwritable = (path: string) => (cause: Error) => Promise.reject(fileWriteError(cause, path));
 
 /** Only its owner can read the file, and an interruption leaves the old one or the new one. */
 export const writePrivate = async (path: string, content: string | Uint8Array): Promise<void> => {

@@ -17,7 +17,6 @@ import {
   parseYamlWithSchema,
   readPublicFile,
   readText,
-  ScsError,
   type PublicFile,
 } from '@scs/client/core';
 import { readCatalogue } from './catalogue-file.ts';
@@ -25,7 +24,14 @@ import { DEFAULT_ECONOMY } from '@scs/protocol/economy';
 import { readAmdRevocations } from '../hardware/amd-revocations.ts';
 import { hostDataOf } from '../hardware/initdata.ts';
 import type { AllowedBuilds } from '../source/allowed.ts';
-import { checkAuthority, isIntelRoot, MILAN_IS_BROKEN, trustsMilan, vendorRoot } from './certificates.ts';
+import {
+  checkAuthority,
+  invalidGenesis,
+  isIntelRoot,
+  MILAN_IS_BROKEN,
+  trustsMilan,
+  vendorRoot,
+} from './certificates.ts';
 import { GenesisConfig } from './config.ts';
 
 const CODE = 'GenesisInvalid';
@@ -45,14 +51,12 @@ const economyOf = (config: NonNullable<GenesisConfig['policy']['economy']>): Non
 const measurementsOf = (config: GenesisConfig['policy'], more: readonly string[]): string[] => {
   const all = [...config.enclave.measurements, ...more].map((measurement) => measurement.toLowerCase());
   if (all.length === 0)
-    throw new ScsError(
-      CODE,
+    throw invalidGenesis(
       'policy.enclave.measurements is empty: give --measurement HEX, once for each sidecar image that is allowed.',
     );
   const wrong = all.findIndex((measurement) => !/^[0-9a-f]{96}$/.test(measurement));
   if (wrong >= 0)
-    throw new ScsError(
-      CODE,
+    throw invalidGenesis(
       `policy.enclave.measurements[${wrong}] is no launch measurement, which has 96 hex digits: ${all[wrong]}.`,
     );
   return [...new Set(all)];
@@ -64,8 +68,7 @@ const measurementsOf = (config: GenesisConfig['policy'], more: readonly string[]
 const minimumTcbOf = ({ policy }: GenesisConfig, enclave: Genesis['enclave']): bigint => {
   const { minimumTcb } = policy.enclave;
   if (enclave.kind === 'hardware' && !enclave.roots.every(isIntelRoot) && minimumTcb === 0n)
-    throw new ScsError(
-      CODE,
+    throw invalidGenesis(
       'policy.enclave.minimumTcb is missing: with hardware enclaves, give the lowest version of the processors\' firmware (TCB) that you trust, as "0x...".',
     );
   return minimumTcb;
@@ -75,15 +78,12 @@ const minimumTcbOf = ({ policy }: GenesisConfig, enclave: Genesis['enclave']): b
 const checkVersion = ({ protocolVersion, policy, enterprises }: GenesisConfig): void => {
   const { tdx, minimumTurinTcb, azure, amdRevocationLists } = policy.enclave;
   if (!versionHas(protocolVersion, 'azureAndRevocations') && (azure || amdRevocationLists.length > 0))
-    throw new ScsError(
-      CODE,
-      `azure and amdRevocationLists need protocolVersion: ${INTRODUCED_IN.azureAndRevocations}.`,
-    );
+    throw invalidGenesis(`azure and amdRevocationLists need protocolVersion: ${INTRODUCED_IN.azureAndRevocations}.`);
   if (
     !versionHas(protocolVersion, 'moreHardware') &&
     (tdx || minimumTurinTcb !== undefined || enterprises.some(({ clouds }) => clouds))
   )
-    throw new ScsError(CODE, `tdx, minimumTurinTcb and clouds need protocolVersion: ${INTRODUCED_IN.moreHardware}.`);
+    throw invalidGenesis(`tdx, minimumTurinTcb and clouds need protocolVersion: ${INTRODUCED_IN.moreHardware}.`);
 };
 
 /** The file of a group that began with an earlier version must still give its genesis. */
@@ -95,7 +95,7 @@ const checkMilan = ({ protocolVersion, enclave: asked }: GenesisConfig, enclave:
     protocolVersion >= MILAN_ON_REQUEST_FROM &&
     trustsMilan(enclave)
   )
-    throw new ScsError(CODE, `${MILAN_IS_BROKEN} Leave it out, or accept that with enclave.allowMilan: true.`);
+    throw invalidGenesis(`${MILAN_IS_BROKEN} Leave it out, or accept that with enclave.allowMilan: true.`);
 };
 
 const checkSources = (
@@ -105,15 +105,13 @@ const checkSources = (
 ): void => {
   const stray = Object.keys(sources).find((value) => !measurements.includes(value) && !hostData?.includes(value));
   if (stray)
-    throw new ScsError(CODE, `policy.enclave.sources names a commit for ${stray}, which the policy does not allow.`);
+    throw invalidGenesis(`policy.enclave.sources names a commit for ${stray}, which the policy does not allow.`);
   if (kind === 'simulated' && more.allowHostData)
-    throw new ScsError(
-      CODE,
+    throw invalidGenesis(
       '--allow names host data, which simulated enclaves lack. Run kubectl symphony measure without --policy.',
     );
   if (kind === 'hardware' && more.allow?.some(({ source }) => source))
-    throw new ScsError(
-      CODE,
+    throw invalidGenesis(
       'On hardware no measurement comes from the images. Run kubectl symphony measure with --policy or --initdata.',
     );
 };
@@ -122,12 +120,11 @@ const checkSources = (
 export const privacyOf = (privacy: GenesisConfig['policy']['privacy']): Policy['privacy'] => {
   const { yearlyLimit, subjectLimitMicroRho, replenishEpochs, deltaExponent } = privacy;
   if (yearlyLimit) {
-    if (subjectLimitMicroRho || replenishEpochs) throw new ScsError(CODE, `policy.${BESIDE_YEARLY_LIMIT_PROBLEM}.`);
+    if (subjectLimitMicroRho || replenishEpochs) throw invalidGenesis(`policy.${BESIDE_YEARLY_LIMIT_PROBLEM}.`);
     return { ...privacy, subjectLimitMicroRho: periodLimits(yearlyLimit, deltaExponent) };
   }
   if (subjectLimitMicroRho) return { ...privacy, subjectLimitMicroRho };
-  throw new ScsError(
-    CODE,
+  throw invalidGenesis(
     'policy.privacy.yearlyLimit is missing. Write what a person may lose in a year, as in { epsilon: 5, shares: { analytics: 6000, marketing: 4000 } }.',
   );
 };
@@ -180,11 +177,10 @@ const policyOf = (
 const readKeyOfKind = async (path: string, kind: PublicFile['kind'], what: string): Promise<PublicFile> => {
   const found = await readPublicFile(path);
   if (found.kind !== kind)
-    throw new ScsError(
-      CODE,
+    throw invalidGenesis(
       `${what} names ${path}, the key of ${kindWithArticle(found.kind)}; it must be that of ${kindWithArticle(kind)}.`,
     );
-  if (kind === 'master' || kind === 'enterprise') checkAuthority(found, path, CODE);
+  if (kind === 'master' || kind === 'enterprise') checkAuthority(found, path);
   return found;
 };
 const readKeysOfKind = (paths: readonly string[], kind: PublicFile['kind'], what: string): Promise<PublicFile[]> =>
@@ -193,7 +189,7 @@ const readKeysOfKind = (paths: readonly string[], kind: PublicFile['kind'], what
 /** A repeated key would count one vote twice, or give one account two allocations. */
 const checkNoDuplicates = (values: readonly string[], what: string): void => {
   const twice = values.find((value, i) => values.indexOf(value) !== i);
-  if (twice !== undefined) throw new ScsError(CODE, `${what} is given twice: ${twice}. Each identity needs its own.`);
+  if (twice !== undefined) throw invalidGenesis(`${what} is given twice: ${twice}. Each identity needs its own.`);
 };
 
 const enclaveOf = async ({ enclave }: GenesisConfig, at: (path: string) => string): Promise<Genesis['enclave']> =>
@@ -202,9 +198,7 @@ const enclaveOf = async ({ enclave }: GenesisConfig, at: (path: string) => strin
     : {
         kind: 'hardware',
         roots: await Promise.all(
-          enclave.roots.map(async (path) =>
-            vendorRoot(await readText(at(path), 'a vendor root certificate'), path, CODE),
-          ),
+          enclave.roots.map(async (path) => vendorRoot(await readText(at(path), 'a vendor root certificate'), path)),
         ),
       };
 
@@ -274,7 +268,7 @@ export const buildGenesis = async (
   );
   masters.forEach((master, index) => {
     if (master.name !== `master-${index}`)
-      throw new ScsError(CODE, `masters[${index}] is ${master.name}: list them in the order of their index.`);
+      throw invalidGenesis(`masters[${index}] is ${master.name}: list them in the order of their index.`);
   });
   checkVersion(config);
   const enclave = await enclaveOf(config, at);
@@ -289,7 +283,7 @@ export const buildGenesis = async (
   );
   checkSources(policy, more, enclave);
   const aboveCeiling = ceilingProblem(policy);
-  if (aboveCeiling) throw new ScsError(CODE, `policy.${aboveCeiling}.`);
+  if (aboveCeiling) throw invalidGenesis(`policy.${aboveCeiling}.`);
   const genesis = {
     protocolVersion: config.protocolVersion,
     name: config.name,

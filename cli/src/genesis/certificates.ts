@@ -6,6 +6,8 @@ import { anyCertificate, issuedBy, pemsIn } from '@scs/protocol/attestation';
 import type { Genesis } from '@scs/protocol/governance';
 import { ScsError, type PublicFile } from '@scs/client/core';
 
+export const invalidGenesis = (message: string): ScsError => new ScsError('GenesisInvalid', message);
+
 export const isIntelRoot = (root: string): boolean =>
   anyCertificate(root)?.subject.includes('CN=Intel SGX Root CA') ?? false;
 
@@ -16,38 +18,35 @@ export const trustsMilan = (enclave: Genesis['enclave']): boolean =>
 
 /**
  * Returns the only self-signed certificate of a file, in the form that attestations are checked
- * against. Vendors publish the root together with its intermediates. Throws ScsError with `code`.
+ * against. Vendors publish the root together with its intermediates. Throws ScsError.
  */
-export const vendorRoot = (text: string, path: string, code: string): string => {
+export const vendorRoot = (text: string, path: string): string => {
   const certificates = pemsIn(text)
     .map(anyCertificate)
     .filter((found) => found !== undefined);
   if (certificates.length === 0)
-    throw new ScsError(
-      code,
+    throw invalidGenesis(
       `enclave.roots names ${path}, which holds no certificate in PEM. Give the vendor's root certificate (AMD's ARK, Intel's SGX Root CA).`,
     );
   const [root, ...more] = certificates.filter((one) => issuedBy(one, one));
   if (!root)
-    throw new ScsError(
-      code,
+    throw invalidGenesis(
       `enclave.roots names ${path}, which holds no root: ${certificates[0]!.subject.split('\n').at(-1)} is signed by another certificate. Give AMD's ARK or Intel's SGX Root CA.`,
     );
   if (more.length > 0)
-    throw new ScsError(code, `enclave.roots names ${path}, which holds several roots. Give each in a file of its own.`);
+    throw invalidGenesis(`enclave.roots names ${path}, which holds several roots. Give each in a file of its own.`);
   return root.toString();
 };
 
 /**
  * Checks that the TLS authority of a master or an enterprise is a certificate of its registered
- * key. Throws ScsError with `code`.
+ * key. Throws ScsError.
  */
-export const checkAuthority = ({ tlsAuthority, publicKey }: PublicFile, path: string, code: string): void => {
+export const checkAuthority = ({ tlsAuthority, publicKey }: PublicFile, path: string): void => {
   const certificate = tlsAuthority === undefined ? undefined : anyCertificate(tlsAuthority);
   const key = certificate?.publicKey.export({ format: 'jwk' }).x;
   if (key !== Buffer.from(publicKey, 'hex').toString('base64url'))
-    throw new ScsError(
-      code,
+    throw invalidGenesis(
       `${path} is damaged: tlsAuthority is not a certificate of its key. Copy public.json from the key folder again.`,
     );
 };

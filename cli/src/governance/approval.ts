@@ -38,29 +38,23 @@ const withGeneration = (content: ApprovalFile): ApprovalFile => {
   if (content.type !== 'master.replace' && content.type !== 'replacement.withdraw') return content;
   const text = z.object({ terms: z.looseObject({ generation: z.string().regex(/^#(?:0|[1-9]\d{0,17})$/) }) }).loose();
   const { success, data } = text.safeParse(content.statement);
-  return success
-    ? {
-        ...content,
-        statement: { ...data, terms: { ...data.terms, generation: BigInt(data.terms.generation.slice(1)) } },
-      }
-    : content;
+  if (!success) return content;
+  const generation = BigInt(data.terms.generation.slice(1));
+  return { ...content, statement: { ...data, terms: { ...data.terms, generation } } };
 };
 export const printApproval = (file: ApprovalFile): string =>
   JSON.stringify(file, (_key, value: unknown) => (typeof value === 'bigint' ? `#${value}` : value), 2);
 
 /** Parses the file, and checks that masters accept its kind of statement. Throws ScsError. */
 export const readApproval = (content: unknown, file: string): ApprovalFile => {
+  const invalid = (error: z.ZodError): ScsError =>
+    new ScsError('ApprovalInvalid', `${file} is nothing that masters approve:\n${z.prettifyError(error)}`);
   const shaped = ApprovalFile.safeParse(content);
-  const parsed = shaped.success ? { ...shaped, data: withGeneration(shaped.data) } : shaped;
-  const problem = parsed.success
-    ? Command.safeParse({ ...parsed.data, approvals: PLACEHOLDER_APPROVALS }).error
-    : parsed.error;
-  if (problem || !parsed.success)
-    throw new ScsError(
-      'ApprovalInvalid',
-      `${file} is nothing that masters approve:\n${problem ? z.prettifyError(problem) : ''}`,
-    );
-  return parsed.data;
+  if (!shaped.success) throw invalid(shaped.error);
+  const approval = withGeneration(shaped.data);
+  const { error } = Command.safeParse({ ...approval, approvals: PLACEHOLDER_APPROVALS });
+  if (error) throw invalid(error);
+  return approval;
 };
 
 /** Throws ScsError if an approval in the file doesn't verify. */

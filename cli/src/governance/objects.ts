@@ -6,6 +6,7 @@ import type { Proposal } from '@scs/protocol/governance';
 import { sleep } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
 import { requestClusterObject } from '@scs/client/cluster';
+import { LOOK_MS, POLL_LIMITS } from '../joining/objects.ts';
 import type { Invocation } from '../shell/command.ts';
 
 const ProposalObject = z.looseObject({
@@ -16,11 +17,9 @@ const ProposalObject = z.looseObject({
 export type ProposalObject = z.infer<typeof ProposalObject>;
 export type ProcessedProposal = ProposalObject & { readonly status: ProposalStatus };
 export type SignedVote = NonNullable<ProposalSpec['votes']>[number];
+type ApiCall = Parameters<typeof requestClusterObject>[3];
 
 const KIND = { group: GROUP, version: VERSION, plural: 'proposals' };
-const LOOK_MS = 250;
-/** The number of polls before a progress line, and before the command gives up. */
-const POLL_LIMITS = { quiet: 8, most: 240 };
 
 export const manifestOf = ({ name, ...spec }: Proposal) => ({
   apiVersion: `${GROUP}/${VERSION}`,
@@ -32,10 +31,11 @@ export const manifestOf = ({ name, ...spec }: Proposal) => ({
 export const catalogueChangesIn = ({ spec }: ProposalObject): readonly CatalogueChange[] =>
   z.array(CatalogueChange).safeParse(spec.change['changes']).data ?? [];
 
+const request = (invocation: Invocation, name: string, call: ApiCall): Promise<ProposalObject> =>
+  requestClusterObject(invocation, `proposal ${name}`, ProposalObject, call);
+
 export const getProposal = (invocation: Invocation, name: string): Promise<ProposalObject> =>
-  requestClusterObject(invocation, `proposal ${name}`, ProposalObject, (api) =>
-    api.getClusterCustomObject({ ...KIND, name }),
-  );
+  request(invocation, name, (api) => api.getClusterCustomObject({ ...KIND, name }));
 
 /** Oldest first. */
 export const listProposals = async (invocation: Invocation): Promise<readonly ProposalObject[]> => {
@@ -47,10 +47,7 @@ export const listProposals = async (invocation: Invocation): Promise<readonly Pr
 };
 
 /** Waits until the masters have processed the object's current generation. */
-const waitUntilProcessed = async (
-  invocation: Invocation,
-  { metadata: { name } }: ProposalObject,
-): Promise<ProcessedProposal> => {
+const waitUntilProcessed = async (invocation: Invocation, name: string): Promise<ProcessedProposal> => {
   for (let looks = 0; looks < POLL_LIMITS.most; looks++) {
     await sleep(LOOK_MS, invocation.signal);
     const found = await getProposal(invocation, name);
@@ -66,11 +63,9 @@ const waitUntilProcessed = async (
 /** Creates the Proposal. If the masters reject it, it is deleted so that its name stays free. */
 export const openProposal = async (invocation: Invocation, proposal: Proposal): Promise<ProcessedProposal> => {
   const { name } = proposal;
-  const request = { ...KIND, body: manifestOf(proposal), fieldManager: 'kubectl-symphony' };
-  const made = await requestClusterObject(invocation, `proposal ${name}`, ProposalObject, (api) =>
-    api.createClusterCustomObject(request),
-  );
-  const found = await waitUntilProcessed(invocation, made);
+  const written = { ...KIND, body: manifestOf(proposal), fieldManager: 'kubectl-symphony' };
+  await request(invocation, name, (api) => api.createClusterCustomObject(written));
+  const found = await waitUntilProcessed(invocation, name);
   if (found.status.state !== 'refused') return found;
   // An applicant may lack permission to delete it, and must still see the reason.
   await Promise.allSettled([
@@ -93,12 +88,10 @@ export const addVote = async (
     const others = masters.flatMap((key) =>
       key === vote.key ? [] : (found.spec.votes?.findLast((other) => other.key === key) ?? []),
     );
-    const request = { ...KIND, name, body: { ...found, spec: { ...found.spec, votes: [...others, vote] } } };
+    const written = { ...KIND, name, body: { ...found, spec: { ...found.spec, votes: [...others, vote] } } };
     try {
-      const written = await requestClusterObject(invocation, `proposal ${name}`, ProposalObject, (api) =>
-        api.replaceClusterCustomObject(request),
-      );
-      return await waitUntilProcessed(invocation, written);
+      await request(invocation, name, (api) => api.replaceClusterCustomObject(written));
+      return await waitUntilProcessed(invocation, name);
     } catch (cause) {
       // A 409 means that somebody else wrote the object in between.
       if (!(cause instanceof ScsError) || cause.code !== 'AlreadyExists' || tries === 5) throw cause;

@@ -1,8 +1,8 @@
 /** Builds the pod with which an administrator tries a machine, the policy and the images. */
 import { readFile } from 'node:fs/promises';
 import { stringify } from 'yaml';
-import { ScsError } from '@scs/client/core';
 import { guestAnnotations, guestResources, isPeerPod, PEER_POD_ANNOTATIONS } from '@scs/runtime';
+import { refusal } from './agent-policy.ts';
 import { guestContainer, guestPod, imagesByContainer } from './guest-pod.ts';
 import { readInitdata } from './initdata.ts';
 
@@ -14,8 +14,7 @@ const checkForPeerPods = (text: string, path: string): void => {
   const annotations = text.includes('policy_data :=') ? Object.keys(PEER_POD_ANNOTATIONS) : [];
   const lacking = ['aa.toml', ...annotations].find((name) => !text.includes(`"${name}"`));
   if (lacking)
-    throw new ScsError(
-      'InitdataInvalid',
+    throw refusal(
       `${path} lacks ${lacking}, which a peer pod needs. Make policy and initdata again, from kubectl symphony attest prepare on.`,
     );
 };

@@ -13,27 +13,17 @@ import { downloadsFor } from './downloads.ts';
 type Finding = readonly [check: string, problem: string | undefined];
 const unless = (holds: boolean | undefined, problem: string): string | undefined => (holds ? undefined : problem);
 
-const ofGroup = (guest: Guest, { policy: { enclave }, actors }: Genesis): readonly Finding[] => [
-  ...(guest.paravisor ? [['paravisor', paravisorProblem(guest, enclave)] as const] : []),
-  [
-    'measured',
-    unless(enclave.measurements.includes(guest.measurement), 'policy.enclave.measurements lacks this measurement'),
-  ],
-  [
-    'initdata',
-    unless(
-      listedHostData(guest, enclave.hostData) !== undefined,
-      'no file of policy.enclave.initdata gives this host data',
-    ),
-  ],
-  [
-    'registered',
-    unless(
-      actors.some(({ enterprise }) => enterprise?.chips?.includes(guest.chip ?? '')),
-      `no enterprise lists it in ${guest.cloud ? 'clouds' : 'chips'}`,
-    ),
-  ],
-];
+const ofGroup = (guest: Guest, { policy: { enclave }, actors }: Genesis): readonly Finding[] => {
+  const isMeasured = enclave.measurements.includes(guest.measurement);
+  const hasInitdata = listedHostData(guest, enclave.hostData) !== undefined;
+  const isRegistered = actors.some(({ enterprise }) => enterprise?.chips?.includes(guest.chip ?? ''));
+  return [
+    ...(guest.paravisor ? [['paravisor', paravisorProblem(guest, enclave)] as const] : []),
+    ['measured', unless(isMeasured, 'policy.enclave.measurements lacks this measurement')],
+    ['initdata', unless(hasInitdata, 'no file of policy.enclave.initdata gives this host data')],
+    ['registered', unless(isRegistered, `no enterprise lists it in ${guest.cloud ? 'clouds' : 'chips'}`)],
+  ];
+};
 
 const readEvidence = async (path: string) => {
   try {

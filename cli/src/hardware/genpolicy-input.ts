@@ -23,11 +23,9 @@ const settingsPatch = (ociVersion: string): readonly object[] => [
 /** `kata` is the folder of Kata's rules and settings. Throws ScsError. */
 export const writeGenpolicyInput = async (
   folder: string,
-  {
-    kata,
-    ociVersion,
-    images,
-  }: { readonly kata: string; readonly ociVersion: string; readonly images: readonly string[] },
+  kata: string,
+  ociVersion: string,
+  images: readonly string[],
 ): Promise<void> => {
   const rules = await readText(join(kata, 'rules.rego'), "Kata's rules");
   checkKataVersion(rules, join(kata, 'rules.rego'));

@@ -5,12 +5,11 @@
  */
 import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { fileReadError, readText, ScsError, writeOutput } from '@scs/client/core';
+import { fileReadError, readText, writeOutput } from '@scs/client/core';
 import { pemsIn } from '@scs/protocol/attestation';
 import type { Invocation } from '../shell/command.ts';
-import { checkAnyPolicy, judgePolicy } from './agent-policy.ts';
+import { checkAnyPolicy, judgePolicy, refusal } from './agent-policy.ts';
 
-const CODE = 'InitdataInvalid';
 /** The guest compares the reference as it is written, after it has filled in a missing registry. */
 const BY_DIGEST = /^[a-z0-9-]+[.:][a-z0-9.:-]+\/[a-z0-9._/-]+(:[\w.-]+)?@sha256:[0-9a-f]{64}$/;
 /** The way to a private registry. Images are pinned by digest, so neither needs to be trusted. */
@@ -23,7 +22,7 @@ const PROXY = /^https?:\/\/[\w.[\]:-]+$/;
 
 const accessLines = ({ authorities, proxy }: RegistryAccess): string => {
   if (proxy !== undefined && !PROXY.test(proxy))
-    throw new ScsError(CODE, `Write the proxy as http://HOST:PORT, without a password: everybody can read initdata.`);
+    throw refusal(`Write the proxy as http://HOST:PORT, without a password: everybody can read initdata.`);
   return (
     (authorities.length > 0 ? `extra_root_certificates = ${JSON.stringify(authorities)}\n` : '') +
     (proxy === undefined ? '' : `\n[image.image_pull_proxy]\nhttps_proxy = "${proxy}"\n`)
@@ -40,9 +39,9 @@ const AGENT_SETTINGS = `"aa.toml" = '''\n'''\n`;
 const initdataOf = (policy: string, path: string, images: readonly string[], access: RegistryAccess): string => {
   checkAnyPolicy(policy, path);
   if (policy.includes("'''"))
-    throw new ScsError(CODE, `${path} has three apostrophes in a row, which would end its text in TOML.`);
+    throw refusal(`${path} has three apostrophes in a row, which would end its text in TOML.`);
   const loose = images.find((image) => !BY_DIGEST.test(image));
-  if (loose !== undefined) throw new ScsError(CODE, `${loose} pins no image. Write it as REGISTRY/NAME@sha256:DIGEST.`);
+  if (loose !== undefined) throw refusal(`${loose} pins no image. Write it as REGISTRY/NAME@sha256:DIGEST.`);
   // This requires no signature in addition to the digest.
   const docker = Object.fromEntries(images.toSorted().map((image) => [image, [{ type: 'insecureAcceptAnything' }]]));
   return `version = "0.1.0"
@@ -73,8 +72,7 @@ export const writeInitdata = async (
   const policy = await readText(path, 'a policy in Rego');
   const authorities =
     authority === undefined ? [] : pemsIn((await readText(authority, 'certificates in PEM')).replaceAll('\r', ''));
-  if (authority !== undefined && authorities.length === 0)
-    throw new ScsError(CODE, `${authority} holds no certificate in PEM.`);
+  if (authority !== undefined && authorities.length === 0) throw refusal(`${authority} holds no certificate in PEM.`);
   const initdata = initdataOf(policy, path, images, { authorities, proxy: text('registry-proxy') });
   for (const warning of judgePolicy(policy, path, images)) err(`Warning: ${warning}`);
   await writeOutput(file, initdata);
@@ -96,10 +94,7 @@ export const readInitdata = async (
   };
   const own = policy && images.length > 0 ? initdataOf(policy, path, images, access) : undefined;
   if (!own || ![own, own.slice(0, -AGENT_SETTINGS.length)].some((text) => hash('sha256', text, 'hex') === hostData))
-    throw new ScsError(
-      CODE,
-      `${path} is not as this plugin writes initdata, so the plugin can't tell which images it allows.`,
-    );
+    throw refusal(`${path} is not as this plugin writes initdata, so the plugin can't tell which images it allows.`);
   return { hostData, images };
 };
 
@@ -111,10 +106,7 @@ export const hostDataOf = async (path: string): Promise<string> => {
   const text = bytes.toString();
   const algorithm = /^\s*algorithm\s*=\s*["'](sha256|sha384|sha512)["']/m.exec(text.split(/^\s*\[/m)[0]!)?.[1];
   if (!algorithm)
-    throw new ScsError(
-      CODE,
-      `${path} is no initdata: it names no algorithm. Make it with kubectl symphony attest initdata.`,
-    );
+    throw refusal(`${path} is no initdata: it names no algorithm. Make it with kubectl symphony attest initdata.`);
   checkAnyPolicy(text, path);
   return hash(algorithm, bytes, 'hex').slice(0, 64);
 };

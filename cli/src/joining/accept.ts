@@ -12,9 +12,10 @@ import { GENESIS_FILE, GroupFolder, namespaceObject, writePrivate } from '../fou
 import { agentKeys, enterpriseKeys, submitterKeys } from '../keys/generate.ts';
 import type { Invocation } from '../shell/command.ts';
 import { confirm } from '../shell/confirm.ts';
+import { ignoreErrorCode } from '../shell/errors.ts';
 import { MEMBERS_NAMESPACE, secretNames } from './access.ts';
 import { installedGenesis, readInvitation, type Invitation } from './invitation.ts';
-import { actorCalled, ignoreErrorCode, waitFor } from './objects.ts';
+import { actorCalled, waitFor } from './objects.ts';
 
 const KUBECONFIG = 'kubeconfig';
 const SET_BY_INVITATION = ['keys', 'agent', 'name', 'namespace', 'genesis', 'kubeconfig', 'context'];

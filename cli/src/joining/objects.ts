@@ -15,10 +15,11 @@ import { sleep } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
 import { kubeConfig, requestClusterObject } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
+import { ignoreErrorCode } from '../shell/errors.ts';
 
-const LOOK_MS = 250;
+export const LOOK_MS = 250;
 /** The number of polls before a progress line, and before the command gives up. */
-const POLL_LIMITS = { quiet: 8, most: 240 };
+export const POLL_LIMITS = { quiet: 8, most: 240 };
 
 export const waitFor = async <T>(
   invocation: Invocation,
@@ -37,13 +38,6 @@ export const waitFor = async <T>(
   );
 };
 
-/** Makes a `catch` handler that returns undefined for errors with this code. */
-export const ignoreErrorCode =
-  (code: 'NotFound' | 'AlreadyExists' | 'Forbidden') =>
-  (cause: unknown): undefined => {
-    if (!(cause instanceof ScsError) || cause.code !== code) throw cause;
-  };
-
 export const currentUserName = async (invocation: Invocation): Promise<string> => {
   const review = z.object({ status: z.object({ userInfo: z.object({ username: z.string() }) }) });
   const ask = () => kubeConfig(invocation).makeApiClient(AuthenticationV1Api).createSelfSubjectReview({ body: {} });
@@ -57,24 +51,23 @@ const GENERATED_SESSION = /(?<=:assumed-role\/[^/]+\/)([a-zA-Z-]*\d{10,}|i-[0-9a
 export const lastingUserName = (user: string): string => user.replace(GENERATED_SESSION, '*');
 
 export type ActorStanding = z.infer<typeof ActorStatus>;
-const Actors = z.object({ items: z.array(z.object({ spec: ActorSpec, status: ActorStatus.optional() })) });
+const Actor = z.object({ spec: ActorSpec, status: ActorStatus.optional() });
+type Actor = z.infer<typeof Actor>;
 
-export const actorCalled = async (invocation: Invocation, name: string) => {
-  const { items } = await requestClusterObject(invocation, 'the actors', Actors, (api) =>
-    api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors' }),
+const listActors = (invocation: Invocation, filter: { fieldSelector?: string } = {}): Promise<{ items: Actor[] }> =>
+  requestClusterObject(invocation, 'the actors', z.object({ items: z.array(Actor) }), (api) =>
+    api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors', ...filter }),
   );
-  return items.find(({ spec }) => spec.displayName === name);
-};
+
+export const actorCalled = async (invocation: Invocation, name: string): Promise<Actor | undefined> =>
+  (await listActors(invocation)).items.find(({ spec }) => spec.displayName === name);
 
 /** Returns the actor's status as the masters show it. After a rename, two objects exist briefly. */
 export const readActorStanding = async (
   invocation: Invocation,
   address: string,
 ): Promise<ActorStanding | undefined> => {
-  const request = { group: GROUP, version: VERSION, plural: 'actors', fieldSelector: `spec.address=${address}` };
-  const { items } = await requestClusterObject(invocation, 'the actors', Actors, (api) =>
-    api.listClusterCustomObject(request),
-  );
+  const { items } = await listActors(invocation, { fieldSelector: `spec.address=${address}` });
   return items.flatMap(({ status }) => status ?? []).toSorted((a, b) => (b.statements ?? 0) - (a.statements ?? 0))[0];
 };
 export const waitForActor = (
@@ -118,11 +111,8 @@ export const declareRegistration = async (
         "You may not create Registrations. Ask the cluster's administrator for the ClusterRole scs-applicant.",
       );
     });
-  const {
-    state,
-    reason = 'Refused',
-    message,
-  } = await waitFor(invocation, `look at registration ${name}`, () => statusOf(invocation, spec));
+  const status = await waitFor(invocation, `look at registration ${name}`, () => statusOf(invocation, spec));
+  const { state, reason = 'Refused', message } = status;
   if (state === 'Waiting')
     throw new ScsError(reason, `Registration ${name} waits for its turn: ${message}. Run this again later.`);
   if (state !== 'Decided') throw new ScsError(reason, `The masters refuse it: ${message}.`);

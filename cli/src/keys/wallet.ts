@@ -19,7 +19,7 @@ import {
   UsageError,
   type PublicFile,
 } from '@scs/client/core';
-import type { KubeAccess } from '@scs/client/cluster';
+import { connect, type KubeAccess } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 
 export const WALLET_HELP = `  --keys FOLDER         key folder of the account (or $SCS_KEYS)
@@ -29,9 +29,9 @@ export const WALLET_HELP = `  --keys FOLDER         key folder of the account (o
 export interface Wallet {
   readonly address: string;
   /** The kind of the key folder. It is unknown for keys from other sources. */
-  readonly kind: PublicFile['kind'] | undefined;
+  readonly kind?: PublicFile['kind'];
   /** The key folder, if there is one. A master's durable key is in it too. */
-  readonly folder: string | undefined;
+  readonly folder?: string;
   /**
    * Reads the seed on demand, since read-only commands need no secret. Throws ScsError
    * `KeyMismatch` if it doesn't belong to this address.
@@ -43,12 +43,12 @@ export interface Wallet {
  * Errors (UsageError or ScsError) name the source that was tried. The cluster is asked only for a
  * Secret.
  */
-export const openWallet = async (invocation: Invocation, kube: () => KubeAccess): Promise<Wallet> => {
+export const openWallet = async (invocation: Invocation): Promise<Wallet> => {
   const folder = invocation.text('keys');
   const secret = invocation.text('wallet-secret');
   if (folder && secret) throw new UsageError('--keys and --wallet-secret name two wallets. Give one.');
   if (folder) return fromFolder(folder);
-  if (secret) return fromSecret(secret, kube());
+  if (secret) return fromSecret(secret, connect(invocation));
   const [key, keys] = [invocation.variable('SCS_WALLET_KEY'), invocation.variable('SCS_KEYS')];
   if (key && keys)
     throw new ScsError('WalletAmbiguous', '$SCS_WALLET_KEY and $SCS_KEYS name two wallets. Unset one, or give --keys.');
@@ -92,8 +92,6 @@ const fromFolder = async (folder: string): Promise<Wallet> => {
 
 const fromSeed = (seed: string): Wallet => ({
   address: addressOf(publicKeyOf(seed)),
-  kind: undefined,
-  folder: undefined,
   seed: () => Promise.resolve(seed),
 });
 

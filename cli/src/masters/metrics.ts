@@ -1,8 +1,4 @@
 /** Reads a master's metrics in the Prometheus text format. */
-/**
- * Formats the masters' metrics as a table: each one's height, the next proposer, and any problems
- * (rules N1, N7).
- */
 
 /** One master's metrics, or undefined if it did not answer. */
 export type MasterMetricValues = ReadonlyMap<string, number> | undefined;

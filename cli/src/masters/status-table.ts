@@ -1,3 +1,7 @@
+/**
+ * Formats the masters' metrics as a table: each one's height, the next proposer, and any problems
+ * (rules N1, N7).
+ */
 import { counterSummaryOf, type CounterSummary } from './legacy/counter-metrics.ts';
 import { type MasterMetricValues, labelOf, figure } from './metrics.ts';
 

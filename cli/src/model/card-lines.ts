@@ -2,6 +2,7 @@
 import { coverageWarning } from '@scs/protocol/task';
 import { recommendationCount } from '@scs/protocol/plan';
 import { lossText, personLossText } from '@scs/protocol/privacy';
+import { alignColumns } from '../shell/output.ts';
 import type { ModelCard } from './card.ts';
 
 export const KIND_NAMES = {
@@ -15,10 +16,6 @@ export const KIND_NAMES = {
 } as const;
 
 type Rows = readonly (readonly string[])[];
-const table = (rows: Rows): string[] => {
-  const widthOf = (i: number): number => Math.max(...rows.map((row) => row[i]!.length));
-  return rows.map((row) => row.map((cell, i) => (i === row.length - 1 ? cell : cell.padEnd(widthOf(i)))).join('  '));
-};
 const signed = (value: number): string => `${value < 0 ? '' : '+'}${value.toFixed(2)}`;
 
 const qualityRows = ({ quality, features }: ModelCard): Rows => {
@@ -95,7 +92,7 @@ const proofRows = ({ proof }: ModelCard): Rows => [
 export const cardLines = (card: ModelCard): string[] => [
   ...[coverageWarning(card.coverage) ?? []].flat(),
   ...[factRows, modelRows, reachRows, proofRows]
-    .map((rowsOf) => table(rowsOf(card)))
+    .map((rowsOf) => alignColumns(rowsOf(card)))
     .flatMap((lines) => (lines.length > 0 ? [...lines, ''] : [])),
   `All counts are noisy. kubectl symphony verify task/${card.task} checks the proof.`,
 ];

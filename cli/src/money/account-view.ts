@@ -4,7 +4,7 @@
 import { formatSym } from '@scs/protocol/core';
 import { stakeRoles } from '@scs/protocol/economy';
 import { formatChainTime, parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/cluster';
-import { alignColumns } from './money.ts';
+import { alignColumns } from '../shell/output.ts';
 
 /** The output of `-o json`. Amounts are decimal strings in SYM, and times are in RFC 3339. */
 export interface StakeOutput {
@@ -31,49 +31,50 @@ export interface AccountOutput {
   readonly stakes: readonly StakeOutput[];
 }
 
-const stakeOf = async (
-  ledger: Ledger,
-  role: string,
-  number: number,
-  address: string,
-  point: LedgerPoint,
-): Promise<StakeOutput[]> => {
-  const [bonded, since, unbonding, ripensAt, offences, expelled] = await ledger.view(
-    'staking::bond',
-    [number, address],
-    point,
-  );
-  if ([bonded, unbonding, offences].every((n) => parseChainInteger(n) === 0n)) return [];
-  return [
-    {
-      role,
-      bonded: formatSym(parseChainInteger(bonded)),
-      ...(parseChainInteger(since) > 0n && { since: formatChainTime(parseChainInteger(since)) }),
-      unbonding: formatSym(parseChainInteger(unbonding)),
-      ...(parseChainInteger(unbonding) > 0n && { ripensAt: formatChainTime(parseChainInteger(ripensAt)) }),
-      offences: Number(parseChainInteger(offences)),
-      expelled: expelled === true,
-    },
-  ];
+/** Amounts are in base units, and times in the chain's seconds. */
+export interface Bond extends Readonly<Record<'bonded' | 'since' | 'unbonding' | 'ripensAt' | 'offences', bigint>> {
+  readonly expelled: boolean;
+}
+export const readBond = async (ledger: Ledger, role: number, address: string, point: LedgerPoint): Promise<Bond> => {
+  const fields = await ledger.view('staking::bond', [role, address], point);
+  const at = (i: number): bigint => parseChainInteger(fields[i]);
+  return {
+    bonded: at(0),
+    since: at(1),
+    unbonding: at(2),
+    ripensAt: at(3),
+    offences: at(4),
+    expelled: fields[5] === true,
+  };
 };
+
+const stakeOf = (role: string, { bonded, since, unbonding, ripensAt, offences, expelled }: Bond): StakeOutput => ({
+  role,
+  bonded: formatSym(bonded),
+  ...(since > 0n && { since: formatChainTime(since) }),
+  unbonding: formatSym(unbonding),
+  ...(unbonding > 0n && { ripensAt: formatChainTime(ripensAt) }),
+  offences: Number(offences),
+  expelled,
+});
+
+type Escrow = [held: bigint, withdrawing: bigint, ripensAt: bigint, expiresAt: bigint, debt: bigint];
 
 /** Throws ScsError if the chain is unreachable or is the wrong one. */
 export const readAccount = async (ledger: Ledger, address: string): Promise<AccountOutput> => {
   const point = await ledger.check();
+  const stakesAs = async ([role, number]: [string, number]): Promise<StakeOutput[]> => {
+    const bond = await readBond(ledger, number, address, point);
+    return bond.bonded + bond.unbonding + bond.offences > 0n ? [stakeOf(role, bond)] : [];
+  };
   const [[balance], escrow, [claimable], gas, stakes] = await Promise.all([
     ledger.view('sym::balance', [address], point),
     ledger.view('escrow::account', [address], point),
     ledger.view('rewards::claimable', [address], point),
     ledger.gasBalance(address),
-    Promise.all(Object.entries(stakeRoles).map(([role, number]) => stakeOf(ledger, role, number, address, point))),
+    Promise.all(Object.entries(stakeRoles).map(stakesAs)),
   ]);
-  const [held, withdrawing, ripensAt, expiresAt, debt] = escrow.map(parseChainInteger) as [
-    bigint,
-    bigint,
-    bigint,
-    bigint,
-    bigint,
-  ];
+  const [held, withdrawing, ripensAt, expiresAt, debt] = escrow.map(parseChainInteger) as Escrow;
   return {
     account: address,
     balance: formatSym(parseChainInteger(balance)),

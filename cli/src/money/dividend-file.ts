@@ -16,6 +16,7 @@ import {
 } from '@scs/protocol/economy';
 import { parseChainInteger, type ContractCall, type Ledger, type LedgerPoint } from '@scs/client/cluster';
 import { readText, ScsError } from '@scs/client/core';
+import { readBond, type Bond } from './account-view.ts';
 
 export const DIVIDENDS_HELP = `  --dividends FILE      proofs from the Vault: {"account", "claims": [{"number", "index", "amount", "path"}]}`;
 const MAX_FILE_CHARS = 32 * 1024 * 1024;
@@ -91,24 +92,10 @@ interface Root {
   readonly expired: boolean;
 }
 /** The owner's bond as a producer, and the chain's time. */
-interface Owner {
+interface Owner extends Bond {
   readonly account: string;
-  readonly bonded: bigint;
-  readonly since: bigint;
-  readonly expelled: boolean;
   readonly point: LedgerPoint;
 }
-const ownerOf = async (ledger: Ledger, account: string): Promise<Owner> => {
-  const point = await ledger.check();
-  const [bonded, since, , , , expelled] = await ledger.view('staking::bond', [stakeRoles.producer, account], point);
-  return {
-    account,
-    bonded: parseChainInteger(bonded),
-    since: parseChainInteger(since),
-    expelled: expelled === true,
-    point,
-  };
-};
 
 const rootOf = async (ledger: Ledger, owner: Owner, number: bigint): Promise<Root | undefined> => {
   const [published] = await ledger.view('dividends::is_published', [number], owner.point);
@@ -141,16 +128,6 @@ const stateOf = async (
   if (claim.amount <= root.left) return 'claimable';
   return root.expired ? 'expired' : 'above the total';
 };
-const judge = async (
-  ledger: Ledger,
-  owner: Owner,
-  claim: DividendClaim,
-  root: Root | undefined,
-): Promise<AssessedClaim> => {
-  const state = await stateOf(ledger, owner, claim, root);
-  const open = state === 'claimable' ? claim.amount : 0n;
-  return { claim, state, pays: root?.full ? open : open / 2n };
-};
 
 /** The maximum number of concurrent requests to one node. */
 const MAX_CONCURRENT_VIEWS = 8;
@@ -165,11 +142,17 @@ const inChunks = async <T, R>(items: readonly T[], each: (item: T) => Promise<R>
 export const assessClaims = async (ledger: Ledger, { account, claims }: DividendProofs): Promise<AssessedClaim[]> => {
   const once = [...new Map(claims.map((claim) => [`${claim.number}/${claim.index}`, claim])).values()];
   const numbers = [...new Set(once.map(({ number }) => number))];
-  const owner = await ownerOf(ledger, account);
+  const point = await ledger.check();
+  const owner = { account, point, ...(await readBond(ledger, stakeRoles.producer, account, point)) };
   const roots = new Map(
     await inChunks(numbers, async (number) => [number, await rootOf(ledger, owner, number)] as const),
   );
-  return inChunks(once, (claim) => judge(ledger, owner, claim, roots.get(claim.number)));
+  return inChunks(once, async (claim) => {
+    const root = roots.get(claim.number);
+    const state = await stateOf(ledger, owner, claim, root);
+    const open = state === 'claimable' ? claim.amount : 0n;
+    return { claim, state, pays: root?.full ? open : open / 2n };
+  });
 };
 
 const callOf = (claims: readonly DividendClaim[]): ContractCall => ({

@@ -1,17 +1,10 @@
 /** Helpers that all money commands share for the chain, the wallet and output formats (rule K8). */
 import { formatSym, parseSym } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import {
-  connect,
-  findGenesis,
-  hasGenesisOption,
-  Ledger,
-  type FoundGenesis,
-  type KubeAccess,
-} from '@scs/client/cluster';
-import { chainUrlOf, printYaml, ScsError, UsageError } from '@scs/client/core';
+import { connect, findGenesis, hasGenesisOption, Ledger, type FoundGenesis } from '@scs/client/cluster';
+import { chainUrlOf, ScsError, UsageError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
-import { formatOf, GENESIS_HELP, KUBE_HELP } from '../shell/options.ts';
+import { GENESIS_HELP, KUBE_HELP } from '../shell/options.ts';
 import { openWallet, WALLET_HELP, type Wallet } from '../keys/wallet.ts';
 
 export const CHAIN_HELP = `  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL; its key in $SCS_CHAIN_API_KEY)
@@ -44,7 +37,7 @@ const contractOf = (invocation: Invocation): string | undefined => {
  * Opens the chain with its genesis, without sending it a request. Throws ScsError if no chain is
  * named.
  */
-export const openChain = async (invocation: Invocation, kube: () => KubeAccess): Promise<OpenedChain> => {
+export const openChain = async (invocation: Invocation, kube = () => connect(invocation)): Promise<OpenedChain> => {
   const [url, contract] = [requiredUrl(invocation), contractOf(invocation)];
   const found = await findGenesis(invocation, kube);
   if (contract !== undefined && contract !== found.genesis.chain.contract)
@@ -56,14 +49,11 @@ export const openChain = async (invocation: Invocation, kube: () => KubeAccess):
 };
 
 /** Opens only the chain. Given the contracts' address, it needs no cluster. */
-export const openLedger = async (
-  invocation: Invocation,
-  kube: () => KubeAccess,
-): Promise<{ ledger: Ledger; found?: FoundGenesis }> => {
-  if (hasGenesisOption(invocation)) return openChain(invocation, kube);
+export const openLedger = async (invocation: Invocation): Promise<{ ledger: Ledger; found?: FoundGenesis }> => {
+  if (hasGenesisOption(invocation)) return openChain(invocation);
   const [url, contract] = [requiredUrl(invocation), contractOf(invocation)];
   if (contract !== undefined) return { ledger: new Ledger(url, { chain: { contract } }, invocation) };
-  return openChain(invocation, kube).catch((cause: unknown) => {
+  return openChain(invocation).catch((cause: unknown) => {
     if (!(cause instanceof ScsError)) throw cause;
     throw new ScsError(
       cause.code,
@@ -79,36 +69,9 @@ export interface OpenedMoney {
 }
 /** The cluster is asked only for a Secret, or for the genesis if no file is named. */
 export const openMoney = async (invocation: Invocation): Promise<OpenedMoney> => {
-  const kube = () => connect(invocation);
-  const wallet = await openWallet(invocation, kube);
-  const { ledger, found } = await openLedger(invocation, kube);
-  return { wallet, ledger, genesis: async () => (found ?? (await openChain(invocation, kube)).found).genesis };
-};
-
-/**
- * Returns a printer for JSON, YAML or the lines of `text`. It validates `-o` before anything is
- * sent.
- */
-export const printerOf = <T>(invocation: Invocation, text: (value: T) => readonly string[]): ((value: T) => void) => {
-  const format = formatOf(invocation, ['text', 'json', 'yaml']);
-  if (format === 'json') return (value) => invocation.out(JSON.stringify(value, null, 2));
-  if (format === 'yaml') return (value) => invocation.out(printYaml(value));
-  return (value) => {
-    for (const line of text(value)) invocation.out(line);
-  };
-};
-
-/** Aligns rows by padding every column except the last. */
-export const alignColumns = (rows: readonly (readonly string[])[]): string[] => {
-  const widths: number[] = [];
-  for (const row of rows)
-    for (const [i, cell] of row.slice(0, -1).entries()) widths[i] = Math.max(widths[i] ?? 0, cell.length);
-  return rows.map((row) =>
-    row
-      .map((cell, i) => (i === row.length - 1 ? cell : cell.padEnd(widths[i]!)))
-      .join('  ')
-      .trimEnd(),
-  );
+  const wallet = await openWallet(invocation);
+  const { ledger, found } = await openLedger(invocation);
+  return { wallet, ledger, genesis: async () => (found ?? (await openChain(invocation)).found).genesis };
 };
 
 /** Throws ScsError `AmountInvalid`. */

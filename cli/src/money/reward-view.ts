@@ -4,8 +4,8 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import { parseChainInteger, type Ledger } from '@scs/client/cluster';
-import type { ClaimOutput } from './dividend-file.ts';
-import { alignColumns } from './money.ts';
+import { alignColumns } from '../shell/output.ts';
+import { toClaimOutput, type AssessedClaim, type ClaimOutput } from './dividend-file.ts';
 
 export interface RewardBalances {
   readonly claimable: bigint;
@@ -48,35 +48,34 @@ export const readRewards = async (ledger: Ledger, address: string): Promise<Rewa
   };
 };
 
-export const readPot = async (
+export const readRewardsOutput = async (
   ledger: Ledger,
-): Promise<{ readonly pot: bigint; readonly promised: bigint; readonly owed: bigint }> => {
+  account: string,
+  claims: readonly AssessedClaim[] | undefined,
+): Promise<RewardsOutput> => {
+  const { claimable, funded } = await readRewards(ledger, account);
   const point = await ledger.check();
   const [[, pot, , owed], [promised]] = await Promise.all([
     ledger.view('treasury::totals', [], point),
     ledger.view('dividends::promised', [], point),
   ]);
-  return { pot: parseChainInteger(pot), promised: parseChainInteger(promised), owed: parseChainInteger(owed) };
+  return {
+    account,
+    claimable: formatSym(claimable),
+    funded: formatSym(funded),
+    owed: formatSym(claimable - funded),
+    dividends: {
+      pot: formatSym(parseChainInteger(pot)),
+      promised: formatSym(parseChainInteger(promised)),
+      next: formatSym(parseChainInteger(pot) - parseChainInteger(promised)),
+      owed: formatSym(parseChainInteger(owed)),
+      ...(claims && {
+        proofs: claims.map(toClaimOutput),
+        claimable: formatSym(claims.reduce((sum, { pays }) => sum + pays, 0n)),
+      }),
+    },
+  };
 };
-
-export const toRewardsOutput = (
-  account: string,
-  { claimable, funded }: RewardBalances,
-  { pot, promised, owed }: Awaited<ReturnType<typeof readPot>>,
-  proofs: { readonly claims: readonly ClaimOutput[]; readonly claimable: bigint } | undefined,
-): RewardsOutput => ({
-  account,
-  claimable: formatSym(claimable),
-  funded: formatSym(funded),
-  owed: formatSym(claimable - funded),
-  dividends: {
-    pot: formatSym(pot),
-    promised: formatSym(promised),
-    next: formatSym(pot - promised),
-    owed: formatSym(owed),
-    ...(proofs && { proofs: proofs.claims, claimable: formatSym(proofs.claimable) }),
-  },
-});
 
 export const rewardLines = ({ account, claimable, funded, owed, dividends }: RewardsOutput): string[] => [
   ...alignColumns([

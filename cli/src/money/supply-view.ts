@@ -2,7 +2,7 @@
 import { formatSym } from '@scs/protocol/core';
 import { allocationsOf, type Genesis } from '@scs/protocol/governance';
 import { formatChainTime, parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/cluster';
-import { alignColumns } from './money.ts';
+import { alignColumns } from '../shell/output.ts';
 
 /** All amounts are in base units of SYM. */
 export interface SupplyBalances {
@@ -24,64 +24,52 @@ export interface SupplyBalances {
 export const purses = ['escrow', 'staking', 'rewards', 'reserve', 'dividends', 'bootstrap'] as const;
 export type SupplyPool = (typeof purses)[number];
 
+const VIEWS = [
+  'settlement::supply',
+  'inflation::schedule',
+  'inflation::due',
+  'treasury::totals',
+  'rewards::totals',
+  'dividends::promised',
+  'escrow::stored',
+  'staking::stored',
+  'rewards::stored',
+  'treasury::stored',
+  'inflation::stored',
+] as const;
+
 export const readSupply = async (ledger: Ledger): Promise<SupplyBalances> => {
   const point = await ledger.check();
-  const ask = async (name: string) => (await ledger.view(name, [], point)).map(parseChainInteger);
-  const [
-    supply,
-    schedule,
-    due,
-    treasury,
-    rewards,
-    promised,
-    escrowStored,
-    stakeStored,
-    rewardsStored,
-    treasuryStored,
-    potStored,
-  ] = await Promise.all(
-    [
-      'settlement::supply',
-      'inflation::schedule',
-      'inflation::due',
-      'treasury::totals',
-      'rewards::totals',
-      'dividends::promised',
-      'escrow::stored',
-      'staking::stored',
-      'rewards::stored',
-      'treasury::stored',
-      'inflation::stored',
-    ].map(ask),
-  );
-  const at = (list: readonly bigint[] | undefined, i: number): bigint => list?.[i] ?? 0n;
+  const ask = async (name: string) => [name, (await ledger.view(name, [], point)).map(parseChainInteger)] as const;
+  const answers = new Map(await Promise.all(VIEWS.map(ask)));
+  const at = (view: (typeof VIEWS)[number], i: number): bigint => answers.get(view)?.[i] ?? 0n;
   return {
     point,
-    total: at(supply, 0),
-    genesis: at(schedule, 1),
-    minted: at(schedule, 2),
-    due: at(due, 0),
+    total: at('settlement::supply', 0),
+    genesis: at('inflation::schedule', 1),
+    minted: at('inflation::schedule', 2),
+    due: at('inflation::due', 0),
     held: {
-      escrow: at(supply, 1),
-      rewards: at(supply, 2),
-      reserve: at(supply, 3),
-      dividends: at(supply, 4),
-      staking: at(supply, 5),
-      bootstrap: at(supply, 6),
+      escrow: at('settlement::supply', 1),
+      rewards: at('settlement::supply', 2),
+      reserve: at('settlement::supply', 3),
+      dividends: at('settlement::supply', 4),
+      staking: at('settlement::supply', 5),
+      bootstrap: at('settlement::supply', 6),
     },
     stored: {
-      escrow: at(escrowStored, 0),
-      staking: at(stakeStored, 0),
-      rewards: at(rewardsStored, 0),
-      reserve: at(treasuryStored, 0),
-      dividends: at(treasuryStored, 1),
-      bootstrap: at(potStored, 0),
+      escrow: at('escrow::stored', 0),
+      staking: at('staking::stored', 0),
+      rewards: at('rewards::stored', 0),
+      reserve: at('treasury::stored', 0),
+      dividends: at('treasury::stored', 1),
+      bootstrap: at('inflation::stored', 0),
     },
-    debts: at(treasury, 4),
-    owedToRewards: at(treasury, 2),
-    owedToDividends: at(treasury, 3),
-    claimable: at(rewards, 1),
-    promised: at(promised, 0),
+    debts: at('treasury::totals', 4),
+    owedToRewards: at('treasury::totals', 2),
+    owedToDividends: at('treasury::totals', 3),
+    claimable: at('rewards::totals', 1),
+    promised: at('dividends::promised', 0),
   };
 };
 

@@ -5,8 +5,9 @@
 import { formatSym } from '@scs/protocol/core';
 import { describeAccountEvent, type AccountEvent, type CallOutcome, type ContractCall } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
+import { alignColumns, printerOf } from '../shell/output.ts';
 import { accountLines, readAccount, type AccountOutput } from './account-view.ts';
-import { MONEY_HELP, openMoney, printerOf, alignColumns, type OpenedMoney } from './money.ts';
+import { MONEY_HELP, openMoney, type OpenedMoney } from './money.ts';
 
 export const TRANSACTION_HELP = `  --dry-run             simulate on the chain: says what would happen and its gas, changes nothing
 ${MONEY_HELP}`;

@@ -8,6 +8,7 @@ export { formatOf } from './output-format.ts';
 export const KUBE_HELP = `  -n, --namespace NS    namespace of the task (default: the context's)
   --context NAME        kubeconfig context
   --kubeconfig FILE     kubeconfig file`;
+export const VAULT_HELP = KUBE_HELP.replace('the task', 'the Vault');
 
 export const GENESIS_HELP = `  --genesis FILE        genesis file (or $SCS_GENESIS). Without it the cluster's ConfigMap scs-genesis is believed.
   --system-namespace NS namespace of the masters (default: scs)`;

@@ -3,10 +3,9 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { ScsError } from '@scs/client/core';
-import { forwardedArguments } from '../vault/exec.ts';
 import type { Invocation } from './command.ts';
 
-const start = ({ variable, signal }: Invocation, program: string, args: readonly string[]) =>
+export const startProgram = ({ variable, signal }: Invocation, program: string, args: readonly string[]) =>
   spawn(program, args, { env: { ...process.env, PATH: variable('PATH') }, signal });
 
 const outputOf = async (child: ChildProcessWithoutNullStreams): Promise<string> => {
@@ -30,11 +29,19 @@ export const runProgram = (
   args: readonly string[],
   input = '',
 ): Promise<string> => {
-  const child = start(invocation, program, args);
+  const child = startProgram(invocation, program, args);
   // A program that stops reading says more by its error than the broken pipe does.
   child.stdin.on('error', () => undefined).end(input);
   return outputOf(child);
 };
+
+/** The options among `names` that were given, as arguments of another program. */
+export const forwardedArguments = (invocation: Invocation, names: readonly string[]): string[] =>
+  names.flatMap((name) => {
+    const value = invocation.text(name);
+    if (value !== undefined) return [`--${name}=${value}`];
+    return invocation.flag(name) ? [`--${name}`] : [];
+  });
 
 const clusterArguments = (invocation: Invocation): string[] =>
   forwardedArguments(invocation, ['kubeconfig', 'context']);
@@ -48,7 +55,7 @@ export const forwardPort = (
   args: readonly string[],
 ): Promise<Disposable & { address: string }> =>
   new Promise((resolve, reject) => {
-    const child = start(invocation, 'kubectl', ['port-forward', ...args, ...clusterArguments(invocation)]);
+    const child = startProgram(invocation, 'kubectl', ['port-forward', ...args, ...clusterArguments(invocation)]);
     outputOf(child).catch(reject);
     child.stdout.on('data', (chunk: Buffer) => {
       const address = /127\.0\.0\.1:\d+/.exec(String(chunk))?.[0];

@@ -78,23 +78,15 @@ const rebuild = async (build: AttestedBuild, repository: string, around: Around)
     around.err(`Building ${names} from commit ${commit}, in ${folder}`);
     // A clone has only the commits of branches and tags. A fetch by hash could also get a
     // stranger's commit from a fork.
-    const clone = [
-      'clone',
-      '--quiet',
-      '--no-local',
-      '--no-checkout',
-      '--config=core.autocrlf=false',
-      '--',
-      repository,
-      folder,
-    ];
-    await run('git', clone, "git can't clone the repository that --rebuild names.", around);
+    const clone = ['clone', '--quiet', '--no-local', '--no-checkout', '--config=core.autocrlf=false'];
     await run(
       'git',
-      ['-C', folder, 'switch', '--quiet', '--detach', commit],
-      `No branch or tag of that repository has commit ${commit}.`,
+      [...clone, '--', repository, folder],
+      "git can't clone the repository that --rebuild names.",
       around,
     );
+    const checkOut = ['-C', folder, 'switch', '--quiet', '--detach', commit];
+    await run('git', checkOut, `No branch or tag of that repository has commit ${commit}.`, around);
     const make = ['--no-print-directory', '-C', folder, 'images', `IMAGES=${names}`, 'DIST=dist'];
     await run('make', make, `make images fails in commit ${commit}, so nothing was compared.`, around);
     return await difference(join(folder, 'dist'), build, pinned);

@@ -2,17 +2,15 @@
  * The catalogue for commands that only read it. With a whole catalogue in --catalogue, they need no
  * genesis and no cluster.
  */
-import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
 import type { Table } from '@scs/protocol/sql';
-import { connect, findGenesis, isOffline, rulesInForce, tryCluster } from '@scs/client/cluster';
+import { connect, findGenesis, isOffline, rulesInForce, tryCluster, type RulesInForce } from '@scs/client/cluster';
 import { keysIfGiven } from '@scs/client/core';
 import { domainObject, shownTable, withOwnColumns, type ShownTable } from '@scs/client/sql';
 import { catalogueOption } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
 
-interface CatalogueInUse {
-  readonly catalogue: Catalogue;
+interface CatalogueInUse extends Pick<RulesInForce, 'catalogue' | 'isCurrent'> {
   /** It is absent where the catalogue came from a file. */
   readonly policy?: Policy;
 }
@@ -22,17 +20,12 @@ export const catalogueInUse = async (invocation: Invocation): Promise<CatalogueI
   const inForce = async () =>
     rulesInForce(invocation, (await findGenesis(invocation, () => connect(invocation))).genesis);
   const catalogue = await catalogueOption(invocation, async () => (await inForce()).catalogue);
-  return catalogue ? { catalogue } : inForce();
+  return catalogue ? { catalogue, isCurrent: true } : inForce();
 };
 
 export const withVaults = async (invocation: Invocation, table: Table, inUse: CatalogueInUse): Promise<ShownTable> => {
   const asks = inUse.policy !== undefined && !isOffline(invocation);
   const places = asks ? await tryCluster(invocation, (kube) => kube.vaultSlots(domainObject(table))) : undefined;
-  return withOwnColumns(
-    shownTable(table, places, inUse),
-    places,
-    keysIfGiven(invocation),
-    invocation.now(),
-    inUse.policy,
-  );
+  const shown = shownTable(table, places, inUse);
+  return withOwnColumns(shown, places, keysIfGiven(invocation), invocation.now(), inUse.policy);
 };

@@ -1,7 +1,7 @@
 /**
  * Fills in `spec.sqlPlan` of a manifest that has `spec.sql`, for `submit`, `sign` and `resolve`.
  */
-import { explain, formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
+import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
 import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
@@ -45,7 +45,8 @@ import type { CompletedSpec } from '@scs/client/tasks';
 import { rulesWithOverride } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
 import { keysIfGiven, keysOf } from '../shell/options.ts';
-import { PLACEHOLDER_SUBMITTER } from '../task/cluster-state.ts';
+import { submitterOf } from '../task/cluster-state.ts';
+import { refuse } from '../task/resolve-task.ts';
 import { accuracyOf, boundsOption, progressPrinter, todayOption } from './options.ts';
 
 export interface SqlManifest {
@@ -67,6 +68,9 @@ export interface PlannedManifest extends CompletedSpec {
 /** Where bounds are missing: pay a Task to find them, refuse, or plan with stand-ins for them. */
 export type MissingBounds = 'find' | 'refuse' | 'stand-in';
 
+const boundsUnknown = (message: string): ScsError => new ScsError('BoundsUnknown', message);
+const invalid = (message: string): ScsError => new ScsError('ManifestInvalid', message);
+
 const termsOf = ({ spec, asksAll }: SqlManifest, genesis: Genesis): Terms => ({
   usage: spec.usage,
   minimum: spec.privacy.minimumResultCardinality,
@@ -74,7 +78,7 @@ const termsOf = ({ spec, asksAll }: SqlManifest, genesis: Genesis): Terms => ({
   joined: spec.join?.vaults,
   quorum: asksAll ? undefined : spec.coordination.quorum,
   maxFee: parseSym(spec.maxFee),
-  submitter: spec.submitter === PLACEHOLDER_SUBMITTER.submitter ? undefined : spec.submitter,
+  submitter: submitterOf(spec),
   affiliation: affiliationInGenesis(genesis, spec.submitter),
 });
 
@@ -95,28 +99,24 @@ const withBoundsFound = async (
   );
   if (!runner || missingBounds === 'refuse') {
     if (preparation.preliminary)
-      throw new ScsError(
-        'BoundsUnknown',
+      throw boundsUnknown(
         `Preliminary Tasks must find the cells or answer a subquery. Add --find-bounds to pay up to ${formatSym(price)} SYM and a part of the budget for them, or write the limits and values into the statement.`,
       );
     if (preparation.search)
-      throw new ScsError(
-        'BoundsUnknown',
+      throw boundsUnknown(
         `The common values of the free text are not known. Add --find-bounds to pay ${formatSym(price)} SYM and a part of the budget for Tasks that find them, or name the values with WHERE ... IN (...).`,
       );
     const labels = preparation.budgets.flatMap(({ sums }) =>
       sums.filter(({ source }) => source === 'unknown').map(({ sum }) => sum.label),
     );
     if (labels.length === 0)
-      throw new ScsError(
-        'BoundsUnknown',
+      throw boundsUnknown(
         `An error in percent needs the size of the answer, which a first Task finds. Add --find-bounds, or leave out --within and --questions.`,
       );
     const way = runner
       ? `Add --find-bounds to pay ${formatSym(price)} SYM and up to a fifth of the budget for a Task that finds them`
       : `No cluster shows the Vaults, so no Task can find them. Name the cluster with --context${missingBounds === 'refuse' ? ' and add --find-bounds' : ''}`;
-    throw new ScsError(
-      'BoundsUnknown',
+    throw boundsUnknown(
       `The bounds of ${[...new Set(labels)].join(', ')} are not known. ${way}, or give each bound, as in --bound "${labels[0]}=1000".`,
     );
   }
@@ -154,8 +154,7 @@ const budgetOf = (rho: number, invocation: Invocation, quoteContext: QuoteContex
 /** The masters take a join's Vaults by name, and all of them must answer. */
 const withJoined = (spec: TaskSpec, joined: readonly JoinMember[] | undefined, file: string): TaskSpec => {
   if (!joined)
-    throw new ScsError(
-      'ManifestInvalid',
+    throw invalid(
       `spec.sql of ${file} is a join, and no cluster shows its Vaults. Name the cluster with --context, or name the Vaults of each table, as in FROM retail.purchase(vaults => 'alder/main, birch/main').`,
     );
   const { vaults: _, ...coordination } = spec.coordination;
@@ -170,8 +169,7 @@ const withSignedText = ({ spec, file }: SqlManifest, planned: Pick<Report, 'sour
 /** A fit across Vaults is signed as the join that adds up its moments (ADR 0126). */
 const asJoin = (manifest: SqlManifest, { source }: Report): SqlManifest => {
   const { fit: _, ...spec } = manifest.spec;
-  if (spec.usage !== 'training')
-    throw new ScsError('ManifestInvalid', `${manifest.file}: a fit across Vaults needs usage: training.`);
+  if (spec.usage !== 'training') throw invalid(`${manifest.file}: a fit across Vaults needs usage: training.`);
   return { ...manifest, lookalike: source.lookalike, spec: { ...spec, class: 'query', sql: source.text } };
 };
 
@@ -201,19 +199,12 @@ export const planManifest = async (
     return { spec: { ...withSignedText(manifest, text), fit, sqlPlan: encodeSqlPlan(plan) } };
   }
   if (written.class === 'train')
-    throw new ScsError(
-      'ManifestInvalid',
-      `${file}: SQL of class train needs a model. Add spec.fit: { kind: logistic, label: COLUMN }.`,
-    );
+    throw invalid(`${file}: SQL of class train needs a model. Add spec.fit: { kind: logistic, label: COLUMN }.`);
   if (written.class === 'compute')
-    throw new ScsError(
-      'ManifestInvalid',
-      `${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`,
-    );
+    throw invalid(`${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`);
   const report = planReport({ ...source, lookalike: manifest.lookalike }, catalogue, postgres, todayOption(given));
   const chosen = withSignedText(manifest, report);
-  if (!report.table)
-    throw new ScsError('ManifestInvalid', `spec.sql of ${file} reads no table. See kubectl symphony tables.`);
+  if (!report.table) throw invalid(`spec.sql of ${file} reads no table. See kubectl symphony tables.`);
   const isPlanned =
     chosen.sqlPlan !== undefined && !planMismatch(chosen.sqlPlan, nextToAsk(report), tablesOf(catalogue));
   const presented = (spec: TaskSpec): CompletedSpec => {
@@ -230,10 +221,8 @@ export const planManifest = async (
     return presented(manifest.asksAll ? withJoined(chosen, chosen.join.vaults, file) : chosen);
   // A manifest without a quorum has the default, and in a join that stands for all.
   const asksAll = manifest.asksAll || (report.join !== undefined && chosen.coordination.quorum === DEFAULT_QUORUM);
-  const [terms, keys] = [
-    termsOf({ ...manifest, spec: chosen, asksAll }, genesis),
-    signs ? keysOf(given) : keysIfGiven(given),
-  ];
+  const terms = termsOf({ ...manifest, spec: chosen, asksAll }, genesis);
+  const keys = signs ? keysOf(given) : keysIfGiven(given);
   const seen = isOffline(given)
     ? undefined
     : await tryCluster(invocation, (kube) => reportQuoteContext(report, policy, terms, kube));
@@ -248,16 +237,10 @@ export const planManifest = async (
           manifest.name,
         )
       : undefined;
-  const rho = rhoFor(parseEpsilon(spec.privacy.epsilon));
+  const asked = parseEpsilon(spec.privacy.epsilon);
+  const rho = rhoFor(asked);
   if (rho > quoteContext.taskRho)
-    throw new ScsError(
-      'EpsilonAboveMaximum',
-      explain({
-        code: 'EpsilonAboveMaximum',
-        asked: parseEpsilon(spec.privacy.epsilon),
-        maximum: policy.privacy.maxEpsilonPerTask,
-      }),
-    );
+    refuse({ code: 'EpsilonAboveMaximum', asked, maximum: policy.privacy.maxEpsilonPerTask });
   const budgetRequest = {
     ...budgetOf(rho, given, quoteContext),
     fresh: true,

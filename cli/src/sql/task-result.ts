@@ -34,15 +34,11 @@ const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, 
     const bins = [...values.keys()].filter((i) => values[i]! > 3 * deviation);
     const limits = bins.map((i) => (i < edges.length ? formatRoughly(edges[i]!) : 'more'));
     const people = bins.map((i) => `${formatNumber(values[i]!)} ±${formatNumber(Z95 * deviation)}`);
-    out(
-      [
-        '',
-        ...tableLines([
-          { cells: [`${sum} up to`, ...limits], alignRight: true },
-          { cells: ['people', ...people], alignRight: true },
-        ]),
-      ].join('\n'),
-    );
+    const table = tableLines([
+      { cells: [`${sum} up to`, ...limits], alignRight: true },
+      { cells: ['people', ...people], alignRight: true },
+    ]);
+    out(`\n${table.join('\n')}`);
   }
 };
 

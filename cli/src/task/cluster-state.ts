@@ -29,7 +29,7 @@ const POLICY_TIMEOUT_MS = 5_000;
 
 /** Kubernetes names can't have underscores, so the masters use dashes in a Domain's name. */
 const objectName = (domain: string): string => domain.replaceAll('_', '-');
-const submitterOf = ({ submitter }: TaskSpec): string | undefined =>
+export const submitterOf = ({ submitter }: TaskSpec): string | undefined =>
   submitter === PLACEHOLDER_SUBMITTER.submitter ? undefined : submitter;
 
 export const vaultRequirementsOf = (spec: TaskSpec, plan: Plan | undefined): VaultRequirements => ({

@@ -1,6 +1,6 @@
 /** How `result` and `verify` are told which task to read. */
 import { UsageError } from '@scs/client/core';
-import { taskName, type KubeAccess } from '@scs/client/cluster';
+import { connect, taskName } from '@scs/client/cluster';
 import { decodeSavedResult, readProof, readSavedResult, type TaskProof } from '@scs/client/tasks';
 import type { Invocation } from '../shell/command.ts';
 
@@ -10,12 +10,12 @@ export const SAVED_HELP = `  -f, --file FILE       what result --save wrote, in 
  * Returns a loader for `task/NAME` or `--file`. Throws UsageError at once. The loader throws
  * ScsError.
  */
-export const proofLoader = (invocation: Invocation): ((kube: () => KubeAccess) => Promise<TaskProof>) => {
+export const proofLoader = (invocation: Invocation): (() => Promise<TaskProof>) => {
   const file = invocation.text('file');
   const [word] = invocation.positionals;
   if (file === undefined) {
     const name = taskName(word);
-    return (kube) => readProof(kube(), name, invocation.signal);
+    return () => readProof(connect(invocation), name, invocation.signal);
   }
   if (word !== undefined) throw new UsageError('Give task/NAME or --file, not both.');
   return async () => decodeSavedResult(await readSavedResult(file));

@@ -114,7 +114,7 @@ export interface ResolvedTask {
   readonly replenishment?: { readonly epochs: number; readonly epochMs: number };
 }
 
-const refuse = (rejection: Rejection): never => {
+export const refuse = (rejection: Rejection): never => {
   throw new ScsError(rejection.code, explain(rejection));
 };
 
@@ -379,28 +379,20 @@ const countedLines = (plan: Plan): string[] => [
     ? computeLines(plan.compute, conditionText).map((said) => line(...said))
     : plan.group.cells.map((cell) => line('cell', cellText(cell, plan.group.column)))),
 ];
+const limitLines = ({ epsilon, deltaExponent }: ResolvedTask['limit']): string[] => {
+  if (epsilon === undefined) return [];
+  const loss = lossText({ epsilon, delta: Number(`1e-${deltaExponent}`) });
+  return [line('limit', `${loss} a subject until replenishment, of all tasks and Vaults together`)];
+};
 export const resolvedLines = (resolved: ResolvedTask): string[] => {
-  const {
-    plan,
-    digest,
-    semanticVersion: version,
-    policyVersion,
-    warnings,
-    suppression,
-    quotes,
-    price,
-    maxFee,
-    limit,
-    expected,
-  } = resolved;
+  const { plan, warnings, suppression, quotes, price, maxFee, limit, expected } = resolved;
+  const domains = new Set((plan.join?.vaults ?? [plan]).map(({ domain }) => domain));
+  const isFeeLow = (price ? [price] : quotes).some(({ amount }) => amount > maxFee);
   return [
-    line('plan', digest),
-    line('semantic version', version),
-    line('policy version', String(policyVersion)),
-    line(
-      'domain',
-      `${[...new Set((plan.join?.vaults ?? [plan]).map(({ domain }) => domain))].join(' and ')}, for ${plan.usage}`,
-    ),
+    line('plan', resolved.digest),
+    line('semantic version', resolved.semanticVersion),
+    line('policy version', String(resolved.policyVersion)),
+    line('domain', `${[...domains].join(' and ')}, for ${plan.usage}`),
     ...(plan.join
       ? [line('join', `${plan.join.vaults.map(({ vault }) => vault).join(', ')}, by ${plan.join.identifier}`)]
       : []),
@@ -422,14 +414,7 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
     ...(expected.mayShareNoise ? [line('shared noise', 'if the Vaults allow it; the error may then be smaller')] : []),
     line('privacy loss', personLossText(expected.privacyLoss, expected.vaults)),
     ...beyondLines(resolved),
-    ...(limit.epsilon === undefined
-      ? []
-      : [
-          line(
-            'limit',
-            `${lossText({ epsilon: limit.epsilon, delta: Number(`1e-${limit.deltaExponent}`) })} a subject until replenishment, of all tasks and Vaults together`,
-          ),
-        ]),
+    ...limitLines(limit),
     line('budget', describeReplenishment(resolved)),
     line('your share', shareText(resolved)),
     line(
@@ -442,10 +427,7 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
     ...(price
       ? [line('price', `${formatSym(price.amount)} SYM if ${listed(price.vaults)} deliver`)]
       : quotes.map(({ over, amount }) => line('price at most', `${formatSym(amount)} SYM for ${over}`))),
-    line(
-      'maxFee',
-      `${formatSym(maxFee)} SYM${(price ? [price] : quotes).some((q) => q.amount > maxFee) ? ': may be too low' : ''}`,
-    ),
+    line('maxFee', `${formatSym(maxFee)} SYM${isFeeLow ? ': may be too low' : ''}`),
     ...(suppression.why === undefined ? [] : [line('note', suppression.why)]),
     ...warnings.map((warning) => line('warning', warning)),
   ];
@@ -453,18 +435,8 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
 
 /** Amounts are in SYM, and epsilon is a decimal. */
 export const resolvedJson = (resolved: ResolvedTask, budget?: object): string => {
-  const {
-    plan,
-    policy: _,
-    submitter: _submitter,
-    affiliation: _affiliation,
-    quotes,
-    price,
-    maxFee,
-    limit,
-    share,
-    ...rest
-  } = resolved;
+  const { policy: _, submitter: _submitter, affiliation: _affiliation, ...shown } = resolved;
+  const { plan, quotes, price, maxFee, limit, share, ...rest } = shown;
   return JSON.stringify(
     {
       ...rest,

@@ -1,17 +1,10 @@
-import type { Catalogue } from '@scs/protocol/catalogue';
-import { usages, type Policy } from '@scs/protocol/governance';
+import { usages, type Genesis } from '@scs/protocol/governance';
 import { vaultLimit } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
 import { DEFAULT_BUDGET_PERCENT } from '@scs/client/sql';
 
 /** A template's epsilon, up to 1. Under a schedule, a fixed one could spend most of the year. */
-export const maxStarterEpsilon = ({
-  policy,
-  catalogue,
-}: {
-  readonly policy: Policy;
-  readonly catalogue: Catalogue;
-}): number => {
+export const maxStarterEpsilon = ({ policy, catalogue }: Pick<Genesis, 'policy' | 'catalogue'>): number => {
   const { yearlyLimit, actorShareBasisPoints } = policy.privacy;
   if (!yearlyLimit?.schedule) return 1;
   const places = Math.max(1, ...tablesOf(catalogue).map(({ overlapBound }) => overlapBound));

@@ -159,16 +159,8 @@ const domainIn = (catalogue: Catalogue, wanted: string | undefined) => {
 const aligned = (line: string): string => line.replace(/^( .*?) # /, (_all, field: string) => `${field.padEnd(34)} # `);
 
 /** Throws ScsError if the catalogue lacks an attribute that this kind of task needs. */
-export const starterTask = ({
-  kind,
-  name,
-  namespace,
-  domain: wanted,
-  catalogue,
-  minimum,
-  maxEpsilon = 1,
-  now,
-}: Starter): string => {
+export const starterTask = (given: Starter): string => {
+  const { kind, name, namespace, domain: wanted, catalogue, minimum, maxEpsilon = 1, now } = given;
   const starter = starters[kind];
   const domain = catalogue && domainIn(catalogue, wanted);
   const words = templateValuesOf(domain?.name ?? wanted ?? 'DOMAIN', domain?.attributes, now);

@@ -12,30 +12,24 @@ import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/olde
  * The conditions in lifecycle order. The first one that is not true explains the wait or the
  * failure.
  */
-const STAGES = ['Accepted', 'Resolved', 'Dispatched', 'Verified', 'Completed'];
+export const STAGES = ['Accepted', 'Resolved', 'Dispatched', 'Verified', 'Completed'];
 /** Masters of an older build sort the conditions by name, so they are sorted again here. */
 const ORDER = [...STAGES.slice(0, -1), 'AwaitingSettlement', ...STAGES.slice(-1)];
 const UNDECIDED = 'The masters have not decided on it yet.';
 const ENDED: readonly (string | undefined)[] = ['completed', 'rejected', 'timed_out'];
 
-export interface TaskSummary {
+type FromStatus = Pick<TaskStatus, 'reason' | 'message' | 'fee' | 'training' | 'aggregator' | 'result' | 'settlement'>;
+export interface TaskSummary extends Readonly<FromStatus> {
   /** Present once there is a result. */
   readonly coverage?: Coverage;
   readonly task: string;
   readonly state: string;
-  readonly reason?: string;
-  readonly message?: string;
   /** Absent once the task has ended. */
   readonly waitingFor?: string;
   /** The deadlines of the current state and of the whole task, in RFC 3339. */
   readonly deadline?: string;
   readonly finalDeadline?: string;
-  readonly fee?: NonNullable<TaskStatus['fee']>;
   readonly vaults: NonNullable<TaskStatus['vaults']>;
-  readonly training?: NonNullable<TaskStatus['training']>;
-  readonly aggregator?: string;
-  readonly result?: NonNullable<TaskStatus['result']>;
-  readonly settlement?: NonNullable<TaskStatus['settlement']>;
   /** The time at which the masters delete the Task and its result, in RFC 3339 (T7). */
   readonly deletedAt?: string;
   readonly suppression?: Suppression;
@@ -180,25 +174,9 @@ const vaultLines = (vaults: TaskSummary['vaults']): string[] => {
 };
 
 export const summaryLines = (summary: TaskSummary): string[] => {
-  const {
-    task,
-    state,
-    reason,
-    message,
-    waitingFor: waits,
-    deadline,
-    finalDeadline,
-    fee,
-    vaults,
-    aggregator,
-    result,
-    settlement,
-    deletedAt: goes,
-    suppression,
-    conditions,
-    history,
-    events = [],
-  } = summary;
+  const { task, state, reason, message, fee, result, settlement, deletedAt: goes, history } = summary;
+  const amounts = fee && FEES.flatMap((name) => (fee[name] === undefined ? [] : [`${name} ${fee[name]}`]));
+  const transaction = settlement?.transaction ? `, transaction ${settlement.transaction}` : '';
   const start = history[0]?.time ?? '';
   const incomplete = coverageWarning(summary.coverage);
   return [
@@ -206,36 +184,25 @@ export const summaryLines = (summary: TaskSummary): string[] => {
     line('task', task),
     line('state', reason ? `${state} (${reason})` : state),
     ...optional('why', message?.replace(incomplete ?? '', '').trim() || undefined),
-    ...optional('waiting for', waits),
-    ...optional('until', deadline),
-    ...optional('ends by', finalDeadline),
-    ...(fee
-      ? [
-          line(
-            'fee (SYM)',
-            FEES.flatMap((name) => (fee[name] === undefined ? [] : [`${name} ${fee[name]}`])).join(', '),
-          ),
-        ]
-      : []),
-    ...vaultLines(vaults),
+    ...optional('waiting for', summary.waitingFor),
+    ...optional('until', summary.deadline),
+    ...optional('ends by', summary.finalDeadline),
+    ...optional('fee (SYM)', amounts?.join(', ')),
+    ...vaultLines(summary.vaults),
     ...roundLines(summary),
-    ...optional('aggregator', aggregator),
+    ...optional('aggregator', summary.aggregator),
     ...(result ? titled('result', resultLines(task, result)) : []),
     ...optional('deleted at', goes && `${goes}, its result too (spec.ttlSecondsAfterFinished)`),
-    ...optional('minimum', suppression?.why),
-    ...optional(
-      'settlement',
-      settlement &&
-        `batch ${settlement.batch}${settlement.transaction ? `, transaction ${settlement.transaction}` : ''}`,
-    ),
+    ...optional('minimum', summary.suppression?.why),
+    ...optional('settlement', settlement && `batch ${settlement.batch}${transaction}`),
     ...titled('plan', summary.plan ?? []),
-    ...titled('steps', stepLines(conditions, waits !== undefined)),
+    ...titled('steps', stepLines(summary.conditions, summary.waitingFor !== undefined)),
     ...titled(
       'history',
       history.map(
         (h) => `${elapsed(start, h.time)}  ${h.state}, height ${h.height}${h.reason ? ` (${h.reason})` : ''}`,
       ),
     ),
-    ...titled('events', eventLines(events)),
+    ...titled('events', eventLines(summary.events ?? [])),
   ];
 };

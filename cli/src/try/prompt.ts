@@ -10,13 +10,8 @@ const LEAVING = /^(\\q|quit|exit);?$/i;
 
 const describe = async (trial: Trial, name: string): Promise<string> => {
   const tables = await trial.tables();
-  const found =
-    name === ''
-      ? undefined
-      : findTable(
-          name,
-          tables.map(({ table }) => table),
-        );
+  const all = tables.map(({ table }) => table);
+  const found = name === '' ? undefined : findTable(name, all);
   if (typeof found === 'string') return found;
   const wanted = tables.filter(({ table }) => !found || table === found);
   return wanted.map((table) => describeLines(table).join('\n')).join('\n\n');

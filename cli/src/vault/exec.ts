@@ -1,29 +1,21 @@
 /**
  * Runs the Vault's own command in its pod, through the kubectl that runs this plugin (ADR 0048).
  */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
+import { forwardedArguments, startProgram } from '../shell/programs.ts';
 
 export interface VaultCall {
   readonly vault: string;
   readonly args: readonly string[];
-  readonly input: AsyncIterable<Uint8Array> | undefined;
+  readonly input?: AsyncIterable<Uint8Array> | undefined;
   /** Consumes the Vault's output to its end. */
   readonly read: (output: Readable) => Promise<void>;
 }
-
-/** The options among `names` that were given, as arguments of another program. */
-export const forwardedArguments = (invocation: Invocation, names: readonly string[]): string[] =>
-  names.flatMap((name) => {
-    const value = invocation.text(name);
-    if (value !== undefined) return [`--${name}=${value}`];
-    return invocation.flag(name) ? [`--${name}`] : [];
-  });
 
 /**
  * kubectl's standard error has the Vault's `Code: message` if the command ran, and otherwise
@@ -67,14 +59,8 @@ export const execInVault = async (invocation: Invocation, { vault, args, input, 
     `vault-${vault}-0`,
     '--container=vault',
   ];
-  const child = spawn(
-    'kubectl',
-    ['exec', ...(input ? ['--stdin'] : []), ...pod, '--', '/usr/local/bin/node', '/app/main.mjs', ...args],
-    {
-      env: { ...process.env, PATH: invocation.variable('PATH') },
-      signal: invocation.signal,
-    },
-  );
+  const command = ['/usr/local/bin/node', '/app/main.mjs', ...args];
+  const child = startProgram(invocation, 'kubectl', ['exec', ...(input ? ['--stdin'] : []), ...pod, '--', ...command]);
   const ended = once(child, 'close').catch(() => {
     throw invocation.signal.aborted
       ? new ScsError('Interrupted', 'Interrupted. The Vault finishes what it has begun.')

@@ -46,36 +46,22 @@ const qualityLines = (producers: z.infer<typeof Report>['producers']): string[] 
   return [`held: ${counted(records, 'record')} of ${whose}, ${percent} % complete`];
 };
 
-export const importLines = (report: unknown): string[] => {
-  const {
-    id,
-    time,
-    kind,
-    domain,
-    file,
-    rows,
-    stored,
-    duplicates,
-    unmatched,
-    notes,
-    findings,
-    producers,
-    takenBack,
-    ...removed
-  } = Report.parse(report);
+export const importLines = (printed: unknown): string[] => {
+  const report = Report.parse(printed);
+  const { id, time, kind, domain, file, rows, stored, duplicates, replaced, deleted, takenBack } = report;
   return [
     `${id ? `import ${id}  ` : ''}${inSeconds(time)}  ${domain || kind}  ${file || '(standard input)'}`,
     ...[
       `stored: ${BigInt(stored).toLocaleString('en')} of ${counted(rows, 'row')}, ${counted(duplicates, 'duplicate')}`,
-      ...Object.entries(removed).flatMap(([what, count]) =>
+      ...Object.entries({ replaced, deleted }).flatMap(([what, count]) =>
         count === '0' ? [] : `${what}: ${counted(count, 'earlier record')}`,
       ),
       ...(takenBack ? [`taken back: ${inSeconds(takenBack)}`] : []),
-      ...unmatched.map(
+      ...report.unmatched.map(
         (of) => `not mapped: ${of.column} in ${counted(of.rows, 'row')}, first in row ${of.firstRow} (${of.reason})`,
       ),
-      ...[...notes, ...findings.map(findingLine)].map((note) => `note: ${note}`),
-      ...qualityLines(producers),
+      ...[...report.notes, ...report.findings.map(findingLine)].map((note) => `note: ${note}`),
+      ...qualityLines(report.producers),
     ].map((line) => `  ${line}`),
   ];
 };

@@ -2,9 +2,9 @@
 import { CoreV1Api, CustomObjectsApi, PatchStrategy, setHeaderOptions, type V1Pod } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, VaultStatus, VERSION } from '@scs/protocol/resources';
-import { ScsError } from '@scs/client/core';
 import { apiCaller, ownKubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
+import { ignoreErrorCode } from '../shell/errors.ts';
 import { currentVaultStatus } from './current-status.ts';
 
 const VaultObject = z.object({ status: VaultStatus.optional() });
@@ -17,10 +17,7 @@ export interface VaultObjects {
   readonly deleteDataClaim: () => Promise<void>;
 }
 
-const absent = (cause: unknown): undefined => {
-  if (cause instanceof ScsError && cause.code === 'NotFound') return undefined;
-  throw cause;
-};
+const absent = ignoreErrorCode('NotFound');
 
 export const vaultObjects = (invocation: Invocation, name: string): VaultObjects => {
   const config = ownKubeConfig(invocation);

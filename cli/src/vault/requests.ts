@@ -6,8 +6,6 @@ import { execInVault } from './exec.ts';
 import { concatInputs } from './input.ts';
 import { eachLine } from './verb.ts';
 
-export { reviewRequest, type ReviewedRequest } from '@scs/client/sql';
-
 const requestsFrom = async (
   invocation: Invocation,
   vault: string,
@@ -24,7 +22,7 @@ const requestsFrom = async (
 export const listRequests = (invocation: Invocation, vault: string): Promise<StatementRequest[]> =>
   requestsFrom(invocation, vault, ['requests']);
 
-/** Returns the request as it is afterwards. */
+/** Returns the request as it is afterwards. Declining also withdraws an approval. */
 export const decide = async (invocation: Invocation, vault: string, decision: Decision): Promise<StatementRequest> => {
   const body = Buffer.from(JSON.stringify(decision));
   const [decided] = await requestsFrom(invocation, vault, ['decide', `--bytes=${body.length}`], body);
@@ -39,14 +37,6 @@ export const approveRequest = (
   parameters: readonly Parameter[] = [],
 ): Promise<StatementRequest> =>
   decide(invocation, vault, { kind: 'approve', number, planned, parameters: [...parameters] });
-
-/** It also withdraws an approval. */
-export const declineRequest = (
-  invocation: Invocation,
-  vault: string,
-  number: number,
-  reason: string,
-): Promise<StatementRequest> => decide(invocation, vault, { kind: 'decline', number, reason });
 
 /** Returns the numbers of the approvals that allow a declined statement all the same. */
 export const stillAllowing = (declined: StatementRequest, requests: readonly StatementRequest[]): number[] => {

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
+import { onErrorCode } from '../shell/errors.ts';
 import { fileInput, type VaultCommandInput } from './input.ts';
 import { awaitContainer, mayBeStarting } from './starting.ts';
 import { eachLine, type Reached } from './verb.ts';
@@ -31,11 +32,8 @@ const send = async (whole: VaultCommandInput, vault: Reached, print: (line: stri
     if (held === undefined) print(line);
     else start.resolve(Number(held));
   });
-  await vault.call([rest], read).catch((error: unknown) => {
-    // A Vault of release 4 takes only whole files.
-    if (error instanceof ScsError && error.code === 'VaultTooOld') return vault.call([whole], eachLine(print));
-    throw error;
-  });
+  // A Vault of release 4 takes only whole files.
+  await vault.call([rest], read).catch(onErrorCode('VaultTooOld', () => vault.call([whole], eachLine(print))));
 };
 
 /** `args` go to the Vault beside the command's own. */

@@ -2,8 +2,9 @@
 import { createInterface } from 'node:readline';
 import { UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../shell/command.ts';
-import { KUBE_HELP } from '../shell/options.ts';
-import { execInVault, forwardedArguments, type VaultCall } from './exec.ts';
+import { VAULT_HELP } from '../shell/options.ts';
+import { forwardedArguments } from '../shell/programs.ts';
+import { execInVault, type VaultCall } from './exec.ts';
 import { concatInputs, type VaultCommandInput } from './input.ts';
 
 export interface Reached {
@@ -14,7 +15,7 @@ export interface Reached {
    */
   readonly call: (sent?: readonly VaultCommandInput[], read?: VaultCall['read']) => Promise<void>;
   /** Runs the verb, and returns the Vault's lines. */
-  readonly lines: (sent?: readonly VaultCommandInput[]) => Promise<readonly string[]>;
+  readonly lines: () => Promise<readonly string[]>;
 }
 interface Verb {
   readonly verb: string;
@@ -53,10 +54,10 @@ const reach = (invocation: Invocation, args: readonly string[]): Reached => {
       input: sent.length > 0 ? concatInputs(sent) : undefined,
       read,
     });
-  const lines: Reached['lines'] = async (sent) => {
+  const lines: Reached['lines'] = async () => {
     const read: string[] = [];
     const keep = eachLine((line) => read.push(line));
-    await call(sent, keep);
+    await call([], keep);
     return read;
   };
   return { name, call, lines };
@@ -72,7 +73,7 @@ export const vaultCommand = ({ verb, usage = [''], about, options = {}, run }: V
       ...own.map(
         ({ name, value, help, short }) => `  ${`${short ? `-${short}, ` : ''}--${name} ${value}`.padEnd(21)} ${help}`,
       ),
-      KUBE_HELP.replace('the task', 'the Vault'),
+      VAULT_HELP,
     ].join('\n'),
     arguments: 1,
     run: (invocation) => run(invocation, reach(invocation, [verb, ...forwardedArguments(invocation, passed)])),

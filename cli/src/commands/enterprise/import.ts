@@ -3,22 +3,16 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import { mergedSettings, tableOfFile, type DryRunResult } from '@scs/ingest';
 import { ScsError, UsageError } from '@scs/client/core';
-import { connect, findGenesis, rulesInForce, withCatalogueHint, type RulesInForce } from '@scs/client/cluster';
-import { CATALOGUE_HELP, catalogueOption } from '../../genesis/catalogue-file.ts';
+import { withCatalogueHint } from '@scs/client/cluster';
+import { CATALOGUE_HELP } from '../../genesis/catalogue-file.ts';
 import { quietIfInterrupted, type CliCommand, type Invocation } from '../../shell/command.ts';
 import { readSettings, readSource, type GivenSource } from '../../import/mapping.ts';
 import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
+import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 
 const NEW_TABLE =
   'For a new table, run kubectl symphony table new NAME --from FILE, and give what it prints to --catalogue.';
 
-/** A whole catalogue in `--catalogue` needs neither genesis nor cluster. */
-const catalogueOf = async (invocation: Invocation): Promise<Pick<RulesInForce, 'catalogue' | 'isCurrent'>> => {
-  const inForce = async () =>
-    rulesInForce(invocation, (await findGenesis(invocation, () => connect(invocation))).genesis);
-  const catalogue = await catalogueOption(invocation, async () => (await inForce()).catalogue);
-  return catalogue ? { catalogue, isCurrent: true } : inForce();
-};
 const assertKnown = (catalogue: Catalogue, domain: string): void => {
   const domains = catalogue.domains.map(({ name }) => name);
   if (!domains.includes(domain))
@@ -44,21 +38,15 @@ const checkRecords = async (invocation: Invocation, source: GivenSource | undefi
   const named = source?.domain ?? invocation.text('domain');
   const unnamed = new UsageError(`Which table is the file for? Give --domain TABLE. ${NEW_TABLE}`);
   if ((named ?? invocation.text('catalogue')) === undefined) throw unnamed;
-  const rules = await catalogueOf(invocation);
+  const rules = await catalogueInUse(invocation);
   const domain = named ?? tableOfFile(file.path, tablesOf(rules.catalogue));
   if (domain === undefined) throw unnamed;
   const subject = invocation.text('subject');
   const isJson = formatOf(invocation, ['text', 'json']) === 'json';
-  const printJson = ({
-    mapping,
-    rows,
-    duplicates,
-    losses,
-    unread,
-    notes,
-    findings,
-  }: DryRunResult & { mapping: Mapping }) =>
+  const printJson = (result: DryRunResult & { mapping: Mapping }): void => {
+    const { mapping, rows, duplicates, losses, unread, notes, findings } = result;
     invocation.out(JSON.stringify({ domain, mapping, rows, duplicates, losses, unread, notes, findings }, null, 2));
+  };
   withCatalogueHint(rules, () => assertKnown(rules.catalogue, domain));
   const settings = await Promise.all(invocation.texts('mapping').map(readSettings));
   const preset = { ...settings.reduce(mergedSettings, {}), ...(subject !== undefined && { subject }) };

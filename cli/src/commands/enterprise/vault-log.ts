@@ -2,7 +2,7 @@
 import { useOutcomes } from '@scs/protocol/rules';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, VAULT_HELP } from '../../shell/options.ts';
 import { filterOf } from '../../vault/log/log-filter.ts';
 import { CSV_HEADER, useCsv, useLines } from '../../vault/log/log-formats.ts';
 import { addressOf, ownersView, readLog } from '../../vault/log/read-log.ts';
@@ -51,7 +51,7 @@ A text is shown only if this machine's planner finds that it is what ran. Otherw
   --verify              check each line against the masters' certificate and the Vault's journal; exit code 1 if one fails
   -o, --output FORMAT   text, csv or json
 ${GENESIS_HELP}
-${KUBE_HELP.replace('the task', 'the Vault')}`,
+${VAULT_HELP}`,
   arguments: 1,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'csv', 'json']);

@@ -9,7 +9,7 @@ import { tablesOf } from '@scs/protocol/sql';
 import { connect, findGenesis, rulesInForce, type RulesInForce } from '@scs/client/cluster';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
+import { GENESIS_HELP, VAULT_HELP } from '../../shell/options.ts';
 import { membersOf, type Member, type Members } from '../../governance/members.ts';
 import { catalogueChangesIn, listProposals } from '../../governance/objects.ts';
 
@@ -102,7 +102,7 @@ Prints the manifest of a Vault that answers queries. "kubectl explain vault.spec
   --people NUMBER       the most people that it will hold, which sets its public size band (default: 10000)
   --enterprise NAME     its owner (default: the enterprise of the namespace)
 ${GENESIS_HELP}
-${KUBE_HELP.replace('of the task', 'of the Vault')}`,
+${VAULT_HELP}`,
   defaults: { people: '10000' },
   arguments: 1,
   run: async (invocation) => {

@@ -6,25 +6,16 @@ import { besideVault, connect, findGenesis, rulesInForce } from '@scs/client/clu
 import { readText, ScsError, UsageError } from '@scs/client/core';
 import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { inOneLine, plannedForApproval } from '@scs/client/sql';
+import { inOneLine, plannedForApproval, reviewRequest, type ReviewedRequest } from '@scs/client/sql';
 import { membersOf } from '../../governance/members.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { formatOf, GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
+import { formatOf, GENESIS_HELP, VAULT_HELP } from '../../shell/options.ts';
 import { lookupsOption } from '../../sql/lookups.ts';
 import { todayOption } from '../../sql/options.ts';
+import { addressOf } from '../../vault/log/read-log.ts';
 import { requestLines } from '../../vault/request-lines.ts';
-import {
-  approveRequest,
-  decide,
-  declineRequest,
-  listRequests,
-  reviewRequest,
-  stillAllowing,
-  type ReviewedRequest,
-} from '../../vault/requests.ts';
+import { approveRequest, decide, listRequests, stillAllowing } from '../../vault/requests.ts';
 import { vaultName } from '../../vault/verb.ts';
-
-const VAULT_HELP = KUBE_HELP.replace('the task', 'the Vault');
 
 const groupOf = async (given: Invocation) => {
   const invocation = besideVault(given);
@@ -76,11 +67,7 @@ const plannedText = async (
 };
 
 const approveFile = async (invocation: Invocation, vault: string, file: string, { catalogue, members }: Group) => {
-  const given = invocation.required('for');
-  const [member, namesake] = members.filter(({ name }) => name === given);
-  const submitter = given.startsWith('0x') ? given : member?.address;
-  if (submitter === undefined || namesake)
-    throw new ScsError('ActorUnknown', `No single actor is called ${given}. "kubectl get actors" lists them.`);
+  const submitter = addressOf(invocation.required('for'), members);
   const usage = usages.find((name) => name === (invocation.text('usage') ?? 'analytics'));
   if (!usage) throw new UsageError(`--usage takes ${usages.join(', ')}.`);
   const text = file === '-' ? await invocation.input() : await readText(file, 'SQL');
@@ -198,7 +185,12 @@ ${VAULT_HELP}`,
   run: async (invocation) => {
     const [name, word] = invocation.positionals;
     const vault = vaultName(name);
-    const declined = await declineRequest(invocation, vault, numberOf(word), invocation.required('reason'));
+    const number = numberOf(word);
+    const declined = await decide(invocation, vault, {
+      kind: 'decline',
+      number,
+      reason: invocation.required('reason'),
+    });
     invocation.out(`Request ${declined.number} is declined.`);
     const others = stillAllowing(declined, await listRequests(invocation, vault));
     if (others.length > 0)

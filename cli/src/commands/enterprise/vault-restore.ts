@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RESTORE_BACKUP, RESTORE_REQUEST } from '@scs/protocol/resources';
 import { ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { confirm } from '../../shell/confirm.ts';
+import { confirmLoss } from '../../shell/confirm.ts';
 import { vaultObjects, type VaultObjects } from '../../vault/objects.ts';
 import { vaultCommand } from '../../vault/verb.ts';
 
@@ -14,15 +14,6 @@ const WHICH = /^(latest|\d{8}T\d{6}Z)$/;
 const POLL_MS = 1_000;
 /** A progress line is printed after at most this many polls. */
 const MAX_SILENT_POLLS = 15;
-
-const confirmRestore = async (invocation: Invocation, question: string): Promise<void> => {
-  if (invocation.flag('yes')) return;
-  if (!invocation.ask)
-    throw new UsageError(
-      'A restore drops the records that came after the backup, and there is no terminal to ask you. Add --yes.',
-    );
-  await confirm(invocation, question, 'Nothing was restored.');
-};
 
 /** The Vault reports a failure as `Code: sentence`. */
 const failure = (name: string, words: string): ScsError => {
@@ -89,7 +80,8 @@ const run = async (invocation: Invocation, name: string): Promise<void> => {
   const lost = newVolume
     ? 'Its volume is deleted first, for good.'
     : 'Records and documents that came later are dropped.';
-  await confirmRestore(invocation, `Restore Vault ${name} from ${from}? ${lost}`);
+  const danger = 'A restore drops the records that came after the backup';
+  await confirmLoss(invocation, danger, `Restore Vault ${name} from ${from}? ${lost}`, 'Nothing was restored.');
   const request = randomUUID();
   // The claim is deleted once the pod ends, which the request triggers.
   if (newVolume) await objects.deleteDataClaim();

@@ -1,7 +1,7 @@
 /** `vault resume` shows why submitters are suspended, and ends a suspension (ADR 0132). */
 import { Incident } from '@scs/protocol/rules';
 import type { CliCommand } from '../../shell/command.ts';
-import { GENESIS_HELP, KUBE_HELP } from '../../shell/options.ts';
+import { GENESIS_HELP, VAULT_HELP } from '../../shell/options.ts';
 import { execInVault } from '../../vault/exec.ts';
 import { useLines } from '../../vault/log/log-formats.ts';
 import { addressOf, namesOf, ownersView, readLog } from '../../vault/log/read-log.ts';
@@ -15,7 +15,7 @@ Without --submitter, this shows those Tasks and changes nothing.
 
   --submitter NAME      serve this actor again, by name or address
 ${GENESIS_HELP}
-${KUBE_HELP.replace('the task', 'the Vault')}`,
+${VAULT_HELP}`,
   arguments: 1,
   run: async (invocation) => {
     const { out } = invocation;
@@ -25,7 +25,7 @@ ${KUBE_HELP.replace('the task', 'the Vault')}`,
     const resumed = addressOf(invocation.text('submitter'), view.members);
     const incidents: Incident[] = [];
     const read = eachLine((line) => incidents.push(Incident.parse(JSON.parse(line))));
-    await execInVault(invocation, { vault, args: ['resume', `--submitter=${resumed ?? ''}`], input: undefined, read });
+    await execInVault(invocation, { vault, args: ['resume', `--submitter=${resumed ?? ''}`], read });
     if (incidents.length === 0)
       return out(`Vault ${vault} has not suspended ${resumed ? nameOf(resumed) : 'anybody'}.`);
     if (resumed) return out(`Vault ${vault} serves ${nameOf(resumed)} again.`);

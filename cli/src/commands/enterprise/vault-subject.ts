@@ -1,21 +1,11 @@
 /** The `vault` commands that an enterprise runs for one data subject (rule C4). */
 import { buffer } from 'node:stream/consumers';
 import { consentKinds } from '@scs/protocol/resources';
-import { ScsError, UsageError } from '@scs/client/core';
-import type { Invocation } from '../../shell/command.ts';
+import { confirmLoss } from '../../shell/confirm.ts';
 import { fileInput, subjectInput } from '../../vault/input.ts';
 import { vaultCommand } from '../../vault/verb.ts';
 
 const subject = ['SUBJECT', "the subject's name in the records; it stays out of the API server's audit log"] as const;
-
-const confirmErasure = async ({ flag, ask, required }: Invocation, vault: string): Promise<void> => {
-  if (flag('yes')) return;
-  if (!ask) throw new UsageError("Erasing can't be undone, and there is no terminal to ask you. Add --yes.");
-  const answer = await ask(
-    `Erase all that Vault ${vault} holds about ${required('subject')}? This can't be undone. [y/N] `,
-  );
-  if (!/^y(es)?$/i.test(answer.trim())) throw new ScsError('NotConfirmed', 'Nothing was erased.');
-};
 
 export const vaultSubject = vaultCommand({
   verb: 'subject',
@@ -44,7 +34,8 @@ export const vaultErase = vaultCommand({
   options: { subject, yes: ['', 'do not ask'] },
   run: async (invocation, vault) => {
     const who = subjectInput(invocation);
-    await confirmErasure(invocation, vault.name);
+    const question = `Erase all that Vault ${vault.name} holds about ${invocation.required('subject')}? This can't be undone.`;
+    await confirmLoss(invocation, "Erasing can't be undone", question, 'Nothing was erased.');
     await vault.call([who]);
   },
 });

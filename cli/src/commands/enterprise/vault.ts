@@ -3,7 +3,7 @@ import { UsageError } from '@scs/client/core';
 import { readMapping } from '../../import/mapping.ts';
 import type { CliCommand } from '../../shell/command.ts';
 import { formatOf } from '../../shell/options.ts';
-import { forwardedArguments } from '../../vault/exec.ts';
+import { forwardedArguments } from '../../shell/programs.ts';
 import { importLines } from '../../vault/import-lines.ts';
 import { awaitRegistration } from '../../vault/starting.ts';
 import { sendImport } from '../../vault/upload.ts';

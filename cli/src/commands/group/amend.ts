@@ -7,8 +7,9 @@ import { checkCertified } from '@scs/client/cluster';
 import { parseWithSchema, ScsError, UsageError } from '@scs/client/core';
 import { getProposal, openProposal } from '../../governance/objects.ts';
 import { proposalLines } from '../../governance/view.ts';
-import { declareRegistration, ignoreErrorCode, readActorStanding } from '../../joining/objects.ts';
+import { declareRegistration, readActorStanding } from '../../joining/objects.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { ignoreErrorCode } from '../../shell/errors.ts';
 import { chipOf, CLUSTER_HELP, signerOf, type Signer } from './joining.ts';
 
 type Actor = Records['actor'];

@@ -33,12 +33,9 @@ ${GENESIS_HELP}
 ${KUBE_HELP}`,
   run: async (invocation) => {
     const { content, file, genesis } = await readFile(invocation);
-    const approved = withApproval(
-      readApproval(content, file),
-      genesis,
-      await readSeed(keysOf(invocation), 'durable.key'),
-    );
-    invocation.out(printApproval(approved));
+    const approval = readApproval(content, file);
+    const seed = await readSeed(keysOf(invocation), 'durable.key');
+    invocation.out(printApproval(withApproval(approval, genesis, seed)));
   },
 };
 

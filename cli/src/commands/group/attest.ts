@@ -27,7 +27,7 @@ for slices, aggregators, joiners and readers, and prints the command to run. It 
     const { enclaveImages, referencesOf } = await import('../../source/images.ts');
     const { GENPOLICY, writeGenpolicyInput } = await import('../../hardware/genpolicy-input.ts');
     const images = release ? referencesOf(await enclaveImages(release), required('registry')) : texts('image');
-    await writeGenpolicyInput(folder, { kata: required('kata'), ociVersion, images });
+    await writeGenpolicyInput(folder, required('kata'), ociVersion, images);
     out(`Now run in ${folder}:\n  ${GENPOLICY}`);
   },
 };

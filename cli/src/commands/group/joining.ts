@@ -6,14 +6,7 @@ import { parseSym, signStatement, versionHas } from '@scs/protocol/core';
 import { economyOf, stakeRoles } from '@scs/protocol/economy';
 import { genesisDigest, isPilot, Registration, type Genesis } from '@scs/protocol/governance';
 import { asChip, cloudAsChip } from '@scs/protocol/attestation';
-import {
-  certifiedPolicy,
-  connect,
-  findGenesis,
-  formatChainTime,
-  parseChainInteger,
-  type Ledger,
-} from '@scs/client/cluster';
+import { certifiedPolicy, connect, findGenesis, formatChainTime, type Ledger } from '@scs/client/cluster';
 import {
   chainUrlOf,
   kindWithArticle,
@@ -24,6 +17,7 @@ import {
   UsageError,
   type PublicFile,
 } from '@scs/client/core';
+import { readBond, type Bond } from '../../money/account-view.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { REGISTRY_HELP } from '../../founding/group-folder.ts';
 import { getProposal, openProposal, type ProposalObject } from '../../governance/objects.ts';
@@ -35,11 +29,11 @@ import {
   lastingUserName,
   readActorStanding,
   statusOf,
-  ignoreErrorCode,
   waitForActor,
   type ActorStanding,
 } from '../../joining/objects.ts';
 import { parseAmountArgument, openChain, sym } from '../../money/money.ts';
+import { ignoreErrorCode } from '../../shell/errors.ts';
 import { GENESIS_HELP, keysOf } from '../../shell/options.ts';
 
 const CHAIN_HELP = '  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL)';
@@ -75,12 +69,8 @@ export const signerOf = async (invocation: Invocation, ...kinds: PublicFile['kin
 const ensureRegistered = async (invocation: Invocation, signer: Signer, terms: object): Promise<ActorStanding> => {
   const { publicKey, kind: role, name, address, seed, genesis } = signer;
   const signed = (number: number) => {
-    const register = parseWithSchema(
-      Registration,
-      { number, publicKey, role, name, ...terms },
-      'the registration',
-      'RegistrationInvalid',
-    );
+    const statement = { number, publicKey, role, name, ...terms };
+    const register = parseWithSchema(Registration, statement, 'the registration', 'RegistrationInvalid');
     return { register, signature: signStatement(seed, 'actor.register', genesisDigest(genesis), register) };
   };
   const standing = await readActorStanding(invocation, address);
@@ -95,20 +85,9 @@ const ensureRegistered = async (invocation: Invocation, signer: Signer, terms: o
   return declareRegistration(invocation, address, signed((standing?.statements ?? 0) + 1));
 };
 
-const openLedger = async (invocation: Invocation): Promise<Ledger> =>
-  (await openChain(invocation, () => connect(invocation))).ledger;
-const bondOf = async (ledger: Ledger, address: string) => {
-  const [bonded, , unbonding, ripensAt] = await ledger.view(
-    'staking::bond',
-    [stakeRoles.enterprise, address],
-    await ledger.check(),
-  );
-  return {
-    bonded: parseChainInteger(bonded),
-    unbonding: parseChainInteger(unbonding),
-    ripensAt: parseChainInteger(ripensAt),
-  };
-};
+const openLedger = async (invocation: Invocation): Promise<Ledger> => (await openChain(invocation)).ledger;
+const bondOf = async (ledger: Ledger, address: string): Promise<Bond> =>
+  readBond(ledger, stakeRoles.enterprise, address, await ledger.check());
 
 /** A group that was founded before version 6 may still compare names exactly. */
 const ownUserNames = async (invocation: Invocation, { protocolVersion }: Genesis): Promise<string[]> => {

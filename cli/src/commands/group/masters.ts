@@ -12,20 +12,6 @@ const SYSTEM = 'scs';
 const POLICY_ADVICE =
   "If the masters' pods are ready, a NetworkPolicy may keep the API server from them: set the chart's networkPolicy.apiServerFrom.";
 
-/** Returns undefined if there is no such pod. */
-const fetchMasterMetrics = async (
-  kube: KubeAccess,
-  namespace: string,
-  index: number,
-): Promise<string | ScsError | undefined> => {
-  try {
-    return await kube.getFromPod(namespace, `scs-master-${index}-0`, HEALTH_PORT, 'metrics');
-  } catch (cause) {
-    if (cause instanceof ScsError) return cause;
-    throw cause;
-  }
-};
-
 type Group = readonly MasterMetricValues[];
 /**
  * Reads the metrics of the masters in a namespace. A master that doesn't answer is part of the
@@ -33,7 +19,12 @@ type Group = readonly MasterMetricValues[];
  * the group, so they give an error.
  */
 const mastersIn = async (kube: KubeAccess, namespace: string, err: Invocation['err']): Promise<Group | ScsError> => {
-  const answers = await Promise.all([0, 1, 2].map((index) => fetchMasterMetrics(kube, namespace, index)));
+  const ask = (index: number): Promise<string | ScsError | undefined> =>
+    kube.getFromPod(namespace, `scs-master-${index}-0`, HEALTH_PORT, 'metrics').catch((cause: unknown) => {
+      if (cause instanceof ScsError) return cause;
+      throw cause;
+    });
+  const answers = await Promise.all([0, 1, 2].map(ask));
   const problems = answers.filter((answer) => answer instanceof ScsError);
   const forbidden = problems.find(({ code }) => code === 'Forbidden');
   if (forbidden) return forbidden;

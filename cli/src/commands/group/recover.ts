@@ -2,9 +2,9 @@
  * `recover` lets two of three offline keys appoint the next generation of masters (rule N9). The
  * runbook is in docs/operate/recovery.md.
  */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { encodeGenesisFile, readGenesisFile } from '@scs/protocol/log';
-import { chainUrlOf, genesisFileOf, readSeed, readText, ScsError, UsageError } from '@scs/client/core';
+import { chainUrlOf, genesisFileOf, readSeed, readText, ScsError, UsageError, writeOutput } from '@scs/client/core';
 import {
   appendCompletedRecovery,
   cancelCall,
@@ -24,22 +24,16 @@ import {
 } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { readMasterFolder } from '../../keys/master-folder.ts';
-import { CHAIN_HELP, openChain, openLedger, printerOf, alignColumns } from '../../money/money.ts';
+import { CHAIN_HELP, openChain, openLedger } from '../../money/money.ts';
 import { transact, TRANSACTION_HELP } from '../../money/transact.ts';
 import { GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
+import { alignColumns, printerOf } from '../../shell/output.ts';
 
 const FILE_HELP = `  -f, --file FILE       the recovery: what recover claim wrote`;
 const fileOf = async (invocation: Invocation) => {
   const file = invocation.required('file');
   return { file, link: readLink(await readText(file, 'a recovery file'), file) };
 };
-const write = (path: string, content: string | Uint8Array): Promise<void> =>
-  writeFile(path, content).catch((cause: unknown) => {
-    throw new ScsError(
-      'FileUnwritable',
-      `${path} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`,
-    );
-  });
 
 const lastLine = async (log: string): Promise<string> =>
   (await readText(log, 'a log')).trimEnd().split('\n').at(-1) ?? '';
@@ -63,17 +57,13 @@ furthest.
 ${CHAIN_HELP}`,
   run: async (invocation) => {
     const [log, out] = [invocation.required('log'), invocation.required('out')];
-    const { ledger, found } = await openChain(invocation, () => connect(invocation));
+    const { ledger, found } = await openChain(invocation);
     await ledger.check();
     const last = await lastLine(log);
     const replaced = await Promise.all(invocation.texts('replace').map(newMaster));
-    const link = newClaim(
-      found.genesis,
-      await recoveryStatus(ledger),
-      certificateOfLine(last, found.genesis).head,
-      replaced,
-    );
-    await write(out, writeLink(link));
+    const status = await recoveryStatus(ledger);
+    const link = newClaim(found.genesis, status, certificateOfLine(last, found.genesis).head, replaced);
+    await writeOutput(out, writeLink(link));
     const { generation, height, keys } = link.claim;
     invocation.out(`${out}: generation ${generation} begins above height ${height}, with masters`);
     for (const key of keys) invocation.out(`  ${key}`);
@@ -102,7 +92,7 @@ ${KUBE_HELP}`,
         'Nothing is signed. If each line above is what you want, run it again with --yes.',
       );
     const signed = signLink(genesis, link, await readSeed(keysOf(invocation), 'recovery.key'));
-    await write(file, writeLink(signed));
+    await writeOutput(file, writeLink(signed));
     invocation.out(`${file}: signed by recovery keys ${signed.signatures.map(({ key }) => key).join(' and ')}`);
   },
 };
@@ -148,24 +138,22 @@ interface ShownStatus {
   readonly highest: string;
   readonly pending: { readonly generation: string; readonly height: string; readonly ripensAt: string } | null;
 }
+const statusLines = ({ generation, highest, pending }: ShownStatus): string[] => {
+  const recovery =
+    pending && `to generation ${pending.generation} above height ${pending.height}, ripe at ${pending.ripensAt}`;
+  return alignColumns([
+    ['generation', generation],
+    ['certified', `up to height ${highest}, as far as the chain was shown`],
+    ['recovery', recovery ?? 'none under way'],
+  ]);
+};
 export const recoverStatus: CliCommand = {
   help: `kubectl symphony recover status
 
 ${CHAIN_HELP}`,
   run: async (invocation) => {
-    const print = printerOf<ShownStatus>(invocation, ({ generation, highest, pending }) =>
-      alignColumns([
-        ['generation', generation],
-        ['certified', `up to height ${highest}, as far as the chain was shown`],
-        [
-          'recovery',
-          pending
-            ? `to generation ${pending.generation} above height ${pending.height}, ripe at ${pending.ripensAt}`
-            : 'none under way',
-        ],
-      ]),
-    );
-    const { ledger } = await openLedger(invocation, () => connect(invocation));
+    const print = printerOf(invocation, statusLines);
+    const { ledger } = await openLedger(invocation);
     const { generation, highest, pending } = await recoveryStatus(ledger);
     const shown = pending && {
       generation: `${pending.generation}`,
@@ -198,7 +186,7 @@ ${CHAIN_HELP}`,
       );
     if (second && second === chainUrlOf(invocation))
       throw new UsageError('--second-url names the same node as --chain-url.');
-    const { ledger, found } = await openChain(invocation, () => connect(invocation));
+    const { ledger, found } = await openChain(invocation);
     // OpenChain has read it already.
     const { first, links } = readGenesisFile(await readFile(path));
     // Only the first node gets the API key.
@@ -209,7 +197,7 @@ ${CHAIN_HELP}`,
     for (const node of nodes) await node.check();
     const [one, other] = await Promise.all(nodes.map((node) => recoveryStatus(node)));
     const all = appendCompletedRecovery(first, links, link, requireSameStatus(one!, other ?? one!));
-    await write(out, encodeGenesisFile(first, all));
+    await writeOutput(out, encodeGenesisFile(first, all));
     invocation.out(`${out}: generation ${link.claim.generation}, above height ${link.claim.height}`);
   },
 };

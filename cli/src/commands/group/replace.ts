@@ -2,12 +2,11 @@
  * `replace` gives a master's seat to another durable key, with two masters' approval (rules G5,
  * P5). The runbook is in docs/operate/recovery.md.
  */
-import { writeFile } from 'node:fs/promises';
 import { publicKeyOf } from '@scs/protocol/core';
 import { genesisDigest, signSeat } from '@scs/protocol/governance';
 import { committeeOf, encodeGenesisFile, successionOf } from '@scs/protocol/log';
 import { fetchSuccession, MastersUnavailable, SuccessionForked } from '@scs/proto';
-import { parseYaml, ScsError, UsageError } from '@scs/client/core';
+import { parseYaml, ScsError, UsageError, writeOutput } from '@scs/client/core';
 import { connect, findGenesis } from '@scs/client/cluster';
 import { printApproval, readApproval } from '../../governance/approval.ts';
 import type { CliCommand } from '../../shell/command.ts';
@@ -86,12 +85,7 @@ ${KUBE_HELP}`,
         'No master knows of a later generation than this file. It begins at the end of the epoch in which the replacement was decided.',
       );
     const { first, links } = successionOf(now);
-    await writeFile(out, encodeGenesisFile(first, links)).catch((cause: unknown) => {
-      throw new ScsError(
-        'FileUnwritable',
-        `${out} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`,
-      );
-    });
+    await writeOutput(out, encodeGenesisFile(first, links));
     const { generation, base, keys } = committeeOf(now);
     invocation.out(`${out}: generation ${generation} begins above height ${base?.height ?? 0n}, with masters`);
     for (const key of keys) invocation.out(`  ${key}`);

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { kindWithArticle, printYaml, readPublicFile, readText, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
+import { ignoreErrorCode } from '../../shell/errors.ts';
 
 interface SecretLayout {
   readonly name: string;
@@ -59,18 +60,11 @@ Without --server-side, kubectl would copy the keys into an annotation.
 };
 
 /** All files are read before anything is printed, because kubectl would apply a partial Secret. */
-const contents = async (
-  folder: string,
-  { files, optional }: SecretLayout,
-): Promise<Record<string, string> | undefined> => {
+const contents = (folder: string, { files, optional }: SecretLayout): Promise<Record<string, string> | undefined> => {
   const read = async (file: string): Promise<[string, string]> => {
     const text = await readText(join(folder, file), 'a key file');
     return [file, Buffer.from(text).toString('base64')];
   };
-  try {
-    return Object.fromEntries(await Promise.all(files.map(read)));
-  } catch (cause) {
-    if (optional && cause instanceof ScsError && cause.code === 'FileMissing') return undefined;
-    throw cause;
-  }
+  const data = Promise.all(files.map(read)).then((entries) => Object.fromEntries(entries));
+  return optional ? data.catch(ignoreErrorCode('FileMissing')) : data;
 };

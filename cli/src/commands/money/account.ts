@@ -1,10 +1,11 @@
 /** `account` shows all SYM balances of one key or address (rules K2, K8). */
-import { connect, hasClusterOption, tryCluster } from '@scs/client/cluster';
+import { hasClusterOption, tryCluster } from '@scs/client/cluster';
 import { UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { accountLines, readAccount, type AccountOutput } from '../../money/account-view.ts';
 import { lockedBy, lockedText, type LockedFees } from '../../money/locked.ts';
-import { MONEY_HELP, openLedger, openMoney, printerOf } from '../../money/money.ts';
+import { MONEY_HELP, openLedger, openMoney } from '../../money/money.ts';
+import { printerOf } from '../../shell/output.ts';
 
 const onChain = async (invocation: Invocation): Promise<AccountOutput> => {
   const [address] = invocation.positionals;
@@ -13,7 +14,7 @@ const onChain = async (invocation: Invocation): Promise<AccountOutput> => {
     return readAccount(ledger, wallet.address);
   }
   if (!/^0x[0-9a-f]{64}$/.test(address)) throw new UsageError(`${address} is not an address: 0x and 64 hex digits.`);
-  return readAccount((await openLedger(invocation, () => connect(invocation))).ledger, address);
+  return readAccount((await openLedger(invocation)).ledger, address);
 };
 
 export const account: CliCommand = {

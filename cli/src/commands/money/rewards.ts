@@ -7,12 +7,12 @@ import {
   DIVIDENDS_HELP,
   assessClaims,
   readDividendFile,
-  toClaimOutput,
   type AssessedClaim,
 } from '../../money/dividend-file.ts';
-import { MONEY_HELP, openMoney, printerOf } from '../../money/money.ts';
-import { readPot, readRewards, rewardLines, toRewardsOutput } from '../../money/reward-view.ts';
+import { MONEY_HELP, openMoney } from '../../money/money.ts';
+import { readRewards, readRewardsOutput, rewardLines } from '../../money/reward-view.ts';
 import { transact, TRANSACTION_HELP } from '../../money/transact.ts';
+import { printerOf } from '../../shell/output.ts';
 
 const judged = async (
   invocation: Invocation,
@@ -33,13 +33,7 @@ ${MONEY_HELP}`,
   run: async (invocation) => {
     const print = printerOf(invocation, rewardLines);
     const { ledger, wallet } = await openMoney(invocation);
-    const [earned, pot] = [await readRewards(ledger, wallet.address), await readPot(ledger)];
-    const claims = await judged(invocation, ledger, wallet.address);
-    const proofs = claims && {
-      claims: claims.map(toClaimOutput),
-      claimable: claims.reduce((sum, { pays }) => sum + pays, 0n),
-    };
-    print(toRewardsOutput(wallet.address, earned, pot, proofs));
+    print(await readRewardsOutput(ledger, wallet.address, await judged(invocation, ledger, wallet.address)));
   },
 };
 

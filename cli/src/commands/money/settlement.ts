@@ -2,24 +2,21 @@
  * `settlement N` shows a batch's root, transaction and tasks, from the chain and from the masters
  * (rules P1-P4).
  */
-import { connect, findGenesis, withCurrentMasters, type KubeAccess } from '@scs/client/cluster';
+import { connect, findGenesis, withCurrentMasters } from '@scs/client/cluster';
 import { chainUrlOf, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { CHAIN_HELP, openLedger, printerOf } from '../../money/money.ts';
+import { CHAIN_HELP, openLedger } from '../../money/money.ts';
 import {
   batchNumberOf,
   settlementLines,
   toSettlementOutput,
   type SettlementSources,
 } from '../../money/settlement-view.ts';
+import { printerOf } from '../../shell/output.ts';
 
-const onChain = async (
-  invocation: Invocation,
-  kube: () => KubeAccess,
-  number: bigint,
-): Promise<SettlementSources['chain']> => {
+const onChain = async (invocation: Invocation, number: bigint): Promise<SettlementSources['chain']> => {
   if (!chainUrlOf(invocation)) return undefined;
-  const { ledger } = await openLedger(invocation, kube);
+  const { ledger } = await openLedger(invocation);
   await ledger.check();
   const batch = await ledger.batch(number);
   return batch ? { batch, transaction: await ledger.settlementTransaction(number) } : null;
@@ -27,11 +24,10 @@ const onChain = async (
 
 const inCluster = async (
   invocation: Invocation,
-  kube: () => KubeAccess,
   number: bigint,
 ): Promise<Pick<SettlementSources, 'object' | 'tasks'>> => {
   if (invocation.flag('chain-only')) return { object: undefined, tasks: [] };
-  const cluster = kube();
+  const cluster = connect(invocation);
   const [object, tasks] = await Promise.all([
     cluster.settlement(`settlement-${number}`),
     cluster.tasks(cluster.namespace),
@@ -53,14 +49,10 @@ ${CHAIN_HELP}`,
     if (!word) throw new UsageError('Which batch? kubectl symphony settlement NUMBER.');
     const number = batchNumberOf(word);
     const print = printerOf(invocation, settlementLines);
-    const kube = () => connect(invocation);
     const genesis = invocation.flag('chain-only')
       ? undefined
-      : await withCurrentMasters(invocation, (await findGenesis(invocation, kube)).genesis);
-    const [chain, cluster] = await Promise.all([
-      onChain(invocation, kube, number),
-      inCluster(invocation, kube, number),
-    ]);
+      : await withCurrentMasters(invocation, (await findGenesis(invocation, () => connect(invocation))).genesis);
+    const [chain, cluster] = await Promise.all([onChain(invocation, number), inCluster(invocation, number)]);
     if (!chain && !cluster.object)
       throw new ScsError(
         'BatchUnknown',

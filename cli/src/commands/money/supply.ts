@@ -1,9 +1,9 @@
 /** `supply` shows where all SYM is, and checks that it adds up (rules K7, K9). */
 import { ScsError } from '@scs/client/core';
-import { connect } from '@scs/client/cluster';
 import type { CliCommand } from '../../shell/command.ts';
-import { CHAIN_HELP, openLedger, printerOf } from '../../money/money.ts';
+import { CHAIN_HELP, openLedger } from '../../money/money.ts';
 import { readSupply, toSupplyOutput, supplyLines } from '../../money/supply-view.ts';
+import { printerOf } from '../../shell/output.ts';
 
 export const supply: CliCommand = {
   help: `kubectl symphony supply
@@ -14,7 +14,7 @@ of a genesis, the first supply is compared with nothing, and its line is left ou
 ${CHAIN_HELP}`,
   run: async (invocation) => {
     const print = printerOf(invocation, supplyLines);
-    const { ledger, found } = await openLedger(invocation, () => connect(invocation));
+    const { ledger, found } = await openLedger(invocation);
     const shown = toSupplyOutput(await readSupply(ledger), found?.genesis);
     print(shown);
     const failed = shown.checks.filter(({ holds }) => !holds);

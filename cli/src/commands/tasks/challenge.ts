@@ -9,12 +9,11 @@ import { challengeTerms } from '@scs/protocol/task';
 import { sleep } from '@scs/runtime';
 import { connect, findGenesis, taskName, withCurrentMasters, type KubeAccess } from '@scs/client/cluster';
 import { readPublicFile, readSeed, ScsError, UsageError } from '@scs/client/core';
-import { readRound } from '@scs/client/tasks';
+import { readProof, readRound } from '@scs/client/tasks';
 import { disclosureOf } from '../../challenge/disclose.ts';
 import { submitChallenge } from '../../challenge/objects.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { GENESIS_HELP, keysOf, KUBE_HELP } from '../../shell/options.ts';
-import { proofLoader } from '../../task/proof-option.ts';
 
 const ChallengeRequest = ChallengeSpec.pick({ target: true, vault: true, round: true, reason: true, maxBond: true });
 const USAGE: Readonly<Record<string, string>> = {
@@ -77,7 +76,7 @@ const disclosureFor = async (
   const [keys, holder] = [keysOf(invocation), resultHolderOf(task, round)];
   if (target === 'slice' || !holder || (await readPublicFile(keys)).resultKey !== task.spec.resultKey) return undefined;
   const proof = await (holder === task.metadata.name
-    ? proofLoader({ ...invocation, positionals: [holder] })(() => kube)
+    ? readProof(kube, holder, invocation.signal)
     : readRound(kube, task, holder, invocation.signal));
   const disclosure = await disclosureOf(proof, keys, genesis, invocation.flag('disclose'));
   // A joiner's work is replayed, so it can be doubted although its result opens its commitment.
@@ -110,11 +109,9 @@ ${GENESIS_HELP}
 ${KUBE_HELP}`,
   arguments: 1,
   run: async (invocation) => {
-    const [name, asked, keys] = [
-      taskName(invocation.positionals[0]),
-      parseChallengeRequest(invocation),
-      keysOf(invocation),
-    ];
+    const name = taskName(invocation.positionals[0]);
+    const asked = parseChallengeRequest(invocation);
+    const keys = keysOf(invocation);
     const [seed, { address }] = [await readSeed(keys, 'actor.key'), await readPublicFile(keys)];
     const kube = connect(invocation);
     const genesis = await withCurrentMasters(invocation, (await findGenesis(invocation, () => kube)).genesis);

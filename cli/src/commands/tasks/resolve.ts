@@ -81,19 +81,12 @@ ${KUBE_HELP}`,
     const budget = invocation.flag('budget')
       ? await budgetOf(connect(invocation), counted, resolved, vaults)
       : undefined;
-    if (format === 'json')
-      invocation.out(
-        resolvedJson(
-          { ...resolved, ...(sql && { sql: explainJson(sql.preparation, sql.quoteContext) }) },
-          budget && estimateJson(budget),
-        ),
-      );
-    else
-      for (const line of [
-        ...resolvedLines(resolved),
-        ...(budget ? estimateLines(budget) : []),
-        ...(sql ? manifestLines(sql.preparation, sql.quoteContext) : []),
-      ])
-        invocation.out(line);
+    if (format === 'json') {
+      const explained = sql && { sql: explainJson(sql.preparation, sql.quoteContext) };
+      return invocation.out(resolvedJson({ ...resolved, ...explained }, budget && estimateJson(budget)));
+    }
+    for (const line of resolvedLines(resolved)) invocation.out(line);
+    if (budget) for (const line of estimateLines(budget)) invocation.out(line);
+    if (sql) for (const line of manifestLines(sql.preparation, sql.quoteContext)) invocation.out(line);
   },
 };

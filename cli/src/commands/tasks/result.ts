@@ -2,7 +2,7 @@
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { coverageOf, coverageWarning } from '@scs/protocol/task';
 import { UsageError } from '@scs/client/core';
-import { connect, hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
+import { hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
 import { openProof, saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { fitOfProof } from '@scs/client/fit';
 import { queryAnswer } from '@scs/client/query';
@@ -62,7 +62,7 @@ ${KUBE_HELP}`,
       throw new UsageError('--shift-days and --item go with -o model.');
     const path = invocation.text('save');
     const keys = path === undefined ? keysOf(invocation) : keysIfGiven(invocation);
-    const proof = await find(() => connect(invocation));
+    const proof = await find();
     const record = tryDecodeTaskRecord(proof.bundle.task);
     const incomplete = keys === undefined ? coverageWarning(record && coverageOf(record)) : undefined;
     if (incomplete) invocation.err(incomplete);

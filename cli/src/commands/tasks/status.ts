@@ -2,48 +2,35 @@
 import type { Task } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
 import { ScsError, UsageError } from '@scs/client/core';
-import { connect, MAX_TASKS, taskName, tryCluster, type KubeAccess, type TaskEvent } from '@scs/client/cluster';
+import { connect, MAX_TASKS, taskName, tryCluster, type KubeAccess } from '@scs/client/cluster';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
+import { onErrorCode } from '../../shell/errors.ts';
+import { alignColumns, printerOf } from '../../shell/output.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { KUBE_HELP } from '../../shell/options.ts';
-import { printerOf, alignColumns } from '../../money/money.ts';
 import { LIST_HEAD, listRows, taskTree } from '../../task/task-list.ts';
 import { planOf, summaryLines, taskSummary } from '../../task/task-summary.ts';
 
-/** A user who may read a task may lack permission for its events. The rest is still shown. */
-const eventsOf = async (
-  kube: KubeAccess,
-  task: Task,
-  err: Invocation['err'],
-): Promise<readonly TaskEvent[] | undefined> => {
-  try {
-    return await kube.events(task);
-  } catch (cause) {
-    if (!(cause instanceof ScsError) || cause.code !== 'Forbidden') throw cause;
-    err(`Events are not shown. ${cause.message}`);
-    return undefined;
-  }
-};
-
 /** If the task was deleted while it ran, the error says what it cost. */
-const readTask = async (invocation: Invocation, kube: KubeAccess, name: string): Promise<Task> => {
-  try {
-    return await kube.task(name);
-  } catch (cause) {
-    const isGone = cause instanceof ScsError && cause.code === 'NotFound';
-    const last = isGone && (await tryCluster(invocation, (cluster) => cluster.cancellation(name)));
-    throw last
-      ? new ScsError('NotFound', `There is no task ${kube.namespace}/${name} any more. ${last.message}`)
-      : cause;
-  }
-};
+const readTask = (invocation: Invocation, kube: KubeAccess, name: string): Promise<Task> =>
+  kube.task(name).catch(
+    onErrorCode('NotFound', async (cause) => {
+      const last = await tryCluster(invocation, (cluster) => cluster.cancellation(name));
+      if (!last) throw cause;
+      throw new ScsError('NotFound', `There is no task ${kube.namespace}/${name} any more. ${last.message}`);
+    }),
+  );
 
 const showTask = async (invocation: Invocation, name: string): Promise<void> => {
   const print = printerOf(invocation, summaryLines);
   const kube = connect(invocation);
   if (invocation.flag('watch')) return followTaskToEnd(invocation, () => readTask(invocation, kube, name));
   const task = await readTask(invocation, kube, name);
-  return print({ ...taskSummary(task, await eventsOf(kube, task, invocation.err)), ...planOf(task) });
+  // A user who may read a task may lack permission for its events. The rest is still shown.
+  const withoutEvents = onErrorCode('Forbidden', ({ message }): undefined => {
+    invocation.err(`Events are not shown. ${message}`);
+  });
+  return print({ ...taskSummary(task, await kube.events(task).catch(withoutEvents)), ...planOf(task) });
 };
 
 /** Each poll lists all tasks, so a long list is polled less often. */
@@ -71,10 +58,8 @@ const showList = async (invocation: Invocation): Promise<void> => {
   const tree = taskTree(tasks);
   const lines = () =>
     tasks.length === 0 ? [] : alignColumns([LIST_HEAD, ...listRows(tree, invocation.now()).map(({ cells }) => cells)]);
-  printerOf(
-    invocation,
-    lines,
-  )(tree.map(({ task, rounds }) => ({ ...taskSummary(task), rounds: rounds.map((of) => taskSummary(of)) })));
+  const print = printerOf(invocation, lines);
+  print(tree.map(({ task, rounds }) => ({ ...taskSummary(task), rounds: rounds.map((of) => taskSummary(of)) })));
   if (tasks.length === 0)
     invocation.err(`There are no tasks in namespace ${kube.namespace}. kubectl symphony new count writes one.`);
   if (tasks.length >= MAX_TASKS) invocation.err(`Only the first ${tasks.length} tasks by name are shown.`);

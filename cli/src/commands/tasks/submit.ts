@@ -87,7 +87,7 @@ const signManifest = async (
   const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
     (seen ??= previewSubmission(invocation, spec, resolve(spec, genesis)));
   const manifest = await readManifestFile(invocation);
-  const { spec: written } = readManifest(manifest.yaml, manifest.file);
+  const { spec: written, metadata: named } = readManifest(manifest.yaml, manifest.file);
   const asksAll = asksAllVaults(written);
   const models = modelsOfManifest(written, manifest.file);
   const task = await signTask({
@@ -95,8 +95,7 @@ const signManifest = async (
     keys,
     genesis,
     // The kubeconfig is needed only if nothing else names the namespace.
-    namespace:
-      invocation.text('namespace') ?? readManifest(manifest.yaml, manifest.file).metadata.namespace ?? kube().namespace,
+    namespace: invocation.text('namespace') ?? named.namespace ?? kube().namespace,
     explicitNamespace: invocation.text('namespace'),
     now: invocation.now(),
     validSeconds,

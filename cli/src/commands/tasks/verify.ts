@@ -1,6 +1,6 @@
 /** `verify` checks a task's chain of proof on this machine. */
 import { ScsError, UsageError } from '@scs/client/core';
-import { connect, generationOf, type FoundGenesis } from '@scs/client/cluster';
+import { generationOf, type FoundGenesis } from '@scs/client/cluster';
 import { failedChecks, passedChecks, SOURCE, verifyProof, type ProofCheck } from '@scs/client/tasks';
 import { pilotSentences } from '@scs/protocol/governance';
 import { proofLoader, SAVED_HELP } from '../../task/proof-option.ts';
@@ -33,7 +33,7 @@ ${KUBE_HELP}`,
     if (invocation.texts('initdata').length > 0 && !repository) throw new UsageError('--initdata goes with --rebuild.');
     const { found, genesis, checks } = await verifyProof(
       invocation,
-      () => find(() => connect(invocation)),
+      find,
       repository === undefined
         ? undefined
         : async (builds) => (await import('../../source/rebuild.ts')).rebuildProblem(builds, repository, invocation),
@@ -41,18 +41,15 @@ ${KUBE_HELP}`,
     const [from, to] = [generationOf(found.genesis), generationOf(genesis)];
     const source =
       to > from ? `${found.source}, followed from generation ${from} to generation ${to} of the masters` : found.source;
-    const { profile } = genesis;
-    if (format === 'json')
-      invocation.out(
-        JSON.stringify(
-          { genesis: found.source, pinned: found.pinned, profile, generation: Number(to), checks },
-          null,
-          2,
-        ),
-      );
-    else
-      for (const line of [...formatChecks(checks, { ...found, source }), ...pilotSentences(genesis)])
-        invocation.out(line);
+    const shown = {
+      genesis: found.source,
+      pinned: found.pinned,
+      profile: genesis.profile,
+      generation: Number(to),
+      checks,
+    };
+    if (format === 'json') invocation.out(JSON.stringify(shown, null, 2));
+    else invocation.out([...formatChecks(checks, { ...found, source }), ...pilotSentences(genesis)].join('\n'));
     const problems = failedChecks(checks);
     if (problems.length > 0)
       throw new ScsError(

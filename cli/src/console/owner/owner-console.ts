@@ -5,27 +5,21 @@ import * as z from 'zod';
 import { useOutcomes, VaultSummary, type StatementRequest, type UseQuery } from '@scs/protocol/rules';
 import { besideVault, ownKubeConfig } from '@scs/client/cluster';
 import { ScsError, withTexts } from '@scs/client/core';
+import { reviewRequest, type ReviewedRequest } from '@scs/client/sql';
 import type { Invocation } from '../../shell/command.ts';
 import { execInVault } from '../../vault/exec.ts';
 import { CSV_HEADER, useCsv } from '../../vault/log/log-formats.ts';
 import { namesOf, ownersView, readLog } from '../../vault/log/read-log.ts';
 import type { ShownUse } from '../../vault/log/shown-use.ts';
-import {
-  approveRequest,
-  declineRequest,
-  listRequests,
-  reviewRequest,
-  type ReviewedRequest,
-} from '../../vault/requests.ts';
+import { approveRequest, decide, listRequests } from '../../vault/requests.ts';
 import { ShownDomain } from '../in-force.ts';
 import { request } from '../requests.ts';
 import { showPage } from '../show-page.ts';
 import { cachedFor, ConsoleSources } from '../sources.ts';
+import type { RoutesOf } from '../sql/sql-routes.ts';
 import type { OwnerApi } from './api.ts';
 import { budgetsOf, overviewOf } from './overview.ts';
 import { requestCard } from './request-card.ts';
-
-type Routes = { readonly [Name in keyof OwnerApi]: (input: unknown) => Promise<ReturnType<OwnerApi[Name]>> };
 
 const DAY_MS = 86_400_000;
 const SHOWN_DECIDED = 50;
@@ -53,7 +47,7 @@ const queryOf = ({ since, until, submitter, outcome, column }: z.infer<typeof Fi
   ...(column && { column }),
 });
 
-const routesOf = (sources: ConsoleSources, vault: string): Routes => {
+const routesOf = (sources: ConsoleSources, vault: string): RoutesOf<OwnerApi> => {
   const { invocation } = sources;
   const view = cachedFor(60_000, () => ownersView(invocation));
   const now = (): number => invocation.now().getTime();
@@ -80,10 +74,7 @@ const routesOf = (sources: ConsoleSources, vault: string): Routes => {
     'owner/overview': async () => {
       let printed = '';
       const read = async (output: NodeJS.ReadableStream) => void (printed = await text(output));
-      const [{ members }] = await Promise.all([
-        view(),
-        execInVault(invocation, { vault, args: ['summary'], input: undefined, read }),
-      ]);
+      const [{ members }] = await Promise.all([view(), execInVault(invocation, { vault, args: ['summary'], read })]);
       const summary = VaultSummary.parse(JSON.parse(printed));
       const nameOf = namesOf(members);
       const budgets = await sources.toReply(async () => {
@@ -113,17 +104,12 @@ const routesOf = (sources: ConsoleSources, vault: string): Routes => {
       const { number, parameters } = request(Approval, input);
       const shown = reviews.get(number)?.reviewed;
       if (!shown) throw new ScsError('RequestUnknown', `This page was not shown request ${number}. Reload it.`);
-      await approveRequest(
-        invocation,
-        vault,
-        shown,
-        parameters.map((column) => ({ column })),
-      );
+      const opened = parameters.map((column) => ({ column }));
+      await approveRequest(invocation, vault, shown, opened);
       return null;
     },
     'owner/decline': async (input) => {
-      const { number, reason } = request(Refusal, input);
-      await declineRequest(invocation, vault, number, reason);
+      await decide(invocation, vault, { kind: 'decline', ...request(Refusal, input) });
       return null;
     },
     'owner/log': (input) => {

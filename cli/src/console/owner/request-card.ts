@@ -1,9 +1,8 @@
 /** Describes a request for approval to the owners' page, in the words of `vault requests`. */
 import type { Policy } from '@scs/protocol/governance';
 import { comparedColumns, stateAt } from '@scs/protocol/rules';
-import { inOneLine } from '@scs/client/sql';
+import { inOneLine, type ReviewedRequest } from '@scs/client/sql';
 import { requestFacts } from '../../vault/request-lines.ts';
-import type { ReviewedRequest } from '../../vault/requests.ts';
 import type { RequestCard } from './api.ts';
 
 export const requestCard = (request: ReviewedRequest, submitter: string, policy: Policy, now: number): RequestCard => {

@@ -9,15 +9,11 @@ import { returnOf } from '../budget-view.ts';
 import { lossView, priceText } from '../cost-view.ts';
 import type { ConsoleGroupView } from '../in-force.ts';
 
-const noiseOf = ({ expected, forecast }: ResolvedTask): QuestionEstimate['noise'] =>
-  forecast
-    ? [
-        {
-          figure: `${forecast.subjectsNeeded.toLocaleString('en-US')} subjects`,
-          meaning: 'are needed for a model close to one without noise',
-        },
-      ]
-    : expected.errors;
+const noiseOf = ({ expected, forecast }: ResolvedTask): QuestionEstimate['noise'] => {
+  if (!forecast) return expected.errors;
+  const figure = `${forecast.subjectsNeeded.toLocaleString('en-US')} subjects`;
+  return [{ figure, meaning: 'are needed for a model close to one without noise' }];
+};
 
 /**
  * With `all`, the quorum is the number of Vaults that accept the task. Throws ScsError with the

@@ -36,6 +36,7 @@ const Asked = z.object({
   spec: Terms,
 });
 const Draft = z.looseObject({ spec: z.looseObject({}) });
+const parse = <T>(schema: z.ZodType<T>, input: unknown): T => parseWithSchema(schema, input, WHAT, 'ManifestInvalid');
 
 /** The deadline depends only on the policy, so it is left out. */
 const fingerprint = (spec: TaskSpec): string =>
@@ -51,20 +52,20 @@ const yamlOf = ({ namespace, name, maxFee, spec }: ConsoleQuestion): string =>
   printYaml({ apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace }, spec: { ...spec, maxFee } });
 
 export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, input: unknown): Promise<Preview> => {
-  const draft = parseWithSchema(Draft, input, WHAT, 'ManifestInvalid');
+  const draft = parse(Draft, input);
   const all = asksAllVaults(draft.spec);
   const terms = {
     ...(!now.problem && { deadlineSeconds: longestDeadline(now.genesis.policy) }),
     ...withChoiceParsed(all ? withQuorum(draft.spec, 1) : draft.spec, '"Vaults"'),
   };
-  const asked = parseWithSchema(Asked, { ...draft, spec: terms }, WHAT, 'ManifestInvalid');
+  const asked = parse(Asked, { ...draft, spec: terms });
   const submitter = valueOf(await sources.toReply(() => sources.actor()))?.address ?? PLACEHOLDER_SUBMITTER.submitter;
-  const spec = parseWithSchema(
-    TaskTerms,
-    { ...PLACEHOLDER_SUBMITTER, ...asked.spec, submitter, maxFee: asked.maxFee || ANY_FEE },
-    WHAT,
-    'ManifestInvalid',
-  );
+  const spec = parse(TaskTerms, {
+    ...PLACEHOLDER_SUBMITTER,
+    ...asked.spec,
+    submitter,
+    maxFee: asked.maxFee || ANY_FEE,
+  });
   const estimate = await sources.toReply(() => estimateQuestion(spec, all, now));
   const quorum = all ? (valueOf(estimate)?.quorum ?? vaultsByGenesis(now.genesis, spec)) : spec.coordination.quorum;
   const question = {
@@ -84,7 +85,7 @@ export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, 
 };
 
 export const submitOnce = async (sources: ConsoleSources, input: unknown): Promise<TaskName> => {
-  const question = parseWithSchema(Asked, input, WHAT, 'ManifestInvalid');
+  const question = parse(Asked, input);
   const { namespace, name } = question;
   const { invocation, kube } = sources;
   const signing = {

@@ -1,4 +1,5 @@
 /** Quotes and asks the editor's SQL. A question goes on when its page is left or reloaded. */
+import { inspect } from 'node:util';
 import * as z from 'zod';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
@@ -68,20 +69,11 @@ const accuracyOf = (text: string): QuoteOptions['within'] => {
   const number = numberOf(text, isShare ? 100 : 1e18, problem);
   return isShare && number !== undefined ? `${number}%` : number;
 };
-const optionsOf = ({
-  namespace,
-  usage,
-  budget,
-  within,
-  questions,
-  vaults,
-  quorum,
-  fresh,
-}: z.infer<typeof Question>): QuoteOptions => ({
-  namespace,
-  usage,
-  vaults,
-  fresh,
+const optionsOf = ({ budget, within, questions, quorum, ...plain }: z.infer<typeof Question>): QuoteOptions => ({
+  namespace: plain.namespace,
+  usage: plain.usage,
+  vaults: plain.vaults,
+  fresh: plain.fresh,
   budget: numberOf(budget, 100, 'The budget is a percentage above 0 and up to 100, such as 2.5.'),
   within: accuracyOf(within),
   questions: numberOf(questions.replace('.', 'x'), 1_000_000, '"Questions to come" is a whole number, such as 200.'),
@@ -131,12 +123,10 @@ export const quoteOf = async (sources: SqlSources, input: unknown): Promise<Retu
 
 export class Askings {
   readonly #sources: SqlSources;
-  readonly #onDefect: (cause: unknown) => void;
   readonly #byId = new Map<string, Asking>();
 
-  constructor(sources: SqlSources, onDefect: (cause: unknown) => void) {
+  constructor(sources: SqlSources) {
     this.#sources = sources;
-    this.#onDefect = onDefect;
   }
 
   find(input: unknown): Asking | null {
@@ -167,7 +157,7 @@ export class Askings {
         return answerView(answer, (await session.rules()).catalogue, invocation.now());
       } catch (cause) {
         if (cause instanceof ScsError) throw cause;
-        this.#onDefect(cause);
+        invocation.err(inspect(cause));
         throw new ScsError('Defect', 'The plugin failed. Its terminal has the details.');
       }
     });

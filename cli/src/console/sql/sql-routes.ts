@@ -10,10 +10,10 @@ export type RoutesOf<Api extends { [Name in keyof Api]: (input: never) => unknow
   readonly [Name in keyof Api]: (input: unknown) => Promise<ReturnType<Api[Name]>>;
 };
 
-export const sqlRoutes = (sources: SqlSources, onDefect: (cause: unknown) => void): RoutesOf<SqlApi> => {
+export const sqlRoutes = (sources: SqlSources): RoutesOf<SqlApi> => {
   const { session } = sources;
   const folder = questionFolder(sources.invocation);
-  const askings = new Askings(sources, onDefect);
+  const askings = new Askings(sources);
   return {
     tables: async () => {
       const [tables, quoted] = await Promise.all([session.tables(), nameQuoter()]);

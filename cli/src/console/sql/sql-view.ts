@@ -113,15 +113,9 @@ export const withFieldNames = (message: string): string =>
     .replace('--until', '"Until"')
     .replace('--usage', '"Purpose"');
 
-export const costView = ({
-  quoteContext,
-  cost,
-  obstacle,
-  isStored,
-}: Pick<Quote, 'quoteContext' | 'cost' | 'obstacle' | 'isStored'>): Omit<
-  SqlEstimate,
-  'findsBounds' | 'statements'
-> => ({
+type Priced = Pick<Quote, 'quoteContext' | 'cost' | 'obstacle' | 'isStored'>;
+type CostView = Omit<SqlEstimate, 'findsBounds' | 'statements'>;
+export const costView = ({ quoteContext, cost, obstacle, isStored }: Priced): CostView => ({
   price: priceText(cost.price),
   stored: isStored,
   quorum: quoteContext.quorum,

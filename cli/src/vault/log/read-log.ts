@@ -32,7 +32,7 @@ export const ownersView = async (given: Invocation): Promise<OwnersView> => {
     rulesInForce(invocation, found.genesis),
     membersOf(invocation, found.genesis),
   ]);
-  return { namespace: kube.namespace, genesis, catalogue, policy: policy ?? genesis.policy, members: members.all };
+  return { namespace: kube.namespace, genesis, catalogue, policy, members: members.all };
 };
 
 /** Actors choose their names, so a name that two of them have gets the start of the address. */
@@ -47,7 +47,10 @@ export const namesOf = (members: readonly Member[]): ((address: string) => strin
   return (address) => names.get(address) ?? inOneLine(address);
 };
 
-export const addressOf = (given: string | undefined, members: readonly Member[]): string | undefined => {
+export const addressOf = <Given extends string | undefined>(
+  given: Given,
+  members: readonly Member[],
+): Given | string => {
   if (given === undefined || given.startsWith('0x')) return given;
   const [member, namesake] = members.filter(({ name }) => name === given);
   if (member && !namesake) return member.address;
@@ -151,12 +154,7 @@ export const readLog = async (
   while (rest.limit !== 0) {
     const asked = rest;
     try {
-      return await execInVault(invocation, {
-        vault,
-        args: ['log', `--query=${JSON.stringify(asked)}`],
-        input: undefined,
-        read,
-      });
+      return await execInVault(invocation, { vault, args: ['log', `--query=${JSON.stringify(asked)}`], read });
     } catch (error) {
       if (!(error instanceof ScsError) || error.code !== 'VaultUnreachable' || rest === asked) throw error;
     }
