@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { ApiProblem, TaskName } from '../src/console/api.ts';
 import { sym } from './format.ts';
-import { Card, StatusLine } from './parts.tsx';
+import { Card, statusLines } from './parts.tsx';
 import { callApi, useApi } from './server.ts';
 import { ProblemNotice } from './trouble.tsx';
 
@@ -49,11 +49,7 @@ export const Challenges = ({ named, isOpen, vaults }: ChallengeProps) => {
           <p>
             <b>{name}</b> <span class="quiet">{reason}</span>
           </p>
-          <ol class="lines timeline">
-            {steps.map((step) => (
-              <StatusLine of={step} />
-            ))}
-          </ol>
+          <ol class="lines timeline">{statusLines(steps)}</ol>
         </div>
       ))}
       {draft && bond !== undefined && (

@@ -1,30 +1,20 @@
 /**
  * The screen for the system's health. Each part loads separately, so an outage hides no other part.
  */
-import { Card, Heading, StatusLine, LoadedView } from './parts.tsx';
+import { Card, Heading, LoadedView, statusLines } from './parts.tsx';
 import { useApi } from './server.ts';
 
-const Part = ({
-  title,
-  route,
-}: {
+interface PartProps {
   readonly title: string;
   readonly route: 'masters' | 'chain' | 'vaults' | 'settlement';
-}) => {
+}
+const Part = ({ title, route }: PartProps) => {
   const { value, problem } = useApi(route, undefined, { everyMs: 10_000 });
   return (
     <Card title={title}>
       <LoadedView loaded={problem ? { problem } : { value }} doing="Asking">
         {(lines) =>
-          lines.length === 0 ? (
-            <p class="quiet">There is none yet.</p>
-          ) : (
-            <ul class="lines">
-              {lines.map((line) => (
-                <StatusLine of={line} />
-              ))}
-            </ul>
-          )
+          lines.length === 0 ? <p class="quiet">There is none yet.</p> : <ul class="lines">{statusLines(lines)}</ul>
         }
       </LoadedView>
     </Card>

@@ -1,10 +1,10 @@
 /** The page's layout and its routing. */
 import { render } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
 import { Budget } from './budget.tsx';
 import { DashboardPage } from './dashboard/dashboard-page.tsx';
 import { FormPage } from './form/form-page.tsx';
 import { HealthPage } from './health.tsx';
+import { useHash } from './hooks.ts';
 import { MoneyPage } from './money.tsx';
 import { Heading } from './parts.tsx';
 import { useApi, useTasks, type Around } from './server.ts';
@@ -23,19 +23,8 @@ const SCREENS = {
 };
 const IN_TRIAL = new Set(['sql', 'dashboard']);
 
-const usePath = (): readonly string[] => {
-  const [hash, setHash] = useState(location.hash);
-  useEffect(() => {
-    const follow = () => (location.hash.startsWith('#token=') ? location.reload() : setHash(location.hash));
-    addEventListener('hashchange', follow);
-    follow();
-  }, []);
-  // Bookmarks may have the earlier name of the health screen.
-  return hash
-    .replace(/^#\/run$/, '#/health')
-    .split('/')
-    .slice(1);
-};
+/** Bookmarks may have the earlier name of the health screen. */
+const pathOf = (hash: string): readonly string[] => (hash === '#/run' ? ['health'] : hash.split('/').slice(1));
 
 const Screen = ({ path: [screen, namespace, name], session, tasks }: Around & { readonly path: readonly string[] }) => {
   if (screen === 'dashboard') return <DashboardPage session={session} tasks={tasks} />;
@@ -51,7 +40,7 @@ const Screen = ({ path: [screen, namespace, name], session, tasks }: Around & { 
 };
 
 const Console = () => {
-  const path = usePath();
+  const path = pathOf(useHash());
   const tasks = useTasks();
   const { value: session, problem } = useApi('session');
   const rights = useApi('rights');

@@ -5,15 +5,12 @@ import { useApi, type ApiOutput } from './server.ts';
 import { ProblemNotice } from './trouble.tsx';
 import { capitalizeFirst, formatCount, formatMonth, sym } from './format.ts';
 
-const Sums = ({
-  title,
-  sums,
-  named,
-}: {
+interface SumsProps {
   readonly title: string;
   readonly sums: readonly LabelledSum[];
   readonly named: (label: string) => string;
-}) => {
+}
+const Sums = ({ title, sums, named }: SumsProps) => {
   const most = Math.max(...sums.map(({ amount }) => Number(amount)));
   return (
     <div class="stack">

@@ -62,22 +62,22 @@ export const Folded = ({ title, hint, onToggle, children }: FoldedProps) => (
   </section>
 );
 
+export const Paragraphs = ({ of, class: look }: { readonly of: readonly string[]; readonly class?: string }) =>
+  of.map((text) => <p class={look}>{text}</p>);
+
 export const Waiting = ({ children }: { readonly children: ComponentChildren }) => (
   <p class="row quiet" role="status">
     <StatusMark mood="waiting" />
     {children}
   </p>
 );
-/** Shows the progress, the problem, and the last value. */
-export const LoadedView = <T,>({
-  loaded: { value, problem },
-  doing,
-  children,
-}: {
+interface LoadedViewProps<T> {
   readonly loaded: Loaded<T>;
   readonly doing: string;
   readonly children: (value: T) => ComponentChildren;
-}) => (
+}
+/** Shows the progress, the problem, and the last value. */
+export const LoadedView = <T,>({ loaded: { value, problem }, doing, children }: LoadedViewProps<T>) => (
   <>
     <ProblemNotice problem={problem} />
     {value === undefined ? !problem && <Waiting>{doing}…</Waiting> : children(value)}
@@ -95,15 +95,12 @@ export const StatusMark = ({ mood }: { readonly mood: StatusTone }) => (
     <path d={MARKS[mood][1]} />
   </svg>
 );
-export const StatusLine = ({
-  of: { name, mood, message, reason },
-  href,
-  children,
-}: {
+interface StatusLineProps {
   readonly of: HealthStatus;
   readonly href?: string;
   readonly children?: ComponentChildren;
-}) => (
+}
+export const StatusLine = ({ of: { name, mood, message, reason }, href, children }: StatusLineProps) => (
   <li>
     <StatusMark mood={mood} />
     <div>
@@ -114,6 +111,7 @@ export const StatusLine = ({
     </div>
   </li>
 );
+export const statusLines = (all: readonly HealthStatus[]) => all.map((one) => <StatusLine of={one} />);
 
 export const toneOfState = (state: string): StatusTone =>
   state === 'completed' ? 'good' : state === 'rejected' || state === 'timed_out' ? 'bad' : 'waiting';
@@ -121,30 +119,24 @@ export const StateBadge = ({ state }: { readonly state: string }) => (
   <span class={`badge ${toneOfState(state)}`}>{capitalizeFirst(humanize(state))}</span>
 );
 
-export const Figure = ({
-  name,
-  value,
-  children,
-}: {
+interface FigureProps {
   readonly name?: string;
   readonly value: string;
   readonly children?: ComponentChildren;
-}) => (
+}
+export const Figure = ({ name, value, children }: FigureProps) => (
   <div class="figure">
     {name && <h3>{name}</h3>}
     <strong>{value}</strong>
     <p class="quiet">{children}</p>
   </div>
 );
-export const Meter = ({
-  label,
-  share,
-  text,
-}: {
+interface MeterProps {
   readonly label: string;
   readonly share: number;
   readonly text: string;
-}) => (
+}
+export const Meter = ({ label, share, text }: MeterProps) => (
   <div class="meter">
     <p class="spread">
       <span>{label}</span>
@@ -210,17 +202,13 @@ export const Grid = ({ table: [head = [], ...rows] }: { readonly table: TableRow
   );
 };
 
-export const Switch = <T extends string>({
-  label,
-  options,
-  chosen,
-  choose,
-}: {
+interface SwitchProps<T> {
   readonly label: string;
   readonly options: readonly T[];
   readonly chosen: T;
   readonly choose: (option: T) => void;
-}) => (
+}
+export const Switch = <T extends string>({ label, options, chosen, choose }: SwitchProps<T>) => (
   <div class="switch" role="group" aria-label={label}>
     {options.map((option) => (
       <button aria-pressed={option === chosen} onClick={() => choose(option)}>

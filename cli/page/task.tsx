@@ -9,11 +9,12 @@ import {
   FactList,
   Folded,
   Heading,
-  PrintButton,
-  StatusLine,
-  toneOfState,
-  StateBadge,
   LoadedView,
+  PrintButton,
+  StateBadge,
+  StatusLine,
+  statusLines,
+  toneOfState,
   Yaml,
 } from './parts.tsx';
 import { ResultPanel } from './answer/result-panel.tsx';
@@ -37,9 +38,7 @@ const History = ({ row, steps, vaults, rounds }: TaskView) => (
     <div class="stack">
       {vaults.length > 0 && (
         <ul class="lines" aria-label="Vaults">
-          {vaults.map((vault) => (
-            <StatusLine of={vault} />
-          ))}
+          {statusLines(vaults)}
         </ul>
       )}
       {rounds.length > 0 && (
@@ -59,13 +58,11 @@ const chargeLine = ({ name, state, charged, prepares }: TaskRow) => ({
   message: [prepares ? 'Finds keys or bounds' : 'Answers', charged ? sym(charged) : humanize(state)].join(', '),
 });
 
-const Fee = ({
-  task: { row, fee },
-  question,
-}: {
+interface FeeProps {
   readonly task: TaskView;
   readonly question: Question | undefined;
-}) => {
+}
+const Fee = ({ task: { row, fee }, question }: FeeProps) => {
   const { tasks = [], charged = row.charged } = question?.tasks.some(({ prepares }) => prepares) ? question : {};
   const spread = tasks.length > 1 ? `, for ${formatCount(tasks.length, 'Task')}` : '';
   return (
@@ -82,15 +79,7 @@ const Fee = ({
   );
 };
 
-const AskAgain = ({
-  task: {
-    spec,
-    chosen: vaults,
-    row: { namespace },
-  },
-}: {
-  readonly task: TaskView;
-}) => {
+const AskAgain = ({ spec, chosen: vaults, row: { namespace } }: TaskView) => {
   const { sql, usage, fit } = spec;
   const draft = draftOfSpec(spec, namespace, vaults);
   const open =
@@ -117,7 +106,7 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
         beside={
           <div class="row">
             <span role="status">{shown && <StateBadge state={shown.state} />}</span>
-            {task.value && task.value.plan === undefined && <AskAgain task={task.value} />}
+            {task.value && task.value.plan === undefined && <AskAgain {...task.value} />}
             {task.value?.result && <PrintButton />}
           </div>
         }

@@ -5,7 +5,7 @@ import type { AnswerTable, AnswerView } from '../../src/console/api-sql.ts';
 import type { ApiProblem, ApiReply, ProofView } from '../../src/console/api.ts';
 import { download } from '../download.ts';
 import { formatMoment } from '../format.ts';
-import { Card, Folded } from '../parts.tsx';
+import { Card, Folded, Paragraphs } from '../parts.tsx';
 import { CheckList, verdictOf } from '../proof.tsx';
 import { callApi } from '../server.ts';
 import { NOT_LOADED, ProblemNotice } from '../trouble.tsx';
@@ -84,9 +84,7 @@ const SavedAnswer = ({ answer: { warnings, tables, origin, costs }, title, proof
       ))}
     </div>
     <div>
-      {[...origin, ...costs].map((line) => (
-        <p class="quiet">{line}</p>
-      ))}
+      <Paragraphs class="quiet" of={[...origin, ...costs]} />
     </div>
     {proofs.map((proof) => (
       <Proof {...proof} />

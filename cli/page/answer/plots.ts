@@ -18,6 +18,7 @@ import {
 import { headingOf, shortText } from './values.ts';
 
 const MAX_DOTS = 60;
+const tipValue = (point: Point): number => drawnValue(point) ?? 0;
 
 const bars = (figure: Figure, width: number): Plot.PlotOptions => {
   const { points, key, group } = figure;
@@ -29,10 +30,8 @@ const bars = (figure: Figure, width: number): Plot.PlotOptions => {
     middle(point.key) + (groups.indexOf(point.group) - (groups.length - 1) / 2) * (barPx + 2);
   const labelOf = (label: string): string => cut(label, width / 3);
   const shown = points.filter(({ number }) => number);
-  const [marginLeft, marginRight] = [
-    widthOf(key.labels.map(labelOf)) + 16,
-    widthOf(shown.map(({ text }) => text)) + 24,
-  ];
+  const marginLeft = widthOf(key.labels.map(labelOf)) + 16;
+  const marginRight = widthOf(shown.map(({ text }) => text)) + 24;
   const top = groupLegend(figure, width, marginLeft);
   return {
     height: top.height + key.labels.length * keyPx + 26,
@@ -61,7 +60,7 @@ const bars = (figure: Figure, width: number): Plot.PlotOptions => {
         points.filter(({ number }) => !number),
         { y, text: 'text', frameAnchor: 'left', dx: 8, fillOpacity: 0.65 },
       ),
-      Plot.tip(points, Plot.pointerY({ ...TIP, x: (point: Point) => drawnValue(point) ?? 0, y })),
+      Plot.tip(points, Plot.pointerY({ ...TIP, x: tipValue, y })),
     ],
   };
 };
@@ -93,7 +92,7 @@ const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
         dy: -11,
         fontWeight: 600,
       }),
-      Plot.tip(points, Plot.pointerX({ ...TIP, x, y: (point: Point) => drawnValue(point) ?? 0 })),
+      Plot.tip(points, Plot.pointerX({ ...TIP, x, y: tipValue })),
     ],
   };
 };
@@ -106,15 +105,14 @@ const line = (figure: Figure, width: number): Plot.PlotOptions => {
   const joined = runs.filter(({ length }) => length > 1).flatMap((run, z) => run.map((point) => ({ ...point, z })));
   const alone = runs.filter(({ length }) => length === 1).flat();
   const dots = isSparse ? points.filter(({ number }) => number) : [...alone, ...points.filter(isOpen)];
-  const [first, last] = [
-    points.reduce((a, b) => (x(b) < x(a) ? b : a)),
-    points.reduce((a, b) => (x(b) > x(a) ? b : a)),
-  ];
+  const first = points.reduce((a, b) => (x(b) < x(a) ? b : a));
+  const last = points.reduce((a, b) => (x(b) > x(a) ? b : a));
   // Thousands of suppressed cells need only as many crosses as have room.
   const slot = (point: Point): number => Math.round(((x(point) - x(first)) / (x(last) - x(first))) * (width / 10));
   const crosses = new Map(
     points.filter(({ suppressed }) => suppressed).map((point) => [`${slot(point)} ${point.group}`, point]),
   );
+  const interval = { x, y1: ({ number }: Point) => number!.low, y2: ({ number }: Point) => number!.high };
   const edges = isSparse ? {} : { shapeRendering: 'crispEdges' };
   return {
     height: top.height + 320,
@@ -139,15 +137,7 @@ const line = (figure: Figure, width: number): Plot.PlotOptions => {
     marks: [
       top.marks,
       Plot.ruleY([0], { strokeOpacity: 0.3 }),
-      Plot.areaY(joined, {
-        x,
-        y1: ({ number }: Point) => number!.low,
-        y2: ({ number }: Point) => number!.high,
-        z: 'z',
-        fill: colour,
-        fillOpacity: 0.22,
-        ...edges,
-      }),
+      Plot.areaY(joined, { ...interval, z: 'z', fill: colour, fillOpacity: 0.22, ...edges }),
       Plot.line(joined, {
         x,
         y: drawnValue,
@@ -158,9 +148,7 @@ const line = (figure: Figure, width: number): Plot.PlotOptions => {
         ...edges,
       }),
       Plot.ruleX(alone, {
-        x,
-        y1: ({ number }: Point) => number!.low,
-        y2: ({ number }: Point) => number!.high,
+        ...interval,
         stroke: colour,
         strokeOpacity: 0.22,
         strokeWidth: Math.max(2, Math.min(8, width / key.labels.length / 2)),
@@ -182,10 +170,7 @@ const line = (figure: Figure, width: number): Plot.PlotOptions => {
         r: 4,
         stroke: figure.group ? colour : 'currentColor',
       }),
-      Plot.tip(
-        points,
-        (figure.group ? Plot.pointer : Plot.pointerX)({ ...TIP, x, y: (point: Point) => drawnValue(point) ?? 0 }),
-      ),
+      Plot.tip(points, (figure.group ? Plot.pointer : Plot.pointerX)({ ...TIP, x, y: tipValue })),
     ],
   };
 };

@@ -3,6 +3,7 @@ import type { AnswerTable, AnswerView } from '../../src/console/api-sql.ts';
 import { titleOfColumns } from '../../src/console/titles.ts';
 import { download } from '../download.ts';
 import { FitCard } from '../fit/fit-card.tsx';
+import { Paragraphs } from '../parts.tsx';
 import { TableCard, tileClassOf } from './table-card.tsx';
 
 /** A title that comes twice gets a number. */
@@ -13,14 +14,14 @@ export const titlesOf = (tables: readonly AnswerTable[]): string[] =>
 
 const toneOf = (warning: string): string => (warning.startsWith('Do not trust') ? 'bad' : 'waiting');
 
-/** `said` is a warning that the page shows already. */
-export const Warnings = ({
-  warnings,
-  said,
-}: {
+interface WarningsProps {
   readonly warnings: readonly string[];
   readonly said?: string | undefined;
-}) => <>{warnings.map((warning) => warning !== said && <p class={`verdict ${toneOf(warning)}`}>{warning}</p>)}</>;
+}
+/** `said` is a warning that the page shows already. */
+export const Warnings = ({ warnings, said }: WarningsProps) => (
+  <>{warnings.map((warning) => warning !== said && <p class={`verdict ${toneOf(warning)}`}>{warning}</p>)}</>
+);
 
 interface ReportProps {
   readonly answer: AnswerView;
@@ -47,15 +48,11 @@ export const Report = ({
         })}
       </div>
       <div>
-        {origin.map((line) => (
-          <p class="quiet">{line}</p>
-        ))}
+        <Paragraphs class="quiet" of={origin} />
         {costs.length > 0 && (
           <details class="quiet">
             <summary>Tasks and fees</summary>
-            {costs.map((line) => (
-              <p>{line}</p>
-            ))}
+            <Paragraphs of={costs} />
           </details>
         )}
       </div>

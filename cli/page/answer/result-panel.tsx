@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { ApiProblem, ModelFormat, ResultView, TaskName } from '../../src/console/api.ts';
 import { downloadModel, MODEL_FILES } from '../download.ts';
-import { Card, FactList, Grid, LoadedView } from '../parts.tsx';
+import { Card, FactList, Grid, LoadedView, Paragraphs } from '../parts.tsx';
 import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { Report, Warnings } from './report.tsx';
@@ -30,9 +30,7 @@ const ModelCard = ({ card, named }: { readonly card: NonNullable<ResultView['car
       <FactList rows={card.facts} />
       {card.warnings.length > 0 && (
         <div class="trouble">
-          {card.warnings.map((warning) => (
-            <p>{warning}</p>
-          ))}
+          <Paragraphs of={card.warnings} />
         </div>
       )}
     </Card>

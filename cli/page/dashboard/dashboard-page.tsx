@@ -1,8 +1,9 @@
 /** The screen that asks the saved questions as one report, for a period. */
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { Dashboard, DashboardChoice, SavedQuestions } from '../../src/console/api-sql.ts';
 import { formatCount } from '../format.ts';
-import { Heading, LoadedView, Switch } from '../parts.tsx';
+import { useDraft } from '../hooks.ts';
+import { Heading, LoadedView, Paragraphs, Switch } from '../parts.tsx';
 import { useApi, type Around } from '../server.ts';
 import { Answer, AskButton, useAsking, type Asker } from '../sql/asking.tsx';
 import { EMPTY_SETTINGS, type SqlSettings } from '../sql/draft.ts';
@@ -66,15 +67,11 @@ const PeriodFilter = ({ choice, change, dashboard }: FilterProps & { readonly da
   );
 };
 
-const QuestionFilter = ({
-  choice: { without },
-  change,
-  names,
-}: FilterProps & { readonly names: readonly string[] }) => (
+const QuestionFilter = ({ choice, change, names }: FilterProps & { readonly names: readonly string[] }) => (
   <div class="row" role="group" aria-label="Questions to ask">
     {names.map((name) => {
-      const others = without.filter((other) => other !== name);
-      const isAsked = others.length === without.length;
+      const others = choice.without.filter((other) => other !== name);
+      const isAsked = others.length === choice.without.length;
       return (
         <button
           class="adds"
@@ -108,11 +105,8 @@ const Price = ({ asker }: { readonly asker: Asker }) => {
 };
 
 const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }) => {
-  const [draft, setDraft] = useState(
-    () => (JSON.parse(sessionStorage.getItem('dashboard') ?? 'null') as DashboardDraft | null) ?? EMPTY,
-  );
+  const [draft, setDraft] = useDraft('dashboard', () => EMPTY);
   const change = (to: Partial<DashboardDraft>) => setDraft((last) => ({ ...last, ...to }));
-  useLayoutEffect(() => sessionStorage.setItem('dashboard', JSON.stringify(draft)), [draft]);
   const { without, first, last, column, asked, ...settings } = draft;
   const dashboard = useApi('dashboard', { without, first, last, column }, { delayMs: 250 });
   const sql = dashboard.problem ? '' : (dashboard.value?.sql ?? '');
@@ -134,9 +128,7 @@ const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }
         <PeriodFilter choice={draft} change={change} dashboard={dashboard.value} />
         <QuestionFilter choice={draft} change={change} names={saved.questions.map(({ name }) => name)} />
         <ProblemNotice problem={dashboard.problem} />
-        {[...saved.unreadable, ...leftOut].map((why) => (
-          <p class="trouble">{why}</p>
-        ))}
+        <Paragraphs class="trouble" of={[...saved.unreadable, ...leftOut]} />
         {sql !== '' && <Price asker={asker} />}
         <Settings question={draft} namespace={asker.namespace} usages={around.session.usages} change={change}>
           {asker.estimate && <Estimate {...asker.estimate} isBrief />}

@@ -2,7 +2,7 @@
 import type { FitForecastView, FitView, TextTable } from '../../src/console/api-fit.ts';
 import { Chart, Notes, savePng } from '../answer/table-card.tsx';
 import { downloadModel, MODEL_FILES } from '../download.ts';
-import { Card, Grid } from '../parts.tsx';
+import { Card, Grid, Paragraphs } from '../parts.tsx';
 
 const WideGrid = ({ title, rows }: { readonly title: string; readonly rows: TextTable }) => (
   <div class="rows" role="group" aria-label={`Table: ${title}`} tabIndex={0}>
@@ -46,9 +46,7 @@ export const FitCard = ({ fit: { title, summary, figure, tables, notes, files },
         <div class="stack close">
           <h3>{table.title}</h3>
           <WideGrid {...table} />
-          {table.below.map((line) => (
-            <p>{line}</p>
-          ))}
+          <Paragraphs of={table.below} />
         </div>
       ))}
       <Notes notes={notes} />

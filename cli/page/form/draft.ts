@@ -1,5 +1,6 @@
 /** The form's state, and its conversion to a task spec. */
 import type { AttributeChoice, Choices, DomainChoice } from '../../src/console/api.ts';
+import type { SqlQuestion } from '../../src/console/api-sql.ts';
 
 export const TEMPLATES = [
   { name: 'Count', asks: 'How many are there?', usage: 'analytics' },
@@ -18,22 +19,9 @@ export interface DraftCondition {
   readonly from?: string;
   readonly until?: string;
 }
-export type TypedField =
-  | 'usage'
-  | 'groupBy'
-  | 'measured'
-  | 'records'
-  | 'keepDays'
-  | 'epsilon'
-  | 'minimum'
-  | 'budget'
-  | 'within'
-  | 'questions'
-  | 'vaults'
-  | 'quorum'
-  | 'name'
-  | 'namespace'
-  | 'maxFee';
+type WorkField = 'groupBy' | 'measured' | 'records' | 'keepDays';
+type TaskField = 'epsilon' | 'minimum' | 'name' | 'maxFee';
+export type TypedField = WorkField | TaskField | Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh'>;
 export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
   readonly template: Template['name'];
   readonly domain: string;

@@ -4,15 +4,16 @@ import { asksInSql, conditionOn, type DraftCondition, type QuestionDraft, type T
 import { Card } from '../parts.tsx';
 import { capitalizeFirst, formatCount, humanize } from '../format.ts';
 
+interface ConditionFieldsProps {
+  readonly of: AttributeChoice;
+  readonly condition: DraftCondition;
+  readonly change: (to: DraftCondition) => void;
+}
 const ConditionFields = ({
   of: { name, description, kind, buckets, finest },
   condition,
   change,
-}: {
-  readonly of: AttributeChoice;
-  readonly condition: DraftCondition;
-  readonly change: (to: DraftCondition) => void;
-}) => {
+}: ConditionFieldsProps) => {
   const has = (bucket: string) => condition.in?.includes(bucket) ?? false;
   const toggle = (bucket: string) =>
     change({ ...condition, in: buckets.filter((other) => has(other) !== (other === bucket)) });
@@ -52,18 +53,14 @@ const ConditionFields = ({
   );
 };
 
-/** The buttons that add and remove a condition stay in place, so the focus is never lost. */
-const Conditions = ({
-  title,
-  attributes,
-  chosen,
-  change,
-}: {
+interface ConditionsProps {
   readonly title: string;
   readonly attributes: readonly AttributeChoice[];
   readonly chosen: readonly DraftCondition[];
   readonly change: (to: readonly DraftCondition[]) => void;
-}) => {
+}
+/** The buttons that add and remove a condition stay in place, so the focus is never lost. */
+const Conditions = ({ title, attributes, chosen, change }: ConditionsProps) => {
   const usable = attributes.filter(({ kind }) => kind !== 'number');
   const on = ({ name }: AttributeChoice) => chosen.find(({ attribute }) => attribute === name);
   // Keep the catalogue's order, so that the same question gets the same name.

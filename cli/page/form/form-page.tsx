@@ -1,18 +1,20 @@
 /** The screen for asking by a form, with its price and expected error. */
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type {
+  ApiProblem,
   BudgetView,
   Choices,
-  DomainChoice,
-  QuestionEstimate,
-  ApiProblem,
   ConsoleQuestion,
+  DomainChoice,
+  Preview,
+  QuestionEstimate,
 } from '../../src/console/api.ts';
 import { returnText } from '../budget.tsx';
+import { useDraft } from '../hooks.ts';
 import { asksInSql, draftOf, missingInputOf, specOf, TEMPLATES, type QuestionDraft } from './draft.ts';
 import { Form } from './fields.tsx';
 import { SqlQuestion } from './sql-question.tsx';
-import { Card, Figure, Heading, Meter, LoadedView, Yaml } from '../parts.tsx';
+import { Card, Figure, Heading, LoadedView, Meter, Paragraphs, Yaml } from '../parts.tsx';
 import { callApi, defaultNamespace, useApi, type Around, type TaskListState } from '../server.ts';
 import { openInEditor } from '../sql/draft.ts';
 import { ProblemNotice } from '../trouble.tsx';
@@ -59,24 +61,18 @@ const Expected = ({ quotes, noise, privacyLoss, quorum, suppressedBelow, warning
     <LoadedView loaded={budget} doing="Reading the budget">
       {(left) => <BudgetLeft {...left} />}
     </LoadedView>
-    {warnings.map((warning) => (
-      <p class="trouble">{warning}</p>
-    ))}
+    <Paragraphs class="trouble" of={warnings} />
   </>
 );
 
 const UNCERTAIN = new Set(['ConsoleAway', 'ClusterUnreachable']);
-const Submit = ({
-  question,
-  ready,
-  tasks,
-  rename,
-}: {
+interface SubmitProps {
   readonly question: ConsoleQuestion;
   readonly ready: boolean;
   readonly tasks: TaskListState;
   readonly rename: (name: string) => void;
-}) => {
+}
+const Submit = ({ question, ready, tasks, rename }: SubmitProps) => {
   const [sending, setSending] = useState(false);
   const [problem, setProblem] = useState<ApiProblem>();
   const taken = (name: string) => tasks.rows.some((row) => row.name === name && row.namespace === question.namespace);
@@ -115,17 +111,12 @@ const Submit = ({
   );
 };
 
-const Composer = ({
-  choices,
-  first,
-  session,
-  tasks,
-}: Around & { readonly choices: Choices; readonly first: DomainChoice }) => {
-  const [draft, setDraft] = useState(
-    () =>
-      (JSON.parse(sessionStorage.getItem('draft') ?? 'null') as QuestionDraft | null) ??
-      draftOf(TEMPLATES[0], first, choices),
-  );
+interface ComposerProps extends Around {
+  readonly choices: Choices;
+  readonly first: DomainChoice;
+}
+const Composer = ({ choices, first, session, tasks }: ComposerProps) => {
+  const [draft, setDraft] = useDraft('draft', () => draftOf(TEMPLATES[0], first, choices));
   const domainOf = (name: string) => choices.domains.find((domain) => domain.name === name) ?? first;
   const change = (to: Partial<QuestionDraft>) =>
     setDraft((last) => {
@@ -137,7 +128,6 @@ const Composer = ({
         ? { ...draftOf(template, domainOf(changed.domain), choices), namespace: last.namespace }
         : changed;
     });
-  useLayoutEffect(() => sessionStorage.setItem('draft', JSON.stringify(draft)), [draft]);
   const isSql = asksInSql(draft);
   const guess = defaultNamespace({ session, tasks });
   const namespace = draft.namespace || guess.namespace;
@@ -172,6 +162,17 @@ const Composer = ({
       {sql.note && <p class="quiet">{sql.note}</p>}
     </Card>
   );
+  const rename = (name: string) => change({ name });
+  const outlookView = ({ question, outlook }: Preview) => {
+    if ('problem' in outlook) return <ProblemNotice problem={outlook.problem} />;
+    const submit = <Submit key={question.name} question={question} ready={ready} tasks={tasks} rename={rename} />;
+    return (
+      <>
+        <Expected {...outlook.value} />
+        {'problem' in session.actor ? <ProblemNotice problem={session.actor.problem} /> : submit}
+      </>
+    );
+  };
   return (
     <>
       <div class="templates screen-only" role="group" aria-label="Template">
@@ -195,26 +196,7 @@ const Composer = ({
           <div class="beside">
             <Card title="What to expect">
               <LoadedView loaded={problem ? { problem } : preview} doing="Working out the price">
-                {({ question, outlook }) =>
-                  'problem' in outlook ? (
-                    <ProblemNotice problem={outlook.problem} />
-                  ) : (
-                    <>
-                      <Expected {...outlook.value} />
-                      {'problem' in session.actor ? (
-                        <ProblemNotice problem={session.actor.problem} />
-                      ) : (
-                        <Submit
-                          key={question.name}
-                          question={question}
-                          ready={ready}
-                          tasks={tasks}
-                          rename={(name) => change({ name })}
-                        />
-                      )}
-                    </>
-                  )
-                }
+                {outlookView}
               </LoadedView>
             </Card>
           </div>

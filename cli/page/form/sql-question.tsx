@@ -18,16 +18,8 @@ interface SqlQuestionProps extends Around {
   readonly fields: ComponentChildren;
   readonly children: ComponentChildren;
 }
-export const SqlQuestion = ({
-  draft,
-  change,
-  sql,
-  isOutdated,
-  problem,
-  fields,
-  children,
-  ...around
-}: SqlQuestionProps) => {
+export const SqlQuestion = ({ problem, fields, children, ...asking }: SqlQuestionProps) => {
+  const { draft, change, sql, isOutdated, ...around } = asking;
   const { namespace, usage, budget, within, questions, vaults, quorum, fresh, asked } = draft;
   const typed = { sql, namespace, usage, budget, within, questions, vaults, quorum, fresh };
   const asker = useAsking(around, { typed, asked, change, isOutdated });

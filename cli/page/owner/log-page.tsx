@@ -82,15 +82,12 @@ const Line = ({ use }: { readonly use: ShownUse }) => {
   );
 };
 
-const Filters = ({
-  filter,
-  outcomes,
-  onChange,
-}: {
+interface FiltersProps {
   readonly filter: LogFilter;
   readonly outcomes: readonly string[];
   readonly onChange: (filter: LogFilter) => void;
-}) => {
+}
+const Filters = ({ filter, outcomes, onChange }: FiltersProps) => {
   const submitters = useApi('owner/submitters').value ?? [];
   const bound = (name: keyof LogFilter) => ({
     value: filter[name],

@@ -11,13 +11,11 @@ interface MonthColumn {
   readonly text: string;
 }
 
-export const MonthChart = ({
-  label,
-  columns,
-}: {
+interface MonthChartProps {
   readonly label: string;
   readonly columns: readonly MonthColumn[];
-}) => {
+}
+export const MonthChart = ({ label, columns }: MonthChartProps) => {
   const most = Math.max(...columns.map(({ value }) => value));
   return (
     <div class="months" role="group" aria-label={label}>

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Overview, UsageBudget } from '../../src/console/owner/api.ts';
 import { capitalizeFirst, formatCount, formatMoment, number, shortSym, sym } from '../format.ts';
-import { Card, Figure, Heading, LoadedView, StatusLine } from '../parts.tsx';
+import { Card, Figure, Heading, LoadedView, statusLines } from '../parts.tsx';
 import { useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { MonthChart } from './month-chart.tsx';
@@ -126,11 +126,7 @@ const Sources = ({ overview: { sources, imports } }: { readonly overview: Overvi
     {sources.length === 0 ? (
       <p class="quiet">The manifest names no source that the Vault reads by itself.</p>
     ) : (
-      <ul class="lines">
-        {sources.map((source) => (
-          <StatusLine of={source} />
-        ))}
-      </ul>
+      <ul class="lines">{statusLines(sources)}</ul>
     )}
     {imports.length > 0 && (
       <table>

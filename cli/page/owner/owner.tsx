@@ -1,6 +1,7 @@
 /** The layout and the routing of the owners' page. */
 import { render } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { useHash } from '../hooks.ts';
 import { Heading } from '../parts.tsx';
 import { useApi, type ApiOutput } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
@@ -10,18 +11,9 @@ import { RequestsPage } from './requests-page.tsx';
 
 const SCREENS = { overview: 'Overview', requests: 'Requests', log: 'Log' };
 
-const useScreen = (): string => {
-  const [hash, setHash] = useState(location.hash);
-  useEffect(() => {
-    const follow = () => (location.hash.startsWith('#token=') ? location.reload() : setHash(location.hash));
-    addEventListener('hashchange', follow);
-    follow();
-  }, []);
-  return Object.keys(SCREENS).find((screen) => hash === `#/${screen}`) ?? 'overview';
-};
-
 const Frame = ({ session }: { readonly session: ApiOutput<'owner/session'> }) => {
-  const screen = useScreen();
+  const hash = useHash();
+  const screen = Object.keys(SCREENS).find((name) => hash === `#/${name}`) ?? 'overview';
   const [decisions, setDecisions] = useState(0);
   const requests = useApi('owner/requests', undefined, { everyMs: 30_000, version: decisions });
   const waiting = requests.value?.filter(({ state }) => state === 'waiting').length;

@@ -116,13 +116,11 @@ const Decided = ({ request, onDecided }: Deciding) => (
   </li>
 );
 
-export const RequestsPage = ({
-  requests,
-  onDecided,
-}: {
+interface RequestsPageProps {
   readonly requests: Loaded<readonly RequestCard[]>;
   readonly onDecided: () => void;
-}) => (
+}
+export const RequestsPage = ({ requests, onDecided }: RequestsPageProps) => (
   <>
     <Heading title="Requests">A new statement of a submitter whose rule asks for approval waits here.</Heading>
     <LoadedView loaded={requests} doing="Asking the Vault">

@@ -29,14 +29,12 @@ const starterOf = (tables: readonly TableView[]): string => {
   return key === undefined ? `SELECT ${count}` : `SELECT ${key}, ${count}\nGROUP BY 1`;
 };
 
-export const loadDraft = (tables: readonly TableView[]): SqlDraft =>
-  (JSON.parse(sessionStorage.getItem('sql') ?? 'null') as SqlDraft | null) ?? { ...EMPTY, sql: starterOf(tables) };
-export const storeDraft = (draft: SqlDraft): void => sessionStorage.setItem('sql', JSON.stringify(draft));
+export const firstDraft = (tables: readonly TableView[]): SqlDraft => ({ ...EMPTY, sql: starterOf(tables) });
 
 /** The editor counts a line's end as one sign, and the places of refusals must agree with it. */
 export const withPlainLines = (sql: string): string => sql.replaceAll(/\r\n?/g, '\n');
 
 export const openInEditor = (question: Pick<SqlQuestion, 'sql' | 'usage' | 'namespace' | 'vaults' | 'fit'>): void => {
-  storeDraft({ ...EMPTY, ...question, sql: withPlainLines(question.sql).trim() });
+  sessionStorage.setItem('sql', JSON.stringify({ ...EMPTY, ...question, sql: withPlainLines(question.sql).trim() }));
   location.assign('#/sql');
 };

@@ -95,11 +95,7 @@ interface SettingsProps {
   readonly children?: ComponentChildren;
 }
 export const Settings = ({ question, namespace, usages, change, children }: SettingsProps) => {
-  const field = (
-    label: string,
-    key: 'budget' | 'within' | 'questions' | 'vaults' | 'quorum' | 'namespace',
-    placeholder: string,
-  ) => (
+  const field = (label: string, key: Exclude<keyof SqlSettings, 'fresh' | 'usage'>, placeholder: string) => (
     <label class="field">
       {label}
       <input

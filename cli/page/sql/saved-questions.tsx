@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { SavedQuestion, SavedQuestions } from '../../src/console/api-sql.ts';
 import type { ApiProblem, ApiReply } from '../../src/console/api.ts';
-import { Card, LoadedView } from '../parts.tsx';
+import { Card, LoadedView, Paragraphs } from '../parts.tsx';
 import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { withPlainLines } from './draft.ts';
@@ -83,9 +83,7 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps) => {
                 ))}
               </ul>
             )}
-            {unreadable.map((why) => (
-              <p class="trouble">{why}</p>
-            ))}
+            <Paragraphs class="trouble" of={unreadable} />
             <p class="quiet">
               Each is a file in {folder}. Together they are <a href="#/dashboard">your dashboard</a>.
             </p>

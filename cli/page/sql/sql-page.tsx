@@ -2,11 +2,12 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { SqlRefusal, TableView } from '../../src/console/api-sql.ts';
 import { FitFields } from '../fit/fit-choice.tsx';
+import { useDraft } from '../hooks.ts';
 import { Card, Heading, LoadedView, Waiting } from '../parts.tsx';
 import { useApi, type Around } from '../server.ts';
 import { NOT_LOADED, ProblemNotice, Runbook } from '../trouble.tsx';
 import { Answer, AskButton, useAsking } from './asking.tsx';
-import { loadDraft, storeDraft, type SqlDraft } from './draft.ts';
+import { firstDraft, type SqlDraft } from './draft.ts';
 import type { EditorOptions, SqlEditor } from './editor.ts';
 import { Estimate, Settings } from './estimate.tsx';
 import { JoinStartersCard } from './join-starters.tsx';
@@ -38,15 +39,12 @@ const useEditor = (options: EditorOptions) => {
   return [host, editor] as const;
 };
 
-const Refused = ({
-  refusal,
-  sql,
-  goTo,
-}: {
+interface RefusedProps {
   readonly refusal: SqlRefusal;
   readonly sql: string;
   readonly goTo: () => void;
-}) => {
+}
+const Refused = ({ refusal, sql, goTo }: RefusedProps) => {
   const lines = sql.slice(0, refusal.position).split('\n');
   return (
     <div class="trouble" role="status">
@@ -62,9 +60,8 @@ const Refused = ({
 };
 
 const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly TableView[] }) => {
-  const [draft, setDraft] = useState(() => loadDraft(tables));
+  const [draft, setDraft] = useDraft('sql', () => firstDraft(tables));
   const change = (to: Partial<SqlDraft>) => setDraft((last) => ({ ...last, ...to }));
-  useLayoutEffect(() => storeDraft(draft), [draft]);
   const { name, asked, ...typed } = draft;
   const asker = useAsking(around, { typed, asked, change });
   const { quote, refusal, estimate, namespace } = asker;
@@ -76,6 +73,10 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
   });
   useEffect(() => editor?.mark(quote.pending ? undefined : refusal), [editor, quote.pending, refusal]);
 
+  const open = (to: Partial<SqlDraft> & Pick<SqlDraft, 'sql'>) => {
+    editor?.replace(to.sql);
+    change(to);
+  };
   const isEmpty = draft.sql.trim() === '';
   return (
     <div class="workbench">
@@ -105,18 +106,10 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
       </div>
       <div class="stack screen-only">
         <TableBrowser tables={tables} insert={(word) => editor?.insert(word)} />
-        <JoinStartersCard
-          open={({ sql }) => {
-            editor?.replace(sql);
-            change({ sql, name: '', fit: undefined });
-          }}
-        />
+        <JoinStartersCard open={({ sql }) => open({ sql, name: '', fit: undefined })} />
         <SavedQuestionsCard
           current={{ name, sql: draft.sql }}
-          open={(saved) => {
-            editor?.replace(saved.sql);
-            change(saved);
-          }}
+          open={open}
           onSaved={(saved) => change({ name: saved })}
         />
       </div>

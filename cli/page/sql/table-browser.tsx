@@ -2,20 +2,17 @@
 import { useState } from 'preact/hooks';
 import type { ColumnView, TableView } from '../../src/console/api-sql.ts';
 import { capitalizeFirst, formatCount } from '../format.ts';
-import { Card, usePagedItems } from '../parts.tsx';
+import { Card, Paragraphs, usePagedItems } from '../parts.tsx';
 import { literalOf, typeOf } from './completion.ts';
 
 type Insert = (word: string) => void;
 
-const ColumnDetails = ({
-  column,
-  values,
-  insert,
-}: {
+interface ColumnDetailsProps {
   readonly column: ColumnView;
   readonly values: readonly string[];
   readonly insert: Insert;
-}) => {
+}
+const ColumnDetails = ({ column, values, insert }: ColumnDetailsProps) => {
   const [first, more] = usePagedItems(values);
   return (
     <div class="stack close">
@@ -35,15 +32,12 @@ const ColumnDetails = ({
   );
 };
 
-const Column = ({
-  column,
-  search,
-  insert,
-}: {
+interface ColumnProps {
   readonly column: ColumnView;
   readonly search: string;
   readonly insert: Insert;
-}) => {
+}
+const Column = ({ column, search, insert }: ColumnProps) => {
   const [isOpen, setOpen] = useState(false);
   const has = (text: string): boolean => text.toLowerCase().includes(search);
   const found = search === '' ? [] : (column.values ?? []).filter(has);
@@ -68,13 +62,11 @@ const servedText = ({ vaults }: TableView): string => {
   return `${formatCount(vaults.length, 'Vault')}${periods.length > 0 ? `, said to cover ${periods.join('; ')}` : ''}.`;
 };
 
-export const TableBrowser = ({
-  tables,
-  insert,
-}: {
+interface TableBrowserProps {
   readonly tables: readonly TableView[];
   readonly insert: Insert;
-}) => {
+}
+export const TableBrowser = ({ tables, insert }: TableBrowserProps) => {
   const [search, setSearch] = useState('');
   return (
     <Card title="Tables">
@@ -93,9 +85,7 @@ export const TableBrowser = ({
           {table.rules?.map(({ vault, lines }) => (
             <div class="quiet">
               <b>Your rule in {vault}</b>
-              {lines.map((line) => (
-                <p>{line}</p>
-              ))}
+              <Paragraphs of={lines} />
             </div>
           ))}
           <ul class="entries">

@@ -1,0 +1,20 @@
+/** State that several screens keep in the same way. */
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+
+/** A link with a new token belongs to another run of the plugin, so it reloads the page. */
+export const useHash = (): string => {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const follow = () => (location.hash.startsWith('#token=') ? location.reload() : setHash(location.hash));
+    addEventListener('hashchange', follow);
+    follow();
+  }, []);
+  return hash;
+};
+
+/** A draft lasts as long as the browser's tab. */
+export const useDraft = <T>(key: string, first: () => T) => {
+  const [draft, setDraft] = useState(() => (JSON.parse(sessionStorage.getItem(key) ?? 'null') as T | null) ?? first());
+  useLayoutEffect(() => sessionStorage.setItem(key, JSON.stringify(draft)), [draft]);
+  return [draft, setDraft] as const;
+};
