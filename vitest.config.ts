@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { LONG_RUN } from './protocol/src/testing/long-run.ts';
-import { isolateEnvironment } from './scripts/test-environment.ts';
+import { isolateEnvironment } from './scripts/testing/test-environment.ts';
 import { LongestFirst } from './scripts/testing/longest-first.ts';
 import { FILES, LONG_FILES } from './scripts/testing/projects.ts';
 
@@ -14,7 +14,7 @@ const NATIVE_IMPORTS = { experimental: { viteModuleRunner: false, nodeLoader: fa
 const SHARED_WORKERS = {
   ...NATIVE_IMPORTS,
   isolate: false,
-  setupFiles: [PROCESSOR_TIME, 'scripts/testing/shared-worker.ts', 'scripts/seed.ts'],
+  setupFiles: [PROCESSOR_TIME, 'scripts/testing/shared-worker.ts', 'scripts/testing/seed.ts'],
 };
 
 /**

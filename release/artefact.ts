@@ -28,12 +28,6 @@ export const sha256Of = async (file: string): Promise<string> => {
   return hash.digest('hex');
 };
 
-export const textEntry = (path: string, text: string, mode = 0o644): TarEntry => ({
-  path,
-  mode,
-  bytes: Buffer.from(text),
-});
-
 /**
  * Lists the files below a repository folder, following links, without hidden files, tests and build
  * output.

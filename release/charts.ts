@@ -7,8 +7,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { legalFiles } from '../images/components.ts';
 import { bundleProgram } from '../images/oci/build-image.ts';
+import { textEntry } from '../images/oci/tar.ts';
 import { imageSpec } from '../images/specs.ts';
-import { folderEntries, repository, textEntry, version, writeArtefact, type Artefact } from './artefact.ts';
+import { folderEntries, repository, version, writeArtefact, type Artefact } from './artefact.ts';
 
 const SIDECAR = 'scs-enclave-sidecar';
 export const chartNames = ['scs', 'scs-enterprise'];

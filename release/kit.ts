@@ -6,7 +6,8 @@ import { compileForRelease, payloadOf } from '../contracts/publish.ts';
 import type { CompiledPackage } from '../contracts/toolchain/move.ts';
 import { legalFiles, npmComponent } from '../images/components.ts';
 import { bundleWithPackages } from '../images/oci/build-image.ts';
-import { folderEntries, textEntry, version, writeArtefact, type Artefact } from './artefact.ts';
+import { textEntry } from '../images/oci/tar.ts';
+import { folderEntries, version, writeArtefact, type Artefact } from './artefact.ts';
 import type { Template } from './compiled-contracts.ts';
 
 const template = (compiled: CompiledPackage): Template => {

@@ -4,7 +4,8 @@ import { bundlePlugin, shebangFor } from '../cli/build.ts';
 import cli from '../cli/package.json' with { type: 'json' };
 import { pageInputs } from '../cli/bundler/page-files.ts';
 import { bundledPackages, legalFiles, npmComponent } from '../images/components.ts';
-import { json, textEntry, version, writeArtefact, type Artefact } from './artefact.ts';
+import { textEntry } from '../images/oci/tar.ts';
+import { json, version, writeArtefact, type Artefact } from './artefact.ts';
 
 export const PLUGIN = 'kubectl-symphony';
 export const SUMMARY = 'Use private data of others without seeing it';

@@ -3,12 +3,11 @@ import { cpSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { legalFiles, lockedPin, npmComponent, pinnedComponent } from '../images/components.ts';
-import { fetchPackage } from '../scripts/host/npm-package.mjs';
-import { toolsFolder } from '../scripts/host/paths.ts';
 import { step } from '../scripts/host/progress.ts';
 import { installPythonTools } from '../scripts/host/python.ts';
 import { run } from '../scripts/host/run.ts';
 import { repository, sha256Of, version, type Artefact } from './artefact.ts';
+import { fetchedAsLocked } from './executables.ts';
 import { PLUGIN, pluginWithPackages } from './plugin.ts';
 
 /** Python's name of each platform, and DuckDB's. */
@@ -34,9 +33,7 @@ export const releaseWheels = async (
       for (const { path, bytes } of legalFiles('', packages)) writeFileSync(join(plugin.path, path), bytes);
       const duckdb = ['@duckdb/node-bindings', `@duckdb/node-bindings-${PLATFORMS[platform]}`];
       for (const name of duckdb)
-        cpSync(fetchPackage(name, lockedPin(name), toolsFolder()), join(plugin.path, 'node_modules', name), {
-          recursive: true,
-        });
+        cpSync(fetchedAsLocked(name), join(plugin.path, 'node_modules', name), { recursive: true });
       const env = { ...process.env, PYTHONPATH: tools, SCS_WHEEL_PLUGIN: plugin.path, SCS_WHEEL_PLATFORM: platform };
       await run('python3', ['-m', 'hatchling', 'build', '--target', 'wheel', '--directory', out], {
         cwd: repository,

@@ -4,7 +4,7 @@
  * lists the outdated files and exits with 1.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
@@ -38,15 +38,11 @@ const differing = (wanted: string, present: string): string[] =>
 const protobuf = (): boolean => {
   const proto = join(root, 'proto');
   if (!check) return run('buf', ['generate'], proto);
-  const folder = mkdtempSync(join(tmpdir(), 'scs-generated-'));
-  try {
-    if (!run('buf', ['lint'], proto) || !run('buf', ['generate', '-o', folder], proto)) return false;
-    const stale = differing(join(folder, 'src/gen'), join(proto, 'src/gen'));
-    for (const name of stale) console.error(`differs from its .proto file: proto/src/gen/${name}`);
-    return stale.length === 0;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-generated-'));
+  if (!run('buf', ['lint'], proto) || !run('buf', ['generate', '-o', folder.path], proto)) return false;
+  const stale = differing(join(folder.path, 'src/gen'), join(proto, 'src/gen'));
+  for (const name of stale) console.error(`differs from its .proto file: proto/src/gen/${name}`);
+  return stale.length === 0;
 };
 
 const steps: readonly (readonly [string, () => boolean])[] = [

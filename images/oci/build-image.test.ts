@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { bundleProgram, bundleTogether } from './build-image.ts';
-import { librariesIn } from './libraries.ts';
+import { librariesIn } from '../testing/libraries.ts';
 
 let folder = '';
 beforeEach(() => {

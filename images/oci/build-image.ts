@@ -6,7 +6,7 @@ import { leanBundle } from '../../cli/bundler/lean-bundle.ts';
 import { bundledPackages, legalFiles } from '../components.ts';
 import { runtimeFiles } from '../system.ts';
 import { type Architecture, type Image, storeImage, storeLayer } from './oci.ts';
-import type { TarEntry } from './tar.ts';
+import { textEntry, type TarEntry } from './tar.ts';
 
 export type { Image } from './oci.ts';
 
@@ -164,12 +164,10 @@ export const packageEntries = (item: string | { name: string; only: RegExp }): T
 const isBinary = (entry: TarEntry): entry is TarEntry & { file: string } =>
   'file' in entry && /\.(node|so|duckdb_extension)(\.\d+)*$/.test(entry.path);
 
-const text = (path: string, content: string): TarEntry => ({ path, mode: 0o644, bytes: Buffer.from(content) });
-
 export const systemFiles = (): TarEntry[] => [
-  text('etc/passwd', `root:x:0:0:root:/:/sbin/nologin\nscs:x:${userId}:${userId}:scs:/home/scs:/sbin/nologin\n`),
-  text('etc/group', `root:x:0:\nscs:x:${userId}:\n`),
-  text('etc/nsswitch.conf', 'passwd: files\ngroup: files\nhosts: files dns\n'),
+  textEntry('etc/passwd', `root:x:0:0:root:/:/sbin/nologin\nscs:x:${userId}:${userId}:scs:/home/scs:/sbin/nologin\n`),
+  textEntry('etc/group', `root:x:0:\nscs:x:${userId}:\n`),
+  textEntry('etc/nsswitch.conf', 'passwd: files\ngroup: files\nhosts: files dns\n'),
   { path: 'tmp', mode: 0o1777, folder: true },
   { path: 'home/scs', mode: 0o755, owner: userId, folder: true },
 ];
@@ -196,7 +194,7 @@ export const buildImage = async (
   ];
   const extra = (spec.files ?? []).map((file): TarEntry => {
     const path = file.path.replace(/^\/+/, '');
-    if ('text' in file) return { path, mode: 0o644, bytes: Buffer.from(file.text) };
+    if ('text' in file) return textEntry(path, file.text);
     const source = resolve(repository, file.source);
     return { path, mode: statSync(source).mode & 0o111 ? 0o755 : 0o644, file: source };
   });

@@ -31,12 +31,17 @@ export const blobFile = (digest: string): string => join(storeFolder(), 'blobs',
 
 const sha256 = (bytes: Buffer | string): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 
-const storeBytes = (mediaType: string, bytes: Buffer): Descriptor => {
+const writeWhole = (file: string, content: Buffer | string): void => {
+  const partial = `${file}.${process.pid}.partial`;
+  writeFileSync(partial, content);
+  renameSync(partial, file);
+};
+
+const storeJson = (mediaType: string, value: object): Descriptor => {
+  const bytes = Buffer.from(JSON.stringify(value));
   mkdirSync(join(storeFolder(), 'blobs'), { recursive: true });
   const digest = sha256(bytes);
-  const partial = `${blobFile(digest)}.${process.pid}.partial`;
-  writeFileSync(partial, bytes);
-  renameSync(partial, blobFile(digest));
+  writeWhole(blobFile(digest), bytes);
   return { mediaType, digest, size: bytes.length };
 };
 
@@ -78,9 +83,7 @@ const packLayer = async (entries: readonly TarEntry[], index: string): Promise<D
   const { size } = statSync(partial);
   const layer = { mediaType: layerType, digest: `sha256:${hash.digest('hex')}`, size };
   renameSync(partial, blobFile(layer.digest));
-  const indexPartial = `${index}.${process.pid}.partial`;
-  writeFileSync(indexPartial, JSON.stringify(layer));
-  renameSync(indexPartial, index);
+  writeWhole(index, JSON.stringify(layer));
   return layer;
 };
 
@@ -105,34 +108,25 @@ export type ImageConfig = {
   args?: readonly string[];
   user?: string;
   environment?: Readonly<Record<string, string>>;
-  workingFolder?: string;
 };
 
 /** Writes config and manifest over layers. The same layers and config give the same digest. */
 export const storeImage = (ref: string, config: ImageConfig, layers: readonly Descriptor[]): Image => {
   const environment = { PATH: '/usr/local/bin:/usr/bin:/bin', ...config.environment };
-  const configBlob = storeBytes(
-    configType,
-    Buffer.from(
-      JSON.stringify({
-        created: '1970-01-01T00:00:00Z',
-        architecture: config.architecture ?? (process.arch === 'arm64' ? 'arm64' : 'amd64'),
-        os: 'linux',
-        config: {
-          Entrypoint: config.entrypoint,
-          ...(config.args === undefined ? {} : { Cmd: config.args }),
-          User: config.user ?? '65532:65532',
-          Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
-          WorkingDir: config.workingFolder ?? '/',
-        },
-        rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
-      }),
-    ),
-  );
-  const manifest = storeBytes(
-    manifestType,
-    Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: manifestType, config: configBlob, layers })),
-  );
+  const configBlob = storeJson(configType, {
+    created: '1970-01-01T00:00:00Z',
+    architecture: config.architecture ?? (process.arch === 'arm64' ? 'arm64' : 'amd64'),
+    os: 'linux',
+    config: {
+      Entrypoint: config.entrypoint,
+      ...(config.args === undefined ? {} : { Cmd: config.args }),
+      User: config.user ?? '65532:65532',
+      Env: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
+      WorkingDir: '/',
+    },
+    rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
+  });
+  const manifest = storeJson(manifestType, { schemaVersion: 2, mediaType: manifestType, config: configBlob, layers });
   return { ref, digest: manifest.digest, manifest, blobs: [...layers, configBlob, manifest] };
 };
 
@@ -142,10 +136,7 @@ export const storeIndex = (images: readonly (readonly [Architecture, Image])[]):
     ...manifest,
     platform: { architecture, os: 'linux' },
   }));
-  const index = storeBytes(
-    indexType,
-    Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: indexType, manifests })),
-  );
+  const index = storeJson(indexType, { schemaVersion: 2, mediaType: indexType, manifests });
   const blobs = [...images.flatMap(([, image]) => image.blobs), index];
   return { ref: images[0]![1].ref, digest: index.digest, manifest: index, blobs };
 };

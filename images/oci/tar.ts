@@ -14,6 +14,12 @@ export type TarEntry = { path: string; mode: number; owner?: number } & (
   | { bytes: Buffer }
 );
 
+export const textEntry = (path: string, text: string, mode = 0o644): TarEntry => ({
+  path,
+  mode,
+  bytes: Buffer.from(text),
+});
+
 const READ_BYTES = 1 << 20;
 
 const headerOf = (entry: TarEntry): Partial<Header> & { name: string } => {

@@ -40,37 +40,27 @@ export const tryRun = async (
   const child = spawn(command, [...args], {
     stdio: ['pipe', 'pipe', 'pipe'],
     detached: options.uninterrupted === true,
-    ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
-    ...(options.env === undefined ? {} : { env: options.env }),
-    ...(options.timeoutMs === undefined ? {} : { timeout: options.timeoutMs, killSignal: 'SIGKILL' as const }),
+    cwd: options.cwd,
+    env: options.env,
+    timeout: options.timeoutMs,
+    killSignal: 'SIGKILL',
   });
   if (options.uninterrupted !== true) running.add(child);
   const log = options.log === undefined ? undefined : createWriteStream(options.log, { flags: 'a' });
   const result: RunResult = { code: -1, stdout: '', stderr: '' };
-  child.stdout.on('data', (chunk: Buffer) => {
-    result.stdout = tail(result.stdout, chunk);
-    log?.write(chunk);
-  });
-  child.stderr.on('data', (chunk: Buffer) => {
-    result.stderr = tail(result.stderr, chunk);
-    log?.write(chunk);
-  });
+  for (const stream of ['stdout', 'stderr'] as const)
+    child[stream].on('data', (chunk: Buffer) => {
+      result[stream] = tail(result[stream], chunk);
+      log?.write(chunk);
+    });
   // A command that does not read its input may close the pipe.
   child.stdin.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') child.kill('SIGKILL');
   });
   child.stdin.end(options.input ?? '');
-  let code: unknown;
-  try {
-    [code] = (await once(child, 'close')) as unknown[];
-  } finally {
-    running.delete(child);
-  }
-  if (log !== undefined) {
-    log.end();
-    await finished(log);
-  }
-  result.code = typeof code === 'number' ? code : -1;
+  await once(child, 'close').finally(() => running.delete(child));
+  if (log !== undefined) await finished(log.end());
+  result.code = child.exitCode ?? -1;
   return result;
 };
 

@@ -20,7 +20,7 @@ const READERS: readonly (readonly [files: string, tests: readonly string[]])[] =
   ['protocol/src/**/*.ts', ['protocol/src/purity.test.ts']],
 ];
 /** A change of these can affect any test. */
-const EVERYTHING = '{package-lock.json,vitest.config.ts,scripts/seed.ts,scripts/testing/shared-worker.ts}';
+const EVERYTHING = '{package-lock.json,vitest.config.ts,scripts/testing/seed.ts,scripts/testing/shared-worker.ts}';
 
 /** Matches imports, and paths of programs such as `new URL('./child.ts', import.meta.url)`. */
 const NAMED_MODULE = /'(\.{1,2}\/[^'\n]+|@scs\/[^'\n]+|[\w-]+\/[\w./-]+\.ts)'/g;

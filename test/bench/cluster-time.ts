@@ -3,7 +3,7 @@
  * not counted. A pod that ends between two readings is missing from the second.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { defaultName, stateFolder } from '../../scripts/host/paths.ts';
+import { defaultName, stateFolder } from '../../scripts/testing/cluster-folders.ts';
 import { recordedProcesses } from '../cluster/daemon.ts';
 import { statOf } from './processes.ts';
 

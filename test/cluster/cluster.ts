@@ -2,13 +2,14 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { checkedName, defaultName, knownNames, stateFolder } from '../../scripts/testing/cluster-folders.ts';
 import { controlPlaneDown, controlPlaneStates, controlPlaneUp } from './control-plane-daemon.ts';
 import { purgeControlPlanes } from './control-plane.ts';
 import { down, isRunning, programStates, startProgram, stopProgram, up } from './full-cluster.ts';
 import { checkInterrupt, interrupt, Interrupted } from '../../scripts/host/interrupt.ts';
 import { readAccess } from './pki/kubeconfig.ts';
 import { importArchives } from './load.ts';
-import { checkedName, defaultName, knownNames, stateFolder, toolsFolder } from '../../scripts/host/paths.ts';
+import { toolsFolder } from '../../scripts/host/paths.ts';
 import { ensurePki, writeKubeconfig } from './pki/pki.ts';
 import { say } from '../../scripts/host/progress.ts';
 import { stopCommands } from '../../scripts/host/run.ts';

@@ -1,6 +1,6 @@
 /** Signals a container's process from outside, to simulate a crash or a hang. */
+import { defaultName, stateFolder } from '../../scripts/testing/cluster-folders.ts';
 import { containerdSocket } from './node-config.ts';
-import { defaultName, stateFolder } from '../../scripts/host/paths.ts';
 import { run } from '../../scripts/host/run.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { stateFolder } from '../../scripts/testing/cluster-folders.ts';
 import { runControlPlane, stopControlPlane } from './control-plane.ts';
 import { isAlive, recordedProcesses } from './daemon.ts';
 import { withLock } from '../../scripts/host/lock.ts';
-import { stateFolder } from '../../scripts/host/paths.ts';
 import { freePorts } from './ports.ts';
 import { say, step } from '../../scripts/host/progress.ts';
 import { ensureComponents } from './tools/tools.ts';

@@ -1,5 +1,6 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { checkedName, controlPlanesFolder } from '../../scripts/testing/cluster-folders.ts';
 import { type Api, apiOf, until } from './api.ts';
 import { apiserverFlags, controllerManagerFlags, etcdFlags, type Rate, usualRate } from './components.ts';
 import {
@@ -16,7 +17,6 @@ import {
 } from './daemon.ts';
 import { kubeconfigText } from './pki/kubeconfig.ts';
 import { schedulerConfig, schedulerFlags } from './node-config.ts';
-import { checkedName, controlPlanesFolder } from '../../scripts/host/paths.ts';
 import { tally } from '../../scripts/testing/tally.ts';
 import { ensurePki, type Pki, writeKubeconfig } from './pki/pki.ts';
 import { freePorts } from './ports.ts';

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { defaultName, stateFolder } from '../../scripts/testing/cluster-folders.ts';
 import { applyAddons } from './addons.ts';
 import { type Api, apiOf, until } from './api.ts';
 import { nodeAddress, type Rate, usualRate } from './components.ts';
@@ -25,7 +26,6 @@ import {
 } from './node.ts';
 import { hasCondition } from './objects.ts';
 import { currentNetwork } from './own-network.ts';
-import { defaultName, stateFolder } from '../../scripts/host/paths.ts';
 import { freePorts } from './ports.ts';
 import { say, step } from '../../scripts/host/progress.ts';
 import { components, ensureComponents, ensureCoredns, type Tools } from './tools/tools.ts';

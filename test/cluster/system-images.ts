@@ -3,7 +3,7 @@
  * tests.
  */
 import { realpathSync } from 'node:fs';
-import { librariesOf } from '../../images/oci/libraries.ts';
+import { librariesOf } from '../../images/testing/libraries.ts';
 import { pauseImage } from './node-config.ts';
 import { type Image, storeImage, storeLayer } from '../../images/oci/oci.ts';
 import type { TarEntry } from '../../images/oci/tar.ts';

@@ -1,6 +1,6 @@
 /** Starts a cluster's second node in the caller's network namespace. Its argument is the name. */
 import { join } from 'node:path';
-import { stateFolder } from '../../../scripts/host/paths.ts';
+import { stateFolder } from '../../../scripts/testing/cluster-folders.ts';
 import { startDaemon } from '../daemon.ts';
 import { secondNode } from '../node-config.ts';
 import { nodePrograms, prepareNode, startContainerd, writeNodeFiles } from '../node.ts';

@@ -1,8 +1,8 @@
 /** A cluster of two nodes in network namespaces, whose NetworkPolicies kube-router enforces. */
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { stateFolder } from '../../../scripts/host/paths.ts';
 import { findIn, pathFolders } from '../../../scripts/host/programs.ts';
+import { stateFolder } from '../../../scripts/testing/cluster-folders.ts';
 import { serviceRange } from '../components.ts';
 import { logFile } from '../daemon.ts';
 import { firstNode, secondNode } from '../node-config.ts';

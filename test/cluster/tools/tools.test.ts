@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { withLock } from '../../../scripts/host/lock.ts';
-import { checkedName } from '../../../scripts/host/paths.ts';
+import { checkedName } from '../../../scripts/testing/cluster-folders.ts';
 import { isRecentHelm, minorOf } from './tools.ts';
 
 test('versions are read from what the tools print', () => {

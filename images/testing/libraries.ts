@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { tryRun } from '../../scripts/host/run.ts';
-import type { TarEntry } from './tar.ts';
+import type { TarEntry } from '../oci/tar.ts';
 
 /**
  * Paths of shared libraries and the loader in what `ldd` prints. Throws when one is missing on this
