@@ -102,7 +102,7 @@ export const vaultRestore: CliCommand = vaultCommand({
   verb: 'restore',
   usage: ['[--backup ID] [--new-volume] [--yes]'],
   about:
-    'Starts the Vault again from a backup, and replays its journal: no consent, revocation, erasure or charge is lost.\nA restore that fails leaves the Vault as it was. You need the rights to get and patch the Vault, and to get pods.',
+    'Starts the Vault again from a backup, and replays its journal: no consent, revocation, erasure or charge is lost.\nA restore that fails leaves the Vault as it was, unless --new-volume has deleted its volume.\nYou need the rights to get and patch the Vault, and to get pods.',
   options: {
     backup: ['ID', 'as "vault backups" lists it (default: the latest)'],
     'new-volume': ['', "delete the Vault's volume first, when it can't be mounted or is too full"],

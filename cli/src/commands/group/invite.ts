@@ -78,7 +78,7 @@ and works until the member joins, for at most three days. Another invitation of 
   --submitter           the member asks questions (default: it is an enterprise, and keeps data)
   -n, --namespace NS    the enterprise's namespace, or that of the submitter's Tasks (default: NAME, or the only one)
   --days NUMBER         how long the member can reach the masters' cluster, or unlimited (default: 365)
-  --renew               the member exists, and its access to the cluster is replaced
+  --renew               the member exists, and its access to the cluster is replaced: the old token ends at once
   --server URL          where the member reaches the API server (default: where you do)
   --masters ADDRESSES   where an enterprise reaches the three masters (default: their load balancers)
   --chain-url URL       a chain node for the member, which needs none in a pilot
