@@ -43,7 +43,8 @@ const listOf = (column: RowColumn, most: number): { points: readonly Point[]; de
       column.type === 'text'
         ? `Name some with WHERE ${name} IN (...), or merge them with CASE.`
         : `Select a condition, such as ${name} > ..., or make bands with CASE.`;
-    const message = `${name} has more than ${most} values. ${advice}`;
+    const isFree = column.type === 'text' && !values.points;
+    const message = `${name} ${isFree ? 'is free text, without a list of its' : `has more than ${most}`} values. ${advice}`;
     throw refusal(values.points ? 'SqlTooManyCells' : 'SqlCellsUnknown', message);
   }
   return { points, description: { name, values: points.map((point) => String(toConstant(values.type, point))) } };

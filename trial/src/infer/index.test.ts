@@ -87,6 +87,7 @@ describe('a column gets the type that its cells have', () => {
     ['product_id', (row) => (row < 100 ? row % 2 : row), 'product_id: text'],
     ['drug_id', (row) => `d${row < 119 ? row % 2 : row}`, 'drug_id: text'],
     ['visit_no', (row) => 1 + (row % 15), 'visit_no: { type: integer, range: [0, 20] }'],
+    ['town', (row) => (row < 118 ? 'Ulm' : 'Ys'), 'town: { values: [Ulm, Ys], nullable: false }'],
     ['town', (row) => (row < 110 ? 'Ulm' : `Ys${row}`), 'town: text'],
     ['cause', oneOf('250.1', '250.10'), 'cause: { values: ["250.1", "250.10"], nullable: false }'],
     ['icd9', oneOf('250.10', '401.9'), 'icd9: { values: ["250.10", "401.9"], nullable: false }'],
@@ -128,12 +129,15 @@ describe('a column gets the type that its cells have', () => {
     expect(linesOf(await infer({ playerID: id, title }, { minimumPeople: 1 }, 600))).toEqual(['title: text']);
   });
 
-  test('a long file is sampled from end to end', async () => {
-    const source = `(SELECT i::VARCHAR AS id, ['a', 'b'][1 + i // 250000] AS part FROM range(260000) t(i))`;
+  test('long files are sampled from end to end, and have one note on that', async () => {
     const columns = ['id', 'part'].map((name) => ({ name, type: 'VARCHAR', sql: name }));
-    const [table] = await inferTables(scratch.sql, [{ name: 't', files: [sourceOf(source, columns)] }]);
-    expect(linesOf(table!)).toEqual(['part: [a, b]']);
-    expect(table?.notes.at(-1)).toMatch(/a sample of 1\d{5} rows/);
+    const given = [260_000, 280_000].map((rows) => {
+      const source = `(SELECT i::VARCHAR AS id, ['a', 'b'][1 + i // 250000] AS part FROM range(${rows}) t(i))`;
+      return { name: `t${rows}`, files: [sourceOf(source, columns)] };
+    });
+    const tables = await inferTables(scratch.sql, given, { subject: 'id' });
+    expect(tables.map(linesOf)).toEqual([['part: [a, b]'], ['part: [a, b]']]);
+    expect([...new Set(tables.flatMap(({ notes }) => notes))]).toEqual([expect.stringContaining('follow a sample')]);
   });
 });
 
@@ -236,12 +240,12 @@ describe('the description holds nothing of few people', () => {
       id: (row: number) => (row < 20 ? oneOf('p0', 'P0 ', 'p1', 'p2', 'p3')(row) : id(row)),
       drug: (row: number) => (row < 20 ? 'rare' : 'common'),
     };
-    const table = await infer([cells, cells], { minimumPeople: 5 });
-    expect(linesOf(table)).toEqual(['drug: [common]']);
-    expect(table.notes.join()).toContain('NULL in 40 of 240 rows');
+    const table = await infer([cells, cells], { minimumPeople: 5, subject: 'id', isProposal: true });
+    expect(linesOf(table)).toEqual(['drug: text']);
+    expect(table.notes.join()).toContain('fewer than 5 people in 40 of 240 rows');
     expect(table.definition.rows).toBeUndefined();
-    expect(linesOf(await infer(cells, { minimumPeople: 4 }))).toEqual([
-      'drug: { values: [common, rare], nullable: false }',
+    expect(linesOf(await infer(cells, { minimumPeople: 4, subject: 'id', isProposal: true }))).toEqual([
+      'drug: [common, rare]',
     ]);
   });
 

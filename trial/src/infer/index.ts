@@ -1,5 +1,5 @@
 /**
- * Describes tables from their files, for `try` and `table new` (ADR 0118). The description becomes
+ * Describes tables from their files, for `try` and `table new` (ADR 0118). A proposal becomes
  * public, so it holds no value of fewer than `minimumPeople` people.
  */
 import { parseWithSchema, ScsError } from '@scs/client/core';
@@ -24,6 +24,8 @@ import type { Evidence, InferredColumn } from './inferred-column.ts';
 import { peopleOf } from './subject.ts';
 
 const DEFAULT_MINIMUM_PEOPLE = 10;
+/** It is the same for all tables, so that a trial says it once. */
+const SAMPLED = 'The types, lists and ranges of a long file follow a sample of its rows.';
 
 type RowSource = Pick<Sql, 'rows'>;
 export interface TableFiles {
@@ -83,7 +85,7 @@ const evidenceOf = (
   sample: Sample,
   files: readonly SourceFile[],
   columns: readonly Profiled<TableColumn>[],
-  { minimumPeople = DEFAULT_MINIMUM_PEOPLE, statement = '' }: InferenceOptions,
+  { minimumPeople = DEFAULT_MINIMUM_PEOPLE, statement = '', isProposal = false }: InferenceOptions,
 ): readonly Evidence[] => {
   const habits = files.map((_, file) => sample.habitsOf(file, columns));
   const asked = new Set(statement.toLowerCase().match(/[\p{L}\p{M}\d_]+/gu));
@@ -95,17 +97,14 @@ const evidenceOf = (
       return { path, name, heading, type, given, cells: examplesOf(profile, file), habits: habits[file]! };
     });
     const isWanted = asked.has(name.toLowerCase()) || column.inFiles.some((own) => own?.given);
-    return { ...column, ...profile, name, written, minimumPeople, isWanted };
+    return { ...column, ...profile, name, written, minimumPeople, isProposal, isWanted };
   });
 };
 
 /** Whether each of so many rows has one of the column's few values, whatever a mapping does. */
 const isNeverNull = ({ rule, values, inFiles }: Described, rows: number): boolean => {
   if (!rule || groupNames(rule).length === 0 || inFiles.some((own) => !own || own.given)) return false;
-  const listed = values.filter(
-    ({ value }) => isPresent(value) && (rule.kind !== 'values' || rule.values.includes(value)),
-  );
-  return rowsOf(listed) === rows;
+  return rowsOf(values.filter(({ value }) => isPresent(value))) === rows;
 };
 
 const mappingOf = (
@@ -192,7 +191,7 @@ const inferTable = async (
     ...ofPeople,
     ...all.filter(problemIn).map((column) => `Column ${column.heading} is left out: it ${problemIn(column)}.`),
     ...described.flatMap((column) => notesOf(column, files)),
-    ...(sample.isWhole ? [] : [`Types, lists and ranges follow a sample of ${rows} rows.`]),
+    ...(sample.isWhole ? [] : [SAMPLED]),
     ...(filled.length > declared.length ? [advice] : []),
   ];
   if (kept.length === 0)

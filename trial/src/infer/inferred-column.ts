@@ -7,6 +7,7 @@ export interface Evidence extends TableColumn, Profile {
   /** There is one for each file. It has no cells if the file lacks the column. */
   readonly written: readonly (WrittenColumn & { readonly path: string })[];
   readonly minimumPeople: number;
+  readonly isProposal: boolean;
   /** A statement or a mapping names the column, so it is kept whatever it seems to hold. */
   readonly isWanted: boolean;
 }

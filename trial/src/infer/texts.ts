@@ -9,9 +9,9 @@ import { categoryNotes } from './sites.ts';
 export const MAX_LISTED_CODES = 500;
 /** A longer list is no set of categories, and a catalogue has room for 32 KiB a column. */
 const MAX_LIST_BYTES = 24_000;
-/** A list may leave out a few typing errors. More rare values are a long tail. */
-const MAX_UNLISTED_VALUES = 3;
-const MIN_LISTED_SHARE = 0.8;
+/** Categories may have a few rare values, such as typing errors. More are a long tail. */
+const MAX_RARE_VALUES = 3;
+const MIN_COMMON_SHARE = 0.8;
 /** A laboratory writes so what lies beyond its instrument's limit, and a survey its top bracket. */
 const CENSORED = /^(?:[<>]=?|[≤≥]) ?(-?[\d.,]+)$|^(\d+)\+$/;
 
@@ -44,7 +44,7 @@ export const asPersonal = ({ name, longest, isWanted }: Evidence, { holds, isLef
 
 /** `reason` says why the column has no other type. */
 export const asText = (column: Evidence, reason?: string): InferredColumn => {
-  const { name: from, values, rows, minimumPeople } = column;
+  const { name: from, heading, values, rows, minimumPeople } = column;
   if (column.longest > MAX_TEXT_LENGTH)
     return { notes: [`is left out: it has texts of over ${MAX_TEXT_LENGTH} characters`] };
   const personal = personalByContent(values);
@@ -56,20 +56,22 @@ export const asText = (column: Evidence, reason?: string): InferredColumn => {
     notes: [why ?? `is free text, without a list: ${cause}`, ...ofSites],
   });
   const common = values.filter(({ people }) => people >= minimumPeople);
-  const listed = common.map(({ value }) => value).toSorted();
-  const isCode = isKeyHeading(column.heading);
-  if (
-    listed.length > (isCode ? MAX_LISTED_CODES : MAX_LISTED_VALUES) ||
-    Buffer.byteLength(JSON.stringify(listed)) > MAX_LIST_BYTES
-  )
+  const isCode = isKeyHeading(heading);
+  if (values.length - common.length > (isCode ? 0 : MAX_RARE_VALUES) || rowsOf(common) < MIN_COMMON_SHARE * rows)
+    return asFree(`too many of its values have fewer than ${minimumPeople} people`);
+  // A list makes every other value NULL, so it must be complete.
+  const listed = values.map(({ value }) => value).toSorted();
+  const most = isCode ? MAX_LISTED_CODES : MAX_LISTED_VALUES;
+  if (listed.length > most || Buffer.byteLength(JSON.stringify(listed)) > MAX_LIST_BYTES)
     return asFree('it has too many values');
   if (!listed.every(mayBeListed)) return asFree('some of its values are too long or too personal for one');
-  if (values.length - listed.length > (isCode ? 0 : MAX_UNLISTED_VALUES) || rowsOf(common) < MIN_LISTED_SHARE * rows)
-    return asFree(`too many of its values have fewer than ${minimumPeople} people`);
-  const unlisted = rows - rowsOf(common);
-  const rare = `has values that are too rare to be listed, so it is NULL in ${unlisted} of ${rows} rows`;
-  return {
-    rule: { kind: 'values', from, values: listed },
-    notes: [...(why ? [why] : []), ...(unlisted > 0 ? [rare] : []), ...ofSites],
-  };
+  const rule = { kind: 'values' as const, from, values: listed };
+  const notes = [...(why ? [why] : []), ...ofSites];
+  if (common.length === values.length) return { rule, notes };
+  const rare = `has values of fewer than ${minimumPeople} people in ${rows - rowsOf(common)} of ${rows} rows`;
+  // Nothing of a trial becomes public, and a search for its values would miss even common ones.
+  if (!column.isProposal)
+    return { rule, notes: [...notes, `${rare}; this trial lists them, but for a group table new proposes free text`] };
+  const setting = settingText(from, heading, { missing: ['VALUE'] });
+  return asFree(`it ${rare}; write its list into the table file, or make those NULL by the mapping ${setting}`);
 };

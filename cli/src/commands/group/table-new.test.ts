@@ -24,17 +24,18 @@ test('it prints the description, and says what becomes public and what does not'
     'rows: one-per-subject',
     'subject: nr',
     'columns:',
-    '  diagnosis: [flu]',
+    '  diagnosis: text',
     '  weight_kg: { type: decimal, places: 1, range: [20, 80] }',
   ]);
   expect(err).toContain('Column Full name is left out: it seems to hold names.');
-  expect(err).toContain('so do these:\n  diagnosis: flu\n  weight_kg: from 20 to 80\nAt least 10 people have each');
+  expect(err).toContain('so do these:\n  weight_kg: from 20 to 80\nAt least 10 people have each');
   expect(err).toContain('{"attribute":"weight_kg","column":"Weight (kg)","decimal":"comma"}');
   expect(out + err).not.toMatch(/gout|Xena/);
 });
 
 test('--min-people decides what is listed', async () => {
-  const { out } = await tableNew('patient', '--from', file, '--subject', 'nr', '--min-people', '9');
+  const { out, err } = await tableNew('patient', '--from', file, '--subject', 'nr', '--min-people', '9');
+  expect(err).toContain('so do these:\n  diagnosis: flu, gout\n');
   expect(out).toContain('diagnosis: [flu, gout]');
 });
 
