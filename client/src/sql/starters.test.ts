@@ -19,6 +19,14 @@ test.each(JOIN_STARTERS)('an unrelated table does not change the starter for %s'
   expect(joinStarter(kind, catalogue, [{ table: unrelated, vaults: [] }, ...known])).toBe(alone);
 });
 
+test('a column of free text is neither a profile nor a campaign', () => {
+  const withText = known.map(({ table }) => {
+    const { values: _, ...text } = table.columns.find(({ type, groupable }) => type === 'text' && groupable)!;
+    return offered({ ...table, columns: [{ ...text, name: 'campaign_note' }, ...table.columns] });
+  });
+  expect(joinStarter('lift', catalogue, withText)).toBe(joinStarter('lift', catalogue, known));
+});
+
 test('a refusal names the tables that were tried, and the option that chooses others', () => {
   expect(() => joinStarter('lift', catalogue, known, { domain: BRAND })).toThrow(
     `The nearest fit is ${BRAND} as purchases and ${DOMAIN} as contacts. See kubectl symphony tables, and name the table of purchases with --domain.`,

@@ -19,20 +19,13 @@ export interface OfferedTable {
   readonly vaults: readonly { readonly vault: string; readonly partners?: readonly string[] }[] | undefined;
 }
 
+type OfPurchases = 'day' | 'amount' | 'visit' | 'profile';
+type OfContacts = 'contacts' | 'contactDay' | 'campaign' | 'someCampaign' | 'arm' | 'heldOut';
+
 /** The names that a statement uses, as SQL writes them. */
-interface Names {
+interface Names extends Readonly<Record<OfPurchases | OfContacts, string | undefined>> {
   readonly id: string;
   readonly purchases: string;
-  readonly contacts: string | undefined;
-  readonly day: string | undefined;
-  readonly amount: string | undefined;
-  readonly visit: string | undefined;
-  readonly profile: string | undefined;
-  readonly contactDay: string | undefined;
-  readonly campaign: string | undefined;
-  readonly someCampaign: string | undefined;
-  readonly arm: string | undefined;
-  readonly heldOut: string | undefined;
   readonly retailers: readonly string[];
 }
 
@@ -124,7 +117,8 @@ const ofType = ({ columns }: Table, type: TableColumn['type']): TableColumn[] =>
   columns.filter((column) => column.type === type && column.attribute.state === 'active');
 const preferred = (columns: readonly TableColumn[], name: RegExp): TableColumn | undefined =>
   columns.find((column) => name.test(column.name)) ?? columns[0];
-const listsIn = (table: Table): TableColumn[] => ofType(table, 'text').filter(({ groupable }) => groupable);
+const listsIn = (table: Table): TableColumn[] =>
+  ofType(table, 'text').filter(({ groupable, values }) => groupable && values);
 const armIn = (table: Table): TableColumn | undefined =>
   listsIn(table).find(({ values }) => values?.some((value) => HELD_OUT.test(value)));
 
@@ -189,12 +183,9 @@ const starterWith = (kind: JoinStarter, roles: Roles, quoted: (name: string) => 
   const contacts = roles.contacts?.table;
   const nameOf = (named: { readonly name: string } | undefined): string | undefined => named && quoted(named.name);
   const arm = contacts && armIn(contacts);
-  const campaign =
-    contacts &&
-    preferred(
-      listsIn(contacts).filter((column) => column !== arm),
-      /campaign/,
-    );
+  const campaigns = contacts ? listsIn(contacts).filter((column) => column !== arm) : [];
+  const campaign = preferred(campaigns, /campaign/);
+  const profiles = listsIn(table).filter(({ values }) => values!.length <= 20);
   const heldOut = arm && quoteLiteral(arm.values!.find((value) => HELD_OUT.test(value))!);
   const partnered = vaults.filter(({ partners }) => partners);
   const names: Names = {
@@ -204,12 +195,7 @@ const starterWith = (kind: JoinStarter, roles: Roles, quoted: (name: string) => 
     day: nameOf(ofType(table, 'date')[0]),
     amount: nameOf(preferred(ofType(table, 'integer'), AMOUNT)),
     visit: nameOf(ofType(table, 'key')[0]),
-    profile: nameOf(
-      preferred(
-        listsIn(table).filter(({ values }) => values!.length <= 20),
-        /(^|_)age/,
-      ),
-    ),
+    profile: nameOf(preferred(profiles, /(^|_)age/)),
     contactDay: contacts && nameOf(ofType(contacts, 'date')[0]),
     campaign: nameOf(campaign),
     someCampaign: campaign && quoteLiteral(lastListed(campaign)),
