@@ -1,5 +1,5 @@
 /** Helpers for the syntax tree of PostgreSQL's parser. */
-import type { FuncCall, Node, RangeVar, ResTarget, SelectStmt } from 'libpg-query';
+import type { FuncCall, Node, RangeVar, ResTarget, SelectStmt, SortBy } from 'libpg-query';
 
 type Kinds = { [N in Node as keyof N]: N[keyof N] };
 
@@ -75,6 +75,11 @@ export const fromItems = (nodes: readonly Node[] = []): Node[] =>
 export const binaryOperation = (node: Node): { operator: string; left: Node; right: Node } | undefined => {
   const { kind, name, lexpr, rexpr } = as('A_Expr', node) ?? {};
   return kind === 'AEXPR_OP' && lexpr && rexpr ? { operator: lastName(name), left: lexpr, right: rexpr } : undefined;
+};
+
+export const directionOf = ({ sortby_dir: direction, sortby_nulls: nulls }: SortBy) => {
+  const descending = direction === 'SORTBY_DESC';
+  return { descending, nullsFirst: nulls === 'SORTBY_NULLS_DEFAULT' ? descending : nulls === 'SORTBY_NULLS_FIRST' };
 };
 
 export const targetsOf = (select: SelectStmt): ResTarget[] =>

@@ -3,7 +3,7 @@ import type { RangeVar, ScanToken, SelectStmt } from 'libpg-query';
 import type { Table } from '@scs/protocol/sql';
 import { findTable } from './find-table.ts';
 import { edited, type Edit } from './planner/parse/edits.ts';
-import { parseTrees } from './planner/parse/parse.ts';
+import { isComment, parseTrees } from './planner/parse/parse.ts';
 import { takeChoices } from './planner/parse/vault-choice.ts';
 import type { Postgres } from './postgres.ts';
 import { as, findAll, tableName, walk } from './syntax-tree.ts';
@@ -25,9 +25,7 @@ const namedQueriesIn = (tree: unknown): Set<RangeVar> => {
 
 /** The end of a table's name, or of the choice of Vaults that follows it. */
 const endOf = (range: RangeVar, allTokens: readonly ScanToken[]): number => {
-  const tokens = allTokens.filter(
-    ({ start, tokenName }) => start >= (range.location ?? 0) && !tokenName.endsWith('_COMMENT'),
-  );
+  const tokens = allTokens.filter((token) => token.start >= (range.location ?? 0) && !isComment(token));
   const last = 2 * [range.catalogname, range.schemaname].filter(Boolean).length;
   const token = tokens[last + 1]?.text === '(' ? tokens.find(({ text }) => text === ')') : tokens[last];
   return token?.end ?? 0;

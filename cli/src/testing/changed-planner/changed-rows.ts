@@ -9,5 +9,5 @@ const plusZero = (value: Expression): Expression => ({ op: 'add', args: [value, 
 
 export const planRows = (...args: Parameters<typeof planRowsAsToday>): PlannedRows => {
   const rows = planRowsAsToday(...args);
-  return { ...rows, plan: (integers, where) => rows.plan(integers.map(plusZero), where) };
+  return { ...rows, plan: (integers) => rows.plan(integers.map(plusZero)) };
 };

@@ -2,75 +2,29 @@
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
-import type { LookalikeDesign } from '../../fit/model-file.ts';
-import type { ValueRange } from '../centring.ts';
+import type { PresentedMeasure, PresentedStatement, PresentedSum } from '../presentation/format.ts';
 import type { SqlSource } from './refusal.ts';
 import type { RelationTree } from './algebra/relation.ts';
 import type { SqlType } from './algebra/value.ts';
 
 /** One vector over the cells that gets noise of its own. */
-export interface PrivateSum {
+export interface PrivateSum extends Readonly<Omit<PresentedSum, 'isGuessed'>> {
   readonly of: Contribution;
-  /** As a user would write it, such as "sum(spend)". */
-  readonly label: string;
   readonly unit: string | undefined;
-  /**
-   * Whether one person's entries may be fractions, or are squares. It decides the bounds to try.
-   */
-  readonly scale: 'count' | 'integer' | 'decimal' | 'square';
-  /** No person's vector has a larger L2 norm. Infinite if the statement gives no limit. */
-  readonly maxNorm: number;
-  /** The most that one row adds, if the statement or the table limits it. */
-  readonly rowLimit?: number;
   /** Whether its values have a declared range that may end far above most people. */
   readonly hasWideRange?: boolean;
-  /** One person can move the sum by this many times its bound. It is above 1 only in a join. */
-  readonly sensitivity: number;
-  /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
-  readonly squaresOf?: number;
   /** Whether it adds up distances from the middle of a range, so that its size says nothing. */
   readonly isCentred?: boolean;
   /** Set for centred values: the sum of the values themselves, whose histogram shows their size. */
   readonly uncentred?: Pick<PrivateSum, 'of' | 'label' | 'scale' | 'maxNorm' | 'rowLimit'>;
   /** Set if it counts parts of one: how many make one. */
   readonly divisor?: number;
-  /** Set if its bound is that of the sum `count`, times the most that one row adds. */
-  readonly perRow?: { readonly count: number; readonly most: number };
 }
 
-export type Statistic =
-  | { readonly kind: 'count' | 'sum' | 'mean' }
-  /** A mean whose interval also holds the error of sampling. */
-  | { readonly kind: 'sampleMean' }
-  | { readonly kind: 'variance' | 'deviation' | 'covariance'; readonly sample: boolean }
-  | { readonly kind: 'correlation' | 'slope' | 'intercept' }
-  | { readonly kind: 'distinct'; readonly bins: readonly number[]; readonly most: number }
-  | {
-      readonly kind: 'quantile';
-      readonly fraction: number;
-      readonly edges: readonly number[];
-      readonly whole: boolean;
-      readonly sample?: true;
-    };
-
 /** An aggregate function of the statement, such as avg(spend). */
-export interface Measure {
-  readonly statistic: Statistic;
-  /**
-   * Indices into the sums of each of the block's groupings, in the order that the statistic reads
-   * them.
-   */
-  readonly sums: readonly number[];
+export interface Measure extends Readonly<PresentedMeasure> {
   readonly type: SqlType;
   readonly unit: string | undefined;
-  /** Whether the true value is a whole number. */
-  readonly whole: boolean;
-  /** Set if its sums are centred: the range of each argument. */
-  readonly ranges?: readonly ValueRange[];
-  /** The values that the statement allows it. */
-  readonly possible?: ValueRange;
-  /** Set if the statistic of its sums is so many times the measure. */
-  readonly divisor?: number;
 }
 
 /** Sums over people into public cells. It becomes one statement of a plan. */
@@ -136,35 +90,16 @@ export interface OutputColumn {
   readonly key?: { readonly block: Block; readonly index: number } | undefined;
 }
 
-/** The part of a statement that PostgreSQL runs on the submitter's machine, over noised cells. */
-export interface PostProcessing {
-  readonly sql: string;
-  /** The same with NULL for each noised divisor that is not positive, if it has such divisors. */
-  readonly positiveSql: string | undefined;
-}
-
-export interface PlannedStatement {
-  readonly text: string;
+/** Where its presentation has indices, it has references. */
+export interface PlannedStatement extends Readonly<Omit<PresentedStatement, 'blocks' | 'aggregates' | 'columns'>> {
   readonly title: string | undefined;
   readonly blocks: readonly Block[];
   readonly aggregates: readonly PrivateAggregate[];
   readonly columns: readonly OutputColumn[];
-  /** Parameter n holds the cells of block n as JSON. */
-  readonly postProcessing: PostProcessing;
-  /** The same without its last LIMIT and OFFSET, to find a row again under other noise. */
-  readonly unlimitedPostProcessing: PostProcessing;
-  /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses again. */
-  readonly aggregatesChosenRows: boolean;
   /** For example that some codes of a list match nothing. */
   readonly warnings: readonly string[];
   /** While any is open, the aggregates hold placeholders and serve only the quote. */
   readonly preliminary?: readonly PreliminaryQuestion[];
-  /** They stand beside the answer, and say what preliminary Tasks decided. */
-  readonly notes?: readonly string[];
-  /** Set if the intervals leave out the error of a preliminary Task. */
-  readonly mayBeBiased?: boolean;
-  /** It comes with the source, because the text does not say all of it. */
-  readonly lookalike?: LookalikeDesign | undefined;
 }
 
 /** A question whose answer the planner needs: the values of a key, or a subquery across people. */

@@ -16,14 +16,14 @@ import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { relationsIn, withColumnsLinkedIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from '../postgres.ts';
-import { identifierIn, joinsOnSubject, reportJoin, tablesOfSides } from './bind/join-identifier.ts';
+import { identifierIn, matchingBy, reportJoin, tablesOfSides } from './bind/join-identifier.ts';
 import { tablesNamedIn } from './bind/links.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import type { Over } from './assemble/assemble.ts';
 import { aggregatesOf, distinctAggregates, furtherOf, overOf } from './assemble/sums-statements.ts';
 import { checkAggregates } from './assemble/check-plan.ts';
 import { translateExpression } from './lower/expression.ts';
-import { preliminariesOf, type PlannedStatement, type PostProcessing, type Report } from './model.ts';
+import { preliminariesOf, type PlannedStatement, type Report } from './model.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
 import { SUBJECT_LEAVES_VAULT } from './split/federated/partial-aggregate.ts';
@@ -54,7 +54,7 @@ const checkPostProcessing = (
   }
 };
 
-const postProcessingOf = (select: SelectStmt, postgres: Postgres): PostProcessing => {
+const postProcessingOf = (select: SelectStmt, postgres: Postgres): PlannedStatement['postProcessing'] => {
   const positive = withPositiveDivisors(select);
   return {
     sql: postgres.deparse({ SelectStmt: select }),
@@ -130,23 +130,17 @@ const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']):
 };
 
 /** The identifier takes the subject's place in a join, and so it does in all advice. */
-export const refusalInJoin = (error: Refusal, { name }: Identifier): Refusal => {
-  const instead = `This statement matches people by ${name}, so write ${name} in place of subject.`;
-  if (error.message === SUBJECT_LEAVES_VAULT)
-    return new Refusal(
-      error.code,
-      `${error.message} Outside of that subquery, write ${name} in place of subject.`,
-      error.location,
-    );
-  const message = error.message.startsWith('There is no column subject.')
-    ? instead
-    : error.message.replaceAll(/(?<!on its )\bsubject\b/g, name);
-  return new Refusal(error.code, message, error.location);
+export const refusalInJoin = ({ code, message, location }: Refusal, { name }: Identifier): Refusal => {
+  const instead = `write ${name} in place of subject.`;
+  if (message === SUBJECT_LEAVES_VAULT)
+    return new Refusal(code, `${message} Outside of that subquery, ${instead}`, location);
+  if (message.startsWith('There is no column subject.'))
+    return new Refusal(code, `This statement matches people by ${name}, so ${instead}`, location);
+  return new Refusal(code, message.replaceAll(/(?<!on its )\bsubject\b/g, name), location);
 };
 
 const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) => {
-  const hasSubject = joinsOnSubject(parsed.select, base.tables);
-  const report: Context['report'] = { matching: { identifier, reads: [], namedVaults: new Set(), hasSubject } };
+  const report: Context['report'] = { matching: matchingBy(identifier, parsed.select, base.tables) };
   try {
     // Sources are planned once for each node, so a second attempt needs a tree of its own.
     return { ...report, statement: planIn({ ...parsed, select: structuredClone(parsed.select) }, base, report) };

@@ -21,10 +21,10 @@ import { aggregate, filter, project, type PersonRelation } from './algebra/relat
 import { withColumnsLinkedIn } from './algebra/tables-read.ts';
 import { overflowsIn } from './algebra/product.ts';
 import type { ValueSet } from './algebra/value-set.ts';
-import { column, keyOf, misusedIdentity, TRUE, type Value } from './algebra/value.ts';
+import { column, keyOf, misusedIdentity, type Value } from './algebra/value.ts';
 import { assembleRows } from './assemble/assemble.ts';
 import { checkRows } from './assemble/check-plan.ts';
-import { identifierIn, joinsOnSubject } from './bind/join-identifier.ts';
+import { identifierIn, matchingBy } from './bind/join-identifier.ts';
 import type { Context } from './bind/scope.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import { parseStatements } from './parse/parse.ts';
@@ -54,11 +54,8 @@ export interface PlannedRows extends Pick<SignedText, 'source' | 'today'> {
   readonly columns: readonly RowColumn[];
   /** Makes an error that points at the statement. */
   readonly refusal: RowColumn['refusal'];
-  /**
-   * Gives the checked plan of these integers, which are built from the columns' expressions. Only
-   * rows for which `where` is true take part. Throws SqlError.
-   */
-  readonly plan: (integers: readonly Expression[], where?: Expression) => RowsPlan;
+  /** Gives the checked plan of integers that are built from the columns. Throws SqlError. */
+  readonly plan: (integers: readonly Expression[]) => RowsPlan;
 }
 
 interface RowsOptions {
@@ -151,16 +148,7 @@ export const planRows = (
     if (!parsed || second) throw new Refusal('SqlInvalid', 'Write exactly one SELECT.', second?.tokens[0]?.start);
     start = parsed.tokens[0]!.start;
     const select = rewrite(parsed.select);
-    const report: Context['report'] = matchedBy
-      ? {
-          matching: {
-            identifier: matchedBy,
-            reads: [],
-            namedVaults: new Set(),
-            hasSubject: joinsOnSubject(select, tablesOf(catalogue)),
-          },
-        }
-      : {};
+    const report = matchedBy ? { matching: matchingBy(matchedBy, select, tablesOf(catalogue)) } : {};
     const context = contextOf({ ...parsed, select }, { postgres, tables: tablesOf(catalogue) }, report);
     const { relation, columns } = planPeople(select, context);
     if (!mergesRows && !hasOneRowEach(relation))
@@ -185,9 +173,9 @@ export const planRows = (
         return { ...value, name, values: valuesOf(value.expression, relation.facts), refusal: refusalAt(at) };
       }),
       refusal: refusalAt(),
-      plan: (integers, where = TRUE) =>
+      plan: (integers) =>
         locating(() => {
-          const plan = rowsPlan(tables, filter(relation, where), integers);
+          const plan = rowsPlan(tables, relation, integers);
           checkRows(plan, context.tables);
           return plan;
         }),

@@ -68,7 +68,7 @@ export const PresentedSum = z.strictObject({
   maxNorm: extendedNumber,
   /** The most that one row adds, if the statement or the table limits it. */
   rowLimit: z.number().positive().optional(),
-  /** One person can move the sum by this many bounds. */
+  /** One person can move the sum by this many bounds. It is above 1 only in a join. */
   sensitivity: z.number(),
   /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
   squaresOf: index.optional(),
@@ -105,6 +105,7 @@ const PresentedColumn = z.strictObject({
   key: z.strictObject({ block: index, index }).optional(),
 });
 
+/** The part of a statement that PostgreSQL runs on the submitter's machine, over noised cells. */
 const PostProcessing = z.strictObject({
   /** Parameter n holds the cells of block n, as `cellsJson` writes them. */
   sql: z.string(),

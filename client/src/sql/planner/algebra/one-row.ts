@@ -74,10 +74,8 @@ export const isGroupedBySubject = (relation: PersonRelation): boolean => {
  * catalogue, so a plan that relies on it must also enforce it.
  */
 const declaredKey = (relation: PersonRelation): readonly string[] | undefined => {
-  const {
-    operator,
-    inputs: [input, right],
-  } = relation;
+  const { operator } = relation;
+  const [input, right] = relation.inputs;
   if (!input) return relation.key;
   if (operator.op === 'product' && operator.limit === undefined) {
     const key = declaredKey(right!);

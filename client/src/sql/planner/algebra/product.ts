@@ -9,8 +9,10 @@ import {
   filter,
   isGrouped,
   join,
+  joinAny,
   project,
   regrouped,
+  subjectsIn,
   withColumns,
   type PersonRelation,
 } from './relation.ts';
@@ -38,6 +40,10 @@ export interface Equality {
   readonly right: Expression;
 }
 
+/** One side of each pair. */
+export const sideOf = <Item>(side: 'left' | 'right', pairs: readonly Record<typeof side, Item>[]): Item[] =>
+  pairs.map((pair) => pair[side]);
+
 /** Leaves out each of `further` without which one side still has a single row for each match. */
 const neededOf = (
   left: PersonRelation,
@@ -47,7 +53,7 @@ const neededOf = (
 ) =>
   further.reduce((needed, equality) => {
     const others = needed.filter((other) => other !== equality);
-    const of = (side: keyof Equality): Expression[] => [...keys, ...others].map((one) => one[side]);
+    const of = (side: keyof Equality): Expression[] => sideOf(side, [...keys, ...others]);
     const isEnough = areAmong(left.uniqueBy, of('left')) || keyAmong(left, of('left')) || keyAmong(right, of('right'));
     return isEnough ? others : needed;
   }, further);
@@ -67,15 +73,9 @@ export const factorOf = (
   const needed = neededOf(left, right, tying, further);
   const keys = [...tying, ...needed.filter((one) => one.left.op === 'column')];
   const all = [...new Set([...keys, ...needed])];
-  const keyed = withColumns(
-    left,
-    keys.map((key) => key.left),
-  );
+  const keyed = withColumns(left, sideOf('left', keys));
   const depth = Math.max(keyed.relation.depth, right.depth) + 1;
-  const columns = [...all.map((key) => key.right), ...values].map((value, i) => ({
-    name: `_pair${depth}_${i}`,
-    value,
-  }));
+  const columns = [...sideOf('right', all), ...values].map((value, i) => ({ name: `_pair${depth}_${i}`, value }));
   const relation = project(right, columns);
   const on = keyed.names.map((name, i) => ({ left: name, right: columns[i]!.name }));
   const computed = all.map((one, i) => ({ left: one.left, right: columns[i]!.name })).slice(keys.length);
@@ -103,7 +103,7 @@ const isUniqueOn = ({ uniqueBy }: PersonRelation, { on }: Factor): boolean =>
 /** A left side with one row for each match needs no limit, if the masters can see that. */
 const leftSide = (rows: PersonRelation, factor: Factor): PersonRelation => {
   if (!isUniqueOn(rows, factor) || isGrouped(rows)) return rows;
-  return regrouped({ ...rows, uniqueBy: [...new Set(factor.on.map((key) => key.left))] });
+  return regrouped({ ...rows, uniqueBy: [...new Set(sideOf('left', factor.on))] });
 };
 
 /** A product whose limit may leave rows out. */
@@ -127,10 +127,7 @@ const bounded = (rows: PersonRelation, factor: Factor) => {
   const { relation: right, on, computed } = factor;
   if (isUniqueOn(rows, factor)) return { left: leftSide(rows, factor), right, on };
   const isToOne = keyAmong(right, rightKeys(factor)) !== undefined;
-  const key = keyAmong(
-    rows,
-    on.map(({ left }) => column(left)),
-  );
+  const key = keyAmong(rows, sideOf('left', on).map(column));
   if (key && !isToOne) {
     // Only the first row with a key finds partners, so no right row is paired twice.
     const { relation: left, value } = overEqualKeys(rows, 'rowNumber', key.map(column));
@@ -138,10 +135,8 @@ const bounded = (rows: PersonRelation, factor: Factor) => {
     const columns = [...right.columns.map((name) => ({ name, value: column(name) })), first];
     return { left, right: project(right, columns), on: [...on, { left: columnsIn(value)[0]!, right: first.name }] };
   }
-  const { relation: left, names } = withColumns(
-    rows,
-    computed.map((one) => one.left),
-  );
+  const values = computed.map((one) => one.left);
+  const { relation: left, names } = withColumns(rows, values);
   const most = isToOne ? 1 : possibleRows(factor);
   const limit = Math.min(most, firstScan(right).events ?? DEFAULT_PAIRED_ROWS);
   return {
@@ -197,16 +192,11 @@ export const withMatches = (
   const ofPairs = and(...conjuncts.filter((one) => !ofLeft.includes(one)));
   const computed = [ofPairs, ...aggregates.flatMap(({ value = TRUE, filter: where = TRUE }) => [value, where])];
   const read = computed.flatMap(columnsIn).filter(isLeft);
-  const keys = [...new Set([...factor.on.map((key) => key.left), ...(isUniqueOn(left, factor) ? [] : read)])];
+  const keys = [...new Set([...sideOf('left', factor.on), ...(isUniqueOn(left, factor) ? [] : read)])];
   const groupsOf = (): PersonRelation => {
     const { relation, on, location } = factor;
     if (read.length === 0 && on.length === keys.length)
-      return aggregate(
-        filter(relation, ofPairs),
-        on.map((key) => column(key.right)),
-        aggregates,
-        location,
-      ).relation;
+      return aggregate(filter(relation, ofPairs), sideOf('right', on).map(column), aggregates, location).relation;
     const rows = isUniqueOn(left, factor) ? left : aggregate(left, keys.map(column), [], location).relation;
     return aggregate(filter(product(rows, factor), ofPairs), keys.map(column), aggregates, location).relation;
   };
@@ -245,15 +235,10 @@ export const overflowsIn = (relation: PersonRelation): Overflow[] => {
   return [...new Map(limited.map((one) => [one.factor, one])).values()].map(({ left, factor, limit }) => {
     const keys = rightKeys(factor);
     const { relation: counted, value } = countedBy(factor.relation, keys);
-    const above = aggregate(
-      filter(counted, and(call('gt', value, integer(limit)), ...keys.map(isNotNull))),
-      [],
-      [],
-      undefined,
-    ).relation;
+    const above = subjectsIn(filter(counted, and(call('gt', value, integer(limit)), ...keys.map(isNotNull))));
     const { operator } = firstScan(factor.relation);
     return {
-      relation: join('inner', above, aggregate(left, [], [], undefined).relation, [], []).relation,
+      relation: join('inner', above, subjectsIn(left), [], []).relation,
       domain: (operator.op === 'scan' && operator.table) || 'the joined rows',
       limit,
     };
@@ -263,11 +248,6 @@ export const overflowsIn = (relation: PersonRelation): Overflow[] => {
 /** The subjects who are in any of the overflows. */
 export const anyOverflow = (overflows: readonly Overflow[]): PersonRelation => {
   if (overflows.length === 1) return overflows[0]!.relation;
-  let relation = ANYBODY;
-  const flags = overflows.map((overflow) => {
-    const joined = join('left', relation, overflow.relation, [], []);
-    relation = joined.relation;
-    return joined.matched;
-  });
-  return filter(relation, or(...flags));
+  const sides = overflows.map(({ relation }) => ({ relation, carried: [] }));
+  return joinAny(ANYBODY, sides).relation;
 };

@@ -2,7 +2,7 @@
 import type { Aggregate, Expression, JoinerRelation, Relation, Table } from '@scs/protocol/sql';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { anyOf, listOf, ofColumn, pointsOf, within, type ValueSet } from './value-set.ts';
-import { and, call, column, constant, columnsIn, isTrue, keyOf, TRUE, withOrigin, type Value } from './value.ts';
+import { and, call, column, columnsIn, constant, isTrue, keyOf, or, TRUE, withOrigin, type Value } from './value.ts';
 
 type Operator<R> = R extends unknown ? Omit<R, 'input' | 'left' | 'right' | 'side' | 'carry'> : never;
 
@@ -208,6 +208,9 @@ export const aggregate = (
   return { relation, keys: names };
 };
 
+/** One row for each subject who has any. */
+export const subjectsIn = (rows: PersonRelation): PersonRelation => aggregate(rows, [], [], undefined).relation;
+
 /** Whether the masters can see from the operators that `uniqueBy` holds. */
 export const isGrouped = ({ operator, inputs: [input] }: PersonRelation): boolean =>
   operator.op === 'aggregate' || operator.op === 'anybody' || (input !== undefined && isGrouped(input));
@@ -293,6 +296,17 @@ export const join = (
     matched: kind === 'inner' ? TRUE : column(matched),
     carried: renamed.columns.slice(keys.length).map(column),
   };
+};
+
+/** Joins each side, which has one row at most for a subject. Keeps the subjects that any has. */
+export const joinAny = (everybody: PersonRelation, sides: readonly Pick<Joined, 'relation' | 'carried'>[]) => {
+  let relation = everybody;
+  const joins = sides.map((side) => {
+    const joined = join('left', relation, side.relation, [], side.carried);
+    relation = joined.relation;
+    return joined;
+  });
+  return { relation: filter(relation, or(...joins.map(({ matched }) => matched))), joins };
 };
 
 /** A value of a join's right side, once it is the column `expression` of the result. */

@@ -80,6 +80,8 @@ export const FALSE = constant('boolean', false);
 /** Undefined if the expression is no constant. */
 export const constantIn = (expression: Expression): Constant | undefined =>
   expression.op === 'constant' ? expression.value : undefined;
+export const expressionsOf = (values: readonly Value[]): Expression[] => values.map(({ expression }) => expression);
+
 export const isTrue = (expression: Expression): boolean => constantIn(expression) === true;
 export const not = (condition: Expression): Expression => call('not', condition);
 export const isNotNull = (expression: Expression): Expression => not(call('isNull', expression));

@@ -19,10 +19,8 @@ const mismatchOf = (plan: ReportPlan, report: Report): string | undefined => {
     return isWanted ? undefined : 'the plan searches for keys that the SQL text does not need';
   }
   const aggregates = withKeysOf(report, plan).statements.flatMap((statement) => statement.aggregates);
-  const [keys, sumKeys] = [
-    new Set(aggregates.map(({ key }) => key)),
-    new Set(aggregates.flatMap((aggregate) => aggregate.sumKeys)),
-  ];
+  const keys = new Set(aggregates.map(({ key }) => key));
+  const sumKeys = new Set(aggregates.flatMap((aggregate) => aggregate.sumKeys));
   const answered = plan.statements
     .filter(({ kind }) => kind === 'sums')
     .map((statement) => statementKey(plan, statement));

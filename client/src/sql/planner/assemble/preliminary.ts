@@ -24,10 +24,7 @@ const columnsOf = (block: Block): OutputColumn[] => [
 const statementOf = (block: Block, text: string): PlannedStatement => {
   const columns = columnsOf(block);
   const typed = columns.map(({ name, measures }) => `${name} ${measures.length > 0 ? 'numeric' : 'text'}`);
-  const postProcessing = {
-    sql: `SELECT * FROM json_to_recordset($1) cells (${typed.join(', ')})`,
-    positiveSql: undefined,
-  };
+  const postProcessing = { sql: `SELECT * FROM json_to_recordset($1) cells (${typed.join(', ')})` };
   return {
     text,
     title: undefined,
@@ -75,10 +72,8 @@ export class PreliminaryQuestions implements Preliminaries {
   answerTo(block: Block, purpose: PreliminaryQuestion['purpose'], share: number): Finding | undefined {
     const statement = statementOf(block, this.#text);
     // After an edit of the text, a finding counts only if its question is still the same.
-    const id = hash('sha256', JSON.stringify([statement.aggregates.map(({ key }) => key), block.measures])).slice(
-      0,
-      12,
-    );
+    const question = JSON.stringify([statement.aggregates.map(({ key }) => key), block.measures]);
+    const id = hash('sha256', question).slice(0, 12);
     const finding = findingsIn(this.#text)[id];
     if (!finding) this.open.set(id, { id, purpose, share, statement });
     return finding;

@@ -93,13 +93,10 @@ const servingAll = (equal: readonly PrivateAggregate[]): PrivateAggregate => {
 /** Each different aggregate once, in the order of the text. */
 export const distinctAggregates = (
   statements: readonly { readonly aggregates: readonly PrivateAggregate[] }[],
-): PrivateAggregate[] =>
-  [
-    ...Map.groupBy(
-      statements.flatMap(({ aggregates }) => aggregates),
-      ({ key }) => key,
-    ).values(),
-  ].map(servingAll);
+): PrivateAggregate[] => {
+  const all = statements.flatMap(({ aggregates }) => aggregates);
+  return Array.from(Map.groupBy(all, ({ key }) => key).values(), servingAll);
+};
 
 /** Whether the statement shows the sum. The count of people may be there for suppression alone. */
 export const isMeasured = ({ block }: PrivateAggregate, index: number): boolean =>

@@ -49,6 +49,14 @@ export const joinsOnSubject = (select: SelectStmt, tables: readonly Table[]): bo
   );
 };
 
+/** The start of planning a statement that matches people by the identifier. */
+export const matchingBy = (identifier: Identifier, select: SelectStmt, tables: readonly Table[]): Matching => ({
+  identifier,
+  reads: [],
+  namedVaults: new Set(),
+  hasSubject: joinsOnSubject(select, tables),
+});
+
 interface JoinedStatement {
   readonly matching: Matching;
   readonly blocks: readonly Block[];

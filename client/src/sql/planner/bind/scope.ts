@@ -5,7 +5,7 @@ import { nearestName } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import type { Postgres } from '../../postgres.ts';
-import { as, lastName, namesOf, outputName, targetsOf } from '../../syntax-tree.ts';
+import { as, findOwn, lastName, namesOf, outputName, targetsOf } from '../../syntax-tree.ts';
 import type { Block, MeasureReference, OutputColumn, PreliminaryQuestion } from '../model.ts';
 import { Refusal } from '../refusal.ts';
 import type { PersonRelation } from '../algebra/relation.ts';
@@ -156,6 +156,13 @@ export const findBinding = (reference: ColumnRef, bindings: readonly Binding[]):
   return first;
 };
 
+/** Whether the bindings have every column that the node names outside of its subqueries. */
+export const bindsAll = (node: Node, bindings: readonly Binding[]): boolean =>
+  findOwn('ColumnRef', node).every((reference) => findBinding(reference, bindings));
+
+export const bindsAny = (node: Node, bindings: readonly Binding[]): boolean =>
+  findOwn('ColumnRef', node).some((reference) => findBinding(reference, bindings));
+
 export const ungroupedColumn = (name: string, at: object): Refusal =>
   new Refusal(
     'SqlInvalid',
@@ -178,6 +185,11 @@ export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]
   const hint = nearest === undefined ? `The columns are ${known.join(', ')}.${person}` : `Did you mean ${nearest}?`;
   throw new Refusal('SqlUnknownName', `There is no column ${name}. ${hint}`, reference);
 };
+
+export interface GroupKey {
+  readonly node: Node;
+  readonly value: Value;
+}
 
 export interface Target {
   readonly name: string;

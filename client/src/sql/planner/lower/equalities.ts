@@ -1,11 +1,24 @@
 /** Finds the equalities on which two sides can be joined. */
 import type { Node } from 'libpg-query';
 import { allOf, as, binaryOperation, conjuncts, findOwn, locationOf, nameNodes } from '../../syntax-tree.ts';
-import { findBinding, fingerprint, resolveColumn, type Binding, type Context } from '../bind/scope.ts';
+import {
+  bindsAll,
+  bindsAny,
+  findBinding,
+  fingerprint,
+  resolveColumn,
+  type Binding,
+  type Context,
+} from '../bind/scope.ts';
 
-export const isOver = (node: Node, bindings: readonly Binding[]): boolean => {
+export const isOver = (node: Node, bindings: readonly Binding[]): boolean =>
+  bindsAll(node, bindings) && bindsAny(node, bindings);
+
+/** Whether the node has no subquery, and names columns of `own` that `other` lacks, and no more. */
+export const isOnlyOver = (node: Node, own: readonly Binding[], other: readonly Binding[]): boolean => {
   const references = findOwn('ColumnRef', node);
-  return references.length > 0 && references.every((reference) => findBinding(reference, bindings));
+  const isPlain = references.length > 0 && findOwn('SubLink', node).length === 0;
+  return isPlain && references.every((reference) => findBinding(reference, own) && !findBinding(reference, other));
 };
 
 /** The operands of an equality between two sides, in the order of the sides. */

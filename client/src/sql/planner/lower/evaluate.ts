@@ -85,8 +85,8 @@ export const columnValues = ({ fields, rows }: Rows, index: number, postgres: Po
   );
 };
 
-export const evaluateSql = (sql: string, postgres: Postgres, at: object): Value[] =>
-  columnValues(queryAt(postgres, `SELECT ${sql}`, at), 0, postgres, at);
+export const evaluateSql = (sql: string, postgres: Postgres, at: object, parameters?: readonly string[]): Value[] =>
+  columnValues(queryAt(postgres, `SELECT ${sql}`, at, parameters), 0, postgres, at);
 
 export const isConstantNode = (node: Node, { functions }: Postgres): boolean =>
   findAll('ColumnRef', node).length + findAll('SubLink', node).length === 0 &&
@@ -118,12 +118,7 @@ const tabulate = (
   const from =
     variables.length === 0 ? '' : ` FROM ${lists.join(', ')} ORDER BY ${variables.map((_, i) => `n${i}`).join(', ')}`;
   const parameters = variables.map(({ samples }) => JSON.stringify(samples));
-  return columnValues(
-    queryAt(postgres, `SELECT ${postgres.deparse(template)}${from}`, at, parameters),
-    0,
-    postgres,
-    at,
-  );
+  return evaluateSql(postgres.deparse(template) + from, postgres, at, parameters);
 };
 
 /** The calendar repeats after 28 years. */

@@ -151,13 +151,10 @@ const translateNode = (node: Node, scope: Scope): Value => {
   if ('NullTest' in node) return translateNullTest(node.NullTest, scope);
   if ('BooleanTest' in node) return translateBooleanTest(node.BooleanTest, scope);
   if ('CoalesceExpr' in node) return translateChoice('coalesce', node, node.CoalesceExpr.args!, scope);
-  if ('MinMaxExpr' in node)
-    return translateChoice(
-      node.MinMaxExpr.op === 'IS_LEAST' ? 'least' : 'greatest',
-      node,
-      node.MinMaxExpr.args!,
-      scope,
-    );
+  if ('MinMaxExpr' in node) {
+    const { op, args } = node.MinMaxExpr;
+    return translateChoice(op === 'IS_LEAST' ? 'least' : 'greatest', node, args!, scope);
+  }
   if ('BoolExpr' in node) {
     const conditions = node.BoolExpr.args!.map((argument) => condition(argument, scope));
     if (node.BoolExpr.boolop === 'NOT_EXPR') return booleanValue(not(conditions[0]!));

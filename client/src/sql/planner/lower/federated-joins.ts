@@ -1,31 +1,30 @@
 /** Joins that the joiner runs: those that multiply rows, and those that pick one row. */
 import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
 import type { Expression } from '@scs/protocol/sql';
-import { as, binaryOperation, findOwn, locationOf } from '../../syntax-tree.ts';
+import { as, binaryOperation, directionOf, findOwn, locationOf } from '../../syntax-tree.ts';
+import { sideOf } from '../algebra/product.ts';
 import { compare, condition } from './operators.ts';
 import { aggregateCalls } from './per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
 import { carriedValue, filter, pairedWith, type Ordering, type PersonRelation } from '../algebra/relation.ts';
-import {
-  findBinding,
-  namedTarget,
-  selectList,
-  translate,
-  type Binding,
-  type Context,
-  type Scope,
-} from '../bind/scope.ts';
+import { bindsAll, namedTarget, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { enterWith, renamed } from '../bind/sources.ts';
-import { and, columnsIn, identifies, misusedIdentity, onlyIf, TRUE, withOrigin, type Value } from '../algebra/value.ts';
+import {
+  and,
+  columnsIn,
+  expressionsOf,
+  identifies,
+  misusedIdentity,
+  onlyIf,
+  TRUE,
+  withOrigin,
+  type Value,
+} from '../algebra/value.ts';
 
 /** The rows of `left` beside all of the same person in `right`, until a condition is chosen. */
 const beside = (left: Scope, right: Scope, further: readonly Value[] = []) => {
   const values = [...right.bindings.map(({ value }) => value), ...further];
-  const pairing = pairedWith(
-    left.relation,
-    right.relation,
-    values.map(({ expression }) => expression),
-  );
+  const pairing = pairedWith(left.relation, right.relation, expressionsOf(values));
   const more = further.map((value, i) => carriedValue(value, pairing.carried[right.bindings.length + i]!, TRUE));
   const bindingsWhere = (matched: Expression): Binding[] =>
     right.bindings.map((one, i) => ({ ...one, value: carriedValue(one.value, pairing.carried[i]!, matched) }));
@@ -48,11 +47,7 @@ export const pairRows = (
   at: object,
 ): Pick<Scope, 'relation' | 'bindings'> => {
   refuseSubqueries(conditions);
-  const { all, where, bindingsWhere, more } = beside(
-    left,
-    right,
-    pairs.map((pair) => pair.right),
-  );
+  const { all, where, bindingsWhere, more } = beside(left, right, sideOf('right', pairs));
   const both: Scope = { ...left, relation: all, bindings: [...left.bindings, ...bindingsWhere(TRUE)] };
   const equalities = pairs.map((pair, i) => compare('=', pair.left, more[i]!, both, at));
   const on = withOrigin(and(...equalities, ...conditions.map((node) => condition(node, both))), locationOf(at));
@@ -79,18 +74,13 @@ const isSamePerson = (node: Node, scope: Scope, isInner: (node: Node) => boolean
 };
 
 const orderingOf = (item: Node, select: SelectStmt, own: Scope, isInner: (node: Node) => boolean): Ordering => {
-  const { node: written, sortby_dir: direction, sortby_nulls: nulls } = as('SortBy', item)!;
+  const { node: written, sortby_dir: direction } = as('SortBy', item)!;
   const node = namedTarget(written!, selectList(select, own.bindings))?.node ?? written!;
   if (!isInner(node) || direction === 'SORTBY_USING')
     throw new Refusal('SqlUnsupported', "Order by the subquery's own columns, as in ORDER BY day DESC.", written);
   const value = translate(node, own);
   if (identifies(value)) throw misusedIdentity(value, node);
-  const descending = direction === 'SORTBY_DESC';
-  return {
-    value: value.expression,
-    descending,
-    nullsFirst: nulls === 'SORTBY_NULLS_DEFAULT' ? descending : nulls === 'SORTBY_NULLS_FIRST',
-  };
+  return { value: value.expression, ...directionOf(as('SortBy', item)!) };
 };
 
 /** A subquery's own names, and those of the query around it that they do not hide. */
@@ -114,7 +104,7 @@ export const joinFirstRow = (
   required = false,
 ): { columns: Binding[]; matched: Expression } => {
   const { scope: inner, conditions } = fromScope(select, enterWith(select, outer.context));
-  const isInner = (node: Node): boolean => findOwn('ColumnRef', node).every((one) => findBinding(one, inner.bindings));
+  const isInner = (node: Node): boolean => bindsAll(node, inner.bindings);
   const correlated = conditions.filter((node) => !isInner(node));
   refuseSubqueries([correlated, select.targetList, select.sortClause]);
   const kept = and(...conditions.filter(isInner).map((node) => condition(node, inner)));

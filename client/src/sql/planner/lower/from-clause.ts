@@ -37,20 +37,11 @@ const joinLookup = (left: JoinOperand, right: JoinOperand, request: JoinRequest,
     throw linked?.refusal ?? new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, request.at);
   }
   const scope = { context, relation, bindings };
-  const {
-    matched,
-    bindings: found,
-    others,
-  } = 'follow' in table
-    ? joinLinked(scope, table, request, request.kind === 'left')
-    : lookUpRows(scope, table, request);
-  if (request.kind === 'inner')
-    return {
-      relation: filter(scope.relation, matched),
-      left: isFirst ? found : bindings,
-      right: isFirst ? bindings : found,
-      others,
-    };
+  const joined =
+    'follow' in table ? joinLinked(scope, table, request, request.kind === 'left') : lookUpRows(scope, table, request);
+  const { matched, bindings: found, others } = joined;
+  const sides = isFirst ? { left: found, right: bindings } : { left: bindings, right: found };
+  if (request.kind === 'inner') return { relation: filter(scope.relation, matched), ...sides, others };
   const both: Scope = { ...scope, bindings: [...bindings, ...found] };
   const matches = and(...others.map((node) => condition(node, both)));
   const matching = found.map((one) => ({ ...one, value: onlyIf(matches, one.value) }));
@@ -107,12 +98,9 @@ const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]
   const conditions = [...conditionsOf(quals, context), ...applied];
   const rest = later.filter((node) => !first.applied?.includes(node));
   const request = { kind: JOIN_KINDS[jointype!]!, using, conditions, at: quals ?? rarg!, later: rest };
-  const { relation, left, right, others } = joinSides(
-    isRight ? second : first,
-    isRight ? first : second,
-    request,
-    context,
-  );
+  const { relation, left, right, others } = isRight
+    ? joinSides(second, first, request, context)
+    : joinSides(first, second, request, context);
   const merged = using.map((name) => {
     const [value, other] = [left, right].map((side) => usedColumn(name, side, request.at).value) as [Value, Value];
     if (request.kind !== 'full') return { name, value };

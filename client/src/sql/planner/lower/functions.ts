@@ -12,6 +12,7 @@ import {
   call,
   constant,
   constantIn,
+  expressionsOf,
   INSTANT,
   integer,
   isDay,
@@ -91,22 +92,10 @@ const widthBucket: Translation = (args) => {
     .slice(1)
     .map(({ expression }) => Number(constantIn(expression)));
   if (!args.every(({ type }) => isNumber(type)) || !(low < high && count > 0)) return undefined;
-  const [value, from, to, buckets] = args.map(({ expression }) => expression) as [
-    Expression,
-    Expression,
-    Expression,
-    Expression,
-  ];
-  const scaled = call(
-    'divide',
-    call('toDecimal', call('multiply', call('subtract', value, from), buckets)),
-    call('subtract', to, from),
-  );
-  const bucket = call(
-    'least',
-    call('greatest', call('add', call('floor', scaled), integer(1)), integer(0)),
-    integer(count + 1),
-  );
+  const [value, from, to, buckets] = expressionsOf(args) as [Expression, Expression, Expression, Expression];
+  const stretched = call('toDecimal', call('multiply', call('subtract', value, from), buckets));
+  const below = call('floor', call('divide', stretched, call('subtract', to, from)));
+  const bucket = call('least', call('greatest', call('add', below, integer(1)), integer(0)), integer(count + 1));
   return onlyIf(isNotNull(value), { expression: bucket, type: 'integer' });
 };
 
@@ -122,14 +111,9 @@ const square = ofNumber(({ expression, type }, exponent) =>
 );
 
 const sign = ofNumber(({ expression, type }) => {
-  const signs = call(
-    'case',
-    call('gt', expression, integer(0)),
-    integer(1),
-    call('lt', expression, integer(0)),
-    integer(-1),
-    integer(0),
-  );
+  const isPositive = call('gt', expression, integer(0));
+  const isNegative = call('lt', expression, integer(0));
+  const signs = call('case', isPositive, integer(1), isNegative, integer(-1), integer(0));
   return onlyIf(isNotNull(expression), { expression: signs, type: isWhole(type) ? 'float8' : type });
 });
 

@@ -6,6 +6,7 @@
 import type { Node, SelectStmt } from 'libpg-query';
 import { MAX_LIST_LENGTH, type Constant, type Expression, type ValueType } from '@scs/protocol/sql';
 import {
+  allOf,
   as,
   binaryOperation,
   columnNode,
@@ -13,24 +14,16 @@ import {
   findOwn,
   functionName,
   locationOf,
-  nameNodes,
 } from '../../syntax-tree.ts';
+import { isOnlyOver, usedColumn } from './equalities.ts';
 import { columnValues } from './evaluate.ts';
-import { isPlainSelect } from './federated-joins.ts';
+import { besideOuter, isPlainSelect } from './federated-joins.ts';
 import { listedItems } from './listed-values.ts';
 import { condition, unify } from './operators.ts';
 import { timed } from './timestamps.ts';
 import { Refusal } from '../refusal.ts';
 import { valuesOf } from '../algebra/facts.ts';
-import {
-  findBinding,
-  resolveColumn,
-  selectList,
-  translate,
-  type Binding,
-  type Context,
-  type Scope,
-} from '../bind/scope.ts';
+import { findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { constantRows, planSource } from '../bind/sources.ts';
 import {
   and,
@@ -71,7 +64,7 @@ const columnsOf = (
   const select: SelectStmt = {
     targetList: [STAR, ...further].map((val) => ({ ResTarget: { val } })),
     fromClause: [item],
-    ...(conditions.length > 0 && { whereClause: { BoolExpr: { boolop: 'AND_EXPR', args: [...conditions] } } }),
+    ...(conditions.length > 0 && { whereClause: allOf(conditions) }),
     limitOption: 'LIMIT_OPTION_DEFAULT',
     op: 'SETOP_NONE',
   };
@@ -169,20 +162,11 @@ const combined = (first: Key, second: Key): Key => {
   };
 };
 
-const isAmong = (key: Key): Expression =>
-  key.type === 'text'
-    ? and(isNotNull(key.value), {
-        op: 'in',
-        value: key.value,
-        list: [...new Set(key.constants)].filter((text) => text !== null),
-      })
-    : isNotNull(
-        lookUp(
-          key,
-          key.constants.map(() => true),
-          'boolean',
-        ),
-      );
+const isAmong = (key: Key): Expression => {
+  const { value, type, constants } = key;
+  if (type !== 'text') return isNotNull(lookUp(key, Array<boolean>(constants.length).fill(true), 'boolean'));
+  return and(isNotNull(value), { op: 'in', value, list: [...new Set(constants)].filter((text) => text !== null) });
+};
 
 const checkUnique = (keys: readonly (readonly Value[])[], at: object): void => {
   const seen = new Set<string>();
@@ -235,21 +219,15 @@ export const lookUpRows = (
   table: PublicTable,
   { using, conditions, at, isSubquery, onlyTests }: LookupRequest,
 ): LookedUp => {
-  const readsOnly = (node: Node, own: readonly Binding[], other: readonly Binding[]): boolean => {
-    const references = findOwn('ColumnRef', node);
-    const isPlain = references.length > 0 && findOwn('SubLink', node).length === 0;
-    return isPlain && references.every((reference) => findBinding(reference, own) && !findBinding(reference, other));
-  };
-  const isPublic = (node: Node): boolean => readsOnly(node, table.bindings, isSubquery ? [] : scope.bindings);
+  const isPublic = (node: Node): boolean => isOnlyOver(node, table.bindings, isSubquery ? [] : scope.bindings);
   const pairs = using.map((name) => {
-    const reference = { fields: nameNodes(name), location: locationOf(at) ?? -1 };
-    resolveColumn(reference, table.bindings);
-    return { tested: resolveColumn(reference, scope.bindings).value, key: columnNode(name), at };
+    usedColumn(name, table.bindings, at);
+    return { tested: usedColumn(name, scope.bindings, at).value, key: columnNode(name), at };
   });
   const others = conditions.filter((node) => {
     const { operator, left = node, right = node } = binaryOperation(node) ?? {};
     const [key, tested] = isPublic(left) ? [left, right] : [right, left];
-    if (operator !== '=' || !isPublic(key) || !readsOnly(tested, scope.bindings, table.bindings))
+    if (operator !== '=' || !isPublic(key) || !isOnlyOver(tested, scope.bindings, table.bindings))
       return !isPublic(node);
     pairs.push({ tested: translate(tested, scope), key, at: node });
     return false;
@@ -286,15 +264,8 @@ export const lookUpInSubquery = (
   context: Context,
 ): Value | undefined => {
   const [item, second] = select.fromClause ?? [];
-  if (
-    !item ||
-    second ||
-    'JoinExpr' in item ||
-    select.limitCount ||
-    select.limitOffset ||
-    !isPlainSelect(select, context)
-  )
-    return undefined;
+  if (!item || second || 'JoinExpr' in item) return undefined;
+  if (select.limitCount || select.limitOffset || !isPlainSelect(select, context)) return undefined;
   const conditions = conjuncts(select.whereClause);
   const references = findOwn('ColumnRef', conditions).filter((reference) => findBinding(reference, scope.bindings));
   if (references.length === 0) return undefined;
@@ -302,10 +273,7 @@ export const lookUpInSubquery = (
   if (references.every((reference) => findBinding(reference, table.bindings))) return undefined;
   const request = { using: [], conditions, at: conditions, isSubquery: true, onlyTests: isExists };
   const { matched, bindings, others } = lookUpRows(scope, table, request);
-  const around = scope.bindings
-    .filter((one) => one.table === undefined || one.table !== bindings[0]?.table)
-    .map((one) => (bindings.some(({ name }) => name === one.name) ? { ...one, qualifiedOnly: true } : one));
-  const both: Scope = { ...scope, bindings: [...bindings, ...around] };
+  const both: Scope = { ...scope, bindings: besideOuter(bindings, scope) };
   const exists = and(matched, ...others.map((node) => call('same', condition(node, both), TRUE)));
   const [target, surplus] = isExists ? [] : selectList(select, bindings);
   if (surplus) throw new Refusal('SqlInvalid', 'The subquery must select one column.', surplus.node);

@@ -15,6 +15,7 @@ import {
   constant,
   constantIn,
   DURATION,
+  expressionsOf,
   identifies,
   INSTANT,
   integer,
@@ -161,10 +162,7 @@ export const compare = (operator: string, left: Value, right: Value, scope: Scop
     scope.context.warnings.add(
       "In a comparison of intervals, a month has 30 days and a year 360, as in PostgreSQL. For the calendar's, write later < earlier + interval '1 year'.",
     );
-  return call(
-    COMPARISONS[operator]!,
-    ...unify(sides.map(withoutMonths), scope, at).map(({ expression }) => expression),
-  );
+  return call(COMPARISONS[operator]!, ...expressionsOf(unify(sides.map(withoutMonths), scope, at)));
 };
 
 const dayArithmetic = (op: FunctionName, day: Value, other: Value): Value | undefined => {
@@ -311,13 +309,8 @@ const inList = ({ kind, name, lexpr, rexpr }: A_Expr, scope: Scope): Value | und
 const like = (node: Node, { name, rexpr }: A_Expr, scope: Scope): Value => {
   const value = evaluate(node, scope);
   const { expression } = value;
-  if (
-    expression.op !== 'in' ||
-    expression.list.length > 0 ||
-    lastName(name).startsWith('!') ||
-    expression.value.op !== 'column'
-  )
-    return value;
+  const matchesNone = expression.op === 'in' && expression.list.length === 0 && expression.value.op === 'column';
+  if (!matchesNone || lastName(name).startsWith('!')) return value;
   throw new Refusal(
     'SqlUnknownName',
     'No value matches this pattern. ILIKE ignores case, and kubectl symphony describe lists the values.',
@@ -349,15 +342,8 @@ const nativeOperator = (node: Node, expression: A_Expr, scope: Scope): Value | u
       // A divisor is guarded against zero out of habit, also if its list of numbers has none.
       if (constantIn(right.expression) === '0' && isNumber(left.type) && left.source?.values?.includes('0') === false)
         return left;
-      return {
-        ...left,
-        expression: call(
-          'case',
-          compare('=', left, right, scope, node),
-          constant(planType(left.type), null),
-          left.expression,
-        ),
-      };
+      const isEqual = compare('=', left, right, scope, node);
+      return { ...left, expression: call('case', isEqual, constant(planType(left.type), null), left.expression) };
     }
     default:
       return expression.kind?.includes('BETWEEN') ? between(node, expression, scope) : undefined;

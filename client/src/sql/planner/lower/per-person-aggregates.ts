@@ -8,7 +8,7 @@ import { condition } from './operators.ts';
 import { keptInRange } from '../algebra/declared-ranges.ts';
 import { Refusal } from '../refusal.ts';
 import { aggregate, join } from '../algebra/relation.ts';
-import { fingerprint, translate, type Scope } from '../bind/scope.ts';
+import { fingerprint, translate, type GroupKey, type Scope } from '../bind/scope.ts';
 import {
   and,
   call,
@@ -202,11 +202,7 @@ export const separatesPeople = (value: Value, scope: Scope): boolean =>
   value.type === 'key' || (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
 
 /** The scope after GROUP BY, where `keys` include the subject or a key column. */
-export const groupPerPerson = (
-  scope: Scope,
-  keys: readonly { node: Node; value: Value }[],
-  calls: readonly FuncCall[],
-): Scope => {
+export const groupPerPerson = (scope: Scope, keys: readonly GroupKey[], calls: readonly FuncCall[]): Scope => {
   const isFixed = ({ type, expression }: Value): boolean => type === 'subject' || expression.op === 'constant';
   const varying = keys.filter(({ value }) => !isFixed(value));
   const expressions = varying.map(({ value }) => value.expression);

@@ -10,13 +10,14 @@ import {
   booleanValue,
   call,
   constant,
+  expressionsOf,
   identifies,
   integer,
   isNotNull,
   TRUE,
   type Value,
 } from '../algebra/value.ts';
-import { findBinding, translate, type Binding, type Scope } from '../bind/scope.ts';
+import { bindsAll, bindsAny, translate, type Binding, type Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 import { isOver } from './equalities.ts';
 import { besideOuter, refuseSubqueries } from './federated-joins.ts';
@@ -49,20 +50,13 @@ const beside = (left: Scope, right: Scope, pairs: readonly Pair[], at: object) =
   const others = pairs.filter((pair) => !identifies(pair.left));
   const keys = tying.filter((pair) => pair.left.type === 'key');
   const values = [...right.bindings.map(({ value }) => value), ...others.map((pair) => pair.right)];
-  const {
-    left: rows,
-    factor,
-    carried,
-  } = factorOf(
-    left.relation,
-    filter(right.relation, and(...tying.map((pair) => isPresent(pair.right, right.relation)))),
-    {
-      tying: keys.map((pair) => ({ left: pair.left.expression, right: pair.right.expression })),
-      further: left.context.hasDeclaredKeys ? others.map((pair) => equalityOf(pair, left, right, at)) : [],
-    },
-    values.map(({ expression }) => expression),
-    locationOf(at),
-  );
+  const location = locationOf(at);
+  const present = filter(right.relation, and(...tying.map((pair) => isPresent(pair.right, right.relation))));
+  const equalities = {
+    tying: keys.map((pair) => ({ left: pair.left.expression, right: pair.right.expression })),
+    further: left.context.hasDeclaredKeys ? others.map((pair) => equalityOf(pair, left, right, at)) : [],
+  };
+  const { left: rows, factor, carried } = factorOf(left.relation, present, equalities, expressionsOf(values), location);
   const bindingsWhere = (matched: Expression): Binding[] =>
     right.bindings.map((one, i) => ({ ...one, value: carriedValue(one.value, carried[i]!, matched) }));
   const both: Scope = {
@@ -101,10 +95,7 @@ export const multiplyRows = (
 const tyingPairs = (conditions: readonly Node[], outer: Scope, inner: Scope) => {
   const takesAny = outer.context.hasDeclaredKeys;
   const isInner = (node: Node): boolean => (takesAny || 'ColumnRef' in node) && isOver(node, inner.bindings);
-  const isOuter = (node: Node): boolean => {
-    const references = findOwn('ColumnRef', node);
-    return references.length > 0 && !references.some((one) => findBinding(one, inner.bindings));
-  };
+  const isOuter = (node: Node): boolean => findOwn('ColumnRef', node).length > 0 && !bindsAny(node, inner.bindings);
   const pairs: Pair[] = [];
   const others = conditions.filter((node) => {
     const { operator, left = node, right = node } = binaryOperation(node) ?? {};
@@ -135,7 +126,7 @@ export const overPairs = (
   const isExists = link.subLinkType === 'EXISTS_SUBLINK' && calls.length === 0;
   if ((groupClause ?? havingClause ?? distinctClause ?? limitCount ?? limitOffset) || !(isScalar || isExists))
     throw new Refusal('SqlUnsupported', TOO_CORRELATED, link);
-  const isOwn = (node: Node): boolean => findOwn('ColumnRef', node).every((one) => findBinding(one, inner.bindings));
+  const isOwn = (node: Node): boolean => bindsAll(node, inner.bindings);
   const correlated = conditions.filter((node) => !isOwn(node));
   refuseSubqueries([correlated, calls]);
   const kept = and(...conditions.filter(isOwn).map((node) => condition(node, inner)));

@@ -1,15 +1,15 @@
 /** Joins two relations of private rows. Every join stays within one person. */
 import type { Node } from 'libpg-query';
 import type { Expression } from '@scs/protocol/sql';
-import { isOver, sidesOf, usedColumn } from './equalities.ts';
+import { sideOf } from '../algebra/product.ts';
+import { isOnlyOver, isOver, sidesOf, usedColumn } from './equalities.ts';
 import { pairRows } from './federated-joins.ts';
-import { findOwn, locationOf } from '../../syntax-tree.ts';
+import { locationOf } from '../../syntax-tree.ts';
 import { compare, condition } from './operators.ts';
 import { multiplyRows } from './products.ts';
 import { checkSamePerson, type Pair } from './same-person.ts';
 import { Refusal } from '../refusal.ts';
 import {
-  aggregate,
   ANYBODY,
   carriedValue,
   filter,
@@ -17,16 +17,17 @@ import {
   hasOneRowPerSubject,
   isGrouped,
   join,
+  joinAny,
   scan,
-  type Joined,
+  subjectsIn,
   type PersonRelation,
 } from '../algebra/relation.ts';
-import { findBinding, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
+import { translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { isAlwaysTrue } from '../algebra/facts.ts';
 import { keyAmong } from '../algebra/one-row.ts';
 import { asUnique } from '../algebra/window.ts';
 import { tablesUnder } from '../algebra/tables-read.ts';
-import { and, columnsIn, onlyIf, or, TRUE, withOrigin, type Value } from '../algebra/value.ts';
+import { and, columnsIn, expressionsOf, onlyIf, or, TRUE, withOrigin, type Value } from '../algebra/value.ts';
 
 export const applyConditions = (scope: Scope, conditions: readonly Node[]): Scope => {
   const where = withOrigin(and(...conditions.map((node) => condition(node, scope))), locationOf(conditions));
@@ -52,10 +53,7 @@ const keyPairs = (relation: PersonRelation, pairs: readonly Pair[]): Pair[] | un
 };
 
 const keyOfSide = (rows: PersonRelation, pairs: readonly Pair[], side: keyof Pair): readonly string[] | undefined =>
-  keyAmong(
-    rows,
-    pairs.map((pair) => pair[side].expression),
-  );
+  keyAmong(rows, expressionsOf(sideOf(side, pairs)));
 
 const groupedByKey = (rows: PersonRelation, pairs: readonly Pair[]): PersonRelation => {
   const key = keyOfSide(rows, pairs, 'right');
@@ -83,14 +81,8 @@ export const joinOnPairs = (
   }
   const others = pairs.filter((pair) => !keys.includes(pair));
   const wanted = [...values, ...others.map((pair) => pair.right)];
-  const expressions = (list: readonly Value[]): Expression[] => list.map(({ expression }) => expression);
-  const joined = join(
-    kind,
-    scope.relation,
-    asRightSide(right, pairs),
-    expressions(keys.map((pair) => pair.left)),
-    expressions(wanted),
-  );
+  const ofLeft = expressionsOf(sideOf('left', keys));
+  const joined = join(kind, scope.relation, asRightSide(right, pairs), ofLeft, expressionsOf(wanted));
   withOrigin((kind === 'inner' ? joined.relation.inputs[0]! : joined.relation).operator, locationOf(at));
   scope.relation = joined.relation;
   const results = wanted.map((value, i) => carriedValue(value, joined.carried[i]!, joined.matched));
@@ -110,15 +102,10 @@ export const joinEither = (
 ) => {
   const [name, ...others] = tablesUnder(sides.map((side) => side.relation));
   const table = others.length === 0 && !context.report.matching && context.tables.find((one) => one.name === name);
-  let relation = table ? aggregate(scan(table), [], [], undefined).relation : ANYBODY;
-  const joins = sides.map((side): Joined => {
-    const carried = side.values.map(({ expression }) => expression);
-    const joined = join('left', relation, side.relation, [], carried);
-    relation = joined.relation;
-    return joined;
-  });
+  const carrying = sides.map(({ relation, values }) => ({ relation, carried: expressionsOf(values) }));
+  const { relation, joins } = joinAny(table ? subjectsIn(scan(table)) : ANYBODY, carrying);
   return {
-    relation: filter(relation, or(...joins.map(({ matched }) => matched))),
+    relation,
     values: sides.map(({ values }, side) =>
       values.map((value, i) => carriedValue(value, joins[side]!.carried[i]!, joins[side]!.matched)),
     ),
@@ -188,29 +175,19 @@ const alsoUniqueBy = (scope: Scope, values: readonly Value[]): Scope => {
 
 /** The side with those of the conditions applied that read only its own columns. */
 const narrowed = (side: Scope, other: Scope, conditions: readonly Node[]): Scope => {
-  const isOwn = (node: Node): boolean =>
-    isOver(node, side.bindings) && !findOwn('ColumnRef', node).some((one) => findBinding(one, other.bindings));
-  return applyConditions(
-    { ...side },
-    conditions.filter((node) => isOwn(node) && findOwn('SubLink', node).length === 0),
-  );
+  const own = conditions.filter((node) => isOnlyOver(node, side.bindings, other.bindings));
+  return applyConditions({ ...side }, own);
 };
 
 /** A limit counts only the rows that are left, so each side's own conditions come first. */
 const joinMultiplying = (left: Scope, right: Scope, pairs: readonly Pair[], request: JoinRequest): JoinResult => {
   const { kind, conditions, later, at } = request;
-  const isInner = kind === 'inner';
-  const rows = narrowed(left, right, isInner ? [...conditions, ...later] : later);
-  const others = narrowed(right, left, isInner ? [...conditions, ...later] : conditions);
-  const { relation, bindings } = multiplyRows(
-    isInner ? 'inner' : 'left',
-    rows,
-    others,
-    pairs,
-    isInner ? [] : conditions,
-    at,
-  );
-  return { relation, left: left.bindings, right: bindings, others: isInner ? conditions : [] };
+  const all = [...conditions, ...later];
+  const { relation, bindings } =
+    kind === 'inner'
+      ? multiplyRows(kind, narrowed(left, right, all), narrowed(right, left, all), pairs, [], at)
+      : multiplyRows('left', narrowed(left, right, later), narrowed(right, left, conditions), pairs, conditions, at);
+  return { relation, left: left.bindings, right: bindings, others: kind === 'inner' ? conditions : [] };
 };
 
 export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): JoinResult => {
@@ -219,14 +196,8 @@ export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): 
   const { pairs: equalities, others } = splitConditions(conditions, first, second);
   const pairs = [...using.map((name) => ({ left: named(first, name), right: named(second, name) })), ...equalities];
   checkSamePerson(pairs, first, at);
-  const left = alsoUniqueBy(
-    first,
-    pairs.map((pair) => pair.left),
-  );
-  const right = alsoUniqueBy(
-    second,
-    pairs.map((pair) => pair.right),
-  );
+  const left = alsoUniqueBy(first, sideOf('left', pairs));
+  const right = alsoUniqueBy(second, sideOf('right', pairs));
   const isAcrossVaults = left.context.report.matching !== undefined && pairs.every((pair) => pair.left.type !== 'key');
   if (kind === 'full') {
     const areSingle = [left, right].every(({ relation }) => hasOneRowPerSubject(relation));
@@ -266,13 +237,9 @@ export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): 
     const [rows, unique] = swaps ? [right, left] : [left, right];
     const oriented = swaps ? mirrored : pairs;
     const { values, holds } = joinOnPairs(kind, rows, unique.relation, oriented, valuesIn(unique), at);
-    const sides = [rows.bindings, withValues(unique.bindings, values)];
-    return {
-      relation: filter(rows.relation, holds),
-      left: sides[Number(swaps)]!,
-      right: sides[Number(!swaps)]!,
-      others,
-    };
+    const joined = withValues(unique.bindings, values);
+    const sides = swaps ? { left: joined, right: right.bindings } : { left: left.bindings, right: joined };
+    return { relation: filter(rows.relation, holds), ...sides, others };
   }
   const own = others.filter((node) => isOver(node, right.bindings));
   const ownCondition = and(...own.map((node) => condition(node, right)));

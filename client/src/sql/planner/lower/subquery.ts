@@ -155,12 +155,8 @@ const ofLinkedTables = (link: SubLink, select: SelectStmt, scope: Scope, context
   const tested = testedNodes(link).map((node) => translate(node, scope));
   // A subquery that finds its row by itself gives that row or none, and else IN names the key.
   const correlated = table.follow(scope, []);
-  const followed =
-    correlated ??
-    table.follow(
-      scope,
-      tested.map((value, i) => ({ binding: table.bindings[i], value })),
-    );
+  const keys = tested.map((value, i) => ({ binding: table.bindings[i], value }));
+  const followed = correlated ?? table.follow(scope, keys);
   if (!followed) throw table.refusal;
   if (link.subLinkType === 'EXPR_SUBLINK') return onlyIf(followed.matched, followed.values[0]!);
   const equalities =
@@ -235,21 +231,9 @@ const isIn = (
   if (values.length > 1) throw tooCorrelated(at);
   const { left, right } = values[0]!;
   const samePerson = [...tested.filter((pair) => pair !== values[0]), ...correlated];
-  const { found: hasRows, results } = lookUp(
-    scope,
-    rows,
-    samePerson,
-    [{ fn: 'max', value: call('isNull', right.expression) }],
-    at,
-  );
-  return call(
-    'case',
-    found,
-    TRUE,
-    and(hasRows, or(call('isNull', left.expression), results[0]!)),
-    constant('boolean', null),
-    FALSE,
-  );
+  const anyNull = lookUp(scope, rows, samePerson, [{ fn: 'max', value: call('isNull', right.expression) }], at);
+  const isUnknown = and(anyNull.found, or(call('isNull', left.expression), anyNull.results[0]!));
+  return call('case', found, TRUE, isUnknown, constant('boolean', null), FALSE);
 };
 
 const ofPrivateQuery = (
@@ -296,23 +280,14 @@ const ofSingleGroup = (
   if (!isAcrossPeople) checkSamePerson(equal, scope, link);
   const isPlain = correlations.every(({ operator }) => operator === '=') && subjectsPresent(pairs, 'left') === TRUE;
   const keys = keyPairs(pairs).map(({ left, right }) => ({ outer: left.expression, inner: right.expression }));
-  if (
-    !isPlain ||
-    outerConditions.length > 0 ||
-    link.testexpr ||
-    new Set(keys.map((key) => JSON.stringify(key.inner))).size < keys.length
-  )
-    throw tooCorrelated(link);
+  const repeatsKey = new Set(keys.map((key) => JSON.stringify(key.inner))).size < keys.length;
+  if (!isPlain || outerConditions.length > 0 || link.testexpr || repeatsKey) throw tooCorrelated(link);
   checkWidth(link, targetsOf(select).length);
   const calls = aggregateCalls([select.targetList, select.havingClause], scope.context.postgres);
+  const present = { ...inner, relation: filter(inner.relation, subjectsPresent(pairs, 'right')) };
   const results = isAcrossPeople
     ? groupResults(link, { select, keys: pairs, calls }, scope)
-    : joinAggregates(
-        scope,
-        { ...inner, relation: filter(inner.relation, subjectsPresent(pairs, 'right')) },
-        keys,
-        calls,
-      );
+    : joinAggregates(scope, present, keys, calls);
   const after: Scope = {
     ...scope,
     computed: (node) => results[calls.indexOf(as('FuncCall', node)!)] ?? scope.computed?.(node),

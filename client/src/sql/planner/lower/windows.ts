@@ -1,7 +1,7 @@
 /** Windows and DISTINCT ON over the rows of one person (ADR 0111). */
 import type { FuncCall, Node, SelectStmt, WindowDef } from 'libpg-query';
 import { MAX_WINDOW_OFFSET, type Expression, type WindowFunction } from '@scs/protocol/sql';
-import { as, findOwn, functionName, locationOf } from '../../syntax-tree.ts';
+import { as, directionOf, findOwn, functionName, locationOf } from '../../syntax-tree.ts';
 import { unify } from './operators.ts';
 import { decompose, joinAggregates, separatesPeople } from './per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
@@ -88,14 +88,12 @@ const sortingOf = (
     !(value.type === 'subject' && separatesPeople(value, scope));
   const partition = keys.filter(varies).map(({ expression }) => expression);
   const order = sortClause.flatMap((item): Ordering[] => {
-    const { node, sortby_dir: direction, sortby_nulls: nulls } = as('SortBy', item)!;
+    const { node, sortby_dir: direction } = as('SortBy', item)!;
     if (direction === 'SORTBY_USING') throw new Refusal('SqlUnsupported', 'Write ASC or DESC in place of USING.', item);
     const value = translate(resolved(node!), scope);
     if (!varies(value) || partition.map(keyOf).includes(keyOf(value.expression))) return [];
     if (value.type === 'subject') throw misusedIdentity(value, item);
-    const descending = direction === 'SORTBY_DESC';
-    const nullsFirst = nulls === 'SORTBY_NULLS_DEFAULT' ? descending : nulls === 'SORTBY_NULLS_FIRST';
-    return [{ value: value.expression, descending, nullsFirst }];
+    return [{ value: value.expression, ...directionOf(as('SortBy', item)!) }];
   });
   return { partition, order };
 };

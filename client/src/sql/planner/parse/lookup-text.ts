@@ -10,7 +10,7 @@ import { as, findAll } from '../../syntax-tree.ts';
 import { Refusal, type LookupRows, type SqlSource } from '../refusal.ts';
 import { edited, type Edit, type EditedText } from './edits.ts';
 import { columnsToSign, type ColumnsOf } from './lookup-columns.ts';
-import { parseTrees } from './parse.ts';
+import { isComment, parseTrees } from './parse.ts';
 import { quoteAlways, quoteLiteral } from '../../names.ts';
 
 const MAX_TEXT_LENGTH = 128;
@@ -46,7 +46,7 @@ export const withLookups = (
 ): EditedText | undefined => {
   if (!lookups?.size) return undefined;
   const { trees, tokens: allTokens } = parseTrees(given, postgres);
-  const tokens = allTokens.filter(({ tokenName }) => !tokenName.endsWith('_COMMENT'));
+  const tokens = allTokens.filter((token) => !isComment(token));
   const columnsOf: ColumnsOf = (written) => {
     const lookup = lookups.get(written);
     if (lookup) return lookup.columns.map(({ name }) => name);

@@ -133,12 +133,17 @@ const syntaxRefusal = ({ message, position = 0 }: PostgresError, text: string): 
   return new Refusal('SqlInvalid', `There is a problem with the syntax: ${message.slice(0, 200)}. ${hint}`, offset);
 };
 
-const isComment = ({ tokenName }: ScanToken): boolean => tokenName.endsWith('_COMMENT');
+export const isComment = ({ tokenName }: ScanToken): boolean => tokenName.endsWith('_COMMENT');
 
-const parseText = (
-  text: string,
+/** A byte order mark has three bytes, so three spaces keep every offset. */
+const withoutMark = (text: string): string => text.replace(/^\uFEFF/, '   ');
+
+/** The trees are shallow enough to be walked. Throws Refusal. */
+export const parseTrees = (
+  given: string,
   postgres: Postgres,
 ): { trees: ReturnType<Postgres['parse']>; tokens: readonly ScanToken[] } => {
+  const text = withoutMark(given);
   if (text.length > MAX_SQL_TEXT_LENGTH) {
     const message = `The text has ${text.length} characters, and a Task takes ${MAX_SQL_TEXT_LENGTH}. Split the report, or shorten lists with LIKE.`;
     throw new Refusal('SqlTooLarge', message, MAX_SQL_TEXT_LENGTH);
@@ -149,21 +154,13 @@ const parseText = (
   try {
     const trees = text.trim() === '' ? [] : postgres.parse(text);
     if (trees.length === 0) throw new Refusal('SqlInvalid', 'There is no statement. Write a SELECT.', 0);
-    return { trees, tokens: postgres.scan(text) };
+    const tokens = postgres.scan(text);
+    checkParentheses(tokens);
+    for (const { stmt = {} } of trees) checkDepth(as('SelectStmt', stmt) ?? stmt);
+    return { trees, tokens };
   } catch (error) {
     throw error instanceof PostgresError ? syntaxRefusal(error, text) : error;
   }
-};
-
-/** A byte order mark has three bytes, so three spaces keep every offset. */
-const withoutMark = (text: string): string => text.replace(/^\uFEFF/, '   ');
-
-/** The trees are shallow enough to be walked. Throws Refusal. */
-export const parseTrees = (text: string, postgres: Postgres): ReturnType<typeof parseText> => {
-  const parsed = parseText(withoutMark(text), postgres);
-  checkParentheses(parsed.tokens);
-  for (const { stmt = {} } of parsed.trees) checkDepth(as('SelectStmt', stmt) ?? stmt);
-  return parsed;
 };
 
 /** Throws Refusal. */

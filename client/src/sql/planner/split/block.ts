@@ -35,6 +35,7 @@ import {
   namedTarget,
   resolveColumn,
   ungroupedColumn,
+  type GroupKey,
   type PublicQuery,
   type Scope,
   type Target,
@@ -50,17 +51,11 @@ import {
   quotedConstant,
   TRUE,
   withOrigin,
-  type Value,
 } from '../algebra/value.ts';
 import { filter } from '../algebra/relation.ts';
 import { axisOf, hasCommonValue, hasFoundValue, MAX_FOUND_VALUES } from './found-values.ts';
 import { tableOfValue } from '../bind/links.ts';
 import { MAX_FOUND_KEYS } from '../../found-keys.ts';
-
-export interface GroupKey {
-  readonly node: Node;
-  readonly value: Value;
-}
 
 export interface Aggregation {
   readonly targets: readonly Target[];
@@ -280,15 +275,10 @@ export const planBlock = (
   const key = keys.length === 1 && sets.length === 1 && searched.length === 1 ? keys[0] : undefined;
   const top = key && topListLength(select, scope, { key, targets }, (call) => countsAll(measures, measureOf.get(call)));
   const cells = top ? withStandIns(keys, listed, top) : dimensions;
+  const at = select.groupClause ?? select.targetList!;
   const block: Block = {
     groupings: sets.map((set) => ({
-      ...groupingOf(
-        set,
-        cells,
-        measures,
-        narrowed(scope, ...set.map((i) => limits[i]!)),
-        select.groupClause ?? select.targetList!,
-      ),
+      ...groupingOf(set, cells, measures, narrowed(scope, ...set.map((i) => limits[i]!)), at),
       ...(searched.length > 0 && { searched: [...set.keys()].filter((i) => searched.includes(set[i]!)) }),
       ...(top && { isTopList: true }),
     })),
@@ -297,10 +287,8 @@ export const planBlock = (
     // In a sample each person keeps their weight, and only a value above the bound is cut to it.
     related: measures.measures.filter(({ statistic }) => statistic.kind !== 'sampleMean').map(({ sums }) => sums),
   };
-  const [withValues, withShown] = [
-    overCells(scope, keys, measureOf, measures.ofIntervals, 'value'),
-    overCells(scope, keys, measureOf, measures.ofIntervals, 'shown'),
-  ];
+  const withValues = overCells(scope, keys, measureOf, measures.ofIntervals, 'value');
+  const withShown = overCells(scope, keys, measureOf, measures.ofIntervals, 'shown');
   // HAVING and ORDER BY read the shown values, so that a simulation keeps the same rows.
   const ordering = (node: Node): Node => {
     const target = namedTarget(node, targets);
@@ -309,16 +297,8 @@ export const planBlock = (
       ? node
       : rewrite(target?.node ?? node, withShown);
   };
-  const {
-    whereClause: _where,
-    groupClause: _group,
-    groupDistinct: _distinct,
-    havingClause,
-    sortClause,
-    windowClause,
-    distinctClause,
-    ...kept
-  } = select;
+  const { whereClause: _where, groupClause: _group, groupDistinct: _distinct, ...afterGrouping } = select;
+  const { havingClause, sortClause, windowClause, distinctClause, ...kept } = afterGrouping;
   const { limitCount: _count, limitOption: _option, ...unlimited } = kept;
   // Only a number can show its confidence interval, so a shown interval also gets a column of days.
   const ofDays = (select === context.outermost ? targets : []).flatMap(({ name, node }) => {

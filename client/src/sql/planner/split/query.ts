@@ -20,14 +20,14 @@
 import type { Node, SelectStmt } from 'libpg-query';
 import { MAX_STATEMENTS } from '@scs/protocol/sql';
 import { as, conjuncts, findOwn } from '../../syntax-tree.ts';
-import { planBlock, type Aggregation, type GroupKey } from './block.ts';
+import { planBlock, type Aggregation } from './block.ts';
 import { fromScope } from '../lower/from-clause.ts';
 import { applyConditions, joinEither } from '../lower/subject-joins.ts';
 import { aggregateCalls, groupPerPerson, separatesPeople } from '../lower/per-person-aggregates.ts';
 import { firstRows, withWindows } from '../lower/windows.ts';
 import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
 import { Refusal } from '../refusal.ts';
-import { aggregate, filter, join } from '../algebra/relation.ts';
+import { filter, join, subjectsIn } from '../algebra/relation.ts';
 import {
   findBinding,
   fingerprint,
@@ -35,6 +35,7 @@ import {
   selectList,
   translate,
   type Context,
+  type GroupKey,
   type PrivateQuery,
   type Query,
   type Scope,
@@ -121,8 +122,6 @@ const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[])
   const { distinctClause, ...plain } = select;
   const scope = withWindows(select, rows, targets);
   const keys = targets.map(({ node }) => ({ node, value: translateLabel(node, scope, false) }));
-  const columns = (within: Scope): PrivateQuery['columns'] =>
-    targets.map(({ name, node }) => ({ name, value: translate(node, within) }));
   const distinctOn = distinctClause?.filter((node) => Object.keys(node).length > 0) ?? [];
   // A slice can't group by the result of a window, so DISTINCT keeps the first of equal rows.
   const keepsFirst = distinctOn.length > 0 || (distinctClause !== undefined && scope !== rows);
@@ -142,8 +141,8 @@ const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[])
     return planBlock(plain, scope, { targets, keys, sets: [[...keys.keys()]], calls: [] });
   }
   const grouped = groupPerPerson(scope, keys, []);
-  const selected = columns(grouped);
-  return { kind: 'private', relation: grouped.relation, columns: selected };
+  const columns = targets.map(({ name, node }) => ({ name, value: translate(node, grouped) }));
+  return { kind: 'private', relation: grouped.relation, columns };
 };
 
 const planOverRows = (select: SelectStmt, context: Context): Query => {
@@ -179,10 +178,7 @@ const combinePeople = (
       'Before they are aggregated, only queries that select subject alone can be combined, and without ALL. For a key, write WHERE key IN (SELECT key ...) or NOT EXISTS. For rows, write one query with OR, CASE or FILTER, or aggregate each side first.';
     throw new Refusal('SqlUnsupported', message, rarg);
   }
-  const people = sides.map(({ relation }) => ({
-    relation: aggregate(relation, [], [], undefined).relation,
-    values: [],
-  }));
+  const people = sides.map(({ relation }) => ({ relation: subjectsIn(relation), values: [] }));
   const { columns } = sides[0]!;
   if (op === 'SETOP_UNION') return { kind: 'private', relation: joinEither(context, people).relation, columns };
   const { relation, matched } = join('left', people[0]!.relation, people[1]!.relation, [], []);

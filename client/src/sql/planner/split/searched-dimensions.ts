@@ -4,8 +4,8 @@ import { cellCount, type Dimension } from '@scs/protocol/sql';
 import { as, findOwn, locationOf } from '../../syntax-tree.ts';
 import { dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../../found-keys.ts';
 import { VAULT } from '../algebra/relation.ts';
-import { columnsIn, withOrigin, type Value } from '../algebra/value.ts';
-import { fingerprint, namedTarget, type Scope, type Target } from '../bind/scope.ts';
+import { columnsIn, withOrigin } from '../algebra/value.ts';
+import { fingerprint, namedTarget, type GroupKey, type Scope, type Target } from '../bind/scope.ts';
 import { isOpenValue } from '../lower/free-text.ts';
 import { Refusal } from '../refusal.ts';
 import { quoteLiteral } from '../../names.ts';
@@ -14,13 +14,8 @@ import { quoteLiteral } from '../../names.ts';
 const USUAL_CELLS = 1000;
 export const MIN_FOUND_KEYS = 10;
 
-interface Key {
-  readonly node: Node;
-  readonly value: Value;
-}
-
 /** Throws Refusal. */
-export const isSearched = ({ node, value }: Key, scope: Scope): boolean => {
+export const isSearched = ({ node, value }: GroupKey, scope: Scope): boolean => {
   if (!isOpenValue(value, scope) || columnsIn(value.expression).includes(VAULT)) return false;
   if (!scope.context.report.matching) return true;
   const message =
@@ -30,7 +25,7 @@ export const isSearched = ({ node, value }: Key, scope: Scope): boolean => {
 
 /** `listed` has the dimension of each key, and undefined where the key is searched. */
 export const withStandIns = (
-  keys: readonly Key[],
+  keys: readonly GroupKey[],
   listed: readonly (Dimension | undefined)[],
   most = MAX_FOUND_KEYS,
 ): Dimension[] => {
@@ -50,7 +45,7 @@ export const withStandIns = (
 export const topListLength = (
   select: SelectStmt,
   scope: Scope,
-  { key, targets }: { readonly key: Key; readonly targets: readonly Target[] },
+  { key, targets }: { readonly key: GroupKey; readonly targets: readonly Target[] },
   countsAll: (call: FuncCall) => boolean,
 ): number | undefined => {
   const { limitCount, limitOption, limitOffset, havingClause, distinctClause, sortClause } = select;

@@ -3,9 +3,10 @@
  */
 import type { FuncCall, Node } from 'libpg-query';
 import { MAX_EDGES, MAX_LIST_LENGTH, type Contribution, type Expression } from '@scs/protocol/sql';
-import { as, functionName, rewrite } from '../../syntax-tree.ts';
+import type { Statistic } from '../../presentation/format.ts';
+import { as, columnNode, functionName, rewrite } from '../../syntax-tree.ts';
 import { assuming, valuesOf } from '../algebra/facts.ts';
-import type { Measure, PrivateSum, Statistic } from '../model.ts';
+import type { Measure, PrivateSum } from '../model.ts';
 import { aggregateInput, meanType, numberInput, sumType, type AggregateInput } from '../lower/per-person-aggregates.ts';
 import {
   centred,
@@ -111,9 +112,7 @@ export class Measures {
   }
 
   #text(node: Node | undefined): string {
-    const named = rewrite(node, (part) =>
-      'SubLink' in part ? { ColumnRef: { fields: [{ String: { sval: 'subquery' } }] } } : undefined,
-    );
+    const named = rewrite(node, (part) => ('SubLink' in part ? columnNode('subquery') : undefined));
     return named ? this.#scope.context.postgres.deparse(named) : '*';
   }
 

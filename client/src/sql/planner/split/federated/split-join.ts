@@ -12,7 +12,7 @@ import {
 } from '@scs/protocol/sql';
 import type { Grouping } from '../../model.ts';
 import { Refusal } from '../../refusal.ts';
-import { aggregate, type PartialAggregate, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
+import { subjectsIn, type PartialAggregate, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
 import { assuming, valuesOf } from '../../algebra/facts.ts';
 import {
   and,
@@ -233,7 +233,7 @@ export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation)
   const overflows = overflowsIn(relation);
   const carriedOverflows = overflows.map((overflow) => ({
     domain: overflow.domain,
-    relation: aggregate(overflow.relation, [], [], undefined).relation,
+    relation: subjectsIn(overflow.relation),
     limit: 1,
   }));
   const partials = [...splitter.clipping, ...overflows].map(({ domain, limit }) => ({ domain, limit }));

@@ -75,11 +75,8 @@ const partOf = (term: Term, sides: Sides): Expression => {
   const { left, right, takesOne, matched } = sides;
   const copies = (input: Input) => (): Expression => {
     if (input === left) return left.asked.ask(ROWS);
-    return takesOne
-      ? integer(1)
-      : matched === TRUE
-        ? right.asked.ask(ROWS)
-        : call('case', matched, right.asked.ask(ROWS), integer(1));
+    if (takesOne) return integer(1);
+    return matched === TRUE ? right.asked.ask(ROWS) : call('case', matched, right.asked.ask(ROWS), integer(1));
   };
   const { fn, value, filter } = term;
   const deciding = value && columnsIn(value).length > 0 ? [value] : conjunctsOf(filter);
@@ -128,10 +125,8 @@ export const splitPair = (
   );
 
   const leaves = leavesIn([...on, ...afterwards, ...pushdown.keys, ...terms]);
-  const [leftKeys, rightKeys] = [left, right].map(({ owns }) => leaves.filter((leaf) => readsOnly(leaf, owns))) as [
-    Expression[],
-    Expression[],
-  ];
+  const leftKeys = leaves.filter((leaf) => readsOnly(leaf, left.owns));
+  const rightKeys = leaves.filter((leaf) => readsOnly(leaf, right.owns));
   const first = splitter.split(left.relation, { conditions: ofLeft, keys: leftKeys, terms: left.asked.terms });
   const second = splitter.split(right.relation, {
     conditions: [...onRight, ...ofRight],
