@@ -9,7 +9,7 @@ import { plainFit } from './fit/answer.ts';
 import { fitExplanationOf } from './fit/output/explain.ts';
 import { fitLines } from './fit/output/text.ts';
 import { readPublicFile } from './keys/key-folder.ts';
-import { Session, type QuoteOptions } from './session.ts';
+import { Session } from './session.ts';
 import type { Quote } from './sql/asking/quote.ts';
 import { keysIfGiven, type SettingName, type Settings } from './settings.ts';
 import { answerCsv } from './sql/output/csv.ts';
@@ -79,9 +79,10 @@ const FitSchema = AskFields.omit({ within: true, questions: true, bounds: true }
   .check(hasOneBudget);
 
 /** A misspelt limit must not pass in silence, and JavaScript has no compiler to catch it. */
-const checkOptions = (schema: z.ZodType, options: unknown): void => {
+const checkOptions = <Options>(schema: z.ZodType, options: Options): Options => {
   const { error } = schema.safeParse(options);
   if (error) throw new UsageError(`The options are not valid:\n${z.prettifyError(error)}`);
+  return options;
 };
 
 const settingsOf = ({ systemNamespace, chainUrl, onWarning, ...options }: ConnectOptions): Settings => {
@@ -112,15 +113,8 @@ const sourceOf = (sql: string): SqlSource => {
   return { text: sql, name: 'The statement' };
 };
 
-const fitOptions = (options: FitOptions): FitOptions => {
-  checkOptions(FitSchema, options);
-  return options;
-};
-
-const question = (sql: string, options: AskOptions = {}): Parameters<Session['ask']> => {
-  checkOptions(AskSchema, options);
-  return [sourceOf(sql), options satisfies QuoteOptions];
-};
+const fitOptions = (options: FitOptions): FitOptions => checkOptions(FitSchema, options);
+const askOptions = (options: AskOptions = {}): AskOptions => checkOptions(AskSchema, options);
 
 /** Reads the group's catalogue and policy, so that a wrong option shows here. */
 export const connect = async (options: ConnectOptions = {}): Promise<Client> => {
@@ -135,13 +129,10 @@ export const connect = async (options: ConnectOptions = {}): Promise<Client> => 
   };
   return {
     tables: async () => (await session.tables()).map(tableJson),
-    explain: async (sql, given) => explanationOf(await session.quote(...question(sql, given))),
-    ask: async (sql, given) => {
-      const [source, checked] = question(sql, given);
-      return answerFrom(await session.ask(source, { ...checked, onQuote }));
-    },
+    explain: async (sql, given) => explanationOf(await session.quote(sourceOf(sql), askOptions(given))),
+    ask: async (sql, given) => answerFrom(await session.ask(sourceOf(sql), { ...askOptions(given), onQuote })),
     stored: async (sql, given) => {
-      const answer = await session.stored(...question(sql, given));
+      const answer = await session.stored(sourceOf(sql), askOptions(given));
       return answer && answerFrom(answer);
     },
     open: async (task, given) => answerFrom(await session.open(task, given)),

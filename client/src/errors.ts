@@ -14,3 +14,13 @@ export class UsageError extends ScsError {
     super('Usage', message);
   }
 }
+
+export const messageOf = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause));
+
+/** For `catch`: gives undefined for a ScsError with one of the codes, or for any without codes. */
+export const ignoring =
+  (...codes: readonly string[]) =>
+  (cause: unknown): undefined => {
+    if (cause instanceof ScsError && (codes.length === 0 || codes.includes(cause.code))) return undefined;
+    throw cause;
+  };

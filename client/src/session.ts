@@ -18,7 +18,7 @@ import { fitOfProof } from './fit/task-fit.ts';
 import { findGenesis } from './genesis/find-genesis.ts';
 import { rulesInForce, type RulesInForce } from './governance/in-force.ts';
 import { readPublicFile } from './keys/key-folder.ts';
-import { connect, taskName } from './kube/client.ts';
+import { connect, taskName, type KubeAccess } from './kube/client.ts';
 import { pinned } from './kube/pinned.ts';
 import { tryCluster } from './kube/optional-cluster.ts';
 import { withOwnRules } from './permissions/ruled-quote.ts';
@@ -30,7 +30,13 @@ import { readSavedResult } from './result/saved-result.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
 import { ask, findBounds, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
-import { clusterRunner, OpenedResults, releaseOf, waitForResult } from './sql/asking/cluster-runner.ts';
+import {
+  clusterRunner,
+  OpenedResults,
+  releaseOf,
+  waitForResult,
+  type Connection,
+} from './sql/asking/cluster-runner.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
 import { domainObject } from './sql/asking/quote-context.ts';
 import { quoteOf, type Quote } from './sql/asking/quote.ts';
@@ -166,6 +172,22 @@ export class Session {
     return signal ? { ...settings, signal: AbortSignal.any([settings.signal, signal]) } : settings;
   }
 
+  #connection(rules: Rules, kube: KubeAccess, options: AskOptions & Scope): Connection {
+    const settings = this.#settingsIn(options);
+    return {
+      ...rules,
+      ...settings,
+      kube,
+      // A request that is cut off may still create the Task, and the next question would not see
+      // it in time.
+      creator: connect(this.#settingsIn({ namespace: options.namespace })),
+      keys: keysOf(settings),
+      opened: this.#opened,
+      onProgress: options.onProgress,
+      waitForApproval: options.waitForApproval === true,
+    };
+  }
+
   /** Pays nothing. It waits for an equal question that is under way in the cluster. */
   async quote(source: Question, options: QuoteOptions = {}): Promise<Quote> {
     return (await this.#quoted(await this.#planned(source, options), { ...options, waitForApproval: false })).quote;
@@ -184,25 +206,10 @@ export class Session {
     const offered = await reportQuoteContext(report, rules.policy, terms, kube);
     const quoteContext = await withOwnRules(offered, report, { kube, keys, now: settings.now() });
     const created: TaskRequest[] = [];
+    const onCreate = (request: TaskRequest) => created.push(request);
     const runner =
       kube && keys !== undefined
-        ? clusterRunner(
-            {
-              ...rules,
-              ...settings,
-              kube,
-              // A request that is cut off may still create the Task, and the next question would
-              // not see it in time.
-              creator: connect(this.#settingsIn({ namespace: options.namespace })),
-              keys,
-              opened: this.#opened,
-              onProgress: options.onProgress,
-              waitForApproval: options.waitForApproval === true,
-              onCreate: (request) => created.push(request),
-            },
-            quoteContext,
-            options.name,
-          )
+        ? clusterRunner({ ...this.#connection(rules, kube, options), onCreate }, quoteContext, options.name)
         : undefined;
     const quoted = await quoteOf(report, options, quoteContext, settings.now(), runner);
     const planned = spendingOn(plannedRequests(quoted.preparation), quoteContext);
@@ -281,7 +288,7 @@ export class Session {
   /** Fits of one text take turns, so that the later one finds the earlier stored. */
   async fit(source: SqlSource, options: FitQuoteOptions): Promise<FitAnswer> {
     const settings = this.#settingsIn(options);
-    const keys = keysOf(settings);
+    keysOf(settings);
     if (options.clip) return clippedFit(this, await this.#fitInputs(source, options), options);
     const joined = planLookalike(...(await this.#fitInputs(source, options)));
     if (joined) return askLookalike(this, joined, options);
@@ -297,15 +304,7 @@ export class Session {
       const obstacle = quote.obstacle ?? this.#tally.obstacleTo(price);
       if (obstacle) throw obstacle;
       options.onQuote?.(quote);
-      const connection = {
-        ...rules,
-        ...settings,
-        keys,
-        kube: connect(settings),
-        creator: connect(this.#settingsIn({ namespace: options.namespace })),
-        onProgress: options.onProgress,
-        waitForApproval: options.waitForApproval === true,
-      };
+      const connection = this.#connection(rules, connect(settings), options);
       const settle = this.#tally.reserve(price);
       return fitInGroup(quote, connection, () => (spent = price), options.name).finally(() => settle(spent));
     });

@@ -5,7 +5,7 @@
 import { AptosApiError } from '@aptos-labs/ts-sdk';
 import { RateLimited, TransportError } from '@scs/proto';
 import { moveAbort } from '@scs/protocol/core';
-import { ScsError } from '../errors.ts';
+import { messageOf, ScsError } from '../errors.ts';
 
 /**
  * Messages for the aborts that an account's owner can fix, by module and name. Other aborts are
@@ -86,7 +86,7 @@ export const noGasError = (address: string): ScsError =>
 /** Converts any error from a call to the node into a ScsError. */
 export const toChainError = (what: string, cause: unknown, address = ''): ScsError => {
   if (cause instanceof ScsError) return cause;
-  const message = (cause instanceof Error ? cause.message : String(cause)).slice(0, 400);
+  const message = messageOf(cause).slice(0, 400);
   if (cause instanceof RateLimited || (cause instanceof AptosApiError && cause.status === 429))
     return new ScsError(
       'ChainBusy',

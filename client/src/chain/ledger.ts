@@ -14,9 +14,9 @@ import {
   Network,
   type Client,
   type EntryFunctionArgumentTypes,
-  type InputEntryFunctionData,
   type LedgerInfo,
   type SimpleEntryFunctionArgumentTypes,
+  type SimpleTransaction,
   type UserTransactionResponse,
 } from '@aptos-labs/ts-sdk';
 import { aptosTransport, TransportError, firstVersion, honorRetryAfter } from '@scs/proto';
@@ -102,14 +102,18 @@ const configOf = (fullnode: string, { signal, err, variable, clock = realClock }
   return Object.assign(config, { fullnode, client });
 };
 
-const unlessPruned = <T>(asked: Promise<T>): Promise<T | undefined> =>
+const NOT_FOUND = 404;
+const PRUNED = 410;
+
+const unless = <T>(status: number, asked: Promise<T>): Promise<T | undefined> =>
   asked.catch((cause: unknown) => {
-    if (cause instanceof AptosApiError && cause.status === 410) return undefined;
+    if (cause instanceof AptosApiError && cause.status === status) return undefined;
     throw cause;
   });
 
 export class Ledger {
-  readonly #aptos: Aptos;
+  /** The SDK's client, also for transactions that call none of our contracts. */
+  readonly aptos: Aptos;
   readonly #contract: string;
   readonly #chainId: number | undefined;
   readonly #signal: AbortSignal | undefined;
@@ -119,15 +123,10 @@ export class Ledger {
     { chain }: { readonly chain: { readonly contract: string; readonly chainId?: number } },
     caller: Caller = {},
   ) {
-    this.#aptos = new Aptos(configOf(url, caller));
+    this.aptos = new Aptos(configOf(url, caller));
     this.#contract = chain.contract;
     this.#chainId = chain.chainId;
     this.#signal = caller.signal;
-  }
-
-  /** The SDK's client, for transactions that call none of our contracts. */
-  get aptos(): Aptos {
-    return this.#aptos;
   }
 
   chainId(): Promise<number> {
@@ -170,7 +169,7 @@ export class Ledger {
       let pruned = -1n;
       const version = await firstVersion({
         happenedBy: async (at) => {
-          const next = await unlessPruned(this.#nextBatch(at));
+          const next = await unless(PRUNED, this.#nextBatch(at));
           if (next === undefined && at > pruned) pruned = at;
           return next !== undefined && next > number;
         },
@@ -178,42 +177,33 @@ export class Ledger {
         newest: parseChainInteger(info.ledger_version),
       });
       if (version === undefined || version - 1n <= pruned) return undefined;
-      const found = await unlessPruned(this.#aptos.getTransactionByVersion({ ledgerVersion: version }));
+      const found = await unless(PRUNED, this.aptos.getTransactionByVersion({ ledgerVersion: version }));
       return found && isUserTransactionResponse(found) ? { hash: found.hash, version: found.version } : undefined;
     });
   }
   /** Returns 0 for a version from before the contracts were published. */
   async #nextBatch(at: bigint): Promise<bigint> {
-    try {
-      const found = await this.#aptos.getAccountResource<{ next: unknown }>({
-        accountAddress: this.#contract,
-        resourceType: `${this.#contract}::settlement::Settlements` as `${string}::${string}::${string}`,
-        options: { ledgerVersion: at },
-      });
-      return parseChainInteger(found.next);
-    } catch (cause) {
-      if (cause instanceof AptosApiError && cause.status === 404) return 0n;
-      throw cause;
-    }
+    const asked = this.aptos.getAccountResource<{ next: unknown }>({
+      accountAddress: this.#contract,
+      resourceType: `${this.#contract}::settlement::Settlements` as `${string}::${string}::${string}`,
+      options: { ledgerVersion: at },
+    });
+    const found = await unless(NOT_FOUND, asked);
+    return found === undefined ? 0n : parseChainInteger(found.next);
   }
 
   /** Returns undefined if the node doesn't know the transaction or has not executed it. */
   transaction(hash: string): Promise<{ readonly success: boolean; readonly version: string } | undefined> {
     return this.#ask(`transaction ${hash}`, async () => {
-      try {
-        const found = await this.#aptos.getTransactionByHash({ transactionHash: hash });
-        return isUserTransactionResponse(found) ? { success: found.success, version: found.version } : undefined;
-      } catch (cause) {
-        if (cause instanceof AptosApiError && cause.status === 404) return undefined;
-        throw cause;
-      }
+      const found = await unless(NOT_FOUND, this.aptos.getTransactionByHash({ transactionHash: hash }));
+      return found && isUserTransactionResponse(found) ? { success: found.success, version: found.version } : undefined;
     });
   }
 
   /** Returns the balance that pays for gas, in base units of the chain's native coin. */
   gasBalance(address: string): Promise<bigint> {
     return this.#ask('the gas balance', async () => {
-      const balance = await this.#aptos.getBalance({ accountAddress: address, asset: APTOS_COIN });
+      const balance = await this.aptos.getBalance({ accountAddress: address, asset: APTOS_COIN });
       return BigInt(balance);
     });
   }
@@ -225,28 +215,20 @@ export class Ledger {
 
   #simulated(account: Account, call: ContractCall): Promise<UserTransactionResponse> {
     const address = account.accountAddress.toStringLong();
-    return this.#ask(
-      call.name,
-      async () => {
-        const transaction = await this.#aptos.transaction.build.simple({
-          sender: account.accountAddress,
-          data: this.#data(call),
-        });
-        const options = { estimateGasUnitPrice: true, estimateMaxGasAmount: true };
-        const [result] = await this.#aptos.transaction.simulate.simple({
-          signerPublicKey: account.publicKey,
-          transaction,
-          options,
-        });
-        if (!result) throw new ScsError('ChainMalformed', "The chain's node answered nothing to a simulation.");
-        if (result.success) return result;
-        // A simulation's gas limit is the amount that the account can pay.
-        throw isOutOfGas(result.vm_status)
-          ? noGasError(address)
-          : errorOfVmStatus(call.name, result.vm_status, address);
-      },
-      address,
-    );
+    const request = async () => {
+      const transaction = await this.#build(account, call);
+      const options = { estimateGasUnitPrice: true, estimateMaxGasAmount: true };
+      const [result] = await this.aptos.transaction.simulate.simple({
+        signerPublicKey: account.publicKey,
+        transaction,
+        options,
+      });
+      if (!result) throw new ScsError('ChainMalformed', "The chain's node answered nothing to a simulation.");
+      if (result.success) return result;
+      // A simulation's gas limit is the amount that the account can pay.
+      throw isOutOfGas(result.vm_status) ? noGasError(address) : errorOfVmStatus(call.name, result.vm_status, address);
+    };
+    return this.#ask(call.name, request, address);
   }
 
   /** Signs, submits and waits. It simulates first, so that a rejected call costs nothing. */
@@ -254,26 +236,20 @@ export class Ledger {
     const account = accountOf(seed);
     const address = account.accountAddress.toStringLong();
     const simulated = await this.#simulated(account, call);
-    return this.#ask(
-      call.name,
-      async () => {
-        const transaction = await this.#aptos.transaction.build.simple({
-          sender: account.accountAddress,
-          data: this.#data(call),
-          options: { maxGasAmount: gasLimit(simulated), gasUnitPrice: Number(simulated.gas_unit_price) },
-        });
-        const pending = await this.#aptos.signAndSubmitTransaction({ signer: account, transaction });
-        const done = await this.#aptos.waitForTransaction({
-          transactionHash: pending.hash,
-          options: { checkSuccess: false },
-        });
-        if (!isUserTransactionResponse(done))
-          throw new ScsError('ChainMalformed', `${done.hash} is no transaction of an account.`);
-        if (!done.success) throw errorOfVmStatus(call.name, done.vm_status, address);
-        return this.#receipt(call, done.hash, done);
-      },
-      address,
-    );
+    const request = async () => {
+      const options = { maxGasAmount: gasLimit(simulated), gasUnitPrice: Number(simulated.gas_unit_price) };
+      const transaction = await this.#build(account, call, options);
+      const pending = await this.aptos.signAndSubmitTransaction({ signer: account, transaction });
+      const done = await this.aptos.waitForTransaction({
+        transactionHash: pending.hash,
+        options: { checkSuccess: false },
+      });
+      if (!isUserTransactionResponse(done))
+        throw new ScsError('ChainMalformed', `${done.hash} is no transaction of an account.`);
+      if (!done.success) throw errorOfVmStatus(call.name, done.vm_status, address);
+      return this.#receipt(call, done.hash, done);
+    };
+    return this.#ask(call.name, request, address);
   }
 
   /** Calls a view function at `point`, or at the latest version. */
@@ -284,26 +260,23 @@ export class Ledger {
   ): Promise<readonly unknown[]> {
     const payload = { function: this.#function(name), functionArguments };
     return this.#ask(name, () =>
-      this.#aptos.view(point ? { payload, options: { ledgerVersion: point.version } } : { payload }),
+      this.aptos.view(point ? { payload, options: { ledgerVersion: point.version } } : { payload }),
     );
   }
 
   /** Bypasses the SDK's cache, which may be stale. */
   async #info(): Promise<LedgerInfo> {
-    const aptosConfig = this.#aptos.config;
+    const aptosConfig = this.aptos.config;
     return (await getAptosFullNode<Record<string, never>, LedgerInfo>({ aptosConfig, originMethod: 'scs', path: '' }))
       .data;
   }
 
-  #data({ name, args }: ContractCall): InputEntryFunctionData {
-    return { function: this.#function(name), functionArguments: [...args] };
+  #build({ accountAddress: sender }: Account, { name, args }: ContractCall, options = {}): Promise<SimpleTransaction> {
+    const data = { function: this.#function(name), functionArguments: [...args] };
+    return this.aptos.transaction.build.simple({ sender, data, options });
   }
 
-  #receipt(
-    { name }: ContractCall,
-    hash: string | undefined,
-    done: { gas_used: string; gas_unit_price: string; events: { type: string; data: unknown }[] },
-  ): CallOutcome {
+  #receipt({ name }: ContractCall, hash: string | undefined, done: UserTransactionResponse): CallOutcome {
     const happenings = accountEventsOf(done.events, this.#contract);
     return {
       call: name,

@@ -7,7 +7,6 @@ export { rulesInForce, withCatalogueHint, type RulesInForce } from '../governanc
 export * from '../governance/policy.ts';
 export { describeCause } from '../kube/api-errors.ts';
 export * from '../kube/client.ts';
-export * from '../kube/cluster-object.ts';
 export * from '../kube/kubeconfig.ts';
 export { leafOf, tasksFrom, type SettlementObject, type TaskEvent } from '../kube/objects.ts';
 export * from '../kube/optional-cluster.ts';

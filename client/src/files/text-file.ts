@@ -1,6 +1,6 @@
 /** Reads text files in UTF-8, or in UTF-16 with a byte order mark. Other encodings are rejected. */
 import { readFile, writeFile } from 'node:fs/promises';
-import { ScsError } from '../errors.ts';
+import { messageOf, ScsError } from '../errors.ts';
 
 const encodingOf = ([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
@@ -40,7 +40,7 @@ export const readText = async (path: string, what: string): Promise<string> => {
 };
 
 export const fileWriteError = (cause: unknown, path: string): ScsError =>
-  new ScsError('FileUnwritable', `${path} can't be written: ${cause instanceof Error ? cause.message : String(cause)}`);
+  new ScsError('FileUnwritable', `${path} can't be written: ${messageOf(cause)}`);
 
 /** Writes a file that the user named. Throws ScsError. */
 export const writeOutput = (path: string, content: string | Uint8Array): Promise<void> =>

@@ -170,11 +170,17 @@ export const parseWithSchema = <S extends z.ZodType>(
   );
 };
 
-/** Returns the same faults as a list, for a caller that has more to add. */
+/** The same for a value that a program wrote. `problem` begins the message. */
+export const parseAs = <T>(schema: z.ZodType<T>, value: unknown, code: string, problem: string): T => {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  throw new ScsError(code, `${problem}:\n${z.prettifyError(parsed.error)}`);
+};
+
+/** Returns the faults of `parseWithSchema` as a list, for a caller that has more to add. */
 export const schemaFaults = (schema: z.ZodType, { value, places }: ParsedYaml): readonly string[] =>
   schema.safeParse(value, { error: missing }).error?.issues.map((issue) => sentenceOn(issue, places)) ?? [];
 
-/** Parses YAML and validates it against the schema. */
 export const parseYamlWithSchema = <S extends z.ZodType>(
   schema: S,
   text: string,

@@ -1,8 +1,9 @@
 /** Quotes a fit from what a cluster shows, and runs it there as one Task. */
 import { randomBytes } from 'node:crypto';
-import { affiliationInGenesis, type Policy } from '@scs/protocol/governance';
+import { affiliationInGenesis } from '@scs/protocol/governance';
 import { API_VERSION } from '@scs/protocol/resources';
 import type { FitOptions } from '../api.ts';
+import type { RulesInForce } from '../governance/in-force.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { withRulesOn, type Asker } from '../permissions/ruled-quote.ts';
 import { openProof } from '../result/open-proof.ts';
@@ -14,15 +15,11 @@ import type { PlannedFit } from './plan-fit.ts';
 import { fitQuoteOf, fitTerms, type TrainingQuote } from './quote.ts';
 import { fitOfProof, storedFit } from './task-fit.ts';
 
-interface Rules extends Pick<Connection, 'genesis' | 'catalogue'> {
-  readonly policy: Policy;
-}
-
 /** Pays nothing. Throws ScsError. */
 export const quoteInGroup = async (
   planned: PlannedFit,
   options: FitOptions,
-  rules: Rules,
+  rules: RulesInForce & Pick<Connection, 'genesis'>,
   asker: Asker,
 ): Promise<TrainingQuote> => {
   const { kube, keys } = asker;

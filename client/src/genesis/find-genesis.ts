@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import type { Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
 import { genesisFileOf, type Settings } from '../settings.ts';
-import { ScsError } from '../errors.ts';
+import { messageOf, ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
 
 export interface FoundGenesis {
@@ -21,10 +21,7 @@ export interface FoundGenesis {
 /** Throws ScsError that says what is wrong with the file. */
 export const loadGenesis = async (path: string): Promise<Genesis> => {
   const bytes = await readFile(path).catch((cause: unknown) => {
-    throw new ScsError(
-      'GenesisMissing',
-      `The genesis file ${path} can't be read: ${cause instanceof Error ? cause.message : String(cause)}`,
-    );
+    throw new ScsError('GenesisMissing', `The genesis file ${path} can't be read: ${messageOf(cause)}`);
   });
   return decode(bytes, path);
 };
@@ -45,9 +42,6 @@ const decode = (bytes: Uint8Array, from: string): Genesis => {
   try {
     return decodeGenesisFile(bytes);
   } catch (cause) {
-    throw new ScsError(
-      'GenesisInvalid',
-      `${from} is not a genesis file: ${cause instanceof Error ? cause.message.slice(0, 400) : String(cause)}`,
-    );
+    throw new ScsError('GenesisInvalid', `${from} is not a genesis file: ${messageOf(cause).slice(0, 400)}`);
   }
 };

@@ -14,10 +14,10 @@ import {
 import { decodeCanonical, encodeCanonical, fromHex, hex } from '@scs/protocol/core';
 import { GROUP, Proof, VERSION } from '@scs/protocol/resources';
 import type { Genesis } from '@scs/protocol/governance';
+import { requestClusterObject } from '../kube/client.ts';
 import type { Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
 import { isOffline, hasClusterOption, hasGenesisOption, withShortTimeout } from '../kube/optional-cluster.ts';
-import { requestClusterObject } from '../kube/cluster-object.ts';
 import { certifiedPolicy, checkCertified } from './policy.ts';
 
 const Listed = z.object({
@@ -29,7 +29,9 @@ const Listed = z.object({
 /** An object's spec abridges its definition. The whole definition is the value of its proof. */
 const readLayer = async <T extends { readonly name: string }>(
   settings: Settings,
-  { plural, prefix, schema }: { readonly plural: string; readonly prefix: string; readonly schema: z.ZodType<T> },
+  plural: string,
+  prefix: string,
+  schema: z.ZodType<T>,
   original: readonly T[],
 ) => {
   const kind = { group: GROUP, version: VERSION, plural };
@@ -55,17 +57,9 @@ const readLayer = async <T extends { readonly name: string }>(
 export const certifiedCatalogue = async (settings: Settings, genesis: Genesis): Promise<Catalogue> => {
   const { catalogue: first } = genesis;
   const layers = await Promise.all([
-    readLayer(settings, { plural: 'domains', prefix: 'domain/', schema: Domain }, first.domains),
-    readLayer(
-      settings,
-      { plural: 'canonicalattributes', prefix: 'canonical/', schema: CanonicalAttribute },
-      first.canonicalAttributes,
-    ),
-    readLayer(
-      settings,
-      { plural: 'queryattributes', prefix: 'attribute/', schema: QueryAttribute },
-      first.queryAttributes,
-    ),
+    readLayer(settings, 'domains', 'domain/', Domain, first.domains),
+    readLayer(settings, 'canonicalattributes', 'canonical/', CanonicalAttribute, first.canonicalAttributes),
+    readLayer(settings, 'queryattributes', 'attribute/', QueryAttribute, first.queryAttributes),
   ]);
   const proofs = layers.flatMap((layer) => layer.proofs);
   await checkCertified(settings, genesis, proofs, 'the catalogue');

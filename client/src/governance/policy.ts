@@ -7,11 +7,11 @@ import { leafFault } from '@scs/protocol/core';
 import { firstPolicy, genesisDigest, type Genesis, type PolicyRecord } from '@scs/protocol/governance';
 import { committeeOf, decodeRecord } from '@scs/protocol/log';
 import { GROUP, PolicyVersionStatus, VERSION } from '@scs/protocol/resources';
+import { requestClusterObject } from '../kube/client.ts';
 import type { Settings } from '../settings.ts';
 import { latestGeneration, withMastersOf } from '../masters/current-masters.ts';
 import { ScsError } from '../errors.ts';
 import { leafOf } from '../kube/objects.ts';
-import { requestClusterObject } from '../kube/cluster-object.ts';
 
 const Versions = z.object({
   items: z.array(z.object({ spec: z.object({ version: z.int() }), status: PolicyVersionStatus.optional() })),

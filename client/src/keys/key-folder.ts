@@ -6,23 +6,22 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import { addressOf } from '@scs/protocol/core';
+import { addressOf, unlessMalformed } from '@scs/protocol/core';
 import { ScsError } from '../errors.ts';
 import { readText } from '../files/text-file.ts';
+import { parseAs } from '../files/yaml-file.ts';
 
 const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
+const address = z.string().regex(/^0x[0-9a-f]{64}$/);
 export const PublicFile = z.strictObject({
   kind: z.enum(['master', 'enterprise', 'agent', 'submitter', 'producer', 'publisher', 'recovery', 'simulated-root']),
   name: z.string().min(1).max(63),
   publicKey: hex32,
-  address: z.string().regex(/^0x[0-9a-f]{64}$/),
+  address,
   /** The TLS authority of a master or an enterprise, in PEM. */
   tlsAuthority: z.string().max(4096).optional(),
   /** The account that pays a master's gas. */
-  gasAddress: z
-    .string()
-    .regex(/^0x[0-9a-f]{64}$/)
-    .optional(),
+  gasAddress: address.optional(),
   /** The X25519 key that a submitter's results are sealed to. */
   resultKey: hex32.optional(),
 });
@@ -76,21 +75,12 @@ export const writeKeyFolder = async (
 
 export const readPublicFile = async (folder: string): Promise<PublicFile> => {
   const path = folder.endsWith('.json') ? folder : join(folder, 'public.json');
-  const parsed = PublicFile.safeParse(parseJson(await readText(path, 'a public key file')));
-  if (!parsed.success)
-    throw new ScsError('KeyFileInvalid', `${path} is not a public key file:\n${z.prettifyError(parsed.error)}`);
-  if (addressOf(parsed.data.publicKey) !== parsed.data.address)
+  const text = await readText(path, 'a public key file');
+  const json = unlessMalformed((): unknown => JSON.parse(text));
+  const file = parseAs(PublicFile, json, 'KeyFileInvalid', `${path} is not a public key file`);
+  if (addressOf(file.publicKey) !== file.address)
     throw new ScsError('KeyFileInvalid', `${path} is not a public key file: the address does not belong to the key.`);
-  return parsed.data;
-};
-/** Returns undefined for invalid JSON, which every schema then rejects. */
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch (cause) {
-    if (cause instanceof SyntaxError) return undefined;
-    throw cause;
-  }
+  return file;
 };
 
 /** A folder of another kind has other keys. */

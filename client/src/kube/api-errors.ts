@@ -1,5 +1,7 @@
 /** Turns errors of the API server into messages for the user. */
 import { ApiException } from '@kubernetes/client-node';
+import { z } from 'zod';
+import { parseJsonAs } from '@scs/protocol/core';
 import { ScsError } from '../errors.ts';
 
 /** The API server answered 5xx, so it may have carried out the request all the same. */
@@ -41,15 +43,8 @@ export const describeCause = (cause: unknown): string => {
   return cause.cause instanceof Error ? `${cause.message} (${cause.cause.message})` : cause.message;
 };
 
+const Status = z.object({ message: z.string() });
+
 /** client-node leaves the body of an error unparsed. */
-const statusMessage = (body: unknown): string | undefined => {
-  try {
-    const parsed: unknown = typeof body === 'string' ? JSON.parse(body) : body;
-    return typeof parsed === 'object' && parsed !== null && 'message' in parsed && typeof parsed.message === 'string'
-      ? parsed.message
-      : undefined;
-  } catch (cause) {
-    if (cause instanceof SyntaxError) return undefined;
-    throw cause;
-  }
-};
+const statusMessage = (body: unknown): string | undefined =>
+  (typeof body === 'string' ? parseJsonAs(Status, body) : Status.safeParse(body).data)?.message;

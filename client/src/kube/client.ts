@@ -1,9 +1,11 @@
 /** The plugin's Kubernetes client, for Tasks, results and the genesis. Its errors are readable. */
 import { addAbortListener } from 'node:events';
 import { ApiException, AuthenticationV1Api, CoreV1Api, CustomObjectsApi } from '@kubernetes/client-node';
+import type { z } from 'zod';
 import { GROUP, SUBMITTED_BY, VERSION, type Task } from '@scs/protocol/resources';
+import { parseAs } from '../files/yaml-file.ts';
 import type { Settings } from '../settings.ts';
-import { ScsError, UsageError } from '../errors.ts';
+import { ignoring, ScsError, UsageError } from '../errors.ts';
 import type { PublicOdometer } from '../task/budget-estimate.ts';
 import {
   eventsFrom,
@@ -73,6 +75,14 @@ export const connect = (settings: Settings): KubeAccess => {
   const authentication = config.makeApiClient(AuthenticationV1Api);
   const tasks = { group: GROUP, version: VERSION, plural: 'tasks' };
   const ask = apiCaller(settings.signal, config);
+  const find = <T>(what: string, call: () => Promise<T>, limitMs?: number): Promise<T | undefined> =>
+    ask(what, call, limitMs).catch(ignoring('NotFound'));
+  const clusterObject = (plural: string, name: string): Promise<unknown> =>
+    objects.getClusterCustomObject({ ...tasks, plural, name });
+  const eventsWith = async (fieldSelector: string, of = namespace): Promise<readonly TaskEvent[]> => {
+    const about = { namespace: of, fieldSelector, limit: LIST_PAGE_SIZE };
+    return eventsFrom(await ask(`the events of ${of}`, () => core.listNamespacedEvent(about)));
+  };
   return {
     namespace,
     task: (name, of = namespace) =>
@@ -83,10 +93,8 @@ export const connect = (settings: Settings): KubeAccess => {
       }),
     createTask: async (task, dryRun) => {
       const of = task.metadata.namespace ?? namespace;
-      const self = await ignoreErrorCode(
-        'Forbidden',
-        ask('your user name', () => authentication.createSelfSubjectReview({ body: {} })),
-      );
+      const review = ask('your user name', () => authentication.createSelfSubjectReview({ body: {} }));
+      const self = await review.catch(ignoring('Forbidden'));
       const body = withSubmitterAnnotation(task, self?.status?.userInfo?.username);
       const request = { ...tasks, namespace: of, body, fieldManager: 'kubectl-symphony', fieldValidation: 'Strict' };
       return ask(`task ${of}/${task.metadata.name}`, async () =>
@@ -95,56 +103,36 @@ export const connect = (settings: Settings): KubeAccess => {
     },
     deleteTask: async ({ metadata: { name, namespace: of = namespace, uid = '' } }) => {
       const request = { ...tasks, namespace: of, name, body: { preconditions: { uid } } };
-      await ignoreNotFound(ask(`task ${of}/${name}`, () => objects.deleteNamespacedCustomObject(request)));
+      await find(`task ${of}/${name}`, () => objects.deleteNamespacedCustomObject(request));
     },
     configMap: async (of, name) => {
-      const found = await ignoreNotFound(
-        ask(`ConfigMap ${of}/${name}`, () => core.readNamespacedConfigMap({ namespace: of, name })),
-      );
+      const found = await find(`ConfigMap ${of}/${name}`, () => core.readNamespacedConfigMap({ namespace: of, name }));
       return found && configMapFiles(found);
     },
     secret: async (of, name) => {
-      const found = await ignoreNotFound(
-        ask(`Secret ${of}/${name}`, () => core.readNamespacedSecret({ namespace: of, name })),
-      );
+      const found = await find(`Secret ${of}/${name}`, () => core.readNamespacedSecret({ namespace: of, name }));
       return found && secretFiles(found);
     },
     getFromPod: (of, pod, port, path) =>
-      ignoreNotFound(
-        ask(
-          `pod ${of}/${pod}`,
-          () => core.connectGetNamespacedPodProxyWithPath({ namespace: of, name: `${pod}:${port}`, path }),
-          POD_PROXY_TIMEOUT_MS,
-        ),
+      find(
+        `pod ${of}/${pod}`,
+        () => core.connectGetNamespacedPodProxyWithPath({ namespace: of, name: `${pod}:${port}`, path }),
+        POD_PROXY_TIMEOUT_MS,
       ),
     settlement: async (name) => {
-      const kind = { group: GROUP, version: VERSION, plural: 'settlements', name };
-      const found = await ignoreNotFound(ask(`Settlement ${name}`, () => objects.getClusterCustomObject(kind)));
+      const found = await find(`Settlement ${name}`, () => clusterObject('settlements', name));
       return found === undefined ? undefined : settlementFrom(found);
     },
     odometers: async (domain) => {
-      const kind = { group: GROUP, version: VERSION, plural: 'domains', name: domain };
-      const found = await ignoreNotFound(ask(`Domain ${domain}`, () => objects.getClusterCustomObject(kind)));
+      const found = await find(`Domain ${domain}`, () => clusterObject('domains', domain));
       return found === undefined ? undefined : odometersFrom(found);
     },
-    vaultSlots: async (name) =>
-      domainSlotsFrom(
-        await ask(`Domain ${name}`, () => objects.getClusterCustomObject({ ...tasks, plural: 'domains', name })),
-      ),
+    vaultSlots: async (name) => domainSlotsFrom(await ask(`Domain ${name}`, () => clusterObject('domains', name))),
     cancellation: async (name) => {
-      const about = {
-        namespace,
-        fieldSelector: `involvedObject.kind=Task,involvedObject.name=${name}`,
-        limit: LIST_PAGE_SIZE,
-      };
-      const events = eventsFrom(await ask(`the events of ${namespace}`, () => core.listNamespacedEvent(about)));
+      const events = await eventsWith(`involvedObject.kind=Task,involvedObject.name=${name}`);
       return events.slice(-1).find(({ reason }) => reason === 'Cancelled');
     },
-    events: async ({ metadata }) => {
-      const of = metadata.namespace ?? namespace;
-      const about = { namespace: of, fieldSelector: `involvedObject.uid=${metadata.uid}`, limit: LIST_PAGE_SIZE };
-      return eventsFrom(await ask(`the events of ${of}`, () => core.listNamespacedEvent(about)));
-    },
+    events: ({ metadata }) => eventsWith(`involvedObject.uid=${metadata.uid}`, metadata.namespace),
     tasks: async (of, most = MAX_TASKS) => {
       const found: Task[] = [];
       let page: string | undefined;
@@ -174,17 +162,6 @@ const withNamespaceHint = (cause: unknown): unknown =>
     ? new ScsError(cause.code, `${cause.message}. If it is in another namespace, say so with -n NAMESPACE.`)
     : cause;
 
-/** Returns undefined if the request fails with this code. */
-const ignoreErrorCode = async <T>(code: 'NotFound' | 'Forbidden', asked: Promise<T>): Promise<T | undefined> => {
-  try {
-    return await asked;
-  } catch (cause) {
-    if (cause instanceof ScsError && cause.code === code) return undefined;
-    throw cause;
-  }
-};
-const ignoreNotFound = <T>(asked: Promise<T>): Promise<T | undefined> => ignoreErrorCode('NotFound', asked);
-
 /** Wraps requests with a timeout, and aborts them when the user interrupts. */
 export const apiCaller =
   (signal: AbortSignal, config: Kubeconfig) =>
@@ -212,4 +189,17 @@ export const taskName = (word: string | undefined): string => {
   if (!name) throw new UsageError('Which task? Give task/NAME.');
   if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name)) throw new UsageError(`${name} is not a task's name.`);
   return name;
+};
+
+/** Sends one request about our cluster-scoped objects, and validates the response. */
+export const requestClusterObject = async <T>(
+  settings: Settings,
+  what: string,
+  schema: z.ZodType<T>,
+  call: (api: CustomObjectsApi) => Promise<unknown>,
+): Promise<T> => {
+  const config = kubeConfig(settings);
+  const ask = apiCaller(settings.signal, config);
+  const answer = await ask(what, () => call(config.makeApiClient(CustomObjectsApi)));
+  return parseAs(schema, answer, 'AnswerMalformed', `The API server's answer is not ${what}`);
 };

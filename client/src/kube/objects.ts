@@ -11,7 +11,7 @@ import {
   type Task,
 } from '@scs/protocol/resources';
 
-import { ScsError } from '../errors.ts';
+import { parseAs } from '../files/yaml-file.ts';
 import type { PublicOdometer } from '../task/budget-estimate.ts';
 
 const SERVER = "The API server's answer";
@@ -23,28 +23,17 @@ const TaskObject = z.object({
   status: TaskStatus.optional(),
 });
 /** `from` names the object's origin in error messages. */
-export const taskFrom = (object: unknown, from = SERVER): Task => {
-  const parsed = TaskObject.safeParse(object);
-  if (!parsed.success) throw new ScsError('TaskMalformed', `${from} is not a Task:\n${z.prettifyError(parsed.error)}`);
-  return parsed.data as Task;
-};
+export const taskFrom = (object: unknown, from = SERVER): Task =>
+  parseAs(TaskObject, object, 'TaskMalformed', `${from} is not a Task`) as Task;
 
 const SettlementObject = z.object({ spec: SettlementSpec, status: SettlementStatus.optional() });
 export type SettlementObject = z.infer<typeof SettlementObject>;
-export const settlementFrom = (object: unknown): SettlementObject => {
-  const parsed = SettlementObject.safeParse(object);
-  if (!parsed.success)
-    throw new ScsError('SettlementMalformed', `${SERVER} is not a Settlement:\n${z.prettifyError(parsed.error)}`);
-  return parsed.data;
-};
+export const settlementFrom = (object: unknown): SettlementObject =>
+  parseAs(SettlementObject, object, 'SettlementMalformed', `${SERVER} is not a Settlement`);
 
 const DomainObject = z.object({ status: z.object({ odometers: DomainStatus.shape.odometers }).optional() });
-export const odometersFrom = (object: unknown): readonly PublicOdometer[] | undefined => {
-  const parsed = DomainObject.safeParse(object);
-  if (!parsed.success)
-    throw new ScsError('DomainMalformed', `${SERVER} is not a Domain:\n${z.prettifyError(parsed.error)}`);
-  return parsed.data.status?.odometers;
-};
+export const odometersFrom = (object: unknown): readonly PublicOdometer[] | undefined =>
+  parseAs(DomainObject, object, 'DomainMalformed', `${SERVER} is not a Domain`).status?.odometers;
 
 export type PublishedSlot = NonNullable<z.infer<typeof DomainStatus>['places']>[number];
 const DomainWithSlots = z.object({ status: DomainStatus.pick({ places: true }) });
@@ -73,13 +62,7 @@ type Files = Readonly<Record<string, Uint8Array>>;
 const bytesOf = (texts: Texts, encoding: 'utf8' | 'base64'): Files =>
   Object.fromEntries(Object.entries(texts ?? {}).map(([key, text]) => [key, Buffer.from(text, encoding)]));
 /** Returns a ConfigMap's data and binaryData together. */
-export const configMapFiles = ({
-  data,
-  binaryData,
-}: {
-  readonly data?: Texts;
-  readonly binaryData?: Texts;
-}): Files => ({
+export const configMapFiles = ({ data, binaryData }: Partial<Record<'data' | 'binaryData', Texts>>): Files => ({
   ...bytesOf(data, 'utf8'),
   ...bytesOf(binaryData, 'base64'),
 });

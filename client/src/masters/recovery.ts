@@ -26,12 +26,12 @@ import {
 } from '@scs/protocol/log';
 import type { LoggedBlock } from '@scs/protocol/rules';
 import type { ContractCall, Ledger } from '../chain/ledger.ts';
-import { ScsError } from '../errors.ts';
+import { messageOf, ScsError } from '../errors.ts';
 
 const invalid = (why: string): never => {
   throw new ScsError('RecoveryInvalid', why);
 };
-const reason = (cause: unknown): string => (cause instanceof Error ? cause.message.slice(0, 300) : String(cause));
+const reason = (cause: unknown): string => messageOf(cause).slice(0, 300);
 
 /** Parses the file that the key holders pass around. Throws ScsError. */
 export const readLink = (text: string, from: string): RecoveryLink => {
@@ -184,12 +184,6 @@ export const newClaim = (
   };
 };
 
-const holds = (
-  genesis: Genesis,
-  claim: RecoveryLink['claim'],
-  { key, signature }: RecoveryLink['signatures'][number],
-): boolean => verifySignature(genesis.recoveryKeys[key] ?? '', recoveryMessage(claim), signature);
-
 /**
  * Throws ScsError if the seed is not a recovery key of this genesis, or the claim is for another
  * genesis.
@@ -206,7 +200,8 @@ export const signLink = (genesis: Genesis, link: RecoveryLink, seed: string): Re
 
 /** The call that opens the recovery. Throws ScsError unless two recovery keys signed. */
 export const openCall = (genesis: Genesis, { claim, signatures }: RecoveryLink): ContractCall => {
-  const sound = signatures.filter((s) => holds(genesis, claim, s));
+  const message = recoveryMessage(claim);
+  const sound = signatures.filter((s) => verifySignature(genesis.recoveryKeys[s.key] ?? '', message, s.signature));
   if (sound.length < 2)
     invalid('Two of the three recovery keys must sign the claim first: kubectl symphony recover sign.');
   return {

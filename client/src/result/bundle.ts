@@ -23,25 +23,20 @@ import { decodeCanonical, type CertifiedLeaf } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { SignedAggregateEvidence, SignedSliceEvidence } from '@scs/protocol/task';
 import { joinPages, PAGE_INDEX, pageKey, pageName, pagesIn, type Page } from '@scs/proto';
-import { ScsError } from '../errors.ts';
+import { messageOf, ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
-import type { ProvenRecord } from '../verify/task-record.ts';
+import { digest, signature, u64, type ProvenRecord } from '../verify/task-record.ts';
 
 /** A ConfigMap holds at most 1 MiB, so a larger file did not come from one. */
 const MAX_FILE_BYTES = 1024 * 1024;
-const U64_MAX = 2n ** 64n - 1n;
-const digestHex = z.string().regex(/^[0-9a-f]{64}$/);
 const hexBytes = z.string().regex(/^([0-9a-f]{2})*$/);
-const u64 = z.bigint().min(0n).max(U64_MAX);
 export const LeafFile: z.ZodType<CertifiedLeaf> = z.strictObject({
   key: z.string().max(256),
   value: hexBytes,
-  siblings: z.array(digestHex).max(256),
+  siblings: z.array(digest).max(256),
   certificate: z.strictObject({
-    head: z.strictObject({ genesis: digestHex, generation: u64, height: u64, stateRoot: digestHex, block: digestHex }),
-    votes: z
-      .array(z.strictObject({ master: z.int().min(0).max(2), signature: z.string().regex(/^[0-9a-f]{128}$/) }))
-      .max(3),
+    head: z.strictObject({ genesis: digest, generation: u64, height: u64, stateRoot: digest, block: digest }),
+    votes: z.array(z.strictObject({ master: z.int().min(0).max(2), signature })).max(3),
   }),
 });
 export const EvidenceFile = z.strictObject({
@@ -51,7 +46,7 @@ export const EvidenceFile = z.strictObject({
 export const SettlementFile = z.strictObject({
   index: z.int().min(0).max(9_999),
   count: z.int().min(1).max(10_000),
-  path: z.array(digestHex).max(64),
+  path: z.array(digest).max(64),
 });
 
 export interface ProofBundle {
@@ -149,8 +144,7 @@ const decoding = <T>(name: string, decode: () => T): T => {
   try {
     return decode();
   } catch (cause) {
-    const why =
-      cause instanceof z.ZodError ? z.prettifyError(cause) : cause instanceof Error ? cause.message : String(cause);
+    const why = cause instanceof z.ZodError ? z.prettifyError(cause) : messageOf(cause);
     throw new ScsError('ProofMalformed', `${name} of the result's ConfigMap is malformed: ${why.slice(0, 300)}`);
   }
 };

@@ -30,21 +30,16 @@ export const factsOf = (record: TaskRecord | undefined, result: TaskResult): Res
 };
 
 /** An answer gives these facts about each Task behind it. */
-export interface TaskFacts {
+export interface TaskFacts extends Omit<ResultFacts, 'plan' | 'unconfirmed'> {
   readonly task: string;
   readonly createdAt: Date;
   /** In millionths. */
   readonly epsilon: bigint;
   readonly vaults: number;
-  /** The text of the Task's choice of Vaults, if it made one. */
-  readonly chosen?: string | undefined;
-  readonly coverage?: Coverage | undefined;
-  readonly privacyLoss?: ResultFacts['privacyLoss'];
   /** In SYM. */
   readonly price?: string | undefined;
   /** True while the result can still be challenged. */
   readonly provisional?: boolean | undefined;
-  readonly profile?: TaskRecord['profile'];
   readonly warning?: string | undefined;
 }
 

@@ -2,7 +2,7 @@
 import { decodeTaskResult, envelopeAad, type TaskResult } from '@scs/protocol/task';
 import type { Task } from '@scs/protocol/resources';
 import { open, seal, SealError, unpackSealed } from '@scs/proto';
-import { ScsError } from '../errors.ts';
+import { messageOf, ScsError } from '../errors.ts';
 import { readPublicFile, readSeed } from '../keys/key-folder.ts';
 import type { ResultOpening } from '../verify/context.ts';
 
@@ -50,10 +50,7 @@ const decode = (bytes: Uint8Array): TaskResult => {
   try {
     return decodeTaskResult(bytes);
   } catch (cause) {
-    throw new ScsError(
-      'ResultMalformed',
-      `What is inside the seal is not a result: ${cause instanceof Error ? cause.message.slice(0, 300) : String(cause)}`,
-    );
+    throw new ScsError('ResultMalformed', `What is inside the seal is not a result: ${messageOf(cause).slice(0, 300)}`);
   }
 };
 

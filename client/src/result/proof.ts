@@ -2,7 +2,7 @@
 import type { Task } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
 import { decodeBundle, readFiles, readResultMap, type ProofBundle } from './bundle.ts';
-import { ScsError } from '../errors.ts';
+import { ignoring, ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import { roundResultName, roundTaskOf } from '../task/round-task.ts';
 import type { SavedResult } from './saved-result.ts';
@@ -44,10 +44,7 @@ export const readRound = async (
   signal: AbortSignal,
 ): Promise<TaskProof> => {
   for (let tries = 1; tries <= MAX_PROOF_READS; tries += 1) {
-    const task = await kube.task(name).catch((cause: unknown) => {
-      if (cause instanceof ScsError && cause.code === 'NotFound') return undefined;
-      throw cause;
-    });
+    const task = await kube.task(name).catch(ignoring('NotFound'));
     const exists = task !== undefined && task.spec.round?.of === parent.metadata.uid;
     if (exists && task.status?.result) return readProof(kube, name, signal);
     const files = exists

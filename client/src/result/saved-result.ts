@@ -9,7 +9,7 @@ import * as z from 'zod';
 import type { Task } from '@scs/protocol/resources';
 import { fileWriteError, readText } from '../files/text-file.ts';
 import type { ProofFiles } from './bundle.ts';
-import { ScsError } from '../errors.ts';
+import { ignoring, ScsError } from '../errors.ts';
 import { configMapFiles, taskFrom } from '../kube/objects.ts';
 import { parseYamlWithSchema } from '../files/yaml-file.ts';
 
@@ -49,12 +49,8 @@ export const readSavedResult = async (path: string): Promise<SavedResult> => {
 /** Writing is safe if the file doesn't exist or is an earlier save of the same task. */
 const canOverwrite = async (path: string, uid: string | undefined): Promise<boolean> => {
   if (!existsSync(path)) return true;
-  try {
-    return (await readSavedResult(path)).task.metadata.uid === uid;
-  } catch (cause) {
-    if (cause instanceof ScsError) return false;
-    throw cause;
-  }
+  const earlier = await readSavedResult(path).catch(ignoring());
+  return earlier !== undefined && earlier.task.metadata.uid === uid;
 };
 
 const taskItem = (task: Task): Task => {

@@ -7,6 +7,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Plan } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
 import type { ResultFacts } from '../result/facts.ts';
+import { textField as sqlTextField } from '../sql/output/csv.ts';
 import { displayCount, displayMeasure, measureName, measureWords, type MeasureDisplay } from './measures.ts';
 import { clippingNote, vectorSums } from './vector.ts';
 
@@ -20,11 +21,8 @@ interface Row {
   readonly note?: string | undefined;
 }
 
-/** Labels come from other people, and a spreadsheet runs a text that begins like a formula. */
-const textField = (text: string): string => {
-  const inert = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
-  return /[",\r\n]/.test(inert) ? `"${inert.replaceAll('"', '""')}"` : inert;
-};
+/** These files leave an empty text without quotes. */
+const textField = (text: string): string => text && sqlTextField(text);
 
 const rowOf = (names: Row['names'], shown: MeasureDisplay | undefined): Row => {
   if (!shown) return { names, figures: [] };

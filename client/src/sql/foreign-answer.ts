@@ -4,7 +4,7 @@
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task } from '@scs/protocol/resources';
-import { ScsError } from '../errors.ts';
+import { ignoring } from '../errors.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { sqlCheck } from '../verify/sql.ts';
 import { describePlan } from './output/plan-text.ts';
@@ -14,12 +14,8 @@ import { presentationIn } from './presentation/annotation.ts';
 type SignedTask = Pick<Task, 'metadata' | 'spec'>;
 
 const isSignedWith = async ({ spec }: SignedTask, keys: string): Promise<boolean> => {
-  try {
-    return (await readPublicFile(keys)).publicKey === spec.authorization?.publicKey;
-  } catch (error) {
-    if (error instanceof ScsError) return false;
-    throw error;
-  }
+  const own = await readPublicFile(keys).catch(ignoring());
+  return own !== undefined && own.publicKey === spec.authorization?.publicKey;
 };
 
 /** `keys` is the reader's key folder. A Task without a presentation is planned again to be read. */

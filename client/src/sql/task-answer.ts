@@ -23,8 +23,8 @@ import { PRESENTATION, presentationIn } from './presentation/annotation.ts';
 import { replan, type Replanned } from './replanning.ts';
 
 /** A proof carries the catalogue that its Task was resolved by, unless that is the genesis'. */
-export const catalogueOf = (bundle: ProofBundle, genesis: Genesis): Catalogue | undefined => {
-  const version = tryDecodeTaskRecord(bundle.task)?.semanticVersion;
+export const catalogueOf = (bundle: ProofBundle, genesis: Genesis, wanted?: string): Catalogue | undefined => {
+  const version = wanted ?? tryDecodeTaskRecord(bundle.task)?.semanticVersion;
   return [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
 };
 

@@ -13,6 +13,7 @@ import {
   itemsOf,
   LineFault,
   namesOf,
+  optional,
   textOf,
   unknownKeys,
   within,
@@ -30,15 +31,6 @@ const refuseOthers = (settings: Settings, known: readonly string[]): void => {
   if (first) throw new LineFault(first, [first, ...others].map(({ message }) => message).join('\n  '));
 };
 
-/** Returns the setting as an object to spread, which is empty if the file lacks it. */
-export const optional = <Key extends string, Value>(
-  settings: Settings,
-  key: Key,
-  read: (item: Item) => Value,
-): Partial<Record<Key, Value>> => {
-  const item = settings.get(key);
-  return item ? ({ [key]: read(item) } as Record<Key, Value>) : {};
-};
 export const descriptionOf = (item: Item): string => textOf(item, 'description: Age in years.').trim();
 const isTrue = (settings: Settings, key: string): boolean | undefined => {
   const item = settings.get(key);

@@ -107,6 +107,16 @@ export const wordOf = <Word extends string>(item: Item, key: string, words: read
   return word;
 };
 
+/** Returns the setting as an object to spread, which is empty if the file lacks it. */
+export const optional = <Key extends string, Value>(
+  settings: ReadonlyMap<string, Item>,
+  key: Key,
+  read: (item: Item) => Value,
+): Partial<Record<Key, Value>> => {
+  const item = settings.get(key);
+  return item ? ({ [key]: read(item) } as Record<Key, Value>) : {};
+};
+
 /** Returns a fault for each key that is not known. */
 export const unknownKeys = (entries: ReadonlyMap<string, Item>, known: readonly string[]): LineFault[] =>
   [...entries]

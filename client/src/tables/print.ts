@@ -89,16 +89,11 @@ const ruleEntries = (rule: DerivationRule): readonly Entry[] => {
   }
 };
 
-const columnLine = ({
-  name,
-  derivation,
-  granularity = {},
-  groupable,
-  nullable,
-  measure,
-  unit,
-  description,
-}: ColumnDefinition): string => {
+const measureText = ({ low, high, grid }: NonNullable<ColumnDefinition['measure']>): string =>
+  map(Object.entries({ low, high, grid: grid && list(grid) }));
+
+const columnLine = (column: ColumnDefinition): string => {
+  const { name, derivation, granularity = {}, groupable, nullable, measure, unit, description } = column;
   const { minimumDays, minimumBuckets } = granularity;
   const period = [...PERIOD_DAYS].find(([, days]) => days === minimumDays)?.[0];
   return line(name, [
@@ -108,15 +103,7 @@ const columnLine = ({
     ['groupable', groupable],
     ['nullable', nullable],
     textEntry('unit', unit),
-    [
-      'measure',
-      measure &&
-        map([
-          ['low', measure.low],
-          ['high', measure.high],
-          ['grid', measure.grid && list(measure.grid)],
-        ]),
-    ],
+    ['measure', measure && measureText(measure)],
     textEntry('description', description),
   ]);
 };
@@ -142,33 +129,21 @@ const section = (key: string, lines: readonly string[]): readonly string[] =>
 
 const keyText = (columns: readonly string[]): string => (columns.length > 1 ? list(columns) : columns.join());
 
-const documentOf = ({
-  name,
-  description,
-  rows,
-  subject,
-  key,
-  links = [],
-  joins,
-  overlapBound,
-  parent,
-  columns,
-  identifiers = [],
-  fields = [],
-}: TableDefinition): string => {
+const documentOf = (table: TableDefinition): string => {
+  const { subject, key, links = [], joins, columns, identifiers = [], fields = [] } = table;
   const named = (names: readonly string[]): string[] =>
     names.map((one) => (one === 'subject' ? (subject ?? one) : one));
   const through = links.find(({ owner }) => owner)?.columns;
   return [
     ...given([
-      ['table', name],
-      textEntry('description', description),
-      ['rows', rows],
+      ['table', table.name],
+      textEntry('description', table.description),
+      ['rows', table.rows],
       ['subject', through ? map([['through', keyText(through)]]) : subject],
       ['key', key && keyText(named(key))],
       ['joins', joins && list(joins)],
-      ['overlapBound', overlapBound],
-      ['parent', parent],
+      ['overlapBound', table.overlapBound],
+      ['parent', table.parent],
     ]).map(([setting, value]) => wrapped(`${setting}: ${value}`)),
     ...section(
       'links',

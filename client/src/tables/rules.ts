@@ -1,7 +1,7 @@
 /** Reads how a column's values follow from its field. Each function throws LineFault. */
 import type { DerivationRule } from '@scs/protocol/catalogue';
 import { nearestName } from '@scs/protocol/core';
-import { entriesOf, integerOf, itemsOf, LineFault, textOf, wordOf, type Item } from './items.ts';
+import { entriesOf, integerOf, itemsOf, LineFault, optional, textOf, wordOf, type Item } from './items.ts';
 
 export type Settings = ReadonlyMap<string, Item>;
 
@@ -86,10 +86,8 @@ const unambiguousNumber = (item: Item): string => {
   return number;
 };
 
-const otherwiseOf = (settings: Settings): { otherwise?: string } => {
-  const item = settings.get('otherwise');
-  return item ? { otherwise: textOf(item, 'otherwise: other') } : {};
-};
+const otherwiseOf = (settings: Settings): { otherwise?: string } =>
+  optional(settings, 'otherwise', (item) => textOf(item, 'otherwise: other'));
 
 /** `keys` are the settings that go with the rule. */
 interface Reading {
@@ -137,13 +135,11 @@ const bands: Reader = (item, settings, from) => {
   return { rule: { kind: 'threshold', from, below: textOf(below, BANDS), bands: bounds }, keys: ['below', 'finest'] };
 };
 
-const rangeOf = (settings: Settings): { range?: { low: string; high: string } } => {
-  const item = settings.get('range');
-  if (!item) return {};
+const rangeOf = (item: Item): { low: string; high: string } => {
   const [low, high, more] = itemsOf(item, 'range: [0, 110]');
   if (!low || !high || more)
     throw new LineFault(item, 'a range has two numbers without commas in them, as in range: [0, 1500]');
-  return { range: { low: numberOf(low), high: numberOf(high) } };
+  return { low: numberOf(low), high: numberOf(high) };
 };
 
 const typed: Reader = (item, settings, from) => {
@@ -151,11 +147,11 @@ const typed: Reader = (item, settings, from) => {
   switch (type) {
     case 'integer':
       return settings.has('range')
-        ? { rule: { kind: 'number', from, ...rangeOf(settings) }, keys: ['range', 'unit'] }
+        ? { rule: { kind: 'number', from, ...optional(settings, 'range', rangeOf) }, keys: ['range', 'unit'] }
         : { rule: { kind: 'aggregate', from, unit: 'number' }, keys: ['range', 'unit', 'measure'] };
     case 'decimal':
       return {
-        rule: { kind: 'number', from, places: placesOf(settings, item), ...rangeOf(settings) },
+        rule: { kind: 'number', from, places: placesOf(settings, item), ...optional(settings, 'range', rangeOf) },
         keys: ['places', 'range', 'unit'],
       };
     case 'boolean':

@@ -1,13 +1,14 @@
 /** Reads a file that describes tables, one in each YAML document (ADR 0109). */
 import { SUBJECT, TableDefinition, tryChanges, type Catalogue, type CatalogueChange } from '@scs/protocol/catalogue';
 import { ScsError } from '../errors.ts';
-import { descriptionOf, optional, readColumn, readField } from './columns.ts';
+import { descriptionOf, readColumn, readField } from './columns.ts';
 import {
   entriesOf,
   integerOf,
   LineFault,
   nameOf,
   namesOf,
+  optional,
   readDocuments,
   textOf,
   unknownKeys,

@@ -42,6 +42,8 @@ const Manifest = z.strictObject({
   spec: z.record(z.string(), z.unknown()),
 });
 
+type Manifest = z.infer<typeof Manifest> & { readonly places: YamlPositions };
+
 export interface CompletedSpec {
   readonly spec: TaskSpec;
   /** Present if the spec is a report in SQL. */
@@ -117,7 +119,7 @@ export const vaultsByGenesis = ({ actors, catalogue }: Genesis, spec: TaskSpec):
 };
 
 /** `written` has lost the authorization of an earlier signature, and gets it back. */
-const asGiven = ({ metadata, spec }: z.infer<typeof Manifest>, written: TaskSpec): Pick<Task, 'metadata' | 'spec'> => ({
+const asGiven = ({ metadata, spec }: Manifest, written: TaskSpec): Pick<Task, 'metadata' | 'spec'> => ({
   metadata: { name: metadata.name, annotations: metadata.annotations ?? {} },
   spec: TaskSpec.safeParse({ ...written, authorization: spec['authorization'] }).data ?? written,
 });
@@ -201,10 +203,7 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
 };
 
 /** Throws ScsError if `yaml` is not a Task manifest. */
-export const readManifest = (
-  yaml: string,
-  file: string,
-): z.infer<typeof Manifest> & { readonly places: YamlPositions } => {
+export const readManifest = (yaml: string, file: string): Manifest => {
   const { value, places } = parseYaml(yaml, file, CODE);
   return { ...parseWithSchema(Manifest, value, file, CODE, places), places: positionsWithin(places, 'spec') };
 };
@@ -214,7 +213,7 @@ export const readManifest = (
  * manifest omits. `quorum: all` becomes 1, its smallest possible value. Throws ScsError.
  */
 export const completeSpec = (
-  { spec: given, places }: Pick<ReturnType<typeof readManifest>, 'spec' | 'places'>,
+  { spec: given, places }: Pick<Manifest, 'spec' | 'places'>,
   known: Readonly<Record<string, unknown>>,
   file: string,
 ): TaskSpec => {

@@ -9,7 +9,7 @@ import { MAX_MODULE_BYTES, TrainedModel } from '@scs/protocol/plan';
 import { moduleDigest } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
 import { decodeText, fileReadError } from '../files/text-file.ts';
-import { parseWithSchema, parseYaml, parseYamlWithSchema } from '../files/yaml-file.ts';
+import { parseYamlWithSchema } from '../files/yaml-file.ts';
 import { FittedModel } from '../fit/model-file.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -49,18 +49,9 @@ const withModel = (spec: Fields, folder: string): Fields => {
   const { file, ...score } = asked.score;
   if ('model' in score)
     throw new ScsError('ManifestInvalid', 'spec.compute.score has both file and model. Remove one of them.');
-  const { value, places } = parseYaml(
-    decodeText(bytesOf(resolve(folder, file), 'a model'), file),
-    file,
-    'ModelInvalid',
-  );
-  return {
-    ...spec,
-    compute: {
-      ...asked,
-      score: { ...score, model: parseWithSchema(TrainedModel, value, file, 'ModelInvalid', places) },
-    },
-  };
+  const text = decodeText(bytesOf(resolve(folder, file), 'a model'), file);
+  const model = parseYamlWithSchema(TrainedModel, text, file, 'ModelInvalid');
+  return { ...spec, compute: { ...asked, score: { ...score, model } } };
 };
 
 /** Throws ScsError. */

@@ -1,5 +1,6 @@
 /** A check is one line of `verify`. It says what it proves and what that proof relies on. */
 import type { ProofCheck } from '../api.ts';
+import { messageOf } from '../errors.ts';
 
 export type { ProofCheck };
 export type CheckBasis = ProofCheck['basis'];
@@ -13,7 +14,7 @@ export const check = (name: string, basis: CheckBasis, proves: string, find: () 
   try {
     return { name, basis, proves, problem: find() };
   } catch (cause) {
-    return { name, basis, proves, problem: (cause instanceof Error ? cause.message : String(cause)).slice(0, 300) };
+    return { name, basis, proves, problem: messageOf(cause).slice(0, 300) };
   }
 };
 export const skipCheck = (name: string, basis: CheckBasis, proves: string, why: string): ProofCheck => ({

@@ -1,5 +1,5 @@
 /** The context that all checks of `verify` share: the input, and values decoded from it once. */
-import { fromHex, leafFault, type Committee } from '@scs/protocol/core';
+import { fromHex, isCanonicallyEqual, leafFault, type Committee } from '@scs/protocol/core';
 import { decodeBatch, type Batch } from '@scs/protocol/economy';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { committeeOf, State } from '@scs/protocol/log';
@@ -84,6 +84,10 @@ export const verifyContextOf = (input: VerifyInput): VerifyContext => {
 
 export const mismatchProblem = (what: string, equal: boolean): string | undefined =>
   equal ? undefined : `${what} differs`;
+/** Compares the canonical encodings. */
+export const differenceProblem = (what: string, found: unknown, expected: unknown): string | undefined =>
+  mismatchProblem(what, isCanonicallyEqual(found, expected));
+
 export const firstProblem = (...problems: readonly (string | undefined)[]): string | undefined =>
   problems.find((p) => p !== undefined);
 

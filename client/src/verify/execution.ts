@@ -17,7 +17,7 @@ import {
 } from '@scs/protocol/rules';
 import { economyOf } from '@scs/protocol/economy';
 import { check, skipCheck, type ProofCheck } from './check.ts';
-import { mismatchProblem, firstProblem, partOf, type VerifyContext } from './context.ts';
+import { differenceProblem, firstProblem, mismatchProblem, partOf, type VerifyContext } from './context.ts';
 
 /**
  * The bundle doesn't say who was a member at the time, or what each had staked. If either can
@@ -77,18 +77,13 @@ export const aggregatorCheck = ({ record, envelope, genesis, bundle, context }: 
       const asked = task.parts
         .filter((p) => p.reservedMicroRho !== undefined)
         .map((p) => ({ ...p, state: 'reserved' as const }));
+      const ranking = rankingOf(candidates({ envelope, genesis }, policy), { ...task, parts: asked });
       return firstProblem(
         enterprise === undefined ? 'the record names none' : undefined,
         enterprise !== undefined && sideOf(task.spec.submitter, task).includes(enterprise)
           ? 'the aggregator is the submitter or its enterprise'
           : undefined,
-        mismatchProblem(
-          'the ranking',
-          isCanonicallyEqual(
-            task.aggregators ?? [],
-            rankingOf(candidates({ envelope, genesis }, policy), { ...task, parts: asked }),
-          ),
-        ),
+        differenceProblem('the ranking', task.aggregators ?? [], ranking),
         mismatchProblem('the enterprise in the evidence', bundle.evidence.aggregate.evidence.enterprise === enterprise),
       );
     },
@@ -157,24 +152,16 @@ const reportFits = ({ numbers }: TaskResult, plan: Plan, least: bigint): boolean
 export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: TaskResult): string | undefined => {
   if (!plan) return 'the record has no plan';
   const least = BigInt(plan.minimumResultCardinality) * BigInt(plan.overlapBound);
-  const labels = result.cells.map((c) => c.label);
+  const labelOf = ({ label }: { readonly label: string }): string => label;
+  const shares = noiseSharesOf(plan, survivors ?? []);
   return firstProblem(
     mismatchProblem('the envelope', result.envelope === envelope),
-    mismatchProblem(
-      'the list of cells',
-      isCanonicallyEqual(
-        labels,
-        plan.group.cells.map((c) => c.label),
-      ),
-    ),
+    differenceProblem('the list of cells', result.cells.map(labelOf), plan.group.cells.map(labelOf)),
     mismatchProblem('the number of Vaults', result.vaults === survivors?.length),
-    mismatchProblem(
-      'the share of the noise',
-      isCanonicallyEqual(result.noiseShares ?? null, noiseSharesOf(plan, survivors ?? []) ?? null),
-    ),
+    differenceProblem('the share of the noise', result.noiseShares ?? null, shares ?? null),
     mismatchProblem('epsilon', result.epsilon === plan.epsilon),
     mismatchProblem('the number of cells a subject may enter', result.cellsPerSubject === plan.cellsPerSubject),
-    mismatchProblem('the list of measures', isCanonicallyEqual(result.measures ?? [], plan.measures ?? [])),
+    differenceProblem('the list of measures', result.measures ?? [], plan.measures ?? []),
     mismatchProblem('the list of numbers', reportFits(result, plan, least)),
     mismatchProblem('the vector', vectorMatchesPlan(result, plan)),
     result.cells.every((c) => cellMatchesPlan(c, plan)) ? undefined : 'a cell has not the values of the plan',

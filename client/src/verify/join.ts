@@ -8,14 +8,6 @@ export const joinedProblem = ({ joined }: TaskRecord, result: TaskResult): strin
     ? undefined
     : 'the result is not the one that the joiner committed to';
 
-const commitmentCheck = ({ opening }: VerifyContext, record: TaskRecord): ProofCheck => {
-  const proves = 'the result is the one that the joiner committed to, and that a challenge would replay';
-  if (opening.kind === 'skipped') return skipCheck('numbers', 'recomputation', proves, opening.why);
-  return check('numbers', 'recomputation', proves, () =>
-    opening.kind === 'failed' ? opening.problem : joinedProblem(record, opening.result),
-  );
-};
-
 /** A join that nobody has challenged has no such line. */
 const replayChecks = ({ reviews }: TaskRecord): readonly ProofCheck[] => {
   const review = reviews?.find(({ step }) => step === JOIN);
@@ -29,7 +21,7 @@ const replayChecks = ({ reviews }: TaskRecord): readonly ProofCheck[] => {
   return [skipCheck('replay', 'attestation', proves, why)];
 };
 
-export const joinChecks = (subject: VerifyContext, record: TaskRecord): readonly ProofCheck[] => [
+export const joinChecks = (subject: VerifyContext, record: TaskRecord, numbers: ProofCheck): readonly ProofCheck[] => [
   check(
     'join',
     'attestation',
@@ -39,6 +31,6 @@ export const joinChecks = (subject: VerifyContext, record: TaskRecord): readonly
       return mismatchProblem("the joiner's commitment", joined !== undefined && joined === record.joined);
     },
   ),
-  commitmentCheck(subject, record),
+  numbers,
   ...replayChecks(record),
 ];

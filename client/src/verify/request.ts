@@ -2,11 +2,9 @@
  * Checks of the request: manifest, record, history, envelope, plan and Vaults (rules N5, N6, T2,
  * E1, E2, S6, M4).
  */
-import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import {
   addressOf,
   explain,
-  fromHex,
   hex,
   instantMs,
   INTRODUCED_IN,
@@ -30,15 +28,15 @@ import {
 } from '@scs/protocol/rules';
 import {
   authorizationMessage,
-  decodeEnvelope,
   encodeEnvelope,
   envelopeDigest,
   envelopeKey,
   wasDispatched,
   type TaskRecord,
 } from '@scs/protocol/task';
+import { catalogueOf } from '../sql/task-answer.ts';
 import { check, type ProofCheck } from './check.ts';
-import { mismatchProblem, firstProblem, partOf, type VerifyContext } from './context.ts';
+import { differenceProblem, firstProblem, mismatchProblem, partOf, type VerifyContext } from './context.ts';
 
 export const manifestCheck = ({ task, genesis, digest }: VerifyContext): ProofCheck =>
   check('manifest', 'signature', 'the submitter signed this spec, under this name, for this group and chain', () => {
@@ -125,27 +123,23 @@ export const projectionCheck = ({ task, record }: VerifyContext): ProofCheck =>
     const certified = record();
     const entries = status?.history?.map((h) => [h.state, h.height, instantMs(h.time) ?? 'no time', h.reason ?? '']);
     return firstProblem(
-      mismatchProblem('the spec', isCanonicallyEqual(withoutModule(spec), certified.spec)),
+      differenceProblem('the spec', withoutModule(spec), certified.spec),
       mismatchProblem('the state', status?.state === certified.state),
       mismatchProblem('the envelope digest', status?.envelopeDigest === certified.envelope),
       mismatchProblem('the result digest', status?.result?.digest === certified.sealedResult),
-      mismatchProblem(
+      differenceProblem(
         'the history',
-        isCanonicallyEqual(
-          entries,
-          certified.history.map((h) => [h.state, Number(h.height), h.time, h.reason ?? '']),
-        ),
+        entries,
+        certified.history.map((h) => [h.state, Number(h.height), h.time, h.reason ?? '']),
       ),
       shownValueProblem('the quote', amount(status?.fee?.quoted), certified.quote),
       shownValueProblem('the charge', amount(status?.fee?.charged), certified.charge),
       shownValueProblem('the locked fee', amount(status?.fee?.locked), certified.locked),
       status?.vaults &&
-        mismatchProblem(
+        differenceProblem(
           'the list of Vaults',
-          isCanonicallyEqual(
-            status.vaults.map((v) => [v.vault, v.state, v.reason ?? null]),
-            certified.parts.map((p) => [p.vault, p.state, p.refusal?.code ?? null]),
-          ),
+          status.vaults.map((v) => [v.vault, v.state, v.reason ?? null]),
+          certified.parts.map((p) => [p.vault, p.state, p.refusal?.code ?? null]),
         ),
       shownValueProblem('the aggregator', status?.aggregator, certified.aggregators?.[certified.aggregator ?? 0]),
       shownValueProblem('whether it is provisional', status?.result?.provisional, certified.readyAt === undefined),
@@ -187,18 +181,11 @@ export const envelopeMatchCheck = ({ task, bundle, envelope: decoded, record, co
       const expected = envelopeOf(asSigned, decoded().protocolVersion, context);
       if (hex(encodeEnvelope(expected)) === bundle.envelope.value)
         return mismatchProblem('the digest', envelopeDigest(expected) === certified.envelope);
-      const found = decodeEnvelope(fromHex(bundle.envelope.value));
       const field = (Object.keys(expected) as (keyof typeof expected)[]).find(
-        (key) => !isCanonicallyEqual(expected[key], found[key]),
+        (key) => !isCanonicallyEqual(expected[key], decoded()[key]),
       );
       return `its ${field ?? 'encoding'} differs`;
     },
-  );
-
-/** Returns the catalogue of this semantic version, from the genesis or from the bundle. */
-const catalogueOf = ({ genesis, bundle }: VerifyContext, version: string): Catalogue | undefined =>
-  [genesis.catalogue, bundle.catalogue].find(
-    (catalogue) => catalogue !== undefined && semanticVersion(catalogue) === version,
   );
 
 export const planCheck = (subject: VerifyContext): ProofCheck =>
@@ -209,7 +196,7 @@ export const planCheck = (subject: VerifyContext): ProofCheck =>
     () => {
       const { task, envelope: decoded, context, record } = subject;
       const { semanticVersion: version, policyVersion, plan: bytes } = decoded();
-      const catalogue = catalogueOf(subject, version);
+      const catalogue = catalogueOf(subject.bundle, subject.genesis, version);
       if (!catalogue) return `the catalogue of semantic version ${version} is neither the genesis' nor in the proof`;
       const vault = record().plan?.vault;
       const { own } = subject.bundle;
@@ -271,7 +258,7 @@ export const vaultsCheck = ({ record, envelope: decoded, genesis }: VerifyContex
           ? undefined
           : 'a Vault was asked that the manifest does not choose',
         foreign && `${foreign.vault} is not in a namespace of its enterprise`,
-        mismatchProblem('the list of Vaults that delivered', isCanonicallyEqual(delivered, survivors)),
+        differenceProblem('the list of Vaults that delivered', delivered, survivors),
         survivors.every((vault) => partOf(record(), vault).state === 'released')
           ? undefined
           : 'a Vault counts that released nothing',

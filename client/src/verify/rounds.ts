@@ -6,7 +6,14 @@ import type { Task } from '@scs/protocol/resources';
 import { sealedModelDigest, signedName, termsOf, type TaskResult } from '@scs/protocol/task';
 import { trainingOf, trainingStep } from '@scs/protocol/plan';
 import { check, skipCheck, type ProofCheck } from './check.ts';
-import { mismatchProblem, firstProblem, verifyContextOf, type VerifyContext, type VerifyInput } from './context.ts';
+import {
+  differenceProblem,
+  firstProblem,
+  mismatchProblem,
+  verifyContextOf,
+  type VerifyContext,
+  type VerifyInput,
+} from './context.ts';
 import { verifyTask } from './verify-task.ts';
 
 const linkProblem = (
@@ -66,10 +73,8 @@ const stepProblem = (round: VerifyContext, number: number, before: VerifyContext
     noiseShares: result.noiseShares,
     microRho: compute.output.microRho,
   };
-  return mismatchProblem(
-    `the model of round ${number}`,
-    isCanonicallyEqual(result.model ?? null, trainingStep(training, resultOf(before)?.model, summed)),
-  );
+  const model = trainingStep(training, resultOf(before)?.model, summed);
+  return differenceProblem(`the model of round ${number}`, result.model ?? null, model);
 };
 const modelCheck = (rounds: readonly VerifyContext[]): ProofCheck => {
   const proves = "each round's model follows from its noised sums and from the model before";

@@ -73,20 +73,12 @@ const checkOnceSettled = (
   proves: string,
   find: (batch: Batch) => string | undefined,
 ): ProofCheck => {
-  const { bundle, batch } = subject;
-  if (bundle.batch && bundle.settlement)
-    return check(name, basis, proves, () => {
-      const decoded = batch();
-      return decoded ? find(decoded) : 'there is no batch';
-    });
-  return claimsToBeSettled(subject)
+  const { task, bundle, batch, record } = subject;
+  if (bundle.batch && bundle.settlement) return check(name, basis, proves, () => find(batch()!));
+  // An unreadable record claims nothing. The record's own check reports it.
+  return task.status?.state === 'completed' || unlessMalformed(record)?.state === 'completed'
     ? check(name, basis, proves, () => 'the task is completed, but the proof of its settlement is missing')
     : skipCheck(name, basis, proves, UNSETTLED);
-};
-const claimsToBeSettled = ({ task, record }: VerifyContext): boolean => {
-  if (task.status?.state === 'completed') return true;
-  // An unreadable record claims nothing. The record's own check reports it.
-  return unlessMalformed(record)?.state === 'completed';
 };
 
 export const settlementLeafCheck = (subject: VerifyContext): ProofCheck =>
@@ -149,10 +141,8 @@ const withInstallments = ({ bundle, record, digest, committee }: VerifyContext, 
     const isOfTask = leaf.key === batchKey(number) && batch.tasksRoot === installmentRoot(settlementLeafOf(record()));
     const problem = leafFault(leaf, digest, committee)?.code ?? batchFault(batch)?.code;
     if (!isOfTask || problem) throw new Error(`batch ${number}: ${problem ?? 'it is no installment of this task'}`);
-    const [debits, credits] = [
-      mergeTransfers([...all.debits, ...batch.debits]),
-      mergeTransfers([...all.credits, ...batch.credits]),
-    ];
+    const debits = mergeTransfers([...all.debits, ...batch.debits]);
+    const credits = mergeTransfers([...all.credits, ...batch.credits]);
     return { ...all, debits, credits };
   }, last);
 
@@ -170,7 +160,7 @@ export const payoutCheck = (subject: VerifyContext): ProofCheck =>
       const { record, context } = subject;
       const batch = withInstallments(subject, last);
       const task = record();
-      const { charge, evidence: _evidence, refund: _refund, submitter } = settlementLeafOf(task);
+      const { charge, submitter } = settlementLeafOf(task);
       const { shares } = policyOf(context, task.policyVersion).fees;
       const splits = generationsOf(subject).map((of) => feeSplitOf(task, shares, of));
       const unpaidOf = (split: FeeSplit) =>

@@ -29,9 +29,11 @@ export const numbersProblem = (record: TaskRecord, result: TaskResult): string |
 
 const numbersCheck = ({ opening }: VerifyContext, record: TaskRecord): ProofCheck => {
   const hasQuantile = record.plan?.measures?.some(({ kind }) => kind === 'quantile');
-  const proves = `each count and sum in the result opens that commitment${hasQuantile ? ' (quantiles rest on the line aggregate)' : ''}`;
+  const proves = record.plan?.join
+    ? 'the result is the one that the joiner committed to, and that a challenge would replay'
+    : `each count and sum in the result opens that commitment${hasQuantile ? ' (quantiles rest on the line aggregate)' : ''}`;
   if (opening.kind === 'skipped') return skipCheck('numbers', 'recomputation', proves, opening.why);
-  if (opening.kind === 'opened' && record.plan && !showsNumbers(record.plan, opening.result))
+  if (opening.kind === 'opened' && record.plan && !record.plan.join && !showsNumbers(record.plan, opening.result))
     return skipCheck('numbers', 'recomputation', proves, 'the result shows no number');
   return check('numbers', 'recomputation', proves, () =>
     opening.kind === 'failed' ? opening.problem : numbersProblem(record, opening.result),
@@ -43,7 +45,7 @@ export const sumChecks = (subject: VerifyContext): readonly ProofCheck[] => {
   const { bundle, digest } = subject;
   const record = tryDecodeTaskRecord(bundle.task);
   if (!record?.masked) return [];
-  if (record.plan?.join) return joinChecks(subject, record);
+  if (record.plan?.join) return joinChecks(subject, record, numbersCheck(subject, record));
   const { sum } = bundle.evidence.aggregate.evidence;
   return [
     check(

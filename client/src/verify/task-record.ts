@@ -2,7 +2,7 @@
  * Decodes a task's record from a leaf. Even a certified record is validated like untrusted input.
  */
 import * as z from 'zod';
-import { decodeCanonical, fromHex, hex, rejectionCodes, type Rejection } from '@scs/protocol/core';
+import { decodeCanonical, fromHex, hex, rejectionCodes, unlessMalformed, type Rejection } from '@scs/protocol/core';
 import { SignedChips } from '@scs/protocol/governance';
 import { splitTask, taskOfLeaf } from '@scs/protocol/log';
 import { Plan } from '@scs/protocol/plan';
@@ -22,14 +22,11 @@ import {
 /** Requires a schema for each field of `T`, so that the compiler notices a new field. */
 type Fields<T> = { readonly [K in keyof T]-?: z.ZodType<T[K]> };
 
-const digest = z.string().regex(/^[0-9a-f]{64}$/);
-const amount = z
-  .bigint()
-  .min(0n)
-  .max(2n ** 64n - 1n);
+export const digest = z.string().regex(/^[0-9a-f]{64}$/);
+export const u64 = z.uint64();
 const time = z.int().min(0);
 const name = z.string().min(1).max(253);
-const signature = z.string().regex(/^[0-9a-f]{128}$/);
+export const signature = z.string().regex(/^[0-9a-f]{128}$/);
 const address = z.string().regex(/^0x[0-9a-f]{64}$/);
 const keys = z.array(digest).max(1000);
 
@@ -46,7 +43,7 @@ const part = {
   key: digest,
   sizeBand: z.int().min(0).max(31),
   state: z.enum(partStates),
-  reservedMicroRho: amount.exactOptional(),
+  reservedMicroRho: u64.exactOptional(),
   snapshotCommitment: digest.exactOptional(),
   consentCommitment: digest.exactOptional(),
   refusal: z.strictObject({ code: z.string().max(64), message: z.string().max(1024) }).exactOptional(),
@@ -57,17 +54,17 @@ const part = {
     .strictObject({
       evidence: digest,
       outputCommitment: digest,
-      microRho: amount,
-      journal: z.strictObject({ sequence: amount, head: digest }),
+      microRho: u64,
+      journal: z.strictObject({ sequence: u64, head: digest }),
       signature,
-      height: amount,
+      height: u64,
     })
     .exactOptional(),
 } satisfies Fields<VaultPart>;
 
 const history = {
   state: z.enum(taskStates),
-  height: amount,
+  height: u64,
   time,
   reason: z.string().max(64).exactOptional(),
 } satisfies Fields<HistoryEntry>;
@@ -95,21 +92,21 @@ const record = {
   deadline: time,
   finalDeadline: time,
   profile: z.literal('pilot').exactOptional(),
-  maxFee: amount,
-  locked: amount,
-  quote: amount.exactOptional(),
-  charge: amount.exactOptional(),
+  maxFee: u64,
+  locked: u64,
+  quote: u64.exactOptional(),
+  charge: u64.exactOptional(),
   presenter: z.string().exactOptional(),
   hold: z
-    .strictObject({ needed: z.int(), hasWaited: z.boolean(), vaults: z.int(), price: amount, vaultPart: amount })
+    .strictObject({ needed: z.int(), hasWaited: z.boolean(), vaults: z.int(), price: u64, vaultPart: u64 })
     .exactOptional(),
   resumedAt: time.exactOptional(),
-  readmission: z.strictObject({ height: amount, time }).exactOptional(),
+  readmission: z.strictObject({ height: u64, time }).exactOptional(),
   plan: Plan.exactOptional(),
   training: Training.exactOptional(),
   reservedEpoch: z.int().min(0).exactOptional(),
   replenished: z.int().min(1).exactOptional(),
-  vaultPart: amount.exactOptional(),
+  vaultPart: u64.exactOptional(),
   warnings: z.array(z.string().max(1024)).max(200).exactOptional(),
   parts: z.array(z.strictObject(part)).max(1000),
   wide: z.literal(true).exactOptional(),
@@ -136,10 +133,10 @@ const record = {
   cancelRequested: z.boolean().exactOptional(),
   verifiedEpoch: z.int().min(0).exactOptional(),
   readyAt: time.exactOptional(),
-  creditUsed: amount.exactOptional(),
-  dividend: z.strictObject({ epoch: z.int().min(0), share: amount }).exactOptional(),
-  batch: amount.exactOptional(),
-  transaction: z.strictObject({ hash: z.string().regex(/^0x[0-9a-f]{64}$/), version: amount }).exactOptional(),
+  creditUsed: u64.exactOptional(),
+  dividend: z.strictObject({ epoch: z.int().min(0), share: u64 }).exactOptional(),
+  batch: u64.exactOptional(),
+  transaction: z.strictObject({ hash: z.string().regex(/^0x[0-9a-f]{64}$/), version: u64 }).exactOptional(),
 } satisfies Fields<TaskRecord>;
 
 const TaskRecordFile = z.strictObject(record);
@@ -173,10 +170,5 @@ export const decodeTaskRecord = (leaf: ProvenRecord): TaskRecord => {
 };
 
 /** Like `decodeTaskRecord`, but returns undefined instead of throwing. */
-export const tryDecodeTaskRecord = (leaf: ProvenRecord): TaskRecord | undefined => {
-  try {
-    return decodeTaskRecord(leaf);
-  } catch {
-    return undefined;
-  }
-};
+export const tryDecodeTaskRecord = (leaf: ProvenRecord): TaskRecord | undefined =>
+  unlessMalformed(() => decodeTaskRecord(leaf));

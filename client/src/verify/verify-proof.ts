@@ -1,13 +1,11 @@
 /** Gathers what the checks of a proof need from keys, cluster and chain, and runs them. */
-import { fromHex } from '@scs/protocol/core';
+import { fromHex, unlessMalformed } from '@scs/protocol/core';
 import { decodeBatch } from '@scs/protocol/economy';
 import { isPilot, type Genesis } from '@scs/protocol/governance';
-import type { Task } from '@scs/protocol/resources';
 import { Ledger } from '../chain/ledger.ts';
 import { findGenesis, type FoundGenesis } from '../genesis/find-genesis.ts';
 import { connect } from '../kube/client.ts';
 import { latestGeneration, withMastersOf } from '../masters/current-masters.ts';
-import type { ProofBundle } from '../result/bundle.ts';
 import { openWithFolder } from '../result/open-result.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { chainUrlOf, keysIfGiven, type Settings } from '../settings.ts';
@@ -50,13 +48,8 @@ const withoutAttestation = (check: ProofCheck): ProofCheck =>
 const withMastersOfProof = async (settings: Settings, known: Genesis, proof: TaskProof): Promise<Genesis> => {
   let genesis = known;
   for (const { bundle, files } of [proof, ...(proof.training?.earlier ?? [])]) {
-    const generation = latestGeneration(genesis, [
-      bundle.task,
-      bundle.envelope,
-      bundle.batch,
-      bundle.policy,
-      bundle.own,
-    ]);
+    const { task, envelope, batch, policy, own } = bundle;
+    const generation = latestGeneration(genesis, [task, envelope, batch, policy, own]);
     genesis = await withMastersOf(settings, genesis, generation, files['succession.json']);
   }
   return genesis;
@@ -85,12 +78,13 @@ const checksOf = async (
   genesis: Genesis,
   rebuild?: Rebuild,
 ): Promise<readonly ProofCheck[]> => {
-  const inputOf = async ({ task, bundle }: TaskProof): Promise<VerifyInput> => {
-    const [opening, chain] = await Promise.all([
-      openIfKeyGiven(settings, bundle, task),
-      chainFacts(settings, bundle, task, genesis),
-    ]);
-    return { task, genesis, bundle, opening, chain };
+  const keys = keysIfGiven(settings);
+  const inputOf = async (one: TaskProof): Promise<VerifyInput> => {
+    const { task, bundle } = one;
+    const opening: ResultOpening = keys
+      ? await openWithFolder(bundle.sealed, keys, task)
+      : { kind: 'skipped', why: 'no --keys given' };
+    return { task, genesis, bundle, opening, chain: await chainFacts(settings, one, genesis) };
   };
   const inputs = await Promise.all([...(proof.training?.earlier ?? []), proof].map(inputOf));
   const checks = await withSqlCheck(
@@ -104,20 +98,15 @@ const checksOf = async (
   return [...checks, rebuild ? sourceRebuilt(builds, genesis, await rebuild(builds)) : sourceNamed(builds, genesis)];
 };
 
-const openIfKeyGiven = async (settings: Settings, bundle: ProofBundle, task: Task): Promise<ResultOpening> => {
-  const keys = keysIfGiven(settings);
-  return keys ? openWithFolder(bundle.sealed, keys, task) : { kind: 'skipped', why: 'no --keys given' };
-};
-
 const chainFacts = async (
   settings: Settings,
-  bundle: ProofBundle,
-  task: Task,
+  { bundle, task }: TaskProof,
   genesis: Genesis,
 ): Promise<ChainFacts | string> => {
   const url = chainUrlOf(settings);
   if (!url) return 'no --chain-url given';
-  const number = bundle.batch && batchNumber(bundle.batch.value);
+  // The check of the batch reports one that is malformed.
+  const number = unlessMalformed(() => bundle.batch && decodeBatch(fromHex(bundle.batch.value)).number);
   if (number === undefined) return 'the bundle has no batch to ask the chain for';
   const ledger = new Ledger(url, genesis, settings);
   const hash = task.status?.settlement?.transaction;
@@ -128,12 +117,4 @@ const chainFacts = async (
     hash ? ledger.transaction(hash) : undefined,
   ]);
   return { chainId, genesis: digest, batch, transaction };
-};
-/** Returns undefined if the value is not a batch. The batch check reports that. */
-const batchNumber = (valueHex: string): bigint | undefined => {
-  try {
-    return decodeBatch(fromHex(valueHex)).number;
-  } catch {
-    return undefined;
-  }
 };

@@ -68,7 +68,8 @@ const folded = (checks: readonly ProofCheck[], name: string, proves: string): re
 };
 /** Each Vault has two checks. A wide task's would fill pages, so they are shown together. */
 const vaultChecks = (subject: VerifyContext): readonly ProofCheck[] => {
-  const survivors = survivorsOf(subject);
+  // An unreadable record has no survivors. The record's own check reports it.
+  const survivors = unlessMalformed(subject.record)?.survivors ?? [];
   const receipts = survivors.map((vault) => releaseStatementCheck(subject, vault));
   const slices = survivors.map((vault, i) => sliceCheck(subject, vault, i));
   if (!subject.bundle.task.lists) return receipts.flatMap((receipt, i) => [receipt, slices[i]!]);
@@ -86,6 +87,3 @@ const vaultChecks = (subject: VerifyContext): readonly ProofCheck[] => {
     ),
   ];
 };
-
-/** An unreadable record has no survivors. The record's own check reports it. */
-const survivorsOf = ({ record }: VerifyContext): readonly string[] => unlessMalformed(record)?.survivors ?? [];

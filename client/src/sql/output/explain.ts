@@ -10,6 +10,7 @@ import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } fr
 import { expectedMiss } from '../asking/budget/missed-target.ts';
 import { accuracyRefusal } from '../asking/budget/refusals.ts';
 import { costOf, leftOutWarnings, obstacleTo, percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
+import type { Quote } from '../asking/quote.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
 import { formatRoughly } from './values.ts';
@@ -153,11 +154,7 @@ export const explainJson = (preparation: Preparation, quoteContext: QuoteContext
 };
 
 /** A quote's obstacle may also be the session's cap. */
-export const explanationOf = (quote: {
-  preparation: Preparation;
-  quoteContext: QuoteContext;
-  obstacle: Error | undefined;
-}): Explanation => ({
+export const explanationOf = (quote: Pick<Quote, 'preparation' | 'quoteContext' | 'obstacle'>): Explanation => ({
   ...explainJson(quote.preparation, quote.quoteContext),
   warnings: quote.obstacle ? [quote.obstacle.message] : [...(quote.quoteContext.ruleWarnings ?? [])],
 });

@@ -61,11 +61,11 @@ export const aggregateText = (of: Aggregate | Contribution): string => {
 type WithoutInputs<Of> = Of extends unknown ? Omit<Of, 'input' | 'left' | 'right'> : never;
 type Operator = WithoutInputs<Relation | JoinerRelation>;
 
+const directionText = ({ descending, nullsFirst }: Record<'descending' | 'nullsFirst', boolean>): string =>
+  `${descending ? ' descending' : ''}${nullsFirst ? ' nulls first' : ''}`;
+
 const pairText = ({ kind, on, order, matched }: Extract<Operator, { op: 'pair' }>): string => {
-  const keys = order.map(
-    ({ column, descending, nullsFirst }) =>
-      `${nameText(column)}${descending ? ' descending' : ''}${nullsFirst ? ' nulls first' : ''}`,
-  );
+  const keys = order.map((key) => nameText(key.column) + directionText(key));
   return [
     `pair ${kind} on ${expressionText(on)}`,
     ...(keys.length > 0 ? [`order (${keys.join(', ')})`] : []),
@@ -74,10 +74,7 @@ const pairText = ({ kind, on, order, matched }: Extract<Operator, { op: 'pair' }
 };
 
 const windowText = ({ partition, order, functions }: Extract<Operator, { op: 'window' }>): string => {
-  const keys = order.map(
-    ({ value, descending, nullsFirst }) =>
-      `${expressionText(value)}${descending ? ' descending' : ''}${nullsFirst ? ' nulls first' : ''}`,
-  );
+  const keys = order.map((key) => expressionText(key.value) + directionText(key));
   const calls = functions.map(({ name, fn, value, filter, frame: { start, end, peers } }) => {
     const rows = `${peers ? 'peers' : 'rows'} ${start ?? 'first'} to ${end ?? 'last'}`;
     const call = `${fn}(${value ? expressionText(value) : ''})${value || fn === 'count' ? ` of ${rows}` : ''}`;

@@ -92,17 +92,10 @@ export const tablesLines = (tables: readonly ShownTable[]): string[] => [
   'kubectl symphony describe TABLE shows its columns and their values.',
 ];
 
-const SQL_TYPES = {
-  integer: 'bigint',
-  decimal: 'numeric',
-  key: 'key',
-  date: 'date',
-  timestamp: 'timestamp',
-  text: 'text',
-  boolean: 'boolean',
-} as const;
-
-export const sqlTypeOf = ({ type }: TableColumn): PlainTable['columns'][number]['type'] => SQL_TYPES[type];
+export const sqlTypeOf = ({ type }: TableColumn): PlainTable['columns'][number]['type'] => {
+  if (type === 'integer') return 'bigint';
+  return type === 'decimal' ? 'numeric' : type;
+};
 
 const typeText = (column: TableColumn): string => {
   const { type, places, range, unit, values } = column;

@@ -7,7 +7,7 @@
  * The key that signed the Task signs the other three fields, with the Task's terms and nonce.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import { encodeCanonical, sign, unlessMalformed, utf8, verifySignature } from '@scs/protocol/core';
+import { encodeCanonical, parseJsonAs, sign, unlessMalformed, utf8, verifySignature } from '@scs/protocol/core';
 import * as z from 'zod';
 import { GROUP, type Task, type TaskSpec } from '@scs/protocol/resources';
 import { termsOf } from '@scs/protocol/task';
@@ -79,17 +79,15 @@ export type CarriedPresentation =
   | { readonly kind: 'later'; readonly planner: number }
   | { readonly kind: 'valid'; readonly planner: number; readonly presentation: Presentation };
 
-const decoded = <Schema extends z.ZodType>(schema: Schema, json: () => string): z.infer<Schema> | undefined =>
-  unlessMalformed(() => schema.parse(JSON.parse(json())));
-
 const contentIn = ({ content }: Annotation): Presentation | undefined =>
-  decoded(Presentation, () =>
-    brotliDecompressSync(Buffer.from(content, 'base64'), { maxOutputLength: MAX_JSON_BYTES }).toString(),
-  );
+  unlessMalformed(() => {
+    const json = brotliDecompressSync(Buffer.from(content, 'base64'), { maxOutputLength: MAX_JSON_BYTES });
+    return Presentation.parse(JSON.parse(json.toString()));
+  });
 
 /** For a manifest that its submitter has edited and signs again. Nothing vouches for it. */
 export const unverifiedPresentation = (text: string): Presentation | undefined => {
-  const annotation = decoded(Annotation, () => text);
+  const annotation = parseJsonAs(Annotation, text);
   return annotation && contentIn(annotation);
 };
 
@@ -105,7 +103,7 @@ export const presentationIn = ({ metadata, spec }: Pick<Task, 'metadata' | 'spec
     kind: 'invalid',
     problem: `the annotation ${PRESENTATION} ${problem}`,
   });
-  const annotation = decoded(Annotation, () => text);
+  const annotation = parseJsonAs(Annotation, text);
   if (!annotation) return invalid('is malformed');
   const { format, planner, signature } = annotation;
   if (!spec.authorization || !verifySignature(spec.authorization.publicKey, messageOf(spec, annotation), signature))
