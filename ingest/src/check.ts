@@ -65,7 +65,7 @@ export interface FileCheck {
   readonly propose: (preset: MappingPreset) => Promise<MappingProposal>;
   readonly attempt: (mapping: Mapping) => Promise<DryRunResult>;
 }
-type Say = (line: string) => void;
+export type Say = (line: string) => void;
 
 /**
  * Throws the ImportError that an import would throw for these losses, given that `rows` rows map.

@@ -11,8 +11,10 @@ import {
   section,
   type RejectedRows,
   type SampledFile,
+  type Say,
 } from './check.ts';
 import { proposeConsents } from './consent-proposal.ts';
+import { rowsOf } from './guess/profile.ts';
 import { toYamlFlow } from './guess/settings.ts';
 
 export interface ConsentTrial {
@@ -30,7 +32,6 @@ interface ConsentCheck extends SampledFile {
   readonly timeZone?: string | undefined;
   readonly attempt: (mapping: ConsentMapping) => Promise<ConsentTrial>;
 }
-type Say = (line: string) => void;
 
 const proposed = async (checking: ConsentCheck, say: Say): Promise<ConsentMapping> => {
   const { csv, questions, ...sample } = await sampleFile(checking, say);
@@ -54,7 +55,7 @@ const proposed = async (checking: ConsentCheck, say: Say): Promise<ConsentMappin
 export const checkConsentFile = async (checking: ConsentCheck, say: Say): Promise<void> => {
   const mapping = checking.mapping ?? (await proposed(checking, say));
   const { counts, first, losses, notes } = await checking.attempt(mapping);
-  const decisions = counts.reduce((sum, { rows }) => sum + rows, 0);
+  const decisions = rowsOf(counts);
   section(
     say,
     'The first decisions:',

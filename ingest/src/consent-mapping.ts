@@ -92,23 +92,14 @@ export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[]
     ...readings.flatMap(({ state, time }) => [state, ...(time.length === 1 ? time : [])]),
   ];
   const all = new Set([...required, ...readings.flatMap(({ time }) => time), ...boundsOf(mapping)]);
-  return [
-    // Only these mark a missing name, because a subject named NULL or NA must be able to revoke.
-    { name: 'subject', from: mapping.subject, kind: 'name', markers: ['', '\\N'] },
-    ...[...all].flatMap((from): ImportField[] =>
-      from === undefined
-        ? []
-        : [
-            {
-              name: from,
-              from,
-              kind: 'part',
-              markers: EMPTY_CELLS,
-              optional: required.includes(from) ? undefined : 'local',
-            },
-          ],
-    ),
-  ];
+  const parts = [...all]
+    .filter((from) => from !== undefined)
+    .map((from): ImportField => {
+      const optional = required.includes(from) ? undefined : 'local';
+      return { name: from, from, kind: 'part', markers: EMPTY_CELLS, optional };
+    });
+  // Only these mark a missing name, because a subject named NULL or NA must be able to revoke.
+  return [{ name: 'subject', from: mapping.subject, kind: 'name', markers: ['', '\\N'] }, ...parts];
 };
 /** Names the columns of a field in messages. */
 export const columnsNamed = (mapping: ConsentMapping, field: 'state' | 'time'): string => {

@@ -42,6 +42,7 @@ const TIME_FORMATS = [
   'unix-seconds',
   'unix-millis',
 ];
+const TIME_NAMES = [/^time$/, /lasttransaction/, /^capture|consent/, /modified|changed|updated/, /time|date/];
 const NEGATED = /opt(ed)?out|unsub|donot|suppress|withdraw|revo[kc]/;
 
 interface Column {
@@ -163,20 +164,7 @@ export const proposeConsents = (
     ? []
     : ['confirmtime', 'optintime'].flatMap((name) => starts.filter((column) => column.bare === name));
   const own = new RegExp(`^${state?.bare ?? 'time$'}`);
-  const time =
-    signUps.length > 0
-      ? signUps
-      : [
-          firstMatching(
-            starts,
-            own,
-            /^time$/,
-            /lasttransaction/,
-            /^capture|consent/,
-            /modified|changed|updated/,
-            /time|date/,
-          ) ?? [],
-        ].flat();
+  const time = signUps.length > 0 ? signUps : [firstMatching(starts, own, ...TIME_NAMES) ?? []].flat();
   const revokedAt = [
     ...new Set([...ends.map(({ name }) => name), ...(signUps.length > 0 ? ['UNSUB_TIME', 'CLEAN_TIME'] : [])]),
   ].slice(0, 4);

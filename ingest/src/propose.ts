@@ -68,6 +68,9 @@ const COUNTS: readonly (readonly [string, RegExp])[] = [
 ];
 const present = ({ cells }: SampledColumn): readonly string[] => cells.filter(isPresent);
 
+const ownName = ({ name }: ImportAttribute): string => name.split('.').at(-1)!;
+const hasDays = ({ type }: ImportAttribute): boolean => type === 'date' || type === 'timestamp';
+
 const candidateFormats = ({ name, type }: ImportAttribute, column: SampledColumn): readonly CellFormat[] => {
   if (type === 'decimal') return [{}, { decimal: 'point' }, { decimal: 'comma' }];
   if (type === 'date' || type === 'timestamp') {
@@ -208,20 +211,10 @@ export const propose = (
   const chosen = new Map<ImportAttribute, SampledColumn | undefined>(canonical.map((one) => [one, undefined]));
   for (const attribute of canonical.toSorted((a, b) => distanceOf(a) - distanceOf(b)))
     chosen.set(attribute, named(headingOf(attribute)) ?? named(attribute.name));
-  const choose = (
-    search: (
-      own: string,
-      accepts: (column: SampledColumn) => boolean,
-      attribute: ImportAttribute,
-    ) => SampledColumn | undefined,
-  ): void => {
-    for (const attribute of canonical)
-      chosen.set(
-        attribute,
-        chosen.get(attribute) ?? search(attribute.name.split('.').at(-1)!, (c) => mayHold(attribute, c), attribute),
-      );
+  const choose = (search: (attribute: ImportAttribute) => SampledColumn | undefined): void => {
+    for (const attribute of canonical) chosen.set(attribute, chosen.get(attribute) ?? search(attribute));
   };
-  choose((own) => take(({ words }) => words.join('_') === own));
+  choose((attribute) => take(({ words }) => words.join('_') === ownName(attribute)));
   const guess =
     hasSubject && !givenSubject && preset.subject === undefined
       ? guessSubject([...free], path)
@@ -234,10 +227,8 @@ export const propose = (
   const producer = called('producer', isId);
   const [key, line] = needsKey ? ['receipt', 'line'].map((word) => called(word, isId)) : [];
   const byHeading = new Set(chosen.values());
-  choose((own, accepts) => called(own, accepts));
-  choose((_, accepts, { type }) =>
-    type === 'date' || type === 'timestamp' ? take((c) => /\D/.test(present(c)[0] ?? '') && accepts(c)) : undefined,
-  );
+  choose((attribute) => called(ownName(attribute), (column) => mayHold(attribute, column)));
+  choose((attribute) => take((c) => hasDays(attribute) && /\D/.test(present(c)[0] ?? '') && mayHold(attribute, c)));
 
   const mapped = [...chosen].flatMap(([attribute, column]) => {
     if (!column) return [];
@@ -264,13 +255,11 @@ export const propose = (
   for (const { column } of mapped.filter(({ round }) => round))
     questions.push(`Column ${column} has amounts below a cent. May they be rounded?`);
   const inUtc = new RegExp(offsetPatterns(undefined).utc!);
-  const hasInstants = ([{ type }, c]: [ImportAttribute, SampledColumn | undefined]): boolean =>
-    (type === 'date' || type === 'timestamp') &&
-    c !== undefined &&
-    (c.type === INSTANT_TYPE ||
-      c.isInt96 === true ||
-      (c.type === 'VARCHAR' && c.cells.some((cell) => inUtc.test(cell))));
-  const zoned = [...chosen].some(hasInstants) || mapped.some(({ dateFormat }) => /^unix-[sm]/.test(dateFormat ?? ''));
+  const hasInstants = ({ type, isInt96 = false, cells }: SampledColumn): boolean =>
+    type === INSTANT_TYPE || isInt96 || (type === 'VARCHAR' && cells.some((cell) => inUtc.test(cell)));
+  const zoned =
+    [...chosen].some(([attribute, column]) => hasDays(attribute) && column && hasInstants(column)) ||
+    mapped.some(({ dateFormat }) => /^unix-[sm]/.test(dateFormat ?? ''));
   if (zoned && preset.timeZone === undefined)
     questions.push('The file has instants. In which timeZone do their days count?');
   const names = (key?.cells ?? []).map((_, i) =>

@@ -29,7 +29,7 @@ import { comparedRuns } from './fit-runs.ts';
 import { withNoise } from './local-group.ts';
 import { offersOf } from './offers.ts';
 import { productionPolicy } from './policy.ts';
-import { renamedBy, renamedCatalogue, renamingFor } from './table-names.ts';
+import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
 
 type TrialFitQuote = TrainingQuote | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
@@ -64,8 +64,7 @@ const quoteTrialFit = async (
 ): Promise<TrialFitQuote> => {
   const postgres = await loadPostgres();
   const policy = withTrainingBudget(given);
-  const renamed = renamedBy(renamingFor(source, records.catalogue, records.unnamed, postgres));
-  const catalogue = renamedCatalogue(records.catalogue, renamed);
+  const { catalogue, renamed } = namedAsIn(source, records, postgres);
   const today = todayOf(options.today, now);
   const joined = planLookalike(source, options, catalogue, postgres, today);
   if (joined)

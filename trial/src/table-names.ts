@@ -3,11 +3,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { SqlSource } from '@scs/client/planner';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
 import { findAll, functionName, tableName } from '@scs/client/syntax-tree';
-
-export interface Renaming {
-  readonly from: string;
-  readonly to: string;
-}
+import type { TrialRecords } from './records.ts';
 
 /** The planner says what is wrong with a text that does not parse. */
 const tablesReadBy = (text: string, postgres: Postgres): Set<string> => {
@@ -24,28 +20,8 @@ const tablesReadBy = (text: string, postgres: Postgres): Set<string> => {
   }
 };
 
-/** Undefined unless the text reads one unknown table, and leaves one of `unnamed` unread. */
-export const renamingFor = (
-  { text, lookups }: SqlSource,
-  { domains }: Catalogue,
-  unnamed: readonly string[],
-  postgres: Postgres,
-): Renaming | undefined => {
-  if (unnamed.length === 0) return undefined;
-  const read = tablesReadBy(text, postgres).difference(new Set(lookups?.keys()));
-  const [to, ...moreUnknown] = read.difference(new Set(domains.map(({ name }) => name)));
-  const [from, ...moreUnread] = unnamed.filter((name) => !read.has(name));
-  if (from === undefined || to === undefined || moreUnknown.length + moreUnread.length > 0) return undefined;
-  return /^[a-z][a-z\d_.]{0,60}$/.test(to) ? { from, to } : undefined;
-};
-
-export const renamedBy =
-  (renaming: Renaming | undefined) =>
-  (name: string): string =>
-    name === renaming?.from ? renaming.to : name;
-
 /** The canonical attributes keep their names, because they name the columns of the snapshots. */
-export const renamedCatalogue = (catalogue: Catalogue, renamed: (name: string) => string): Catalogue => ({
+const renamedCatalogue = (catalogue: Catalogue, renamed: (name: string) => string): Catalogue => ({
   ...catalogue,
   domains: catalogue.domains.map((one) => ({
     ...one,
@@ -60,3 +36,18 @@ export const renamedCatalogue = (catalogue: Catalogue, renamed: (name: string) =
   })),
   queryAttributes: catalogue.queryAttributes.map((one) => ({ ...one, domain: renamed(one.domain) })),
 });
+
+/** Renames a table only if the text reads one unknown table, and leaves one of `unnamed` unread. */
+export const namedAsIn = (
+  { text, lookups }: SqlSource,
+  { catalogue, unnamed }: TrialRecords,
+  postgres: Postgres,
+): { readonly catalogue: Catalogue; readonly renamed: (table: string) => string } => {
+  if (unnamed.length === 0) return { catalogue, renamed: (name) => name };
+  const read = tablesReadBy(text, postgres).difference(new Set(lookups?.keys()));
+  const [to = '', ...moreUnknown] = read.difference(new Set(catalogue.domains.map(({ name }) => name)));
+  const [from, ...moreUnread] = unnamed.filter((name) => !read.has(name));
+  const isClear = moreUnknown.length + moreUnread.length === 0 && /^[a-z][a-z\d_.]{0,60}$/.test(to);
+  const renamed = (name: string): string => (isClear && name === from ? to : name);
+  return { catalogue: renamedCatalogue(catalogue, renamed), renamed };
+};

@@ -6,9 +6,10 @@
  *   const answer = await new Trial(records).ask({ text, name: 'The statement' });
  */
 import { setImmediate } from 'node:timers/promises';
+import { ignoring } from '@scs/client/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
-import { tablesOf } from '@scs/protocol/sql';
+import { tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import { planReport, todayOf, type Report, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -36,7 +37,7 @@ import { offersOf } from './offers.ts';
 import { plainTruth, type Truth } from './plain/index.ts';
 import { productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialVault } from './records.ts';
-import { renamedBy, renamedCatalogue, renamingFor } from './table-names.ts';
+import { namedAsIn } from './table-names.ts';
 
 export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
   /** Answers so many times, for each number's typical error and coverage. */
@@ -96,12 +97,8 @@ const truthsOf = async (
     statements: [...answer.statements, ...answer.statements],
   });
   using scratch = await Scratch.open(signal);
-  const sources = {
-    scratch,
-    postgres,
-    stored,
-    tables: tablesOf(catalogue).filter(({ name }) => stored.some(({ table }) => table === name)),
-  };
+  const tables = tablesOf(catalogue).filter(({ name }) => stored.some(({ table }) => table === name));
+  const sources = { scratch, postgres, stored, tables };
   const truths: Truth[] = [];
   for (const [i, statement] of statements.entries())
     truths.push(await plainTruth(statement, [own[i]!, own[statements.length + i]!], sources));
@@ -109,11 +106,7 @@ const truthsOf = async (
 };
 
 /** Noise can make a run fail, as by a bound that puts the accuracy out of reach. */
-const unlessRefused = (error: unknown): undefined => {
-  if (error instanceof ScsError && ['AccuracyUnreachable', 'SqlFailed', 'SqlTooManyCells'].includes(error.code))
-    return undefined;
-  throw error;
-};
+const unlessRefused = ignoring('AccuracyUnreachable', 'SqlFailed', 'SqlTooManyCells');
 
 /** If all runs are refused, the last one throws its reason. */
 const firstAnswer = async (draw: (run: number) => Promise<ReportAnswer>, runs: number) => {
@@ -151,24 +144,16 @@ export class Trial {
 
   tables(): Promise<ShownTable[]> {
     const { catalogue, isDummy } = this.#records;
-    const offers = offersOf(this.#records.vaults(), catalogue, this.#policy);
-    return Promise.all(
-      tablesOf(catalogue).map(async (table) =>
-        shownTable(table, isDummy ? undefined : await offers.vaultSlots(domainObject(table)), {
-          catalogue,
-          policy: this.#policy,
-        }),
-      ),
-    );
+    const policy = this.#policy;
+    const offers = offersOf(this.#records.vaults(), catalogue, policy);
+    const shown = async (table: Table): Promise<ShownTable> =>
+      shownTable(table, isDummy ? undefined : await offers.vaultSlots(domainObject(table)), { catalogue, policy });
+    return Promise.all(tablesOf(catalogue).map(shown));
   }
 
   /** The catalogue with the name that the text gives to a table of files. */
   async catalogueFor(text: string): Promise<Catalogue> {
-    const { catalogue, unnamed } = this.#records;
-    return renamedCatalogue(
-      catalogue,
-      renamedBy(renamingFor({ text, name: 'The statement' }, catalogue, unnamed, await loadPostgres())),
-    );
+    return namedAsIn({ text, name: 'The statement' }, this.#records, await loadPostgres()).catalogue;
   }
 
   /** Throws ScsError. */
@@ -178,12 +163,10 @@ export class Trial {
 
   async #planned(source: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
     const postgres = await loadPostgres();
-    const { catalogue: own, unnamed } = this.#records;
-    const renamed = renamedBy(renamingFor(source, own, unnamed, postgres));
-    const catalogue = renamedCatalogue(own, renamed);
+    const { catalogue, renamed } = namedAsIn(source, this.#records, postgres);
     const report = planReport(source, catalogue, postgres, todayOf(options.today, this.#now()));
     if (!report.table) {
-      const names = tablesOf(own).map(({ name }) => name);
+      const names = tablesOf(this.#records.catalogue).map(({ name }) => name);
       throw new ScsError('SqlUnknownName', `The statement reads no table. The tables are ${names.join(', ')}.`);
     }
     const vaults = this.#records.vaults(report).map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));

@@ -1,6 +1,6 @@
 /** The values that a dummy column may have, and the raw value that a Vault would store for each. */
 import { groupNames, scaledNumber, type DerivationRule } from '@scs/protocol/catalogue';
-import type { TableColumn } from '@scs/protocol/sql';
+import { formatDay, type TableColumn } from '@scs/protocol/sql';
 
 export interface Candidate {
   /** The value as SQL sees it, in PostgreSQL's text format. */
@@ -77,35 +77,23 @@ const listedFor = (rule: DerivationRule): Candidate[] => {
 const typedCandidates = (column: TableColumn, constants: readonly string[], today: string): [string, Candidate[]] => {
   const rule = column.attribute.derivation;
   if (rule.kind === 'boolean' || rule.kind === 'nullableBoolean') {
-    const [yes = '1', no] = rule.kind === 'boolean' ? [rule.values[0], UNLISTED] : ['1', '0'];
-    return [
-      'boolean',
-      [
-        { value: 'true', stored: yes },
-        { value: 'false', stored: no ?? null },
-      ],
-    ];
+    const [yes = '1', no = '0'] = rule.kind === 'boolean' ? [rule.values[0], UNLISTED] : [];
+    return ['boolean', Object.entries({ true: yes, false: no }).map(([value, stored]) => ({ value, stored }))];
   }
   if (rule.kind === 'timestamp') {
     // The step is prime to a day's minutes, so the times spread over all hours.
     const times = daysFor(constants, today).map((day, i) => day * DAY_MS + ((i * 617) % 1440) * 60_000);
     return ['timestamp', times.map((ms) => ({ value: new Date(ms).toISOString(), stored: `${ms}000` }))];
   }
-  if (column.type === 'date')
-    return [
-      'date',
-      daysFor(constants, today).map((day) => asStored(new Date(day * DAY_MS).toISOString().slice(0, 10))),
-    ];
+  if (column.type === 'date') return ['date', daysFor(constants, today).map((day) => asStored(formatDay(day)))];
   if (column.type === 'integer' || column.type === 'decimal') {
     const numbers = column.values ?? numbersFor(column, constants);
     const type = column.type === 'integer' ? 'bigint' : 'numeric';
     return [type, numbers.map((value) => ({ value, stored: String(scaledNumber(value, column.places ?? 0)) }))];
   }
   if (rule.kind === 'key') return ['text', steps(5).map((step) => asStored(String(step + 1)))];
-  return [
-    'text',
-    rule.kind === 'text' ? [...new Set(textsFor(column.name, constants))].map(asStored) : listedFor(rule),
-  ];
+  if (rule.kind === 'text') return ['text', [...new Set(textsFor(column.name, constants))].map(asStored)];
+  return ['text', listedFor(rule)];
 };
 
 /** `constants` are those that the statement compares with the column. */

@@ -4,7 +4,7 @@ import type { ConsentMapping } from '@scs/protocol/resources';
 import { formatOfFile, importAttributesOf } from '@scs/ingest';
 import { dryRunConsents, dryRunRecords, stagedRowsSql, type DryRun, type RecordCheck } from '@scs/vault/staging';
 import { stagingRules } from './import-file.ts';
-import { fileError, Scratch } from './scratch.ts';
+import { inFile, Scratch } from './scratch.ts';
 
 export interface LocalFile {
   readonly path: string;
@@ -36,7 +36,7 @@ const inScratch = async (
       identify: (_, staged) => Promise.resolve({ staged, rows: stagedRowsSql(staged) }),
     });
   } catch (cause) {
-    throw fileError(cause, path);
+    inFile(path)(cause);
   }
 };
 

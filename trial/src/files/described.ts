@@ -7,7 +7,7 @@ import { proposeMapping } from '@scs/vault/staging';
 import { layoutNotes } from '../infer/headings.ts';
 import type { MappedFile } from './import-file.ts';
 import { columnNamesOf, type DataFile } from './layout.ts';
-import { fileError, type Scratch } from './scratch.ts';
+import { inFile, type Scratch } from './scratch.ts';
 
 /** A file of another name belongs to the one table that has most of its columns. */
 const tableFor = (file: DataFile, tables: readonly Table[]): Table => {
@@ -46,18 +46,9 @@ export const describedFile = async (
   const isSettled =
     (withoutPeople ?? links?.some(({ owner }) => owner)) || (!file.isAlone && columnNamesOf(file).has(own ?? ''));
   const settings = { ...(subject !== undefined && !isSettled && { subject }), ...file.settings };
-  const target = {
-    attributes: importAttributesOf(catalogue, domain),
-    catalogue,
-    domain,
-  };
-  const { mapping, questions, subjectQuestion } = await proposeMapping(
-    scratch.sql,
-    { ...file, settings },
-    target,
-  ).catch((cause: unknown) => {
-    throw fileError(cause, file.path);
-  });
+  const target = { attributes: importAttributesOf(catalogue, domain), catalogue, domain };
+  const proposal = await proposeMapping(scratch.sql, { ...file, settings }, target).catch(inFile(file.path));
+  const { mapping, questions, subjectQuestion } = proposal;
   if (subjectQuestion) throw new ScsError('ColumnMissing', subjectQuestion + layoutNotes([file]));
   // A trial has one delivery, so it needs no key by which a later one could correct a record.
   const { key: _key, keyWith: _keyWith, ...reading } = mapping;

@@ -3,28 +3,27 @@
  *
  *   layout.ts        which files are one Vault, and which hold one table
  *   settings.ts      each file gets its part of the user's mappings
- *   inferred.ts      the tables and mappings, from the files; or described.ts, from a catalogue
+ *   ../links/        the tables and mappings, from the files; or described.ts, from a catalogue
  *   import-file.ts   a Vault's staging checks every cell
  *   snapshot.ts      the executor gets the records
  */
-import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
+import { storedTables, tryChanges, type Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '@scs/client/errors';
 import { formatNumber } from '@scs/client/sql';
 import { allRowsSql } from '@scs/executor';
 import { hasOneRowPerSubject } from '@scs/ingest';
 import { countRows } from '@scs/vault/staging';
-import { tableWriter } from '../links/import-table.ts';
+import { inferDatabase, type InferredDatabase } from '../links/index.ts';
 import { withSubjectOfTable } from '../links/person.ts';
 import { planSnapshots } from '../links/snapshots.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../records.ts';
 import { describedFile, isUndescribed } from './described.ts';
 import { importFile, type MappedFile } from './import-file.ts';
-import { inferredFiles, type InferredFiles } from './inferred.ts';
 import { byTable, openData } from './layout.ts';
 import { nearSubjectNotes } from './near-subjects.ts';
 import { Scratch } from './scratch.ts';
 import type { ReadOptions } from './settings.ts';
-import { openSnapshot, writeRowForEach, writeSnapshot, type WrittenRecords } from './snapshot.ts';
+import { openSnapshot, tableWriter, writeRowForEach, writeSnapshot, type WrittenRecords } from './snapshot.ts';
 
 export interface FileOptions extends ReadOptions {
   /** Each is one Vault: a file, or a folder with a file for each table. */
@@ -57,10 +56,37 @@ export interface FileRecords extends TrialRecords {
   readonly snapshots: Snapshots;
 }
 
-const mappedFiles = async (scratch: Scratch, options: FileOptions): Promise<InferredFiles> => {
+interface MappedFiles {
+  readonly catalogue: Catalogue;
+  readonly files: readonly MappedFile[];
+  readonly notes: readonly string[];
+}
+
+const EMPTY: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };
+
+/** Makes a catalogue from the files themselves, in which every join is approved. */
+const withCatalogue = ({ tables: inferred, notes }: InferredDatabase): MappedFiles => {
+  const changes = inferred.map(({ definition }) => ({ kind: 'setTable', table: definition }) as const);
+  const { catalogue, faults } = tryChanges(EMPTY, changes);
+  if (faults[0])
+    throw new ScsError(
+      'CatalogueInvalid',
+      `These files make no tables: ${faults[0].message}. Describe them with --table.`,
+    );
+  return {
+    catalogue,
+    files: inferred.flatMap(({ definition, mappings, isWhole, files }) =>
+      mappings.map((mapping, f) => ({ file: files[f]!, domain: definition.name, mapping, isNoted: isWhole })),
+    ),
+    notes: [...inferred.flatMap((table) => table.notes), ...notes],
+  };
+};
+
+const mappedFiles = async (scratch: Scratch, options: FileOptions): Promise<MappedFiles> => {
   const { data, catalogue, identifier, statement } = options;
   const { files: opened, subject } = withSubjectOfTable(await openData(scratch, data, options), options.subject);
-  if (!catalogue) return inferredFiles(scratch, byTable(opened, statement), { subject, identifier, statement });
+  if (!catalogue)
+    return withCatalogue(await inferDatabase(scratch, byTable(opened, statement), { subject, identifier, statement }));
   const files = [];
   const unread = opened.filter((file) => isUndescribed(catalogue, file, opened));
   for (const file of opened)

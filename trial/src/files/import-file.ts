@@ -27,7 +27,7 @@ import {
   type StagingRules,
 } from '@scs/vault/staging';
 import type { DataFile } from './layout.ts';
-import { fileError, type Scratch } from './scratch.ts';
+import { inFile, type Scratch } from './scratch.ts';
 import type { WrittenRecords } from './snapshot.ts';
 
 export interface MappedFile {
@@ -118,7 +118,7 @@ export const importFile = async (scratch: Scratch, mapped: MappedFile, importing
       return imported(scratch, table, mapped, importing);
     });
   } catch (cause) {
-    throw fileError(await located(cause), path);
+    return inFile(path)(await located(cause));
   } finally {
     await close();
   }

@@ -1,11 +1,10 @@
 /** Decides which files are one Vault, and which of them hold the same table. */
 import { readdir, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import { fileReadError } from '@scs/client/core';
 import { ScsError } from '@scs/client/errors';
 import { sqlNameOf } from '@scs/ingest';
 import { withSettings } from '@scs/vault/staging';
-import type { Scratch } from './scratch.ts';
+import { inFile, type Scratch } from './scratch.ts';
 import { openFiles, type OpenFile, type ReadOptions } from './settings.ts';
 
 export interface DataFile extends OpenFile {
@@ -70,9 +69,7 @@ export const openData = async (
     const given = paths[i]!;
     const inFolder = await stat(given)
       .then((found) => (found.isDirectory() ? filesIn(given) : undefined))
-      .catch((cause: unknown) => {
-        throw fileReadError(cause, given, 'a file of records');
-      });
+      .catch(inFile(given));
     for (const path of inFolder ?? [given]) places.push({ path, vault, name: tableNameOf(path), isAlone: !inFolder });
   }
   const files = await openFiles(

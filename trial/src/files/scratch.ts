@@ -24,11 +24,13 @@ export const THREADS = Math.min(2, availableParallelism());
 /** Beyond this, DuckDB writes to the folder. Each column of a file needs buffers. */
 const memoryLimit = (columns: number): string => `${128 + THREADS * (64 + 4 * columns)}MiB`;
 
-/** Turns an error of reading into a ScsError that names the file. */
-export const fileError = (cause: unknown, path: string): unknown =>
-  cause instanceof ImportError
-    ? new ScsError(cause.code, `${path}: ${cause.message}.`)
-    : fileReadError(cause, path, 'a file of records');
+/** For `catch`: throws an error of reading as a ScsError that names the file. */
+export const inFile =
+  (path: string) =>
+  (cause: unknown): never => {
+    if (cause instanceof ImportError) throw new ScsError(cause.code, `${path}: ${cause.message}.`);
+    throw fileReadError(cause, path, 'a file of records');
+  };
 
 export class Scratch implements TableHost, Disposable {
   readonly sql: Sql;
@@ -91,7 +93,7 @@ export class Scratch implements TableHost, Disposable {
     await this.sql.run(`SET memory_limit = '${memoryLimit(this.#widest)}'`);
   }
 
-  /** Opens a file of any format that a Vault reads. `fileError` explains what it throws. */
+  /** Opens a file of any format that a Vault reads. `inFile` explains what it throws. */
   async read(path: string, request: Pick<TableRequest, 'rules' | 'onColumns'>): Promise<OpenTable> {
     // A pipe could be read only once.
     if (!(await stat(path)).isFile()) throw new ScsError('FileUnreadable', `${path} is no plain file. Save it as one.`);

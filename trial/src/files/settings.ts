@@ -13,7 +13,7 @@ import {
   type MappingPreset,
 } from '@scs/ingest';
 import { firstRows, keptRows, type OpenTable, type SourceFile } from '@scs/vault/staging';
-import { fileError, type Scratch } from './scratch.ts';
+import { inFile, type Scratch } from './scratch.ts';
 
 export interface FileMapping {
   /** The path of a file or of its folder, or a file's name. Without it, all files are meant. */
@@ -110,12 +110,7 @@ export const openFiles = async (
   options: ReadOptions,
 ): Promise<OpenFile[]> => {
   const files: OpenFile[] = [];
-  for (const path of paths)
-    files.push(
-      await openFile(scratch, path, options).catch((cause: unknown) => {
-        throw fileError(cause, path);
-      }),
-    );
+  for (const path of paths) files.push(await openFile(scratch, path, options).catch(inFile(path)));
   for (const mapping of options.mappings ?? []) checkUsed(mapping, files);
   return files;
 };

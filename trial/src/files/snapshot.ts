@@ -1,7 +1,9 @@
 /** Writes records as a Vault's snapshot has them, and opens it for the executor. */
 import { addAbortListener } from 'node:events';
 import { LocalSnapshot } from '@scs/executor';
-import { quoteLiteral } from '@scs/vault/staging';
+import { ImportError } from '@scs/ingest';
+import type { StoredTable } from '@scs/protocol/catalogue';
+import { assertUniqueKey, quoteLiteral, withOwnersSql } from '@scs/vault/staging';
 import { THREADS, type Scratch } from './scratch.ts';
 
 export interface WrittenRecords {
@@ -14,6 +16,8 @@ export interface WrittenRecords {
 
 const LIMITS = { memoryBytes: 320 * 1024 ** 2, threads: THREADS };
 
+export const parquetSql = (path: string): string => `read_parquet(${quoteLiteral(path)})`;
+
 const write = async (scratch: Scratch, select: string): Promise<string> => {
   const path = scratch.newPath('parquet');
   await scratch.sql.run(`COPY (${select}) TO ${quoteLiteral(path)} (FORMAT parquet)`);
@@ -22,7 +26,7 @@ const write = async (scratch: Scratch, select: string): Promise<string> => {
 
 const counted = async ({ sql }: Scratch, path: string, people: string): Promise<WrittenRecords> => {
   const [row] = await sql.rows(
-    `SELECT ${people} AS people, count(*) - count(subject) AS unowned FROM read_parquet(${quoteLiteral(path)})`,
+    `SELECT ${people} AS people, count(*) - count(subject) AS unowned FROM ${parquetSql(path)}`,
   );
   return { path, people: Number(row?.['people']), unowned: Number(row?.['unowned']) };
 };
@@ -43,10 +47,6 @@ export const writeRowForEach = async (scratch: Scratch, select: string): Promise
   return { path: await write(scratch, `SELECT * REPLACE (row_number() OVER () AS subject) FROM (${select})`), people };
 };
 
-/** One of several tables keeps its subjects' names, so that its rows meet those of the others. */
-export const writeTable = async (scratch: Scratch, select: string): Promise<WrittenRecords> =>
-  counted(scratch, await write(scratch, select), 'count(DISTINCT subject)');
-
 /** Takes what `writeSnapshot` wrote. The snapshot ends with `closing`. */
 export const openSnapshot = async (
   scratch: Scratch,
@@ -58,3 +58,26 @@ export const openSnapshot = async (
   closing.use(addAbortListener(scratch.signal, () => snapshot.database.interrupt()));
   return snapshot;
 };
+
+/**
+ * Writes one of a Vault's several tables. It keeps its subjects' names, so that its rows meet those
+ * of the others. `written` has the files of the tables before it. A row without a person stays,
+ * with NULL as its subject, because the truth counts it. Throws ImportError.
+ */
+export const tableWriter =
+  (table: StoredTable, written: Readonly<Record<string, string>>) =>
+  async (scratch: Scratch, select: string): Promise<WrittenRecords> => {
+    const { owner } = table;
+    const parent = owner && written[owner.table];
+    if (owner && !parent)
+      throw new ImportError(
+        'NothingMapped',
+        `its rows find their person in ${owner.table}; put that table's file into the same folder`,
+      );
+    const unnamed = `(SELECT * EXCLUDE (subject) FROM (${select}))`;
+    const own = table.withoutPeople ? `SELECT *, NULL::VARCHAR AS subject FROM ${unnamed}` : select;
+    const owned = parent ? withOwnersSql(owner, unnamed, parquetSql(parent)) : own;
+    const records = await counted(scratch, await write(scratch, owned), 'count(DISTINCT subject)');
+    await assertUniqueKey(scratch.sql, table, parquetSql(records.path));
+    return records;
+  };

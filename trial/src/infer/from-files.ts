@@ -1,7 +1,7 @@
 /** Opens files, describes their table, and closes them. */
 import { withFormatErrors } from '@scs/vault/staging';
 import { byTable, openData } from '../files/layout.ts';
-import { fileError, Scratch } from '../files/scratch.ts';
+import { inFile, Scratch } from '../files/scratch.ts';
 import { openFiles, type ReadOptions } from '../files/settings.ts';
 import { inferDatabase, type DatabaseOptions, type InferredDatabase } from '../links/index.ts';
 import { withSubjectOfTable } from '../links/person.ts';
@@ -19,9 +19,7 @@ export const inferFromFiles = async (
   if (!first) return [];
   const sql = {
     rows: (select: string) =>
-      withFormatErrors(first.table, () => scratch.sql.rows(select)).catch((cause: unknown) => {
-        throw fileError(cause, paths.join(' or '));
-      }),
+      withFormatErrors(first.table, () => scratch.sql.rows(select)).catch(inFile(paths.join(' or '))),
   };
   return await inferTables(sql, [{ name, files }], options);
 };

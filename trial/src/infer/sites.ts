@@ -1,5 +1,5 @@
 /** Finds where the files of a table disagree. Each note continues the sentence "column x ...". */
-import { foldValue, settingText, type CountedValue } from '@scs/ingest';
+import { foldValue, rowsOf, settingText, type CountedValue } from '@scs/ingest';
 import type { Evidence } from './inferred-column.ts';
 
 /** A site that lacks a value with such a share of another site's rows has another word for it. */
@@ -11,7 +11,7 @@ const sitesOf = <V extends CountedValue>({ written, minimumPeople }: Evidence, v
   written
     .map((column, file) => {
       const own = values.map((one) => ({ ...one, rows: one.rowsByFile[file] ?? 0 })).filter(({ rows }) => rows > 0);
-      return { ...column, values: own, rows: own.reduce((sum, { rows }) => sum + rows, 0) };
+      return { ...column, values: own, rows: rowsOf(own) };
     })
     .filter(({ rows }) => rows >= minimumPeople);
 const pairsOf = <T>(all: readonly T[]): (readonly [T, T])[] =>
@@ -32,7 +32,7 @@ export const categoryNotes = (column: Evidence, values: readonly CountedValue[])
   const onlyIn = (site: (typeof sites)[number], other: typeof site): readonly CountedValue[] => {
     const known = new Set(other.values.map(({ value }) => value));
     const only = site.values.filter(({ value, people }) => people >= column.minimumPeople && !known.has(value));
-    return only.reduce((sum, { rows }) => sum + rows, 0) >= TELLING_SHARE * site.rows ? only : [];
+    return rowsOf(only) >= TELLING_SHARE * site.rows ? only : [];
   };
   for (const [a, b] of pairsOf(sites)) {
     const ofA = onlyIn(a, b);

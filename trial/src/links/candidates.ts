@@ -1,8 +1,8 @@
 /** Copies the columns that could be keys as numbers, so that all rows can be compared quickly. */
 import { MARKERS, problemOf } from '@scs/ingest';
-import { asText, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/vault/staging';
+import { asText, countRows, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/vault/staging';
 import type { DataFile } from '../files/layout.ts';
-import { fileError, type Scratch } from '../files/scratch.ts';
+import { inFile, type Scratch } from '../files/scratch.ts';
 import { tableColumns, type TableColumn } from '../infer/headings.ts';
 import { namedColumns, type NamedColumn } from './names.ts';
 
@@ -38,11 +38,6 @@ export const numberSql = ({ inFiles }: TableColumn, { settings }: DataFile, inde
     WHEN NOT list_contains([${missing.join()}], trim(${text})) THEN ${FIRST_HASH} + (hash(trim(${text})) >> 2)::BIGINT END`;
 };
 
-export const numbersOf = async ({ sql }: Scratch, values: readonly string[], from: string): Promise<number[]> => {
-  const [row] = await sql.rows(`SELECT ${values.map((value, i) => `${value} AS n${i}`).join()} FROM ${from}`);
-  return values.map((_, i) => Number(row?.[`n${i}`]));
-};
-
 /** Besides the first column and those with a key's heading, it takes the `isWanted` ones. */
 export const copyCandidates = async (
   scratch: Scratch,
@@ -57,14 +52,14 @@ export const copyCandidates = async (
     const values = chosen.map((column) => `${numberSql(column, file, i)} AS ${quoteIdentifier(column.name)}`);
     const select = `SELECT ${quoteLiteral(file.vault)} AS ${VAULT}, ${values.join()} FROM ${keptRows(file.table, file.settings).source}`;
     await withFormatErrors(file.table, () => scratch.sql.run(`COPY (${select}) TO ${paths[i]}`)).catch(
-      (cause: unknown) => {
-        throw fileError(cause, file.path);
-      },
+      inFile(file.path),
     );
   }
   const rows = `read_parquet([${paths.join()}])`;
   const facts = namesSql(chosen).flatMap((column) => [`count(${column})`, `max(${column}) >= ${FIRST_HASH}`]);
-  const [count = 0, ...found] = await numbersOf(scratch, ['count(*)', ...facts], `${rows} r`);
+  const named = ['count(*)', ...facts].map((fact, i) => `${fact} AS n${i}`);
+  const [row = {}] = await scratch.sql.rows(`SELECT ${named.join()} FROM ${rows} r`);
+  const [count = 0, ...found] = Object.values(row).map(Number);
   const columns = chosen.map((column, i) => ({ ...column, filled: found[2 * i]!, isInteger: !found[2 * i + 1] }));
   return { name, files, columns, count, rows };
 };
@@ -76,10 +71,6 @@ export const repeatsOf = async (
   key: readonly Candidate[],
 ): Promise<number> => {
   if (key.some(({ filled }) => filled < count)) return count;
-  const [distinct = 0] = await numbersOf(
-    scratch,
-    ['count(*)'],
-    `(SELECT DISTINCT ${VAULT}, ${namesSql(key).join()} FROM ${rows} r)`,
-  );
-  return count - distinct;
+  const distinct = `(SELECT DISTINCT ${VAULT}, ${namesSql(key).join()} FROM ${rows} r)`;
+  return count - Number(await countRows(scratch.sql, distinct));
 };

@@ -12,11 +12,11 @@ import { isPersonHeading, isSubjectHeading } from '@scs/ingest';
 import { quoteLiteral } from '@scs/vault/staging';
 import type { DataFile } from '../files/layout.ts';
 import type { Scratch } from '../files/scratch.ts';
-import { columnCalled, tableColumns } from '../infer/headings.ts';
+import { columnCalled, tableColumns, type TableColumn } from '../infer/headings.ts';
 import { inferTables, type InferenceOptions, type InferredTable, type TableFiles } from '../infer/index.ts';
 import type { InferredColumn } from '../infer/inferred-column.ts';
 import { copyCandidates, numberSql, type Candidate, type CopiedTable } from './candidates.ts';
-import { thingOf } from './names.ts';
+import { thingOf, type NamedColumn } from './names.ts';
 import { personColumns } from './person.ts';
 import { findSchema, joinSql, PERSON, type FoundTable } from './schema.ts';
 
@@ -42,28 +42,18 @@ const foundTables = async (
 ) => {
   const all = [...given.values()].flat();
   if (new Set(all.map(({ vault }) => vault)).size === all.length) return [];
-  const compared = [
-    ...statement
-      .toLowerCase()
-      .replaceAll('"', '')
-      .matchAll(/(\w+)\s*=\s*\w+\.([a-z]\w*)/g),
-  ];
+  const unquoted = statement.toLowerCase().replaceAll('"', '');
+  const compared = [...unquoted.matchAll(/(\w+)\s*=\s*\w+\.([a-z]\w*)/g)];
   const people = [subject, ...all.map(({ settings }) => settings.subject)];
   const names = new Set([...[...given.values()].map((files) => tableColumns(files)[0]?.name), ...compared.flat()]);
   const things = new Set([...given.keys()].map((name) => thingOf({ name, columns: [] })));
+  const isWanted = (column: TableColumn & NamedColumn): boolean =>
+    names.has(column.name) ||
+    things.has(column.stem) ||
+    isSubjectHeading(column.heading) ||
+    people.some((one) => one && columnCalled([column], one));
   const copied: CopiedTable[] = [];
-  for (const table of given)
-    copied.push(
-      await copyCandidates(
-        scratch,
-        table,
-        (column) =>
-          names.has(column.name) ||
-          things.has(column.stem) ||
-          isSubjectHeading(column.heading) ||
-          people.some((one) => one && columnCalled([column], one)),
-      ),
-    );
+  for (const table of given) copied.push(await copyCandidates(scratch, table, isWanted));
   const subjects = personColumns(copied, subject, isProposal);
   if (subjects.size === 0) return [];
   // An identifier is stored as a digest, so it can be no key.
@@ -183,14 +173,9 @@ export const inferDatabase = async (
     throw new UsageError(
       `--without-people names ${wrong}, ${given.has(wrong) ? 'whose rows lead to people' : `but the tables are ${[...given.keys()].join(', ')}`}.`,
     );
-  const {
-    keyless = [],
-    assumed = [],
-    undeclared = [],
-  } = Object.groupBy(unreached, ({ name, key }) => {
-    if (key.length === 0) return 'keyless';
-    return (declared?.includes(name) ?? true) ? 'assumed' : 'undeclared';
-  });
+  const keyless = unreached.filter(({ key }) => key.length === 0);
+  const assumed = unreached.filter(({ name, key }) => key.length > 0 && (declared?.includes(name) ?? true));
+  const undeclared = unreached.filter((table) => table.key.length > 0 && !assumed.includes(table));
   const leftOut = new Set([...empty, ...keyless, ...undeclared].map(({ name }) => name));
   const linked = found.filter((table) => table.count > 0 && (table.owned ?? assumed.includes(table)));
   for (const table of linked) table.links = table.links.filter(({ target }) => linked.includes(target));

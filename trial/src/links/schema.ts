@@ -2,8 +2,9 @@
  * Finds each table's key and links, and the way to its person. Names propose, and values decide.
  */
 import { ScsError } from '@scs/client/errors';
+import { countRows } from '@scs/vault/staging';
 import type { Scratch } from '../files/scratch.ts';
-import { namesSql, numbersOf, repeatsOf, VAULT, type Candidate, type CopiedTable } from './candidates.ts';
+import { namesSql, repeatsOf, VAULT, type Candidate, type CopiedTable } from './candidates.ts';
 import { isOwnName, likeness, LIKENESS, ROW_NUMBER, thingOf } from './names.ts';
 
 export interface FoundLink {
@@ -47,7 +48,8 @@ const namesakes = (table: FoundTable, key: readonly Candidate[]): Candidate[] =>
 const compositeKeys = ({ columns }: FoundTable): Candidate[][] =>
   [2, 3].filter((count) => count <= columns.length).map((count) => columns.slice(0, count));
 
-const likelyKeys = (table: FoundTable, others: readonly FoundTable[]): Candidate[][] => {
+const likelyKeys = (table: FoundTable, tables: readonly FoundTable[]): Candidate[][] => {
+  const others = tables.filter((other) => other !== table);
   const referring = others.flatMap(({ columns, subject }) => columns.filter((column) => column !== subject));
   const weight = (key: Candidate): number =>
     Math.max(0, ...referring.map((column) => likeness(column, table, key))) + (isOwnName(table, key) ? 1.5 : 0);
@@ -105,7 +107,7 @@ const linksOf = async (
 ): Promise<FoundLink[]> => {
   const links: FoundLink[] = [];
   for (const link of tables.flatMap((target) => likelyLinks(table, target, isJoined))) {
-    const [matched = 0] = await numbersOf(scratch, ['count(*)'], `${table.rows} r SEMI ${linkSql(link)}`);
+    const matched = Number(await countRows(scratch.sql, `${table.rows} r SEMI ${linkSql(link)}`));
     if (matched > 0) links.push({ ...link, matched });
   }
   const rank = (link: FoundLink): number => Math.min(link.likeness, LIKENESS.thing) + isHome(link) / 2;
@@ -151,12 +153,8 @@ const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): vo
 /** A link between tables of people promises that both rows are the same person's. */
 const staysWithPerson = async (scratch: Scratch, table: FoundTable, link: FoundLink): Promise<boolean> => {
   if (link === table.owner || !link.target.owned) return true;
-  const [strays] = await numbersOf(
-    scratch,
-    ['count(*)'],
-    `${table.owned} r ${linkSql(link)} WHERE r.${PERSON} <> p.${PERSON}`,
-  );
-  return strays === 0 && link.target !== table;
+  const strays = await countRows(scratch.sql, `${table.owned} r ${linkSql(link)} WHERE r.${PERSON} <> p.${PERSON}`);
+  return strays === 0n && link.target !== table;
 };
 
 /** Throws ScsError. */
@@ -170,15 +168,7 @@ export const findSchema = async (
     const owned = subject && { owned: `(SELECT *, ${namesSql([subject]).join()} AS ${PERSON} FROM ${table.rows} r)` };
     return { ...table, key: [], repeats: 0, links: [], ...owned };
   });
-  for (const table of tables)
-    await takeFirstUnique(
-      scratch,
-      table,
-      likelyKeys(
-        table,
-        tables.filter((other) => other !== table),
-      ),
-    );
+  for (const table of tables) await takeFirstUnique(scratch, table, likelyKeys(table, tables));
   for (const table of tables) table.links = await linksOf(scratch, table, tables, isJoined);
   followLinks(tables);
   for (const table of tables) {

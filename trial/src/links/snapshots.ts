@@ -6,12 +6,10 @@ import { linkedSources, tablesRead, type Plan } from '@scs/protocol/plan';
 import { TABLE_COLUMN } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import { allRowsSql, type LocalSnapshot } from '@scs/executor';
-import { quoteIdentifier, quoteLiteral, withLinkedSql } from '@scs/vault/staging';
+import { quoteIdentifier, withLinkedSql } from '@scs/vault/staging';
 import type { Scratch } from '../files/scratch.ts';
-import { openSnapshot, writeSnapshot } from '../files/snapshot.ts';
+import { openSnapshot, parquetSql, writeSnapshot } from '../files/snapshot.ts';
 import type { TrialSnapshot } from '../records.ts';
-
-export const parquetSql = (path: string): string => `read_parquet(${quoteLiteral(path)})`;
 
 /** `files` has the Parquet file of each table. The snapshots end with `closing`. */
 export const planSnapshots = (
