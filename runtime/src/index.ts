@@ -3,6 +3,7 @@
  */
 export { bindAddress, HOST_PORT, LISTEN, parseHostPort } from './address.ts';
 export { backoffMs, type Backoff } from './backoff.ts';
+export { BoundedMap } from './bounded-map.ts';
 export { monotonic, realClock, sleep, WOKEN, type Clock } from './clock.ts';
 export { CodedError } from './coded-error.ts';
 export { ConcurrencyLimiter } from './concurrency-limiter.ts';
