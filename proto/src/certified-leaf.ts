@@ -19,18 +19,11 @@ import type {
   VoteSchema,
 } from './gen/scs/v1/masters_pb.ts';
 
-export const headToWire = ({
-  genesis,
-  generation,
-  height,
-  stateRoot,
-  block,
-}: Head): MessageInitShape<typeof HeadSchema> => ({
-  genesis: fromHex(genesis),
-  generation,
-  height,
-  stateRoot: fromHex(stateRoot),
-  block: fromHex(block),
+export const headToWire = (head: Head): MessageInitShape<typeof HeadSchema> => ({
+  ...head,
+  genesis: fromHex(head.genesis),
+  stateRoot: fromHex(head.stateRoot),
+  block: fromHex(head.block),
 });
 export const headFromWire = ({ genesis, generation, height, stateRoot, block }: WireHead): Head => ({
   genesis: hex(genesis),

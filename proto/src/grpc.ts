@@ -16,8 +16,6 @@ import {
   Metadata,
   type ChannelCredentials,
   type ChannelOptions,
-  type ClientDuplexStream,
-  type ClientWritableStream,
   type MethodDefinition,
   type ServiceDefinition,
   type UntypedServiceImplementation,
@@ -73,14 +71,9 @@ export interface CallOptions {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
-/** A client stream. `ended` resolves when it ends for any reason. */
-export interface RequestStream<M extends DescMessage> {
-  readonly stream: ClientWritableStream<MessageShape<M>>;
-  readonly ended: Promise<void>;
-}
 /**
- * Unary methods return promises, server streams return async iterables, and other streams are
- * writable. Errors are grpc-js ServiceErrors with a `code`.
+ * Unary methods return promises, and server streams return async iterables. No service has another
+ * kind. Errors are grpc-js ServiceErrors with a `code`.
  */
 export type GrpcClient<S extends DescService> = {
   readonly [M in keyof S['method']]: Kind<S['method'][M]> extends 'server_streaming'
@@ -88,14 +81,10 @@ export type GrpcClient<S extends DescService> = {
         request: MessageInitShape<Input<S['method'][M]>>,
         options?: CallOptions,
       ) => AsyncIterable<MessageShape<Output<S['method'][M]>>>
-    : Kind<S['method'][M]> extends 'client_streaming'
-      ? () => RequestStream<Input<S['method'][M]>>
-      : Kind<S['method'][M]> extends 'bidi_streaming'
-        ? () => ClientDuplexStream<MessageShape<Input<S['method'][M]>>, MessageShape<Output<S['method'][M]>>>
-        : (
-            request: MessageInitShape<Input<S['method'][M]>>,
-            options?: CallOptions,
-          ) => Promise<MessageShape<Output<S['method'][M]>>>;
+    : (
+        request: MessageInitShape<Input<S['method'][M]>>,
+        options?: CallOptions,
+      ) => Promise<MessageShape<Output<S['method'][M]>>>;
 } & { readonly close: () => void };
 
 const DEFAULT_TIMEOUT_MS = 15_000;
@@ -113,15 +102,6 @@ export const grpcClient = <S extends DescService>(
     (init: MessageInitShape<DescMessage>, callOptions: CallOptions = {}) => {
       const write = encodeWith(method.input);
       const read = decodeWith(method.output);
-      if (method.methodKind === 'client_streaming') {
-        const over = Promise.withResolvers<void>();
-        const stream = connection
-          .client()
-          .makeClientStreamRequest(path(method), write, read, new Metadata(), () => over.resolve());
-        return { stream, ended: over.promise };
-      }
-      if (method.methodKind === 'bidi_streaming')
-        return connection.client().makeBidiStreamRequest(path(method), write, read, new Metadata());
       const request = create(method.input, init);
       if (method.methodKind === 'server_streaming') {
         const stream = connection.client().makeServerStreamRequest(path(method), write, read, request, new Metadata());

@@ -9,19 +9,22 @@ import { leafFault, type LeafPiece, type CertifiedLeaf, type Committee } from '@
 import type { Genesis } from '@scs/protocol/governance';
 import {
   committeeOf,
+  decodeRecord,
   encodeCommand,
   isList,
   isWideLeaf,
   listDigest,
   provenPieces,
   type Command,
+  type RecordKind,
+  type Records,
   type TaskReading,
 } from '@scs/protocol/log';
 import { blobDigest } from '@scs/protocol/task';
 import { leafFromWire } from './certified-leaf.ts';
 import { Masters as MastersService, type CertifiedLeaf as WireLeaf } from './gen/scs/v1/masters_pb.ts';
 import { grpcClient, type CallOptions, type GrpcClient } from './grpc.ts';
-import { backoffMs, sleep } from '@scs/runtime';
+import { backoffMs, BoundedMap, sleep } from '@scs/runtime';
 import { longerSuccession } from './succession.ts';
 import { authoritiesOf, clientCredentials, masterIdentity, type TlsFiles } from './tls.ts';
 
@@ -142,33 +145,6 @@ const statementKey = (command: Command): string => {
   }
 };
 
-/** Remembers who last gave an uncertified answer, so that a repeat asks another master first. */
-class LastAnswerers {
-  readonly #last = new Map<string, number>();
-  last(about: string): number | undefined {
-    return this.#last.get(about);
-  }
-  took(about: string, master: number): void {
-    this.#last.delete(about);
-    this.#last.set(about, master);
-    const oldest = this.#last.keys().next().value;
-    if (this.#last.size > MAX_FLOORS && oldest !== undefined) this.#last.delete(oldest);
-  }
-}
-
-/** Rejects a leaf that is older than the last one seen for its key. */
-class HeightFloors {
-  readonly #heights = new Map<string, bigint>();
-  check(leaf: CertifiedLeaf): void {
-    const height = leaf.certificate.head.height;
-    if (height < (this.#heights.get(leaf.key) ?? 0n)) throw new LeafInvalid('Stale');
-    this.#heights.delete(leaf.key);
-    this.#heights.set(leaf.key, height);
-    const oldest = this.#heights.keys().next().value;
-    if (this.#heights.size > MAX_FLOORS && oldest !== undefined) this.#heights.delete(oldest);
-  }
-}
-
 type Attempt<T> = { readonly done: true; readonly value: T } | { readonly done: false; readonly agree: T };
 
 class GrpcMasters implements MastersPort {
@@ -176,8 +152,9 @@ class GrpcMasters implements MastersPort {
   readonly #options: MastersOptions;
   #genesis: Genesis;
   #committee: Committee;
-  readonly #floors = new HeightFloors();
-  readonly #lastAnswerers = new LastAnswerers();
+  readonly #floors = new BoundedMap<string, bigint>(MAX_FLOORS);
+  /** Remembers who last gave an uncertified answer, so that a repeat asks another master first. */
+  readonly #lastAnswerers = new BoundedMap<string, number>(MAX_FLOORS);
   /** The lists of wide tasks that were used last, latest first. */
   #lists: readonly LeafPiece[] = [];
   /** The master to ask first. It is the last one that answered, until the next rotation. */
@@ -245,7 +222,7 @@ class GrpcMasters implements MastersPort {
   async *watchTasks(options: WatchOptions): AsyncGenerator<CertifiedLeaf, void> {
     const { uid = '', signal, reading = this.#options.reading } = options;
     const request = { uid, vaults: [...(reading?.vaults ?? [])] };
-    const seen = new Map<string, bigint>();
+    const seen = new BoundedMap<string, bigint>(MAX_FLOORS);
     let failures = 0;
     for (let master = this.#preferred; !signal.aborted; master = (master + 1) % this.#clients.length) {
       const rotate = AbortSignal.timeout(this.#options.rotateMs ?? 30_000);
@@ -258,17 +235,14 @@ class GrpcMasters implements MastersPort {
           const isWide = isWideLeaf(head);
           // Reading the pieces gives a later head, which may overtake those in the stream.
           if (isWide && head.certificate.head.height <= (seen.get(head.key) ?? -1n)) continue;
-          if (!isWide) this.#floors.check(head);
+          if (!isWide) this.#checkHeight(head);
           const leaf = isWide
             ? await this.#read(client, head.key, options, { timeoutMs: ATTEMPT_MS, signal: attempt })
             : head;
           failures = 0;
           const height = leaf.certificate.head.height;
           if (height <= (seen.get(leaf.key) ?? -1n)) continue;
-          seen.delete(leaf.key);
           seen.set(leaf.key, height);
-          const oldest = seen.keys().next().value;
-          if (seen.size > MAX_FLOORS && oldest !== undefined) seen.delete(oldest);
           yield leaf;
         }
       } catch (error) {
@@ -291,7 +265,7 @@ class GrpcMasters implements MastersPort {
   ): Promise<T> {
     const end = Date.now() + timeoutMs;
     const agreed = new Map<number, T>();
-    const before = about === undefined ? undefined : this.#lastAnswerers.last(about);
+    const before = about === undefined ? undefined : this.#lastAnswerers.get(about);
     if (Date.now() - this.#preferredSince >= (this.#options.rotateMs ?? 30_000)) {
       this.#preferred = (this.#preferred + 1) % this.#clients.length;
       this.#preferredSince = Date.now();
@@ -308,7 +282,7 @@ class GrpcMasters implements MastersPort {
         const outcome = await attempt(this.#clients[master]!, call);
         if (outcome.done) {
           this.#preferred = master;
-          if (about !== undefined) this.#lastAnswerers.took(about, master);
+          if (about !== undefined) this.#lastAnswerers.set(about, master);
           return outcome.value;
         }
         agreed.set(master, outcome.agree);
@@ -319,6 +293,12 @@ class GrpcMasters implements MastersPort {
       }
     }
     throw new MastersUnavailable(what, failure);
+  }
+
+  /** Rejects a leaf that is older than the last one seen for its key. */
+  #checkHeight({ key, certificate: { head } }: CertifiedLeaf): void {
+    if (head.height < (this.#floors.get(key) ?? 0n)) throw new LeafInvalid('Stale');
+    this.#floors.set(key, head.height);
   }
 
   #clientOf(master: number): Client {
@@ -368,7 +348,7 @@ class GrpcMasters implements MastersPort {
     const isWide = key.startsWith('task/') && isWideLeaf(leaf);
     const pieces = isWide ? provenPieces(leaf, reading, [...held, ...wire.pieces]) : [];
     if (!pieces) throw new LeafInvalid('PiecesUnproven');
-    this.#floors.check(leaf);
+    this.#checkHeight(leaf);
     if (!isWide) return leaf;
     const lists = [...pieces.filter(isList), ...this.#lists].map((list) => [listDigest(list), list] as const);
     this.#lists = [...new Map(lists).values()].slice(0, MAX_LISTS);
@@ -386,4 +366,15 @@ export const createMasters = (options: MastersOptions): MastersPort => {
   if (options.addresses.length !== options.genesis.masters.length)
     throw new RangeError(`${options.addresses.length} addresses for ${options.genesis.masters.length} masters`);
   return new GrpcMasters(options);
+};
+
+/** Reads and decodes a certified record. Throws MastersUnavailable. */
+export const readRecord = async <K extends RecordKind>(
+  masters: Pick<MastersPort, 'getLeaf'>,
+  kind: K,
+  name: string,
+  callOptions: MastersCallOptions,
+): Promise<Records[K] | undefined> => {
+  const leaf = await masters.getLeaf(`${kind}/${name}`, callOptions);
+  return leaf && decodeRecord(kind, leaf.value);
 };

@@ -5,7 +5,7 @@
  */
 import { createHmac, hash, hkdfSync } from 'node:crypto';
 import { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256 } from '@hpke/core';
-import { fromHex, hex, utf8 } from '@scs/protocol/core';
+import { concat, fromHex, hex, utf8 } from '@scs/protocol/core';
 
 type Bytes = ArrayBufferLike | ArrayBufferView;
 const bytesOf = (bytes: Bytes): Uint8Array =>
@@ -60,6 +60,11 @@ export class SealError extends Error {
   }
 }
 
+const orSealError = <T>(work: () => Promise<T>): Promise<T> =>
+  work().catch((error: unknown) => {
+    throw new SealError(error);
+  });
+
 /** Copies bytes into their own ArrayBuffer, so that HPKE never sees a Buffer's shared pool. */
 const owned = (bytes: Uint8Array): ArrayBuffer => Uint8Array.from(bytes).buffer;
 const infoOf = (purpose: SealPurpose): ArrayBuffer => owned(utf8(`SCS::seal::${purpose}::v1`));
@@ -77,8 +82,8 @@ export const generateSealKey = async (): Promise<SealKeyPair> => {
 };
 
 /** Starts a stream sealed to `publicKey`. Throws SealError unless it is an X25519 key. */
-export const sealContext = async (publicKey: string, purpose: SealPurpose): Promise<SealContext> => {
-  try {
+export const sealContext = (publicKey: string, purpose: SealPurpose): Promise<SealContext> =>
+  orSealError(async () => {
     const sender = await suite.createSenderContext({
       recipientPublicKey: await publicKeyOf(publicKey),
       info: infoOf(purpose),
@@ -88,21 +93,11 @@ export const sealContext = async (publicKey: string, purpose: SealPurpose): Prom
       seal: async (plaintext, aad = new Uint8Array()) =>
         new Uint8Array(await sender.seal(owned(plaintext), owned(aad))),
     };
-  } catch (error) {
-    throw new SealError(error);
-  }
-};
+  });
 
 /** Opens a stream from `sealContext`. Throws SealError if `enc` is malformed. */
 export const openContext = async (privateKey: string, purpose: SealPurpose, enc: Uint8Array): Promise<OpenContext> => {
-  const attempt = async <T>(work: () => Promise<T>): Promise<T> => {
-    try {
-      return await work();
-    } catch (error) {
-      throw new SealError(error);
-    }
-  };
-  const recipient = await attempt(async () =>
+  const recipient = await orSealError(async () =>
     suite.createRecipientContext({
       recipientKey: await privateKeyOf(privateKey),
       enc: owned(enc),
@@ -111,7 +106,7 @@ export const openContext = async (privateKey: string, purpose: SealPurpose, enc:
   );
   return {
     open: (ciphertext, aad = new Uint8Array()) =>
-      attempt(async () => new Uint8Array(await recipient.open(owned(ciphertext), owned(aad)))),
+      orSealError(async () => new Uint8Array(await recipient.open(owned(ciphertext), owned(aad)))),
   };
 };
 
@@ -134,13 +129,11 @@ export const open = async (
 ): Promise<Uint8Array> => (await openContext(privateKey, purpose, sealed.enc)).open(sealed.ciphertext, aad);
 
 /** Returns a secret that opens only this message and hides the private key. Throws SealError. */
-export const messageSecret = async (privateKey: string, { enc }: Sealed): Promise<Uint8Array> => {
-  try {
-    return new Uint8Array(await suite.kem.decap({ recipientKey: await privateKeyOf(privateKey), enc: owned(enc) }));
-  } catch (error) {
-    throw new SealError(error);
-  }
-};
+export const messageSecret = (privateKey: string, { enc }: Sealed): Promise<Uint8Array> =>
+  orSealError(
+    async () =>
+      new Uint8Array(await suite.kem.decap({ recipientKey: await privateKeyOf(privateKey), enc: owned(enc) })),
+  );
 /** Opens a message with its `messageSecret` instead of the private key. */
 export const openBySecret = async (
   secret: Uint8Array,
@@ -152,21 +145,12 @@ export const openBySecret = async (
   const secretSuite = new CipherSuite({ kem, kdf: new Hkdf(), aead: new Aes256Gcm() });
   // The library requires a key, but only `decap` would read it.
   const recipient = { recipientKey: await kem.generateKeyPair(), enc: owned(enc), info: infoOf(purpose) };
-  try {
-    return new Uint8Array(await secretSuite.open(recipient, owned(ciphertext), owned(aad)));
-  } catch (error) {
-    throw new SealError(error);
-  }
+  return orSealError(async () => new Uint8Array(await secretSuite.open(recipient, owned(ciphertext), owned(aad))));
 };
 
 const ENC_BYTES = 32;
 /** Joins `enc` and the ciphertext into the blob that is stored and hashed. */
-export const packSealed = ({ enc, ciphertext }: Sealed): Uint8Array => {
-  const packed = new Uint8Array(enc.length + ciphertext.length);
-  packed.set(enc);
-  packed.set(ciphertext, enc.length);
-  return packed;
-};
+export const packSealed = ({ enc, ciphertext }: Sealed): Uint8Array => concat(enc, ciphertext);
 /** Reverses `packSealed`. A truncated blob gives a `Sealed` that does not open. */
 export const unpackSealed = (blob: Uint8Array): Sealed => ({
   enc: blob.slice(0, ENC_BYTES),

@@ -1,4 +1,5 @@
 /** Learns the current masters from any one of them, since links are self-proving (G5, P5, N9). */
+import { equalBytes } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import {
   applySuccession,
@@ -8,9 +9,6 @@ import {
   isReplacement,
   successionOf,
 } from '@scs/protocol/log';
-
-const startsWith = (whole: Uint8Array, start: Uint8Array): boolean =>
-  Buffer.from(whole.subarray(0, start.length)).equals(start);
 
 /**
  * Returns the genesis extended by new links from untrusted bytes, or undefined if there are none.
@@ -22,7 +20,7 @@ export const longerSuccession = (known: Genesis, bytes: Uint8Array): Genesis | u
   try {
     const received = decodeSuccession(bytes);
     if (received.length <= links.length || !received.slice(links.length).every(isReplacement)) return undefined;
-    if (!startsWith(encodeSuccession(received.slice(0, links.length)), encodeSuccession(links))) return undefined;
+    if (!equalBytes(encodeSuccession(received.slice(0, links.length)), encodeSuccession(links))) return undefined;
     const now = applySuccession(first, received);
     return committeeOf(now).generation > committeeOf(known).generation ? now : undefined;
   } catch {

@@ -1,6 +1,7 @@
 /** Mutual TLS (rules N5, N10). Peers are identified by SAN URI and authority, not by host name. */
 import { X509Certificate } from 'node:crypto';
 import { credentials, ServerCredentials, type ChannelCredentials, type ServerUnaryCall } from '@grpc/grpc-js';
+import { BoundedMap } from '@scs/runtime';
 
 export interface TlsFiles {
   readonly certificatePem: string;
@@ -73,8 +74,7 @@ export const callerIdentity = (call: Call, authorities: Authorities): string | u
 };
 
 /** Caches verified certificates, because every call on a connection is checked. */
-const issued = new Set<string>();
-const MAX_ISSUED = 4096;
+const issued = new BoundedMap<string, true>(4096);
 const issuedOnce = (
   { raw, fingerprint256 }: { readonly raw: Buffer; readonly fingerprint256: string },
   authority: string,
@@ -82,9 +82,7 @@ const issuedOnce = (
   const key = `${fingerprint256} ${authority}`;
   if (issued.has(key)) return true;
   if (!issuedBy(raw, authority)) return false;
-  issued.add(key);
-  const oldest = issued.values().next().value;
-  if (issued.size > MAX_ISSUED && oldest !== undefined) issued.delete(oldest);
+  issued.set(key, true);
   return true;
 };
 
