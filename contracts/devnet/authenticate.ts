@@ -16,6 +16,7 @@ import {
   type AccountAuthenticator,
   type PublicKey,
 } from '@aptos-labs/ts-sdk';
+import { unlessMalformed } from '@scs/protocol/core';
 import { bcsVector, concat, keyOf, sha3 } from './bytes.ts';
 import { invalidInput, invalidTransaction } from './api-error.ts';
 import type { SignedTransaction } from './transaction.ts';
@@ -92,14 +93,6 @@ const publicKeyOf = (authenticator: AccountAuthenticator): { authKey: () => { to
   throw invalidInput('The devnet verifies single keys, multi keys and multi Ed25519 only');
 };
 
-const safely = (check: () => boolean): boolean => {
-  try {
-    return check();
-  } catch {
-    return false; // The libraries throw on malformed keys and signatures.
-  }
-};
-
 const claims = (tx: SignedTransaction): readonly SignatureClaim[] => {
   const { authenticator } = tx;
   const raw = concat(rawPrefix, tx.rawBytes);
@@ -147,12 +140,10 @@ const authenticationKeyOf = (authenticator: AccountAuthenticator, key: ReturnTyp
     ? sha3(authenticator.public_key.toUint8Array(), legacyEd25519)
     : key.authKey().toUint8Array();
 
-const signerOf = (claim: SignatureClaim, verifySignatures: boolean): TransactionSigner => {
+const signerOf = (claim: SignatureClaim): TransactionSigner => {
   const key = publicKeyOf(claim.authenticator);
-  if (
-    verifySignatures &&
-    !claim.messages.some((message) => safely(() => verifyAuthenticator(claim.authenticator, message)))
-  )
+  // The libraries throw on malformed keys and signatures.
+  if (!claim.messages.some((message) => unlessMalformed(() => verifyAuthenticator(claim.authenticator, message))))
     throw invalidTransaction('INVALID_SIGNATURE');
   return { address: claim.address, authenticationKey: authenticationKeyOf(claim.authenticator, key) };
 };
@@ -161,10 +152,7 @@ const signerOf = (claim: SignatureClaim, verifySignatures: boolean): Transaction
  * Verifies every signature and returns the signers. The caller must check that the keys belong to
  * the accounts. Throws `DevnetApiError` (INVALID_SIGNATURE).
  */
-export const authenticate = (tx: SignedTransaction): Signers => {
-  const signers = claims(tx).map((claim) => signerOf(claim, true));
-  return split(tx, signers);
-};
+export const authenticate = (tx: SignedTransaction): Signers => split(tx, claims(tx).map(signerOf));
 
 const split = (tx: SignedTransaction, signers: readonly TransactionSigner[]): Signers => {
   const sponsored = tx.authenticator instanceof TransactionAuthenticatorFeePayer;
@@ -176,9 +164,6 @@ const split = (tx: SignedTransaction, signers: readonly TransactionSigner[]): Si
 
 /** Returns the signers for a simulation, without verifying signatures or keys. */
 export const claimedSigners = (tx: SignedTransaction): Signers => {
-  const signers = claims(tx).map((claim): TransactionSigner => ({
-    address: claim.address,
-    authenticationKey: claim.address,
-  }));
+  const signers = claims(tx).map(({ address }): TransactionSigner => ({ address, authenticationKey: address }));
   return split(tx, signers);
 };

@@ -27,8 +27,6 @@ export type ChainOptions = {
   readonly gas?: ReadonlyMap<string, bigint>;
   /** Returns milliseconds since 1970. */
   readonly clock?: () => number;
-  /** Called on a fatal error, such as a full disk. By default the process exits. */
-  readonly onFatal?: (error: unknown) => void;
 };
 
 /** Makes a simulation use the current gas price, or the most gas that the sender can afford. */
@@ -249,18 +247,10 @@ const simulate = (ledger: DevnetLedger, body: Uint8Array, estimate: GasEstimateO
   return { ...renderExecuted(tx, executed, outline, ledger.modules, top.read), changes: [] };
 };
 
-const exitProcess = (error: unknown): void => {
-  console.error('The devnet cannot go on:', error);
-  process.exit(1);
-};
-
 /**
  * After `schedule`, produces one block per turn of the event loop until no transaction is ready.
  */
-const startProducer = (
-  ledger: DevnetLedger,
-  onFatal: (error: unknown) => void,
-): { schedule: () => void; stop: () => void } => {
+const startProducer = (ledger: DevnetLedger): { schedule: () => void; stop: () => void } => {
   let scheduled = false;
   let closed = false;
   const schedule = (): void => {
@@ -272,8 +262,8 @@ const startProducer = (
       try {
         if (produceBlock(ledger)) schedule();
       } catch (error) {
-        closed = true;
-        onFatal(error);
+        console.error('The devnet cannot go on:', error);
+        process.exit(1);
       }
     });
   };
@@ -307,18 +297,12 @@ export const openChain = async (options: ChainOptions): Promise<DevnetChain> => 
     clockSecs: () => BigInt(Math.floor(clock() / 1000)),
     explainFailure: (read, failure) => formatVmStatus(failure, abortName(read, failure)),
   };
-  const { chainId, modules, mempool, nowUs, clockSecs, explainFailure } = ledger;
-  const producer = startProducer(ledger, options.onFatal ?? exitProcess);
+  const { mempool } = ledger;
+  const producer = startProducer(ledger);
 
   return {
-    chainId,
-    store,
-    vm,
-    modules,
+    ...ledger,
     tip: () => ledger.tip,
-    nowUs,
-    clockSecs,
-    explainFailure,
     submit: (body) => {
       const tx = admit(ledger, body);
       producer.schedule();

@@ -6,9 +6,9 @@ import { renderResource } from '../state/changes.ts';
 import { isIdentifier } from '../vm/move-types.ts';
 import { invalidInput, notFound } from '../api-error.ts';
 import { layoutsOf } from './render.ts';
-import { entryPrefix, resourceKey } from '../state/state-keys.ts';
+import { entryPrefix, resourceKey, structType } from '../state/state-keys.ts';
 import { readStructTag } from '../vm/type-tags.ts';
-import { addressParam, limitQuery, param, readerOf, typeParam } from './request.ts';
+import { addressParam, limitQuery, param, parsingMove, readerOf } from './request.ts';
 import type { ApiRequest, ApiResponse, Route } from './request.ts';
 
 const entriesPage = { usual: 9999, most: 9999 } as const;
@@ -34,7 +34,7 @@ const account = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
 
 const resource = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   const { read } = readerOf(chain, request);
-  const [address, type] = [addressParam(request), typeParam(request, 'type')];
+  const [address, type] = [addressParam(request), structType(param(request, 'type'))];
   const value = read(resourceKey(address, type));
   if (value === undefined)
     throw notFound(
@@ -103,7 +103,7 @@ const noEvents = (_chain: DevnetChain, request: ApiRequest): ApiResponse => {
 export const accountRoutes: readonly Route[] = [
   { method: 'GET', path: '/accounts/:address', handle: account },
   { method: 'GET', path: '/accounts/:address/resources', handle: resources, indexed: true },
-  { method: 'GET', path: '/accounts/:address/resource/:type', handle: resource },
+  { method: 'GET', path: '/accounts/:address/resource/:type', handle: parsingMove(resource) },
   { method: 'GET', path: '/accounts/:address/modules', handle: modules, indexed: true },
   { method: 'GET', path: '/accounts/:address/module/:module', handle: module },
   { method: 'GET', path: '/accounts/:address/balance/:asset', handle: balance },

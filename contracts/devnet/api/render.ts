@@ -1,3 +1,4 @@
+import { unlessMalformed } from '@scs/protocol/core';
 import { addressText, hex, sha3 } from '../bytes.ts';
 import type { ExecutedTransaction } from '../execute.ts';
 import type { Modules, ReadEntry } from '../vm/modules.ts';
@@ -16,13 +17,8 @@ export const layoutsOf =
     modules.fields(read, type);
 
 /** Falls back on hex if a value does not match its type, as the transaction is recorded anyway. */
-const decodeOrHex = (bytes: Uint8Array, type: MoveType, layouts: Layouts): Json => {
-  try {
-    return decodeValue(bytes, type, layouts);
-  } catch {
-    return hex(bytes);
-  }
-};
+const decodeOrHex = (bytes: Uint8Array, type: MoveType, layouts: Layouts): Json =>
+  unlessMalformed(() => decodeValue(bytes, type, layouts)) ?? hex(bytes);
 
 const isSigner = (type: MoveType): boolean => type.kind === 'primitive' && type.name === 'signer';
 

@@ -1,7 +1,8 @@
+import { BcsError } from '../bcs-reader.ts';
 import { fromHex, addressBytes } from '../bytes.ts';
 import type { DevnetChain } from '../chain.ts';
-import { MoveTypeError, type StructType } from '../vm/move-types.ts';
-import { structType } from '../state/state-keys.ts';
+import { MoveJsonError } from '../vm/move-json.ts';
+import { MoveTypeError } from '../vm/move-types.ts';
 import type { ReadEntry } from '../vm/modules.ts';
 import { invalidInput, notFound } from '../api-error.ts';
 
@@ -77,15 +78,6 @@ export const readerOf = (
   return { read: (key) => chain.store.read(key, version), version, latest: false };
 };
 
-/** Parses a struct type from a path parameter. */
-export const typeParam = (request: ApiRequest, name: string): StructType => {
-  try {
-    return structType(param(request, name));
-  } catch (error) {
-    throw error instanceof MoveTypeError ? invalidInput(error.message) : error;
-  }
-};
-
 export const jsonBody = (request: ApiRequest): unknown => {
   try {
     return JSON.parse(Buffer.from(request.body).toString('utf8'));
@@ -93,3 +85,15 @@ export const jsonBody = (request: ApiRequest): unknown => {
     throw invalidInput('The body is no JSON');
   }
 };
+
+/** Answers a request with a malformed Move type or value as invalid input. */
+export const parsingMove =
+  (handle: (chain: DevnetChain, request: ApiRequest) => ApiResponse): Handler =>
+  (chain, request) => {
+    try {
+      return handle(chain, request);
+    } catch (error) {
+      const isMalformed = error instanceof BcsError || error instanceof MoveJsonError || error instanceof MoveTypeError;
+      throw isMalformed ? invalidInput(error.message) : error;
+    }
+  };

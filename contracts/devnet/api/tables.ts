@@ -1,12 +1,19 @@
 import * as z from 'zod';
 import type { DevnetChain } from '../chain.ts';
-import { BcsError } from '../bcs-reader.ts';
-import { MoveJsonError, decodeValue, encodeValue } from '../vm/move-json.ts';
-import { MoveTypeError, parseType } from '../vm/move-types.ts';
+import { decodeValue, encodeValue } from '../vm/move-json.ts';
+import { parseType } from '../vm/move-types.ts';
 import { invalidInput, notFound } from '../api-error.ts';
 import { layoutsOf } from './render.ts';
 import { tableItemKey } from '../state/state-keys.ts';
-import { addressParam, jsonBody, readerOf, type ApiRequest, type ApiResponse, type Route } from './request.ts';
+import {
+  addressParam,
+  jsonBody,
+  parsingMove,
+  readerOf,
+  type ApiRequest,
+  type ApiResponse,
+  type Route,
+} from './request.ts';
 
 const ItemRequest = z.object({ key_type: z.string(), value_type: z.string(), key: z.json() });
 
@@ -15,16 +22,13 @@ const item = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   if (!parsed.success) throw invalidInput('The body is no table item request');
   const { read } = readerOf(chain, request);
   const layouts = layoutsOf(chain.modules, read);
-  try {
-    const key = encodeValue(parsed.data.key, parseType(parsed.data.key_type), layouts);
-    const value = read(tableItemKey(addressParam(request, 'handle'), key));
-    if (value === undefined) throw notFound('table_item_not_found', 'Table Item not found by Table handle and key');
-    return { json: decodeValue(value, parseType(parsed.data.value_type), layouts) };
-  } catch (error) {
-    throw error instanceof MoveJsonError || error instanceof MoveTypeError || error instanceof BcsError
-      ? invalidInput(error.message)
-      : error;
-  }
+
+  const key = encodeValue(parsed.data.key, parseType(parsed.data.key_type), layouts);
+  const value = read(tableItemKey(addressParam(request, 'handle'), key));
+  if (value === undefined) throw notFound('table_item_not_found', 'Table Item not found by Table handle and key');
+  return { json: decodeValue(value, parseType(parsed.data.value_type), layouts) };
 };
 
-export const tableRoutes: readonly Route[] = [{ method: 'POST', path: '/tables/:handle/item', handle: item }];
+export const tableRoutes: readonly Route[] = [
+  { method: 'POST', path: '/tables/:handle/item', handle: parsingMove(item) },
+];

@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { BcsError, BcsReader } from '../bcs-reader.ts';
+import { BcsReader } from '../bcs-reader.ts';
 import { addressBytes } from '../bytes.ts';
 import type { DevnetChain } from '../chain.ts';
 import { viewGas } from '../limits.ts';
 import type { FunctionAbi, ReadEntry } from '../vm/modules.ts';
 import { encodeValue, fromVmJson, MoveJsonError, type Json, type Layouts } from '../vm/move-json.ts';
-import { isIdentifier, MoveTypeError, parseType, substitute, type MoveType } from '../vm/move-types.ts';
+import { isIdentifier, parseType, substitute, type MoveType } from '../vm/move-types.ts';
 import { overlay } from '../state/overlay.ts';
 import { invalidInput } from '../api-error.ts';
 import { layoutsOf } from './render.ts';
@@ -13,7 +13,7 @@ import { readFunctionCall } from '../transaction.ts';
 import { typeTagBytes } from '../vm/type-tags.ts';
 import type { FunctionCall } from '../vm/vm.ts';
 import { parseVmError } from '../vm/vm-status.ts';
-import { jsonBody, readerOf, type ApiRequest, type ApiResponse, type Route } from './request.ts';
+import { jsonBody, parsingMove, readerOf, type ApiRequest, type ApiResponse, type Route } from './request.ts';
 
 const bcsView = 'application/x.aptos.view_function+bcs';
 const JsonView = z.object({
@@ -76,7 +76,7 @@ const results = (text: string, abi: FunctionAbi, typeArguments: readonly MoveTyp
 const timeAt = (chain: DevnetChain, version: number, latest: boolean): number =>
   latest ? chain.nowUs() : (chain.store.transaction({ version })?.timeUs ?? 0);
 
-const run = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
+const runView = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   const { read, version, latest } = readerOf(chain, request);
   const layouts = layoutsOf(chain.modules, read);
   const view = request.contentType.startsWith(bcsView) ? fromBcs(request) : fromJson(chain, read, layouts, request);
@@ -93,14 +93,4 @@ const run = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   return { json: results(outcome.value, abi, typeArguments, layouts) };
 };
 
-const view = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
-  try {
-    return run(chain, request);
-  } catch (error) {
-    throw error instanceof BcsError || error instanceof MoveJsonError || error instanceof MoveTypeError
-      ? invalidInput(error.message)
-      : error;
-  }
-};
-
-export const viewRoutes: readonly Route[] = [{ method: 'POST', path: '/view', handle: view }];
+export const viewRoutes: readonly Route[] = [{ method: 'POST', path: '/view', handle: parsingMove(runView) }];

@@ -1,3 +1,4 @@
+import { unlessMalformed } from '@scs/protocol/core';
 import { BcsReader } from '../bcs-reader.ts';
 import { addressText, bytesOf, hex, sha3 } from '../bytes.ts';
 import type { DevnetChain } from '../chain.ts';
@@ -13,11 +14,8 @@ type Entry = NonNullable<ReturnType<typeof splitKey>>;
 
 /** Renders a resource for the API. A value with an unknown layout is shown as hex. */
 export const renderResource = (type: StructType, value: Uint8Array, layouts: Layouts): { type: string; data: Json } => {
-  try {
-    return { type: typeText(type), data: decodeValue(value, type, layouts) };
-  } catch {
-    return { type: typeText(type), data: { bytes: hex(value) } };
-  }
+  const data = unlessMalformed(() => decodeValue(value, type, layouts)) ?? { bytes: hex(value) };
+  return { type: typeText(type), data };
 };
 
 const renderEntry = (

@@ -3,25 +3,19 @@ import { MoveTypeError, parseType, type StructType } from '../vm/move-types.ts';
 import { structTagBytes } from '../vm/type-tags.ts';
 
 /** The VM's access paths have an address, one byte for the kind of entry, and then its name. */
-const kinds = { module: 0, checksum: 1, resource: 2, tableItem: 3, tableInfo: 4 } as const;
-export type EntryKind = keyof typeof kinds;
-const kindNames = new Map<number, EntryKind>([
-  [0, 'module'],
-  [1, 'checksum'],
-  [2, 'resource'],
-  [3, 'tableItem'],
-  [4, 'tableInfo'],
-]);
+const kinds = ['module', 'checksum', 'resource', 'tableItem', 'tableInfo'] as const;
+export type EntryKind = (typeof kinds)[number];
 
 export const entryPrefix = (address: Uint8Array, kind: EntryKind): Uint8Array =>
-  concat(address, Uint8Array.of(kinds[kind]));
+  concat(address, Uint8Array.of(kinds.indexOf(kind)));
 export const moduleKey = (address: Uint8Array, name: string): string =>
   keyOf(concat(entryPrefix(address, 'module'), bcsString(name)));
 export const resourceKey = (address: Uint8Array, type: StructType): string => keyOf(address) + resourceName(type);
 /** Caches each type's part of the key, because the same few types are read constantly. */
 const resourceNames = new WeakMap<StructType, string>();
 const resourceName = (type: StructType): string => {
-  const known = resourceNames.get(type) ?? keyOf(concat(Uint8Array.of(kinds.resource), structTagBytes(type)));
+  const known =
+    resourceNames.get(type) ?? keyOf(concat(Uint8Array.of(kinds.indexOf('resource')), structTagBytes(type)));
   resourceNames.set(type, known);
   return known;
 };
@@ -30,7 +24,7 @@ export const tableItemKey = (handle: Uint8Array, key: Uint8Array): string =>
 
 /** Splits a key, or returns undefined for an unknown kind. */
 export const splitKey = (key: Uint8Array): { address: Uint8Array; kind: EntryKind; rest: Uint8Array } | undefined => {
-  const kind = kindNames.get(key[32] ?? -1);
+  const kind = kinds[key[32] ?? -1];
   return kind === undefined ? undefined : { address: key.subarray(0, 32), kind, rest: key.subarray(33) };
 };
 

@@ -25,12 +25,7 @@ export type BlockRow = {
   readonly firstVersion: number;
   readonly lastVersion: number;
 };
-export type StoredTransaction = {
-  readonly version: number;
-  readonly height: number;
-  readonly timeUs: number;
-  readonly record: string;
-};
+export type StoredTransaction = Pick<TransactionRow, 'version' | 'height' | 'timeUs' | 'record'>;
 
 /**
  * The devnet's storage for all state versions, transactions and blocks. Only one process can open

@@ -1,4 +1,5 @@
 import { gunzipSync } from 'node:zlib';
+import { unlessMalformed } from '@scs/protocol/core';
 import { PackageMetadata } from '../../toolchain/package-metadata.ts';
 import { bcs } from '@mysten/bcs';
 import { addressBytes, keyOf, sha3 } from '../bytes.ts';
@@ -49,12 +50,7 @@ export const openAbortNames = (): ((read: ReadEntry, failure: VmFailure) => Abor
     const known = parsed.get(digest);
     if (known !== undefined) return known;
     if (parsed.size >= cachedRegistries) parsed.clear();
-    let found: Names = new Map();
-    try {
-      found = namesOf(registry);
-    } catch {
-      found = new Map();
-    }
+    const found: Names = unlessMalformed(() => namesOf(registry)) ?? new Map();
     parsed.set(digest, found);
     return found;
   };

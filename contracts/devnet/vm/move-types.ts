@@ -1,7 +1,7 @@
 import { addressBytes, addressText } from '../bytes.ts';
 
 /** Parses Move types as the API writes them, such as `0x1::option::Option<u64>`. */
-export type Primitive = 'bool' | 'u8' | 'u16' | 'u32' | 'u64' | 'u128' | 'u256' | 'address' | 'signer';
+export type Primitive = (typeof primitives)[number];
 export type StructType = {
   readonly kind: 'struct';
   readonly address: string;
@@ -15,18 +15,8 @@ export type MoveType =
   | StructType
   | { readonly kind: 'parameter'; readonly index: number };
 
-const primitives: ReadonlySet<string> = new Set([
-  'bool',
-  'u8',
-  'u16',
-  'u32',
-  'u64',
-  'u128',
-  'u256',
-  'address',
-  'signer',
-]);
-const isPrimitive = (name: string): name is Primitive => primitives.has(name);
+const primitives = ['bool', 'u8', 'u16', 'u32', 'u64', 'u128', 'u256', 'address', 'signer'] as const;
+export const isPrimitive = (name: string | undefined): name is Primitive => primitives.some((one) => one === name);
 const identifier = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
 
 /** Checks a module, struct or function name. The VM ends the process on an invalid one. */

@@ -1,6 +1,6 @@
 import { addressBytes, addressText, bcsString, bcsVector, concat } from '../bytes.ts';
 import { BcsReader } from '../bcs-reader.ts';
-import { MoveTypeError, isIdentifier, maxTypeDepth } from './move-types.ts';
+import { isIdentifier, isPrimitive, maxTypeDepth, MoveTypeError } from './move-types.ts';
 import type { MoveType, Primitive, StructType } from './move-types.ts';
 
 /** The BCS variant numbers of type tags. */
@@ -18,8 +18,6 @@ const tagOf: Readonly<Record<Primitive, number>> = {
 const vectorTag = 6;
 const structTag = 7;
 const primitiveOf = new Map(Object.entries(tagOf).map(([name, tag]) => [tag, name]));
-
-const isPrimitiveName = (name: string | undefined): name is Primitive => name !== undefined && name in tagOf;
 
 /** Encodes a struct tag without the type tag's variant, as in a resource's key. */
 export const structTagBytes = (type: StructType): Uint8Array => {
@@ -57,6 +55,6 @@ export const readTypeTag = (reader: BcsReader, depth = 0): MoveType => {
   if (tag === vectorTag) return { kind: 'vector', of: readTypeTag(reader, depth + 1) };
   if (tag === structTag) return readStructTag(reader, depth);
   const name = primitiveOf.get(tag);
-  if (!isPrimitiveName(name)) throw new MoveTypeError(`Unknown type tag ${tag}`);
+  if (!isPrimitive(name)) throw new MoveTypeError(`Unknown type tag ${tag}`);
   return { kind: 'primitive', name };
 };

@@ -96,17 +96,15 @@ const dbTypes = () => {
   };
 };
 
+/** The VM can ask its host for these, and the devnet supports none. */
+const hostFunctions = ['query', 'account', 'toShare', 'toAmount', 'unbond', 'price'];
 type Handles = Readonly<Record<string, unknown>>;
 
 /**
  * Binds the VM's storage callbacks to `current()`. An exception must not cross into the native
  * library, so it is saved, the VM gets a failure code, and the caller rethrows it.
  */
-const bindStorage = (
-  current: () => StateAccess,
-  fail: (error: unknown) => void,
-  newVector: (nil: boolean, bytes: Uint8Array | null, length: number) => UnmanagedVector,
-) => {
+const bindStorage = (current: () => StateAccess, fail: (error: unknown) => void, newVector: NewVector) => {
   const types = dbTypes();
   const bytesIn = (slice: U8SliceView): Uint8Array => copyBytes(slice.ptr, Number(slice.len));
   const guarded = (body: () => void): number => {
@@ -138,22 +136,8 @@ const bindStorage = (
     unsupported: koffi.register(unsupported, koffi.pointer(types.unsupported)),
   };
   const none = registered.unsupported;
-  const db: Handles = {
-    state: null,
-    read: registered.read,
-    write: registered.write,
-    remove: registered.remove,
-    scan: none,
-  };
-  const api: Handles = {
-    state: null,
-    query: none,
-    account: none,
-    toShare: none,
-    toAmount: none,
-    unbond: none,
-    price: none,
-  };
+  const db: Handles = { ...registered, state: null, scan: none };
+  const api: Handles = { state: null, ...Object.fromEntries(hostFunctions.map((name) => [name, none])) };
   return { db, api, release: () => Object.values(registered).forEach((r) => koffi.unregister(r)) };
 };
 
@@ -193,7 +177,7 @@ type NewVector = (nil: boolean, bytes: Uint8Array | null, length: number) => Unm
 const bindFunctions = (lib: ReturnType<typeof openLibrary>['lib']) => {
   const pointers = (names: readonly string[]) => koffi.struct(Object.fromEntries(names.map((n) => [n, 'void*'])));
   const db = pointers(['state', 'read', 'write', 'remove', 'scan']);
-  const api = pointers(['state', 'query', 'account', 'toShare', 'toAmount', 'unbond', 'price']);
+  const api = pointers(['state', ...hostFunctions]);
   const gas = koffi.inout(koffi.pointer('uint64_t'));
   const [slice, vector, error] = [ByteSliceViewType, UnmanagedVectorType, ErrorOutType];
   const allocate: (config: ByteSliceView) => unknown = lib.func('allocate_vm', 'void*', [slice]);
