@@ -3,7 +3,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { genesisDigest } from '@scs/protocol/governance';
 import { initialState } from '@scs/protocol/rules';
 import { testKey } from '@scs/protocol/testing/keys.ts';
-import { aptosChain } from '@scs/operator/internal/master/settlement/aptos-chain.ts';
+import { aptosChain } from '@scs/operator/internal/master/settlement/testing/aptos-chain.ts';
 import { economyQueryOf } from '@scs/operator/internal/master/settlement/economy-reading.ts';
 import { idleGroup } from '@scs/operator/internal/master/settlement/testing/idle-group.ts';
 import { World } from '@scs/protocol/testing/world.ts';

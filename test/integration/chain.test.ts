@@ -14,7 +14,7 @@ import { call, fundedAccount, startDevnet } from '../../contracts/devnet/testing
 import type { TestDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { checkContracts, ContractsError, publishScs } from '../../contracts/publish.ts';
 import type { ContractGenesis } from '../../contracts/publish.ts';
-import { aptosChain } from '../../operator/src/master/settlement/aptos-chain.ts';
+import { aptosChain } from '../../operator/src/master/settlement/testing/aptos-chain.ts';
 import {
   batchOf,
   certified,

@@ -19,7 +19,7 @@ import { dividendTree } from '@scs/protocol/testing/economy/dividend-tree.ts';
 import { encodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey, testKey } from '@scs/protocol/testing/keys.ts';
-import { aptosChain } from '@scs/operator/internal/master/settlement/aptos-chain.ts';
+import { aptosChain } from '@scs/operator/internal/master/settlement/testing/aptos-chain.ts';
 import { settledTask, submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
 import { symphony, type CliRun } from '../../cli/src/testing/cli.ts';

@@ -7,8 +7,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { addressOf, publicKeyOf } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import { decodeRecord } from '@scs/protocol/log';
-import type { MastersPort } from '@scs/proto';
+import { readRecord, type MastersPort } from '@scs/proto';
+import { errorCode } from '@scs/runtime';
 import type { Requeue } from '../kube/work-queue.ts';
 
 export interface AgentKey {
@@ -27,7 +27,7 @@ const readSeed = async (folder: string, file: string): Promise<string | undefine
   try {
     return (await readFile(join(folder, file), 'utf8')).trim();
   } catch (cause) {
-    if (cause instanceof Error && 'code' in cause && cause.code === 'ENOENT') return undefined;
+    if (errorCode(cause) === 'ENOENT') return undefined;
     throw cause;
   }
 };
@@ -88,8 +88,7 @@ export const checkAgentKey = async (
   if (addressOf(key) === address) return {};
   // Before their first block, the masters cannot prove any entry, even one from the genesis.
   if (!(await masters.getLeaf('meta/', { signal }))) return { requeueAfterMs: SOON_MS };
-  const leaf = await masters.getLeaf(`agent/${address}`, { signal });
-  if (leaf === undefined || decodeRecord('agent', leaf.value).key !== key)
+  if ((await readRecord(masters, 'agent', address, { signal }))?.key !== key)
     warn(
       `The masters refuse what this agent signs: its enterprise appointed another key than ${key}, or none. Run kubectl symphony agent appoint.`,
     );

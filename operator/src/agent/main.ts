@@ -246,18 +246,14 @@ const createReconcilers = (
   const configAt = (version: number | undefined): AgentConfig =>
     configUnder(releases, (version === undefined ? undefined : policies.of(version)) ?? policies.newest.policy);
   const subjectsOfBand = (band: number): number => bandSubjects(policies.newest.policy, band);
+  const shared = { cluster, enterprise: identity.address, simulated, owner, now: Date.now, pods: () => pods.list() };
   const warm: WarmPods = new WarmPods({
-    cluster,
+    ...shared,
     get config() {
       return configAt(undefined);
     },
-    enterprise: identity.address,
     aggregates,
-    simulated,
     genesisFileDigest: identity.fileDigest,
-    owner,
-    now: Date.now,
-    pods: () => pods.list(),
     vaults: () => vaults.list(),
     line: (vault) =>
       tasks.queueFor(
@@ -281,21 +277,7 @@ const createReconcilers = (
     onChange: (vault) => void queue.add(warmKey(vault)),
     log,
   });
-  const sliceContext = {
-    warm,
-    cluster,
-    config,
-    configAt,
-    events,
-    tasks,
-    enterprise: identity.address,
-    simulated,
-    owner,
-    now: Date.now,
-    subjectsOfBand,
-    slices: sliceIndex,
-    pods: () => pods.list(),
-  };
+  const sliceContext = { ...shared, warm, config, configAt, events, tasks, subjectsOfBand, slices: sliceIndex };
   const sliceReconciler = new SliceReconciler(sliceContext);
   const vaultContext = {
     cluster,

@@ -41,6 +41,9 @@ const unschedulable = (pod: Pod): Diagnosis | undefined => {
   };
 };
 
+export const isReady = (pod: Pod): boolean =>
+  pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+
 const statuses = (pod: Pod) => [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
 
 type Status = ReturnType<typeof statuses>[number];

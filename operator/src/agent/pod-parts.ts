@@ -18,6 +18,8 @@ export const containerSecurity = (): Container['securityContext'] => ({
   capabilities: { drop: ['ALL'] },
 });
 
+export const tcp = (port: number) => ({ port, protocol: 'TCP' });
+
 export const GENESIS_MOUNT = { name: 'genesis', mountPath: '/etc/scs/genesis', readOnly: true };
 export const TLS_MOUNT = { name: 'tls', mountPath: '/etc/scs/tls', readOnly: true };
 export const genesisVolume = (): Volume => ({ name: 'genesis', configMap: { name: 'scs-genesis' } });

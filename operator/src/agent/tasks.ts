@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CertifiedLeaf } from '@scs/protocol/core';
 import { taskOfLeaf } from '@scs/protocol/log';
+import { isTerminal } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { MastersPort } from '@scs/proto';
 import { queueOfPool, type QueuedTask, type WarmPoolId } from './slices/warm-queue.ts';
@@ -10,7 +11,6 @@ export interface KnownTask {
   readonly record: TaskRecord;
   readonly heardAt: number;
 }
-const TERMINAL: ReadonlySet<string> = new Set(['completed', 'rejected', 'timed_out']);
 /** Finished tasks stay in the cache up to this size, so that their slices can be cleaned up. */
 const MAX_KNOWN = 10_000;
 /** A restarted stream lists only unfinished tasks, so a task missing this long may have ended. */
@@ -52,7 +52,7 @@ export class CertifiedTasks {
   /** Returns the task, and fetches it if it is unknown or stale, as it may have ended unnoticed. */
   async find(uid: string, signal: AbortSignal): Promise<KnownTask | undefined> {
     const known = this.#known.get(uid);
-    if (known && (TERMINAL.has(known.record.state) || this.#now() - known.heardAt < STALE_AFTER_MS)) return known;
+    if (known && (isTerminal(known.record.state) || this.#now() - known.heardAt < STALE_AFTER_MS)) return known;
     const leaf = await this.#masters.getLeaf(`task/${uid}`, { signal, timeoutMs: 10_000 });
     return leaf && this.#remember(leaf);
   }
@@ -87,7 +87,7 @@ export class CertifiedTasks {
 
   #forgetOldestFinished(): void {
     for (const [uid, { record }] of this.#known) {
-      if (!TERMINAL.has(record.state)) continue;
+      if (!isTerminal(record.state)) continue;
       this.#known.delete(uid);
       return;
     }

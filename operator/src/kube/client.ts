@@ -1,10 +1,10 @@
 import type { KubeConfig } from '@kubernetes/client-node';
 import { backoffMs, realClock, type Clock } from '@scs/runtime';
 import * as z from 'zod';
-import { ApiError, isApiError } from './errors.ts';
+import { ApiError, ignoring, isApiError } from './errors.ts';
 import { type ObjectRef, type ResourceKind, collectionPath, kindOf, objectPath, refOf } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
-import { type HttpRequest, type Transport, createTransport } from './transport.ts';
+import { type HttpRequest, createTransport } from './transport.ts';
 import { type WatchEvent, type WatchOptions, watchEvents } from './watch.ts';
 import { type TransformOption, type ListBounds, type ObjectSelection, asObject, listAll } from './wire.ts';
 
@@ -31,9 +31,9 @@ export interface ApplyOptions extends WriteOptions {
 
 export interface DeleteOptions extends ApiCallOptions {
   /** Deletes only the object with this uid. Another one is left alone and reported as `gone`. */
-  readonly uid?: string;
+  readonly uid?: string | undefined;
   /** Deletes only this version. A changed object is reported as `gone`. This needs `uid`. */
-  readonly resourceVersion?: string;
+  readonly resourceVersion?: string | undefined;
   readonly propagation?: 'Foreground' | 'Background' | 'Orphan';
 }
 
@@ -66,7 +66,7 @@ export interface Cluster {
 
 export interface ClusterOptions {
   /** The server-side apply field manager. It must not change during an installation's life. */
-  readonly fieldManager: string;
+  readonly fieldManager?: string;
   readonly userAgent?: string;
   readonly requestTimeoutMs?: number;
   readonly clock?: Clock;
@@ -78,30 +78,6 @@ const retry = { baseMs: 200, capMs: 5_000 };
 /** A longer Retry-After is left to the caller's queue, so that the call does not block. */
 const MAX_WAIT_IN_CALL_MS = 10_000;
 
-/**
- * Creates a client that uses raw JSON, so times stay strings and no field is dropped. Throws a
- * TypeError if the kubeconfig names no cluster.
- */
-export function createCluster(kubeConfig: KubeConfig, options: Partial<ClusterOptions> = {}): Cluster {
-  const clock = options.clock ?? realClock;
-  const transport = createTransport(kubeConfig, {
-    userAgent: options.userAgent ?? 'symphony-scs',
-    requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
-    clock,
-  });
-  return clusterOver(transport, {
-    fieldManager: options.fieldManager ?? 'symphony-scs',
-    clock,
-    random: options.random ?? Math.random,
-  });
-}
-
-interface ClientSettings {
-  readonly fieldManager: string;
-  readonly clock: Clock;
-  readonly random: () => number;
-}
-
 /** Permanent errors are never retried. After a lost reply, only idempotent requests are. */
 function isRetryable(error: ApiError, idempotent: boolean): boolean {
   if (error.code === 'TooManyRequests') return true;
@@ -109,7 +85,14 @@ function isRetryable(error: ApiError, idempotent: boolean): boolean {
   return idempotent && (error.code === 'Network' || error.code === 'Internal');
 }
 
-function clusterOver(transport: Transport, { fieldManager, clock, random }: ClientSettings): Cluster {
+/**
+ * Creates a client that uses raw JSON, so times stay strings and no field is dropped. Throws a
+ * TypeError if the kubeconfig names no cluster.
+ */
+export function createCluster(kubeConfig: KubeConfig, options: ClusterOptions = {}): Cluster {
+  const { fieldManager = 'symphony-scs', userAgent = 'symphony-scs', requestTimeoutMs = 30_000 } = options;
+  const { clock = realClock, random = Math.random } = options;
+  const transport = createTransport(kubeConfig, { userAgent, requestTimeoutMs, clock });
   const send = async (request: HttpRequest, call: ApiCallOptions = {}, idempotent = true): Promise<unknown> => {
     for (let attempt = 1; ; attempt += 1) {
       try {
@@ -160,14 +143,8 @@ function clusterOver(transport: Transport, { fieldManager, clock, random }: Clie
   };
 
   return {
-    get: async <T extends KubeObject>(ref: ObjectRef, call?: ApiCallOptions) => {
-      try {
-        return asObject<T>(await send({ method: 'GET', path: objectPath(ref) }, call));
-      } catch (thrown) {
-        if (isApiError(thrown, 'NotFound')) return undefined;
-        throw thrown;
-      }
-    },
+    get: async <T extends KubeObject>(ref: ObjectRef, call?: ApiCallOptions) =>
+      send({ method: 'GET', path: objectPath(ref) }, call).then(asObject<T>, ignoring('NotFound')),
     list: (kind, list) =>
       listAll(kind, list ?? {}, (query) =>
         send({ method: 'GET', path: collectionPath(kind, list?.namespace), query }, list),
@@ -192,9 +169,7 @@ function clusterOver(transport: Transport, { fieldManager, clock, random }: Clie
         apiVersion: 'v1',
         kind: 'DeleteOptions',
         propagationPolicy: propagation,
-        ...(uid === undefined
-          ? {}
-          : { preconditions: { uid, ...(resourceVersion !== undefined && { resourceVersion }) } }),
+        ...(uid !== undefined && { preconditions: { uid, resourceVersion } }),
       });
       try {
         await send({ method: 'DELETE', path: objectPath(ref), body }, call);

@@ -49,6 +49,13 @@ export class ApiError extends Error {
 export const isApiError = (thrown: unknown, ...codes: readonly ApiErrorCode[]): thrown is ApiError =>
   thrown instanceof ApiError && (codes.length === 0 || codes.includes(thrown.code));
 
+/** Returns a `catch` handler that swallows these codes and throws everything else again. */
+export const ignoring =
+  (...codes: readonly [ApiErrorCode, ...ApiErrorCode[]]) =>
+  (thrown: unknown): undefined => {
+    if (!isApiError(thrown, ...codes)) throw thrown;
+  };
+
 const transientCodes: readonly ApiErrorCode[] = ['TooManyRequests', 'Timeout', 'Unavailable', 'Internal', 'Network'];
 
 /** Returns whether the same request may succeed later without intervention. */
@@ -94,8 +101,8 @@ const codeByStatus: Readonly<Record<number, ApiErrorCode>> = {
   504: 'Timeout',
 };
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null;
+export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
 const text = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : undefined);
 const positive = (value: unknown): number | undefined =>
   typeof value === 'number' && Number.isFinite(value) && value > 0 ? value : undefined;

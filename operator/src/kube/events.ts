@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
-import { errorFields, monotonic, realClock, type Clock, type Logger } from '@scs/runtime';
+import { hash } from 'node:crypto';
+import { BoundedMap, errorFields, realClock, type Clock, type Logger } from '@scs/runtime';
 import type { Cluster } from './client.ts';
-import { isApiError } from './errors.ts';
+import { ignoring } from './errors.ts';
 import { Event as eventKind, apiVersionOf } from './kinds.ts';
-import { microTime } from './micro-time.ts';
 import type { KubeEvent, KubeObject } from './objects.ts';
+import { rateLimit } from './rate-limit.ts';
 import { cutUtf8 } from './text.ts';
 
 export interface EventOccurrence {
@@ -61,19 +61,8 @@ interface Series {
   written: number;
 }
 
-/** Returns a function that takes one token, if the bucket has any. */
-function tokenBucket(clock: Clock, perSecond: number, burst: number): () => boolean {
-  let tokens = burst;
-  let at = monotonic(clock);
-  return () => {
-    const now = monotonic(clock);
-    tokens = Math.min(burst, tokens + ((now - at) / 1000) * perSecond);
-    at = now;
-    if (tokens < 1) return false;
-    tokens -= 1;
-    return true;
-  };
-}
+/** Formats wall-clock milliseconds as metav1.MicroTime. Events require six fractional digits. */
+const microTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
 
 /**
  * Writes events.k8s.io/v1 events in the background. It uses server-side apply with a name derived
@@ -82,8 +71,8 @@ function tokenBucket(clock: Clock, perSecond: number, burst: number): () => bool
  */
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   const { cluster, controller, instance, clock = realClock, logger, maxWaiting = 1000 } = options;
-  const affordable = tokenBucket(clock, options.perSecond ?? 5, options.burst ?? 25);
-  const series = new Map<string, Series>();
+  const affordable = rateLimit({ perSecond: options.perSecond ?? 5, burst: options.burst ?? 25 }, clock);
+  const series = new BoundedMap<string, Series>(MAX_SERIES);
   const dirty = new Set<Series>();
   const counts = { written: 0, failed: 0, dropped: 0 };
   const givingUp = new AbortController();
@@ -93,13 +82,10 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
     const key = seriesKey(occurrence);
     const now = clock.now();
     const known = series.get(key);
-    series.delete(key); // Move the key to the end, so that the least recently used one is evicted first.
     const current = known !== undefined && now - known.lastAt < seriesMs ? known : begin(key, occurrence, now);
     current.count += 1;
     current.lastAt = now;
     series.set(key, current);
-    const oldest = series.keys().next();
-    if (series.size > MAX_SERIES && oldest.done !== true) series.delete(oldest.value);
     return current;
   };
 
@@ -119,7 +105,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
     const { signal } = givingUp;
     const repeated = count < 2 ? {} : { series: { count, lastObservedTime: microTime(s.lastAt) } };
     try {
-      if (s.once) await cluster.create(s.event, { signal }).catch(ignoreAlreadyExists);
+      if (s.once) await cluster.create(s.event, { signal }).catch(ignoring('AlreadyExists'));
       else await cluster.apply<KubeEvent>({ ...s.event, ...repeated }, { signal });
       s.written = count;
       counts.written += 1;
@@ -140,7 +126,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   const take = (occurrence: EventOccurrence): void => {
     const s = seriesOf(occurrence);
     if (dirty.has(s) || !worthWriting(s)) return;
-    if (givingUp.signal.aborted || dirty.size >= maxWaiting || !affordable()) {
+    if (givingUp.signal.aborted || dirty.size >= maxWaiting || !affordable(instance)) {
       counts.dropped += 1;
       return;
     }
@@ -176,26 +162,11 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   };
 }
 
-const ignoreAlreadyExists = (thrown: unknown): void => {
-  if (!isApiError(thrown, 'AlreadyExists')) throw thrown;
+const seriesKey = ({ regarding, type, reason, action, note }: EventOccurrence): string => {
+  const { namespace, name, uid } = regarding.metadata;
+  const content = JSON.stringify([regarding.kind, namespace, name, uid, type, reason, action, note]);
+  return hash('sha256', content).slice(0, 16);
 };
-
-const seriesKey = ({ regarding, type, reason, action, note }: EventOccurrence): string =>
-  createHash('sha256')
-    .update(
-      JSON.stringify([
-        regarding.kind,
-        regarding.metadata.namespace,
-        regarding.metadata.name,
-        regarding.metadata.uid,
-        type,
-        reason,
-        action,
-        note,
-      ]),
-    )
-    .digest('hex')
-    .slice(0, 16);
 
 function eventFor(
   key: string,

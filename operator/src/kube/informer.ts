@@ -4,16 +4,13 @@ import { ApiError, isApiError, isTransient } from './errors.ts';
 import type { ResourceKind } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
 import { type Change, createObjectStore } from './object-store.ts';
-import type { TransformOption } from './wire.ts';
+import type { ObjectSelection, TransformOption } from './wire.ts';
 
 export type { Change } from './object-store.ts';
 
-export interface InformerOptions<T extends KubeObject> extends TransformOption<T> {
+export interface InformerOptions<T extends KubeObject> extends ObjectSelection, TransformOption<T> {
   readonly cluster: Cluster;
   readonly kind: ResourceKind;
-  readonly namespace?: string;
-  readonly labelSelector?: string;
-  readonly fieldSelector?: string;
   /** Called for each change, in order, and not awaited. Its errors are logged and counted. */
   readonly onChange: (change: Change<T>) => void | Promise<void>;
   /** The interval for relisting and redelivering everything. The default is 10 minutes. */
@@ -52,8 +49,6 @@ export interface Informer<T extends KubeObject> {
   stop(): Promise<void>;
 }
 
-const silent: InformerObserver = { listed: () => {}, event: () => {}, failed: () => {}, handlerFailed: () => {} };
-
 /** An empty watch that ends sooner than this counts as a failure, to avoid a busy loop. */
 const MIN_HEALTHY_WATCH_MS = 1_000;
 
@@ -72,10 +67,9 @@ class Reflector<T extends KubeObject> {
   readonly #signal: AbortSignal;
   readonly #clock: Clock;
   readonly #random: () => number;
-  readonly #observer: InformerObserver;
   readonly #keep: NonNullable<TransformOption<T>['keep']>;
   readonly #inactivityMs: number;
-  readonly #selection: Pick<InformerOptions<T>, 'namespace' | 'labelSelector' | 'fieldSelector'>;
+  readonly #selection: ObjectSelection;
 
   /** Monotonic time, like `#resyncAt`. */
   #lastActivity: number;
@@ -88,14 +82,10 @@ class Reflector<T extends KubeObject> {
     this.#signal = signal;
     this.#clock = options.clock ?? realClock;
     this.#random = options.random ?? Math.random;
-    this.#observer = options.observer ?? silent;
     this.#keep = options.keep ?? ((object) => object);
     this.#inactivityMs = options.inactivityMs ?? 120_000;
-    this.#selection = {
-      ...(options.namespace === undefined ? {} : { namespace: options.namespace }),
-      ...(options.labelSelector === undefined ? {} : { labelSelector: options.labelSelector }),
-      ...(options.fieldSelector === undefined ? {} : { fieldSelector: options.fieldSelector }),
-    };
+    const { namespace, labelSelector, fieldSelector } = options;
+    this.#selection = { namespace, labelSelector, fieldSelector };
     this.lastProgressAt = this.#clock.now();
     this.#lastActivity = monotonic(this.#clock);
     // Callers of hasSynced() get the rejection. Without a caller it must not count as unhandled.
@@ -112,7 +102,7 @@ class Reflector<T extends KubeObject> {
   }
 
   #handlerFailed(thrown: unknown): void {
-    this.#observer.handlerFailed();
+    this.#options.observer?.handlerFailed();
     this.#options.logger.error(
       { plural: this.#options.kind.plural, ...errorFields(thrown) },
       'an informer handler failed',
@@ -132,8 +122,8 @@ class Reflector<T extends KubeObject> {
     const redeliver = this.#resyncAt !== 0 && monotonic(this.#clock) >= this.#resyncAt;
     const { items, resourceVersion: version } = await this.#options.cluster.list<T>(this.#options.kind, {
       ...this.#selection,
-      ...(this.#options.pageSize === undefined ? {} : { limit: this.#options.pageSize }),
-      ...(this.#options.maxItems === undefined ? {} : { maxItems: this.#options.maxItems }),
+      limit: this.#options.pageSize,
+      maxItems: this.#options.maxItems,
       keep: this.#keep,
       signal: this.#signal,
     });
@@ -142,7 +132,7 @@ class Reflector<T extends KubeObject> {
     this.store.replace(items, redeliver);
     this.#resourceVersion = version;
     this.#resyncAt = monotonic(this.#clock) + (this.#options.resyncMs ?? 600_000) * (0.9 + this.#random() * 0.2);
-    this.#observer.listed(items.length);
+    this.#options.observer?.listed(items.length);
     this.synced.resolve();
   }
 
@@ -172,14 +162,14 @@ class Reflector<T extends KubeObject> {
         resourceVersion: from,
         timeoutSeconds: Math.round(270 + this.#random() * 60),
         signal: watch.signal,
-        ...(this.#options.maxLineBytes === undefined ? {} : { maxLineBytes: this.#options.maxLineBytes }),
+        maxLineBytes: this.#options.maxLineBytes,
       });
       for await (const event of stream) {
         if (this.#stopped()) return;
         this.#noteActivity();
         events += 1;
         this.#failures = 0;
-        this.#observer.event();
+        this.#options.observer?.event();
         this.#resourceVersion =
           event.type === 'BOOKMARK'
             ? event.resourceVersion
@@ -208,7 +198,7 @@ class Reflector<T extends KubeObject> {
 
   async #recover(thrown: unknown): Promise<void> {
     this.#failures += 1;
-    this.#observer.failed(isApiError(thrown) ? thrown.code : 'Unknown');
+    this.#options.observer?.failed(isApiError(thrown) ? thrown.code : 'Unknown');
     if (!isTransient(thrown) && !isApiError(thrown, 'Unauthorized', 'Forbidden')) this.#resourceVersion = undefined; // Only a new list can fix other errors.
     if (isApiError(thrown, 'Gone') && this.#failures === 1) return; // This is normal after a compaction, so relist at once.
     const waitMs = Math.max(
@@ -244,11 +234,9 @@ class Reflector<T extends KubeObject> {
  */
 export function startInformer<T extends KubeObject>(options: InformerOptions<T>): Informer<T> {
   const stopping = new AbortController();
-  const reflector = new Reflector(options, stopping.signal);
-  const stop = (): void => stopping.abort();
-  options.signal?.addEventListener('abort', stop, { once: true });
-  if (options.signal?.aborted === true) stop();
-  const running = reflector.run().finally(() => options.signal?.removeEventListener('abort', stop));
+  const signal = options.signal ? AbortSignal.any([options.signal, stopping.signal]) : stopping.signal;
+  const reflector = new Reflector(options, signal);
+  const running = reflector.run();
 
   return {
     hasSynced: () => reflector.synced.promise,
@@ -256,7 +244,7 @@ export function startInformer<T extends KubeObject>(options: InformerOptions<T>)
     get: (namespace, name) => reflector.store.get(namespace, name),
     lastProgressAt: () => reflector.lastProgressAt,
     stop: () => {
-      stop();
+      stopping.abort();
       return running;
     },
   };

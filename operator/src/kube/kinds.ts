@@ -97,6 +97,13 @@ export const refOf = (object: KubeObject, kind: ResourceKind = kindOf(object)): 
   ...(object.metadata.namespace === undefined ? {} : { namespace: object.metadata.namespace }),
 });
 
+/** Reduces a stored, namespaced object to what an event says of it. */
+export const identityOf = ({
+  apiVersion,
+  kind,
+  metadata: { name, namespace, uid },
+}: Required<KubeObject>): KubeObject => ({ apiVersion, kind, metadata: { name, namespace: namespace!, uid: uid! } });
+
 /** Encodes a name as one path segment, and rejects names that would change the path. */
 const segment = (name: string): string => {
   if (name === '' || name === '.' || name === '..') throw new TypeError('an object needs a name');

@@ -78,7 +78,9 @@ export function createTransport(kubeConfig: KubeConfig, options: TransportOption
     signal: AbortSignal,
   ): Promise<http.IncomingMessage> => {
     const requestOptions: https.RequestOptions = {};
-    await applyCredentials(kubeConfig, requestOptions);
+    await kubeConfig.applyToHTTPSOptions(requestOptions).catch((cause: unknown) => {
+      throw new ApiError('Unauthorized', 0, `the kubeconfig's credentials can't be read or renewed`, { cause });
+    });
     const url = new URL(base);
     url.pathname = `${base.pathname.replace(/\/$/, '')}${request.path}`;
     url.search = new URLSearchParams(request.query).toString();
@@ -156,14 +158,6 @@ export function createTransport(kubeConfig: KubeConfig, options: TransportOption
       return chunks(response, request, stop);
     },
   };
-}
-
-async function applyCredentials(kubeConfig: KubeConfig, requestOptions: https.RequestOptions): Promise<void> {
-  try {
-    await kubeConfig.applyToHTTPSOptions(requestOptions);
-  } catch (cause) {
-    throw new ApiError('Unauthorized', 0, `the kubeconfig's credentials can't be read or renewed`, { cause });
-  }
 }
 
 /** Converts a request's failure to an ApiError. */

@@ -1,15 +1,15 @@
-import { ApiError, errorFromStatus } from './errors.ts';
+import { ApiError, errorFromStatus, isRecord } from './errors.ts';
 import { type ResourceKind, collectionPath } from './kinds.ts';
 import { lines } from './lines.ts';
 import type { KubeObject } from './objects.ts';
 import type { Transport } from './transport.ts';
-import { type ObjectSelection, asObject, isRecord, selectionQuery } from './wire.ts';
+import { type ObjectSelection, asObject, selectionQuery } from './wire.ts';
 
 export interface WatchOptions extends ObjectSelection {
   readonly resourceVersion: string;
   readonly timeoutSeconds: number;
   readonly signal?: AbortSignal;
-  readonly maxLineBytes?: number;
+  readonly maxLineBytes?: number | undefined;
 }
 
 export type WatchEvent<T> =

@@ -1,19 +1,19 @@
-import { ApiError, isApiError } from './errors.ts';
+import { ApiError, isApiError, isRecord } from './errors.ts';
 import { type ResourceKind, apiVersionOf } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
 
 /** Selects the objects of a list or a watch. */
 export interface ObjectSelection {
-  readonly namespace?: string;
-  readonly labelSelector?: string;
-  readonly fieldSelector?: string;
+  readonly namespace?: string | undefined;
+  readonly labelSelector?: string | undefined;
+  readonly fieldSelector?: string | undefined;
 }
 
 export interface ListBounds {
   /** The page size. All pages are read. */
-  readonly limit?: number;
+  readonly limit?: number | undefined;
   /** More objects than this cause `TooLarge`. The default is 100,000. */
-  readonly maxItems?: number;
+  readonly maxItems?: number | undefined;
 }
 
 export interface TransformOption<T> {
@@ -22,9 +22,6 @@ export interface TransformOption<T> {
 }
 
 const pageSize = 500;
-
-export const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const hasName = <T extends KubeObject>(value: unknown): value is T =>
   isRecord(value) && isRecord(value['metadata']) && typeof value['metadata']['name'] === 'string';

@@ -1,22 +1,13 @@
 /** Starts a master's two gRPC servers: one for its peers and one for enterprises. */
-import type { Genesis } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
 import { ADMITTED, enterprisesIn } from '@scs/protocol/rules';
-import { authoritiesOf, masterIdentity, Masters, Peers, serverCredentials, type TlsFiles } from '@scs/proto';
-import type { Clock, Logger } from '@scs/runtime';
+import { authoritiesOf, masterIdentity, Masters, Peers, serverCredentials } from '@scs/proto';
+import { rateLimit } from '../kube/rate-limit.ts';
 import { peersService, type PeersApi } from './api/peers.ts';
-import { rateLimit } from './api/rate-limit.ts';
 import { serve, type CallContext, type RunningGrpcServer } from './api/serve.ts';
 import { mastersService, type MastersApi } from './api/server.ts';
+import type { MasterOptions } from './startup/master-options.ts';
 
-export interface ServersOptions {
-  readonly genesis: Genesis;
-  readonly index: number;
-  readonly tls: TlsFiles;
-  readonly listen: { readonly peers: string; readonly public: string };
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
 /** Calls per second for each enterprise, over all its processes, and for each master. */
 const RATE_LIMITS = {
   enterprises: { perSecond: 1_000, burst: 4_000 },
@@ -27,7 +18,14 @@ const MAX_CONNECTIONS_PER_IP = { enterprises: 4_096, masters: 64 } as const;
 
 /** Rejects if a port is in use. */
 export const startServers = async (
-  { genesis, index, tls, listen, clock, logger }: ServersOptions,
+  {
+    genesis,
+    index,
+    tls,
+    listen,
+    clock,
+    logger,
+  }: Pick<MasterOptions, 'genesis' | 'index' | 'tls' | 'listen' | 'clock' | 'logger'>,
   api: { readonly peers: PeersApi; readonly masters: MastersApi },
 ): Promise<{ readonly peers: RunningGrpcServer; readonly public: RunningGrpcServer }> => {
   const authorities = new Map(authoritiesOf(genesis));

@@ -23,7 +23,7 @@ import { crossCheckedRegister } from './log/cross-checked-register.ts';
 import { startMaster, type Master } from './master.ts';
 import { MASTER_MANAGER } from './projection/results/result-files.ts';
 import { rollOut } from './rollout/rollout.ts';
-import { chainOn } from './settlement/aptos-chain.ts';
+import { AptosChain } from './settlement/aptos-chain.ts';
 import { apiKeyOf, AptosNode } from './settlement/aptos-node.ts';
 import { AptosRegister } from './settlement/aptos-register.ts';
 import { AptosSender } from './settlement/aptos-sender.ts';
@@ -109,7 +109,7 @@ const run = async (config: MasterConfig): Promise<void> => {
     ...storage,
     liveBlocks: config.SCS_LIVE_BLOCKS,
     cluster: createCluster(kubeConfig, { fieldManager: MASTER_MANAGER }),
-    chain: chainOn(node, sender, { contract, genesis: digest }),
+    chain: new AptosChain(node, sender, { contract, genesis: digest }),
     register: second ? crossCheckedRegister(register!, second) : register!,
     namespaces: config.SCS_NAMESPACES,
     namespace: config.SCS_NAMESPACE,

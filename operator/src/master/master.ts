@@ -29,9 +29,11 @@ export interface Master {
   stop(): Promise<void>;
 }
 
+const STUCK_MS = 120_000;
+
 /** Starts a master. Rejects if a port is in use or the disk belongs to another master. */
 export const startMaster = async (o: MasterOptions): Promise<Master> => {
-  const { genesis, genesisDigest, index, tls, disk, archive, archiveBatches, results } = o;
+  const { genesis, genesisDigest, index, tls, disk } = o;
   const stored = await loadStateInTurns(disk);
   const rules = rulesOf(genesis, genesisDigest);
   const others = [0, 1, 2].filter((i) => i !== index);
@@ -66,25 +68,8 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
 
   const isAlone = (): boolean => log.condition()?.code === 'PeersAway';
   const servers = await startServers(o, {
-    peers: {
-      log,
-      about: { register: o.register.address, genesis: genesisDigest },
-      blobs,
-      archive,
-      archiveBatches,
-      results,
-    },
-    masters: {
-      log,
-      archiveBatches,
-      tasks,
-      blobs,
-      streams,
-      index,
-      genesis: genesisDigest,
-      links: () => successionLinksOf(genesis, log),
-      isAlone,
-    },
+    peers: { ...o, log, blobs, about: { register: o.register.address, genesis: genesisDigest } },
+    masters: { ...o, ...consumers, log, isAlone, genesis: genesisDigest, links: () => successionLinksOf(genesis, log) },
   });
   log.start();
   projector.start();
@@ -105,7 +90,15 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
 
   return {
     log,
-    reportTo: (health) => report({ log, world: inputs, after: consumers }, health),
+    reportTo: (health) => {
+      const watched = { log, projection: projector, 'chain-reader': reader, settlement: effects };
+      for (const [name, loop] of Object.entries(watched))
+        health.watchLoop({ name, lastProgressAt: () => loop.lastProgressAt(), maxAgeMs: STUCK_MS });
+      health.require({ name: 'tasks-listed', ready: inputs.isListed });
+      health.require({ name: 'log-going-on', ready: () => log.halted() === undefined });
+      health.require({ name: 'agreement', ready: () => log.isReady() });
+      health.require({ name: 'admission-policy', ready: () => probe.notAdmitting() === undefined });
+    },
     stop: async () => {
       stopping.abort();
       await log.stop();
@@ -116,29 +109,4 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
       disk.close();
     },
   };
-};
-
-const STUCK_MS = 120_000;
-interface Parts {
-  readonly log: AnchoredLog;
-  readonly world: MasterInputs;
-  readonly after: LogConsumers;
-}
-const report = ({ log, world: inputs, after: consumers }: Parts, health: Health): void => {
-  health.watchLoop({ name: 'log', lastProgressAt: () => log.lastProgressAt(), maxAgeMs: STUCK_MS });
-  health.watchLoop({
-    name: 'projection',
-    lastProgressAt: () => consumers.projector.lastProgressAt(),
-    maxAgeMs: STUCK_MS,
-  });
-  health.watchLoop({ name: 'chain-reader', lastProgressAt: () => inputs.reader.lastProgressAt(), maxAgeMs: STUCK_MS });
-  health.watchLoop({
-    name: 'settlement',
-    lastProgressAt: () => consumers.effects.lastProgressAt(),
-    maxAgeMs: STUCK_MS,
-  });
-  health.require({ name: 'tasks-listed', ready: inputs.isListed });
-  health.require({ name: 'log-going-on', ready: () => log.halted() === undefined });
-  health.require({ name: 'agreement', ready: () => log.isReady() });
-  health.require({ name: 'admission-policy', ready: () => inputs.probe.notAdmitting() === undefined });
 };

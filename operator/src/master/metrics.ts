@@ -50,48 +50,38 @@ export const CONDITION_CODES = [
   'MasterReplaced',
 ] as const;
 
-const gauge = (registry: Registry, name: string, help: string, value: () => number): Gauge =>
-  new Gauge({
-    name,
-    help,
-    registers: [registry],
-    collect() {
-      this.set(value());
-    },
-  });
+const gaugesIn =
+  (registry: Registry) =>
+  (name: string, help: string, value: () => number): Gauge =>
+    new Gauge({
+      name,
+      help,
+      registers: [registry],
+      collect() {
+        this.set(value());
+      },
+    });
 
 export const masterMetrics = (registry: Registry, m: MetricSources): MasterMetrics => {
+  const gauge = gaugesIn(registry);
   const registers = [registry];
-  gauge(registry, 'scs_log_height', 'Height of the last decided block.', () => Number(m.log.height()));
-  gauge(registry, 'scs_log_primary', '1 where this master does the effects of what is decided.', () =>
+  gauge('scs_log_height', 'Height of the last decided block.', () => Number(m.log.height()));
+  gauge('scs_log_primary', '1 where this master does the effects of what is decided.', () =>
     m.log.isPrimary() ? 1 : 0,
   );
-  gauge(registry, 'scs_log_halted', '1 where this master takes no part any more.', () => (m.log.halted() ? 1 : 0));
-  gauge(
-    registry,
-    'scs_log_pending_commands',
-    'Submitted commands that wait for a block.',
-    () => m.log.pending().length,
+  gauge('scs_log_halted', '1 where this master takes no part any more.', () => (m.log.halted() ? 1 : 0));
+  gauge('scs_log_pending_commands', 'Submitted commands that wait for a block.', () => m.log.pending().length);
+  gauge('scs_offences', 'Proofs that a master signed twice.', m.offences);
+  gauge('scs_task_streams', 'Open streams of task changes.', m.streams);
+  gauge('scs_tasks_waiting', 'Task objects that are not in the log yet.', m.waiting);
+  gauge('scs_chain_read_timestamp_seconds', 'When this master last read the chain.', () => m.chainReadAt() / 1000);
+  gauge('scs_gas_balance', "What this master's gas account holds, base units of gas coin; -1 before it was read.", () =>
+    Number(m.gas() ?? -1n),
   );
-  gauge(registry, 'scs_offences', 'Proofs that a master signed twice.', m.offences);
-  gauge(registry, 'scs_task_streams', 'Open streams of task changes.', m.streams);
-  gauge(registry, 'scs_tasks_waiting', 'Task objects that are not in the log yet.', m.waiting);
-  gauge(
-    registry,
-    'scs_chain_read_timestamp_seconds',
-    'When this master last read the chain.',
-    () => m.chainReadAt() / 1000,
-  );
-  gauge(
-    registry,
-    'scs_gas_balance',
-    "What this master's gas account holds, base units of gas coin; -1 before it was read.",
-    () => Number(m.gas() ?? -1n),
-  );
-  gauge(registry, 'scs_gas_low_below', 'Balance of the gas account below which it counts as nearly empty.', () =>
+  gauge('scs_gas_low_below', 'Balance of the gas account below which it counts as nearly empty.', () =>
     Number(m.gasLowBelow()),
   );
-  gauge(registry, 'scs_settlement_stuck', '1 while something cannot land on the chain until somebody acts.', () =>
+  gauge('scs_settlement_stuck', '1 while something cannot land on the chain until somebody acts.', () =>
     m.settlementStuck() ? 1 : 0,
   );
   new Gauge({
@@ -141,14 +131,14 @@ const agreementMetrics = (
   registry: Registry,
   { log, peers, gas }: Pick<MetricSources, 'log' | 'peers' | 'gas'>,
 ): void => {
+  const gauge = gaugesIn(registry);
   const registers = [registry];
   gauge(
-    registry,
     'scs_register_height',
     "Height that this master's chain node shows in the register; -1 before its first answer.",
     () => Number(log.registerHeight() ?? -1n),
   );
-  gauge(registry, 'scs_agreement_turn', 'Index of the master whose turn it is to propose.', () => log.nextProposer());
+  gauge('scs_agreement_turn', 'Index of the master whose turn it is to propose.', () => log.nextProposer());
   new Gauge({
     name: 'scs_agreement_condition',
     help: '1 for why this master does not take part as it should.',
@@ -178,17 +168,15 @@ export const archiveMetrics = (
   archive: Pick<Archive, 'figures' | 'live'>,
   archivist: Pick<Archivist, 'missing'>,
 ): void => {
-  gauge(registry, 'scs_log_live_from', 'Lowest height of which the block is in the live log.', () =>
+  const gauge = gaugesIn(registry);
+  gauge('scs_log_live_from', 'Lowest height of which the block is in the live log.', () =>
     Number(archive.live() ?? 0n),
   );
-  gauge(registry, 'scs_archive_height', 'Highest height in the archive.', () => Number(archive.figures().last));
-  gauge(registry, 'scs_archive_files', 'Files of the archive.', () => archive.figures().files);
-  gauge(registry, 'scs_archive_bytes', 'Bytes of the archive.', () => archive.figures().bytes);
-  gauge(
-    registry,
-    'scs_archive_missing_blocks',
-    'Decided blocks that are neither in the live log nor in the archive here.',
-    () => archivist.missing(),
+  gauge('scs_archive_height', 'Highest height in the archive.', () => Number(archive.figures().last));
+  gauge('scs_archive_files', 'Files of the archive.', () => archive.figures().files);
+  gauge('scs_archive_bytes', 'Bytes of the archive.', () => archive.figures().bytes);
+  gauge('scs_archive_missing_blocks', 'Decided blocks that are neither in the live log nor in the archive here.', () =>
+    archivist.missing(),
   );
 };
 
@@ -201,16 +189,16 @@ export const forgettingMetrics = (
     readonly buckets: readonly Pick<BucketStore, 'unsent'>[];
   },
 ): void => {
+  const gauge = gaugesIn(registry);
   gauge(
-    registry,
     'scs_tasks_forgotten',
     'Tasks that have moved from the state into the archive.',
     () => forgottenIn(o.state()).tasks,
   );
-  gauge(registry, 'scs_archive_missing_folds', 'Files of forgotten records that this master lacks.', () =>
+  gauge('scs_archive_missing_folds', 'Files of forgotten records that this master lacks.', () =>
     o.archiveBatches.missing(o.state()),
   );
-  gauge(registry, 'scs_archive_unsent_files', 'Files of the archive that wait on the volume for the bucket.', () =>
+  gauge('scs_archive_unsent_files', 'Files of the archive that wait on the volume for the bucket.', () =>
     o.buckets.reduce((sum, bucket) => sum + bucket.unsent(), 0),
   );
 };

@@ -15,19 +15,19 @@ import { createWorkQueue, type Requeue } from '../kube/work-queue.ts';
 import type { Log } from './log/log.ts';
 import type { MasterOptions } from './startup/master-options.ts';
 import { writeStatus } from './projection/write-object.ts';
+import type { WitnessObjection } from './witness.ts';
 
 type RegisterCommand = Extract<Command, { type: 'actor.register' }>;
 type RegistrationObject = KubeObject & { readonly spec: RegistrationSpec; readonly status?: RegistrationStatus };
-type RegistrationObjection = { readonly code: string; readonly message: string } | undefined;
 type MasterNamespaces = Pick<MasterOptions, 'namespace' | 'namespaces'>;
 
-const invalid = (message: string): RegistrationObjection => ({ code: 'RegistrationInvalid', message });
+const invalid = (message: string): WitnessObjection => ({ code: 'RegistrationInvalid', message });
 
 /** Checks the parts of an application that the rules cannot see. */
 const checkApplication = (
   { publicKey, enterprise }: RegisterCommand['statement'],
   { namespace, namespaces }: MasterNamespaces,
-): RegistrationObjection => {
+): WitnessObjection => {
   if (!enterprise) return undefined;
   if ([namespace, ...namespaces].includes(enterprise.namespace))
     return invalid(`the masters have rights in namespace ${enterprise.namespace}: choose one that is yours alone`);
@@ -43,7 +43,7 @@ const checkApplication = (
 export const witnessRegistration = async (
   { type, statement, signature }: RegisterCommand | Extract<Command, { type: 'actor.amend' }>,
   o: MasterNamespaces & { readonly cluster: Pick<Cluster, 'get'> },
-): Promise<RegistrationObjection> => {
+): Promise<WitnessObjection> => {
   const spec = type === 'actor.amend' ? { amend: statement, signature } : { register: statement, signature };
   const name = registrationName(spec);
   const object = await o.cluster.get<RegistrationObject>(
@@ -79,10 +79,7 @@ const statementStatus = (
 type Options = Pick<MasterOptions, 'cluster' | 'clock' | 'logger'> &
   MasterNamespaces & { readonly log: Pick<Log, 'propose' | 'state'> };
 
-const submitRegistration = async (
-  { metadata, spec }: RegistrationObject,
-  o: Options,
-): Promise<RegistrationObjection> => {
+const submitRegistration = async ({ metadata, spec }: RegistrationObject, o: Options): Promise<WitnessObjection> => {
   const { register, amend, leave, signature } = spec;
   const command = Command.safeParse({
     type: register ? 'actor.register' : amend ? 'actor.amend' : 'enterprise.leave',

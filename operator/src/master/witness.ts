@@ -41,7 +41,8 @@ const MAX_PARALLEL_CHECKS = 64;
 /** An observed batch has this hash if the chain has pruned its transaction. */
 export const UNKNOWN_TRANSACTION = `0x${'0'.repeat(64)}`;
 
-type WitnessObjection = { readonly code: string; readonly message: string } | undefined;
+export type WitnessObjection = { readonly code: string; readonly message: string } | undefined;
+type CheckedBlock = { readonly block: Block; readonly before: State; readonly after: State };
 const CONFIRMED: WitnessResult = { kind: 'fits' };
 /** Signals that a command cannot be checked yet, so the block may be proposed again. */
 class NotYetKnown extends Error {}
@@ -170,10 +171,8 @@ const checkSumFinding = async (
 /** Refuses a tick that would expire a task for which this master holds valid evidence (T5). */
 const checkTick = async (
   options: WitnessOptions,
-  block: Block,
   tick: number,
-  before: State,
-  after: State,
+  { block, before, after }: CheckedBlock,
 ): Promise<WitnessObjection> => {
   let atTick: State | undefined;
   for (const command of options.pending()) {
@@ -201,12 +200,10 @@ const stateAt = (options: WitnessOptions, block: Block, index: number, before: S
 
 const checkCommand = (
   options: WitnessOptions,
-  command: Command,
   index: number,
-  block: Block,
-  before: State,
-  after: State,
+  { block, before, after }: CheckedBlock,
 ): Promise<WitnessObjection> | WitnessObjection => {
+  const command = block.commands[index]!;
   switch (command.type) {
     case 'task.admit':
       return checkAdmission(options, command, before, after);
@@ -217,7 +214,7 @@ const checkCommand = (
     case 'aggregate.evidence':
       return checkResultStored(options, command);
     case 'tick':
-      return checkTick(options, block, index, before, after);
+      return checkTick(options, index, { block, before, after });
     case 'review.checked':
       return checkSumFinding(options, command, before);
     case 'actor.register':
@@ -256,14 +253,11 @@ const checkCommand = (
 
 const witnessCommand = async (
   options: WitnessOptions,
-  command: Command,
   index: number,
-  block: Block,
-  before: State,
-  after: State,
+  checked: CheckedBlock,
 ): Promise<WitnessResult> => {
   try {
-    const finding = await checkCommand(options, command, index, block, before, after);
+    const finding = await checkCommand(options, index, checked);
     return finding ? { kind: 'refused', ...finding, command: index } : CONFIRMED;
   } catch (thrown) {
     if (isApiError(thrown))
@@ -283,7 +277,7 @@ export const createWitness = (options: WitnessOptions): Witness => ({
     for (let from = 0; from < block.commands.length; from += MAX_PARALLEL_CHECKS) {
       const some = block.commands.slice(from, from + MAX_PARALLEL_CHECKS);
       const testimonies = await Promise.all(
-        some.map((command, i) => witnessCommand(options, command, from + i, block, before, after)),
+        some.map((_, i) => witnessCommand(options, from + i, { block, before, after })),
       );
       const refused = testimonies.find((t) => t.kind === 'refused');
       if (refused) return refused;

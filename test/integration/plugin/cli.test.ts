@@ -24,7 +24,7 @@ import { evidenceInLog } from '@scs/operator/internal/master/projection/results/
 import { resultFiles, resultConfigMap } from '@scs/operator/internal/master/projection/results/result-files.ts';
 import { taskStatus } from '@scs/operator/internal/master/projection/task-status.ts';
 import { writeStatus } from '@scs/operator/internal/master/projection/write-object.ts';
-import { aptosChain } from '@scs/operator/internal/master/settlement/aptos-chain.ts';
+import { aptosChain } from '@scs/operator/internal/master/settlement/testing/aptos-chain.ts';
 import { settledTask, submitterFolder, type SettledTask } from '@scs/client/testing/settled-task.ts';
 import { NOW, symphony, type CliRun } from '../../../cli/src/testing/cli.ts';
 import { startDevnet, type TestDevnet } from '../../../contracts/devnet/testing/devnet.ts';

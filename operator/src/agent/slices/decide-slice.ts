@@ -4,6 +4,7 @@
  * so nothing is computed or charged twice (B6).
  */
 import type { Slice, SliceStatus } from '@scs/protocol/resources';
+import { isTerminal } from '@scs/protocol/rules';
 import { mayAggregate, reviewAt, type TaskRecord } from '@scs/protocol/task';
 import { setCondition, type Condition } from '../../kube/conditions.ts';
 import type { Pod } from '../../kube/objects.ts';
@@ -36,92 +37,63 @@ export interface SliceDecision {
   readonly attempt: number;
   readonly requeueAfterMs: number | undefined;
 }
-const TERMINAL: ReadonlySet<string> = new Set(['completed', 'rejected', 'timed_out']);
 
 export const decideSlice = (input: SliceInput, now: number): SliceDecision => {
+  const { pod, requeueAfterMs, deleteSlice = false, ...finding } = nextStep(input, now);
+  const attempt = Math.max(input.slice.status?.attempt ?? 0, input.made ?? 0) + (pod === 'create' ? 1 : 0);
+  const status = statusOf(input, now, finding, attempt);
+  if (pod !== 'delete' && attempt > 0)
+    status.pod = input.pod?.metadata.name ?? podName(input.slice.metadata.name, attempt);
+  return { status, pod, deleteSlice, attempt, requeueAfterMs };
+};
+
+type SliceStep = SliceFinding &
+  Pick<SliceDecision, 'pod'> &
+  Partial<Pick<SliceDecision, 'requeueAfterMs' | 'deleteSlice'>>;
+const REPLACE_POD = { pod: 'delete', requeueAfterMs: 1_000 } as const;
+
+const nextStep = (input: SliceInput, now: number): SliceStep => {
   const { slice, record, pod, notBefore } = input;
-  const attempt = Math.max(slice.status?.attempt ?? 0, input.made ?? 0);
+  const { role, vault } = slice.spec;
   // Only a certified task counts, so write access to Slices cannot start any work (N10).
   if (!record)
-    return decision(
-      input,
-      now,
-      { state: 'Failed', reason: 'TaskUnknown', message: 'The masters certify no such task.' },
-      'delete',
-      attempt,
-      undefined,
-    );
+    return { state: 'Failed', reason: 'TaskUnknown', message: 'The masters certify no such task.', pod: 'delete' };
   // Each part has one Slice with a fixed name. Copies would run enclaves that evict each other.
-  if (
-    slice.metadata.name !==
-    sliceName(record, slice.spec.role === 'aggregator' ? undefined : slice.spec.vault, slice.spec.role)
-  )
-    return decision(
-      input,
-      now,
-      {
-        state: 'Failed',
-        reason: 'NotOurs',
-        message: 'The agent did not make this Slice. Delete it; the agent makes what tasks need.',
-      },
-      'delete',
-      attempt,
-      undefined,
-    );
-  if (!isWanted(input, record))
-    return decision(
-      input,
-      now,
-      { state: 'Done', reason: 'TaskMovedOn', message: `The task is ${record.state}.` },
-      'delete',
-      attempt,
-      undefined,
-      TERMINAL.has(record.state),
-    );
-  if (input.fault) return decision(input, now, { state: 'Failed', ...input.fault }, 'delete', attempt, 1_000);
+  if (slice.metadata.name !== sliceName(record, role === 'aggregator' ? undefined : vault, role)) {
+    const message = 'The agent did not make this Slice. Delete it; the agent makes what tasks need.';
+    return { state: 'Failed', reason: 'NotOurs', message, pod: 'delete' };
+  }
+  if (!isWanted(input, record)) {
+    const message = `The task is ${record.state}.`;
+    return { state: 'Done', reason: 'TaskMovedOn', message, pod: 'delete', deleteSlice: isTerminal(record.state) };
+  }
+  if (input.fault) return { state: 'Failed', ...input.fault, ...REPLACE_POD };
   if (pod && isPodFinished(pod)) {
     const trouble = diagnosePod(pod) ??
       anyTermination(pod) ?? { reason: 'PodEnded', message: 'The pod ended while its task still runs.' };
-    return decision(input, now, { state: 'Failed', ...trouble }, 'delete', attempt, 1_000);
+    return { state: 'Failed', ...trouble, ...REPLACE_POD };
   }
   if (pod && input.missedRecovery) {
     const message = 'The pod is made again with the genesis file that names the recovered masters.';
-    return decision(input, now, { state: 'Pending', reason: 'GroupRecovered', message }, 'delete', attempt, 1_000);
+    return { state: 'Pending', reason: 'GroupRecovered', message, ...REPLACE_POD };
   }
   // A pod that never started may have a missing image, so replace it when the images change.
-  if (pod && input.outdated && pod.status?.phase === 'Pending')
-    return decision(
-      input,
-      now,
-      { state: 'Pending', reason: 'ImagesChanged', message: 'The pod is made again with the images set now.' },
-      'delete',
-      attempt,
-      1_000,
-    );
-  if (pod) return decision(input, now, runningState(input, pod), 'keep', attempt, undefined);
-  if (now < notBefore)
-    return decision(
-      input,
-      now,
-      { state: 'Pending', reason: 'BackingOff', message: 'The pod is gone; another follows.' },
-      'keep',
-      attempt,
-      notBefore - now,
-    );
-  return decision(
-    input,
-    now,
-    { state: 'Pending', reason: 'PodCreated', message: 'The pod is being created.' },
-    'create',
-    attempt + 1,
-    undefined,
-  );
+  if (pod && input.outdated && pod.status?.phase === 'Pending') {
+    const message = 'The pod is made again with the images set now.';
+    return { state: 'Pending', reason: 'ImagesChanged', message, ...REPLACE_POD };
+  }
+  if (pod) return { ...runningState(input, pod), pod: 'keep' };
+  if (now < notBefore) {
+    const message = 'The pod is gone; another follows.';
+    return { state: 'Pending', reason: 'BackingOff', message, pod: 'keep', requeueAfterMs: notBefore - now };
+  }
+  return { state: 'Pending', reason: 'PodCreated', message: 'The pod is being created.', pod: 'create' };
 };
 
 /** Returns the status of a Slice that is queued for a warm pod. */
 export const waitingStatus = (input: SliceInput, now: number): SliceStatus => {
   const message = 'The warm pods serve earlier tasks or are starting. The slice gets the next free place.';
-  return decision(input, now, { state: 'Pending', reason: 'WaitingForWarmPod', message }, 'keep', 0, undefined).status;
+  return statusOf(input, now, { state: 'Pending', reason: 'WaitingForWarmPod', message }, 0);
 };
 
 /** A review without a Vault replays a join. */
@@ -173,45 +145,15 @@ const runningState = (input: SliceInput, pod: Pod): SliceFinding => {
       };
 };
 
-interface SliceFinding {
+interface SliceFinding extends Diagnosis {
   readonly state: NonNullable<SliceStatus['state']>;
-  readonly reason: string;
-  readonly message: string;
 }
-const decision = (
-  input: SliceInput,
-  now: number,
-  finding: SliceFinding,
-  pod: SliceDecision['pod'],
-  attempt: number,
-  requeueAfterMs: number | undefined,
-  deleteSlice = false,
-): SliceDecision => {
-  const healthy = finding.state === 'Running' || finding.state === 'Released' || finding.state === 'Done';
-  return {
-    status: {
-      state: finding.state,
-      reason: finding.reason,
-      message: finding.message.slice(0, 1024),
-      attempt,
-      ...(pod !== 'delete' &&
-        attempt > 0 && { pod: input.pod?.metadata.name ?? podName(input.slice.metadata.name, attempt) }),
-      observedGeneration: input.slice.metadata.generation ?? 0,
-      conditions: setCondition(
-        input.slice.status?.conditions as Condition[] | undefined,
-        {
-          type: 'Running',
-          status: healthy ? 'True' : 'False',
-          reason: finding.reason,
-          message: finding.message.slice(0, 1024),
-          observedGeneration: input.slice.metadata.generation ?? 0,
-        },
-        now,
-      ),
-    },
-    pod,
-    deleteSlice,
-    attempt,
-    requeueAfterMs,
-  };
+
+const statusOf = ({ slice }: SliceInput, now: number, finding: SliceFinding, attempt: number): SliceStatus => {
+  const { state, reason } = finding;
+  const healthy = state === 'Running' || state === 'Released' || state === 'Done';
+  const why = { reason, message: finding.message.slice(0, 1024), observedGeneration: slice.metadata.generation ?? 0 };
+  const before = slice.status?.conditions as Condition[] | undefined;
+  const conditions = setCondition(before, { type: 'Running', status: healthy ? 'True' : 'False', ...why }, now);
+  return { state, ...why, attempt, conditions };
 };

@@ -103,19 +103,17 @@ export interface SlicePodOptions {
 }
 
 /** With `helper`, the pod is that helper of the slice. */
-export const slicePod = (
-  slice: Slice,
-  attempt: number,
-  { config, enterprise, simulated, subjects, holdsManyRows = false }: SlicePodOptions,
-  helper?: number,
-): Pod => {
+export const slicePod = (slice: Slice, attempt: number, options: SlicePodOptions, helper?: number): Pod => {
+  const { config, enterprise, simulated, subjects, holdsManyRows = false } = options;
   const { role, vault, taskUid } = slice.spec;
+  const namespace = slice.metadata.namespace!;
+  const work = { namespace, role: helper ? 'helper' : role, vault, task: taskUid, subjects, holdsManyRows } as const;
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
       name: helper ? helperName(slice.metadata.name, { helper, attempt }) : podName(slice.metadata.name, attempt),
-      namespace: slice.metadata.namespace!,
+      namespace,
       labels: {
         // The joiner of a review needs the network of an aggregator.
         ...sliceLabels(vault === undefined ? 'aggregator' : role),
@@ -125,30 +123,9 @@ export const slicePod = (
         ...(helper !== undefined && { [HELPER_LABEL]: String(helper) }),
       },
       ...(config.guest && { annotations: config.guest }),
-      ownerReferences: [
-        ownerReference(
-          {
-            apiVersion: slice.apiVersion,
-            kind: slice.kind,
-            metadata: { name: slice.metadata.name, uid: slice.metadata.uid! },
-          },
-          scpKind('Slice'),
-        ),
-      ],
+      ownerReferences: [ownerReference(slice, scpKind('Slice'))],
     },
-    spec: slicePodSpec(
-      {
-        namespace: slice.metadata.namespace!,
-        role: helper ? 'helper' : role,
-        vault,
-        task: taskUid,
-        subjects,
-        holdsManyRows,
-      },
-      config,
-      enterprise,
-      simulated,
-    ),
+    spec: slicePodSpec(work, config, enterprise, simulated),
   };
 };
 

@@ -2,7 +2,7 @@
 import type { Slice } from '@scs/protocol/resources';
 import { mayAggregate, reviewAt, runningReview, type TaskRecord } from '@scs/protocol/task';
 import type { Cluster } from '../../kube/client.ts';
-import { isApiError } from '../../kube/errors.ts';
+import { ignoring, isApiError } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { OwnerReference, Pod } from '../../kube/objects.ts';
@@ -143,10 +143,7 @@ export class SliceReconciler {
     if (decision.deleteSlice) {
       this.#attempts.delete(uid);
       this.#statusWriter.forget(uid);
-      await cluster.delete(
-        { kind: kinds.scpKind('Slice'), namespace: slice.metadata.namespace!, name: slice.metadata.name },
-        { uid, signal },
-      );
+      await cluster.delete(kinds.refOf(slice, kinds.scpKind('Slice')), { uid, signal });
       return {};
     }
     const newsAfterMs = await this.#statusWriter.report(slice, decision.status);
@@ -184,12 +181,7 @@ export class SliceReconciler {
     } catch (thrown) {
       // A quota may refuse a helper. The slice then goes on with the pods that it has.
       if (!isApiError(thrown, 'Forbidden')) throw thrown;
-      const { name, namespace, uid } = slice.metadata;
-      const regarding = {
-        apiVersion: slice.apiVersion,
-        kind: slice.kind,
-        metadata: { name, namespace: namespace!, uid: uid! },
-      };
+      const regarding = kinds.identityOf(slice);
       events.record({ regarding, type: 'Warning', reason: 'HelperRefused', action: 'Reconcile', note: thrown.message });
     }
   }
@@ -210,13 +202,8 @@ export class SliceReconciler {
     this.#attempts.set(uid, { made: attempt, notBefore: this.#context.now() + pauseMs });
   }
   async #create(pod: Pod, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#context.cluster.create(pod, { signal });
-    } catch (thrown) {
-      // Either we created it and lost the reply, or the name is taken and the next attempt avoids
-      // it.
-      if (!isApiError(thrown, 'AlreadyExists')) throw thrown;
-    }
+    // Either we created it and lost the reply, or the name is taken and the next attempt avoids it.
+    await this.#context.cluster.create(pod, { signal }).catch(ignoring('AlreadyExists'));
   }
 }
 
@@ -227,8 +214,5 @@ const hasLeftQueue = (decision: SliceDecision, pod: Pod | undefined): boolean =>
 const attemptOf = (pod: Pod): number => (isWarm(pod) ? 1 : Number(/-(\d+)$/.exec(pod.metadata.name)?.[1] ?? 0));
 const deletePod = async (cluster: Pick<Cluster, 'delete'>, pod: Pod, signal: AbortSignal): Promise<void> => {
   if (pod.metadata.deletionTimestamp) return;
-  await cluster.delete(
-    { kind: kinds.Pod, namespace: pod.metadata.namespace!, name: pod.metadata.name },
-    { uid: pod.metadata.uid!, signal },
-  );
+  await cluster.delete(kinds.refOf(pod, kinds.Pod), { uid: pod.metadata.uid!, signal });
 };

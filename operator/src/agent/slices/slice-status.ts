@@ -5,8 +5,9 @@
  */
 import { API_VERSION, type Slice, type SliceStatus } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
-import { isApiError } from '../../kube/errors.ts';
+import { ignoring } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
+import { identityOf } from '../../kube/kinds.ts';
 import { sameJson } from '../../kube/same-json.ts';
 
 export interface StatusContext {
@@ -62,20 +63,12 @@ export class SliceStatusWriter {
   }
 
   async #write({ metadata: { name, namespace } }: Slice, status: SliceStatus): Promise<void> {
-    try {
-      await this.#context.cluster.applyStatus({
-        apiVersion: API_VERSION,
-        kind: 'Slice',
-        metadata: { name, namespace: namespace! },
-        status,
-      });
-    } catch (thrown) {
-      if (!isApiError(thrown, 'NotFound')) throw thrown;
-    }
+    const slice = { apiVersion: API_VERSION, kind: 'Slice', metadata: { name, namespace: namespace! }, status };
+    await this.#context.cluster.applyStatus(slice).catch(ignoring('NotFound'));
   }
-  #record({ metadata: { name, namespace, uid } }: Slice, { reason, message }: SliceStatus): void {
+  #record(slice: Slice, { reason, message }: SliceStatus): void {
     this.#context.events.record({
-      regarding: { apiVersion: API_VERSION, kind: 'Slice', metadata: { name, namespace: namespace!, uid: uid! } },
+      regarding: identityOf(slice),
       type: 'Warning',
       reason: reason ?? 'Unknown',
       action: 'Reconcile',

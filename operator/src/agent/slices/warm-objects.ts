@@ -1,9 +1,8 @@
 /** Builds the warm pods of a Vault or of the enterprise's aggregators. */
 import { createHash } from 'node:crypto';
 import type { OwnerReference, Pod } from '../../kube/objects.ts';
-import type { AgentConfig } from '../config.ts';
 import { recoveryLabel } from './recoveries.ts';
-import { partName, sliceLabels, slicePodSpec } from './slice-objects.ts';
+import { partName, sliceLabels, slicePodSpec, type SlicePodOptions } from './slice-objects.ts';
 
 /** The chart's NetworkPolicy lets the agent reach pods with this label. */
 const WARM = 'scp.symphony.foundation/warm';
@@ -21,13 +20,8 @@ export const isWarmFor = (pod: Pod, vault: string | undefined): boolean =>
 export const vaultOf = (pod: Pod): string | undefined => pod.metadata.annotations?.[VAULT];
 export const templateOf = (pod: Pod): string | undefined => pod.metadata.annotations?.[TEMPLATE];
 
-export interface WarmPodOptions {
+export interface WarmPodOptions extends Omit<SlicePodOptions, 'holdsManyRows'> {
   readonly vault: string | undefined;
-  /** The most subjects that the Vault's size band allows. */
-  readonly subjects?: number | undefined;
-  readonly config: AgentConfig;
-  readonly enterprise: string;
-  readonly simulated: boolean;
   readonly genesisFileDigest: string;
   readonly owner: OwnerReference;
   /** A suffix that makes the pod's name unique. */

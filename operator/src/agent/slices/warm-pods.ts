@@ -10,7 +10,7 @@ import * as kinds from '../../kube/kinds.ts';
 import type { OwnerReference, Pod } from '../../kube/objects.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 import type { AgentConfig } from '../config.ts';
-import type { Diagnosis } from '../pod-diagnosis.ts';
+import { isReady, type Diagnosis } from '../pod-diagnosis.ts';
 import { decidePool, poolSize } from './decide-pool.ts';
 import { isPodFinished } from './decide-slice.ts';
 import type { QueuedTask } from './warm-queue.ts';
@@ -73,8 +73,6 @@ interface Demand {
   /** When the pods were last asked for failed tasks. */
   checkedAt: number;
 }
-const isReady = (pod: Pod): boolean =>
-  pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
 export class WarmPods {
   readonly #context: WarmContext;
@@ -155,7 +153,7 @@ export class WarmPods {
 
   /** Creates and removes a pool's pods to match demand. */
   async reconcile(vault: string | undefined, signal: AbortSignal): Promise<Requeue> {
-    const { config, now, owner, cluster } = this.#context;
+    const { config, now, cluster } = this.#context;
     const pods = this.#podsOf(vault);
     for (const pod of pods) await this.#discoverTasks(pod, signal);
     this.#callNext(vault);
@@ -174,7 +172,7 @@ export class WarmPods {
         await this.#remove(pod, signal);
     if (states.some(({ over }) => over)) demand.notBefore = now() + AFTER_FAILURE_MS;
     for (let i = 0; i < decision.create; i++) {
-      const made = await cluster.create(this.#make(vault, owner, randomBytes(3).toString('hex')), { signal });
+      const made = await cluster.create(this.#make(vault, randomBytes(3).toString('hex')), { signal });
       this.#made.set(made.metadata.name, made);
     }
     this.#forget();
@@ -207,9 +205,6 @@ export class WarmPods {
     const line = this.#unserved(vault).map(({ task }) => task);
     return assignPlaces(line, this.#placesOf(vault), (task) => this.#context.loadOf(task, vault));
   }
-  #isBehindShort(first: string, vault: string | undefined): boolean {
-    return isBehindShort(first, this.#placesOf(vault), (task) => this.#context.loadOf(task, vault));
-  }
   #placesOf(vault: string | undefined): PodPlaces<Pod>[] {
     return this.#usablePods(vault).map((pod) => ({
       pod,
@@ -235,7 +230,7 @@ export class WarmPods {
         waitedMs: now() - first.since,
         stillMs: now() - Math.max(demand.movedAt.at(-1) ?? 0, first.since),
         served: demand.movedAt.filter((at) => at >= first.since).length,
-        behindShort: this.#isBehindShort(first.task, vault),
+        behindShort: isBehindShort(first.task, this.#placesOf(vault), (task) => this.#context.loadOf(task, vault)),
         soonMs: Math.min(STARTS_WITHIN_MS, executionMs / 3),
         patienceMs,
       };
@@ -258,25 +253,15 @@ export class WarmPods {
     for (const name of this.#removed) if (!names.has(name)) this.#removed.delete(name);
     this.#workers.keepOnly(names);
   }
-  #make(vault: string | undefined, owner: OwnerReference, mark: string): Pod {
-    const { config, enterprise, simulated, genesisFileDigest } = this.#context;
-    return warmPod({
-      vault,
-      subjects: this.#context.subjectsOf?.(vault),
-      config,
-      enterprise,
-      simulated,
-      genesisFileDigest,
-      owner,
-      mark,
-    });
+  #make(vault: string | undefined, mark: string): Pod {
+    return warmPod({ ...this.#context, vault, subjects: this.#context.subjectsOf?.(vault), mark });
   }
   #template(vault: string | undefined): string | undefined {
     const { config } = this.#context;
     if (config !== this.#templatesOf) this.#templates.clear();
     this.#templatesOf = config;
     const key = `${vault ?? ''} ${this.#context.subjectsOf?.(vault)}`;
-    if (!this.#templates.has(key)) this.#templates.set(key, templateOf(this.#make(vault, this.#context.owner, '')));
+    if (!this.#templates.has(key)) this.#templates.set(key, templateOf(this.#make(vault, '')));
     return this.#templates.get(key);
   }
   #isOpen(vault: string | undefined): boolean {
@@ -308,10 +293,7 @@ export class WarmPods {
     this.#workers.forget(metadata.name);
     this.#removed.add(metadata.name);
     if (metadata.deletionTimestamp) return;
-    await this.#context.cluster.delete(
-      { kind: kinds.Pod, namespace: metadata.namespace!, name: metadata.name },
-      { uid: metadata.uid!, signal },
-    );
+    await this.#context.cluster.delete(kinds.refOf({ metadata }, kinds.Pod), { uid: metadata.uid!, signal });
   }
 
   #demandOf(vault: string | undefined): Demand {

@@ -4,10 +4,9 @@
  * the agent first saw it permits nobody for as long as the manifest has it.
  */
 import type { Genesis } from '@scs/protocol/governance';
-import { decodeRecord } from '@scs/protocol/log';
 import type { Vault, VaultStatus } from '@scs/protocol/resources';
 import { nameIndex } from '@scs/protocol/rules';
-import { MastersUnavailable, type MastersPort } from '@scs/proto';
+import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 
 export type NamedActors = NonNullable<VaultStatus['actors']>;
@@ -25,8 +24,7 @@ const lookUp = async (
 ): Promise<string | undefined> => {
   const [founder, namesake] = founders.filter((actor) => actor.name === name);
   if (founder) return namesake ? undefined : founder.address;
-  const leaf = await masters.getLeaf(`index/${nameIndex(name)}`, { signal, timeoutMs: 5_000 });
-  return leaf && decodeRecord('index', leaf.value)[0];
+  return (await readRecord(masters, 'index', nameIndex(name), { signal, timeoutMs: 5_000 }))?.[0];
 };
 
 /** Keeps what the status says. A new name is left out while no master answers. */

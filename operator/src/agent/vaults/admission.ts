@@ -2,10 +2,9 @@
  * Checks whether the masters would accept a Vault before it starts, because an import can take
  * hours (rules B1, C5). It reports only certain failures. The masters judge the real offer later.
  */
-import { decodeRecord, type RecordKind, type Records } from '@scs/protocol/log';
 import type { Vault } from '@scs/protocol/resources';
 import { offeringIndex } from '@scs/protocol/rules';
-import { MastersUnavailable, type MastersPort } from '@scs/proto';
+import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 
 const firstDuplicate = (names: readonly string[]): string | undefined =>
@@ -29,21 +28,18 @@ export const predictRegistrationFailure = async (
 ): Promise<Diagnosis | undefined> => {
   const invalid = diagnoseManifest(spec, sizeBands);
   if (invalid) return invalid;
-  const recordOf = async <K extends RecordKind>(kind: K, key: string): Promise<Records[K] | undefined> => {
-    const leaf = await masters.getLeaf(`${kind}/${key}`, { signal, timeoutMs: 5_000 });
-    return leaf && decodeRecord(kind, leaf.value);
-  };
+  const call = { signal, timeoutMs: 5_000 };
   try {
     // Before their first block, the masters know no domains.
-    if (!(await recordOf('meta', ''))) return undefined;
+    if (!(await readRecord(masters, 'meta', '', call))) return undefined;
     for (const domain of spec.domains) {
-      const known = await recordOf('domain', domain.name);
+      const known = await readRecord(masters, 'domain', domain.name, call);
       if (!known)
         return {
           reason: 'DomainUnknown',
           message: `spec.domains names ${domain.name}, which the catalogue lacks. "kubectl get domains" lists those there are.`,
         };
-      const serving = (await recordOf('index', offeringIndex(domain.name))) ?? [];
+      const serving = (await readRecord(masters, 'index', offeringIndex(domain.name), call)) ?? [];
       if (serving.length >= known.overlapBound && !serving.includes(`${namespace}/${name}`))
         return {
           reason: 'DomainFull',

@@ -14,7 +14,7 @@ import {
 import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
 import type { Pod } from '../../kube/objects.ts';
 import { rfc3339, setCondition, type Condition, type NewCondition } from '../../kube/conditions.ts';
-import { lastTermination, diagnosePod, type Diagnosis } from '../pod-diagnosis.ts';
+import { diagnosePod, isReady, lastTermination, type Diagnosis } from '../pod-diagnosis.ts';
 import { withFields, withoutFields } from './offered-fields.ts';
 import { lastBackupTime, restorableCondition } from './restorable.ts';
 import { rightsObjectName } from './rights-objects.ts';
@@ -114,7 +114,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     restorableCondition(backups),
     ...subjectsServed(input),
     ...joinsPrivate(input),
-    ...manifestApplied(input),
+    ...(input.unapplied ? unmet('ManifestApplied', input.unapplied.reason, input.unapplied.message) : []),
     ...sourcesMatch(sources),
     ...requestsAnswered(vault, waitingRequests),
     ...submittersServed(input),
@@ -156,18 +156,19 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
 const heartbeat = (last: string | undefined, now: number): string =>
   last !== undefined && Math.abs(now - Date.parse(last)) < HEARTBEAT_MS ? last : rfc3339(now);
 
+const unmet = (type: string, reason: string, message: string): NewCondition[] => [
+  { type, status: 'False', reason, message: message.slice(0, 1024) },
+];
+
 /** Reports whether subjects can reach the Vault, if the manifest asks for that (C4). */
 const subjectsServed = ({ vault, subjectRights, hasCertificate }: VaultInput): NewCondition[] => {
   const { rights } = vault.spec;
   if (!rights) return [];
   const type = 'SubjectsServed';
-  if (!subjectRights)
-    return [
-      { type, status: 'False', reason: 'NotAllowed', message: 'Install the agent with subjectRights.enabled=true.' },
-    ];
+  if (!subjectRights) return unmet(type, 'NotAllowed', 'Install the agent with subjectRights.enabled=true.');
   if (!hasCertificate) {
     const message = `spec.rights.tlsSecret names Secret ${rights.tlsSecret}, which has no tls.crt and tls.key in this namespace. Make it, of type kubernetes.io/tls.`;
-    return [{ type, status: 'False', reason: 'CertificateMissing', message }];
+    return unmet(type, 'CertificateMissing', message);
   }
   const message = `Subjects are served on port 443 of Service ${rightsObjectName(vault.metadata.name)}, with the certificate in Secret ${rights.tlsSecret}.`;
   return [{ type, status: 'True', reason: 'Configured', message }];
@@ -180,39 +181,24 @@ const SIMULATED_JOINER =
 const joinsPrivate = ({ vault: { metadata, spec }, simulated }: VaultInput): NewCondition[] => {
   const type = 'JoinsPrivate';
   if (!spec.matching) return [];
-  if (simulated) return [{ type, status: 'False', reason: 'SimulatedJoiner', message: SIMULATED_JOINER }];
+  if (simulated) return unmet(type, 'SimulatedJoiner', SIMULATED_JOINER);
   const { hosts, partners, neutralHost } = spec.matching;
   const party = hosts.find((host) => host !== metadata.namespace && partners.some((one) => one.startsWith(`${host}/`)));
   const message = `The partner ${party} may host the joiner. With physical access to that machine, it could tell which named people this Vault knows, and read their rows. Set spec.matching.neutralHost, and list a third enterprise in spec.matching.hosts.`;
-  return party && !neutralHost ? [{ type, status: 'False', reason: 'PartnerHosts', message }] : [];
+  return party && !neutralHost ? unmet(type, 'PartnerHosts', message) : [];
 };
-
-/** This condition exists only while part of the manifest has no effect. */
-const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
-  unapplied
-    ? [
-        {
-          type: 'ManifestApplied',
-          status: 'False',
-          reason: unapplied.reason,
-          message: unapplied.message.slice(0, 1024),
-        },
-      ]
-    : [];
 
 /** This condition exists only while a source differs from its records (ADR 0106). */
 const sourcesMatch = (sources: NonNullable<VaultStatus['sources']>): NewCondition[] => {
   const message = sources.flatMap(({ name, differs }) => (differs ? [`${name}: ${differs}.`] : [])).join(' ');
-  return message
-    ? [{ type: 'SourcesMatch', status: 'False', reason: 'SourceDiffers', message: message.slice(0, 1024) }]
-    : [];
+  return message ? unmet('SourcesMatch', 'SourceDiffers', message) : [];
 };
 
 /** This condition exists only while statements wait for approval (ADR 0119). */
 const requestsAnswered = ({ metadata: { name, namespace } }: Vault, waiting = 0): NewCondition[] => {
   const count = waiting === 1 ? 'A statement waits' : `${waiting} statements wait`;
   const message = `${count} for approval. See kubectl symphony vault requests ${name} -n ${namespace}.`;
-  return waiting > 0 ? [{ type: 'RequestsAnswered', status: 'False', reason: 'ApprovalRequested', message }] : [];
+  return waiting > 0 ? unmet('RequestsAnswered', 'ApprovalRequested', message) : [];
 };
 
 /** This condition exists only while a submitter is suspended (ADR 0132). */
@@ -220,7 +206,7 @@ const submittersServed = ({ vault: { metadata }, health }: VaultInput): NewCondi
   const suspended = health?.suspended?.length ?? 0;
   const count = suspended === 1 ? 'A submitter is' : `${suspended} submitters are`;
   const message = `${count} suspended, because a Task failed or overran while it read records. See kubectl symphony vault resume ${metadata.name} -n ${metadata.namespace}.`;
-  return suspended > 0 ? [{ type: 'SubmittersServed', status: 'False', reason: 'SubmitterSuspended', message }] : [];
+  return suspended > 0 ? unmet('SubmittersServed', 'SubmitterSuspended', message) : [];
 };
 
 const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput): VaultOffer['rules'] => {
@@ -253,7 +239,7 @@ const journalCopied = ({ vault: { spec }, hasJournalClaim }: VaultInput): NewCon
 const whySilent = ({ metadata: { name, namespace } }: Vault, pod: Pod | undefined): string => {
   if (!pod)
     return `The Vault has no pod yet. If it stays so: kubectl -n ${namespace} describe statefulset vault-${name}`;
-  return pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
+  return isReady(pod)
     ? "The Vault runs, and has not answered its agent yet. If it stays so, check DNS and the chart's networkPolicy.dns."
     : 'The Vault is starting.';
 };

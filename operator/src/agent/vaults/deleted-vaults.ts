@@ -3,11 +3,10 @@
  * the cluster, so it also finds deletions that happened while no agent ran.
  */
 import { signStatement, versionHas } from '@scs/protocol/core';
-import { decodeRecord, type RecordKind, type Records } from '@scs/protocol/log';
 import type { Vault } from '@scs/protocol/resources';
 import { offeringIndex } from '@scs/protocol/rules';
 import type { Cluster } from '../../kube/client.ts';
-import type { MastersPort } from '@scs/proto';
+import { readRecord, type MastersPort } from '@scs/proto';
 import * as kinds from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
@@ -23,23 +22,13 @@ export interface DeletedVaultsContext {
 /** The periodic check covers missed events and a later activation of protocol version 2. */
 const RECHECK_MS = 5 * 60_000;
 
-const recordOf = async <K extends RecordKind>(
-  { masters }: DeletedVaultsContext,
-  kind: K,
-  name: string,
-  signal: AbortSignal,
-): Promise<Records[K] | undefined> => {
-  const leaf = await masters.getLeaf(`${kind}/${name}`, { signal });
-  return leaf && decodeRecord(kind, leaf.value);
-};
-
 /** Returns this namespace's registered Vaults, or none under protocol version 1. */
 const registeredHere = async (context: DeletedVaultsContext, signal: AbortSignal): Promise<readonly string[]> => {
-  const meta = await recordOf(context, 'meta', '', signal);
+  const meta = await readRecord(context.masters, 'meta', '', { signal });
   if (!meta || !versionHas(meta.protocolVersion, 'vaultRemoval')) return [];
-  const catalogue = await recordOf(context, 'catalogue', meta.semanticVersion, signal);
+  const catalogue = await readRecord(context.masters, 'catalogue', meta.semanticVersion, { signal });
   const offering = await Promise.all(
-    (catalogue?.domains ?? []).map(({ name }) => recordOf(context, 'index', offeringIndex(name), signal)),
+    (catalogue?.domains ?? []).map(({ name }) => readRecord(context.masters, 'index', offeringIndex(name), { signal })),
   );
   const here = `${context.config.namespace}/`;
   return [...new Set(offering.flatMap((vaults) => vaults ?? []))].flatMap((vault) =>
@@ -62,7 +51,7 @@ export const deregisterDeletedVaults = async (context: DeletedVaultsContext, sig
   for (const name of await registeredHere(context, signal)) {
     if (!(await isDeleted(context, name, signal))) continue;
     const vault = `${config.namespace}/${name}`;
-    const known = await recordOf(context, 'vault', vault, signal);
+    const known = await readRecord(masters, 'vault', vault, { signal });
     if (!known || known.removedAt !== undefined) continue;
     const statement = { vault, revision: known.revision };
     const signature = signStatement(enterprise.seed, 'vault.remove', genesisDigest, statement);

@@ -4,6 +4,7 @@
  */
 import type { Vault, VaultSpec } from '@scs/protocol/resources';
 import type { AgentConfig } from '../config.ts';
+import { tcp } from '../pod-parts.ts';
 
 export const RIGHTS_PORT = 8443;
 export const rightsObjectName = (vault: string): string => `vault-${vault}-rights`;
@@ -14,8 +15,6 @@ export const withAllowedRights = (vault: Vault, { subjectRights }: Pick<AgentCon
   const { rights: _notAllowed, ...spec } = vault.spec;
   return { ...vault, spec };
 };
-
-const tcp = (port: number) => ({ port, protocol: 'TCP' });
 
 /** Returns parts of the pod and its network policy. All are empty without `rights`. */
 export const rightsParts = ({ rights }: Pick<VaultSpec, 'rights'>) => {

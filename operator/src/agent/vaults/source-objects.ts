@@ -2,13 +2,14 @@
  * The extra parts for a Vault's databases and catalogs: passwords and egress. None of them is in
  * the pod's template, so a source can be added or changed while the Vault runs (ADR 0076).
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { Secret } from '../../kube/objects.ts';
 import { sameJson } from '../../kube/same-json.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
+import { tcp } from '../pod-parts.ts';
 
 /** The agent copies no other entries, whichever Secret a manifest names. */
 const ENTRIES = ['username', 'password', 'token', 'ca.crt'];
@@ -17,10 +18,7 @@ const OPT_IN = 'scp.symphony.foundation/source';
 export const sourceSecretName = (vaultObject: string): string => `${vaultObject}-sources`;
 
 /** The Vault reports the same digest of the sources that it has taken up. */
-export const sourcesDigest = ({ spec }: Vault): string =>
-  createHash('sha256')
-    .update(JSON.stringify(VaultSpec.parse(spec).sources))
-    .digest('hex');
+export const sourcesDigest = ({ spec }: Vault): string => hash('sha256', JSON.stringify(VaultSpec.parse(spec).sources));
 
 const portOf = (url: string): number =>
   Number(/^[^/]*\/\/[^/]*:(\d+)/.exec(url)?.[1] ?? (url.startsWith('https:') ? 443 : 80));
@@ -29,9 +27,7 @@ export const databaseEgress = ({ sources = [] }: Partial<VaultSpec>): readonly o
     ...sources.flatMap(({ postgres }) => (postgres ? [postgres.port ?? 5432] : [])),
     ...sources.flatMap(({ catalog }) => (catalog ? [catalog.url, catalog.tokenUrl ?? catalog.url].map(portOf) : [])),
   ]);
-  return ports.size === 0
-    ? []
-    : [{ ports: [...ports].toSorted((a, b) => a - b).map((port) => ({ port, protocol: 'TCP' })) }];
+  return ports.size === 0 ? [] : [{ ports: [...ports].toSorted((a, b) => a - b).map(tcp) }];
 };
 
 /**

@@ -5,9 +5,7 @@
  */
 import type { Pod, StatefulSet } from '../../kube/objects.ts';
 import { ownerUid } from '../../kube/owner.ts';
-
-const isReady = (pod: Pod): boolean =>
-  pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+import { isReady } from '../pod-diagnosis.ts';
 
 /** Returns whether the pod is outdated, unready and not yet being deleted. */
 export const isStale = ({ metadata, status }: StatefulSet, pod: Pod | undefined): pod is Pod =>

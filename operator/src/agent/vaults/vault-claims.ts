@@ -4,7 +4,7 @@
  */
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
-import { isApiError } from '../../kube/errors.ts';
+import { ignoring, isApiError } from '../../kube/errors.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { PersistentVolumeClaim } from '../../kube/objects.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
@@ -60,10 +60,7 @@ export const ensureClaims = async (
     );
     // A journal's claim stays mounted until it is deleted, so that the Vault can move its entries.
     if (!wanted) return found && !found.metadata.deletionTimestamp ? name : undefined;
-    if (!found)
-      await cluster.create(ownClaim(vault, purpose), { signal }).catch((thrown: unknown) => {
-        if (!isApiError(thrown, 'AlreadyExists')) throw thrown;
-      });
+    if (!found) await cluster.create(ownClaim(vault, purpose), { signal }).catch(ignoring('AlreadyExists'));
     return name;
   };
   const { journal, backup } = vault.spec;

@@ -1,5 +1,5 @@
 /** Builds the Kubernetes objects of one Vault from its resource (rule C5). */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { bucketPlaceOf, RESTORE_BACKUP, RESTORE_REQUEST, VaultSpec, type Vault } from '@scs/protocol/resources';
 import { activationParts } from './activation-objects.ts';
 import { scpGroup, scpKind } from '../../kube/kinds.ts';
@@ -16,9 +16,11 @@ import {
   memoryVolume,
   podSecurity,
   proxyEnv,
+  tcp,
   TLS_MOUNT,
   tlsVolume,
   trustedCaParts,
+  type Volume,
 } from '../pod-parts.ts';
 import { rightsObjectName, rightsParts, rightsServiceSpec } from './rights-objects.ts';
 import { databaseEgress, sourceSecretName } from './source-objects.ts';
@@ -43,19 +45,14 @@ export const unownedMetadata = (vault: Vault, name: string) => ({
 /** Objects that can be rebuilt from the manifest are owned by the Vault and deleted with it. */
 export const metadataOf = (vault: Vault, name = vaultObjectName(vault.metadata.name)) => ({
   ...unownedMetadata(vault, name),
-  ownerReferences: [
-    ownerReference({ ...vault, metadata: { name: vault.metadata.name, uid: vault.metadata.uid! } }, scpKind('Vault')),
-  ],
+  ownerReferences: [ownerReference(vault, scpKind('Vault'))],
 });
 
 /** Returns the canonical spec, with defaults, that the Vault process reads. */
 export const vaultSpecJson = (vault: Vault): string => JSON.stringify(VaultSpec.parse(vault.spec));
 
 /** The Vault takes up changed sources while it runs. Any other change starts it again. */
-const restartDigest = (spec: VaultSpec): string =>
-  createHash('sha256')
-    .update(JSON.stringify({ ...spec, sources: [] }))
-    .digest('hex');
+const restartDigest = (spec: VaultSpec): string => hash('sha256', JSON.stringify({ ...spec, sources: [] }));
 
 export const vaultConfigMap = (vault: Vault): ConfigMap => ({
   apiVersion: 'v1',
@@ -114,12 +111,9 @@ export const rightsService = (
   spec: rightsServiceSpec(labelsOf(vault), rightsServiceType),
 });
 
-/** This path is outside the data mount, so that a backup of the data never includes it (B8). */
-const JOURNAL_PATH = '/var/lib/scs-journal';
-const FORMER_JOURNAL_PATH = '/var/lib/scs-former-journal';
-const BACKUP_PATH = '/var/lib/scs-backup';
-const CLOUD_PATH = '/etc/scs/cloud';
-const RECEIPTS_PATH = '/etc/scs/receipts';
+const READ_ONLY = { readOnly: true };
+type VolumeSource = Omit<Volume, 'name'> | false;
+type ExtraVolume = [name: string, variable: string, path: string, source: VolumeSource, access?: typeof READ_ONLY];
 
 /** The names of the claims that the agent has made for a Vault. */
 export interface OwnClaims {
@@ -131,49 +125,26 @@ export interface OwnClaims {
 const extraVolumesOf = ({ journal, backup, cloudSecret, importVolumeClaim, receipts }: VaultSpec, own: OwnClaims) => {
   const journalClaim = bucketPlaceOf(journal) ? undefined : (journal?.volumeClaim ?? own.journal);
   const formerClaim = own.journal === journalClaim ? undefined : own.journal;
-  const secretName = receipts?.digestSecret;
-  const claims = [
-    { name: 'journal', variable: 'SCS_JOURNAL', path: JOURNAL_PATH, claimName: journalClaim, readOnly: false },
-    {
-      name: 'former-journal',
-      variable: 'SCS_FORMER_JOURNAL',
-      path: FORMER_JOURNAL_PATH,
-      claimName: formerClaim,
-      readOnly: false,
-    },
-    {
-      name: 'backup',
-      variable: 'SCS_BACKUP',
-      path: BACKUP_PATH,
-      claimName: backup?.volumeClaim ?? own.backup,
-      readOnly: false,
-    },
-    { name: 'import', variable: 'SCS_IMPORT', path: '/import', claimName: importVolumeClaim, readOnly: true },
-  ].flatMap(({ claimName, ...more }) => (claimName === undefined ? [] : [{ ...more, claimName }]));
-  const only = (readOnly: boolean): { readOnly?: true } => (readOnly ? { readOnly } : {});
+  const claim = (claimName: string | undefined, more?: typeof READ_ONLY) =>
+    claimName !== undefined && { persistentVolumeClaim: { claimName, ...more } };
+  const secret = (secretName: string | undefined, more?: { optional: true }) =>
+    secretName !== undefined && { secret: { secretName, defaultMode: 0o440, ...more } };
+  const all: readonly ExtraVolume[] = [
+    // This path is outside the data mount, so that a backup of the data never includes it (B8).
+    ['journal', 'SCS_JOURNAL', '/var/lib/scs-journal', claim(journalClaim)],
+    ['former-journal', 'SCS_FORMER_JOURNAL', '/var/lib/scs-former-journal', claim(formerClaim)],
+    ['backup', 'SCS_BACKUP', '/var/lib/scs-backup', claim(backup?.volumeClaim ?? own.backup)],
+    ['import', 'SCS_IMPORT', '/import', claim(importVolumeClaim, READ_ONLY), READ_ONLY],
+    ['cloud', 'SCS_CLOUD', '/etc/scs/cloud', secret(cloudSecret), READ_ONLY],
+    ['receipts', 'SCS_RECEIPTS', '/etc/scs/receipts', secret(receipts?.digestSecret, { optional: true }), READ_ONLY],
+  ];
+  const used = all.flatMap(([name, variable, path, source, access]) =>
+    source ? [{ name, variable, path, source, access }] : [],
+  );
   return {
-    env: [
-      ...claims.map(({ variable, path }) => ({ name: variable, value: path })),
-      ...(cloudSecret === undefined ? [] : [{ name: 'SCS_CLOUD', value: CLOUD_PATH }]),
-      ...(secretName === undefined ? [] : [{ name: 'SCS_RECEIPTS', value: RECEIPTS_PATH }]),
-    ],
-    mounts: [
-      ...claims.map(({ name, path, readOnly }) => ({ name, mountPath: path, ...only(readOnly) })),
-      ...(cloudSecret === undefined ? [] : [{ name: 'cloud', mountPath: CLOUD_PATH, readOnly: true }]),
-      ...(secretName === undefined ? [] : [{ name: 'receipts', mountPath: RECEIPTS_PATH, readOnly: true }]),
-    ],
-    volumes: [
-      ...claims.map(({ name, claimName, readOnly }) => ({
-        name,
-        persistentVolumeClaim: { claimName, ...only(readOnly) },
-      })),
-      ...(cloudSecret === undefined
-        ? []
-        : [{ name: 'cloud', secret: { secretName: cloudSecret, defaultMode: 0o440 } }]),
-      ...(secretName === undefined
-        ? []
-        : [{ name: 'receipts', secret: { secretName, defaultMode: 0o440, optional: true } }]),
-    ],
+    env: used.map(({ variable, path }) => ({ name: variable, value: path })),
+    mounts: used.map(({ name, path, access }) => ({ name, mountPath: path, ...access })),
+    volumes: used.map(({ name, source }) => ({ name, ...source })),
   };
 };
 
@@ -296,7 +267,6 @@ export const vaultStatefulSet = (
   };
 };
 
-const tcp = (port: number) => ({ port, protocol: 'TCP' });
 /** Masters in another cluster may be exposed on other ports. */
 const masterPorts = (masters: readonly string[]): number[] => [
   ...new Set(masters.map((address) => Number(address.split(':').at(-1)))),

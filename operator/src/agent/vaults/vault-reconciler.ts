@@ -1,11 +1,11 @@
 /** Reconciles a Vault: creates its objects, checks its health and registers it with the masters. */
 import { randomBytes } from 'node:crypto';
 import { signStatement } from '@scs/protocol/core';
-import { decodeRecord, type VaultOffer, type VaultRecord } from '@scs/protocol/log';
+import type { VaultOffer } from '@scs/protocol/log';
 import { API_VERSION, type Vault } from '@scs/protocol/resources';
-import { MastersUnavailable, type MastersPort } from '@scs/proto';
+import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
 import type { Cluster } from '../../kube/client.ts';
-import { isApiError } from '../../kube/errors.ts';
+import { ignoring, isApiError } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { Pod, Secret, Service, StatefulSet } from '../../kube/objects.ts';
@@ -14,7 +14,7 @@ import type { Requeue } from '../../kube/work-queue.ts';
 import type { AgentConfig } from '../config.ts';
 import { isActorName, namedActors, unknownActors, withAddresses, type ActorDirectory } from './actor-names.ts';
 import { predictRegistrationFailure } from './admission.ts';
-import { decideVault, isNormalReason, type VaultHealth } from './decide-vault.ts';
+import { decideVault, isNormalReason, type VaultHealth, type VaultInput } from './decide-vault.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import { withFields } from './offered-fields.ts';
 import { readerStatefulSet } from './reader-objects.ts';
@@ -147,7 +147,11 @@ const ensureObjects = async (
     await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
     const { own, refused } = await ensureClaims(cluster, vault, config.journalClaims, signal);
     const set = await cluster.apply(vaultStatefulSet(vault, { ...config, genesisFileDigest }, own), { signal });
-    if (isStale(set, pod)) await replacePod(cluster, pod, signal);
+    if (isStale(set, pod)) {
+      // The pod is deleted only if it is unchanged, so one that has just become ready stays.
+      const { uid, resourceVersion } = pod.metadata;
+      await cluster.delete(kinds.refOf(pod, kinds.Pod), { uid, resourceVersion, signal });
+    }
     await ensureReaders(context, vault, signal);
     return (await missingSecret(cluster, vault, pod, signal)) ?? refused ?? withoutPassword;
   } catch (thrown) {
@@ -164,20 +168,10 @@ const ensureObjects = async (
 const ensureReaders = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<void> => {
   const wanted = readerStatefulSet(vault, context);
   if (!vault.spec.receipts) {
-    const ref = { kind: kinds.StatefulSet, namespace: context.config.namespace, name: wanted.metadata.name };
-    const found = await context.cluster.get<StatefulSet>(ref, { signal });
+    const found = await context.cluster.get<StatefulSet>(kinds.refOf(wanted), { signal });
     if (!found?.metadata.ownerReferences?.some(({ uid }) => uid === vault.metadata.uid)) return;
   }
   await context.cluster.apply(wanted, { signal });
-};
-
-/** Deletes the pod only if it is unchanged, so a pod that has just become ready stays. */
-const replacePod = async (cluster: VaultContext['cluster'], { metadata }: Pod, signal: AbortSignal): Promise<void> => {
-  const { name, namespace, uid, resourceVersion } = metadata;
-  await cluster.delete(
-    { kind: kinds.Pod, name, namespace: namespace! },
-    { uid: uid!, ...(resourceVersion !== undefined && { resourceVersion }), signal },
-  );
 };
 
 /** Returns whether the TLS certificate for serving subjects exists (C4). */
@@ -220,7 +214,7 @@ const ensureRightsService = async (
 ): Promise<void> => {
   const wanted = rightsService(vault, config);
   if (vault.spec.rights) return void (await cluster.apply(wanted, { signal }));
-  const ref = { kind: kinds.Service, namespace: wanted.metadata.namespace!, name: wanted.metadata.name };
+  const ref = kinds.refOf(wanted);
   const found = await cluster.get<Service>(ref, { signal });
   const uid = found?.metadata?.uid;
   if (uid === undefined || !found?.metadata?.ownerReferences?.some((owner) => owner.uid === vault.metadata.uid)) return;
@@ -231,16 +225,9 @@ const ensureRightsService = async (
 const ensureDataKey = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<void> => {
   const { cluster } = context;
   const wanted = vaultDataKey(vault, randomBytes(32).toString('hex'));
-  const found = await cluster.get<Secret>(
-    { kind: kinds.Secret, namespace: wanted.metadata.namespace!, name: wanted.metadata.name },
-    { signal },
-  );
+  const found = await cluster.get<Secret>(kinds.refOf(wanted), { signal });
   if (found) return disownDataKey(context, vault, found, signal);
-  try {
-    await cluster.create(wanted, { signal });
-  } catch (thrown) {
-    if (!isApiError(thrown, 'AlreadyExists')) throw thrown;
-  }
+  await cluster.create(wanted, { signal }).catch(ignoring('AlreadyExists'));
 };
 
 /**
@@ -263,7 +250,7 @@ const disownDataKey = async (
     const { name, namespace } = key.metadata;
     const patch = `kubectl -n ${namespace} patch secret ${name} --type=merge -p '{"metadata":{"ownerReferences":null}}'`;
     events.record({
-      regarding: regarding(vault),
+      regarding: kinds.identityOf(vault),
       type: 'Warning',
       reason: 'DataKeyOwned',
       action: 'Reconcile',
@@ -279,7 +266,7 @@ const certifiedVault = async (
   signal: AbortSignal,
 ): Promise<CertifiedVault> => {
   try {
-    const leaf = await masters.getLeaf(`vault/${key}`, { signal, timeoutMs: 5_000 });
+    const certified = await readRecord(masters, 'vault', key, { signal, timeoutMs: 5_000 });
     const meta =
       (spec.rules ??
         spec.programs ??
@@ -288,23 +275,15 @@ const certifiedVault = async (
         spec.labels ??
         spec.sharedNoise ??
         withFields(spec).find(({ fields }) => fields)) &&
-      (await masters.getLeaf('meta/', { signal, timeoutMs: 5_000 }));
-    const { protocolVersion, semanticVersion } = (meta && decodeRecord('meta', meta.value)) ?? {};
-    return {
-      mastersReachable: true,
-      certified: leaf && decodeRecord('vault', leaf.value),
-      protocolVersion,
-      semanticVersion,
-    };
+      (await readRecord(masters, 'meta', '', { signal, timeoutMs: 5_000 }));
+    const { protocolVersion, semanticVersion } = meta ?? {};
+    return { mastersReachable: true, certified, protocolVersion, semanticVersion };
   } catch (thrown) {
     if (thrown instanceof MastersUnavailable) return { mastersReachable: false, certified: undefined };
     throw thrown;
   }
 };
-interface CertifiedVault {
-  readonly mastersReachable: boolean;
-  readonly certified: VaultRecord | undefined;
-  readonly protocolVersion?: number | undefined;
+interface CertifiedVault extends Pick<VaultInput, 'mastersReachable' | 'certified' | 'protocolVersion'> {
   readonly semanticVersion?: string | undefined;
 }
 
@@ -320,12 +299,6 @@ const register = async (
   else refusals.set(offer.vault, { code: submitted.code, message: submitted.message });
 };
 
-const regarding = ({ metadata: { name, namespace, uid } }: Vault) => ({
-  apiVersion: API_VERSION,
-  kind: 'Vault',
-  metadata: { name, namespace: namespace!, uid: uid! },
-});
-
 const writeStatus = async (
   { cluster, events }: VaultContext,
   vault: Vault,
@@ -339,24 +312,15 @@ const writeStatus = async (
     metadata: { name: vault.metadata.name, namespace: vault.metadata.namespace! },
     status,
   });
+  const record = (type: 'Normal' | 'Warning', { reason, message: note }: Diagnosis): void =>
+    events.record({ regarding: kinds.identityOf(vault), type, reason, action: 'Reconcile', note });
   const requested = status.conditions?.find(({ type }) => type === 'RequestsAnswered');
-  if (requested && (status.waitingRequests ?? 0) > (before?.waitingRequests ?? 0)) {
-    const { reason, message: note } = requested;
-    events.record({ regarding: regarding(vault), type: 'Normal', reason, action: 'Reconcile', note });
-  }
+  if (requested && (status.waitingRequests ?? 0) > (before?.waitingRequests ?? 0)) record('Normal', requested);
   const suspended = status.conditions?.find(({ type }) => type === 'SubmittersServed');
-  if (suspended && !before?.conditions?.some(({ message }) => message === suspended.message)) {
-    const { reason, message: note } = suspended;
-    events.record({ regarding: regarding(vault), type: 'Warning', reason, action: 'Reconcile', note });
-  }
+  if (suspended && !before?.conditions?.some(({ message }) => message === suspended.message))
+    record('Warning', suspended);
   const readyOf = (of: Vault['status']) => of?.conditions?.find(({ type }) => type === 'Ready');
   const ready = readyOf(status);
   if (!ready || (before?.state === status.state && readyOf(before)?.reason === ready.reason)) return;
-  events.record({
-    regarding: regarding(vault),
-    type: isNormalReason(ready.reason) ? 'Normal' : 'Warning',
-    reason: ready.reason,
-    action: 'Reconcile',
-    note: ready.message,
-  });
+  record(isNormalReason(ready.reason) ? 'Normal' : 'Warning', ready);
 };

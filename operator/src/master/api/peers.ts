@@ -3,35 +3,15 @@ import { create } from '@bufbuild/protobuf';
 import { status, type ServerWritableStream, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { decodeEntries, encodeEntries, fromHex, hex, MAX_PREFIX_BITS, type MerklePart } from '@scs/protocol/core';
 import {
-  BodyReplySchema,
-  BodyRequestSchema,
-  BringReplySchema,
-  BringRequestSchema,
   certificateFromWire,
   certificateToWire,
   clientCredentials,
-  FoldReplySchema,
-  FoldRequestSchema,
-  GetBlobReplySchema,
-  GetBlobRequestSchema,
   grpcClient,
   headFromWire,
   headToWire,
   HistoryBlockSchema,
-  HistoryRequestSchema,
-  LastReplySchema,
-  LastRequestSchema,
   masterIdentity,
-  PartReplySchema,
-  PartRequestSchema,
   Peers as PeersService,
-  PutBlobReplySchema,
-  PutBlobRequestSchema,
-  SignReplySchema,
-  SignRequestSchema,
-  SnapshotRequestSchema,
-  TellReplySchema,
-  TellRequestSchema,
   voteFromWire,
   voteToWire,
   type Authorities,
@@ -52,7 +32,7 @@ import type { StoredBlock } from '../log/storage/disk.ts';
 import type { Peer, PeerHandlers, BlockProposal } from '../log/peers.ts';
 import type { BlobPeer, Blobs } from './blobs.ts';
 import { denied, invalid, notFound, resourceExhausted } from './call-error.ts';
-import { serverStream, unary, type CallContext } from './serve.ts';
+import { implement, type CallContext } from './serve.ts';
 
 const BLOB_MS = 5_000;
 const QUICK_MS = 2_000;
@@ -91,8 +71,7 @@ const drained = (call: HistoryCall): Promise<void> =>
 /** Streams one archive file's blocks. A peer gets one call at a time, as each may unpack a file. */
 const historyOf = (archive: Pick<Archive, 'blocks'>) => {
   const busy = new Set<number>();
-  return async (call: HistoryCall, identity: string): Promise<void> => {
-    const from = indexOf(identity);
+  return async (call: HistoryCall, from: number): Promise<void> => {
     if (busy.has(from)) throw resourceExhausted('one call at a time');
     busy.add(from);
     try {
@@ -133,63 +112,57 @@ export const isPrefix = (prefix: string): boolean => prefix.length <= MAX_PREFIX
 export const peersService = (
   { log, about, blobs, archive, archiveBatches, results }: PeersApi,
   context: CallContext,
-): UntypedServiceImplementation => ({
-  bring: unary(BringRequestSchema, BringReplySchema, context, ({ commands }, identity) => {
-    log.bring(indexOf(identity), commands);
-    return {};
-  }),
-  sign: unary(SignRequestSchema, SignReplySchema, context, async (request, identity) => {
-    const answer = await log.sign(indexOf(identity), proposalFromWire(request, about));
-    return answer.ok ? { signature: fromHex(answer.signature) } : answer;
-  }),
-  tell: unary(TellRequestSchema, TellReplySchema, context, ({ head, vote }, identity) => {
-    if (!head || !vote) throw invalid('a vote has a head');
-    const known = log.vote(indexOf(identity), headFromWire(head), voteFromWire(vote));
-    return {
-      ...(known.vote && { vote: voteToWire(known.vote) }),
-      ...(known.certificate && { certificate: certificateToWire(known.certificate) }),
-    };
-  }),
-  body: unary(BodyRequestSchema, BodyReplySchema, context, ({ digest }, identity) => {
-    indexOf(identity);
-    const block = log.body(hex(digest));
-    if (!block) throw notFound('that block');
-    return { block };
-  }),
-  last: unary(LastRequestSchema, LastReplySchema, context, (_request, identity) => {
-    indexOf(identity);
-    const { certificate, time = 0 } = log.last();
-    return { ...(certificate && { certificate: certificateToWire(certificate) }), time: BigInt(Math.floor(time)) };
-  }),
-  snapshot: unary(SnapshotRequestSchema, HistoryBlockSchema, context, (_request, identity) => {
-    const block = log.snapshot(indexOf(identity));
-    if (!block) throw notFound('a decided block');
-    return { block: block.bytes, certificate: certificateToWire(block.certificate) };
-  }),
-  part: unary(PartRequestSchema, PartReplySchema, context, ({ height, prefix }, identity) => {
-    const part = isPrefix(prefix) ? log.part(indexOf(identity), height, prefix) : undefined;
-    if (!part) throw notFound('that state');
-    return partToWire(part);
-  }),
-  history: serverStream(HistoryRequestSchema, HistoryBlockSchema, context, historyOf(archive)),
-  fold: unary(FoldRequestSchema, FoldReplySchema, context, async ({ number, offset }, identity) => {
-    indexOf(identity);
-    const content = await archiveBatches.content(number);
-    if (!content) throw notFound('that archive batch');
-    return { part: content.subarray(offset, offset + BATCH_PART_BYTES), size: content.length };
-  }),
-  storeBlob: unary(PutBlobRequestSchema, PutBlobReplySchema, context, ({ task, name, blob }, identity) => {
-    indexOf(identity);
-    return { digest: blobs.take(task, name, blob) };
-  }),
-  fetchBlob: unary(GetBlobRequestSchema, GetBlobReplySchema, context, async ({ task, name }, identity) => {
-    indexOf(identity);
-    const blob =
-      blobs.local(task, name) ?? (archiveBatches.holds(task) ? await archivedResult(results, task) : undefined);
-    if (!blob) throw notFound(name);
-    return { blob };
-  }),
-});
+): UntypedServiceImplementation =>
+  implement(PeersService, context, indexOf, {
+    bring: ({ commands }, from) => {
+      log.bring(from, commands);
+      return {};
+    },
+    sign: async (request, from) => {
+      const answer = await log.sign(from, proposalFromWire(request, about));
+      return answer.ok ? { signature: fromHex(answer.signature) } : answer;
+    },
+    tell: ({ head, vote }, from) => {
+      if (!head || !vote) throw invalid('a vote has a head');
+      const known = log.vote(from, headFromWire(head), voteFromWire(vote));
+      return {
+        ...(known.vote && { vote: voteToWire(known.vote) }),
+        ...(known.certificate && { certificate: certificateToWire(known.certificate) }),
+      };
+    },
+    body: ({ digest }) => {
+      const block = log.body(hex(digest));
+      if (!block) throw notFound('that block');
+      return { block };
+    },
+    last: () => {
+      const { certificate, time = 0 } = log.last();
+      return { ...(certificate && { certificate: certificateToWire(certificate) }), time: BigInt(Math.floor(time)) };
+    },
+    snapshot: (_request, from) => {
+      const block = log.snapshot(from);
+      if (!block) throw notFound('a decided block');
+      return { block: block.bytes, certificate: certificateToWire(block.certificate) };
+    },
+    part: ({ height, prefix }, from) => {
+      const part = isPrefix(prefix) ? log.part(from, height, prefix) : undefined;
+      if (!part) throw notFound('that state');
+      return partToWire(part);
+    },
+    history: historyOf(archive),
+    fold: async ({ number, offset }) => {
+      const content = await archiveBatches.content(number);
+      if (!content) throw notFound('that archive batch');
+      return { part: content.subarray(offset, offset + BATCH_PART_BYTES), size: content.length };
+    },
+    storeBlob: ({ task, name, blob }) => ({ digest: blobs.take(task, name, blob) }),
+    fetchBlob: async ({ task, name }) => {
+      const blob =
+        blobs.local(task, name) ?? (archiveBatches.holds(task) ? await archivedResult(results, task) : undefined);
+      if (!blob) throw notFound(name);
+      return { blob };
+    },
+  });
 
 /** Throws RangeError when the certificate is missing. */
 const blockFromWire = ({ block, certificate }: HistoryBlock): StoredBlock => {
@@ -198,14 +171,11 @@ const blockFromWire = ({ block, certificate }: HistoryBlock): StoredBlock => {
   return { height: decoded.head.height, bytes: block, certificate: decoded };
 };
 /** Turns NOT_FOUND into undefined. */
-const orNone = async <T>(call: Promise<T>): Promise<T | undefined> => {
-  try {
-    return await call;
-  } catch (thrown) {
+const orNone = <T>(call: Promise<T>): Promise<T | undefined> =>
+  call.catch((thrown: unknown) => {
     if (thrown instanceof Error && 'code' in thrown && thrown.code === status.NOT_FOUND) return undefined;
     throw thrown;
-  }
-};
+  });
 
 export interface PeerConnection extends Peer, BlobPeer, BatchPeer {
   close(): void;

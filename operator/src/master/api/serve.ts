@@ -1,17 +1,17 @@
 /** A gRPC server with mutual TLS, rate limits and error messages that hide internal details. */
 import {
   create,
+  type DescMessage,
+  type DescMethod,
   type DescService,
   type MessageInitShape,
   type MessageShape,
-  type DescMessage,
 } from '@bufbuild/protobuf';
 import {
   Server,
   status,
   type sendUnaryData,
   type ServerCredentials,
-  type ServerReadableStream,
   type ServerUnaryCall,
   type ServerWritableStream,
   type ServiceError,
@@ -32,10 +32,8 @@ export interface CallContext {
   readonly logger: Logger;
 }
 
-type Call =
-  | ServerUnaryCall<unknown, unknown>
-  | ServerWritableStream<unknown, unknown>
-  | ServerReadableStream<unknown, unknown>;
+type Message = MessageShape<DescMessage>;
+type Call = ServerUnaryCall<Message, Message> | ServerWritableStream<Message, Message>;
 const identified = (call: Call, context: CallContext): string => {
   const identity = callerIdentity(call, context.authorities);
   if (identity === undefined || !context.admits(identity))
@@ -44,45 +42,46 @@ const identified = (call: Call, context: CallContext): string => {
   return identity;
 };
 
-const asServiceError = (thrown: unknown, path: string, logger: Logger): ServiceError => {
+const asServiceError = (thrown: unknown, call: Call, { logger }: CallContext): ServiceError => {
   const refusal = thrown instanceof CallError ? thrown : undefined;
-  if (!refusal) logger.error({ path, ...errorFields(thrown) }, 'a call failed');
+  if (!refusal) logger.error({ path: call.getPath(), ...errorFields(thrown) }, 'a call failed');
   const message = refusal?.message ?? 'internal error';
   const code = refusal?.status ?? status.INTERNAL;
   return Object.assign(new Error(message), { code, details: message, metadata: new Metadata() });
 };
 
-/** Wraps a unary method's handler. */
-export const unary =
-  <I extends DescMessage, O extends DescMessage>(
-    _input: I,
-    output: O,
-    context: CallContext,
-    handle: (request: MessageShape<I>, identity: string) => Promise<MessageInitShape<O>> | MessageInitShape<O>,
-  ) =>
-  (call: ServerUnaryCall<MessageShape<I>, MessageShape<O>>, reply: sendUnaryData<MessageShape<O>>): void => {
-    const answer = async (): Promise<MessageShape<O>> =>
-      create(output, await handle(call.request, identified(call, context)));
-    answer().then(
-      (message) => reply(null, message),
-      (thrown: unknown) => reply(asServiceError(thrown, call.getPath(), context.logger)),
-    );
-  };
+type Reply<M extends DescMethod> = MessageInitShape<M['output']>;
+/** A server stream's handler owns its call. An exception ends any call. */
+type Handler<M extends DescMethod, Caller> = M['methodKind'] extends 'server_streaming'
+  ? (call: ServerWritableStream<MessageShape<M['input']>, MessageShape<M['output']>>, caller: Caller) => unknown
+  : (request: MessageShape<M['input']>, caller: Caller) => Promise<Reply<M>> | Reply<M>;
 
-/** Wraps a server stream's handler, which owns the call. An exception ends the call. */
-export const serverStream =
-  <I extends DescMessage, O extends DescMessage>(
-    _input: I,
-    _output: O,
-    context: CallContext,
-    handle: (call: ServerWritableStream<MessageShape<I>, MessageShape<O>>, identity: string) => Promise<void> | void,
-  ) =>
-  (call: ServerWritableStream<MessageShape<I>, MessageShape<O>>): void => {
-    call.on('error', () => call.end()); // The client has disconnected. Writers check `destroyed`.
-    const run = async (): Promise<void> => handle(call, identified(call, context));
-    // grpc-js sends a status for an `error` event. Destroying the stream would hang the caller.
-    run().catch((thrown: unknown) => call.emit('error', asServiceError(thrown, call.getPath(), context.logger)));
+/** Wraps a service's handlers. `callerOf` reads an admitted identity, and may throw CallError. */
+export const implement = <S extends DescService, Caller>(
+  service: S,
+  context: CallContext,
+  callerOf: (identity: string) => Caller,
+  handlers: { readonly [M in keyof S['method']]: Handler<S['method'][M], Caller> },
+): UntypedServiceImplementation => {
+  const wrap = ({ localName, methodKind, output }: DescMethod) => {
+    const handle = handlers[localName] as (input: Message | Call, caller: Caller) => Promise<Reply<DescMethod>>;
+    const run = async (input: Message | Call, call: Call) => handle(input, callerOf(identified(call, context)));
+    if (methodKind === 'server_streaming')
+      return (call: ServerWritableStream<Message, Message>): void => {
+        call.on('error', () => call.end()); // The client has disconnected. Writers check `destroyed`.
+        // grpc-js sends a status for an `error` event. Destroying the stream would hang the caller.
+        run(call, call).catch((thrown: unknown) => call.emit('error', asServiceError(thrown, call, context)));
+      };
+    return (call: Call, reply: sendUnaryData<Message>): void => {
+      const answer = async (): Promise<Message> => create(output, await run(call.request, call));
+      answer().then(
+        (message) => reply(null, message),
+        (thrown: unknown) => reply(asServiceError(thrown, call, context)),
+      );
+    };
   };
+  return Object.fromEntries(service.methods.map((method) => [method.localName, wrap(method)]));
+};
 
 export interface RunningGrpcServer {
   /** The bound port. */

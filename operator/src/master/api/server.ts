@@ -1,23 +1,6 @@
 /** The Masters service (port 7444) for agents, Vaults and sidecars. Mutual TLS identifies them. */
-import type { ServerWritableStream, UntypedServiceImplementation } from '@grpc/grpc-js';
-import {
-  CertifiedLeafSchema,
-  GetBlobReplySchema,
-  GetBlobRequestSchema,
-  GetLeafRequestSchema,
-  leafToWire,
-  PutBlobReplySchema,
-  PutBlobRequestSchema,
-  StatusReplySchema,
-  StatusRequestSchema,
-  SubmitReplySchema,
-  SubmitRequestSchema,
-  SuccessionReplySchema,
-  SuccessionRequestSchema,
-  WatchTasksRequestSchema,
-  type CertifiedLeaf,
-  type WatchTasksRequest,
-} from '@scs/proto';
+import type { UntypedServiceImplementation } from '@grpc/grpc-js';
+import { leafToWire, Masters } from '@scs/proto';
 import { hex } from '@scs/protocol/core';
 import { encodeSuccession, piecesToSend, type Command, type Succession } from '@scs/protocol/log';
 import { itemOf } from '@scs/protocol/rules';
@@ -31,7 +14,7 @@ import type { Blobs } from './blobs.ts';
 import { inFlightLimiter } from './in-flight.ts';
 import { denied, invalid, notFound, resourceExhausted, unavailableError } from './call-error.ts';
 import { speaksFor } from './speaks-for.ts';
-import { serverStream, unary, type CallContext } from './serve.ts';
+import { implement, type CallContext } from './serve.ts';
 import type { TaskStreams } from './task-streams.ts';
 
 /** The commands that enterprises may submit. Masters derive all others themselves. */
@@ -113,8 +96,8 @@ export const mastersService = (
     if (enterprise && record && !involvesEnterprise(record, enterprise)) throw denied('you have no part in that task');
   };
   const room = inFlightLimiter(CALLER_QUOTA);
-  return {
-    submit: unary(SubmitRequestSchema, SubmitReplySchema, context, async ({ command: bytes }, identity) => {
+  return implement(Masters, context, (identity) => identity, {
+    submit: async ({ command: bytes }, identity) => {
       const command = parseSubmittedCommand(bytes);
       const caller = enterpriseOf(identity);
       if (caller && !speaksFor(caller, command, (uid) => tasks.record(uid)))
@@ -131,47 +114,36 @@ export const mastersService = (
       } finally {
         putBack();
       }
-    }),
-    getLeaf: unary(
-      GetLeafRequestSchema,
-      CertifiedLeafSchema,
-      context,
-      async ({ key, reading = {}, known }, identity) => {
-        if (key.length > 256) throw invalid('no such key');
-        const view = await viewWith(key);
-        mustSee(identity, key, view);
-        const leaf = view.leaf(key);
-        if (!leaf) throw notFound(key);
-        const pieces = key.startsWith('task/')
-          ? piecesToSend(view.state(), key.slice('task/'.length), reading, known)
-          : [];
-        return leafToWire({ ...leaf, pieces });
-      },
-    ),
-    watchTasks: serverStream(
-      WatchTasksRequestSchema,
-      CertifiedLeafSchema,
-      context,
-      (call: ServerWritableStream<WatchTasksRequest, CertifiedLeaf>, identity) =>
-        streams.open(call, identity, enterpriseOf(identity)),
-    ),
-    putBlob: unary(PutBlobRequestSchema, PutBlobReplySchema, context, async ({ task, name, blob }, identity) => ({
+    },
+    getLeaf: async ({ key, reading = {}, known }, identity) => {
+      if (key.length > 256) throw invalid('no such key');
+      const view = await viewWith(key);
+      mustSee(identity, key, view);
+      const leaf = view.leaf(key);
+      if (!leaf) throw notFound(key);
+      const pieces = key.startsWith('task/')
+        ? piecesToSend(view.state(), key.slice('task/'.length), reading, known)
+        : [];
+      return leafToWire({ ...leaf, pieces });
+    },
+    watchTasks: (call, identity) => streams.open(call, identity, enterpriseOf(identity)),
+    putBlob: async ({ task, name, blob }, identity) => ({
       digest: await blobs.put(enterprise(identity), task, name, blob),
-    })),
-    getBlob: unary(GetBlobRequestSchema, GetBlobReplySchema, context, async ({ task, name }, identity) => {
+    }),
+    getBlob: async ({ task, name }, identity) => {
       const blob = await blobs.get(enterprise(identity), task, name);
       if (!blob) throw notFound(name);
       return { blob };
-    }),
-    status: unary(StatusRequestSchema, StatusReplySchema, context, () => ({
+    },
+    status: () => ({
       master: index,
       height: log.height(),
       stateRoot: hex(log.state().root()),
       leader: log.isPrimary(),
       genesis,
-    })),
-    succession: unary(SuccessionRequestSchema, SuccessionReplySchema, context, () => ({
+    }),
+    succession: () => ({
       links: encodeSuccession(links()),
-    })),
-  };
+    }),
+  });
 };

@@ -5,7 +5,7 @@
 import { Command, committeeOf } from '@scs/protocol/log';
 import { API_VERSION, type ChallengeStatus } from '@scs/protocol/resources';
 import { AGGREGATION, challengeId, runningReview } from '@scs/protocol/task';
-import { isApiError } from '../../kube/errors.ts';
+import { ignoring } from '../../kube/errors.ts';
 import { startInformer, type Informer } from '../../kube/informer.ts';
 import { scpKind } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
@@ -125,15 +125,7 @@ export class ChallengeReconciler {
   /** Creates the object for a challenge that the masters opened, in the Task's namespace. */
   async #create(id: string): Promise<void> {
     const { namespace, name, spec } = this.#options.log.state().must('challenge', id);
-    try {
-      await this.#options.cluster.create<ChallengeObject>({
-        apiVersion: API_VERSION,
-        kind: 'Challenge',
-        metadata: { namespace, name },
-        spec,
-      });
-    } catch (thrown) {
-      if (!isApiError(thrown, 'AlreadyExists', 'NotFound', 'Forbidden')) throw thrown;
-    }
+    const object = { apiVersion: API_VERSION, kind: 'Challenge', metadata: { namespace, name }, spec };
+    await this.#options.cluster.create(object).catch(ignoring('AlreadyExists', 'NotFound', 'Forbidden'));
   }
 }

@@ -3,9 +3,8 @@ import { formatSym, type CertifiedLeaf } from '@scs/protocol/core';
 import type { ChallengeRecord } from '@scs/protocol/task';
 import type { ChallengeStatus } from '@scs/protocol/resources';
 import { hasClosed } from '@scs/protocol/rules';
+import { rfc3339 } from '../../kube/conditions.ts';
 import { shortProofOf } from '../projection/results/proof.ts';
-
-const rfc3339 = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z');
 
 /** Reason and message are those of the verdict, once there is one. */
 export const challengeStatus = (

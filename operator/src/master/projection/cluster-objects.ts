@@ -13,7 +13,6 @@ import {
   plannedEnd,
   policyOf,
 } from '@scs/protocol/rules';
-import type { ScpKind } from '../../kube/kinds.ts';
 import { odometersOf } from './odometers.ts';
 import { proofField } from './results/proof.ts';
 import { flatRule } from './flat-rule.ts';
@@ -21,19 +20,7 @@ import { domainSlotStatus } from './domain-slots.ts';
 import { settlementNames, settlementObject } from './settlement-object.ts';
 import type { ProjectionSources, DesiredObject } from './desired-object.ts';
 
-export type ClusterKind = Extract<
-  ScpKind,
-  'PolicyVersion' | 'Epoch' | 'Settlement' | 'Actor' | 'Domain' | 'CanonicalAttribute' | 'QueryAttribute'
->;
-export const clusterKinds: readonly ClusterKind[] = [
-  'PolicyVersion',
-  'Epoch',
-  'Settlement',
-  'Actor',
-  'Domain',
-  'CanonicalAttribute',
-  'QueryAttribute',
-];
+export type ClusterKind = keyof typeof builders;
 export type { ProjectionSources, DesiredObject } from './desired-object.ts';
 
 /** Epochs accumulate without limit, so only the newest ones get an object. */
@@ -116,11 +103,9 @@ const epoch = ({ genesis, state, leaf }: ProjectionSources, name: string): Desir
 
 /** Returns an enterprise's stake, credits and offences. Empty values are left out. */
 const enterpriseStakeStatus = (state: ProjectionSources['state'], address: string) => {
-  const [bonded, credits, offences] = [
-    bondedBy(state, 'enterprise', address),
-    creditOf(state, address),
-    state.get('conduct', address)?.offences,
-  ];
+  const bonded = bondedBy(state, 'enterprise', address);
+  const credits = creditOf(state, address);
+  const offences = state.get('conduct', address)?.offences;
   return {
     ...(bonded > 0n && { bonded: formatSym(bonded) }),
     ...(credits > 0n && { credits: formatSym(credits) }),
@@ -219,9 +204,7 @@ const queryAttribute = (sources: ProjectionSources, name: string): DesiredObject
   };
 };
 
-const builders: {
-  readonly [K in ClusterKind]: (sources: ProjectionSources, name: string) => DesiredObject | undefined;
-} = {
+const builders = {
   PolicyVersion: policyVersion,
   Epoch: epoch,
   Settlement: settlementObject,
@@ -230,6 +213,7 @@ const builders: {
   CanonicalAttribute: canonicalAttribute,
   QueryAttribute: queryAttribute,
 };
+export const clusterKinds = Object.keys(builders) as readonly ClusterKind[];
 /** Returns the desired object of that name, or undefined if it should not exist. */
 export const desiredObject = (sources: ProjectionSources, kind: ClusterKind, name: string): DesiredObject | undefined =>
   builders[kind](sources, name);

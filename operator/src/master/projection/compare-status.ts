@@ -1,6 +1,7 @@
 /** Compares the statuses in the API server with what the masters decided. */
 import { hash } from 'node:crypto';
 import { digestFault, entryDigest, type CertifiedDigest, type Committee } from '@scs/protocol/core';
+import { BoundedMap } from '@scs/runtime';
 import { sameJson } from '../../kube/same-json.ts';
 import type { StatusProof } from './results/proof.ts';
 
@@ -60,15 +61,12 @@ const isEquivalentProof = (
 };
 
 /** Digests of recently verified proofs. The same object is checked many times. */
-const verifiedProofs = new Set<string>();
-const MAX_VERIFIED_PROOFS = 4_096;
+const verifiedProofs = new BoundedMap<string, true>(4_096);
 const verifyProofCached = (proof: StatusProof, entry: string, genesis: string, committee: Committee): boolean => {
   const digest = hash('sha256', JSON.stringify([genesis, committee.keys, proof]));
   if (verifiedProofs.has(digest)) return true;
   if (digestFault(leafOf(proof, entry), genesis, committee) !== undefined) return false;
-  verifiedProofs.add(digest);
-  const oldest = verifiedProofs.values().next().value;
-  if (verifiedProofs.size > MAX_VERIFIED_PROOFS && oldest !== undefined) verifiedProofs.delete(oldest);
+  verifiedProofs.set(digest, true);
   return true;
 };
 

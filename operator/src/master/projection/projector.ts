@@ -224,11 +224,7 @@ export class Projector {
     const wanted = desiredObject(this.#sources(), kind, name);
     const found = this.#informers.get(kind)?.get(undefined, name);
     if (!wanted) {
-      if (found)
-        await cluster.delete(
-          { kind: scpKind(kind), name },
-          found.metadata.uid === undefined ? {} : { uid: found.metadata.uid },
-        );
+      if (found) await cluster.delete({ kind: scpKind(kind), name }, { uid: found.metadata.uid });
       return;
     }
     const labelled = Object.entries(wanted.labels ?? {}).every(

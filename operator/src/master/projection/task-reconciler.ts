@@ -28,6 +28,7 @@ import {
 } from './results/result-files.ts';
 import { evidenceInConfigMap, evidenceInLog } from './results/result-evidence.ts';
 import { inPages, readPage, readPages, withPagedFiles, type FoundPage } from './results/result-pages.ts';
+import { expiryOf } from './resync-queue.ts';
 import { RoundStarter } from './round-starter.ts';
 import { sameStatus, sameJson } from './compare-status.ts';
 import { resultName, taskStatus } from './task-status.ts';
@@ -272,9 +273,8 @@ export class TaskReconciler {
    */
   async #expire(object: TaskObject, record: TaskRecord): Promise<number | undefined> {
     const { log, cluster, clock } = this.#options;
-    const ttl = record.spec.ttlSecondsAfterFinished;
-    if (ttl === undefined || !isTerminal(record.state) || !log.isPrimary()) return undefined;
-    const left = (record.history.at(-1)?.time ?? 0) + ttl * 1000 - clock.now();
+    if (expiryOf(record) === Infinity || !isTerminal(record.state) || !log.isPrimary()) return undefined;
+    const left = expiryOf(record) - clock.now();
     if (left > 0) return left;
     const { namespace, name } = record;
     await cluster.delete({ kind: scpKind('Task'), namespace, name }, { uid: object.metadata.uid ?? record.uid });

@@ -5,7 +5,7 @@
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { aptosChain } from './aptos-chain.ts';
+import { aptosChain } from './testing/aptos-chain.ts';
 import { ChainError } from './chain.ts';
 import type { Chain } from './chain.ts';
 import { batchOf, certifiedBatch, contractGenesis } from './testing/chain-contract.ts';

@@ -3,15 +3,16 @@
  * account only pays for transactions. The masters' certificate authorizes them.
  */
 import { AccountAddress, MoveVector } from '@aptos-labs/ts-sdk';
-import type { MoveValue, TransactionResponse, ViewFunctionABI } from '@aptos-labs/ts-sdk';
+import type { MoveValue, TransactionResponse } from '@aptos-labs/ts-sdk';
 import { decodeBatch, type Batch, type Equivocation } from '@scs/protocol/economy';
 import type { ReplacementLink } from '@scs/protocol/log';
 import { fromHex, type CertifiedLeaf, type LeafKind } from '@scs/protocol/core';
 import { firstVersion } from '@scs/proto';
-import { AptosEconomy, leafArguments, type ContractFunction } from './aptos-economy.ts';
+import { BoundedMap } from '@scs/runtime';
+import { ADDRESSES_PER_VIEW, AptosEconomy, leafArguments } from './aptos-economy.ts';
 import { parseAptosDigest, parseAptosInteger, parseAptosIntegers, requirePresent } from './aptos-answers.ts';
-import { AptosNode, type AptosNodeConfig, type Ledger, type ViewArgument } from './aptos-node.ts';
-import { AptosSender, type AptosSenderConfig, type CommittedTransaction } from './aptos-sender.ts';
+import type { AptosNode, Ledger, ViewArgument } from './aptos-node.ts';
+import type { AptosSender, CommittedTransaction, EntryArgument, SendResult } from './aptos-sender.ts';
 import { ChainError } from './chain.ts';
 import type {
   Chain,
@@ -23,56 +24,40 @@ import type {
   GasReading,
   SettledBatch,
 } from './chain.ts';
-import { batchAbi, genesisAbi, isInitializedAbi, nextNumberAbi, observeAbi, settleAbi } from './scs-abi.ts';
+import { entries, views, type EntryName, type ViewName } from './scs-abi.ts';
 
-export interface AptosChainConfig extends AptosNodeConfig, AptosSenderConfig {
+export interface AptosChainConfig {
   /** The contracts' address, in long form. */
   readonly contract: string;
   /** The genesis digest that the contracts must have been initialised with, in hex. */
   readonly genesis: string;
 }
 
-/** This keeps a view call's arguments far below the node's limits. */
-const ADDRESSES_PER_VIEW = 500;
 /** The cache of settling transactions holds more than one chain reading reports. */
 const MAX_LANDINGS = 100;
-/** Connects lazily. The first call checks the chain id and the genesis digest. */
-export const aptosChain = (config: AptosChainConfig): Chain => {
-  const node = new AptosNode(config);
-  return chainOn(node, new AptosSender(node, config), config);
-};
 /**
- * Uses an existing sender, because all transactions of one account must share one `AptosSender`.
+ * Connects lazily. The first call checks the chain id and the genesis digest. All transactions of
+ * one account must share one `AptosSender`.
  */
-export const chainOn = (
-  node: AptosNode,
-  sender: AptosSender,
-  of: Pick<AptosChainConfig, 'contract' | 'genesis'>,
-): Chain => new AptosChain(node, sender, of);
-
-class AptosChain implements Chain {
+export class AptosChain implements Chain {
   readonly #contract: string;
   readonly #genesis: string;
   readonly #node: AptosNode;
   readonly #sender: AptosSender;
   readonly #economy: AptosEconomy;
   /** Keyed by batch number. */
-  readonly #landings = new Map<bigint, CommittedTransaction>();
+  readonly #landings = new BoundedMap<bigint, CommittedTransaction>(MAX_LANDINGS);
   #genesisChecked = false;
 
-  constructor(
-    node: AptosNode,
-    sender: AptosSender,
-    { contract, genesis }: Pick<AptosChainConfig, 'contract' | 'genesis'>,
-  ) {
+  constructor(node: AptosNode, sender: AptosSender, { contract, genesis }: AptosChainConfig) {
     this.#contract = contract;
     this.#genesis = genesis;
     this.#node = node;
     this.#sender = sender;
     this.#economy = new AptosEconomy({
       ledger: () => this.#ledger(),
-      view: (name, abi, args, version) => this.#view(name, abi, args, version),
-      transact: (call) => this.#sender.transact({ ...call, name: `${contract}::${call.name}` }),
+      view: (name, args, version) => this.#view(name, args, version),
+      transact: (name, args) => this.#transact(name, args),
     });
   }
 
@@ -85,7 +70,7 @@ class AptosChain implements Chain {
     for (let from = 0; from === 0 || from < addresses.length; from += ADDRESSES_PER_VIEW) {
       const asked = addresses.slice(from, from + ADDRESSES_PER_VIEW);
       const argument = new MoveVector(asked.map((a) => AccountAddress.from(a)));
-      const [next, ...columns] = await this.#view('settlement::observe', observeAbi, [argument], ledgerVersion);
+      const [next, ...columns] = await this.#view('settlement::observe', [argument], ledgerVersion);
       nextBatch = parseAptosInteger(next);
       const [balances = [], withdrawing = [], expiries = [], debts = []] = columns.map(parseAptosIntegers);
       for (const [i, address] of asked.entries())
@@ -133,8 +118,7 @@ class AptosChain implements Chain {
     const next = await this.#nextNumber(ledgerVersion);
     if (batch.number > next) throw new ChainError({ code: 'BatchOutOfOrder', next, got: batch.number });
     if (batch.number < next) return this.#landed(batch);
-    const name = `${this.#contract}::settlement::settle` as const;
-    const sent = await this.#sender.transact({ name, abi: settleAbi, arguments: leafArguments(leaf) });
+    const sent = await this.#transact('settlement::settle', leafArguments(leaf));
     if (!('fault' in sent)) return { tasksRoot: batch.tasksRoot, ...this.#remember(batch.number, sent) };
     if (sent.fault.code === 'ContractRefused' && sent.fault.reason === 'AlreadySettled') return this.#landed(batch);
     throw new ChainError(sent.fault);
@@ -148,7 +132,7 @@ class AptosChain implements Chain {
   }
 
   async #settled(number: bigint, ledger: Ledger, at?: bigint): Promise<SettledBatch> {
-    const [root] = await this.#view('settlement::batch', batchAbi, [number], ledger.ledgerVersion);
+    const [root] = await this.#view('settlement::batch', [number], ledger.ledgerVersion);
     return { tasksRoot: parseAptosDigest(root), ...(await this.#landing(number, ledger, at)) };
   }
 
@@ -172,7 +156,6 @@ class AptosChain implements Chain {
   #remember(number: bigint, { txHash, version }: CommittedTransaction): CommittedTransaction {
     const landing = { txHash, version };
     this.#landings.set(number, landing);
-    if (this.#landings.size > MAX_LANDINGS) this.#landings.delete([...this.#landings.keys()][0]!);
     return landing;
   }
 
@@ -201,15 +184,15 @@ class AptosChain implements Chain {
     const [contract, expected] = [this.#contract, this.#genesis];
     // Check the module first, because nodes differ in how a view of a missing module fails.
     await this.#node.checkModule(contract, 'committee');
-    const [initialized] = await this.#view('committee::is_initialized', isInitializedAbi, []);
+    const [initialized] = await this.#view('committee::is_initialized', []);
     if (initialized !== true) throw new ChainError({ code: 'ContractMissing', contract });
-    const got = parseAptosDigest((await this.#view('committee::genesis', genesisAbi, []))[0]);
+    const got = parseAptosDigest((await this.#view('committee::genesis', []))[0]);
     if (got !== expected) throw new ChainError({ code: 'WrongGenesis', expected, got });
     this.#genesisChecked = true;
   }
 
   async #nextNumber(version: bigint): Promise<bigint> {
-    const [next] = await this.#view('settlement::next_number', nextNumberAbi, [], version);
+    const [next] = await this.#view('settlement::next_number', [], version);
     return parseAptosInteger(next);
   }
   /** Works for any version. It returns 0 before the contracts existed, where a view would fail. */
@@ -218,13 +201,12 @@ class AptosChain implements Chain {
     return found === undefined ? 0n : parseAptosInteger(found['next']);
   }
 
-  #view(
-    name: ContractFunction,
-    abi: ViewFunctionABI,
-    args: readonly ViewArgument[],
-    version?: bigint,
-  ): Promise<MoveValue[]> {
-    return this.#node.view(`${this.#contract}::${name}`, abi, args, version);
+  #view(name: ViewName, args: readonly ViewArgument[], version?: bigint): Promise<MoveValue[]> {
+    return this.#node.view(`${this.#contract}::${name}`, views[name], args, version);
+  }
+
+  #transact(name: EntryName, args: readonly EntryArgument[]): Promise<SendResult> {
+    return this.#sender.transact({ name: `${this.#contract}::${name}`, abi: entries[name], arguments: args });
   }
 }
 

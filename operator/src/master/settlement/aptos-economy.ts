@@ -3,45 +3,25 @@
  * batches. Each leaf is looked up before it is sent, and an "already done" abort counts as success.
  * A crash at any point therefore repeats nothing.
  */
-import { AccountAddress, MoveVector, U8, type MoveValue, type ViewFunctionABI } from '@aptos-labs/ts-sdk';
+import { AccountAddress, MoveVector, U8, type MoveValue } from '@aptos-labs/ts-sdk';
 import { stakeRoles, type Equivocation } from '@scs/protocol/economy';
 import { encodeHead, fromHex, hex, leafKinds, type CertifiedLeaf, type LeafKind } from '@scs/protocol/core';
 import { appointedBy, committeeLeaf, type ReplacementLink } from '@scs/protocol/log';
 import { parseAptosInteger, parseAptosIntegers, requirePresent, parseAptosBoolean } from './aptos-answers.ts';
 import type { ViewArgument } from './aptos-node.ts';
-import type { EntryArgument, EntryCall, SendResult } from './aptos-sender.ts';
-import { ChainError, type ChainFault, type ChainPoint, type EconomyQuery, type EconomySnapshot } from './chain.ts';
-import {
-  committeeAbi,
-  doneAbi,
-  dueAbi,
-  equivocatedAbi,
-  mastersStandingAbi,
-  mintDueAbi,
-  reportAbi,
-  scheduleAbi,
-  settleAbi,
-  standingAbi,
-  totalsAbi,
-} from './scs-abi.ts';
+import type { EntryArgument, SendResult } from './aptos-sender.ts';
+import { ChainError, type ChainPoint, type EconomyQuery, type EconomySnapshot } from './chain.ts';
+import type { EntryName, ViewName } from './scs-abi.ts';
 
 /** This keeps a view call's arguments far below the node's limits. */
-const ADDRESSES_PER_VIEW = 500;
+export const ADDRESSES_PER_VIEW = 500;
 
-/** A function of the contracts, as `module::name`. */
-export type ContractFunction = `${string}::${string}`;
 /** The node operations that the economy needs. */
 export interface ContractClient {
   ledger(): Promise<ChainPoint>;
-  view(
-    name: ContractFunction,
-    abi: ViewFunctionABI,
-    args: readonly ViewArgument[],
-    version?: bigint,
-  ): Promise<MoveValue[]>;
-  transact(call: EntryCall<ContractFunction>): Promise<SendResult>;
+  view(name: ViewName, args: readonly ViewArgument[], version?: bigint): Promise<MoveValue[]>;
+  transact(name: EntryName, args: readonly EntryArgument[]): Promise<SendResult>;
 }
-const faultIn = (sent: SendResult): ChainFault | undefined => ('fault' in sent ? sent.fault : undefined);
 
 const listOf = (items: readonly string[]): MoveVector<MoveVector<U8>> =>
   new MoveVector(items.map((item) => MoveVector.U8(fromHex(item))));
@@ -56,8 +36,8 @@ export const leafArguments = ({ certificate: { head, votes }, value, siblings }:
 ];
 
 interface LeafFunctions {
-  readonly entry: `${string}::${string}`;
-  readonly done: `${string}::${string}`;
+  readonly entry: EntryName;
+  readonly done: ViewName;
   /** The abort reason that means "already done". */
   readonly doneBefore: string;
 }
@@ -67,8 +47,9 @@ const leafFunctions: { readonly [K in LeafKind]: LeafFunctions } = {
   slash: { entry: 'staking::slash', done: 'staking::is_slashed', doneBefore: 'AlreadySlashed' },
   governance: { entry: 'governance::record', done: 'governance::is_recorded', doneBefore: 'AlreadyRecorded' },
 };
-const throwUnlessReason = (fault: ChainFault | undefined, reason: string): void => {
-  if (fault && !(fault.code === 'ContractRefused' && fault.reason === reason)) throw new ChainError(fault);
+const throwUnlessReason = (sent: SendResult, reason: string): void => {
+  if ('fault' in sent && !(sent.fault.code === 'ContractRefused' && sent.fault.reason === reason))
+    throw new ChainError(sent.fault);
 };
 
 export class AptosEconomy {
@@ -78,32 +59,19 @@ export class AptosEconomy {
   }
 
   async figures({ enterprises, masters, open }: EconomyQuery, { ledgerVersion }: ChainPoint): Promise<EconomySnapshot> {
-    const [, , minted] = await this.#node.view('inflation::schedule', scheduleAbi, [], ledgerVersion);
-    const [, pot] = await this.#node.view('treasury::totals', totalsAbi, [], ledgerVersion);
-    const [promised] = await this.#node.view('dividends::promised', dueAbi, [], ledgerVersion);
+    const [, , minted] = await this.#node.view('inflation::schedule', [], ledgerVersion);
+    const [, pot] = await this.#node.view('treasury::totals', [], ledgerVersion);
+    const [promised] = await this.#node.view('dividends::promised', [], ledgerVersion);
     const bonded: Record<string, bigint> = {};
-    const note = (holders: readonly string[], answer: unknown): void => {
+    const note = (holders: readonly string[], [answer]: readonly MoveValue[]): void => {
       const amounts = parseAptosIntegers(answer);
       for (const [i, holder] of holders.entries()) bonded[holder] = requirePresent(amounts[i]);
     };
-    note(
-      masters,
-      (await this.#node.view('staking::masters_standing', mastersStandingAbi, [listOf(masters)], ledgerVersion))[0],
-    );
+    note(masters, await this.#node.view('staking::masters_standing', [listOf(masters)], ledgerVersion));
     for (let from = 0; from < enterprises.length; from += ADDRESSES_PER_VIEW) {
       const asked = enterprises.slice(from, from + ADDRESSES_PER_VIEW);
       const owners = new MoveVector(asked.map((a) => AccountAddress.from(a)));
-      note(
-        asked,
-        (
-          await this.#node.view(
-            'staking::standing',
-            standingAbi,
-            [new U8(stakeRoles.enterprise), owners],
-            ledgerVersion,
-          )
-        )[0],
-      );
+      note(asked, await this.#node.view('staking::standing', [new U8(stakeRoles.enterprise), owners], ledgerVersion));
     }
     const landed: Record<LeafKind, bigint> = { 'node-rewards': 0n, dividends: 0n, slash: 0n, governance: 0n };
     for (const kind of leafKinds) landed[kind] = await this.#landed(kind, open[kind], ledgerVersion);
@@ -121,60 +89,49 @@ export class AptosEconomy {
     return number - 1n;
   }
   async #isDone(kind: LeafKind, number: bigint, version: bigint): Promise<boolean> {
-    return parseAptosBoolean((await this.#node.view(leafFunctions[kind].done, doneAbi, [number], version))[0]);
+    return parseAptosBoolean((await this.#node.view(leafFunctions[kind].done, [number], version))[0]);
   }
 
   async land(kind: LeafKind, number: bigint, leaf: CertifiedLeaf): Promise<void> {
     const { ledgerVersion } = await this.#node.ledger();
     if (await this.#isDone(kind, number, ledgerVersion)) return;
     const { entry, doneBefore } = leafFunctions[kind];
-    throwUnlessReason(
-      faultIn(await this.#node.transact({ name: entry, abi: settleAbi, arguments: leafArguments(leaf) })),
-      doneBefore,
-    );
+    throwUnlessReason(await this.#node.transact(entry, leafArguments(leaf)), doneBefore);
   }
 
   async appoint(link: ReplacementLink): Promise<void> {
     if ((await this.#generation()) >= appointedBy(link)) return;
     const { key, value } = committeeLeaf(link);
     const leaf = { key, value: hex(value), siblings: link.committeePath, certificate: link.certificate };
-    const fault = faultIn(
-      await this.#node.transact({ name: 'committee::advance', abi: settleAbi, arguments: leafArguments(leaf) }),
-    );
+    const sent = await this.#node.transact('committee::advance', leafArguments(leaf));
     // The call also fails if another master advanced the generation first.
-    if (fault && (await this.#generation()) < appointedBy(link)) throw new ChainError(fault);
+    if ('fault' in sent && (await this.#generation()) < appointedBy(link)) throw new ChainError(sent.fault);
   }
   async #generation(): Promise<bigint> {
     const { ledgerVersion } = await this.#node.ledger();
-    const [generation] = await this.#node.view('committee::current', committeeAbi, [], ledgerVersion);
+    const [generation] = await this.#node.view('committee::current', [], ledgerVersion);
     return parseAptosInteger(generation);
   }
 
   async mintDue(): Promise<void> {
     const { ledgerVersion } = await this.#node.ledger();
-    const [due] = await this.#node.view('inflation::due', dueAbi, [], ledgerVersion);
+    const [due] = await this.#node.view('inflation::due', [], ledgerVersion);
     if (parseAptosInteger(due) === 0n) return;
-    throwUnlessReason(
-      faultIn(await this.#node.transact({ name: 'inflation::mint_due', abi: mintDueAbi, arguments: [] })),
-      'NothingDue',
-    );
+    throwUnlessReason(await this.#node.transact('inflation::mint_due', []), 'NothingDue');
   }
 
   async report({ master, votes: [a, b] }: Equivocation): Promise<void> {
     const { ledgerVersion } = await this.#node.ledger();
     const { generation } = a.head;
-    const known = await this.#node.view(
-      'accountability::equivocated',
-      equivocatedAbi,
-      [generation, new U8(master)],
-      ledgerVersion,
-    );
+    const known = await this.#node.view('accountability::equivocated', [generation, new U8(master)], ledgerVersion);
     if (parseAptosBoolean(known[0])) return;
     const votes = [a, b].flatMap(({ head, signature }) => [
       MoveVector.U8(encodeHead(head)),
       MoveVector.U8(fromHex(signature)),
     ]);
-    const call = { name: 'accountability::report', abi: reportAbi, arguments: [new U8(master), ...votes] } as const;
-    throwUnlessReason(faultIn(await this.#node.transact(call)), 'AlreadyRecorded');
+    throwUnlessReason(
+      await this.#node.transact('accountability::report', [new U8(master), ...votes]),
+      'AlreadyRecorded',
+    );
   }
 }

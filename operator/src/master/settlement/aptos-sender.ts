@@ -26,8 +26,8 @@ export interface AptosSenderConfig {
 }
 
 export type EntryArgument = EntryFunctionArgumentTypes | SimpleEntryFunctionArgumentTypes;
-export interface EntryCall<Name extends string = FunctionName> {
-  readonly name: Name;
+export interface EntryCall {
+  readonly name: FunctionName;
   readonly abi: EntryFunctionABI;
   readonly arguments: readonly EntryArgument[];
 }

@@ -4,7 +4,7 @@
  */
 import { expect, onTestFinished, test, describe } from 'vitest';
 import { AptosFullnode, invalid, refusal, type FullnodeReply } from '@scs/proto/testing/aptos-fullnode.ts';
-import { aptosChain } from './aptos-chain.ts';
+import { aptosChain } from './testing/aptos-chain.ts';
 import { ChainError, type Chain } from './chain.ts';
 import { batchOf, certifiedBatch, contractGenesis } from './testing/chain-contract.ts';
 

@@ -1,7 +1,7 @@
 /** A node behind a provider's gateway: keys and rate limits (rule P4). */
 import { expect, onTestFinished, test } from 'vitest';
 import { AptosFullnode, rateLimitedReply } from '@scs/proto/testing/aptos-fullnode.ts';
-import { aptosChain } from './aptos-chain.ts';
+import { aptosChain } from './testing/aptos-chain.ts';
 import { apiKeyOf, AptosNode } from './aptos-node.ts';
 import { batchOf, certifiedBatch, contractGenesis } from './testing/chain-contract.ts';
 

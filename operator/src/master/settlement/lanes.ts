@@ -18,9 +18,8 @@ export interface ChainWorkItem {
   run(): Promise<void>;
 }
 export interface SettlementLane {
-  readonly name: string;
-  /** Whether every master runs the lane, or only the primary. */
-  readonly byAll: boolean;
+  /** Whether every master runs the lane. Otherwise only the primary does. */
+  readonly byAll?: true;
   next(state: State): ChainWorkItem | undefined;
 }
 export interface LanesOptions {
@@ -37,16 +36,13 @@ const later = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 
 /** Lands numbered leaves in order. `done` tracks landings that the log may not know yet. */
 const numberedLane = (
-  name: string,
   o: LanesOptions,
   bounds: (state: State) => { readonly landed: bigint; readonly next: bigint },
   keyOf: (number: bigint) => string,
-  land: (number: bigint, leaf: CertifiedLeaf) => Promise<void>,
+  land: (number: bigint, leaf: CertifiedLeaf) => Promise<unknown>,
 ): SettlementLane => {
   let done = 0n;
   return {
-    name,
-    byAll: false,
     next: (state) => {
       const { landed, next } = bounds(state);
       const number = later(landed, done) + 1n;
@@ -65,20 +61,16 @@ const numberedLane = (
 };
 const batches = (o: LanesOptions): SettlementLane =>
   numberedLane(
-    'batch',
     o,
     (state) => {
       const { chain, nextBatch } = state.must('meta');
       return { landed: chain?.settled ?? 0n, next: nextBatch };
     },
     batchKey,
-    async (_, leaf) => {
-      await o.chain.settle({ leaf });
-    },
+    (_, leaf) => o.chain.settle({ leaf }),
   );
 const leaves = (kind: LeafKind, o: LanesOptions): SettlementLane =>
   numberedLane(
-    kind,
     o,
     (state) => {
       const { landed, next } = economyIn(state);
@@ -93,8 +85,6 @@ const committees = (o: LanesOptions): SettlementLane => {
   const waiting = [...o.replacements];
   const nameOf = (link: ReplacementLink): string => `committee/${appointedBy(link)}`;
   return {
-    name: 'committee',
-    byAll: false,
     next: () => {
       const [link] = waiting;
       if (!link) return undefined;
@@ -114,8 +104,6 @@ const committees = (o: LanesOptions): SettlementLane => {
 const minting = (o: LanesOptions): SettlementLane => {
   let tried = 0;
   return {
-    name: 'mint',
-    byAll: false,
     next: (state) => {
       const { epoch } = state.must('meta');
       if (Math.max(economyIn(state).mintedEpoch, tried) >= epoch) return undefined;
@@ -136,7 +124,6 @@ const accusations = (o: LanesOptions): SettlementLane => {
   const brought = new Set<string>();
   const nameOf = ({ master, votes }: Equivocation): string => `equivocation/${votes[0].head.generation}/${master}`;
   return {
-    name: 'equivocation',
     byAll: true,
     next: () => {
       const proof = o.offences().find((p) => !brought.has(nameOf(p)));

@@ -14,23 +14,38 @@ const bytes = 'vector<u8>';
 const listOfBytes = 'vector<vector<u8>>';
 
 /** Every function that takes a certified leaf has these arguments. */
-export const settleAbi = entry(bytes, bytes, listOfBytes, bytes, listOfBytes);
-export const observeAbi = view(
-  ['vector<address>'],
-  ['u64', 'vector<u64>', 'vector<u64>', 'vector<u64>', 'vector<u64>'],
-);
-export const nextNumberAbi = view([], ['u64']);
-export const batchAbi = view(['u64'], [bytes, 'u64', 'u64']);
-export const genesisAbi = view([], [bytes, 'bool']);
-export const committeeAbi = view([], ['u64', listOfBytes]);
-export const isInitializedAbi = view([], ['bool']);
+const ofLeaf = entry(bytes, bytes, listOfBytes, bytes, listOfBytes);
+const isDone = view(['u64'], ['bool']);
 
-export const doneAbi = view(['u64'], ['bool']);
-export const dueAbi = view([], ['u64']);
-export const mintDueAbi = entry();
-export const scheduleAbi = view([], ['u64', 'u128', 'u128', 'u64']);
-export const totalsAbi = view([], ['u64', 'u64', 'u128', 'u128', 'u128']);
-export const standingAbi = view(['u8', 'vector<address>'], ['vector<u64>']);
-export const mastersStandingAbi = view([listOfBytes], ['vector<u64>']);
-export const reportAbi = entry('u8', bytes, bytes, bytes, bytes);
-export const equivocatedAbi = view(['u64', 'u8'], ['bool', 'u64']);
+export const entries = {
+  'settlement::settle': ofLeaf,
+  'settlement::reward_nodes': ofLeaf,
+  'dividends::publish': ofLeaf,
+  'staking::slash': ofLeaf,
+  'governance::record': ofLeaf,
+  'committee::advance': ofLeaf,
+  'inflation::mint_due': entry(),
+  'accountability::report': entry('u8', bytes, bytes, bytes, bytes),
+};
+export type EntryName = keyof typeof entries;
+
+export const views = {
+  'settlement::observe': view(['vector<address>'], ['u64', 'vector<u64>', 'vector<u64>', 'vector<u64>', 'vector<u64>']),
+  'settlement::next_number': view([], ['u64']),
+  'settlement::batch': view(['u64'], [bytes, 'u64', 'u64']),
+  'settlement::is_rewarded': isDone,
+  'committee::genesis': view([], [bytes, 'bool']),
+  'committee::current': view([], ['u64', listOfBytes]),
+  'committee::is_initialized': view([], ['bool']),
+  'dividends::promised': view([], ['u64']),
+  'dividends::is_published': isDone,
+  'governance::is_recorded': isDone,
+  'inflation::due': view([], ['u64']),
+  'inflation::schedule': view([], ['u64', 'u128', 'u128', 'u64']),
+  'treasury::totals': view([], ['u64', 'u64', 'u128', 'u128', 'u128']),
+  'staking::standing': view(['u8', 'vector<address>'], ['vector<u64>']),
+  'staking::masters_standing': view([listOfBytes], ['vector<u64>']),
+  'staking::is_slashed': isDone,
+  'accountability::equivocated': view(['u64', 'u8'], ['bool', 'u64']),
+};
+export type ViewName = keyof typeof views;

@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { open, opendir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { errorCode } from '@scs/runtime';
 import { asDiskError } from '../storage/disk.ts';
 
 export interface ArchiveStore {
@@ -18,7 +19,6 @@ const syncFolder = async (folder: string): Promise<void> => {
   await using handle = await open(folder, 'r');
   await handle.sync();
 };
-const isAbsent = (error: unknown): boolean => error instanceof Error && 'code' in error && error.code === 'ENOENT';
 
 class Folder implements ArchiveStore {
   readonly #folder: string;
@@ -56,7 +56,7 @@ class Folder implements ArchiveStore {
   get(name: string): Promise<Uint8Array | undefined> {
     return this.#guarded(() =>
       readFile(join(this.#folder, name)).catch((error: unknown) => {
-        if (isAbsent(error)) return undefined;
+        if (errorCode(error) === 'ENOENT') return undefined;
         throw error;
       }),
     );

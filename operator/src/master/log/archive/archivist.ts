@@ -57,9 +57,7 @@ export class Archivist {
       try {
         await this.tick(signal);
       } catch (error) {
-        const code =
-          error instanceof DiskError || (error instanceof Error && 'code' in error) ? { code: error.code } : {};
-        logger.error({ ...code, ...errorFields(error) }, 'the archive could not be kept; the log stays as it is');
+        logger.error(errorFields(error), 'the archive could not be kept; the log stays as it is');
       }
     }
   }

@@ -33,9 +33,7 @@ export const commandOfBytes = (bytes: Uint8Array): Command => {
 
 /** Returns a command's id without decoding it, so that a duplicate costs only a hash. */
 export const idOfBytes = (bytes: Uint8Array): string => {
-  const known = idByBytes.get(bytes);
-  if (known !== undefined) return known;
-  const id = digest('command', bytes);
+  const id = idByBytes.get(bytes) ?? digest('command', bytes);
   idByBytes.set(bytes, id);
   return id;
 };

@@ -33,7 +33,7 @@ export const validateBlock = async (
   if (!evaluation.ok) return { ok: false, ...evaluation.fault };
   const { evaluated } = evaluation;
   const { block, before, state } = evaluated;
-  const late = timeFault(block.time, replica.time(), arrived, clockBoundMs(), false);
+  const late = timeFault(block.time, replica.time(), arrived, clockBoundMs());
   if (late) return { ok: false, code: late.code, message: `the block's time is off by ${late.offByMs} ms` };
   const testimony = await witness.check(block, before, state);
   if (testimony.kind === 'fits') return { ok: true, evaluated };

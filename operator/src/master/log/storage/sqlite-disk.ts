@@ -131,20 +131,14 @@ class SqliteDisk implements Disk {
     this.transaction(true, () => {
       this.#file.run('DELETE FROM blocks WHERE height >= ? AND height <= ?', first, last);
       this.#file.run('DELETE FROM votes WHERE height >= ? AND height <= ?', first, last);
-      if (last > this.votesBelow()) this.#setAbout('votes-below', last);
+      if (last > this.votesBelow())
+        this.#file.run("INSERT OR REPLACE INTO about (key, value) VALUES ('votes-below', ?)", String(last));
     });
     this.#votesBelow = undefined;
   }
   votesBelow(): bigint {
     const row = this.#file.get("SELECT value FROM about WHERE key = 'votes-below'");
     return (this.#votesBelow ??= row ? BigInt(textOf(row, 'value')) : 0n);
-  }
-  #setAbout(key: string, value: bigint): void {
-    this.#file.run(
-      'INSERT INTO about (key, value) VALUES (?, ?) ON CONFLICT (key) DO UPDATE SET value = excluded.value',
-      key,
-      value.toString(),
-    );
   }
   replaceEntries(entries: Iterable<readonly [string, Uint8Array]>): void {
     this.transaction(true, () => {

@@ -1,6 +1,6 @@
 /** Reads and writes the further ConfigMaps that hold the large files of a wide task's proof. */
 import { cutIntoPages, joinPages, PAGE_INDEX, pagedFiles, pageKey, pageName, pagesIn, type Page } from '@scs/proto';
-import { encodeCanonical, fromUtf8, utf8 } from '@scs/protocol/core';
+import { encodeCanonical, fromUtf8, unlessMalformed, utf8 } from '@scs/protocol/core';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { Cluster } from '../../../kube/client.ts';
 import { ConfigMap } from '../../../kube/kinds.ts';
@@ -17,11 +17,8 @@ export const readPage = (cluster: Cluster, { uid, namespace }: TaskRecord, page:
 
 const listedPages = (result: ResultConfigMap | undefined): readonly Page[] => {
   const index = result?.data?.[PAGE_INDEX];
-  try {
-    return index === undefined ? [] : pagesIn(utf8(index));
-  } catch {
-    return []; // The files then count as missing, and are written again.
-  }
+  // The files of a damaged index count as missing, and are written again.
+  return index === undefined ? [] : (unlessMalformed(() => pagesIn(utf8(index))) ?? []);
 };
 export const readPages = (
   cluster: Cluster,
@@ -33,13 +30,9 @@ export const readPages = (
   );
 
 const textOf = (pages: readonly FoundPage[]): string => {
-  try {
-    return fromUtf8(
-      joinPages(pages.map((page) => Buffer.from(page.found?.binaryData?.[pageKey(page)] ?? '', 'base64'))),
-    );
-  } catch {
-    return ''; // A damaged file differs from the wanted one, and is written again.
-  }
+  const packed = pages.map((page) => Buffer.from(page.found?.binaryData?.[pageKey(page)] ?? '', 'base64'));
+  // A damaged file differs from the wanted one, and is written again.
+  return unlessMalformed(() => fromUtf8(joinPages(packed))) ?? '';
 };
 /** Returns the result's ConfigMap as if it held its paged files itself. */
 export const withPagedFiles = (result: ResultConfigMap, pages: readonly FoundPage[]): ResultConfigMap => {
