@@ -206,6 +206,9 @@ spec:
                 groupable:
                   type: boolean
                   description: Whether results may be grouped by it (S8).
+                nullable:
+                  description: False if Vaults refuse a row in which it would be NULL.
+                  type: boolean
                 measure:
                   description: Public bounds of sums, means and quantiles (B7); for numbers.
                   type: object

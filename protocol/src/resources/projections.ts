@@ -413,6 +413,7 @@ export const QueryAttributeSpec = z.object({
     })
     .describe('A finer predicate is refused (S2).'),
   groupable: z.boolean().describe('Whether results may be grouped by it (S8).'),
+  nullable: z.boolean().optional().describe('False if Vaults refuse a row in which it would be NULL.'),
   measure: z
     .object({
       low: z.int().describe("Least that a subject's total counts."),

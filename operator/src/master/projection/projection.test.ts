@@ -1,6 +1,6 @@
 /** Tests the projected objects, using records from the real rules (rules N6, G7, T6, T8). */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { OwnAttribute } from '@scs/protocol/catalogue';
+import { CanonicalAttribute, Domain, OwnAttribute, QueryAttribute } from '@scs/protocol/catalogue';
 import {
   decideMessage,
   decodeCanonical,
@@ -334,6 +334,13 @@ describe('G7: cluster-scoped objects', () => {
     CanonicalAttribute: CanonicalAttributeSpec,
     QueryAttribute: QueryAttributeSpec,
   };
+  test.each([
+    ['Domain', Domain],
+    ['CanonicalAttribute', CanonicalAttribute],
+    ['QueryAttribute', QueryAttribute],
+  ] as const)('a %s declares every field of the catalogue, since the API server refuses others', (kind, { shape }) => {
+    expect(Object.keys(shape).filter((field) => field !== 'state' && !(field in schemas[kind].shape))).toEqual([]);
+  });
   test('one of each kind at least, with names that Kubernetes takes and specs that fit their schema', () => {
     const world = World.ready();
     const uid = world.submit(aTask().named('counted').signed(world.genesis));
