@@ -2347,6 +2347,7 @@ notCodes:
   - JoinsPrivate
   - JournalCopied
   - LoadBalancer
+  - ManifestApplied
   - MatMul
   - MicroEpsilon
   - MicroRho
@@ -2364,12 +2365,15 @@ notCodes:
   - Released
   - ReplicaSet
   - ReportWork
+  - RequestsAnswered
   - RoleBinding
   - SignatureDoesNotMatch
+  - SourcesMatch
   - StartRound
   - StatefulSet
   - StorageClass
   - SubjectsServed
+  - SubmittersServed
   - TimeZone
   - UnrecognizedClientException
   - UpToDate

@@ -7,7 +7,6 @@
 import * as z from 'zod';
 import { reportData, type Attestation, type EnclaveIdentity } from './attestation.ts';
 import { concat, fromHex, hex, utf8 } from '../core/encoding/bytes.ts';
-import { taggedHash } from '../core/encoding/hash.ts';
 import { publicKeyOf, sign } from '../core/keys.ts';
 import { encodeSnpReport, GUEST_POLICY, SNP_SIGNED_BYTES, snpReport, type SnpReport } from './snp-report.ts';
 
@@ -18,11 +17,6 @@ export const SimulatedChip = z.strictObject({
   certificate: z.string().regex(/^[0-9a-f]{128}$/),
 });
 export type SimulatedChip = z.infer<typeof SimulatedChip>;
-export interface SimulatedRoot {
-  readonly seed: string;
-  /** The value of `genesis.enclave.root`. */
-  readonly publicKey: string;
-}
 
 /**
  * In AMD's table values above 1 are reserved, so a simulated report can't be taken for a real one.
@@ -31,15 +25,6 @@ export const SIMULATED_ALGORITHM = 0x5343_5301;
 
 export const chipStatement = (chipId: string, chipKey: string): Uint8Array =>
   concat(utf8('SCS::chip'), fromHex(chipId), fromHex(chipKey));
-
-/** `seed` is 32 bytes in hex. */
-export const simulatedRoot = (seed: string): SimulatedRoot => ({ seed, publicKey: publicKeyOf(seed) });
-
-/** Derives one machine's chip key and ID from `seed`, which is 32 bytes in hex. */
-export const makeChip = (root: SimulatedRoot, seed: string): SimulatedChip => {
-  const chipId = hex(concat(taggedHash('SCS::chip-id/0', fromHex(seed)), taggedHash('SCS::chip-id/1', fromHex(seed))));
-  return { chipId, seed, certificate: sign(root.seed, chipStatement(chipId, publicKeyOf(seed))) };
-};
 
 /** Signs a report as the simulated firmware does. Returns its 1,184 bytes in hex. */
 export const signReport = (chip: SimulatedChip, report: SnpReport): string => {

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
+import { makeChip, simulatedRoot } from '../testing/enclaves/simulated-chip.ts';
 import { LONG_RUN } from '../testing/long-run.ts';
 import { attestationFault } from './verify-attestation.ts';
 import type { Attestation, EnclaveIdentity } from './attestation.ts';
@@ -8,7 +9,7 @@ import { fromHex, hex } from '../core/encoding/bytes.ts';
 import { certificateExtensions, derNodes } from '../core/encoding/der.ts';
 import type { Genesis } from '../governance/genesis.ts';
 import type { Policy } from '../governance/policy.ts';
-import { attest, makeChip, simulatedRoot } from './simulated-enclave.ts';
+import { attest } from './simulated-enclave.ts';
 import {
   encodeSnpReport,
   GUEST_POLICY,

@@ -69,7 +69,6 @@ export const nextState = (state: (typeof attributeStates)[number]): (typeof attr
 export type CatalogueChangeResult =
   | { readonly ok: true; readonly catalogue: Catalogue }
   | { readonly ok: false; readonly problem: string };
-const no = (problem: string): CatalogueChangeResult => ({ ok: false, problem });
 
 const moveIn = <A extends CanonicalAttribute | QueryAttribute>(
   layer: readonly A[],
@@ -84,73 +83,62 @@ const moveIn = <A extends CanonicalAttribute | QueryAttribute>(
 };
 
 type Raise = Extract<CatalogueChange, { kind: 'raiseBound' }>;
-const withBound = (catalogue: Catalogue, { domain, overlapBound }: Raise): CatalogueChangeResult => {
+const withBound = (catalogue: Catalogue, { domain, overlapBound }: Raise): Catalogue | string => {
   const found = catalogue.domains.find(({ name: of }) => of === domain);
-  if (!found) return no(`there is no domain ${domain} whose bound could rise`);
-  if (overlapBound <= found.overlapBound)
-    return no(`the bound of ${domain} is ${found.overlapBound}, and can only rise`);
-  return {
-    ok: true,
-    catalogue: { ...catalogue, domains: catalogue.domains.map((d) => (d === found ? { ...d, overlapBound } : d)) },
-  };
+  if (!found) return `there is no domain ${domain} whose bound could rise`;
+  if (overlapBound <= found.overlapBound) return `the bound of ${domain} is ${found.overlapBound}, and can only rise`;
+  return { ...catalogue, domains: catalogue.domains.map((d) => (d === found ? { ...d, overlapBound } : d)) };
 };
 
 type Crossing = Extract<CatalogueChange, { kind: 'approveCrossDomain' | 'withdrawCrossDomain' }>;
 /** Approves or withdraws a cross-domain derivation (S4). `catalogueProblem` checks the rest. */
-const withCrossing = (catalogue: Catalogue, change: Crossing): CatalogueChangeResult => {
+const withCrossing = (catalogue: Catalogue, change: Crossing): Catalogue | string => {
   const found = catalogue.queryAttributes.find((a) => fullName(a) === change.name);
-  if (!found) return no(`there is no query attribute ${change.name} to approve`);
+  if (!found) return `there is no query attribute ${change.name} to approve`;
   const approved = change.kind === 'approveCrossDomain';
   const before = found.crossDomain;
   if ((before?.approved ?? false) === approved)
-    return no(
-      `attribute ${change.name} is ${approved ? 'approved already' : 'not approved, so nothing can be withdrawn'}`,
-    );
+    return `attribute ${change.name} is ${approved ? 'approved already' : 'not approved, so nothing can be withdrawn'}`;
   const crossDomain = { from: approved ? change.from : before!.from, approved, why: change.why };
   const queryAttributes = catalogue.queryAttributes.map((a) => (a === found ? { ...a, crossDomain } : a));
-  return { ok: true, catalogue: { ...catalogue, queryAttributes } };
+  return { ...catalogue, queryAttributes };
 };
 
 type Joining = Extract<CatalogueChange, { kind: 'approveJoin' | 'withdrawJoin' }>;
-const withJoin = (catalogue: Catalogue, { kind, name: of, domains, why }: Joining): CatalogueChangeResult => {
+const withJoin = (catalogue: Catalogue, { kind, name: of, domains, why }: Joining): Catalogue | string => {
   const found = catalogue.canonicalAttributes.find((a) => a.name === of && a.type === 'identifier');
-  if (!found) return no(`there is no identifier ${of}`);
+  if (!found) return `there is no identifier ${of}`;
   const { joins: before = [], ...attribute } = found;
   const others = before.filter((approval) => !isApprovalOf(approval, domains));
   const approves = kind === 'approveJoin';
   if (approves === others.length < before.length)
-    return no(`joins of ${domains.join(' and ')} by ${of} are ${approves ? 'approved already' : 'not approved'}`);
+    return `joins of ${domains.join(' and ')} by ${of} are ${approves ? 'approved already' : 'not approved'}`;
   const joins = approves ? [...others, { domains, why }] : others;
   const changed = CanonicalAttribute.safeParse({ ...attribute, ...(joins.length > 0 && { joins }) }).data;
-  if (!changed) return no(`identifier ${of} has all the approvals that it can hold`);
+  if (!changed) return `identifier ${of} has all the approvals that it can hold`;
   const canonicalAttributes = catalogue.canonicalAttributes.map((a) => (a === found ? changed : a));
-  return { ok: true, catalogue: { ...catalogue, canonicalAttributes } };
+  return { ...catalogue, canonicalAttributes };
 };
 
-const withChange = (catalogue: Catalogue, change: ObjectChange): CatalogueChangeResult => {
+/** Returns the changed catalogue, or the problem. */
+const withChange = (catalogue: Catalogue, change: ObjectChange): Catalogue | string => {
   switch (change.kind) {
     case 'addDomain':
-      return { ok: true, catalogue: { ...catalogue, domains: [...catalogue.domains, change.domain] } };
+      return { ...catalogue, domains: [...catalogue.domains, change.domain] };
     case 'raiseBound':
       return withBound(catalogue, change);
     case 'addCanonical':
     case 'promote':
-      if (change.attribute.state !== 'proposed') return no(`attribute ${change.attribute.name} begins as proposed`);
+      if (change.attribute.state !== 'proposed') return `attribute ${change.attribute.name} begins as proposed`;
       if (change.attribute.joins)
-        return no(`attribute ${change.attribute.name} begins unapproved: approveJoin is a change of its own`);
-      return {
-        ok: true,
-        catalogue: { ...catalogue, canonicalAttributes: [...catalogue.canonicalAttributes, change.attribute] },
-      };
+        return `attribute ${change.attribute.name} begins unapproved: approveJoin is a change of its own`;
+      return { ...catalogue, canonicalAttributes: [...catalogue.canonicalAttributes, change.attribute] };
     case 'addQuery':
-      if (change.attribute.state !== 'proposed') return no(`attribute ${change.attribute.name} begins as proposed`);
-      if (change.attribute.nullable === false) return no('only the file of a new table can say nullable: false');
+      if (change.attribute.state !== 'proposed') return `attribute ${change.attribute.name} begins as proposed`;
+      if (change.attribute.nullable === false) return 'only the file of a new table can say nullable: false';
       if (change.attribute.crossDomain)
-        return no(`attribute ${change.attribute.name} begins unapproved: approveCrossDomain is a change of its own`);
-      return {
-        ok: true,
-        catalogue: { ...catalogue, queryAttributes: [...catalogue.queryAttributes, change.attribute] },
-      };
+        return `attribute ${change.attribute.name} begins unapproved: approveCrossDomain is a change of its own`;
+      return { ...catalogue, queryAttributes: [...catalogue.queryAttributes, change.attribute] };
     case 'approveCrossDomain':
     case 'withdrawCrossDomain':
       return withCrossing(catalogue, change);
@@ -161,12 +149,9 @@ const withChange = (catalogue: Catalogue, change: ObjectChange): CatalogueChange
       const canonical =
         change.layer === 'canonical' ? moveIn(catalogue.canonicalAttributes, change) : catalogue.canonicalAttributes;
       const query = change.layer === 'query' ? moveIn(catalogue.queryAttributes, change) : catalogue.queryAttributes;
-      if (typeof canonical === 'string') return no(canonical);
-      if (typeof query === 'string') return no(query);
-      return {
-        ok: true,
-        catalogue: { ...catalogue, canonicalAttributes: [...canonical], queryAttributes: [...query] },
-      };
+      if (typeof canonical === 'string') return canonical;
+      if (typeof query === 'string') return query;
+      return { ...catalogue, canonicalAttributes: [...canonical], queryAttributes: [...query] };
     }
   }
 };
@@ -193,8 +178,8 @@ export const tryChanges = (
     }
     const step = withChange(catalogue, change);
     const name = nameIn(change);
-    if (step.ok) ({ catalogue } = step);
-    else faults.push({ name, missing: name, message: step.problem });
+    if (typeof step === 'string') faults.push({ name, missing: name, message: step });
+    else catalogue = step;
   }
   return { catalogue, faults: [...faults, ...catalogueFaults(catalogue)] };
 };
@@ -205,5 +190,5 @@ export const tryChanges = (
  */
 export const applyCatalogueChanges = (base: Catalogue, changes: readonly CatalogueChange[]): CatalogueChangeResult => {
   const { catalogue, faults } = tryChanges(base, changes);
-  return faults[0] ? no(faults[0].message) : { ok: true, catalogue };
+  return faults[0] ? { ok: false, problem: faults[0].message } : { ok: true, catalogue };
 };

@@ -7,15 +7,15 @@ import * as z from 'zod';
 import { attributeStates, MAX_NUMBER } from './catalogue.ts';
 
 const groupName = z.string().min(1).max(64);
+const ownName = z
+  .string()
+  .regex(/^[a-z][a-z0-9]*(_[a-z0-9]+)*$/)
+  .max(32);
 const values = z.array(z.string().max(128)).min(1).max(100);
 const number = z.int().min(-MAX_NUMBER).max(MAX_NUMBER);
 
 export const OwnAttribute = z.object({
-  name: z
-    .string()
-    .regex(/^[a-z][a-z0-9]*(_[a-z0-9]+)*$/)
-    .max(32)
-    .describe('Queries name it NAMESPACE/VAULT/NAME.'),
+  name: ownName.describe('Queries name it NAMESPACE/VAULT/NAME.'),
   domain: z.string().min(1).max(100).describe('Domain of the records.'),
   local: z
     .string()
@@ -56,12 +56,7 @@ export const OwnAttribute = z.object({
     })
     .optional()
     .describe('For numbers: public bounds of totals (B7).'),
-  successor: z
-    .string()
-    .regex(/^[a-z][a-z0-9]*(_[a-z0-9]+)*$/)
-    .max(32)
-    .optional()
-    .describe('Attribute of this Vault that replaces it (S7).'),
+  successor: ownName.optional().describe('Attribute of this Vault that replaces it (S7).'),
   description: z.string().max(500).default('').describe('A readable description.'),
 });
 export type OwnAttribute = z.infer<typeof OwnAttribute>;

@@ -34,3 +34,25 @@ export const CoveredPeriod = z.object({
   first: Day.describe('The first day, as YYYY-MM-DD.'),
   last: Day.describe('The last day, as YYYY-MM-DD.'),
 });
+/** An amount in base units of SYM. */
+export const Sym = z
+  .bigint()
+  .min(0n)
+  .max(2n ** 63n);
+export const KubeName = z
+  .string()
+  .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
+  .max(253);
+/** `namespace/name` of a Vault. */
+export const VaultName = z
+  .string()
+  .regex(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/)
+  .max(127);
+export const Uid = z
+  .string()
+  .regex(/^[0-9a-f-]{1,64}$/)
+  .max(64);
+export const TimeZone = z
+  .string()
+  .regex(/^[A-Za-z][A-Za-z0-9/_+-]*$/)
+  .max(64);

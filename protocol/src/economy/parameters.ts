@@ -3,11 +3,8 @@
  * policy without them uses `DEFAULT_ECONOMY`, which requires no bonds.
  */
 import * as z from 'zod';
+import { Sym } from '../core/schemas.ts';
 
-const sym = z
-  .bigint()
-  .min(0n)
-  .max(2n ** 63n);
 const basisPoints = z.int().min(0).max(10_000);
 const sumsToWhole = (all: Record<string, number>): boolean => Object.values(all).reduce((a, b) => a + b, 0) === 10_000;
 const WHOLE = 'must sum to 10000 basis points';
@@ -21,7 +18,7 @@ export const Economy = z.strictObject({
    * The required stakes (G3). Below its stake, a master gets no node rewards, an enterprise serves
    * no task, and a producer is paid half.
    */
-  stakes: z.strictObject({ master: sym, enterprise: sym, producer: sym }),
+  stakes: z.strictObject({ master: Sym, enterprise: Sym, producer: Sym }),
   /** The division of minted SYM between masters and the enterprises that ran slices (K7). */
   nodeRewards: z.strictObject({ masters: basisPoints, enterprises: basisPoints }).refine(sumsToWhole, WHOLE),
   dividends: z.strictObject({
@@ -40,8 +37,8 @@ export const Economy = z.strictObject({
   creditBasisPoints: z.int().min(0).max(9_999),
   /** The pot per epoch, the cap per producer, and the weights of the scores (K4). */
   quality: z.strictObject({
-    pot: sym,
-    cap: sym,
+    pot: Sym,
+    cap: Sym,
     weights: z
       .strictObject({
         parsability: basisPoints,

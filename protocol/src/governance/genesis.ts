@@ -18,7 +18,8 @@ import {
   SHARES_WITHOUT_OVERLAP_PROBLEM,
   sharesWithoutOverlap,
 } from './policy.ts';
-import { INTRODUCED_IN, versionHas } from '../core/protocol-version.ts';
+import { INTRODUCED_IN, versionHas, type ProtocolFeature } from '../core/protocol-version.ts';
+import { Sym } from '../core/schemas.ts';
 import { isPilot, pilotPolicyProblem } from './pilot.ts';
 
 const publicKey = z.string().regex(/^[0-9a-f]{64}$/);
@@ -43,10 +44,7 @@ export const Actor = z.strictObject({
   /** The actor's enterprise, which earns no credits on the actor's fees (N3). */
   affiliation: address.optional(),
   /** Base units minted to the actor at genesis. */
-  allocation: z
-    .bigint()
-    .min(0n)
-    .max(2n ** 63n),
+  allocation: Sym,
   /**
    * The first key of an enterprise's agent. If absent, the agent signs with the enterprise's key.
    */
@@ -82,100 +80,85 @@ const supplyAfterSchedule = (genesis: GenesisAllocations): bigint => {
   return supply + mintedBy(supply, BigInt(INFLATION.length) * YEAR_SECONDS);
 };
 
-export const Genesis = z
-  .strictObject({
-    protocolVersion: z.int().min(1),
-    name: z.string().min(1).max(63),
-    /** In a pilot, each Vault protects its records without enclaves (`pilot.ts`). */
-    profile: z.literal('pilot').exactOptional(),
-    /** The log time of height 0, in milliseconds. */
-    time: z.int().min(0),
-    masters: z.array(z.strictObject({ publicKey, tlsAuthority: authority, rewardAddress: address })).length(3),
-    recoveryKeys: z.array(publicKey).length(3),
-    policy: Policy,
-    actors: z.array(Actor).max(MAX_ACTORS),
-    catalogue: Catalogue,
-    chain: z.strictObject({
-      chainId: z.int().min(1).max(255),
-      contract: address,
-      /** The base units of SYM from which the treasury advances shortfalls (P3). */
-      treasuryReserve: z
-        .bigint()
-        .min(0n)
-        .max(2n ** 63n),
-      /**
-       * Accounts that get SYM without being actors: a group that begins without members needs some.
-       */
-      holders: z.array(Holder).min(1).max(1000).exactOptional(),
-      /**
-       * A withdrawal from escrow becomes possible after this delay (K2). It expires if it is not
-       * completed within the window that follows.
-       */
-      escrowDelaySeconds: z.bigint().min(1n).max(MAX_SECONDS),
-      escrowWindowSeconds: z.bigint().min(1n).max(MAX_SECONDS),
-    }),
-    enclave: z.discriminatedUnion('kind', [
-      /**
-       * For machines without the hardware (A4). The Ed25519 key `root` signs the simulated chips'
-       * certificates.
-       */
-      z.strictObject({ kind: z.literal('simulated'), root: publicKey }),
-      /**
-       * `roots` has the vendors' root certificates in PEM, such as AMD's ARK. They are self-signed
-       * with RSA-4096 or P-384.
-       */
-      z.strictObject({ kind: z.literal('hardware'), roots: z.array(z.string().max(8192)).min(1).max(8) }),
-    ]),
-  })
-  .refine(
-    ({ chain, policy }) =>
-      chain.escrowDelaySeconds * 1000n > BigInt(policy.windows.maxTaskMs + policy.windows.challengeMs),
-    {
-      path: ['chain', 'escrowDelaySeconds'],
-      message: 'must be longer than the longest task plus its challenge window (K2)',
-    },
-  )
-  .refine(
-    ({ protocolVersion, actors }) =>
-      versionHas(protocolVersion, 'agentKeys') || actors.every(({ agentKey }) => agentKey === undefined),
-    {
-      path: ['protocolVersion'],
-      message: `must be at least ${INTRODUCED_IN.agentKeys} where an enterprise's agent has a key of its own`,
-    },
+const GenesisFields = z.strictObject({
+  protocolVersion: z.int().min(1),
+  name: z.string().min(1).max(63),
+  /** In a pilot, each Vault protects its records without enclaves (`pilot.ts`). */
+  profile: z.literal('pilot').exactOptional(),
+  /** The log time of height 0, in milliseconds. */
+  time: z.int().min(0),
+  masters: z.array(z.strictObject({ publicKey, tlsAuthority: authority, rewardAddress: address })).length(3),
+  recoveryKeys: z.array(publicKey).length(3),
+  policy: Policy,
+  actors: z.array(Actor).max(MAX_ACTORS),
+  catalogue: Catalogue,
+  chain: z.strictObject({
+    chainId: z.int().min(1).max(255),
+    contract: address,
+    /** The base units of SYM from which the treasury advances shortfalls (P3). */
+    treasuryReserve: Sym,
+    /**
+     * Accounts that get SYM without being actors: a group that begins without members needs some.
+     */
+    holders: z.array(Holder).min(1).max(1000).exactOptional(),
+    /**
+     * A withdrawal from escrow becomes possible after this delay (K2). It expires if it is not
+     * completed within the window that follows.
+     */
+    escrowDelaySeconds: z.bigint().min(1n).max(MAX_SECONDS),
+    escrowWindowSeconds: z.bigint().min(1n).max(MAX_SECONDS),
+  }),
+  enclave: z.discriminatedUnion('kind', [
+    /**
+     * For machines without the hardware (A4). The Ed25519 key `root` signs the simulated chips'
+     * certificates.
+     */
+    z.strictObject({ kind: z.literal('simulated'), root: publicKey }),
+    /**
+     * `roots` has the vendors' root certificates in PEM, such as AMD's ARK. They are self-signed
+     * with RSA-4096 or P-384.
+     */
+    z.strictObject({ kind: z.literal('hardware'), roots: z.array(z.string().max(8192)).min(1).max(8) }),
+  ]),
+});
+
+/** Refuses a genesis that uses a feature which its protocol version lacks. */
+const needs = (feature: ProtocolFeature, where: string, uses: (genesis: Genesis) => unknown) =>
+  z.refine<Genesis>((genesis) => versionHas(genesis.protocolVersion, feature) || !uses(genesis), {
+    path: ['protocolVersion'],
+    message: `must be at least ${INTRODUCED_IN[feature]} where ${where}`,
+  });
+
+export const Genesis = GenesisFields.refine(
+  ({ chain, policy }) =>
+    chain.escrowDelaySeconds * 1000n > BigInt(policy.windows.maxTaskMs + policy.windows.challengeMs),
+  {
+    path: ['chain', 'escrowDelaySeconds'],
+    message: 'must be longer than the longest task plus its challenge window (K2)',
+  },
+)
+  .check(
+    needs('agentKeys', "an enterprise's agent has a key of its own", ({ actors }) =>
+      actors.some(({ agentKey }) => agentKey !== undefined),
+    ),
   )
   .refine(({ policy }) => !canForceReplenishment(policy), { path: ['policy'], message: FORCED_REPLENISHMENT_PROBLEM })
   .refine(({ policy }) => !sharesWithoutOverlap(policy), { path: ['policy'], message: SHARES_WITHOUT_OVERLAP_PROBLEM })
-  .refine(
-    ({ protocolVersion, policy }) => versionHas(protocolVersion, 'vaultsPerPerson') || !policy.privacy.vaultsPerPerson,
-    {
-      path: ['protocolVersion'],
-      message: `must be at least ${INTRODUCED_IN.vaultsPerPerson} where the policy has privacy.vaultsPerPerson`,
-    },
+  .check(
+    needs('vaultsPerPerson', 'the policy has privacy.vaultsPerPerson', ({ policy }) => policy.privacy.vaultsPerPerson),
+    needs(
+      'yearlyLimits',
+      'the policy has privacy.yearlyLimit or privacy.demo',
+      ({ policy: { privacy } }) => (privacy.yearlyLimit ?? privacy.demo) !== undefined,
+    ),
+    needs(
+      'budgetSchedules',
+      'the policy has privacy.yearlyLimit.schedule',
+      ({ policy }) => policy.privacy.yearlyLimit?.schedule,
+    ),
+    needs('tables', 'the catalogue has the types, names or joins of table files', (one) => needsTables(one.catalogue)),
+    needs('links', 'a table has subject, key or links, or a name beyond ASCII', (one) => needsLinks(one.catalogue)),
   )
-  .refine(
-    ({ protocolVersion, policy: { privacy } }) =>
-      versionHas(protocolVersion, 'yearlyLimits') || (privacy.yearlyLimit ?? privacy.demo) === undefined,
-    {
-      path: ['protocolVersion'],
-      message: `must be at least ${INTRODUCED_IN.yearlyLimits} where the policy has privacy.yearlyLimit or privacy.demo`,
-    },
-  )
-  .refine(
-    ({ protocolVersion, policy }) =>
-      versionHas(protocolVersion, 'budgetSchedules') || !policy.privacy.yearlyLimit?.schedule,
-    {
-      path: ['protocolVersion'],
-      message: `must be at least ${INTRODUCED_IN.budgetSchedules} where the policy has privacy.yearlyLimit.schedule`,
-    },
-  )
-  .refine(({ protocolVersion, catalogue }) => versionHas(protocolVersion, 'tables') || !needsTables(catalogue), {
-    path: ['protocolVersion'],
-    message: `must be at least ${INTRODUCED_IN.tables} where the catalogue has the types, names or joins of table files`,
-  })
-  .refine(({ protocolVersion, catalogue }) => versionHas(protocolVersion, 'links') || !needsLinks(catalogue), {
-    path: ['protocolVersion'],
-    message: `must be at least ${INTRODUCED_IN.links} where a table has subject, key or links, or a name beyond ASCII`,
-  })
   .superRefine((genesis, context) => {
     if (!isPilot(genesis)) return;
     const message =
@@ -184,16 +167,13 @@ export const Genesis = z
         : `a pilot needs protocolVersion ${INTRODUCED_IN.pilots} or later, and enclave.kind simulated`;
     if (message) context.addIssue({ code: 'custom', path: ['profile'], message });
   })
-  .refine((one) => versionHas(one.protocolVersion, 'notNull') || !needsNotNull(one.catalogue.queryAttributes), {
-    path: ['protocolVersion'],
-    message: `must be at least ${INTRODUCED_IN.notNull} where a column has nullable: false`,
-  })
+  .check(needs('notNull', 'a column has nullable: false', (one) => needsNotNull(one.catalogue.queryAttributes)))
   .refine((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
     path: ['actors'],
     message:
       'allocations, reserve and all that the schedule mints must stay below 2^64 base units: the chain counts in 64 bits (K7)',
   });
-export type Genesis = z.infer<typeof Genesis>;
+export type Genesis = z.infer<typeof GenesisFields>;
 
 export const encodeGenesis = (genesis: Genesis): Uint8Array => encodeCanonical(genesis);
 /** Throws ZodError, RangeError or SyntaxError on anything but a canonical genesis. */

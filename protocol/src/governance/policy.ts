@@ -4,19 +4,19 @@
  * of log time.
  */
 import * as z from 'zod';
-import { Hex32 } from '../core/schemas.ts';
+import { U64_MAX } from '../core/amounts.ts';
+import { Hex32, Sym } from '../core/schemas.ts';
 import { Economy } from '../economy/parameters.ts';
 
-const sym = z
-  .bigint()
-  .min(0n)
-  .max(2n ** 63n);
 const basisPoints = z.int().min(0).max(10_000);
+const tcbVersion = z.bigint().min(0n).max(U64_MAX);
+const measurement = z.string().regex(/^[0-9a-f]{96}$/);
 const windowMs = z
   .int()
   .min(100)
   .max(90 * 86_400_000);
 
+/** Basis points of a charge (K3). */
 export const FeeShares = z
   .strictObject({
     operators: basisPoints,
@@ -92,18 +92,18 @@ export const Policy = z.strictObject({
   fees: z.strictObject({
     /** A query costs the base, plus amounts per Vault, per size band and per epsilon (K1). */
     query: z.strictObject({
-      base: sym,
-      perVault: sym,
+      base: Sym,
+      perVault: Sym,
       /** The price of each public size band, indexed by band. */
-      perSizeBand: z.array(sym).min(1).max(32),
+      perSizeBand: z.array(Sym).min(1).max(32),
       /** The price of an epsilon of 1. */
-      perEpsilon: sym,
+      perEpsilon: Sym,
     }),
     /**
      * The added price per billion units of declared fuel (K1). The default is a tenth of
      * `perVault`.
      */
-    compute: z.strictObject({ perUnit: sym }).exactOptional(),
+    compute: z.strictObject({ perUnit: Sym }).exactOptional(),
     shares: FeeShares,
   }),
   privacy: z.strictObject({
@@ -181,10 +181,7 @@ export const Policy = z.strictObject({
     .exactOptional(),
   enclave: z.strictObject({
     /** Allowed launch measurements, hex of 48 bytes. */
-    measurements: z
-      .array(z.string().regex(/^[0-9a-f]{96}$/))
-      .min(1)
-      .max(32),
+    measurements: z.array(measurement).min(1).max(32),
     /**
      * The source commit of each image, keyed by host data on hardware and by measurement in
      * simulation (ADR 0052).
@@ -196,19 +193,12 @@ export const Policy = z.strictObject({
      * The minimum TCB_VERSION, little-endian as in the report. Each of its eight components is
      * compared separately.
      */
-    minimumTcb: z
-      .bigint()
-      .min(0n)
-      .max(2n ** 64n - 1n),
+    minimumTcb: tcbVersion,
     /**
      * The minimum for EPYC Turin, which has another layout and numbering. The default is
      * `minimumTcb`.
      */
-    minimumTurinTcb: z
-      .bigint()
-      .min(0n)
-      .max(2n ** 64n - 1n)
-      .exactOptional(),
+    minimumTurinTcb: tcbVersion.exactOptional(),
     /** The serial numbers in AMD's revocation lists, in hex without leading zeros. */
     amdRevoked: z
       .array(z.string().regex(/^[1-9a-f][0-9a-f]{0,39}$/))
@@ -217,10 +207,7 @@ export const Policy = z.strictObject({
     azure: z
       .strictObject({
         /** The accepted launch measurements of Microsoft's paravisor. */
-        paravisors: z
-          .array(z.string().regex(/^[0-9a-f]{96}$/))
-          .max(32)
-          .exactOptional(),
+        paravisors: z.array(measurement).max(32).exactOptional(),
         /** Whether a virtual TPM must keep no state outside its guest. */
         statelessTpm: z.boolean().exactOptional(),
       })
@@ -230,10 +217,7 @@ export const Policy = z.strictObject({
         /** The minimum `tcbEvaluationDataNumber` of Intel's collateral. */
         minimumEvaluation: z.int().min(0).exactOptional(),
         /** The accepted values of MRSERVICETD, besides zero. */
-        serviceTds: z
-          .array(z.string().regex(/^[0-9a-f]{96}$/))
-          .max(8)
-          .exactOptional(),
+        serviceTds: z.array(measurement).max(8).exactOptional(),
         /** Intel's TCB statuses that are accepted besides UpToDate. */
         tolerate: z
           .array(

@@ -4,7 +4,7 @@
  * (rule X4). Decoding is strict and bounded.
  */
 import * as z from 'zod';
-import { CoveredPeriod } from '../core/schemas.ts';
+import { CoveredPeriod, KubeName } from '../core/schemas.ts';
 import { decodeCanonicalAs, encodeCanonical } from '../core/encoding/canonical.ts';
 import { CatalogueChange } from '../catalogue/catalogue-change.ts';
 import { EnclaveReady, ReleaseStatement, SignedAggregateEvidence, SignedSliceEvidence } from '../task/evidence.ts';
@@ -24,10 +24,6 @@ import { ChallengeSpec } from '../resources/challenge.ts';
 import { CounterStatement } from './legacy/counter.ts';
 
 const uid = z.string().regex(/^[0-9a-f-]{1,64}$/);
-const kubeName = z
-  .string()
-  .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
-  .max(253);
 /** `namespace/name` of a Vault. */
 const vault = z.string().regex(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/);
 const address = z.string().regex(/^0x[0-9a-f]{64}$/);
@@ -235,8 +231,8 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('task.admit'),
     uid,
-    namespace: kubeName,
-    name: kubeName,
+    namespace: KubeName,
+    name: KubeName,
     spec: TaskSpec,
     user: z.string().max(256),
   }),
@@ -265,8 +261,8 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('offence.report'), proof: OffenceProof }),
   z.strictObject({
     type: z.literal('challenge.open'),
-    namespace: kubeName,
-    name: kubeName,
+    namespace: KubeName,
+    name: KubeName,
     spec: ChallengeSpec.extend({ reason: sentence }),
   }),
   z.strictObject({ type: z.literal('review.replayed'), statement: ReplayReport, signature }),

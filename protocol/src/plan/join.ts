@@ -1,13 +1,10 @@
 /** The Vaults of a join, and the part of the plan that concerns each (rule J1, ADR 0078). */
 import * as z from 'zod';
+import { VaultName } from '../core/schemas.ts';
 import { MAX_JOINED_VAULTS } from '../sql/join/plan.ts';
 
 export const JoinedVault = z.object({
-  vault: z
-    .string()
-    .regex(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/)
-    .max(127)
-    .describe('Namespace and name of the Vault.'),
+  vault: VaultName.describe('Namespace and name of the Vault.'),
   domain: z.string().min(1).max(100).describe('The table of spec.sql that this Vault has records of.'),
 });
 export type JoinedVault = z.infer<typeof JoinedVault>;

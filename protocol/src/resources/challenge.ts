@@ -1,7 +1,7 @@
 /** Challenge: an actor's signed objection to a verified result (rules H1, H2, H4). */
 import * as z from 'zod';
 import { Condition, Proof, type Resource } from './common.ts';
-import { Address, Decimal, Hex, Timestamp } from '../core/schemas.ts';
+import { Address, Decimal, Hex, KubeName, Timestamp, Uid, VaultName } from '../core/schemas.ts';
 
 export const challengeTargets = ['slice', 'round', 'aggregation', 'result'] as const;
 export const challengeStates = [
@@ -17,25 +17,12 @@ export const challengeStates = [
 export type ChallengeState = (typeof challengeStates)[number];
 
 export const ChallengeSpec = z.strictObject({
-  task: z
-    .string()
-    .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
-    .max(253)
-    .describe('Name of the Task.'),
-  taskUid: z
-    .string()
-    .regex(/^[0-9a-f-]{1,64}$/)
-    .max(64)
-    .describe('Uid of the Task.'),
+  task: KubeName.describe('Name of the Task.'),
+  taskUid: Uid.describe('Uid of the Task.'),
   target: z
     .enum(challengeTargets)
     .describe("The challenged part: one Vault's slice, a round of a training, the aggregation, or the whole result."),
-  vault: z
-    .string()
-    .regex(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/)
-    .max(127)
-    .exactOptional()
-    .describe('The Vault of the slice, as namespace/name.'),
+  vault: VaultName.exactOptional().describe('The Vault of the slice, as namespace/name.'),
   round: z
     .int()
     .min(1)

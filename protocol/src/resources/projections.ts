@@ -7,6 +7,7 @@ import { actorStates } from '../governance/membership.ts';
 import {
   attributeStates,
   attributeTypes,
+  DerivationRule,
   identifierKinds,
   MAX_LISTED_VALUES,
   normalizations,
@@ -364,20 +365,7 @@ export const QueryAttributeSpec = z.object({
   derivation: z
     .object({
       kind: z
-        .enum([
-          'bucket',
-          'boolean',
-          'threshold',
-          'hash',
-          'aggregate',
-          'values',
-          'key',
-          'number',
-          'listedNumbers',
-          'nullableBoolean',
-          'timestamp',
-          'text',
-        ])
+        .enum(DerivationRule.options.map(({ shape }) => shape.kind.value))
         .describe('How values are derived (S2).'),
       from: attributeName.describe('Canonical attribute that it derives from.'),
       buckets: z
@@ -437,4 +425,5 @@ export const QueryAttributeSpec = z.object({
 export const QueryAttributeStatus = z.object(attributeStatus);
 
 export type ActorObject = Resource<z.infer<typeof ActorSpec>, z.infer<typeof ActorStatus>>;
-export type DomainObject = Resource<z.infer<typeof DomainSpec>, z.infer<typeof DomainStatus>>;
+export type DomainStatus = z.infer<typeof DomainStatus>;
+export type DomainObject = Resource<z.infer<typeof DomainSpec>, DomainStatus>;

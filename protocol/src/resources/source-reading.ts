@@ -1,5 +1,6 @@
 /** The parts of a Vault that say which database a source is, when it is read, and what came. */
 import * as z from 'zod';
+import { TimeZone } from '../core/schemas.ts';
 import { column } from './deliveries.ts';
 
 export const fileFormats = ['parquet', 'csv', 'jsonl', 'xlsx'] as const;
@@ -87,12 +88,7 @@ export const Schedule = z.object({
     .regex(/^(@(hourly|daily|weekly|monthly)|[0-9*/,-]+( +[0-9A-Za-z*/,?-]+){4})$/)
     .max(100)
     .describe('Minute, hour, day, month and weekday, as in a CronJob: "30 2 * * *".'),
-  timeZone: z
-    .string()
-    .regex(/^[A-Za-z][A-Za-z0-9/_+-]*$/)
-    .max(64)
-    .optional()
-    .describe('Zone of those times, such as Europe/Berlin; UTC if absent.'),
+  timeZone: TimeZone.optional().describe('Zone of those times, such as Europe/Berlin; UTC if absent.'),
   lateAfterHours: z
     .int()
     .min(1)

@@ -1,7 +1,7 @@
 /** The spec of a training task, and the status of its rounds (rules T1, I1). */
 import * as z from 'zod';
 import { ModelSpec, MAX_ROUNDS } from '../plan/models/spec.ts';
-import { Decimal, DigestHex } from '../core/schemas.ts';
+import { Decimal, DigestHex, Uid } from '../core/schemas.ts';
 import { Compute, Program } from './compute.ts';
 
 export const Train = Compute.pick({ domain: true, where: true }).extend({
@@ -14,11 +14,7 @@ export const Train = Compute.pick({ domain: true, where: true }).extend({
 });
 
 export const TrainingRound = z.object({
-  of: z
-    .string()
-    .regex(/^[0-9a-f-]{1,64}$/)
-    .max(64)
-    .describe('Uid of the parent.'),
+  of: Uid.describe('Uid of the parent.'),
   number: z.int().min(1).max(MAX_ROUNDS).describe('The first round is 1.'),
   from: DigestHex.optional().describe('Digest of the sealed model that the round before left.'),
 });

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { normalizations } from '../catalogue/catalogue.ts';
 import { usages } from '../governance/policy.ts';
-import { ActorReference, Address, Decimal } from '../core/schemas.ts';
+import { ActorReference, Address, Decimal, TimeZone } from '../core/schemas.ts';
 import { column, consentFields, corrections, SubjectNaming } from './deliveries.ts';
 import { fileFormats, IcebergCatalog, PostgresSource, Schedule, serviceUrl, tableFormats } from './source-reading.ts';
 
@@ -194,14 +194,9 @@ export const Mapping = z.object({
     .max(20)
     .optional()
     .describe('Markers of a missing value, besides an empty cell. Without it: NULL, NaN and the like.'),
-  timeZone: z
-    .string()
-    .regex(/^[A-Za-z][A-Za-z0-9/_+-]*$/)
-    .max(64)
-    .optional()
-    .describe(
-      'Where instants (timestamps and texts in UTC, Unix times) have their day and time, such as Europe/Berlin.',
-    ),
+  timeZone: TimeZone.optional().describe(
+    'Where instants (timestamps and texts in UTC, Unix times) have their day and time, such as Europe/Berlin.',
+  ),
   where: z.array(RowFilter).max(8).optional().describe('Conditions that a row must all meet to be read.'),
   sheet: z
     .string()

@@ -7,7 +7,16 @@ import { taskClasses, usages } from '../governance/policy.ts';
 import { Backup, Encryption, Journal, Quota, Resources, Segments, Source } from './vault-storage.ts';
 import { OwnAttribute } from '../catalogue/own-attribute-spec.ts';
 import { Condition, GROUP, Proof, type Resource } from './common.ts';
-import { ActorReference, Address, CoveredPeriod, Decimal, DigestHex, Hex, PublicKey } from '../core/schemas.ts';
+import {
+  ActorReference,
+  Address,
+  CoveredPeriod,
+  Decimal,
+  DigestHex,
+  Hex,
+  KubeName,
+  PublicKey,
+} from '../core/schemas.ts';
 import { SubjectNaming } from './deliveries.ts';
 import { Matching } from './matching.ts';
 import { ReceiptsSpec } from './receipts.ts';
@@ -133,14 +142,9 @@ export const VaultSpec = z.object({
     .describe(
       'Secret with access-key-id and secret-access-key (and session-token) for S3 and KMS, or azure-account-key.',
     ),
-  serviceAccountName: z
-    .string()
-    .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
-    .max(253)
-    .optional()
-    .describe(
-      "Service account of the Vault's pod. Without `cloudSecret`, the cloud's role of that account opens buckets and KMS.",
-    ),
+  serviceAccountName: KubeName.optional().describe(
+    "Service account of the Vault's pod. Without `cloudSecret`, the cloud's role of that account opens buckets and KMS.",
+  ),
   encryption: Encryption.optional().describe(
     "The key that encrypts the data key of the Vault's file; absent = the Secret <vault>-data-key.",
   ),

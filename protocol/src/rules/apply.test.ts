@@ -2,10 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { blockDigest, decodeBlock, encodeBlock, type Block } from '../log/block.ts';
 import { decodeCommand, encodeCommand } from '../log/commands.ts';
 import { explain } from '../core/rejection.ts';
+import { nextDue } from '../testing/next-due.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import { applyBlock } from './apply.ts';
-import { nextCommands, nextDue } from './due.ts';
+import { nextCommands } from './due.ts';
 
 test('T2: a query goes forward through every state to completed; T8: the charge is fixed when the evidence is decided', () => {
   const world = World.ready();

@@ -7,7 +7,7 @@ import type { Genesis } from '../governance/genesis.ts';
 import type { State } from '../log/state.ts';
 import { NEXT_BLOCK_QUEUE } from './admission/admission.ts';
 import { policyOf } from './common/context.ts';
-import { firstItems, queueLength } from './common/queue.ts';
+import { firstItems } from './common/queue.ts';
 import { nextPendingBatch } from './settlement/settlement-queue.ts';
 import { nextTick } from './tick.ts';
 
@@ -34,16 +34,4 @@ export const nextCommands = (state: State, now: number, genesis: Genesis): Comma
   const waiting = nextPendingBatch(state, policyOf({ genesis, state }, policyVersion));
   if (waiting && waiting.due <= now) commands.push({ type: 'settlement.batch', number: nextBatch });
   return commands;
-};
-
-/**
- * Returns the earliest log time at which `nextCommands` has work. There always is one, because
- * every epoch ends.
- */
-export const nextDue = (state: State, genesis: Genesis): number | undefined => {
-  const { time, policyVersion } = state.must('meta');
-  if (queueLength(state, NEXT_BLOCK_QUEUE) > 0) return time;
-  const waiting = nextPendingBatch(state, policyOf({ genesis, state }, policyVersion));
-  const due = Math.min(nextTick(state, { genesis }, time), waiting?.due ?? Infinity);
-  return Number.isFinite(due) ? due : undefined;
 };

@@ -14,11 +14,12 @@ import type { State } from '../log/state.ts';
 import type { TaskRecord, VaultPart } from '../task/task-record.ts';
 import { apply, applyBlock, type Applied } from '../rules/apply.ts';
 import { policyInForce } from '../rules/common/context.ts';
-import { nextCommands, nextDue } from '../rules/due.ts';
+import { nextCommands } from '../rules/due.ts';
 import { economyIn } from '../rules/settlement/chain-leaves.ts';
 import { initialState } from '../rules/genesis-state.ts';
 import { aGenesis, submitters, vaultNames } from './genesis.ts';
 import { actorKey, digestOf } from './keys.ts';
+import { nextDue } from './next-due.ts';
 import {
   aggregateCommand,
   anOffer,

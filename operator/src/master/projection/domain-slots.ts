@@ -1,7 +1,7 @@
 /** Lists the Vaults that hold a domain's slots, for `kubectl get domains` (rule B1). */
 import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
-import type { Matching, SealedRule } from '@scs/protocol/resources';
+import type { DomainStatus } from '@scs/protocol/resources';
 import { sharesNoise } from '@scs/protocol/plan';
 import { has, isActiveEnterprise, isVaultAbsent, slotsIn, type DomainSlot } from '@scs/protocol/rules';
 
@@ -10,26 +10,9 @@ const MAX_NAMES = 10;
 /** Limits the submitters, programs and partners over all slots, so that the object stays small. */
 const MAX_LISTED = 4000;
 
-export interface DomainSlotRow {
-  readonly vault: string;
-  readonly state: 'Serving' | 'Away' | 'Gone';
-  readonly sizeBand?: number;
-  readonly classes?: readonly string[];
-  readonly usages?: readonly string[];
-  readonly fields?: readonly string[];
-  readonly active?: boolean;
-  readonly actors?: readonly string[];
-  readonly programs?: readonly string[];
-  readonly period?: { readonly first: string; readonly last: string };
-  readonly matching?: Matching;
-  readonly rules?: readonly SealedRule[];
-  readonly labels?: readonly string[];
-  readonly enterprise?: string;
-  readonly sharesNoise?: boolean;
-  readonly freeAfter?: readonly string[];
-}
+type DomainSlotRow = NonNullable<DomainStatus['places']>[number];
 const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lostIn }: DomainSlot): DomainSlotRow => {
-  if (!serves) return { vault, state: 'Gone', ...(lostIn.length > 0 && { freeAfter: lostIn }) };
+  if (!serves) return { vault, state: 'Gone', ...(lostIn.length > 0 && { freeAfter: [...lostIn] }) };
   const offer = state.must('vault', vault);
   const { classes = [], usages = [], fields } = offer.domains.find(({ name }) => name === domain) ?? {};
   return {

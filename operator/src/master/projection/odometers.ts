@@ -2,6 +2,7 @@
 import type { Domain } from '@scs/protocol/catalogue';
 import { confirmedSideOf, sideOf, usages, type Genesis, type Policy, type Usage } from '@scs/protocol/governance';
 import type { State, VaultRecord } from '@scs/protocol/log';
+import type { DomainStatus } from '@scs/protocol/resources';
 import { actorsIn, budgetShareOfVault, has, odometerOf, offeringIndex, type OdometerKey } from '@scs/protocol/rules';
 
 /** The size of an object is limited, but the size of the state is not. */
@@ -9,16 +10,7 @@ const MAX_ROWS = 4000;
 const MAX_BYTES = 640 * 1024;
 const MAX_ACTORS = 100;
 
-export interface OdometerRow {
-  readonly vault: string;
-  readonly usage: Usage;
-  readonly limit: string;
-  readonly reserved: string;
-  readonly spent: string;
-  readonly actorShare: string;
-  readonly replenishEvery?: number;
-  readonly actors: readonly { readonly actor: string; readonly taken: string }[];
-}
+type OdometerRow = NonNullable<DomainStatus['odometers']>[number];
 
 const usagesOf = ({ domains }: VaultRecord, domain: string): readonly Usage[] =>
   [...new Set(domains.flatMap(({ name, usages }) => (name === domain ? usages : [])))].toSorted();

@@ -1,13 +1,10 @@
 /** Tells those who vote what a table's file changes (rule G5). The lines enter the log. */
-import { equalBytes } from '../../core/encoding/bytes.ts';
-import { encodeCanonical } from '../../core/encoding/canonical.ts';
+import { isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import { isServed, type Catalogue } from '../catalogue.ts';
 import { identifierName, identifiersOf } from '../identifiers.ts';
 import { connectedTables } from '../joined-tables.ts';
 import { homesOf } from '../lookup.ts';
 import { changesOfColumn, publishesRange, publishesValues } from './column-difference.ts';
-
-const isSame = (a: unknown, b: unknown): boolean => equalBytes(encodeCanonical(a), encodeCanonical(b));
 
 /** Each statement continues a sentence that begins with the table's name. */
 const statementsOn = (catalogue: Catalogue, table: string, saysInherited: boolean): readonly string[] => {
@@ -64,7 +61,7 @@ const attributeLines = (before: Catalogue, after: Catalogue, table: string): str
     ),
     ...listing(
       `${table} changes columns`,
-      kept.filter((column) => !isSame(column, old.get(column.name))),
+      kept.filter((column) => !isCanonicallyEqual(column, old.get(column.name))),
     ),
     ...kept.flatMap((column) =>
       changesOfColumn(column, old.get(column.name) ?? column).map(

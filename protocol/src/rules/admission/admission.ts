@@ -6,8 +6,7 @@
 import { parseEpsilon, parseSym } from '../../core/amounts.ts';
 import { authorizationMessage } from '../../task/authorization.ts';
 import type { Command } from '../../log/commands.ts';
-import { encodeCanonical } from '../../core/encoding/canonical.ts';
-import { equalBytes } from '../../core/encoding/bytes.ts';
+import { isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import type { Actor } from '../../governance/genesis.ts';
 import { isListedUser } from '../../governance/membership.ts';
 import { versionHas } from '../../core/protocol-version.ts';
@@ -233,10 +232,7 @@ const accept = (draft: Draft, task: Admit, record: TaskRecord): void => {
 };
 
 const isNextRound = (parent: ParentTask, { namespace, name, spec }: Admit): boolean =>
-  equalBytes(
-    encodeCanonical(nextRound(parent) ?? null),
-    encodeCanonical({ namespace, name: withoutNameSuffix(name), spec }),
-  );
+  isCanonicallyEqual(nextRound(parent) ?? null, { namespace, name: withoutNameSuffix(name), spec });
 /**
  * Signature and escrow were checked for the parent task. The actor must still be active, and still
  * list the user who presented the parent (rule I1).
@@ -254,7 +250,7 @@ const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleCont
 const isSameTask = (known: TaskRecord, task: Admit): boolean =>
   known.namespace === task.namespace &&
   known.name === task.name &&
-  equalBytes(encodeCanonical(known.spec), encodeCanonical(withoutModule(task.spec)));
+  isCanonicallyEqual(known.spec, withoutModule(task.spec));
 const admittedBefore = (known: TaskRecord, task: Admit): Fault =>
   isSameTask(known, task)
     ? fault('AlreadyDecided', `task ${task.uid} is ${known.state}`)

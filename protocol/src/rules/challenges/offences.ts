@@ -11,8 +11,7 @@
  * A master's equivocation needs no leaf, because its two votes go straight to the chain (rule G4).
  */
 import type { Command, OffenceProof } from '../../log/commands.ts';
-import { equalBytes } from '../../core/encoding/bytes.ts';
-import { encodeCanonical } from '../../core/encoding/canonical.ts';
+import { encodeCanonical, isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import { encodeSlash, penaltyOf, type Slash } from '../../economy/staking.ts';
@@ -67,8 +66,7 @@ const contradictingAggregate = (
     !task.masked ||
     !evidence.sum ||
     evidence.sum.commitment === addPoints(released.map(({ outputCommitment }) => outputCommitment));
-  if (addsUp && equalBytes(encodeCanonical(evidence.inputs), encodeCanonical(released)))
-    return unproven('its inputs are the released outputs');
+  if (addsUp && isCanonicallyEqual(evidence.inputs, released)) return unproven('its inputs are the released outputs');
   if (!verifyStatement(enclave.signKey, 'aggregate.evidence', genesisDigest, evidence, signature))
     return unproven('its enclave did not sign it');
   return { offender: enclave.subject, name: `${task.uid}/aggregate/${enclave.signKey}` };
