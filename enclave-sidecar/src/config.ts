@@ -1,6 +1,7 @@
 /** Reads an enclave's environment and files. Everything is validated before anything starts. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseJsonAs, unlessMalformed } from '@scs/protocol/core';
 import * as z from 'zod';
 import { SimulatedChip } from '@scs/protocol/attestation';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
@@ -68,12 +69,9 @@ const Environment = z
   );
 export type Environment = z.infer<typeof Environment>;
 
-type Given = Readonly<Record<string, string | undefined>>;
 /** Throws EnclaveFault ConfigurationInvalid, naming the variables. */
-export const readEnvironment = (environment: Given): Environment => parsedBy(Environment, environment);
-
-const parsedBy = <T>(schema: z.ZodType<T>, environment: Given): T => {
-  const parsed = schema.safeParse(environment);
+export const readEnvironment = (environment: Readonly<Record<string, string | undefined>>): Environment => {
+  const parsed = Environment.safeParse(environment);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map(({ path: at, message }) => `${at.join('.')} ${message}`.trim()).join('; ');
   throw new EnclaveFault('ConfigurationInvalid', problems.slice(0, 900));
@@ -88,12 +86,9 @@ const read = (file: string): Buffer => {
 };
 export const readGenesis = (file: string): { readonly genesis: Genesis; readonly digest: string } => {
   const bytes = read(file);
-  try {
-    const genesis = decodeGenesisFile(bytes);
-    return { genesis, digest: genesisDigest(genesis) };
-  } catch {
-    throw new EnclaveFault('ConfigurationInvalid', `${file} is no genesis.`);
-  }
+  const genesis = unlessMalformed(() => decodeGenesisFile(bytes));
+  if (!genesis) throw new EnclaveFault('ConfigurationInvalid', `${file} is no genesis.`);
+  return { genesis, digest: genesisDigest(genesis) };
 };
 export const readTls = (folder: string): TlsFiles => ({
   certificatePem: read(join(folder, 'tls.crt')).toString(),
@@ -101,11 +96,9 @@ export const readTls = (folder: string): TlsFiles => ({
 });
 
 const readChip = (file: string): SimulatedChip => {
-  try {
-    return SimulatedChip.parse(JSON.parse(read(file).toString()));
-  } catch (error) {
-    throw error instanceof EnclaveFault ? error : new EnclaveFault('ConfigurationInvalid', `${file} is no chip.json.`);
-  }
+  const chip = parseJsonAs(SimulatedChip, read(file).toString());
+  if (!chip) throw new EnclaveFault('ConfigurationInvalid', `${file} is no chip.json.`);
+  return chip;
 };
 
 /** The genesis selects the kind of TEE (A4). `program` is the path of this sidecar's own file. */

@@ -16,7 +16,7 @@ import {
 import { parseHostPort, realClock, waitForTask } from '@scs/runtime';
 import { runAggregator } from './aggregator/aggregator.ts';
 import { chooseTee, hasVault, readGenesis, readTls, type Environment } from './config.ts';
-import { startHealth, noopHealth, type Health } from './health.ts';
+import { startHealth, type Health } from './health.ts';
 import { runJoinReview } from './join/join-review.ts';
 import { generateKeys } from './keys.ts';
 import { serveExecutor } from './slice/executor-server.ts';
@@ -67,6 +67,7 @@ const sliceRole = async (environment: Environment, turns: Turns | undefined): Pr
       scratch: environment.SCS_SCRATCH,
       executorMemoryBytes: BigInt(environment.SCS_EXECUTOR_MEMORY),
     });
+    session.enter('ended');
     if (ending !== 'Stopped' && environment.SCS_TASK !== undefined)
       await session.clock.sleep(LINGER_MS, session.signal);
     return ending;
@@ -91,7 +92,7 @@ export interface Enclaves extends AsyncDisposable {
 export const openEnclaves = async (
   environment: Environment,
   log: Logger,
-  health: Pick<Health, 'enter' | 'countRetry' | 'countOverrun'>,
+  health: Pick<Health, 'enter' | 'countRetry' | 'countOverrun'> | undefined,
   turns?: Turns,
 ): Promise<Enclaves> => {
   const { SCS_SUBJECT: subject } = environment;
@@ -107,14 +108,15 @@ export const openEnclaves = async (
     genesis,
     genesisDigest,
     onFault: (master, code) => {
-      health.countRetry();
+      health?.countRetry();
       log.debug({ master, code }, 'a master did not answer');
     },
   });
   const closed = new AbortController();
   // The first call is the slowest, so this opens the connection before a task arrives.
   if (environment.SCS_TASK === undefined) masters.getLeaf('meta', { signal: closed.signal }).catch(() => undefined);
-  const { enter, countOverrun } = health;
+  const enter: Health['enter'] = (phase) => health?.enter(phase);
+  const countOverrun = (): void => health?.countOverrun();
   const shared = { role, subject, genesis, genesisDigest, masters, tee, clock: realClock, enter, countOverrun };
 
   const run: Enclaves['run'] = async (task, signal) => {
@@ -127,6 +129,7 @@ export const openEnclaves = async (
     } finally {
       over.abort();
       keys.wipe();
+      enter('ended');
       await ended;
     }
   };
@@ -147,16 +150,13 @@ export const runEnclave = async (
   log: Logger,
   signal: AbortSignal,
 ): Promise<EnclaveEnding> => {
-  const health =
+  // The parent of a fresh process serves the health endpoints.
+  await using health =
     environment.SCS_TASK === undefined
-      ? noopHealth
+      ? undefined
       : await startHealth(environment.SCS_ROLE, { ...parseHostPort(environment.SCS_HEALTH_LISTEN), logger: log });
-  try {
-    await using enclaves = await openEnclaves(environment, log, health);
-    health.ready();
-    const task = environment.SCS_TASK ?? (await waitForTask(signal));
-    return task === undefined ? 'Stopped' : await enclaves.run(task, signal);
-  } finally {
-    await health.close();
-  }
+  await using enclaves = await openEnclaves(environment, log, health);
+  health?.ready();
+  const task = environment.SCS_TASK ?? (await waitForTask(signal));
+  return task === undefined ? 'Stopped' : await enclaves.run(task, signal);
 };

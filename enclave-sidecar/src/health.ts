@@ -2,21 +2,12 @@
 import { serveHealth, type HealthOptions, type HealthServer } from '@scs/runtime';
 import type { EnclavePhase } from './session.ts';
 
-export interface Health extends HealthServer {
+export interface Health extends HealthServer, AsyncDisposable {
   readonly enter: (phase: EnclavePhase) => void;
   readonly ready: () => void;
   readonly countRetry: () => void;
   readonly countOverrun: () => void;
 }
-
-/** Used by an enclave in a fresh process, whose parent serves the health endpoints. */
-export const noopHealth: Omit<Health, 'port'> = {
-  enter: () => undefined,
-  ready: () => undefined,
-  countRetry: () => undefined,
-  countOverrun: () => undefined,
-  close: () => Promise.resolve(),
-};
 
 /** Rejects if the address is taken. */
 export const startHealth = async (role: string, address: HealthOptions): Promise<Health> => {
@@ -43,6 +34,7 @@ export const startHealth = async (role: string, address: HealthOptions): Promise
   const server = await serveHealth({ stuck: () => [], unready: () => (isReady ? [] : [phase]), metrics }, address);
   return {
     ...server,
+    [Symbol.asyncDispose]: () => server.close(),
     enter: (next) => {
       phase = next;
     },

@@ -1,36 +1,39 @@
 /** Reads the records that a task refers to, such as its module, from the masters' state. */
 import type { CertifiedLeaf } from '@scs/protocol/core';
-import { taskOfLeaf, type TaskReading } from '@scs/protocol/log';
+import { decodeRecord, taskOfLeaf, type TaskReading } from '@scs/protocol/log';
+import type { Plan } from '@scs/protocol/plan';
+import { moduleBytes, moduleDigest } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { MastersPort } from '@scs/proto';
 import { errorCode, type Clock, type Logger } from '@scs/runtime';
 import { backOff } from './back-off.ts';
 
-interface LeafReader {
+export interface LeafReader {
   readonly masters: Pick<MastersPort, 'getLeaf'>;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly signal: AbortSignal;
 }
 
-/** Polls the masters until `take` accepts a leaf. Returns undefined if `wanted` aborts. */
+/** Polls the masters until `take` accepts a leaf. Returns undefined if the signal aborts. */
 export const readLeaf = async <T>(
   session: LeafReader,
   key: string,
   take: (valueHex: string, leaf: CertifiedLeaf) => T | undefined,
-  wanted: AbortSignal,
   reading: TaskReading = {},
 ): Promise<T | undefined> => {
-  for (let failures = 0; !wanted.aborted; failures++) {
+  for (let failures = 0; !session.signal.aborted; failures++) {
     let code = 'LeafMissing';
     try {
-      const leaf = await session.masters.getLeaf(key, { signal: wanted, reading });
+      const leaf = await session.masters.getLeaf(key, { signal: session.signal, reading });
       const taken = leaf && take(leaf.value, leaf);
       if (taken !== undefined) return taken;
     } catch (error) {
       code = errorCode(error);
     }
-    if (!wanted.aborted) session.log.warn({ code, key }, 'a leaf could not be read from the masters; trying again');
-    await backOff(failures, session, wanted);
+    if (!session.signal.aborted)
+      session.log.warn({ code, key }, 'a leaf could not be read from the masters; trying again');
+    await backOff(failures, session, session.signal);
   }
   return undefined;
 };
@@ -40,7 +43,7 @@ export const readLeaf = async <T>(
  * task. Returns undefined if the signal aborts, as it must once the mask set is replaced.
  */
 export const withPartsOf = async <T extends TaskRecord>(
-  session: LeafReader & { readonly signal: AbortSignal },
+  session: LeafReader,
   record: T,
   reading: TaskReading,
 ): Promise<T | undefined> => {
@@ -49,5 +52,19 @@ export const withPartsOf = async <T extends TaskRecord>(
     const { state, maskSet, parts } = taskOfLeaf(leaf);
     return state === record.state && maskSet?.number === record.maskSet?.number ? { ...record, parts } : undefined;
   };
-  return readLeaf(session, `task/${record.uid}`, ofSameSet, session.signal, { ...reading, set: true });
+  return readLeaf(session, `task/${record.uid}`, ofSameSet, { ...reading, set: true });
+};
+
+/**
+ * Asks the masters until one returns exactly the code that the actor signed (N5). The result is
+ * empty if the plan names no module or if the signal aborts.
+ */
+export const fetchModule = async (session: LeafReader, { compute }: Plan): Promise<Uint8Array> => {
+  const program = compute?.program;
+  if (program?.kind !== 'module') return new Uint8Array();
+  const signed = (value: string): Uint8Array | undefined => {
+    const bytes = moduleBytes(decodeRecord('module', value).code);
+    return moduleDigest(bytes) === program.digest ? bytes : undefined;
+  };
+  return (await readLeaf(session, `module/${program.digest}`, signed)) ?? new Uint8Array();
 };

@@ -24,7 +24,7 @@ test('I2, H3: a slice starts from the model that its plan names, although the ce
   };
   const run = async (session: EnclaveSession) => {
     await session.view.until(() => true, session.signal);
-    expect(await parametersOf(session, { ...input, plan }, session.signal)).toEqual([7]);
+    expect(await parametersOf(session, { ...input, plan })).toEqual([7]);
     return 'TaskEnded' as const;
   };
   const { genesis, genesisDigest } = world;

@@ -25,14 +25,13 @@ import { openModel, sealModel, type ModelKeys } from './sealed-model.ts';
 import type { EnclaveSession } from './session.ts';
 
 /**
- * Returns the model that the task starts from, or undefined if it has none or `wanted` aborts.
+ * Returns the model that the task starts from, or undefined if it has none or the session ends.
  * Throws EnclaveFault ModelUnfit.
  */
 const modelBefore = async (
   session: EnclaveSession,
   { compute }: Plan,
   keys: ModelKeys,
-  wanted: AbortSignal,
 ): Promise<ModelState | undefined> => {
   const round = session.view.latest?.spec.round;
   // The Vault has checked the plan. With another model, a replay would compare two exact sums.
@@ -44,12 +43,7 @@ const modelBefore = async (
     const sealed = decodeRecord('model', value);
     return sealedModelDigest(sealed) === from ? sealed : undefined;
   };
-  const sealed = await readLeaf(
-    session,
-    `model/${session.role === 'review' ? session.task : round.of}`,
-    current,
-    wanted,
-  );
+  const sealed = await readLeaf(session, `model/${session.role === 'review' ? session.task : round.of}`, current);
   return sealed && openModel(sealed, round, keys);
 };
 
@@ -57,9 +51,8 @@ const modelBefore = async (
 export const parametersOf = async (
   session: EnclaveSession,
   { vault, plan, modelKey }: Pick<CountableInput, 'vault' | 'plan' | 'modelKey'>,
-  wanted: AbortSignal,
 ): Promise<number[]> =>
-  (await modelBefore(session, plan, new Map(modelKey ? [[vault, modelKey]] : []), wanted))?.parameters ?? [];
+  (await modelBefore(session, plan, new Map(modelKey ? [[vault, modelKey]] : [])))?.parameters ?? [];
 
 export interface AggregateOutcome {
   readonly result: TaskResult;
@@ -88,7 +81,7 @@ export const outcomeOf = async (
   const keys = new Map(
     payloads.flatMap(({ evidence, modelKey }) => (modelKey ? [[evidence.evidence.vault, modelKey]] : [])),
   );
-  const before = await modelBefore(session, plan, keys, session.signal);
+  const before = await modelBefore(session, plan, keys);
   if (session.signal.aborted) return undefined;
   const model = trainingStep(training, before, { sums, vaults, noiseShares, microRho: vector.microRho });
   const count = BigInt(model.subjects.all);

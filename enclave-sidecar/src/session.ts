@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events';
 import type { Attestation, EnclaveIdentity } from '@scs/protocol/attestation';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import type { Command } from '@scs/protocol/log';
-import type { EnclaveReady, TaskRecord } from '@scs/protocol/task';
+import { mailboxOf, type EnclaveReady, type TaskRecord } from '@scs/protocol/task';
 import { MastersUnavailable, type MastersPort, type SubmitResult } from '@scs/proto';
 import { errorCode, type Clock, type Logger } from '@scs/runtime';
 import type { Tee } from './attestation/tee.ts';
@@ -57,6 +57,11 @@ export const isDispatched = (record: TaskRecord): boolean => record.state === 'd
 export const hasEnded = (record: TaskRecord): boolean =>
   !['accepted', 'resolving', 'dispatched'].includes(record.state);
 
+export const currentEnding = (session: EnclaveSession): EnclaveEnding => {
+  if (session.signal.aborted) return 'Stopped';
+  return session.view.latest && hasEnded(session.view.latest) ? 'TaskEnded' : 'Replaced';
+};
+
 export const identityOf = ({ genesisDigest, task, role, subject, keys }: EnclaveSession): EnclaveIdentity => ({
   genesis: genesisDigest,
   task,
@@ -69,10 +74,10 @@ export const identityOf = ({ genesisDigest, task, role, subject, keys }: Enclave
 /**
  * Runs `work` with a signal that also aborts when the certified record stops satisfying `holds`.
  */
-export const runWhile = async <T>(
-  session: EnclaveSession,
+export const runWhile = async <Session extends EnclaveSession, T>(
+  session: Session,
   holds: (record: TaskRecord) => boolean,
-  work: (session: EnclaveSession) => Promise<T>,
+  work: (session: Session) => Promise<T>,
 ): Promise<T> => {
   const over = new AbortController();
   const signal = AbortSignal.any([session.signal, over.signal]);
@@ -82,6 +87,25 @@ export const runWhile = async <T>(
     return await work({ ...session, signal });
   } finally {
     over.abort();
+  }
+};
+
+/**
+ * Runs `work` once for each mailbox of the task, until the session's signal aborts. A new set or a
+ * replaced enclave gives a new mailbox, and aborts the work for the old one.
+ */
+export const forEachMailbox = async <Session extends EnclaveSession>(
+  session: Session,
+  work: (session: Session, record: TaskRecord, mailbox: string) => Promise<void>,
+): Promise<void> => {
+  for (let served: string | undefined; ;) {
+    const record = await session.view.until((now) => (mailboxOf(now) ?? served) !== served, session.signal);
+    const mailbox = record && mailboxOf(record);
+    if (!record || !mailbox) return;
+    const isCurrent = (now: TaskRecord): boolean => mailboxOf(now) === mailbox;
+    await runWhile(session, isCurrent, (current) => work(current, record, mailbox));
+    served = mailbox;
+    session.enter('waiting');
   }
 };
 
@@ -190,4 +214,23 @@ export const becomeReady = async (
   const decided = await submitUntilDecided(session, { type: 'enclave.ready', statement, signature }, shows);
   session.log.info({ decided, kind: attestation.kind }, 'enclave keys submitted');
   return { decided, attestation };
+};
+
+/** Retries until the masters have stored the blob. Returns false if the session ends before. */
+export const storeBlob = async (
+  session: EnclaveSession,
+  name: string,
+  blob: Uint8Array,
+  what: string,
+): Promise<boolean> => {
+  const { masters, task, log, signal } = session;
+  for (let failures = 0; !signal.aborted; failures++)
+    try {
+      await masters.putBlob(task, name, blob, { signal });
+      return true;
+    } catch (error) {
+      if (!signal.aborted) log.warn({ code: errorCode(error) }, `${what} could not be stored; trying again`);
+      await backOff(failures, session, signal);
+    }
+  return false;
 };

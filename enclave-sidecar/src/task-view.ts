@@ -7,10 +7,10 @@ import type { Genesis, Policy } from '@scs/protocol/governance';
 import { decodeRecord, taskOfLeaf, type TaskReading } from '@scs/protocol/log';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { MastersPort } from '@scs/proto';
-import { errorCode, type Clock, type Logger } from '@scs/runtime';
+import { errorCode } from '@scs/runtime';
 import { ChangeNotifier } from './changes.ts';
 import { backOff } from './back-off.ts';
-import { readLeaf } from './read-leaf.ts';
+import { readLeaf, type LeafReader } from './read-leaf.ts';
 
 /** A task that ended while no master was reachable has left the stream, so it is also polled. */
 const POLL_INTERVAL_MS = 15_000;
@@ -44,15 +44,12 @@ export class TaskView {
   }
 }
 
-interface TaskFollowOptions {
+interface TaskFollowOptions extends LeafReader {
   readonly masters: MastersPort;
   readonly genesis: Genesis;
   readonly task: string;
   /** A Vault's `namespace/name`, or the address of an aggregator's enterprise. */
   readonly subject: string;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly signal: AbortSignal;
 }
 /** Returns undefined if the signal aborts. */
 export const policyFor = async (
@@ -61,7 +58,7 @@ export const policyFor = async (
 ): Promise<Policy | undefined> =>
   policyVersion === following.genesis.policy.version
     ? following.genesis.policy
-    : readLeaf(following, `policy/${policyVersion}`, (value) => decodeRecord('policy', value).policy, following.signal);
+    : readLeaf(following, `policy/${policyVersion}`, (value) => decodeRecord('policy', value).policy);
 const acceptLeaf = async (view: TaskView, leaf: CertifiedLeaf, following: TaskFollowOptions): Promise<void> => {
   const policy = view.policy ?? (await policyFor(taskOfLeaf(leaf), following));
   if (!policy) return;

@@ -11,19 +11,9 @@ import { isJoin, TABLE_COLUMN, type ColumnSource } from '@scs/protocol/sql';
 import { failed, type ExecutorOutcome } from './fault.ts';
 import type { Columns } from './statement.ts';
 
-const INTEGERS = new Set([
-  'TINYINT',
-  'SMALLINT',
-  'INTEGER',
-  'BIGINT',
-  'HUGEINT',
-  'UTINYINT',
-  'USMALLINT',
-  'UINTEGER',
-  'UBIGINT',
-]);
 /** Sums of these types can't overflow, because fewer than 2^63 rows are added in 128 bits. */
 const SUMMABLE = new Set(['TINYINT', 'SMALLINT', 'INTEGER', 'BIGINT', 'UTINYINT', 'USMALLINT', 'UINTEGER']);
+const INTEGERS = new Set([...SUMMABLE, 'HUGEINT', 'UBIGINT']);
 /**
  * Floats are excluded, because their text, and so their bucket, is not the same everywhere (X3).
  */
@@ -38,46 +28,40 @@ const isDay = (text: string): boolean => {
   return !Number.isNaN(time) && new Date(time).toISOString().startsWith(text);
 };
 
-const predicateFault = (p: PlanPredicate, columns: Columns): ExecutorOutcome<never> | undefined => {
-  const type = columns.get(p.column);
-  if (type === undefined) return failed('ColumnMissing', `The snapshot has no column ${p.column}.`);
-  if (p.op === 'days') {
-    if (type !== 'DATE') return failed('ColumnTypeUnfit', `Column ${p.column} is ${type}, but days need DATE.`);
-    return isDay(p.from) && isDay(p.until) ? undefined : failed('PlanUnfit', `The days on ${p.column} are no dates.`);
-  }
-  if (p.op === 'range')
-    return INTEGERS.has(type)
-      ? undefined
-      : failed('ColumnTypeUnfit', `Column ${p.column} is ${type}; only integers have ranges.`);
-  return hasOneText(type)
-    ? undefined
-    : failed(
-        'ColumnTypeUnfit',
-        `Column ${p.column} is ${type}; only text, integers and dates are ${p.op === 'hash' ? 'hashed' : 'compared'}.`,
-      );
+type Fault = ExecutorOutcome<never> | undefined;
+
+/** `rule` ends the sentence that names an unfit type. */
+const columnFault = (column: string, columns: Columns, fits: (type: string) => boolean, rule: string): Fault => {
+  const type = columns.get(column);
+  if (type === undefined) return failed('ColumnMissing', `The snapshot has no column ${column}.`);
+  return fits(type) ? undefined : failed('ColumnTypeUnfit', `Column ${column} is ${type}${rule}.`);
 };
 
-const whereFault = (where: Plan['where'], columns: Columns): ExecutorOutcome<never> | undefined =>
+const predicateFault = (p: PlanPredicate, columns: Columns): Fault => {
+  if (p.op === 'days')
+    return (
+      columnFault(p.column, columns, (type) => type === 'DATE', ', but days need DATE') ??
+      (isDay(p.from) && isDay(p.until) ? undefined : failed('PlanUnfit', `The days on ${p.column} are no dates.`))
+    );
+  if (p.op === 'range')
+    return columnFault(p.column, columns, (type) => INTEGERS.has(type), '; only integers have ranges');
+  const use = p.op === 'hash' ? 'hashed' : 'compared';
+  return columnFault(p.column, columns, hasOneText, `; only text, integers and dates are ${use}`);
+};
+
+const whereFault = (where: Plan['where'], columns: Columns): Fault =>
   where
     .flat()
     .map((p) => predicateFault(p, columns))
     .find((f) => f !== undefined);
 
-const dateFault = (column: string, columns: Columns, day = '1970-01-01'): ExecutorOutcome<never> | undefined =>
+const dateFault = (column: string, columns: Columns, day = '1970-01-01'): Fault =>
   predicateFault({ op: 'days', column, from: day, until: day }, columns);
 
-const measureFault = (
-  { column }: Pick<PlanMeasure, 'column'>,
-  columns: Columns,
-): ExecutorOutcome<never> | undefined => {
-  const type = columns.get(column);
-  if (type === undefined) return failed('ColumnMissing', `The snapshot has no column ${column}.`);
-  return SUMMABLE.has(type)
-    ? undefined
-    : failed('ColumnTypeUnfit', `Column ${column} is ${type}; only integers are measured.`);
-};
+const measureFault = ({ column }: Pick<PlanMeasure, 'column'>, columns: Columns): Fault =>
+  columnFault(column, columns, (type) => SUMMABLE.has(type), '; only integers are measured');
 
-const planFault = (plan: Plan, columns: Columns): ExecutorOutcome<never> | undefined => {
+const planFault = (plan: Plan, columns: Columns): Fault => {
   const subject = columns.get('subject');
   if (subject === undefined || !identifiesSubjects(subject))
     return failed('ColumnMissing', 'The snapshot has no column subject of text or integers.');
@@ -86,16 +70,12 @@ const planFault = (plan: Plan, columns: Columns): ExecutorOutcome<never> | undef
     return cells.length === 1 && cells[0]?.values === undefined
       ? undefined
       : failed('PlanUnfit', 'Without a group column there is one cell.');
-  const type = columns.get(column);
-  if (type === undefined) return failed('ColumnMissing', `The snapshot has no column ${column}.`);
-  return hasOneText(type)
-    ? undefined
-    : failed('ColumnTypeUnfit', `Column ${column} is ${type}; only text, integers and dates are grouped.`);
+  return columnFault(column, columns, hasOneText, '; only text, integers and dates are grouped');
 };
 
 const STORED_NUMBERS = new Set(['number', 'listedNumbers', 'nullableBoolean', 'timestamp']);
 
-const sourceFault = ({ derivation }: ColumnSource, columns: Columns): ExecutorOutcome<never> | undefined => {
+const sourceFault = ({ derivation }: ColumnSource, columns: Columns): Fault => {
   const column = derivation.from;
   if (STORED_NUMBERS.has(derivation.kind)) return measureFault({ column }, columns);
   if (derivation.kind === 'threshold') return predicateFault({ op: 'range', column }, columns);
@@ -103,12 +83,12 @@ const sourceFault = ({ derivation }: ColumnSource, columns: Columns): ExecutorOu
   return derivation.unit === 'day' ? dateFault(column, columns) : measureFault({ column }, columns);
 };
 
-const identifierFault = ({ join }: Plan, columns: Columns): ExecutorOutcome<never> | undefined =>
+const identifierFault = ({ join }: Plan, columns: Columns): Fault =>
   !join || columns.get(join.identifier) === 'UUID'
     ? undefined
     : failed('ColumnMissing', `The snapshot has no column ${join.identifier} with digests of identifiers.`);
 
-const tablesFault = (plan: Plan, columns: Columns): ExecutorOutcome<never> | undefined =>
+const tablesFault = (plan: Plan, columns: Columns): Fault =>
   tablesRead(plan).length === 1 || columns.get(TABLE_COLUMN) === 'VARCHAR'
     ? undefined
     : failed('ColumnMissing', `The plan reads several tables, and the snapshot has no column ${TABLE_COLUMN}.`);
@@ -121,7 +101,7 @@ export const sourcesOf = ({ sql, domain }: Plan): readonly ColumnSource[] =>
  * Returns undefined if the snapshot has the columns that the plan reads. The answer depends only on
  * types, never on anyone's values (B4).
  */
-export const unfitness = (plan: Plan, columns: Columns): ExecutorOutcome<never> | undefined =>
+export const unfitness = (plan: Plan, columns: Columns): Fault =>
   planFault(plan, columns) ??
   identifierFault(plan, columns) ??
   tablesFault(plan, columns) ??
@@ -131,16 +111,13 @@ export const unfitness = (plan: Plan, columns: Columns): ExecutorOutcome<never> 
   plan.measures?.map((m) => measureFault(m, columns)).find((f) => f !== undefined) ??
   whereFault(plan.where, columns);
 
-export const featureFault = (
-  { kind, column = '', where, until }: PlanFeature,
-  columns: Columns,
-): ExecutorOutcome<never> | undefined => {
+export const featureFault = ({ kind, column = '', where, until }: PlanFeature, columns: Columns): Fault => {
   const fault = whereFault(where, columns);
   if (fault || kind === 'count' || kind === 'column') return fault;
   return kind === 'sum' ? measureFault({ column }, columns) : dateFault(column, columns, until);
 };
 
-export const inputFault = (input: PlanInput, columns: Columns): ExecutorOutcome<never> | undefined => {
+export const inputFault = (input: PlanInput, columns: Columns): Fault => {
   if (input.kind === 'group') return whereFault(input.groups, columns);
   return input.kind === 'day' ? dateFault(input.column, columns) : measureFault(input, columns);
 };

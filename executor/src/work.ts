@@ -4,7 +4,7 @@
  * The pod ends when it exits, so it waits for the sidecar's reply.
  */
 import { status } from '@grpc/grpc-js';
-import type { Enclave, FinishReply, GrpcClient, Work } from '@scs/proto';
+import type { Enclave, GrpcClient, Work } from '@scs/proto';
 import { decodeCanonical, unlessMalformed } from '@scs/protocol/core';
 import { backoffMs, logIfSlow, type Logger } from '@scs/runtime';
 import { Plan } from '@scs/protocol/plan';
@@ -50,19 +50,6 @@ const evaluate = async (
     return failed('PlanUnfit', 'The limits are out of bounds.');
   return plans.run(plan, work, { memoryBytes, timeoutMs: work.timeoutMs }, timer, onOverrun);
 };
-
-const report = (
-  outcome: ExecutorOutcome<PlanResult>,
-  work: number,
-  overran: boolean,
-  { enclave, program }: ExecutorPorts,
-): Promise<FinishReply> =>
-  outcome.ok
-    ? enclave.finish(
-        { ...outcome.value, cells: outcome.value.cells.map(String), program, round: work, overran },
-        { timeoutMs: WAIT_MS },
-      )
-    : enclave.fail({ code: outcome.fault.code, message: outcome.fault.message, round: work }, { timeoutMs: WAIT_MS });
 
 const reportOverrun = async ({ task, round: number }: Work, { enclave, log }: ExecutorPorts): Promise<void> => {
   try {
@@ -115,7 +102,13 @@ const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> 
   }
   if (overran) ports.log.warn({ task: work.task, code: 'Overrun' }, 'the plan took longer than its padded time');
   if (!outcome.ok) ports.log.warn({ task: work.task, code: outcome.fault.code }, 'the plan gave no answer');
-  const reply = await report(outcome, work.round, overran, ports);
+  const { enclave, program } = ports;
+  const reply = await (outcome.ok
+    ? enclave.finish(
+        { ...outcome.value, cells: outcome.value.cells.map(String), program, round: work.round, overran },
+        { timeoutMs: WAIT_MS },
+      )
+    : enclave.fail({ ...outcome.fault, round: work.round }, { timeoutMs: WAIT_MS }));
   if (reply.released) return { code: 'Released' };
   if (reply.code === 'RunAgain') return undefined;
   return { code: 'Failed', fault: outcome.ok ? { code: reply.code, message: reply.message } : outcome.fault };

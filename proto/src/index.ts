@@ -15,6 +15,7 @@ export * from './gen/scs/v1/reading_pb.ts';
 export * from './gen/scs/v1/vault_pb.ts';
 export * from './gen/scs/v1/worker_pb.ts';
 export { channelOptions, grpcClient, serviceDefinition, type GrpcClient } from './grpc.ts';
+export * from './grpc-server.ts';
 export * from './hardware/assemble.ts';
 export * from './hardware/guest-evidence.ts';
 export { partialShapes, rowPooling, type CarriedColumn, type PartialShape, type PoolRows } from './join-rows.ts';

@@ -6,7 +6,6 @@ import { fork } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 
 export interface FreshProcess {
-  readonly pid: number | undefined;
   /** Sends the process its task once it has loaded. */
   readonly give: (task: string) => void;
   /** Sends SIGTERM, and SIGKILL if the process does not exit. */
@@ -26,7 +25,6 @@ export const startFreshProcess = (program = process.argv[1] ?? ''): FreshProcess
   child.once('error', () => ended.resolve(1));
   child.once('exit', (code) => ended.resolve(code ?? 1));
   return {
-    pid: child.pid,
     // If the process exits before it has loaded, `ended` reports that.
     give: (task) => void loaded.promise.then(() => child.connected && child.send(task, () => undefined)),
     stop: () => {

@@ -14,6 +14,7 @@ export { GUEST_ANNOTATIONS, guestAnnotations, guestResources, isPeerPod, PEER_PO
 export { errorCode, errorFields, type Logger } from './logger.ts';
 export { agentProxy, proxyFor } from './proxy.ts';
 export { reachMaster } from './reach-master.ts';
+export { readAtMost } from './read-at-most.ts';
 export { close, listen } from './server.ts';
 export { logIfSlow } from './slow-operations.ts';
 export { writeTerminationMessage } from './termination-message.ts';

@@ -3,46 +3,31 @@
  * TLS. The certified record and the attestation decide what a slice receives. Concurrency is
  * bounded.
  */
-import { create } from '@bufbuild/protobuf';
-import { Server, status, type sendUnaryData, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
+import { create, isMessage } from '@bufbuild/protobuf';
+import { Server, status, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
 import {
+  bindServer,
   callerIdentity,
   channelOptions,
-  BindJoinReplySchema,
-  ClaimRangeReplySchema,
   enterpriseIdentity,
-  HandInSumReplySchema,
   HealthReplySchema,
   RangeChunkSchema,
+  ReadingDesk,
   ReleaseReplySchema,
-  ReportIncidentReplySchema,
-  ReportWorkReplySchema,
   SealedChunkSchema,
   serverCredentials,
   serviceDefinition,
-  SignRowUrlsReplySchema,
+  unaryHandlers,
   VaultNode,
   type Authorities,
-  type BindJoinReply,
-  type BindJoinRequest,
-  type ClaimRangeReply,
-  type ClaimRangeRequest,
-  type HandInSumReply,
-  type HandInSumRequest,
   type HealthReply,
-  type HealthRequest,
   type OpenSliceRequest,
   type RangeChunk,
   type ReadRangeRequest,
   type ReadSubjectsRequest,
-  type ReleaseReply,
-  type ReleaseRequest,
-  type ReportIncidentRequest,
-  type ReportWorkRequest,
   type SealedChunk,
-  type SignRowUrlsReply,
-  type SignRowUrlsRequest,
   type TlsFiles,
+  type UnaryAnswers,
 } from '@scs/proto';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import type { RulesReport, SourcesReport } from '@scs/protocol/resources';
@@ -51,6 +36,7 @@ import { bindAddress, CodedError, errorCode, type Logger } from '@scs/runtime';
 import { isPilot } from '@scs/protocol/governance';
 import { localAttributes } from './import/local-attributes.ts';
 import { IncidentReports, suspensionRefusal } from './permissions/incident-reports.ts';
+import { RequestRefused } from './rights/problem.ts';
 import { openSlice, type OpenedSlice } from './tasks/open-slice.ts';
 import { RangeDealer } from './tasks/ranges/range-dealer.ts';
 import { rangesOfTask, readRange } from './tasks/ranges/read-range.ts';
@@ -58,9 +44,8 @@ import { readSubjects } from './tasks/ranges/read-subjects.ts';
 import { bindJoin } from './tasks/bind-join.ts';
 import { signRowUrls } from './tasks/ranges/join-rows.ts';
 import type { SegmentBucket } from './tasks/ranges/segment-bucket.ts';
-import { addReaderService } from './receipts/reader-service.ts';
 import type { ReaderQueue } from './receipts/reader-queue.ts';
-import type { Refusal } from './tasks/refusal.ts';
+import { refusal } from './tasks/refusal.ts';
 import { storeAndRelease, type ReleaseContext } from './tasks/release.ts';
 import { peekNextJournalHead, ROLLED_BACK_HEALTH, refreshedRollbackRefusal } from './tasks/checks/rollback-check.ts';
 import { ConcurrencyLimit, mapped, streamReply, type Streamed } from './stream-reply.ts';
@@ -101,121 +86,111 @@ const MAX_SEALED_OUTPUT = 12 * 1024 * 1024;
 
 type Call = ServerUnaryCall<unknown, unknown> | ServerWritableStream<unknown, unknown>;
 
-const NOT_OURS = 'only this Vault’s enterprise may ask';
+const NOT_OURS = { code: status.PERMISSION_DENIED, details: 'only this Vault’s enterprise may ask' };
 
 const sealedChunks = (opened: OpenedSlice): Streamed<SealedChunk> =>
   opened.ok ? mapped(opened.parts, (part) => create(SealedChunkSchema, part)) : opened.refusal;
 
-const reply = (code: string, message: string, height = 0n): ReleaseReply =>
-  create(ReleaseReplySchema, { code, message, height });
-
 /** Ends a call whose reply has no field for a refusal. */
-class CallRefused extends CodedError<string> {
-  constructor({ code, message }: Refusal) {
-    super(code, message);
-  }
-}
+class CallRefused extends CodedError<string> {}
 
-class VaultService {
-  readonly #options: ServerOptions;
-  readonly #releasing = new ConcurrencyLimit(MAX_RELEASING);
-  readonly #dealer = new RangeDealer();
-  readonly incidents: IncidentReports;
-  constructor(options: ServerOptions) {
-    this.#options = options;
-    this.incidents = new IncidentReports(options);
-  }
+const rangeChunks = async (
+  request: ReadRangeRequest,
+  { store, bucket }: ServerOptions,
+): Promise<Streamed<RangeChunk>> => {
+  const reservation = await store.reservation(request.task);
+  // A review reads the ranges of a committed task, and must get them (H5).
+  const suspended = reservation?.state === 'reserved' && suspensionRefusal(store, reservation.submitter);
+  if (suspended) return suspended;
+  const segments = request.takesUrls && bucket && (await rangesOfTask(store, request))?.[request.range]?.segments;
+  const urls = segments && (await bucket.urlsOf(segments));
+  if (urls) return [create(RangeChunkSchema, { urls })];
+  const read = await readRange(store, request);
+  return 'code' in read ? read : mapped(read, (bytes) => create(RangeChunkSchema, { bytes }));
+};
 
-  allowed(call: Call): boolean {
-    return callerIdentity(call, this.#options.authorities) === enterpriseIdentity(this.#options.manifest.enterprise);
-  }
+const healthReply = async (options: ServerOptions): Promise<HealthReply> => {
+  const { store, health } = options;
+  // A rolled-back Vault must not be registered again (B8). If the masters are unreachable, the
+  // next call retries the check.
+  const isRolledBack = await refreshedRollbackRefusal(options, HEALTH_MS).catch(() => undefined);
+  const { sequence, head } = await peekNextJournalHead(store);
+  const { publicKey, noiseKeyCommitment } = store.keys;
+  // An attribute's coverage has no noise.
+  const local = isPilot(options.genesis) ? [] : await localAttributes(store);
+  // Nothing is awaited from here on. Otherwise new sources could seem loaded, and be offered.
+  const { ready, reason, message } = isRolledBack ? ROLLED_BACK_HEALTH : health();
+  return create(HealthReplySchema, {
+    ready,
+    reason,
+    message,
+    publicKey,
+    noiseKeyCommitment,
+    journalSequence: sequence,
+    journalHead: head,
+    ...options.backups?.(),
+    sources: JSON.stringify(options.sources?.()) ?? '',
+    rules: JSON.stringify(options.rules?.()) ?? '',
+    suspended: store.suspensions.submitters,
+    localAttributes: local.length === 0 ? new Uint8Array() : encodeCanonical(local),
+  });
+};
 
-  open({ task, sealKey, helper, ...options }: OpenSliceRequest): Promise<Streamed<SealedChunk>> {
-    const enclave = helper.length === 0 ? undefined : HelperEnclave.parse(decodeCanonical(helper));
-    return openSlice(task, sealKey, this.#options, { ...options, helper: enclave }).then(sealedChunks);
-  }
-  readSubjects(request: ReadSubjectsRequest): Promise<Streamed<SealedChunk>> {
-    return readSubjects(request, this.#options).then(sealedChunks);
-  }
-  async readRange(request: ReadRangeRequest): Promise<Streamed<RangeChunk>> {
-    const { store, bucket } = this.#options;
-    const reservation = await store.reservation(request.task);
-    // A review reads the ranges of a committed task, and must get them (H5).
-    const suspended = reservation?.state === 'reserved' && suspensionRefusal(store, reservation.submitter);
-    if (suspended) return suspended;
-    const segments = request.takesUrls && bucket && (await rangesOfTask(store, request))?.[request.range]?.segments;
-    const urls = segments && (await bucket.urlsOf(segments));
-    if (urls) return [create(RangeChunkSchema, { urls })];
-    const read = await readRange(store, request);
-    return 'code' in read ? read : mapped(read, (bytes) => create(RangeChunkSchema, { bytes }));
-  }
+const vaultAnswers = (options: ServerOptions): UnaryAnswers<typeof VaultNode> => {
+  const releasing = new ConcurrencyLimit(MAX_RELEASING);
+  const dealer = new RangeDealer();
+  const incidents = new IncidentReports(options);
+  return {
+    claimRange: async (request) => {
+      const ranges = await rangesOfTask(options.store, request);
+      // A task without that snapshot has no ranges to deal.
+      return ranges ? dealer.claim(request, ranges.length) : {};
+    },
+    handInSum: async (request) => {
+      if (await rangesOfTask(options.store, request)) dealer.handIn(request);
+      return {};
+    },
+    signRowUrls: async (request) => {
+      const urls = await signRowUrls(request, options, options.bucket);
+      if ('code' in urls) throw new CallRefused(urls.code, urls.message);
+      return urls;
+    },
+    bindJoin: async (request) => {
+      const refused = await bindJoin(request, options);
+      if (refused) throw new CallRefused(refused.code, refused.message);
+      return {};
+    },
+    release: async (request) => {
+      if (request.sealedOutput.length > MAX_SEALED_OUTPUT)
+        return refusal('EvidenceInvalid', 'the sealed output is too large');
+      using slot = releasing.enter();
+      if (!slot) return refusal('Busy', 'other slices are being released');
+      try {
+        const released = await storeAndRelease(request, options);
+        if (!released.ok) return released.refusal;
+        dealer.forget(request.task);
+        incidents.endWork(request.task);
+        return { height: released.height };
+      } catch (error) {
+        return refusal(errorCode(error), 'the release could not be completed now; ask again');
+      }
+    },
+    reportWork: ({ task, pod }) => {
+      incidents.beginWork(task, pod);
+      return {};
+    },
+    reportIncident: (request) => incidents.take(request).then(() => ({})),
+    health: () => healthReply(options),
+  };
+};
 
-  /** A task without that snapshot has no ranges to deal. */
-  async claimRange(request: ClaimRangeRequest): Promise<ClaimRangeReply> {
-    const ranges = await rangesOfTask(this.#options.store, request);
-    return create(ClaimRangeReplySchema, ranges && (await this.#dealer.claim(request, ranges.length)));
-  }
-  async handInSum(request: HandInSumRequest): Promise<HandInSumReply> {
-    if (await rangesOfTask(this.#options.store, request)) this.#dealer.handIn(request);
-    return create(HandInSumReplySchema);
-  }
-
-  async signRowUrls(request: SignRowUrlsRequest): Promise<SignRowUrlsReply> {
-    const urls = await signRowUrls(request, this.#options, this.#options.bucket);
-    if ('code' in urls) throw new CallRefused(urls);
-    return create(SignRowUrlsReplySchema, urls);
-  }
-
-  async bindJoin(request: BindJoinRequest): Promise<BindJoinReply> {
-    const refused = await bindJoin(request, this.#options);
-    if (refused) throw new CallRefused(refused);
-    return create(BindJoinReplySchema);
-  }
-
-  async release(request: ReleaseRequest): Promise<ReleaseReply> {
-    if (request.sealedOutput.length > MAX_SEALED_OUTPUT)
-      return reply('EvidenceInvalid', 'the sealed output is too large');
-    if (!this.#releasing.enter()) return reply('Busy', 'other slices are being released');
-    try {
-      const released = await storeAndRelease(request, this.#options);
-      if (!released.ok) return reply(released.refusal.code, released.refusal.message);
-      this.#dealer.forget(request.task);
-      this.incidents.endWork(request.task);
-      return reply('', '', released.height);
-    } catch (error) {
-      return reply(errorCode(error), 'the release could not be completed now; ask again');
-    } finally {
-      this.#releasing.leave();
-    }
-  }
-
-  async health(): Promise<HealthReply> {
-    const { store, health } = this.#options;
-    // A rolled-back Vault must not be registered again (B8). If the masters are unreachable, the
-    // next call retries the check.
-    const isRolledBack = await refreshedRollbackRefusal(this.#options, HEALTH_MS).catch(() => undefined);
-    const { sequence, head } = await peekNextJournalHead(store);
-    const { publicKey, noiseKeyCommitment } = store.keys;
-    // An attribute's coverage has no noise.
-    const local = isPilot(this.#options.genesis) ? [] : await localAttributes(store);
-    // Nothing is awaited from here on. Otherwise new sources could seem loaded, and be offered.
-    const { ready, reason, message } = isRolledBack ? ROLLED_BACK_HEALTH : health();
-    return create(HealthReplySchema, {
-      ready,
-      reason,
-      message,
-      publicKey,
-      noiseKeyCommitment,
-      journalSequence: sequence,
-      journalHead: head,
-      ...this.#options.backups?.(),
-      sources: JSON.stringify(this.#options.sources?.()) ?? '',
-      rules: JSON.stringify(this.#options.rules?.()) ?? '',
-      suspended: store.suspensions.submitters,
-      localAttributes: local.length === 0 ? new Uint8Array() : encodeCanonical(local),
-    });
-  }
-}
+const deskAnswers = (desk: ReaderQueue): UnaryAnswers<typeof ReadingDesk> => ({
+  nextPicture: ({ enclave }, cancelled) => desk.next(enclave, cancelled),
+  handIn: ({ job, answer }) => {
+    desk.submitAnswer(job, answer);
+    return {};
+  },
+});
 
 export interface RunningServer {
   readonly port: number;
@@ -225,69 +200,56 @@ export interface RunningServer {
 
 /** Rejects when the address is taken. */
 export const startServer = async (options: ServerOptions): Promise<RunningServer> => {
-  const service = new VaultService(options);
   const server = new Server(channelOptions);
   const recordCall = (method: string, code: string): void => {
     options.onCall?.(method, code);
     if (code !== 'OK' && method !== 'Health') options.log.info({ vault: options.store.vault, method, code }, 'refused');
   };
-  const unary =
-    <Request, Reply>(method: string, work: (request: Request) => Promise<Reply>, codeOf?: (reply: Reply) => string) =>
-    (call: ServerUnaryCall<Request, Reply>, done: sendUnaryData<Reply>): void => {
-      if (!service.allowed(call)) return done({ code: status.PERMISSION_DENIED, details: NOT_OURS });
-      const serve = async (): Promise<void> => {
-        const message = await work(call.request);
-        recordCall(method, codeOf?.(message) || 'OK');
-        done(null, message);
-      };
-      serve().catch((error: unknown) => {
-        recordCall(method, errorCode(error));
-        if (error instanceof CallRefused)
-          done({ code: status.FAILED_PRECONDITION, details: `${error.code}: ${error.message}` });
-        else done({ code: status.UNAVAILABLE, details: errorCode(error) });
-      });
-    };
-  if (options.desk) addReaderService(server, options.desk, (call) => service.allowed(call));
+  const refusalOf = (call: Call) =>
+    callerIdentity(call, options.authorities) === enterpriseIdentity(options.manifest.enterprise)
+      ? undefined
+      : NOT_OURS;
+  if (options.desk) {
+    const handlers = unaryHandlers(ReadingDesk, deskAnswers(options.desk), {
+      refusalOf,
+      statusOf: (error) => ({
+        code: status.FAILED_PRECONDITION,
+        details: error instanceof RequestRefused ? error.detail : errorCode(error),
+      }),
+    });
+    server.addService(serviceDefinition(ReadingDesk), handlers);
+  }
   const streaming =
     <Request, Reply>(method: string, limit: ConcurrencyLimit, work: (request: Request) => Promise<Streamed<Reply>>) =>
     (call: ServerWritableStream<Request, Reply>): void => {
-      if (!service.allowed(call)) return void call.emit('error', { code: status.PERMISSION_DENIED, details: NOT_OURS });
+      if (refusalOf(call)) return void call.emit('error', NOT_OURS);
       void streamReply(call, limit, work).then((code) => recordCall(method, code));
     };
   const opening = new ConcurrencyLimit(MAX_OPENING);
   server.addService(serviceDefinition(VaultNode), {
-    openSlice: streaming('OpenSlice', opening, (request: OpenSliceRequest) => service.open(request)),
-    readSubjects: streaming('ReadSubjects', opening, (request: ReadSubjectsRequest) => service.readSubjects(request)),
+    openSlice: streaming('OpenSlice', opening, ({ task, sealKey, helper, ...how }: OpenSliceRequest) => {
+      const enclave = helper.length === 0 ? undefined : HelperEnclave.parse(decodeCanonical(helper));
+      return openSlice(task, sealKey, options, { ...how, helper: enclave }).then(sealedChunks);
+    }),
+    readSubjects: streaming('ReadSubjects', opening, (request: ReadSubjectsRequest) =>
+      readSubjects(request, options).then(sealedChunks),
+    ),
     readRange: streaming('ReadRange', new ConcurrencyLimit(MAX_READING), (request: ReadRangeRequest) =>
-      service.readRange(request),
+      rangeChunks(request, options),
     ),
-    claimRange: unary('ClaimRange', (request: ClaimRangeRequest) => service.claimRange(request)),
-    handInSum: unary('HandInSum', (request: HandInSumRequest) => service.handInSum(request)),
-    signRowUrls: unary('SignRowUrls', (request: SignRowUrlsRequest) => service.signRowUrls(request)),
-    bindJoin: unary('BindJoin', (request: BindJoinRequest) => service.bindJoin(request)),
-    release: unary<ReleaseRequest, ReleaseReply>(
-      'Release',
-      (request) => service.release(request),
-      ({ code }) => code,
-    ),
-    reportWork: unary('ReportWork', async ({ task, pod }: ReportWorkRequest) => {
-      service.incidents.beginWork(task, pod);
-      return create(ReportWorkReplySchema);
+    ...unaryHandlers(VaultNode, vaultAnswers(options), {
+      refusalOf,
+      onReply: (reply, method) => recordCall(method, (isMessage(reply, ReleaseReplySchema) && reply.code) || 'OK'),
+      statusOf: (error, method) => {
+        recordCall(method, errorCode(error));
+        return error instanceof CallRefused
+          ? { code: status.FAILED_PRECONDITION, details: `${error.code}: ${error.message}` }
+          : { code: status.UNAVAILABLE, details: errorCode(error) };
+      },
     }),
-    reportIncident: unary('ReportIncident', async (request: ReportIncidentRequest) => {
-      await service.incidents.take(request);
-      return create(ReportIncidentReplySchema);
-    }),
-    health: unary<HealthRequest, HealthReply>('Health', () => service.health()),
   });
-  const credentials = serverCredentials(options.tls, options.authorities);
-  const port = await new Promise<number>((resolve, reject) =>
-    server.bindAsync(bindAddress(options.listen), credentials, (error, bound) =>
-      error ? reject(error) : resolve(bound),
-    ),
-  );
   return {
-    port,
+    port: await bindServer(server, bindAddress(options.listen), serverCredentials(options.tls, options.authorities)),
     close: () =>
       new Promise((resolve) => {
         const cut = setTimeout(() => server.forceShutdown(), options.drainMs ?? DRAIN_MS);

@@ -13,13 +13,11 @@ export class ConcurrencyLimit {
   constructor(limit: number) {
     this.#limit = limit;
   }
-  enter(): boolean {
-    if (this.#active >= this.#limit) return false;
+  /** Returns the call's slot, or undefined if none is free. */
+  enter(): Disposable | undefined {
+    if (this.#active >= this.#limit) return undefined;
     this.#active++;
-    return true;
-  }
-  leave(): void {
-    this.#active--;
+    return { [Symbol.dispose]: () => void this.#active-- };
   }
 }
 
@@ -46,8 +44,8 @@ export const streamReply = async <Request, Reply>(
     call.emit('error', { code: grpcCode, details: `${code}: ${message}` });
     return code;
   };
-  if (!limit.enter())
-    return fail(status.RESOURCE_EXHAUSTED, { code: 'Busy', message: 'other slices are being served' });
+  using slot = limit.enter();
+  if (!slot) return fail(status.RESOURCE_EXHAUSTED, { code: 'Busy', message: 'other slices are being served' });
   try {
     const replies = await work(call.request);
     if ('code' in replies) return fail(status.FAILED_PRECONDITION, replies);
@@ -59,7 +57,5 @@ export const streamReply = async <Request, Reply>(
     return 'OK';
   } catch (error) {
     return fail(status.UNAVAILABLE, { code: errorCode(error), message: 'the slice could not be served now' });
-  } finally {
-    limit.leave();
   }
 };

@@ -28,20 +28,20 @@ import {
   type TaskRecord,
 } from '@scs/protocol/task';
 import { packSealed, seal } from '@scs/proto';
-import { errorCode } from '@scs/runtime';
-import { backOff } from '../back-off.ts';
 import { collectPart } from './legacy/collect-unmasked.ts';
 import { sumOutputs } from './combine.ts';
 import { reportOnSet, sumOfSet, type SetSum } from './masked-sum.ts';
 import { joinSet } from '../join/joiner.ts';
-import { forEachMailbox } from '../mailboxes.ts';
 import { withPartsOf } from '../read-leaf.ts';
 import { outcomeOf, type AggregateOutcome } from '../round.ts';
 import {
   becomeReady,
-  runWhile,
+  currentEnding,
+  forEachMailbox,
   hasEnded,
   isDispatched,
+  runWhile,
+  storeBlob,
   submitUntilDecided,
   type EnclaveEnding,
   type EnclaveSession,
@@ -55,9 +55,7 @@ const wasReplaced = (record: TaskRecord, { keys }: EnclaveSession): boolean =>
 
 const sumWithoutMasks = async (session: EnclaveSession, record: DispatchedTask): Promise<SetSum | undefined> => {
   const collecting = { session, envelope: record.envelope, plan: record.plan };
-  const payloads = await Promise.all(
-    survivingParts(record).map((part) => collectPart(part, collecting, session.signal)),
-  );
+  const payloads = await Promise.all(survivingParts(record).map((part) => collectPart(part, collecting)));
   if (!payloads.every((payload) => payload !== undefined)) return undefined;
   const numbers = sumOutputs(payloads.map(({ output }) => output));
   return { sum: { numbers, blinding: 0n }, payloads };
@@ -101,24 +99,6 @@ const sealAndSignResult = async (
   };
 };
 
-const storeResult = async (session: EnclaveSession, blob: Uint8Array, wanted: AbortSignal): Promise<void> => {
-  for (let failures = 0; !wanted.aborted; failures++) {
-    try {
-      await session.masters.putBlob(session.task, resultBlobName(blobDigest(blob)), blob, { signal: wanted });
-      return;
-    } catch (error) {
-      if (wanted.aborted) return;
-      session.log.warn({ code: errorCode(error) }, 'the sealed result could not be stored; trying again');
-      await backOff(failures, session, wanted);
-    }
-  }
-};
-
-const currentEnding = (session: EnclaveSession): EnclaveEnding => {
-  if (session.signal.aborted) return 'Stopped';
-  return session.view.latest && hasEnded(session.view.latest) ? 'TaskEnded' : 'Replaced';
-};
-
 const summed = async (session: EnclaveSession, record: DispatchedTask): Promise<Aggregated | undefined> => {
   const found = await (record.maskSet ? sumOfSet(session, record, record.maskSet) : sumWithoutMasks(session, record));
   const outcome = found && (await outcomeOf(session, record, found.sum.numbers, found.payloads));
@@ -153,7 +133,7 @@ const aggregateSet = async (
   if (!aggregated) return;
   const { blob, command } = await sealAndSignResult(session, attestation, record, aggregated);
   session.enter('submitting');
-  await storeResult(session, blob, session.signal);
+  await storeBlob(session, resultBlobName(blobDigest(blob)), blob, 'the sealed result');
   await submitUntilDecided(session, command, hasEnded);
   session.log.info({ slices: aggregated.slices.length }, 'aggregate evidence submitted');
 };
@@ -190,16 +170,12 @@ export const runAggregator = async (session: EnclaveSession): Promise<EnclaveEnd
   const first = await session.view.until(mayStart, session.signal);
   if (!first) return 'Stopped';
   if (hasEnded(first)) return 'TaskEnded';
-  try {
-    const { decided, attestation } = await becomeReady(session);
-    if (decided !== 'decided') return decided;
-    await runWhile(
-      session,
-      (r) => !hasEnded(r) && !wasReplaced(r, session),
-      (wanted) => aggregate(wanted, attestation),
-    );
-    return currentEnding(session);
-  } finally {
-    session.enter('ended');
-  }
+  const { decided, attestation } = await becomeReady(session);
+  if (decided !== 'decided') return decided;
+  await runWhile(
+    session,
+    (r) => !hasEnded(r) && !wasReplaced(r, session),
+    (wanted) => aggregate(wanted, attestation),
+  );
+  return currentEnding(session);
 };

@@ -37,12 +37,10 @@ export const sumOutputs = (outputs: readonly SliceOutput[]): readonly bigint[] =
  */
 const valueOf = (sums: readonly bigint[], cell: number, { measure, offset, width }: OutputPart): bigint => {
   const numbers = sums.slice(offset + cell * width, offset + (cell + 1) * width);
-  return measure?.kind === 'quantile' ? BigInt(measure.grid[quantileOfRank(numbers, measure.rank)]!) : numbers[0]!;
+  if (measure?.kind !== 'quantile') return numbers[0]!;
+  const rank = { numerator: BigInt(measure.rank.numerator), denominator: BigInt(measure.rank.denominator) };
+  return BigInt(measure.grid[quantileOfHistogram(numbers, rank)]!);
 };
-const quantileOfRank = (
-  bins: readonly bigint[],
-  { numerator, denominator }: { numerator: number; denominator: number },
-): number => quantileOfHistogram(bins, { numerator: BigInt(numerator), denominator: BigInt(denominator) });
 
 /**
  * An element of a vector may come from very few subjects. It is shown only if reaching it takes at
@@ -64,18 +62,11 @@ const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[])
 };
 
 export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], vaults: number): TaskResult => {
-  const { epsilon, cellsPerSubject } = plan;
+  const terms = { envelope, vaults, epsilon: plan.epsilon, cellsPerSubject: plan.cellsPerSubject };
   const report = reportLayoutOf(plan);
   if (report) {
     const numbers = suppressCells(report, sums, minShownCount(plan));
-    return {
-      envelope,
-      cells: plan.group.cells.map(({ label }) => ({ label })),
-      vaults,
-      epsilon,
-      cellsPerSubject,
-      numbers,
-    };
+    return { ...terms, cells: plan.group.cells.map(({ label }) => ({ label })), numbers };
   }
   const measures = outputParts(plan).filter(({ measure }) => measure);
   const vector = vectorOf(plan);
@@ -84,13 +75,10 @@ export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], v
       ? { label, count }
       : { label, count, values: measures.map((part) => valueOf(sums, cell, part)) };
   return {
-    envelope,
+    ...terms,
     cells: plan.group.cells.map(({ label }, cell) =>
       isSuppressed(sums[cell]!, plan) ? { label } : shown(label, cell, sums[cell]!),
     ),
-    vaults,
-    epsilon,
-    cellsPerSubject,
     ...(vector && { vector: isSuppressed(sums[0]!, plan) ? vector : suppressVector(plan, vector, sums.slice(1)) }),
     ...(hasThreshold(plan) && { threshold: true }),
     ...(plan.measures && { measures: plan.measures }),

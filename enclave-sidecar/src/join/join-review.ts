@@ -3,8 +3,14 @@
  * reviewers have computed again, and only its finding leaves it.
  */
 import { JOIN, reviewAt, type TaskRecord } from '@scs/protocol/task';
-import { forEachMailbox } from '../mailboxes.ts';
-import { becomeReady, runWhile, submitUntilDecided, type EnclaveEnding, type EnclaveSession } from '../session.ts';
+import {
+  becomeReady,
+  forEachMailbox,
+  runWhile,
+  submitUntilDecided,
+  type EnclaveEnding,
+  type EnclaveSession,
+} from '../session.ts';
 import { joinSet } from './joiner.ts';
 
 const replay = async (session: EnclaveSession, record: TaskRecord): Promise<void> => {
@@ -38,10 +44,6 @@ export const runJoinReview = async (session: EnclaveSession): Promise<EnclaveEnd
   };
   const hasBegun = ({ reviews = [] }: TaskRecord): boolean =>
     reviews.some(({ host, stage }) => host === subject && stage !== 'waiting');
-  try {
-    if (await view.until(hasBegun, signal)) await runWhile(session, isOurs, review);
-    return signal.aborted ? 'Stopped' : 'TaskEnded';
-  } finally {
-    session.enter('ended');
-  }
+  if (await view.until(hasBegun, signal)) await runWhile(session, isOurs, review);
+  return signal.aborted ? 'Stopped' : 'TaskEnded';
 };

@@ -18,11 +18,9 @@ import {
 } from '@scs/protocol/task';
 import { identityOf, isClosed } from '@scs/protocol/rules';
 import { packSealed, seal } from '@scs/proto';
-import { errorCode } from '@scs/runtime';
-import { backOff } from '../back-off.ts';
 import { withPartsOf } from '../read-leaf.ts';
 import { buildAggregatorMessage } from './aggregator-message.ts';
-import { taskPolicy, type EnclaveSession } from '../session.ts';
+import { storeBlob, taskPolicy, type EnclaveSession } from '../session.ts';
 
 /**
  * A slice checks at most so many members' attestations, or a task's cost would grow with the square
@@ -78,7 +76,7 @@ export const deliver = async (
   mailbox: string,
   payload: SlicePayload,
 ): Promise<void> => {
-  const { masters, task, subject, log, signal } = session;
+  const { subject, log } = session;
   if (!wasDispatched(record) || !record.aggregatorEnclave) return;
   const peers = peersToCheck(record, session);
   const reading = { vaults: peers.map(({ vault }) => vault), attestations: true };
@@ -95,16 +93,7 @@ export const deliver = async (
   const blob = packSealed(
     await seal(record.aggregatorEnclave.sealKey, 'slice-output', message, sliceOutputAad(record.envelope, subject)),
   );
-  for (let failures = 0; !signal.aborted; failures++)
-    try {
-      await masters.putBlob(task, sliceBlobName(subject, mailbox), blob, { signal });
-      const what = isClosed(record) ? 'keys' : 'output';
-      return log.info(
-        { aggregator: aggregatorOf(record), set: record.maskSet?.number },
-        `${what} sealed to the aggregator`,
-      );
-    } catch (error) {
-      if (!signal.aborted) log.warn({ code: errorCode(error) }, 'the sealed output could not be stored; trying again');
-      await backOff(failures, session, signal);
-    }
+  if (!(await storeBlob(session, sliceBlobName(subject, mailbox), blob, 'the sealed output'))) return;
+  const what = isClosed(record) ? 'keys' : 'output';
+  log.info({ aggregator: aggregatorOf(record), set: record.maskSet?.number }, `${what} sealed to the aggregator`);
 };

@@ -3,30 +3,15 @@
  * can reach it. Message sizes and streams are limited.
  */
 import { chmodSync, rmSync } from 'node:fs';
-import { create } from '@bufbuild/protobuf';
+import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import {
-  Server,
-  ServerCredentials,
-  status,
-  type handleUnaryCall,
-  type ServerUnaryCall,
-  type StatusObject,
-} from '@grpc/grpc-js';
-import {
+  bindServer,
   Enclave,
-  FinishReplySchema,
-  ReportOverrunReplySchema,
   serviceDefinition,
-  WithdrawnReplySchema,
-  WorkSchema,
+  unaryHandlers,
   type FailRequest,
-  type FinishReply,
   type FinishRequest,
-  type GetWorkRequest,
-  type ReportOverrunRequest,
-  type WithdrawnReply,
-  type WithdrawnRequest,
-  type Work,
+  type UnaryAnswers,
 } from '@scs/proto';
 import { MAX_OUTPUT_VALUES } from '@scs/protocol/plan';
 import type { ExecutorDesk, WorkResult } from './work-queue.ts';
@@ -34,13 +19,6 @@ import type { ExecutorDesk, WorkResult } from './work-queue.ts';
 /** Matches an exact integer. Sums may be negative, and they never exceed 128 bits. */
 const NUMBER = /^(0|-?[1-9]\d{0,38})$/;
 const CODE = /^[A-Z][A-Za-z]{2,60}$/;
-
-/** Returns a signal that aborts when the caller cancels. */
-const callerSignal = <A, B>(call: ServerUnaryCall<A, B>): AbortSignal => {
-  const gone = new AbortController();
-  call.on('cancelled', () => gone.abort());
-  return gone.signal;
-};
 
 const resultOf = ({ cells, audience, features, program, overran }: FinishRequest): WorkResult => {
   const fits =
@@ -62,54 +40,41 @@ const failureOf = ({ code, message }: FailRequest): WorkResult => ({
   message: message.slice(0, 500),
 });
 
-/**
- * Wraps an async function as a gRPC handler. An exception becomes INTERNAL, without its message.
- */
-const handler =
-  <Q, R>(answer: (request: Q, signal: AbortSignal) => Promise<R | Partial<StatusObject>>): handleUnaryCall<Q, R> =>
-  (call, callback) => {
-    const respond = async (): Promise<void> => {
-      try {
-        const reply = await answer(call.request, callerSignal(call));
-        if (isStatus(reply)) callback(reply);
-        else callback(null, reply as R);
-      } catch {
-        callback({ code: status.INTERNAL, details: 'the slice failed' });
-      }
-    };
-    void respond();
-  };
-const isStatus = (reply: unknown): reply is Partial<StatusObject> =>
-  typeof reply === 'object' && reply !== null && 'details' in reply;
+/** Ends a call for work with a status that the executor acts on. */
+class NoWork extends Error {
+  readonly code: status;
+  constructor(code: status, details: string) {
+    super(details);
+    this.code = code;
+  }
+}
+
+/** Any other exception becomes INTERNAL, without its message. */
+const statusOf = (error: unknown) =>
+  error instanceof NoWork
+    ? { code: error.code, details: error.message }
+    : { code: status.INTERNAL, details: 'the slice failed' };
 
 const TOO_OLD = {
   kind: 'failed',
   code: 'ExecutorFaulty',
   message: 'The executor is older than its sidecar, and would miss records. Give both the images of one release.',
 } as const satisfies WorkResult;
-const getWork = (queue: ExecutorDesk): handleUnaryCall<GetWorkRequest, Work> =>
-  handler<GetWorkRequest, Work>(async ({ readsLaterSegments }, signal) => {
+const answersOf = (queue: ExecutorDesk): UnaryAnswers<typeof Enclave> => ({
+  getWork: async ({ readsLaterSegments }, signal) => {
     const answer = await queue.getWork(signal);
-    if (!answer) return { code: status.CANCELLED, details: '' };
-    if ('task' in answer) {
-      if (readsLaterSegments || !answer.laterSegments?.length) return create(WorkSchema, answer);
-      await queue.finish(TOO_OLD, answer.round, signal);
-      return { code: status.FAILED_PRECONDITION, details: TOO_OLD.code };
-    }
-    return { code: answer.released ? status.ALREADY_EXISTS : status.FAILED_PRECONDITION, details: answer.code };
-  });
-const finishHandler = <Q extends { readonly round: number }>(
-  queue: ExecutorDesk,
-  read: (request: Q) => WorkResult,
-): handleUnaryCall<Q, FinishReply> =>
-  handler<Q, FinishReply>(async (request, signal) =>
-    create(FinishReplySchema, { ...(await queue.finish(read(request), request.round, signal)) }),
-  );
-const withdrawn = (queue: ExecutorDesk): handleUnaryCall<WithdrawnRequest, WithdrawnReply> =>
-  handler<WithdrawnRequest, WithdrawnReply>(async ({ round }, signal) => {
-    await queue.withdrawn(round, signal);
-    return create(WithdrawnReplySchema);
-  });
+    if (!answer) throw new NoWork(status.CANCELLED, '');
+    if (!('task' in answer))
+      throw new NoWork(answer.released ? status.ALREADY_EXISTS : status.FAILED_PRECONDITION, answer.code);
+    if (readsLaterSegments || !answer.laterSegments?.length) return answer;
+    await queue.finish(TOO_OLD, answer.round, signal);
+    throw new NoWork(status.FAILED_PRECONDITION, TOO_OLD.code);
+  },
+  finish: async (request, signal) => (await queue.finish(resultOf(request), request.round, signal)) ?? {},
+  fail: async (request, signal) => (await queue.finish(failureOf(request), request.round, signal)) ?? {},
+  withdrawn: ({ round }, signal) => queue.withdrawn(round, signal).then(() => ({})),
+  reportOverrun: ({ round }) => queue.reportOverrun(round).then(() => ({})),
+});
 
 export interface LocalServer {
   close(): Promise<void>;
@@ -121,22 +86,9 @@ export const serveExecutor = async (queue: ExecutorDesk, socket: string): Promis
     'grpc.max_receive_message_length': 5 * 2 ** 24,
     'grpc.max_concurrent_streams': 8,
   });
-  server.addService(serviceDefinition(Enclave), {
-    getWork: getWork(queue),
-    finish: finishHandler(queue, resultOf),
-    fail: finishHandler(queue, failureOf),
-    withdrawn: withdrawn(queue),
-    reportOverrun: handler(async ({ round }: ReportOverrunRequest) => {
-      await queue.reportOverrun(round);
-      return create(ReportOverrunReplySchema);
-    }),
-  });
+  server.addService(serviceDefinition(Enclave), unaryHandlers(Enclave, answersOf(queue), { statusOf }));
   rmSync(socket, { force: true });
-  await new Promise<void>((resolve, reject) => {
-    server.bindAsync(`unix:${socket}`, ServerCredentials.createInsecure(), (error) =>
-      error ? reject(error) : resolve(),
-    );
-  });
+  await bindServer(server, `unix:${socket}`, ServerCredentials.createInsecure());
   chmodSync(socket, 0o600);
   return {
     close: () =>

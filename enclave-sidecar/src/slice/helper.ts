@@ -78,7 +78,7 @@ const helpEachLead = async (session: SliceSession): Promise<void> => {
       session,
       (now) => leadOf(now)?.sealKey === sealKey,
       async (whileLead) => {
-        using vault = new VaultLink({ ...session, ...whileLead }, record);
+        using vault = new VaultLink(whileLead, record);
         await help(vault, own, sealKey, kept).catch(async (error: unknown) => {
           await vault.incidents.onError(error);
           if (isSnapshotReplaced(error)) served = undefined;
@@ -93,13 +93,9 @@ const helpEachLead = async (session: SliceSession): Promise<void> => {
 export const runHelper = async (session: SliceSession): Promise<EnclaveEnding> => {
   const { subject, view, signal } = session;
   const hasWork = (record: TaskRecord): boolean => workOf(record, subject) !== undefined;
-  try {
-    const record = await view.until(hasWork, signal);
-    const role = record?.state === 'dispatched' ? 'slice' : 'review';
-    if (record) await runWhile({ ...session, role }, hasWork, (wanted) => helpEachLead({ ...session, ...wanted }));
-    session.desk.close();
-    return signal.aborted ? 'Stopped' : 'TaskEnded';
-  } finally {
-    session.enter('ended');
-  }
+  const record = await view.until(hasWork, signal);
+  const role = record?.state === 'dispatched' ? 'slice' : 'review';
+  if (record) await runWhile({ ...session, role }, hasWork, helpEachLead);
+  session.desk.close();
+  return signal.aborted ? 'Stopped' : 'TaskEnded';
 };

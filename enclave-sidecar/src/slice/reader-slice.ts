@@ -93,7 +93,7 @@ export const runReaderSlice = async (
   const tls = readTls(environment.SCS_TLS);
   const credentials = clientCredentials(tls, authoritiesFor(genesis, tls), ownIdentity(tls) ?? '');
   const desk = grpcClient(ReadingDesk, environment.SCS_VAULT_ADDRESS ?? '', credentials);
-  const health = await startHealth('parse', { ...parseHostPort(environment.SCS_HEALTH_LISTEN), logger: log });
+  await using health = await startHealth('parse', { ...parseHostPort(environment.SCS_HEALTH_LISTEN), logger: log });
   const keys = await generateKeys();
   const slice = {
     vault: environment.SCS_SUBJECT,
@@ -120,6 +120,5 @@ export const runReaderSlice = async (
   }
   keys.wipe();
   desk.close();
-  await health.close();
   return 'Stopped';
 };

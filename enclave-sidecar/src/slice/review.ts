@@ -23,8 +23,7 @@ import {
 import { paddedDurationMs } from '@scs/protocol/core';
 import { monotonic } from '@scs/runtime';
 import { sendRows, type ReleasedRows } from '../join/send-rows.ts';
-import { forEachMailbox } from '../mailboxes.ts';
-import { becomeReady, runWhile, submitUntilDecided, type EnclaveEnding } from '../session.ts';
+import { becomeReady, forEachMailbox, runWhile, submitUntilDecided, type EnclaveEnding } from '../session.ts';
 import { outputOf } from './output.ts';
 import { countSnapshot } from './ranges/count-snapshot.ts';
 import { RangeCounter } from './ranges/range-counter.ts';
@@ -126,11 +125,7 @@ export const runReview = async (session: SliceSession): Promise<EnclaveEnding> =
     ({ reviews = [] }) => reviews.some(({ step, stage }) => step === subject && stage !== 'waiting'),
     signal,
   );
-  try {
-    if (record) await runWhile(session, isOurs, (wanted) => review({ ...session, ...wanted }, record));
-    session.desk.close();
-    return signal.aborted ? 'Stopped' : 'TaskEnded';
-  } finally {
-    session.enter('ended');
-  }
+  if (record) await runWhile(session, isOurs, (wanted) => review(wanted, record));
+  session.desk.close();
+  return signal.aborted ? 'Stopped' : 'TaskEnded';
 };

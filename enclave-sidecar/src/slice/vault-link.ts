@@ -5,7 +5,7 @@
 import { status } from '@grpc/grpc-js';
 import { encodeCanonical } from '@scs/protocol/core';
 import type { CountableInput, HelperEnclave, SnapshotInput, TaskRecord } from '@scs/protocol/task';
-import type { GrpcClient, VaultNode } from '@scs/proto';
+import type { GrpcClient, SealedChunk, VaultNode } from '@scs/proto';
 import { errorCode } from '@scs/runtime';
 import { backOff } from '../back-off.ts';
 import { EnclaveFault } from '../fault.ts';
@@ -87,6 +87,8 @@ const refusalOf = (error: unknown, vault: string): EnclaveFault | undefined => {
   return vaultRefusal(vault, code, message.join(': '));
 };
 
+const OTHER_REPLY = 'another reply than was asked for';
+
 export class VaultLink implements Disposable {
   readonly session: SliceSession;
   readonly expected: ExpectedSlice;
@@ -133,52 +135,43 @@ export class VaultLink implements Disposable {
 
   /** With `hold`, the Vault holds revocations back until the release, for a second at most (C2). */
   open(held?: Snapshot, hold = false): Promise<OpenedSnapshot<SnapshotInput> | StoredInput> {
-    const { session, expected } = this;
-    const { keys } = session;
-    const request = {
-      task: expected.task,
-      sealKey: keys.sealKey,
-      readsRanges: true,
-      held: held?.commitment ?? '',
-      hold,
-    };
+    const { session, expected, port } = this;
+    const { task, keys } = session;
+    const request = { task, sealKey: keys.sealKey, readsRanges: true, held: held?.commitment ?? '', hold };
     session.enter('opening');
     return this.retry(async (options) => {
-      const { input, file } = await receiveInput(
-        this.port.openSlice(request, options),
-        keys.sealPrivateKey(),
-        expected,
-      );
+      const { input, file } = await this.#receive(port.openSlice(request, options));
       if (input.kind === 'stored') return checkedStored(input, expected);
-      if (input.kind !== 'snapshot') throw vaultFault(expected.vault, 'another reply than was asked for');
+      if (input.kind !== 'snapshot') throw vaultFault(expected.vault, OTHER_REPLY);
       return checkedSnapshot(input, file, expected, held);
     });
   }
 
   /** `lead` is the seal key of the certified enclave. */
   openAsHelper(lead: string, helper: HelperEnclave): Promise<OpenedSnapshot<CountableInput>> {
-    const { session, expected } = this;
+    const { session, expected, port } = this;
     const request = { task: expected.task, sealKey: lead, readsRanges: true, helper: encodeCanonical(helper) };
     session.enter('opening');
     return this.retry(async (options) => {
-      const chunks = this.port.openSlice(request, options);
-      const { input, file } = await receiveInput(chunks, session.keys.sealPrivateKey(), expected);
-      if (input.kind !== 'helper') throw vaultFault(expected.vault, 'another reply than was asked for');
+      const { input, file } = await this.#receive(port.openSlice(request, options));
+      if (input.kind !== 'helper') throw vaultFault(expected.vault, OTHER_REPLY);
       return checkedSnapshot(input, file, expected, undefined);
     });
   }
 
   /** Returns a Parquet file with the snapshot's records of these subjects. */
   readSubjects({ commitment }: Snapshot, subjects: Uint32Array): Promise<Uint8Array> {
-    const { session, expected } = this;
-    const { keys } = session;
-    const request = { task: expected.task, sealKey: keys.sealKey, snapshot: commitment, subjects: [...subjects] };
+    const { task, keys } = this.session;
+    const request = { task, sealKey: keys.sealKey, snapshot: commitment, subjects: [...subjects] };
     return this.retry(async (options) => {
-      const chunks = this.port.readSubjects(request, options);
-      const { input, file } = await receiveInput(chunks, keys.sealPrivateKey(), expected);
-      if (input.kind !== 'records') throw vaultFault(expected.vault, 'another reply than was asked for');
+      const { input, file } = await this.#receive(this.port.readSubjects(request, options));
+      if (input.kind !== 'records') throw vaultFault(this.expected.vault, OTHER_REPLY);
       return file;
     });
+  }
+
+  #receive(chunks: AsyncIterable<SealedChunk>): ReturnType<typeof receiveInput> {
+    return receiveInput(chunks, this.session.keys.sealPrivateKey(), this.expected);
   }
 
   [Symbol.dispose](): void {

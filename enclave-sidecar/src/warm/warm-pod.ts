@@ -68,7 +68,7 @@ export const keepWarm = async (
 ): Promise<number> => {
   const { SCS_ROLE: role, SCS_SUBJECT: subject } = environment;
   const { genesis } = readGenesis(environment.SCS_GENESIS);
-  const health = await startHealth(role, { ...parseHostPort(environment.SCS_HEALTH_LISTEN), logger: log });
+  await using health = await startHealth(role, { ...parseHostPort(environment.SCS_HEALTH_LISTEN), logger: log });
   // Several tasks are in several phases, so the pod reports none of theirs.
   const { places, run } = environment.SCS_FRESH_PROCESSES
     ? inFreshProcesses(environment)
@@ -78,10 +78,5 @@ export const keepWarm = async (
   health.ready();
   health.enter('waiting');
   log.info({ role, subject, port: server.port }, 'the pod is warm');
-  try {
-    return await run(signal);
-  } finally {
-    server.close();
-    await health.close();
-  }
+  return await run(signal).finally(() => server.close());
 };

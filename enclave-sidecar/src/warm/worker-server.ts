@@ -1,23 +1,19 @@
 /** The Worker service of a warm pod, through which its enterprise's agent assigns tasks. */
-import { create } from '@bufbuild/protobuf';
-import { Server, status, type handleUnaryCall } from '@grpc/grpc-js';
+import { Server, status } from '@grpc/grpc-js';
 import {
+  bindServer,
   callerIdentity,
   channelOptions,
-  LeaveReplySchema,
   ownIdentity,
   serverCredentials,
-  ServeReplySchema,
   serviceDefinition,
+  unaryHandlers,
   Worker,
   type Authorities,
-  type LeaveReply,
-  type LeaveRequest,
-  type ServeReply,
-  type ServeRequest,
   type TlsFiles,
+  type UnaryAnswers,
 } from '@scs/proto';
-import { bindAddress } from '@scs/runtime';
+import { bindAddress, errorCode } from '@scs/runtime';
 import type { Places } from './places.ts';
 
 const TASK = /^[0-9a-f-]{0,64}$/;
@@ -36,29 +32,22 @@ export const serveWorker = async (
   { listen, tls, authorities }: WorkerOptions,
 ): Promise<{ readonly port: number; close(): void }> => {
   const own = ownIdentity(tls);
-  const guarded =
-    <Q extends { readonly task: string }, R>(answer: (task: string) => R | Promise<R>): handleUnaryCall<Q, R> =>
-    (call, reply) => {
-      if (own === undefined || callerIdentity(call, authorities) !== own) return reply(REFUSED);
-      const { task } = call.request;
-      if (!TASK.test(task)) return reply(INVALID);
-      void Promise.resolve(answer(task)).then((answered) => reply(null, answered));
-    };
-  const server = new Server({ ...channelOptions, 'grpc.max_receive_message_length': 4096 });
-  server.addService(serviceDefinition(Worker), {
-    serve: guarded<ServeRequest, ServeReply>((task) => {
+  const answers: UnaryAnswers<typeof Worker> = {
+    serve: ({ task }) => {
       const tasks = [...places.serve(task)];
-      return create(ServeReplySchema, { task: tasks[0]?.task ?? '', tasks, places: places.count });
-    }),
-    leave: guarded<LeaveRequest, LeaveReply>(async (task) => {
-      await places.leave(task);
-      return create(LeaveReplySchema);
-    }),
+      return { task: tasks[0]?.task ?? '', tasks, places: places.count };
+    },
+    leave: ({ task }) => places.leave(task).then(() => ({})),
+  };
+  const handlers = unaryHandlers(Worker, answers, {
+    refusalOf: (call) => {
+      if (own === undefined || callerIdentity(call, authorities) !== own) return REFUSED;
+      return 'task' in call.request && TASK.test(String(call.request.task)) ? undefined : INVALID;
+    },
+    statusOf: (error) => ({ code: status.UNKNOWN, details: errorCode(error) }),
   });
-  const port = await new Promise<number>((resolve, reject) =>
-    server.bindAsync(bindAddress(listen), serverCredentials(tls, authorities), (error, bound) =>
-      error ? reject(error) : resolve(bound),
-    ),
-  );
+  const server = new Server({ ...channelOptions, 'grpc.max_receive_message_length': 4096 });
+  server.addService(serviceDefinition(Worker), handlers);
+  const port = await bindServer(server, bindAddress(listen), serverCredentials(tls, authorities));
   return { port, close: () => server.forceShutdown() };
 };

@@ -1,5 +1,6 @@
 /** The interface of object stores. Every method throws CloudError. */
 import { Readable } from 'node:stream';
+import { readAtMost } from '../read-at-most.ts';
 import { CloudError } from './cloud-error.ts';
 
 /** S3 allows 10,000 parts of at least 5 MiB, so this size limits an object to about 160 GiB. */
@@ -39,12 +40,6 @@ export interface Bucket {
 
 /** Rejects if the response is truncated. Throws CloudError if it exceeds `limit` bytes. */
 export const readWholeBody = async (body: unknown, limit: number): Promise<Uint8Array<ArrayBuffer>> => {
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of body instanceof Readable ? (body as AsyncIterable<Uint8Array>) : []) {
-    size += chunk.length;
-    if (size > limit) throw new CloudError('CloudRefused', `the answer has more than ${limit} bytes`);
-    chunks.push(chunk);
-  }
-  return Uint8Array.from(Buffer.concat(chunks));
+  const tooLarge = (): Error => new CloudError('CloudRefused', `the answer has more than ${limit} bytes`);
+  return Uint8Array.from(await readAtMost(body instanceof Readable ? body : [], limit, tooLarge));
 };

@@ -16,9 +16,8 @@ import { ConcurrencyLimiter, realClock } from '@scs/runtime';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { aggregate } from '../../../enclave-sidecar/src/aggregator/aggregator.ts';
 import { simulatedTee } from '../../../enclave-sidecar/src/attestation/tee.ts';
-import { forEachMailbox } from '../../../enclave-sidecar/src/mailboxes.ts';
 import { deliver } from '../../../enclave-sidecar/src/slice/deliver.ts';
-import { runWhile, isDispatched, type EnclaveSession } from '../../../enclave-sidecar/src/session.ts';
+import { forEachMailbox, isDispatched, runWhile, type EnclaveSession } from '../../../enclave-sidecar/src/session.ts';
 import { TaskView } from '../../../enclave-sidecar/src/task-view.ts';
 import { FakeEnclave, fakeReleaseStatement } from './enclave.ts';
 

@@ -18,7 +18,7 @@ import { open, unpackSealed } from '@scs/proto';
 import { errorCode } from '@scs/runtime';
 import { backOff } from '../../back-off.ts';
 import { EnclaveFault } from '../../fault.ts';
-import { taskPolicy, type EnclaveSession } from '../../session.ts';
+import { identityOf, taskPolicy, type EnclaveSession } from '../../session.ts';
 
 export interface CollectContext {
   readonly session: EnclaveSession;
@@ -32,7 +32,7 @@ export interface CollectContext {
 const MAX_INVALID_BLOBS = 6;
 
 /** Returns undefined if the payload matches the release that the masters decided for this part. */
-export const payloadProblem = (
+const payloadProblem = (
   { output, evidence: signed }: SlicePayload,
   part: VaultPart,
   { session, envelope, plan }: CollectContext,
@@ -47,14 +47,7 @@ export const payloadProblem = (
   if (!verifyStatement(evidence.signKey, 'slice.evidence', session.genesisDigest, evidence, signature))
     return 'evidence with a wrong signature';
   const { signKey, sealKey } = evidence;
-  const identity = {
-    genesis: session.genesisDigest,
-    task: session.task,
-    role: 'slice',
-    subject: part.vault,
-    signKey,
-    sealKey,
-  } as const;
+  const identity = { ...identityOf(session), role: 'slice', subject: part.vault, signKey, sealKey } as const;
   return attestationFault(evidence.attestation, identity, session.genesis, taskPolicy(session))?.problem;
 };
 
@@ -75,23 +68,19 @@ const unreadable = (vault: string, error: unknown): EnclaveFault =>
     : new EnclaveFault('EvidenceInvalid', `Vault ${vault} delivered what does not open (${errorCode(error)}).`);
 
 /**
- * Waits for the part's blob. Returns undefined if `wanted` aborts, and throws EvidenceInvalid if
+ * Waits for the part's blob. Returns undefined if the session ends, and throws EvidenceInvalid if
  * the Vault keeps sending invalid blobs.
  */
-export const collectPart = async (
-  part: VaultPart,
-  collecting: CollectContext,
-  wanted: AbortSignal,
-): Promise<SlicePayload | undefined> => {
+export const collectPart = async (part: VaultPart, collecting: CollectContext): Promise<SlicePayload | undefined> => {
   const { session } = collecting;
   const name = sliceBlobName(part.vault, session.keys.sealKey);
   let wrong = 0;
-  for (let failures = 0; !wanted.aborted; failures++) {
+  for (let failures = 0; !session.signal.aborted; failures++) {
     try {
-      const blob = await session.masters.getBlob(session.task, name, { signal: wanted });
+      const blob = await session.masters.getBlob(session.task, name, { signal: session.signal });
       if (blob) return await openBlob(blob, part, collecting);
     } catch (error) {
-      if (wanted.aborted) return undefined;
+      if (session.signal.aborted) return undefined;
       session.log.warn(
         { code: errorCode(error), vault: part.vault },
         "a slice's output could not be taken; asking again",
@@ -99,7 +88,7 @@ export const collectPart = async (
       if (errorCode(error) !== 'MastersUnavailable' && ++wrong >= MAX_INVALID_BLOBS)
         throw unreadable(part.vault, error);
     }
-    await backOff(failures, { ...session, capMs: 2_000 }, wanted);
+    await backOff(failures, { ...session, capMs: 2_000 }, session.signal);
   }
   return undefined;
 };

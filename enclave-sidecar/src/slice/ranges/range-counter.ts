@@ -12,9 +12,9 @@ import { subjectsParquet, type OpenedSegment } from '@scs/proto';
 import { addNumbers } from '../../aggregator/combine.ts';
 import { EnclaveFault } from '../../fault.ts';
 import { fieldCount } from '../../join/side.ts';
+import { fetchModule } from '../../read-leaf.ts';
 import { parametersOf } from '../../round.ts';
 import { taskPolicy } from '../../session.ts';
-import { fetchModule } from '../module.ts';
 import { orScratchFull, subfolder, type ScratchFolder } from '../scratch.ts';
 import type { OpenedSnapshot } from '../sealed-input.ts';
 import type { VaultLink } from '../vault-link.ts';
@@ -132,8 +132,8 @@ export class RangeCounter {
     await orScratchFull(writeFile(eligible, subjectsParquet(subjects), { mode: 0o400 }));
     if (plan.compute)
       this.#program ??= {
-        module: await fetchModule(session, plan, signal),
-        parameters: await parametersOf(session, this.opened.input, signal),
+        module: await fetchModule(session, plan),
+        parameters: await parametersOf(session, this.opened.input),
       };
     const work: WorkItem = {
       task,
