@@ -6,7 +6,14 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from '@bufbuild/protobuf';
-import type { handleUnaryCall, Server, ServerCredentials, ServerUnaryCall, StatusObject } from '@grpc/grpc-js';
+import type {
+  sendUnaryData,
+  Server,
+  ServerCredentials,
+  ServerUnaryCall,
+  StatusObject,
+  UntypedServiceImplementation,
+} from '@grpc/grpc-js';
 import { WOKEN } from '@scs/runtime';
 
 type Answer<M extends DescMethod> = (
@@ -29,12 +36,15 @@ export const unaryHandlers = <S extends DescService>(
   service: S,
   answers: UnaryAnswers<S>,
   { refusalOf, statusOf, onReply }: CallRules,
-): Record<string, handleUnaryCall<never, unknown>> => {
-  const handlers: Record<string, handleUnaryCall<never, unknown>> = {};
+): UntypedServiceImplementation => {
+  const handlers: UntypedServiceImplementation = {};
   for (const { localName, name, output } of service.methods) {
     const answer = answers[localName];
     if (!answer) continue;
-    handlers[localName] = (call, done) => {
+    handlers[localName] = (
+      call: ServerUnaryCall<Parameters<typeof answer>[0], unknown>,
+      done: sendUnaryData<unknown>,
+    ) => {
       const refusal = refusalOf?.(call);
       if (refusal) return done(refusal);
       const gone = new AbortController();

@@ -40,6 +40,11 @@ export class WorkClock implements ReplyDelayClock {
     return {
       run: (...given) => count(sql.run(...given)),
       rows: (...given) => count(sql.rows(...given), length),
+      bigint: (...given) => count(sql.bigint(...given), () => 1),
+      hasRows: (...given) => count(sql.hasRows(...given), Number),
+      countRows: (...given) => count(sql.countRows(...given), () => 1),
+      deleteRows: (...given) => count(sql.deleteRows(...given), () => 1),
+      dropTables: (...given) => count(sql.dropTables(...given)),
       numbers: (...given) => count(sql.numbers(...given), length),
       sums: (text, values, visit) => count(sql.sums(text, values, (number, sum) => (this.add(1), visit(number, sum)))),
       append: (table, rows) => count(sql.append(table, rows), () => rows.length),

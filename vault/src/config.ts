@@ -76,11 +76,8 @@ export interface VaultConfig {
   readonly threads: number;
 }
 export class ConfigError extends Error {
+  override readonly name = 'ConfigError';
   readonly code = 'ConfigurationInvalid';
-  constructor(message: string) {
-    super(message);
-    this.name = 'ConfigError';
-  }
 }
 
 /** Throws ConfigError that names each wrong variable. */

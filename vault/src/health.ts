@@ -47,24 +47,17 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
   const { health, isAlive, sources, waitingRequests, suspendedSubmitters, ...address } = options;
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
-  const calls = new Counter({
-    name: 'scs_vault_calls_total',
-    help: 'Calls answered.',
-    labelNames: ['method', 'code'],
-    registers: [registry],
-  });
-  const tasks = new Counter({
-    name: 'scs_vault_tasks_total',
-    help: 'Answers and settled duties.',
-    labelNames: ['what'],
-    registers: [registry],
-  });
-  const refusals = new Counter({
-    name: 'scs_vault_rights_refusals_total',
-    help: "Requests to the subjects' service that were refused or failed. Those that were served are not counted.",
-    labelNames: ['code'],
-    registers: [registry],
-  });
+  const counter = (name: string, help: string, ...labelNames: string[]) =>
+    new Counter({ name, help, labelNames, registers: [registry] });
+  const gauge = (name: string, help: string, ...labelNames: string[]) =>
+    new Gauge({ name, help, labelNames, registers: [registry] });
+  const calls = counter('scs_vault_calls_total', 'Calls answered.', 'method', 'code');
+  const tasks = counter('scs_vault_tasks_total', 'Answers and settled duties.', 'what');
+  const refusals = counter(
+    'scs_vault_rights_refusals_total',
+    "Requests to the subjects' service that were refused or failed. Those that were served are not counted.",
+    'code',
+  );
   const steps = new Histogram({
     name: 'scs_vault_step_seconds',
     help: 'Durable steps of the store. Classes are coarse: how long one took must not tell of whom it was about.',
@@ -72,19 +65,13 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
     buckets: STEP_SECONDS,
     registers: [registry],
   });
-  const ready = new Gauge({ name: 'scs_vault_ready', help: '1 when the Vault serves.', registers: [registry] });
-  const waiting = new Gauge({
-    name: 'scs_vault_waiting_requests',
-    help: 'Statements that wait for approval.',
-    registers: [registry],
-  });
-  const suspended = new Gauge({
-    name: 'scs_vault_suspended_submitters',
-    help: 'Submitters whose tasks are refused until an owner resumes them.',
-    registers: [registry],
-  });
-  const ofSource = (name: string, help: string) =>
-    new Gauge({ name, help, labelNames: ['source'], registers: [registry] });
+  const ready = gauge('scs_vault_ready', '1 when the Vault serves.');
+  const waiting = gauge('scs_vault_waiting_requests', 'Statements that wait for approval.');
+  const suspended = gauge(
+    'scs_vault_suspended_submitters',
+    'Submitters whose tasks are refused until an owner resumes them.',
+  );
+  const ofSource = (name: string, help: string) => gauge(name, help, 'source');
   const late = ofSource('scs_vault_source_late', '1 when a read is overdue, or nothing new has come in time.');
   const differs = ofSource('scs_vault_source_differs', '1 when a comparison found what it could not repair.');
   const lastRead = ofSource('scs_vault_source_read_timestamp_seconds', 'When the last read began that succeeded.');
@@ -99,7 +86,7 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
         ready.set(health().ready ? 1 : 0);
         waiting.set(waitingRequests?.() ?? 0);
         suspended.set(suspendedSubmitters?.() ?? 0);
-        for (const gauge of [late, differs, lastRead]) gauge.reset();
+        for (const metric of [late, differs, lastRead]) metric.reset();
         for (const { name: source, late: why, differs: how, lastReadTime } of sources?.() ?? []) {
           late.set({ source }, Number(why !== undefined));
           differs.set({ source }, Number(how !== undefined));

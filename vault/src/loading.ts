@@ -41,8 +41,7 @@ export interface LoadingOptions {
   readonly signal: AbortSignal;
 }
 
-export const hasImports = (store: VaultStore): Promise<boolean> =>
-  store.database.read(async (sql) => (await sql.rows('SELECT 1 FROM imports LIMIT 1')).length > 0);
+export const hasImports = (store: VaultStore): Promise<boolean> => store.database.read((sql) => sql.hasRows('imports'));
 
 const historyOf = async (store: VaultStore, name: string): Promise<SourceHistory | undefined> => {
   const select = 'SELECT decode(value) AS history FROM meta WHERE key = $key';

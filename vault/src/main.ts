@@ -32,31 +32,15 @@ import { open } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { parseArgs } from 'node:util';
 import { fileFormats } from '@scs/protocol/resources';
-import { allowHeapToDouble, errorCode, writeTerminationMessage } from '@scs/runtime';
-import {
-  runSubjectCommand,
-  activateFrom,
-  decideFrom,
-  importFrom,
-  printLog,
-  readSourcesNow,
-  resumeSubmitter,
-  runVaultCommand,
-  undoImport,
-} from './admin/client.ts';
+import { allowHeapToDouble, errorCode, readAtMost, writeTerminationMessage } from '@scs/runtime';
+import { addDocumentFrom, callAdminSocket, importFrom, printLog, type AdminRequest } from './admin/client.ts';
 import { firstLine } from './admin/first-line.ts';
-import { runDocuments } from './admin/run-documents.ts';
 import type { AdminOutcome } from './admin/outcome.ts';
+import { MAX_DECISION_BYTES } from './admin/socket.ts';
 import { wholeInput } from './admin/whole-input.ts';
 import { ConfigError, readConfig, readEnvironment } from './config.ts';
 import { terminationMessageOf } from './termination-message.ts';
 
-const dataFolder = (): string => process.env['SCS_DATA'] ?? '/var/lib/scs';
-const finish = (outcome: AdminOutcome): number => {
-  if (outcome.ok) return 0;
-  process.stderr.write(`${outcome.code}: ${outcome.message}\n`);
-  return 1;
-};
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const options = {
   domain: { type: 'string' },
@@ -99,8 +83,17 @@ const fileInPod = async (path: string): Promise<Readable> => {
   return file.createReadStream();
 };
 
+const printDocuments = (outcome: AdminOutcome): AdminOutcome => {
+  if (!outcome.ok) return outcome;
+  const { document, content, documents } = outcome;
+  if (typeof document === 'string') say(document);
+  if (typeof content === 'string') process.stdout.write(Buffer.from(content, 'base64'));
+  if (Array.isArray(documents)) for (const listed of documents) say(JSON.stringify(listed));
+  return outcome;
+};
+
 let isServer = false;
-const runServe = async (): Promise<number> => {
+const runServe = async (): Promise<AdminOutcome> => {
   isServer = true;
   const stop = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => stop.abort());
@@ -112,10 +105,10 @@ const runServe = async (): Promise<number> => {
     writeTerminationMessage(terminationMessageOf(error));
     throw error;
   }
-  return 0;
+  return { ok: true };
 };
 
-const run = async (args: readonly string[]): Promise<number> => {
+const run = async (args: readonly string[]): Promise<AdminOutcome> => {
   const { positionals, values } = parseArgs({ args: [...args], options, allowPositionals: true });
   let input: Readable = process.stdin;
   if (values.subject === '-') ({ line: values.subject, rest: input } = await firstLine(process.stdin));
@@ -124,21 +117,25 @@ const run = async (args: readonly string[]): Promise<number> => {
     throw new ConfigError('--digest is for an import from standard input, and needs --bytes');
   const upload = digest === undefined ? undefined : { digest, bytes: Number(bytes) };
   if (bytes !== undefined && !upload) input = Readable.from(wholeInput(input, bytes), { objectMode: false });
-  const data = dataFolder();
-  switch (positionals[0] ?? 'serve') {
+  const data = process.env['SCS_DATA'] ?? '/var/lib/scs';
+  const [command = 'serve'] = positionals;
+  const { subject, domain, remove } = values;
+  const call = (request?: AdminRequest) => callAdminSocket(data, command, { ...request, say });
+  const send = (body: object) => call({ body: JSON.stringify(body) });
+  switch (command) {
     case 'serve':
       return runServe();
     case 'engine':
       // The serving process starts this one to read a database or a table.
       await import('./import/readers/engine-main.ts');
-      return 0;
+      return { ok: true };
     case 'import': {
-      if (values.undo !== undefined) return finish(await undoImport(data, values.undo, say));
+      if (values.undo !== undefined) return callAdminSocket(data, 'undo', { query: { id: values.undo }, say });
       const { format, check, mapping, encoding, changed, replace, 'as-source': asSource } = values;
       if (format !== undefined && !fileFormats.some((known) => known === format))
         throw new ConfigError(`--format is one of ${fileFormats.join(', ')}`);
       const kind = values.consents ? 'consents' : 'records';
-      const { domain, subject, grant, basis, 'time-zone': timeZone } = values;
+      const { grant, basis, 'time-zone': timeZone } = values;
       if (kind === 'consents' && (subject ?? grant ?? basis) !== undefined)
         throw new ConfigError('--subject, --grant and --basis are for records; a file of consents takes a --mapping');
       if (kind === 'consents' && (changed ?? replace ?? asSource) !== undefined)
@@ -147,21 +144,10 @@ const run = async (args: readonly string[]): Promise<number> => {
         );
       const file = positionals[1] === '-' ? undefined : positionals[1];
       if (file !== undefined) input = await fileInPod(file);
-      const query = {
-        format,
-        domain,
-        timeZone,
-        encoding,
-        changed,
-        replace,
-        asSource,
-        subject,
-        grant,
-        basis,
-        name: values.name ?? file,
-      };
+      const { name = file } = values;
+      const query = { format, domain, timeZone, encoding, changed, replace, asSource, subject, grant, basis, name };
       const checking = kind === 'records' ? 'check' : 'check-consents';
-      return finish(await importFrom({ data, kind: check ? checking : kind, query, mapping, input, upload, say }));
+      return importFrom({ data, kind: check ? checking : kind, query, mapping, input, upload, say });
     }
     case 'backup':
     case 'backups':
@@ -171,57 +157,54 @@ const run = async (args: readonly string[]): Promise<number> => {
     case 'audiences':
     case 'requests':
     case 'summary':
-      return finish(await runVaultCommand(data, positionals[0] as 'backup', say));
+      return call();
     case 'log':
-      return finish(await printLog(data, JSON.parse(values.query) as object, say));
+      return printLog(data, JSON.parse(values.query) as object, say);
     case 'decide':
-      return finish(await decideFrom(data, input, say));
+      return call({ body: await readAtMost(input, MAX_DECISION_BYTES) });
     case 'resume':
-      return finish(await resumeSubmitter(data, values.submitter, say));
+      return call({ query: { submitter: values.submitter } });
     case 'sources':
-      return finish(await readSourcesNow(data, values, say));
+      return call({ query: { compare: values.compare ? 'true' : undefined, confirm: values.confirm } });
     case 'activate':
-      return finish(await activateFrom(data, { task: values.task, message: values.message }, say));
+      return send({ task: values.task, message: values.message });
     case 'consent':
-      return finish(
-        await runSubjectCommand(
-          data,
-          'consent',
-          { subject: values.subject, usage: values.usage, state: values.state },
-          say,
-        ),
-      );
+      return send({ subject, usage: values.usage, state: values.state });
     case 'erase': {
-      const outcome = await runSubjectCommand(data, 'erase', { subject: values.subject });
+      const outcome = await send({ subject });
       if (outcome.ok) say("The subject's records, documents, consents and keys are erased. Spent budget stays spent.");
-      return finish(outcome);
+      return outcome;
     }
     case 'key':
-      return finish(
-        await runSubjectCommand(data, 'key', { subject: values.subject, publicKey: values.key, remove: values.remove }),
-      );
+      return send({ subject, publicKey: values.key, remove });
     case 'document':
-    case 'documents':
-      return finish(await runDocuments(data, positionals[0] as 'document', values, input));
+    case 'documents': {
+      const { name, record, document } = values;
+      const query = { subject, name, domain, record, document };
+      if (command === 'document' && document === undefined)
+        return printDocuments(await addDocumentFrom(data, query, input));
+      return printDocuments(await call({ method: remove ? 'DELETE' : 'GET', query }));
+    }
     case 'subject': {
-      const outcome = await runSubjectCommand(data, 'subject', { subject: values.subject });
-      if (outcome.ok) process.stdout.write(`${JSON.stringify(outcome, undefined, 2)}\n`);
-      return finish(outcome);
+      const outcome = await send({ subject });
+      if (outcome.ok) say(JSON.stringify(outcome, undefined, 2));
+      return outcome;
     }
     default:
       throw new ConfigError(
-        `unknown command ${positionals[0]}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary`,
+        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary`,
       );
   }
 };
 
 allowHeapToDouble();
-try {
-  process.exitCode = await run(process.argv.slice(2));
-} catch (error) {
-  process.stderr.write(`${errorCode(error)}: ${error instanceof Error ? error.message : 'failed'}\n`);
-  process.exitCode = 1;
-}
+const ending = await run(process.argv.slice(2)).catch((error: unknown): AdminOutcome => ({
+  ok: false,
+  code: errorCode(error),
+  message: error instanceof Error ? error.message : 'failed',
+}));
+if (!ending.ok) process.stderr.write(`${ending.code}: ${ending.message}\n`);
+process.exitCode = ending.ok ? 0 : 1;
 // Everything is closed, but gRPC cannot cancel a connection that a master has not answered. It
 // would keep the pod alive until it is killed.
 if (isServer) process.exit();

@@ -17,7 +17,7 @@ import { TaskFollower } from './tasks/follower.ts';
 import { startHealth } from './health.ts';
 import type { SourceLocations } from './import/readers/reader.ts';
 import { Liveness } from './liveness.ts';
-import { hasImports, SourceLoader, type LoadingOptions } from './loading.ts';
+import { hasImports, SourceLoader } from './loading.ts';
 import { openVault } from './open-vault.ts';
 import { Approvals } from './permissions/approvals.ts';
 import { RuleNotes } from './permissions/rule-notes.ts';
@@ -34,6 +34,13 @@ import { StoreError } from './store/database/database.ts';
 import type { VaultStore } from './store/vault-store.ts';
 import { UseLog } from './uses/use-log.ts';
 
+const now = (): number => Date.now();
+
+const RULE_NOTES_MS = 2_000;
+const PARSE_BATCH_MS = 15_000;
+const DIVIDENDS_MS = 60_000;
+/** An object is removed at most this long after its segment, while the bucket answers. */
+const BUCKET_SWEEP_MS = 5 * 60_000;
 const SOURCES_POLL_MS = 2_000;
 const MAINTENANCE_MS = 60_000;
 const COMPACTION_MS = 30_000;
@@ -80,7 +87,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   let serving: VaultStore | undefined;
   let approvals: Approvals | undefined;
   const liveness = new Liveness({
-    now: () => Date.now(),
+    now,
     loopsAt: () => follower?.progressAt ?? Date.now(),
     turn: () => serving?.database.currentWrite,
   });
@@ -105,7 +112,6 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   serving = store;
   cleanup.defer(() => store.close());
   const place = backupStorageOf(config);
-  const now = (): number => Date.now();
   maintenance = new Maintenance({ store, keeper, place, manifest, log, now, onDone: probes.countTask });
   const activation = activationCommands({ store, manifest, keyFolder: env.SCS_ACTIVATION, log, now });
   const masters = createMasters({
@@ -119,14 +125,15 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   cleanup.defer(() => masters.close());
   catalogues = new Catalogues(genesis, masters, store.learn.bind(store), acceptedVersion(genesis, manifest));
   const policies = new PolicyCache(genesis, masters);
-  const pace = new ReplyDelay({ now: () => performance.now(), sleep: (ms) => sleep(ms) });
+  const pace = new ReplyDelay({ now: () => performance.now(), sleep });
   approvals = await Approvals.open(store, manifest, now);
-  const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace, approvals };
+  const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace, approvals, log, now };
   const notes = new RuleNotes(context);
-  const uses = new UseLog({ ...context, log });
+  const uses = new UseLog(context);
   const places = sourceLocations(config);
-  sources = sourceLoader(config, { ...context, places, log, signal: ending });
-  const { receipts, folders } = receiptServices({ ...context, log }, env.SCS_RECEIPTS, places);
+  // The sources are the one part of the manifest that changes without a restart.
+  sources = new SourceLoader({ ...context, places, signal: ending, sources: () => readManifest(env).sources });
+  const { receipts, folders } = receiptServices(context, env.SCS_RECEIPTS, places);
   const admin = await startAdmin(
     { store, upkeep: maintenance, activation, folders, sources, catalogues, approvals, uses },
     socketPath(env.SCS_DATA),
@@ -141,7 +148,6 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     listen: env.SCS_LISTEN,
     tls,
     authorities,
-    log,
     health,
     backups: () => ({
       lastBackupTime: maintenance.lastBackupTime,
@@ -152,14 +158,12 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     onCall: probes.countCall,
   });
   cleanup.defer(() => server.close());
-  const dividends = new Dividends({ ...context, log });
+  const dividends = new Dividends(context);
   if (manifest.rights) {
     const rights = await startRights({
       ...context,
       dividends,
       receipts,
-      log,
-      now: () => Date.now(),
       onRefusal: probes.countRightsRefusal,
       ...parseHostPort(env.SCS_RIGHTS_LISTEN),
       certificate: env.SCS_RIGHTS_TLS,
@@ -168,36 +172,36 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     });
     cleanup.defer(() => rights.close());
   }
-  const learning = followGovernance([catalogues, policies], log, ending);
+  const every = repeater(log, ending);
+  // While the masters are unreachable, the known versions apply.
+  const learn = () => catalogues.learnInForce().then(() => policies.learnInForce());
+  const learning = every(CATALOGUE_MS, learn, 'the catalogue or the policy in force is not known');
   hasServed = await hasImports(store);
   readiness = SERVING;
   const loaded = Promise.withResolvers<void>();
-  const loading = sourceLoop(sources, log, ending, loaded.resolve);
+  const loading = every(SOURCES_POLL_MS, () => readDueSources(sources, log, loaded.resolve));
   // Without any records, the Vault's answers would be useless.
   if (!hasServed) await Promise.race([loaded.promise, loading]);
   hasServed = true;
   if (ending.aborted) return;
   log.info({ port: server.port }, 'serving');
-  follower = new TaskFollower({ ...context, uses, log, onDone: probes.countTask });
-  const readinessLoop = watchState(store, ending, (state) => (readiness = state));
-  await Promise.race([
-    Promise.all([
-      follower.run(ending),
-      repeat(() => maintenance.runDueJobs(), MAINTENANCE_MS, ending),
-      repeat(() => removeAbandonedUploads(store.folders.incoming, Date.now()), MAINTENANCE_MS, ending),
-      repeat(() => maintenance.compact(), COMPACTION_MS, ending),
-      notes.run(log, ending),
-      uses.run(ending),
-      dividends.run(ending),
-      bucket?.run(ending),
-      receipts?.run(ending),
-      folders?.run(ending),
-      readinessLoop,
-      learning,
-      loading,
-    ]),
-    aborted(ending, ending).then(() => sleep(STOP_GRACE_MS)),
+  follower = new TaskFollower({ ...context, uses, onDone: probes.countTask });
+  const loops = Promise.all([
+    every(READINESS_POLL_MS, async () => (readiness = await readinessOf(store))),
+    follower.run(ending),
+    every(MAINTENANCE_MS, () => maintenance.runDueJobs()),
+    every(MAINTENANCE_MS, () => removeAbandonedUploads(store.folders.incoming, now())),
+    every(COMPACTION_MS, () => maintenance.compact()),
+    manifest.rules && every(RULE_NOTES_MS, () => notes.refresh(), 'a rule is not sealed yet'),
+    uses.run(ending),
+    every(DIVIDENDS_MS, () => dividends.runOnce(), 'dividends are not done; trying again'),
+    bucket && every(BUCKET_SWEEP_MS, () => bucket.sweep()),
+    receipts && every(PARSE_BATCH_MS, () => receipts.sendDueBatches(), 'parse tasks are not logged; trying again'),
+    folders?.run(ending),
+    learning,
+    loading,
   ]);
+  await Promise.race([loops, aborted(ending, ending).then(() => sleep(STOP_GRACE_MS))]);
   if (broken.signal.aborted) throw new StoreError('StoreBroken', "the Vault's file must be opened again", undefined);
 };
 
@@ -208,26 +212,13 @@ const sourceLocations = (config: VaultConfig): SourceLocations => ({
   secrets: config.environment.SCS_SOURCE_SECRETS,
   copyMemoryBytes: Math.max(192 * 1024 ** 2, config.memoryLimitBytes / 4),
 });
-/** The sources are the one part of the manifest that changes without a restart. */
-const sourceLoader = ({ environment }: VaultConfig, options: Omit<LoadingOptions, 'sources' | 'now'>): SourceLoader =>
-  new SourceLoader({ ...options, sources: () => readManifest(environment).sources, now: () => Date.now() });
-/** `onLoaded` is called whenever the Vault has all of its sources. */
-const sourceLoop = async (sources: SourceLoader, log: Logger, signal: AbortSignal, onLoaded: () => void) => {
-  while (!signal.aborted) {
-    await sources
-      .readDue()
-      .catch((error: unknown) => log.error({ code: errorCode(error) }, 'the sources are not followed'));
-    if (!sources.problem) onLoaded();
-    await sleep(SOURCES_POLL_MS, signal);
-  }
-};
 
 /**
  * Builds the services that read uploaded receipts and folders of them, if the manifest asks for
  * those.
  */
 const receiptServices = (
-  context: Omit<ReceiptsOptions, 'digestKeyFile' | 'now'>,
+  context: Omit<ReceiptsOptions, 'digestKeyFile'>,
   secretFolder: string | undefined,
   places: SourceLocations,
 ): { readonly receipts?: Receipts; readonly folders?: ReceiptFolders } => {
@@ -235,44 +226,28 @@ const receiptServices = (
   const { receipts: spec, enterprise } = manifest;
   if (!spec) return {};
   const digestKeyFile = secretFolder && `${secretFolder}/key`;
-  const receipts = new Receipts({ ...context, digestKeyFile, now: () => Date.now() });
+  const receipts = new Receipts({ ...context, digestKeyFile });
   if (spec.folders.length === 0) return { receipts };
   return { receipts, folders: new ReceiptFolders({ store, receipts, spec, enterprise, places, log }) };
 };
 
-const watchState = async (
-  store: VaultStore,
-  signal: AbortSignal,
-  report: (state: VaultHealthStatus) => void,
-): Promise<void> => {
-  while (!signal.aborted) {
-    report(await readinessOf(store));
-    await sleep(READINESS_POLL_MS, signal);
-  }
-};
-
-/**
- * Polls for the catalogue and policy in force. While the masters are unreachable, the known
- * versions apply.
- */
-const followGovernance = async (
-  followed: readonly (Catalogues | PolicyCache)[],
-  log: Logger,
-  signal: AbortSignal,
-): Promise<void> => {
-  while (!signal.aborted) {
-    try {
-      for (const versions of followed) await versions.learnInForce();
-    } catch (error) {
-      log.warn({ code: errorCode(error) }, 'the catalogue or the policy in force is not known');
+/** Runs `work` again and again, with pauses. With `failure`, an error is logged and ends nothing. */
+const repeater =
+  (log: Logger, signal: AbortSignal) =>
+  async (pauseMs: number, work: () => Promise<unknown>, failure?: string): Promise<void> => {
+    while (!signal.aborted) {
+      await work().catch((error: unknown) => {
+        if (failure === undefined) throw error;
+        log.warn({ code: errorCode(error) }, failure);
+      });
+      await sleep(pauseMs, signal);
     }
-    await sleep(CATALOGUE_MS, signal);
-  }
-};
+  };
 
-const repeat = async (work: () => Promise<void>, pauseMs: number, signal: AbortSignal): Promise<void> => {
-  while (!signal.aborted) {
-    await work();
-    await sleep(pauseMs, signal);
-  }
+/** `onLoaded` is called whenever the Vault has all of its sources. */
+const readDueSources = async (sources: SourceLoader, log: Logger, onLoaded: () => void): Promise<void> => {
+  await sources
+    .readDue()
+    .catch((error: unknown) => log.error({ code: errorCode(error) }, 'the sources are not followed'));
+  if (!sources.problem) onLoaded();
 };

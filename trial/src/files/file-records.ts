@@ -12,7 +12,6 @@ import { ScsError } from '@scs/client/errors';
 import { formatNumber } from '@scs/client/sql';
 import { allRowsSql } from '@scs/executor';
 import { hasOneRowPerSubject } from '@scs/ingest';
-import { countRows } from '@scs/vault/staging';
 import { inferDatabase, type InferredDatabase } from '../links/index.ts';
 import { withSubjectOfTable } from '../links/person.ts';
 import { planSnapshots } from '../links/snapshots.ts';
@@ -156,7 +155,7 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
     vaults.push({
       vault,
       tables: Object.keys(tables),
-      people: only?.people ?? Number(await countRows(scratch.sql, subjects)),
+      people: only?.people ?? Number(await scratch.sql.countRows(subjects)),
     });
   }
   // The snapshot of a Vault with several tables holds their names.

@@ -12,7 +12,6 @@ import {
   tableFieldsOf,
 } from '@scs/ingest';
 import {
-  countRows,
   quoteIdentifier,
   recordsSql,
   repeatedKeys,
@@ -86,7 +85,7 @@ const imported = async (
   const { losses, fields, notes, findings } = staged;
   assertLossesAllowed(losses, Number(staged.rows), unmatched);
   const records = await keptRecords(scratch, staged, mapping);
-  const rows = Number(mapping.key === undefined ? staged.rows : await countRows(sql, records));
+  const rows = Number(mapping.key === undefined ? staged.rows : await sql.countRows(records));
   if (rows === 0)
     throw new ImportError('NothingMapped', 'it has headings and no rows; export it again, or leave it out');
   const values = columns.map((column) => {

@@ -10,7 +10,6 @@ import { formatOfFile, ImportError, isEmptyFile } from '@scs/ingest';
 import {
   openTable,
   sqlOn,
-  withStatementCallback,
   type FileTable,
   type OpenTable,
   type Sql,
@@ -55,7 +54,7 @@ export class Scratch implements TableHost, Disposable {
     this.#folder = folder;
     this.#instance = instance;
     this.#connection = connection;
-    this.sql = withStatementCallback(sqlOn(connection, 'memory'), () => signal.throwIfAborted());
+    this.sql = sqlOn(connection, 'memory', () => signal.throwIfAborted());
     this.folders = { incoming: folder.path };
   }
 

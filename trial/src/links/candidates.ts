@@ -1,6 +1,6 @@
 /** Copies the columns that could be keys as numbers, so that all rows can be compared quickly. */
 import { MARKERS, problemOf } from '@scs/ingest';
-import { asText, countRows, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/vault/staging';
+import { asText, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/vault/staging';
 import type { DataFile } from '../files/layout.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
 import { tableColumns, type TableColumn } from '../infer/headings.ts';
@@ -72,5 +72,5 @@ export const repeatsOf = async (
 ): Promise<number> => {
   if (key.some(({ filled }) => filled < count)) return count;
   const distinct = `(SELECT DISTINCT ${VAULT}, ${namesSql(key).join()} FROM ${rows} r)`;
-  return count - Number(await countRows(scratch.sql, distinct));
+  return count - Number(await scratch.sql.countRows(distinct));
 };

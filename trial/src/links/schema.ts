@@ -2,7 +2,6 @@
  * Finds each table's key and links, and the way to its person. Names propose, and values decide.
  */
 import { ScsError } from '@scs/client/errors';
-import { countRows } from '@scs/vault/staging';
 import type { Scratch } from '../files/scratch.ts';
 import { namesSql, repeatsOf, VAULT, type Candidate, type CopiedTable } from './candidates.ts';
 import { isOwnName, likeness, LIKENESS, ROW_NUMBER, thingOf } from './names.ts';
@@ -107,7 +106,7 @@ const linksOf = async (
 ): Promise<FoundLink[]> => {
   const links: FoundLink[] = [];
   for (const link of tables.flatMap((target) => likelyLinks(table, target, isJoined))) {
-    const matched = Number(await countRows(scratch.sql, `${table.rows} r SEMI ${linkSql(link)}`));
+    const matched = Number(await scratch.sql.countRows(`${table.rows} r SEMI ${linkSql(link)}`));
     if (matched > 0) links.push({ ...link, matched });
   }
   const rank = (link: FoundLink): number => Math.min(link.likeness, LIKENESS.thing) + isHome(link) / 2;
@@ -153,7 +152,7 @@ const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): vo
 /** A link between tables of people promises that both rows are the same person's. */
 const staysWithPerson = async (scratch: Scratch, table: FoundTable, link: FoundLink): Promise<boolean> => {
   if (link === table.owner || !link.target.owned) return true;
-  const strays = await countRows(scratch.sql, `${table.owned} r ${linkSql(link)} WHERE r.${PERSON} <> p.${PERSON}`);
+  const strays = await scratch.sql.countRows(`${table.owned} r ${linkSql(link)} WHERE r.${PERSON} <> p.${PERSON}`);
   return strays === 0n && link.target !== table;
 };
 

@@ -4,7 +4,7 @@
  */
 import type { TableColumn } from '@scs/protocol/sql';
 import { as, findAll, lastName, targetsOf } from '@scs/client/syntax-tree';
-import { countRows, quoteIdentifier, type Sql } from '@scs/vault/staging';
+import { quoteIdentifier, type Sql } from '@scs/vault/staging';
 import type { PlainStatement, TableRead } from './statement.ts';
 
 export interface PooledRead extends TableRead {
@@ -15,7 +15,7 @@ export interface PooledRead extends TableRead {
 }
 
 export const storedSql = ({ attribute }: TableColumn): string => quoteIdentifier(attribute.derivation.from);
-export const countOf = async (sql: Sql, select: string): Promise<number> => Number(await countRows(sql, `(${select})`));
+export const countOf = async (sql: Sql, select: string): Promise<number> => Number(await sql.countRows(`(${select})`));
 export const keyOf = ({ table: { columns, key } }: TableRead): TableColumn[] =>
   columns.filter(({ name }) => key?.includes(name));
 const nameOf = (node: object | undefined): string => lastName(as('ColumnRef', node)?.fields);

@@ -5,9 +5,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VaultSpec } from '@scs/protocol/resources';
-import { CodedError, type Logger } from '@scs/runtime';
-import type { VaultStore } from '../store/vault-store.ts';
-import { activate, listReadyAudiences, type ActivationOutcome } from './activate.ts';
+import { CodedError } from '@scs/runtime';
+import { activate, listReadyAudiences, type ActivationContext, type ActivationOutcome } from './activate.ts';
 import { httpWebhook, webhookUrl, type Webhook } from './webhook.ts';
 
 export interface ActivationCommands {
@@ -19,17 +18,13 @@ export interface ActivationCommands {
 export class ActivationError extends CodedError<
   'ActivationNotConfigured' | 'ActivationKeyMissing' | 'AudienceAmbiguous'
 > {}
-export interface ActivationOptions {
-  readonly store: VaultStore;
+export interface ActivationOptions extends Omit<ActivationContext, 'webhook'> {
   readonly manifest: Pick<VaultSpec, 'activation'>;
   /**
    * The folder with the file `key`, and with `ca.crt` if a private CA issued the webhook's
    * certificate.
    */
   readonly keyFolder: string | undefined;
-  readonly log: Logger;
-  /** Returns Unix time in milliseconds. */
-  readonly now: () => number;
 }
 
 const webhookOf = async ({ manifest, keyFolder, now }: ActivationOptions): Promise<Webhook> => {

@@ -13,22 +13,30 @@ import { Transform, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { UseQuery, VaultUse } from '@scs/protocol/rules';
-import { CodedError, errorCode } from '@scs/runtime';
+import { CodedError, errorCode, readAtMost } from '@scs/runtime';
 import { MAX_FILE_BYTES } from '@scs/ingest';
 import { UPLOAD_PREFIX } from '../store/database/files.ts';
 import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
-import { readLimitedBody } from './documents.ts';
 import type { ImportKind } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
-import { MAX_DECISION_BYTES, socketPath } from './socket.ts';
+import { socketPath } from './socket.ts';
 import { receiveUpload, type Upload } from './uploads.ts';
+
+/** The request's query parameters, as listed in `socket.ts`. */
+type Query = Readonly<Record<string, string | undefined>>;
+
+export interface AdminRequest {
+  readonly method?: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly query?: Query;
+  readonly body?: string | Uint8Array | undefined;
+  readonly say?: (line: string) => void;
+}
 
 export interface ImportArguments {
   /** The Vault's data folder. */
   readonly data: string;
   readonly kind: ImportKind;
-  /** The request's query parameters, as listed in `socket.ts`. */
-  readonly query: Readonly<Record<string, string | undefined>>;
+  readonly query: Query;
   /** The mapping as JSON. */
   readonly mapping?: string | undefined;
   readonly input: Readable;
@@ -45,20 +53,21 @@ const STOPPED =
  * Calls the serving process, and passes its progress lines to `say`. Rejects if no Vault is
  * serving.
  */
-const callAdminSocket = (
+export const callAdminSocket = (
   data: string,
-  path: string,
-  body: string | Uint8Array | undefined,
-  say: (line: string) => void,
-  method = 'POST',
+  route: string,
+  { method = 'POST', query = {}, body, say }: AdminRequest = {},
 ): Promise<AdminOutcome> =>
   new Promise((resolve, reject) => {
+    const given = new URLSearchParams();
+    for (const [name, value] of Object.entries(query)) if (value !== undefined) given.set(name, value);
+    const path = `/${route}?${given.toString()}`;
     const cut = (): void => reject(new VaultStopped('VaultStopped', STOPPED));
     const request = http.request({ socketPath: socketPath(data), path, method }, (response) => {
       let last: string | undefined;
       const lines = createInterface({ input: response });
       lines.on('line', (line) => {
-        if (last !== undefined) say(last);
+        if (last !== undefined) say?.(last);
         last = line;
       });
       lines.on('close', () =>
@@ -115,14 +124,12 @@ export const importFrom = async ({
   await awaitStart(data, say);
   const file = randomUUID();
   const path = join(data, 'incoming', file);
-  const given = new URLSearchParams({ file });
-  for (const [name, value] of Object.entries(query)) if (value !== undefined) given.set(name, value);
-  const call = () => callAdminSocket(data, `/${kind}?${given.toString()}`, mapping, say);
+  const call = () => callAdminSocket(data, kind, { query: { file, ...query }, body: mapping, say });
   try {
     if (upload) {
       const name = UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping]));
       const part = join(data, 'incoming', name);
-      const keyed = await callAdminSocket(data, '/upload-key', undefined, say);
+      const keyed = await callAdminSocket(data, 'upload-key');
       if (!keyed.ok) return keyed;
       await receiveUpload(path, { ...upload, part, key: String(keyed['key']) }, input, say);
       // The call throws if the Vault stops, and then the part stays.
@@ -137,42 +144,13 @@ export const importFrom = async ({
     await rm(path, { force: true });
   }
 };
-/** Runs a command that concerns one subject. */
-export const runSubjectCommand = (
-  data: string,
-  what: 'consent' | 'erase' | 'subject' | 'key',
-  body: object,
-  say: (line: string) => void = () => undefined,
-): Promise<AdminOutcome> => callAdminSocket(data, `/${what}`, JSON.stringify(body), say);
-export const undoImport = (data: string, id: string, say: (line: string) => void): Promise<AdminOutcome> =>
-  callAdminSocket(data, `/undo?${new URLSearchParams({ id }).toString()}`, undefined, say);
-export const resumeSubmitter = (data: string, submitter: string, say: (line: string) => void): Promise<AdminOutcome> =>
-  callAdminSocket(data, `/resume?${new URLSearchParams({ submitter }).toString()}`, undefined, say);
-export const readSourcesNow = (
-  data: string,
-  { compare, confirm }: { readonly compare: boolean; readonly confirm?: string | undefined },
-  say: (line: string) => void,
-): Promise<AdminOutcome> => {
-  const query = new URLSearchParams({ ...(compare && { compare: 'true' }), ...(confirm !== undefined && { confirm }) });
-  return callAdminSocket(data, `/sources?${query.toString()}`, undefined, say);
-};
-/** Runs a command that concerns the whole Vault, and passes its progress lines to `say`. */
-export const runVaultCommand = (
-  data: string,
-  what: 'backup' | 'backups' | 'rotate-key' | 'imports' | 'receipts' | 'audiences' | 'requests' | 'summary',
-  say: (line: string) => void,
-): Promise<AdminOutcome> => callAdminSocket(data, `/${what}`, undefined, say);
-/** Passes on an owner's decision, which the input holds as JSON. */
-export const decideFrom = async (data: string, input: Readable, say: (line: string) => void): Promise<AdminOutcome> =>
-  callAdminSocket(data, '/decide', await readLimitedBody(input as AsyncIterable<Buffer>, MAX_DECISION_BYTES), say);
 /** Asks for the log a page at a time, so that a slow reader costs the serving process no memory. */
 export const printLog = async (data: string, query: UseQuery, say: (line: string) => void): Promise<AdminOutcome> => {
   let { after, limit } = query;
   for (;;) {
     const lines: string[] = [];
-    const outcome = await callAdminSocket(data, '/log', JSON.stringify({ ...query, after, limit }), (line) =>
-      lines.push(line),
-    );
+    const body = JSON.stringify({ ...query, after, limit });
+    const outcome = await callAdminSocket(data, 'log', { body, say: (line) => lines.push(line) });
     const last = lines.at(-1);
     if (last !== undefined) say(lines.join('\n'));
     if (limit !== undefined) limit -= lines.length;
@@ -182,24 +160,5 @@ export const printLog = async (data: string, query: UseQuery, say: (line: string
   }
 };
 /** Adds the input as a document. */
-export const addDocumentFrom = async (
-  data: string,
-  about: Readonly<Record<string, string>>,
-  input: Readable,
-): Promise<AdminOutcome> => {
-  const content = await readLimitedBody(input as AsyncIterable<Buffer>, MAX_DOCUMENT_BYTES);
-  return callAdminSocket(data, `/documents?${new URLSearchParams(about).toString()}`, content, () => undefined, 'PUT');
-};
-export const requestDocuments = (
-  data: string,
-  method: 'GET' | 'DELETE',
-  what: 'documents' | 'document',
-  about: Readonly<Record<string, string>>,
-): Promise<AdminOutcome> =>
-  callAdminSocket(data, `/${what}?${new URLSearchParams(about).toString()}`, undefined, () => undefined, method);
-/** Activates a kept audience (T1), and passes progress lines to `say`. */
-export const activateFrom = (
-  data: string,
-  body: { task: unknown; message: unknown },
-  say: (line: string) => void,
-): Promise<AdminOutcome> => callAdminSocket(data, '/activate', JSON.stringify(body), say);
+export const addDocumentFrom = async (data: string, query: Query, input: Readable): Promise<AdminOutcome> =>
+  callAdminSocket(data, 'documents', { method: 'PUT', query, body: await readAtMost(input, MAX_DOCUMENT_BYTES) });

@@ -12,7 +12,7 @@ import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, bought, fill, openStore, VAULT } from '../testing/a-store.ts';
 import { Maintenance } from '../maintenance.ts';
-import { addDocumentFrom, requestDocuments } from './client.ts';
+import { addDocumentFrom, callAdminSocket } from './client.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { socketPath, startAdmin, type AdminSocket } from './socket.ts';
 
@@ -50,11 +50,11 @@ const add = (content: Buffer, about: Readonly<Record<string, string>> = {}): Pro
 test('a document is added, listed, read and removed; each look at it is noted for its subject', async () => {
   const { document } = Added.parse(await add(PDF));
   const one = { subject: 'ann', document };
-  expect(await requestDocuments(data, 'GET', 'documents', { subject: 'ann' })).toMatchObject({
+  expect(await callAdminSocket(data, 'documents', { method: 'GET', query: { subject: 'ann' } })).toMatchObject({
     ok: true,
     documents: [{ document, name: 'receipt.pdf', bytes: PDF.length }],
   });
-  expect(await requestDocuments(data, 'GET', 'document', one)).toEqual({
+  expect(await callAdminSocket(data, 'document', { method: 'GET', query: one })).toEqual({
     ok: true,
     name: 'receipt.pdf',
     content: PDF.toString('base64'),
@@ -62,15 +62,20 @@ test('a document is added, listed, read and removed; each look at it is noted fo
   expect(await store.database.read((sql) => sql.rows('SELECT what, "by" FROM access'))).toEqual([
     { what: 'seen', by: 'operator' },
   ]);
-  expect(await requestDocuments(data, 'DELETE', 'document', one)).toEqual({ ok: true });
-  expect(await requestDocuments(data, 'GET', 'document', one)).toMatchObject({ ok: false, code: 'DocumentUnknown' });
+  expect(await callAdminSocket(data, 'document', { method: 'DELETE', query: one })).toEqual({ ok: true });
+  expect(await callAdminSocket(data, 'document', { method: 'GET', query: one })).toMatchObject({
+    ok: false,
+    code: 'DocumentUnknown',
+  });
 });
 
 if (LONG_RUN)
   test('the largest one goes through; what is larger, of nobody, or of half a record, is refused', async () => {
     const largest = Buffer.alloc(MAX_DOCUMENT_BYTES, 7);
     const { document } = Added.parse(await add(largest));
-    const read = Read.parse(await requestDocuments(data, 'GET', 'document', { subject: 'ann', document }));
+    const read = Read.parse(
+      await callAdminSocket(data, 'document', { method: 'GET', query: { subject: 'ann', document } }),
+    );
     expect(Buffer.from(read.content, 'base64').equals(largest)).toBe(true);
     await expect(add(Buffer.alloc(MAX_DOCUMENT_BYTES + 1))).rejects.toThrow(`more than ${MAX_DOCUMENT_BYTES} bytes`);
     expect(await add(PDF, { subject: 'bob' })).toMatchObject({ ok: false, code: 'SubjectUnknown' });

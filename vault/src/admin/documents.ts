@@ -4,6 +4,7 @@
  */
 import type http from 'node:http';
 import { buffer } from 'node:stream/consumers';
+import { readAtMost } from '@scs/runtime';
 import * as z from 'zod';
 import {
   addDocument,
@@ -17,18 +18,6 @@ import {
 import { MAX_SUBJECT_LENGTH } from '../store/subjects/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { AdminOutcome } from './outcome.ts';
-
-/** Reads the whole input. Throws RangeError if it exceeds `max` bytes. */
-export const readLimitedBody = async (input: AsyncIterable<Buffer>, max: number): Promise<Buffer> => {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of input) {
-    size += chunk.length;
-    if (size > max) throw new RangeError(`there are more than ${max} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
-};
 
 const text = (max: number) => z.string().min(1).max(max);
 const SubjectQuery = z.strictObject({ subject: text(MAX_SUBJECT_LENGTH) });
@@ -54,13 +43,8 @@ const missing: AdminOutcome = { ok: false, code: 'DocumentUnknown', message: 'th
 const add = async (store: VaultStore, request: http.IncomingMessage, query: unknown): Promise<AdminOutcome> => {
   const { subject, name, domain, record } = NewDocumentQuery.parse(query);
   const of = domain === undefined || record === undefined ? undefined : { domain, record };
-  const added = await addDocument(store, {
-    subject,
-    name,
-    of,
-    content: await readLimitedBody(request, MAX_DOCUMENT_BYTES),
-    time: Date.now(),
-  });
+  const content = await readAtMost(request, MAX_DOCUMENT_BYTES);
+  const added = await addDocument(store, { subject, name, of, content, time: Date.now() });
   return added.ok ? added : { ...added, message: REASONS[added.code] };
 };
 const read = async (store: VaultStore, query: unknown): Promise<AdminOutcome> => {

@@ -6,6 +6,7 @@ import { rm, stat } from 'node:fs/promises';
 import type http from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readAtMost } from '@scs/runtime';
 import * as z from 'zod';
 import { changeRules, consentKinds, ConsentMapping, fileFormats, Mapping } from '@scs/protocol/resources';
 import { formatOfFile, ImportError, parsePeriod, tableOfFile } from '@scs/ingest';
@@ -24,7 +25,6 @@ import {
 } from '../import/import.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Catalogues } from '../tasks/catalogues.ts';
-import { readLimitedBody } from './documents.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { withProgressReports } from './progress.ts';
 
@@ -46,7 +46,7 @@ const FileQuery = z.strictObject({
 const MAX_MAPPING_BYTES = 128 * 1024;
 
 const mappingOf = async <T>(request: http.IncomingMessage, schema: z.ZodType<T>): Promise<T | undefined> => {
-  const body = (await readLimitedBody(request, MAX_MAPPING_BYTES)).toString();
+  const body = (await readAtMost(request, MAX_MAPPING_BYTES)).toString();
   try {
     return body === '' ? undefined : schema.parse(JSON.parse(body));
   } catch (error) {

@@ -31,7 +31,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { consentKinds } from '@scs/protocol/resources';
 import { consentStates, Decision, UseQuery } from '@scs/protocol/rules';
-import { close, errorCode, listen, type Logger } from '@scs/runtime';
+import { close, errorCode, listen, readAtMost, type Logger } from '@scs/runtime';
 import { MAX_MESSAGE } from '../activation/activate.ts';
 import { ActivationError, type ActivationCommands } from '../activation/commands.ts';
 import { WebhookError } from '../activation/webhook.ts';
@@ -51,7 +51,7 @@ import type { Maintenance } from '../maintenance.ts';
 import { MAX_SUBJECT_LENGTH } from '../store/subjects/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { LogError, type UseLog } from '../uses/use-log.ts';
-import { answerDocuments, readLimitedBody } from './documents.ts';
+import { answerDocuments } from './documents.ts';
 import { importFile, takeImportBack, type ImportServices } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { uploadKeyOf } from './uploads.ts';
@@ -71,9 +71,8 @@ type Say = (line: string) => void;
 const failedOutcome = (code: string, message: string): AdminOutcome => ({ ok: false, code, message });
 const NO_LOG = failedOutcome('UnknownRequest', 'this Vault keeps no log');
 
-const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<unknown> => {
-  return JSON.parse((await readLimitedBody(request, limit)).toString('utf8')) as unknown;
-};
+const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<unknown> =>
+  JSON.parse((await readAtMost(request, limit)).toString('utf8'));
 
 /** A mistyped name would otherwise look like a revocation that has taken effect. */
 const recordConsent = async (store: VaultStore, entry: z.infer<typeof Consent>, say: Say): Promise<AdminOutcome> => {

@@ -8,7 +8,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aFolder, DOMAIN, PRODUCER } from '../testing/a-store.ts';
-import { importFrom, runSubjectCommand, runVaultCommand } from './client.ts';
+import { callAdminSocket, importFrom } from './client.ts';
 import { receiveUpload, removeAbandonedUploads } from './uploads.ts';
 
 const ROWS = Array.from({ length: 300 }, (_, i) => `c${i},${PRODUCER},tea\n`);
@@ -63,7 +63,7 @@ if (LONG_RUN)
     expect(await readdir(join(data, 'incoming'))).toEqual([expect.stringMatching(/^upload-/)]);
     expect(await send()).toEqual({ ok: true, fresh: false, rows: '0', sent: 0 });
     const reports: unknown[] = [];
-    await runVaultCommand(data, 'imports', (line) => reports.push(JSON.parse(line)));
+    await callAdminSocket(data, 'imports', { say: (line) => reports.push(JSON.parse(line)) });
     expect(reports).toMatchObject([{ stored: '300', producers: [{ records: '300' }] }]);
     expect(await readdir(join(data, 'incoming'))).toEqual([]);
   });
@@ -71,7 +71,7 @@ if (LONG_RUN)
 test('a kept part is unreadable, and an erasure removes it without stopping a running upload', async () => {
   const { data, start, send } = await aVault();
   const incoming = join(data, 'incoming');
-  const erase = () => runSubjectCommand(data, 'erase', { subject: 'nobody yet' });
+  const erase = () => callAdminSocket(data, 'erase', { body: JSON.stringify({ subject: 'nobody yet' }) });
   await start();
   await send(FILE.subarray(0, 1000));
   const [name = '', ...others] = await readdir(incoming);

@@ -15,11 +15,14 @@ import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdir, open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { parseJsonAs } from '@scs/protocol/core';
+import { errorCode, readAtMost } from '@scs/runtime';
 import * as z from 'zod';
 import { RESTORED } from '../store/journaling/sync.ts';
 import { newDataKey, type KeyManager } from '../keys/key-file.ts';
-import { KeyError } from '../keys/key-source.ts';
 import type { Sql } from '../store/database/database.ts';
 import { FIRST_FILE, nextFile } from '../store/database/files.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -98,10 +101,13 @@ export const makeBackup = async (
       await putSealed(store.folders.sealed, storage, `${id}/snapshots`);
       return measure.result();
     });
-    await readBack(storage, id, file);
+    const readBack = new StreamDigest();
+    for await (const _ of readBack.of(storage.get(`${id}/${FIRST_FILE}`)));
+    if (!isDeepStrictEqual(readBack.result(), file))
+      throw new BackupError('BackupDamaged', `backup ${id} does not read as it was written`);
     await putSealed(store.folders.documents, storage, `${id}/documents`);
     const description: BackupMetadata = { format: 1, vault: store.vault, ...file, ...wrapped };
-    await storage.put(`${id}/backup.json`, singleChunk(Buffer.from(JSON.stringify(description))));
+    await storage.put(`${id}/backup.json`, Readable.from(Buffer.from(JSON.stringify(description))));
     await readBackupMetadata(storage, id, store.vault);
     return id;
   } catch (error) {
@@ -109,20 +115,6 @@ export const makeBackup = async (
     for (const name of ['backup.json', FIRST_FILE]) await storage.remove(`${id}/${name}`).catch(() => undefined);
     throw error;
   }
-};
-const readBack = async (
-  storage: BackupStorage,
-  id: string,
-  file: Pick<BackupMetadata, 'bytes' | 'sha256'>,
-): Promise<void> => {
-  const measure = new StreamDigest();
-  for await (const _ of measure.of(storage.get(`${id}/${FIRST_FILE}`)));
-  const { bytes, sha256 } = measure.result();
-  if (bytes !== file.bytes || sha256 !== file.sha256)
-    throw new BackupError('BackupDamaged', `backup ${id} does not read as it was written`);
-};
-const singleChunk = async function* (bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
-  yield await Promise.resolve(bytes);
 };
 
 const SEALED = /^\d{1,20}\.sealed$/;
@@ -135,7 +127,7 @@ const putSealed = async (folder: string, storage: BackupStorage, prefix: string)
     if (!SEALED.test(name)) continue;
     await using file = await open(join(folder, name)).catch((error: unknown) => {
       // A document was erased in the meantime.
-      if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+      if (errorCode(error) === 'ENOENT') return undefined;
       throw error;
     });
     if (file) await storage.put(`${prefix}/${name}`, file.createReadStream({ autoClose: false }));
@@ -165,18 +157,10 @@ export const pruneBackups = async (storage: BackupStorage, keep: number, proven:
 };
 
 const readBackupMetadata = async (storage: BackupStorage, id: string, vault: string): Promise<BackupMetadata> => {
-  let text = '';
-  for await (const chunk of storage.get(`${id}/backup.json`)) {
-    text += Buffer.from(chunk).toString('utf8');
-    if (text.length > MAX_DESCRIPTION)
-      throw new BackupError('BackupDamaged', `backup ${id} is not described as backups are`);
-  }
-  let description: BackupMetadata;
-  try {
-    description = BackupMetadata.parse(JSON.parse(text));
-  } catch (error) {
-    throw new BackupError('BackupDamaged', `backup ${id} is not described as backups are`, error);
-  }
+  const damaged = (): Error => new BackupError('BackupDamaged', `backup ${id} is not described as backups are`);
+  const text = await readAtMost(storage.get(`${id}/backup.json`), MAX_DESCRIPTION, damaged);
+  const description = parseJsonAs(BackupMetadata, text.toString());
+  if (!description) throw damaged();
   if (description.vault === vault) return description;
   throw new BackupError('BackupDamaged', `backup ${id} is of another Vault`);
 };
@@ -195,12 +179,7 @@ export const isBackupUsable = async (
     await keyManager.unwrap(await readBackupMetadata(storage, id, vault));
     return true;
   } catch (error) {
-    if (
-      error instanceof KeyError
-        ? error.code === 'KeyRefused'
-        : error instanceof BackupError && error.code === 'BackupDamaged'
-    )
-      return false;
+    if (['KeyRefused', 'BackupDamaged'].includes(errorCode(error))) return false;
     throw error;
   }
 };
@@ -224,8 +203,7 @@ export const restoreBackup = async (
   await mkdir(join(at.folder, 'store'), { recursive: true, mode: 0o700 });
   const measure = new StreamDigest();
   await pipeline(measure.of(storage.get(`${id}/${FIRST_FILE}`)), createWriteStream(path, { mode: 0o600, flush: true }));
-  const seen = measure.result();
-  if (seen.bytes !== bytes || seen.sha256 !== sha256) {
+  if (!isDeepStrictEqual(measure.result(), { bytes, sha256 })) {
     await rm(path, { force: true });
     throw new BackupError('BackupDamaged', `the file of backup ${id} is not the one described`);
   }

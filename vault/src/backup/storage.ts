@@ -2,12 +2,12 @@
  * Backup storage: a folder on a separate volume, or a bucket. Names are `<id>/<file>`, and each
  * file is written atomically.
  */
-import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { CodedError } from '@scs/runtime';
+import { CodedError, errorCode } from '@scs/runtime';
 import { CloudError, PART_BYTES, type Bucket } from '@scs/runtime/cloud';
+import { writeDurably } from '../durable-file.ts';
 
 /**
  * BackupUnavailable is transient. BackupRefused means wrong credentials or permissions for the
@@ -37,10 +37,7 @@ const unavailable = (error: unknown): BackupError => {
     );
   return new BackupError('BackupUnavailable', 'the place of the backups can’t be read or written', error);
 };
-const isMissing = (error: unknown): boolean =>
-  error instanceof CloudError
-    ? error.code === 'CloudMissing'
-    : error instanceof Error && 'code' in error && error.code === 'ENOENT';
+const isMissing = (error: unknown): boolean => ['CloudMissing', 'ENOENT'].includes(errorCode(error));
 const withBackupErrors = async <T>(work: () => Promise<T>): Promise<T> => {
   try {
     return await work();
@@ -55,14 +52,6 @@ const streamWithBackupErrors = async function* (chunks: AsyncIterable<Uint8Array
     throw isMissing(error) ? new BackupError('BackupMissing', 'there is no such backup', error) : unavailable(error);
   }
 };
-const flush = async (path: string): Promise<void> => {
-  const file = await open(path, 'r');
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-};
 
 export class FolderBackupStorage implements BackupStorage {
   readonly #folder: string;
@@ -73,16 +62,11 @@ export class FolderBackupStorage implements BackupStorage {
     return withBackupErrors(async () => {
       const path = join(this.#folder, name);
       await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-      await pipeline(chunks, createWriteStream(`${path}.partial`, { mode: 0o600 }));
-      await flush(`${path}.partial`);
-      await rename(`${path}.partial`, path);
-      await flush(dirname(path));
+      await writeDurably(path, chunks);
     });
   }
   get(name: string): AsyncIterable<Uint8Array> {
-    return streamWithBackupErrors(
-      createReadStream(join(this.#folder, name), { highWaterMark: 1024 ** 2 }) as AsyncIterable<Uint8Array>,
-    );
+    return streamWithBackupErrors(createReadStream(join(this.#folder, name), { highWaterMark: 1024 ** 2 }));
   }
   list(): Promise<readonly string[]> {
     return withBackupErrors(async () => {

@@ -12,11 +12,10 @@ import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { isTerminal, leavesUnderRoot, subjectsOfBand } from '@scs/protocol/rules';
-import type { MastersPort } from '@scs/proto';
-import { errorCode, sleep, type Logger } from '@scs/runtime';
+import type { Logger } from '@scs/runtime';
 import { certifiedTask } from '../tasks/certified.ts';
 import { saveReceiptRewards, saveVerdicts, rewardsOf } from '../receipts/tasks.ts';
-import type { VaultStore } from '../store/vault-store.ts';
+import type { StatementSender } from '../tasks/statements.ts';
 import { contributionsTo } from './contributions.ts';
 import { hasDividendLeaves, leavesOfAccount, promiseLeaves } from '../store/dividends/leaves.ts';
 import {
@@ -32,14 +31,10 @@ import {
 } from '../store/dividends/tables.ts';
 import { DividendTrees } from './trees.ts';
 
-export interface DividendsOptions {
-  readonly store: VaultStore;
-  readonly masters: Pick<MastersPort, 'getLeaf' | 'submit'>;
+export interface DividendsOptions extends StatementSender {
   readonly genesis: Genesis;
-  readonly genesisDigest: string;
   readonly manifest: Pick<VaultSpec, 'sizeBand'>;
   readonly log: Logger;
-  readonly everyMs?: number;
 }
 /** A producer's proofs for claiming, each with a receipt that the Vault signed. */
 export interface ProducerEarnings extends DividendProofs {
@@ -61,18 +56,6 @@ export class Dividends {
   constructor(options: DividendsOptions) {
     this.#options = options;
     this.#trees = new DividendTrees(options.store, (epoch) => this.#secret('dividends', epoch));
-  }
-
-  async run(signal: AbortSignal): Promise<void> {
-    const { log, store, everyMs = 60_000 } = this.#options;
-    while (!signal.aborted) {
-      try {
-        await this.runOnce();
-      } catch (error) {
-        log.warn({ vault: store.vault, code: errorCode(error) }, 'dividends are not done; trying again');
-      }
-      await sleep(everyMs, signal);
-    }
   }
 
   /**
@@ -201,12 +184,8 @@ export class Dividends {
       const claim = await this.#trees.claimOf(leaf);
       const receipt = { vault: store.vault, epoch, number, account, amount: claim.amount };
       claims.push(claim);
-      receipts.push({
-        epoch,
-        number,
-        amount: claim.amount,
-        signature: signStatement(store.keys.signSeed, 'vault.dividend-receipt', genesisDigest, receipt),
-      });
+      const signature = signStatement(store.keys.signSeed, 'vault.dividend-receipt', genesisDigest, receipt);
+      receipts.push({ epoch, number, amount: claim.amount, signature });
     }
     return { account, claims, receipts };
   }

@@ -21,6 +21,9 @@ interface Content {
   /** Throws ImportError FileChanged if the file has changed since hashing began. */
   readonly ensureSame: () => Promise<void>;
 }
+/** Unlike the modification time, the inode's change time cannot be backdated. */
+const SAME_FILE = ['dev', 'ino', 'size', 'ctimeNs'] as const;
+
 /** Throws ImportError on a missing or oversized file. */
 export const contentOf = async (path: string): Promise<Content> => {
   const statFile = () => stat(path, { bigint: true }).catch(() => undefined);
@@ -34,27 +37,16 @@ export const contentOf = async (path: string): Promise<Content> => {
     digest: hash.digest('hex'),
     ensureSame: async () => {
       const now = await statFile();
-      // Unlike the modification time, the inode's change time cannot be backdated.
-      const same =
-        now &&
-        now.dev === found.dev &&
-        now.ino === found.ino &&
-        now.size === found.size &&
-        now.ctimeNs === found.ctimeNs;
-      if (!same) throw new ImportError('FileChanged', 'the file was changed while it was read; import it again');
+      if (SAME_FILE.some((fact) => now?.[fact] !== found[fact]))
+        throw new ImportError('FileChanged', 'the file was changed while it was read; import it again');
     },
   };
 };
 
 export const digestAs = (content: string, readAs = ''): string =>
   readAs === '' ? content : createHash('sha256').update(`${content} ${readAs}`).digest('hex');
-export const wasImported = async (sql: Sql, kind: string, seen: SeenFile): Promise<boolean> =>
-  (
-    await sql.rows('SELECT 1 FROM imports WHERE kind = $kind AND domain = $domain AND digest = $digest', {
-      kind,
-      ...seen,
-    })
-  ).length > 0;
+export const wasImported = (sql: Sql, kind: string, seen: SeenFile): Promise<boolean> =>
+  sql.hasRows('imports WHERE kind = $kind AND domain = $domain AND digest = $digest', { kind, ...seen });
 
 const MAX_PARTITIONS = 6;
 /**

@@ -14,7 +14,6 @@ import {
   type ImportField,
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
-import { hasRows } from '../store/database/tables.ts';
 import { isPlainPhoneSql, needsNormalizingSql } from '../store/subjects/spellings.ts';
 import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './columns.ts';
 
@@ -112,7 +111,7 @@ export const digestReaders = async (
     const [written, digest, says, was] = ['written', 'digest', 'says', 'was'].map((part) =>
       quoteIdentifier(`${part}/${name}`),
     );
-    const isReread = await hasRows(sql, `${DIGESTS} WHERE field = $name AND former IS NOT NULL`, { name });
+    const isReread = await sql.hasRows(`${DIGESTS} WHERE field = $name AND former IS NOT NULL`, { name });
     readers.set(name, {
       value: digest!,
       former: isReread ? `if(${was} IS NULL, ${digest}, try_cast(${was} AS UUID))` : undefined,

@@ -102,8 +102,8 @@ export const importRecords = (
   progress: Progress,
   options: RecordOptions = {},
 ): Promise<ImportResult> => {
-  const { preset, tellOwner, name = '', origin, asSource, version, whole, isUnordered, alongside, commit } = options;
-  const { isAppended, countsGone, isConfirmed, doubt, notes } = options;
+  const { preset, name = '', origin, asSource, version, whole, alongside } = options;
+  const { isUnordered, isAppended, countsGone, isConfirmed, doubt } = options;
   const rules = rulesOf(store, domain, options.mapping, preset);
   const mapping = withPreset(options.mapping, preset);
   const hasOneRow = hasOneRowPerSubject(store.catalogue, domain);
@@ -119,16 +119,12 @@ export const importRecords = (
   // A file that replaces records counts again once its table has gained a field.
   const described = rules.expected.flatMap(({ of }) => (of?.field === undefined ? [] : of.name));
   const request: ImportRequest = {
+    ...options,
     kind: 'records',
     domain,
     file,
     name,
-    origin,
     rules,
-    commit,
-    alongside,
-    notes,
-    tellOwner,
     readAs: version,
     reading: hash('sha256', JSON.stringify([mapping, replaces, ...described])),
     corrects: hasOneRow || replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
@@ -172,7 +168,6 @@ export const grantForFile = (
     domain: '',
     file,
     name,
-    origin: undefined,
     rules,
     // A file that is given again may have subjects whom the Vault did not know then.
     readAs: JSON.stringify(ground),
@@ -201,7 +196,7 @@ export const importConsents = async (
   progress: Progress,
   options: ConsentOptions = {},
 ): Promise<ImportResult> => {
-  const { mapping, name = '', origin, version, commit, timeZone } = options;
+  const { mapping, name = '', origin, version, timeZone } = options;
   // Consents that matched nobody may match once the Vault knows the kind of its names.
   const naming = await store.database.read(namingOf);
   const readAs = [
@@ -217,14 +212,12 @@ export const importConsents = async (
     file: name,
   };
   const request: ImportRequest = {
+    ...options,
     ...consentStaging(now, options),
     kind: 'consents',
     domain: '',
     file,
     name,
-    origin,
-    commit,
-    notes: options.notes,
     readAs: readAs.filter(Boolean).join(' '),
     load: (step) => loadConsents(step, now, undated),
   };

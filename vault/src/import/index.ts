@@ -1,10 +1,9 @@
 /** The part of an import that needs no Vault: it reads a file and checks its cells. */
-export { quoteIdentifier, quoteLiteral, sqlOn, type Sql } from '../store/database/database.ts';
-export { withStatementCallback } from '../store/database/sql.ts';
+export { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
+export { sqlOn } from '../store/database/sql.ts';
 export { sqlType } from '../store/database/schema.ts';
 export { assertUniqueKey, withLinkedSql, withOwnersSql } from '../store/links/link-sql.ts';
 export * from '../store/staged.ts';
-export { countRows } from '../store/database/tables.ts';
 export { asText } from './columns.ts';
 export { secondRowIn } from './delivery/one-row.ts';
 export { stagedRowsSql } from './delivery/staged-people.ts';

@@ -56,14 +56,8 @@ export const countLocal = async (
 };
 
 export const saveLocalCounts = async (sql: Sql, domain: string, counts: readonly LocalCount[]): Promise<void> => {
-  for (const { name, type, present, records } of counts)
-    await sql.run('INSERT INTO local_attributes VALUES ($domain, $name, $type, $present::BIGINT, $records::BIGINT)', {
-      domain,
-      name,
-      type,
-      present,
-      records,
-    });
+  const rows = counts.map(({ name, type, present, records }) => [domain, name, type, present, records]);
+  if (rows.length > 0) await sql.append('local_attributes', rows);
 };
 
 /** The bands are below 10%, below 90%, and the rest. */

@@ -58,10 +58,8 @@ const MAX_LISTED_REPORTS = 1000;
 const MAX_QUOTING_REPORTS = 20;
 
 /** Returns the ID of the current import, which its report gets at the end of the transaction. */
-export const nextImportId = async (sql: Sql): Promise<bigint> => {
-  const [row] = await sql.rows('SELECT coalesce(max(id), 0)::BIGINT + 1 AS next FROM import_reports');
-  return row!['next'] as bigint;
-};
+export const nextImportId = (sql: Sql): Promise<bigint> =>
+  sql.bigint('SELECT coalesce(max(id), 0) + 1 FROM import_reports');
 /** The first and the last day that an import replaced, as YYYY-MM-DD. */
 export interface Days {
   readonly first: string;

@@ -8,13 +8,13 @@
  *   stays in use until it is rotated.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdir, readFile, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { fromHex, hex } from '@scs/protocol/core';
+import { fromHex, hex, parseJsonAs } from '@scs/protocol/core';
 import { writeDurably } from '../durable-file.ts';
 import { FIRST_FILE } from '../store/database/files.ts';
-import { fromBase64, toBase64 } from './base64.ts';
 import { KeyError, type KeySource } from './key-source.ts';
 
 const KeyFile = z.strictObject({
@@ -24,6 +24,7 @@ const KeyFile = z.strictObject({
   wrapped: z.base64().max(8192),
 });
 type KeyFile = z.infer<typeof KeyFile>;
+type WrappedKey = Pick<KeyFile, 'source' | 'wrapped'>;
 
 export interface OpenKey {
   /** The key's 32 bytes in hex. */
@@ -40,11 +41,6 @@ export interface KeyRing {
   readonly legacy?: () => Promise<string>;
 }
 
-const exists = (path: string): Promise<boolean> =>
-  stat(path).then(
-    () => true,
-    () => false,
-  );
 const pathOf = (folder: string): string => join(folder, 'keys.json');
 
 /** Manages the data key of the Vault in `folder`. Every method throws KeyError. */
@@ -59,9 +55,9 @@ export class KeyManager {
   /** Returns the data key, generating it at the first start. */
   async open(): Promise<OpenKey> {
     const known = await this.#read();
-    if (known) return (await this.#unwrap(known)).opened;
+    if (known) return { dataKey: await this.unwrap(known), file: known.file };
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-    const legacy = (await exists(join(this.#folder, FIRST_FILE))) ? await this.#ring.legacy?.() : undefined;
+    const legacy = existsSync(join(this.#folder, FIRST_FILE)) ? await this.#ring.legacy?.() : undefined;
     const opened = { dataKey: legacy ?? newDataKey(), file: FIRST_FILE };
     await this.save(opened);
     return opened;
@@ -74,9 +70,9 @@ export class KeyManager {
   async rewrapIfNeeded(): Promise<boolean> {
     const known = await this.#read();
     if (!known) return false;
-    const { opened, current } = await this.#unwrap(known);
+    const { dataKey, current } = await this.#unwrapped(known);
     if (current && known.source === this.#ring.preferred.name) return false;
-    await this.save(opened);
+    await this.save({ dataKey, file: known.file });
     return true;
   }
 
@@ -86,18 +82,18 @@ export class KeyManager {
     await writeDurably(pathOf(this.#folder), `${JSON.stringify(file)}\n`);
   }
 
-  async wrap(dataKey: string): Promise<{ readonly source: KeySource['name']; readonly wrapped: string }> {
+  async wrap(dataKey: string): Promise<WrappedKey> {
     const { preferred } = this.#ring;
-    return { source: preferred.name, wrapped: toBase64(await preferred.wrap(fromHex(dataKey))) };
+    return { source: preferred.name, wrapped: Buffer.from(await preferred.wrap(fromHex(dataKey))).toString('base64') };
   }
 
-  /** Unwraps a backup's data key, and returns its 32 bytes in hex. */
-  async unwrap(of: Pick<KeyFile, 'source' | 'wrapped'>): Promise<string> {
+  /** Unwraps a data key, and returns its 32 bytes in hex. */
+  async unwrap(of: WrappedKey): Promise<string> {
     return (await this.#unwrapped(of)).dataKey;
   }
   /** Checks whether the folder holds a Vault. */
   async exists(): Promise<boolean> {
-    return (await exists(pathOf(this.#folder))) || (await exists(join(this.#folder, FIRST_FILE)));
+    return existsSync(pathOf(this.#folder)) || existsSync(join(this.#folder, FIRST_FILE));
   }
 
   async #read(): Promise<KeyFile | undefined> {
@@ -106,29 +102,16 @@ export class KeyManager {
       throw new KeyError('KeyUnavailable', "the Vault's keys.json can't be read", error);
     });
     if (text === undefined) return undefined;
-    try {
-      return KeyFile.parse(JSON.parse(text));
-    } catch (error) {
-      throw new KeyError(
-        'KeyFileInvalid',
-        "the Vault's keys.json is damaged: restore it with its file from a backup",
-        error,
-      );
-    }
+    const file = parseJsonAs(KeyFile, text);
+    if (file) return file;
+    throw new KeyError('KeyFileInvalid', "the Vault's keys.json is damaged: restore it with its file from a backup");
   }
 
-  async #unwrap({ file, ...of }: KeyFile): Promise<{ readonly opened: OpenKey; readonly current: boolean }> {
-    const { dataKey, current } = await this.#unwrapped(of);
-    return { opened: { dataKey, file }, current };
-  }
-  async #unwrapped({
-    source,
-    wrapped,
-  }: Pick<KeyFile, 'source' | 'wrapped'>): Promise<{ readonly dataKey: string; readonly current: boolean }> {
+  async #unwrapped({ source, wrapped }: WrappedKey): Promise<{ readonly dataKey: string; readonly current: boolean }> {
     const from = [this.#ring.preferred, ...this.#ring.others].find(({ name }) => name === source);
     if (!from)
       throw new KeyError('KeyRefused', `the data key is wrapped by a ${source}, which spec.encryption doesn't give`);
-    const { dataKey, current } = await from.unwrap(fromBase64(wrapped));
+    const { dataKey, current } = await from.unwrap(Uint8Array.from(Buffer.from(wrapped, 'base64')));
     if (dataKey.length !== 32) throw new KeyError('KeyFileInvalid', 'the unwrapped data key has not 32 bytes');
     return { dataKey: hex(dataKey), current };
   }

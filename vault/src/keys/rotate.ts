@@ -1,6 +1,6 @@
 /** Rotates a Vault's data key on the operator's request, while the Vault serves. */
 import type { VaultStore } from '../store/vault-store.ts';
-import { newDataKey, type KeyManager, type OpenKey } from './key-file.ts';
+import { newDataKey, type KeyManager } from './key-file.ts';
 
 /**
  * Re-encrypts the database under a new data key. Writers wait meanwhile, but readers do not. After
@@ -11,15 +11,10 @@ export const rotateDataKey = (store: VaultStore, keeper: KeyManager): Promise<vo
   const dataKey = newDataKey();
   return store.rekey(dataKey, async (file) => {
     const before = await keeper.open();
-    await keeper.save({ dataKey, file }).catch((error: unknown) => undo(keeper, before, error));
+    await keeper.save({ dataKey, file }).catch(async (error: unknown) => {
+      // The key file may have been replaced before the failure, and must not name an abandoned file.
+      await keeper.save(before);
+      throw error;
+    });
   });
-};
-
-/**
- * Restores the key file. It may have been replaced before the failure, and must not name an
- * abandoned file.
- */
-const undo = async (keeper: KeyManager, before: OpenKey, error: unknown): Promise<never> => {
-  await keeper.save(before);
-  throw error;
 };

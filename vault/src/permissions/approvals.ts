@@ -20,7 +20,7 @@ import {
   type StatementRequest,
 } from '@scs/protocol/rules';
 import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn, tablesOf } from '@scs/protocol/sql';
-import { CodedError } from '@scs/runtime';
+import { CodedError, ConcurrencyLimiter } from '@scs/runtime';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { refusal, type Refusal } from '../tasks/refusal.ts';
@@ -71,7 +71,7 @@ export class Approvals {
   readonly #manifest: VaultSpec;
   readonly #now: () => number;
   readonly #requests = new Map<number, KnownRequest>();
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new ConcurrencyLimiter(1);
   /** It is called after each decision of the owners. */
   onDecision: (() => void) | undefined;
 
@@ -132,14 +132,14 @@ export class Approvals {
 
   /** Lets those expire, so that a later rule does not bring them back. Throws StoreError. */
   endUnruled(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#changes.run(async () => {
       for (const request of this.unruled) await this.#save({ ...request, state: 'waiting', deadline: this.#now() });
     });
   }
 
   /** Puts a new statement before the owners. Returns as `refusalOf` does. Throws StoreError. */
   ask(asked: NewRequest, { waitDays = DEFAULT_WAIT_DAYS }: SubmitterRule): Promise<Refusal | undefined> {
-    return this.#inTurn(async () => {
+    return this.#changes.run(async () => {
       const known = this.refusalOf(asked.submitter, asked);
       if (known !== NOT_APPROVED || waitDays === 0) return known;
       if (this.of(asked.submitter).filter(({ state }) => state === 'waiting').length >= MAX_WAITING)
@@ -152,7 +152,7 @@ export class Approvals {
 
   /** Throws DecisionError and StoreError. */
   decide(decision: Decision): Promise<StatementRequest> {
-    return this.#inTurn(async () => {
+    return this.#changes.run(async () => {
       try {
         const request = { ...this.#decided(decision), decidedAt: this.#now() };
         checkParameters(request);
@@ -220,12 +220,6 @@ export class Approvals {
 
   #next(): Pick<StatementRequest, 'number' | 'time'> {
     return { number: this.#requests.size + 1, time: this.#now() };
-  }
-
-  #inTurn<T>(change: () => Promise<T>): Promise<T> {
-    const done = this.#lastChange.then(change);
-    this.#lastChange = done.catch(() => undefined);
-    return done;
   }
 
   async #save(request: StatementRequest): Promise<void> {

@@ -2,9 +2,8 @@
 import { Incident } from '@scs/protocol/rules';
 import type { Logger } from '@scs/runtime';
 import type { VaultStore } from '../store/vault-store.ts';
-import type { CertifiedLeafReader } from '../tasks/certified.ts';
 import { refusal, type Refusal } from '../tasks/refusal.ts';
-import { cachedRollbackRefusal } from '../tasks/checks/rollback-check.ts';
+import { cachedRollbackRefusal, type RollbackCheckContext } from '../tasks/checks/rollback-check.ts';
 
 /** It names neither the task nor the cause, which may follow from a record. */
 const SUSPENDED = refusal(
@@ -15,11 +14,7 @@ const SUSPENDED = refusal(
 export const suspensionRefusal = ({ suspensions }: VaultStore, submitter: string): Refusal | undefined =>
   suspensions.submitters.includes(submitter) ? SUSPENDED : undefined;
 
-interface ReportContext {
-  readonly store: VaultStore;
-  readonly masters: CertifiedLeafReader;
-  readonly log: Logger;
-}
+type ReportContext = RollbackCheckContext & { readonly log: Logger };
 const MAX_PODS = 10_000;
 
 export class IncidentReports {

@@ -3,7 +3,6 @@ import type { RulesReport, SubmitterRule, VaultSpec } from '@scs/protocol/resour
 import type { Genesis } from '@scs/protocol/governance';
 import type { RuleNote } from '@scs/protocol/rules';
 import { sealRuleNote } from '@scs/proto';
-import { errorCode, sleep, type Logger } from '@scs/runtime';
 import { certifiedActor, type CertifiedLeafReader } from '../tasks/certified.ts';
 import type { Approvals } from './approvals.ts';
 
@@ -18,7 +17,6 @@ interface NoteContext {
 /** A note only foretells the Vault's answer, so the first digits of a part are enough. */
 const PART_DIGITS = 10;
 const TITLE_LENGTH = 400;
-const REFRESH_MS = 2_000;
 
 const noteOf = ({ actor, ...rule }: SubmitterRule, approvals: Approvals): RuleNote => ({
   rule,
@@ -53,14 +51,6 @@ export class RuleNotes {
       sealed === undefined ? [] : [{ actor, sealed }],
     );
     return manifest.rules && { waiting: approvals.waiting, rules };
-  }
-
-  /** Keeps the notes current until `signal` aborts. */
-  async run(log: Logger, signal: AbortSignal): Promise<void> {
-    while (this.#context.manifest.rules && !signal.aborted) {
-      await this.refresh().catch((error: unknown) => log.warn({ code: errorCode(error) }, 'a rule is not sealed yet'));
-      await sleep(REFRESH_MS, signal);
-    }
   }
 
   /** Throws MastersUnavailable. */

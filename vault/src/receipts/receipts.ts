@@ -10,25 +10,22 @@ import type { Genesis, Policy } from '@scs/protocol/governance';
 import { decodeRecord, type Records } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { dayOf, parseQuota, readerIdentity, RECEIPT_DOMAIN, type ReaderEnclave } from '@scs/protocol/task';
-import { policyAt, type MastersPort } from '@scs/proto';
-import { errorCode, sleep, type Logger } from '@scs/runtime';
+import { policyAt } from '@scs/proto';
+import type { Logger } from '@scs/runtime';
 import { RequestRefused } from '../rights/problem.ts';
 import type { ReceiptCorrection, Fields, Receipt, ReceiptList } from '../rights/receipts-api.ts';
 import { LATEST_CONSENT_SQL } from '../store/subjects/consents.ts';
 import type { Sql } from '../store/database/database.ts';
 import { documentHash, removeDocument, sealDocument } from '../store/subjects/documents.ts';
 import { subjectId } from '../store/subjects/subjects.ts';
-import type { VaultStore } from '../store/vault-store.ts';
+import type { StatementSender } from '../tasks/statements.ts';
 import { ReaderQueue, type VerifiedParse } from './reader-queue.ts';
 import { corrected, fieldsOf, isConfident } from './fields.ts';
 import { isKeptAlready, keepReceipt, receiptOf, receiptsOf, type ReceiptToKeep } from './receipt-rows.ts';
 import { claimReward, DAY_MS, saveParseTask, saveVerdicts, sendBatch, type Claimant } from './tasks.ts';
 
-export interface ReceiptsOptions {
-  readonly store: VaultStore;
-  readonly masters: Pick<MastersPort, 'getLeaf' | 'submit'>;
+export interface ReceiptsOptions extends StatementSender {
   readonly genesis: Genesis;
-  readonly genesisDigest: string;
   readonly manifest: Pick<VaultSpec, 'enterprise' | 'measurements' | 'receipts'>;
   /** The file with the key that the group's Vaults share for marking receipts. */
   readonly digestKeyFile: string | undefined;
@@ -58,7 +55,6 @@ interface ParseTerms {
   readonly room: number;
   readonly number: number;
 }
-const BATCH_MS = 15_000;
 const MAX_RECEIPTS = { ofOne: 5_000, ofAll: 1_000_000 };
 
 /** Returns the subject's ID. Throws RequestRefused unless they consent to the usage `personal`. */
@@ -80,15 +76,6 @@ export class Receipts {
   constructor(options: ReceiptsOptions) {
     this.#options = options;
     this.desk = new ReaderQueue(options.genesisDigest, (enclave) => this.#problemOf(enclave));
-  }
-
-  async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      await this.sendDueBatches().catch((error: unknown) =>
-        this.#options.log.warn({ code: errorCode(error) }, 'parse tasks are not logged; trying again'),
-      );
-      await sleep(BATCH_MS, signal);
-    }
   }
 
   /** Submits the due tasks to the log. Throws MastersUnavailable and StoreError. */

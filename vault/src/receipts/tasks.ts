@@ -7,18 +7,12 @@ import { signStatement } from '@scs/protocol/core';
 import { qualityRewards, type Transfer } from '@scs/protocol/economy';
 import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import { MAX_PARSE_BATCH_TASKS, ParseEvidence, ReaderEnclave, type ParseRecord } from '@scs/protocol/task';
-import type { MastersPort } from '@scs/proto';
 import { markEpochScored } from '../store/dividends/tables.ts';
 import { quoteLiteral, type Sql } from '../store/database/database.ts';
-import type { VaultStore } from '../store/vault-store.ts';
+import type { StatementSender } from '../tasks/statements.ts';
 import type { VerifiedParse } from './reader-queue.ts';
 
 export const DAY_MS = 86_400_000;
-interface ParseLogContext {
-  readonly store: VaultStore;
-  readonly masters: Pick<MastersPort, 'getLeaf' | 'submit'>;
-  readonly genesisDigest: string;
-}
 interface Origin {
   readonly subject: bigint;
   /** The ID of the task's document, or null if none was stored. */
@@ -78,7 +72,7 @@ const hideOthersDuplicates = async (sql: Sql, height: bigint): Promise<void> => 
 };
 
 /** Stores the verdicts of the last decided batch. Throws MastersUnavailable and StoreError. */
-export const saveVerdicts = async ({ store, masters }: ParseLogContext): Promise<ParseRecord | undefined> => {
+export const saveVerdicts = async ({ store, masters }: StatementSender): Promise<ParseRecord | undefined> => {
   const leaf = await masters.getLeaf(`parse/${store.vault}`, { timeoutMs: 10_000 });
   if (!leaf) return undefined;
   const record = decodeRecord('parse', leaf.value);
@@ -102,7 +96,7 @@ export const saveVerdicts = async ({ store, masters }: ParseLogContext): Promise
  * rejection code.
  */
 export const sendBatch = async (
-  { store, masters, genesisDigest }: ParseLogContext,
+  { store, masters, genesisDigest }: StatementSender,
   number: number,
   room: number,
   now: number,
@@ -137,10 +131,8 @@ const SCORES = `SELECT account, sum(score)::BIGINT AS points FROM parse_tasks
  * People who share a receipt each keep its score, so a Vault's scores can add up to more than its
  * points.
  */
-const pointsToShare = async (sql: Sql, epoch: number, points: bigint): Promise<bigint> => {
-  const [row] = await sql.rows(`SELECT greatest(sum(points), ${points})::BIGINT AS points FROM (${SCORES})`, { epoch });
-  return row!['points'] as bigint;
-};
+const pointsToShare = (sql: Sql, epoch: number, points: bigint): Promise<bigint> =>
+  sql.bigint(`SELECT greatest(sum(points), ${points})::BIGINT FROM (${SCORES})`, { epoch });
 
 /** Computes each producer's quality reward from a fixed pot. */
 export const rewardsOf = async (sql: Sql, { epoch, quality }: PotRecord): Promise<readonly Transfer[]> => {

@@ -15,20 +15,26 @@ import {
   readSubjectRecords,
   readSubjectKeys,
   readSubjectUses,
-  type DomainRecords,
   type SubjectUses,
 } from '../store/subjects/subject-view.ts';
-import type { Audit, Consents, Earnings, Erased, Holdings, Keys, NewKey, OperationName, Service, Uses } from './api.ts';
-import { documentFile } from './documents.ts';
-import { exportAnswer } from './export.ts';
+import {
+  ConsentChange,
+  NewKey,
+  type Audit,
+  type Consents,
+  type Earnings,
+  type Keys,
+  type OperationName,
+  type Service,
+  type Uses,
+} from './api.ts';
+import { documentFile, exportAnswer } from './export.ts';
 import { RequestRefused } from './problem.ts';
 import type { ReceiptCorrection } from './receipts-api.ts';
 import {
   budgetsShape,
   consentsShape,
-  documentsShape,
   keysShape,
-  consentHistoryShape,
   scopesOf,
   submitterOf,
   useShape,
@@ -61,14 +67,6 @@ const service = ({ store, manifest }: RightsContext): z.infer<typeof Service> =>
   };
 };
 
-const shown = (held: readonly DomainRecords[]): z.infer<typeof Holdings>['domains'] =>
-  held.map(({ domain, total, columns, records }) => ({
-    domain,
-    total: String(total),
-    columns: [...columns],
-    records: [...records],
-  }));
-
 const usesAnswer = ({ uses, spendings, accesses }: SubjectUses, context: RightsContext): z.infer<typeof Uses> => ({
   uses: uses.map((use) => useShape(use, context)),
   budgets: budgetsShape(spendings, context),
@@ -76,26 +74,11 @@ const usesAnswer = ({ uses, spendings, accesses }: SubjectUses, context: RightsC
 });
 const consentsAnswer = async (context: RightsContext, subject: string): Promise<z.infer<typeof Consents>> => {
   const { consents, history } = await readSubjectConsents(context.store, subject);
-  return { consents: consentsShape(consents, context), history: history.map(consentHistoryShape) };
+  return { consents: consentsShape(consents, context), history: [...history] };
 };
 const keysAnswer = async ({ store }: RightsContext, subject: string): Promise<z.infer<typeof Keys>> => ({
   keys: keysShape(await readSubjectKeys(store, subject)),
 });
-
-/**
- * A repeated decision is recorded again, because a file imported later may hold a conflicting entry
- * dated in between.
- */
-const changeConsent = async (
-  context: RightsContext,
-  subject: string,
-  usage: ConsentKind,
-  granted: boolean,
-): Promise<z.infer<typeof Consents>> => {
-  const { store, now } = context;
-  await store.consent({ subject, usage, state: granted ? 'granted' : 'revoked', time: now() });
-  return consentsAnswer(context, subject);
-};
 
 const auditAnswer = async (context: RightsContext, before: string | undefined): Promise<z.infer<typeof Audit>> => {
   const { store } = context;
@@ -130,31 +113,9 @@ const earningsAnswer = async ({ dividends }: RightsContext, account: string): Pr
   const { claims, receipts } = await dividends.earnedBy(account);
   return {
     proofs: dividendProofsJson({ account, claims }),
-    receipts: receipts.map(({ epoch, number, amount, signature }) => ({
-      epoch,
-      number: `${number}`,
-      amount: `${amount}`,
-      signature,
-    })),
+    receipts: receipts.map((receipt) => ({ ...receipt, number: `${receipt.number}`, amount: `${receipt.amount}` })),
   };
 };
-
-const keyChanged = async (
-  context: RightsContext,
-  subject: string,
-  publicKey: string,
-  added: boolean,
-): Promise<z.infer<typeof Keys>> => {
-  const change = { subject, publicKey, by: 'subject' } as const;
-  if (added) {
-    const done = await context.store.addKey(change);
-    if (!done.ok) throw new RequestRefused(done.code);
-  } else if (!(await context.store.removeKey(change))) throw new RequestRefused('NotFound');
-  return keysAnswer(context, subject);
-};
-const erased = async ({ store }: RightsContext, subject: string): Promise<z.infer<typeof Erased>> => ({
-  erased: await store.erase(subject),
-});
 
 const receiptsOf = ({ receipts }: RightsContext): NonNullable<RightsContext['receipts']> => {
   if (!receipts) throw new RequestRefused('NotFound', 'This Vault reads no receipts.');
@@ -167,15 +128,18 @@ const forSubject = async (
   subject: string,
   { parameter, query, body }: ParsedRequest,
 ): Promise<unknown> => {
+  const { store, now } = context;
   switch (name) {
-    case 'held':
+    case 'held': {
+      const held = await readSubjectRecords(store, subject, MAX_SHOWN_RECORDS);
       return {
-        domains: shown(await readSubjectRecords(context.store, subject, MAX_SHOWN_RECORDS)),
-        documents: documentsShape(await listDocuments(context.store, subject)),
-        features: await readSubjectFeatures(context.store, subject),
+        domains: held.map((domain) => ({ ...domain, total: String(domain.total) })),
+        documents: await listDocuments(store, subject),
+        features: await readSubjectFeatures(store, subject),
       };
+    }
     case 'document':
-      return documentFile(context.store, subject, parameter as string);
+      return documentFile(store, subject, parameter as string);
     case 'words':
       return wordsAnswer(context);
     case 'receipts':
@@ -187,21 +151,29 @@ const forSubject = async (
     case 'removeReceipt':
       return receiptsOf(context).remove(subject, parameter as string);
     case 'uses':
-      return usesAnswer(await readSubjectUses(context.store, subject), context);
+      return usesAnswer(await readSubjectUses(store, subject), context);
     case 'consents':
       return consentsAnswer(context, subject);
     case 'consent':
-      return changeConsent(context, subject, parameter as ConsentKind, (body as { state: string }).state === 'granted');
+      // A repeated decision is recorded again, because a file imported later may hold a conflicting
+      // entry dated in between.
+      await store.consent({ subject, usage: parameter as ConsentKind, ...ConsentChange.parse(body), time: now() });
+      return consentsAnswer(context, subject);
     case 'export':
       return exportAnswer(context, subject, query as { format: 'json' | 'csv'; domain?: string });
     case 'erase':
-      return erased(context, subject);
+      return { erased: await store.erase(subject) };
     case 'keys':
       return keysAnswer(context, subject);
-    case 'addKey':
-      return keyChanged(context, subject, (body as z.infer<typeof NewKey>).publicKey, true);
+    case 'addKey': {
+      const added = await store.addKey({ subject, ...NewKey.parse(body), by: 'subject' });
+      if (!added.ok) throw new RequestRefused(added.code);
+      return keysAnswer(context, subject);
+    }
     case 'removeKey':
-      return keyChanged(context, subject, parameter as string, false);
+      if (!(await store.removeKey({ subject, publicKey: parameter as string, by: 'subject' })))
+        throw new RequestRefused('NotFound');
+      return keysAnswer(context, subject);
     default:
       throw new RequestRefused('NotPermitted');
   }

@@ -7,7 +7,6 @@ import * as z from 'zod';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
 import { consentStates } from '@scs/protocol/rules';
-import { Words } from './words-api.ts';
 import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import { ReceiptCorrection, ExportedReceipt, Picture, PictureName, Receipt, ReceiptList } from './receipts-api.ts';
 
@@ -22,7 +21,6 @@ const Amount = z
   .regex(/^\d{1,30}$/)
   .meta({ description: 'Privacy loss in micro-rho (zCDP), a whole number as text.' });
 const PublicKey = Hex32.meta({ description: 'Ed25519 public key, hex.' });
-const Empty = z.strictObject({});
 
 /** RFC 9457. `code` is stable; `detail` says what to change. */
 export const Problem = z
@@ -95,14 +93,19 @@ export const Holdings = z
       'What is held, by domain: how many records, and the latest of them; the export has all. Documents are files of their own.',
   });
 
+const taskFields = {
+  task: z.string(),
+  domain: z.string(),
+  usage: z.string(),
+  submitter: z.strictObject({ address: z.string(), name: z.string().optional() }),
+};
+const Budget = z.strictObject({ domain: z.string(), usage: Usage, limit: Amount, reserved: Amount, spent: Amount });
+
 export const Uses = z
   .strictObject({
     uses: z.array(
       z.strictObject({
-        task: z.string(),
-        domain: z.string(),
-        usage: z.string(),
-        submitter: z.strictObject({ address: z.string(), name: z.string().optional() }),
+        ...taskFields,
         state: z.enum(['reserved', 'committed']),
         microRho: Amount,
         join: Join.optional(),
@@ -111,9 +114,7 @@ export const Uses = z
         releasedAt: Time.nullable(),
       }),
     ),
-    budgets: z.array(
-      z.strictObject({ domain: z.string(), usage: Usage, limit: Amount, reserved: Amount, spent: Amount }),
-    ),
+    budgets: z.array(Budget),
     accesses: z.array(z.strictObject({ time: Time, what: z.string(), by: z.string() })),
   })
   .meta({
@@ -142,6 +143,17 @@ export const Keys = z
   .strictObject({ keys: z.array(z.strictObject({ publicKey: PublicKey, since: Time })) })
   .meta({ description: 'Keys that may sign requests in the name of the subject.' });
 
+export const Words = z
+  .strictObject({
+    attributes: z.array(
+      z.strictObject({ name: z.string(), type: z.string(), label: z.string(), unit: z.string().optional() }),
+    ),
+    limit: z.array(z.string()).describe('What a person can lose in a year, and can have lost so far.'),
+    odds: z.string().describe('How well a partner can guess whether a named person is here.'),
+    policy: z.array(z.strictObject({ heading: z.string(), sentences: z.array(z.string()) })),
+  })
+  .meta({ description: 'What people call the columns of records, and the policy in force in sentences.' });
+
 export const Export = z
   .strictObject({
     vault: z.string(),
@@ -164,23 +176,11 @@ export const Audit = z
   .strictObject({
     vault: z.string(),
     journal: z.strictObject({ sequence: z.string(), head: z.string() }),
-    scopes: z.array(
-      z.strictObject({
-        domain: z.string(),
-        usage: Usage,
-        limit: Amount,
-        reserved: Amount,
-        spent: Amount,
-        left: Amount,
-      }),
-    ),
+    scopes: z.array(Budget.extend({ left: Amount })),
     tasks: z.array(
       z.strictObject({
         number: z.string(),
-        task: z.string(),
-        domain: z.string(),
-        usage: z.string(),
-        submitter: z.strictObject({ address: z.string(), name: z.string().optional() }),
+        ...taskFields,
         state: z.enum(['reserved', 'committed', 'released']),
         microRho: Amount,
         join: Join.optional(),
@@ -236,7 +236,8 @@ export interface Operation {
   readonly summary: string;
   readonly audience: CallerRole;
   readonly parameter?: z.ZodType;
-  readonly query: z.ZodObject;
+  /** Without it, the operation takes no query. */
+  readonly query?: z.ZodObject;
   readonly body?: z.ZodType;
   /** The size limit of a large body, in bytes. Such a body is read only after authentication. */
   readonly large?: number;
@@ -248,56 +249,52 @@ export interface Operation {
   /** The key in the body must also sign the request. */
   readonly addsKey?: true;
 }
-const operation = <const O extends Omit<Operation, 'query'> & { readonly query?: z.ZodObject }>(of: O) => ({
-  query: Empty,
-  ...of,
-});
 
 export const operations = {
-  service: operation({
+  service: {
     method: 'GET',
     path: '/v1/service',
     summary: 'Which Vault this is and how to sign in',
     audience: 'anyone',
     reply: Service,
-  }),
-  signIn: operation({
+  },
+  signIn: {
     method: 'POST',
     path: '/v1/sign-in',
     summary: "Exchange the issuer's code for an identity token, where the client has a secret",
     audience: 'anyone',
     body: AuthorizationCode,
     reply: IdentityToken,
-  }),
-  held: operation({
+  },
+  held: {
     method: 'GET',
     path: '/v1/held',
     summary: 'What is held on me',
     audience: 'subject',
     reply: Holdings,
-  }),
-  words: operation({
+  },
+  words: {
     method: 'GET',
     path: '/v1/words',
     summary: 'Columns and policy in plain words',
     audience: 'subject',
     reply: Words,
-  }),
-  uses: operation({
+  },
+  uses: {
     method: 'GET',
     path: '/v1/uses',
     summary: 'Who used it, for what and when, and what is left of my budgets',
     audience: 'subject',
     reply: Uses,
-  }),
-  consents: operation({
+  },
+  consents: {
     method: 'GET',
     path: '/v1/consents',
     summary: 'What I agreed to',
     audience: 'subject',
     reply: Consents,
-  }),
-  consent: operation({
+  },
+  consent: {
     method: 'PUT',
     path: '/v1/consents/{usage}',
     summary: 'Grant or revoke one usage, or being matched with other Vaults',
@@ -307,8 +304,8 @@ export const operations = {
     reply: Consents,
     writes: true,
     revokes: true,
-  }),
-  export: operation({
+  },
+  export: {
     method: 'GET',
     path: '/v1/export',
     summary: 'All of it as JSON, or the records of one domain as CSV',
@@ -319,8 +316,8 @@ export const operations = {
     }),
     reply: Export,
     writes: true,
-  }),
-  document: operation({
+  },
+  document: {
     method: 'GET',
     path: '/v1/documents/{document}',
     summary: 'One of my documents, as the file it is',
@@ -328,15 +325,15 @@ export const operations = {
     parameter: DocumentId,
     reply: File,
     writes: true,
-  }),
-  receipts: operation({
+  },
+  receipts: {
     method: 'GET',
     path: '/v1/receipts',
     summary: 'My receipts, and what they earned',
     audience: 'subject',
     reply: ReceiptList,
-  }),
-  addReceipt: operation({
+  },
+  addReceipt: {
     method: 'POST',
     path: '/v1/receipts',
     summary: 'Read a picture or PDF of a receipt, and keep it as a document',
@@ -346,8 +343,8 @@ export const operations = {
     large: MAX_DOCUMENT_BYTES,
     reply: Receipt,
     writes: true,
-  }),
-  keepReceipt: operation({
+  },
+  keepReceipt: {
     method: 'PUT',
     path: '/v1/receipts/{document}',
     summary: 'Confirm or correct what was read, and store it as my records',
@@ -357,8 +354,8 @@ export const operations = {
     large: 256 * 1024,
     reply: Receipt,
     writes: true,
-  }),
-  removeReceipt: operation({
+  },
+  removeReceipt: {
     method: 'DELETE',
     path: '/v1/receipts/{document}',
     summary: 'Remove a receipt with its picture and its records',
@@ -366,8 +363,8 @@ export const operations = {
     parameter: DocumentId,
     reply: ReceiptList,
     writes: true,
-  }),
-  erase: operation({
+  },
+  erase: {
     method: 'POST',
     path: '/v1/erase',
     summary: 'Erase my records, documents, consents and keys; what was charged stays under a keyed hash',
@@ -376,15 +373,15 @@ export const operations = {
     reply: Erased,
     writes: true,
     revokes: true,
-  }),
-  keys: operation({
+  },
+  keys: {
     method: 'GET',
     path: '/v1/keys',
     summary: 'Keys that may sign for me',
     audience: 'subject',
     reply: Keys,
-  }),
-  addKey: operation({
+  },
+  addKey: {
     method: 'POST',
     path: '/v1/keys',
     summary: 'Let a key sign for me; the key signs this request, too',
@@ -393,8 +390,8 @@ export const operations = {
     reply: Keys,
     writes: true,
     addsKey: true,
-  }),
-  removeKey: operation({
+  },
+  removeKey: {
     method: 'DELETE',
     path: '/v1/keys/{publicKey}',
     summary: 'No longer let a key sign for me',
@@ -402,16 +399,16 @@ export const operations = {
     parameter: PublicKey,
     reply: Keys,
     writes: true,
-  }),
-  dividends: operation({
+  },
+  dividends: {
     method: 'GET',
     path: '/v1/dividends',
     summary: 'What my records earned, with the proofs to claim it on the chain',
     audience: 'producer',
     reply: Earnings,
     writes: true,
-  }),
-  audit: operation({
+  },
+  audit: {
     method: 'GET',
     path: '/v1/audit',
     summary: 'Limits, odometers and tasks of this Vault, newest first, without subjects',
@@ -423,7 +420,7 @@ export const operations = {
         .optional(),
     }),
     reply: Audit,
-  }),
+  },
 } as const satisfies Record<string, Operation>;
 export type OperationName = keyof typeof operations;
 

@@ -41,7 +41,7 @@ export class Connections {
       // The caller may have connected again from the same port.
       if (this.#open.get(name)?.socket === socket) this.#open.delete(name);
     });
-    const ofAddress = this.#count(({ address: of }) => of === address);
+    const ofAddress = [...this.#open.values()].filter(({ address: of }) => of === address).length;
     if (ofAddress > this.#bounds.ofAddress) this.#evictOldestIdle(address);
     else if (this.#open.size > this.#bounds.all) this.#evictOldestIdle(this.#busiestAddress());
   }
@@ -58,9 +58,6 @@ export class Connections {
     if (name === undefined) return;
     this.#open.delete(name);
     connection?.socket.destroy();
-  }
-  #count(which: (connection: Connection) => boolean): number {
-    return [...this.#open.values()].filter(which).length;
   }
   #busiestAddress(): string {
     const byAddress = Map.groupBy(this.#open.values(), ({ address }) => address);

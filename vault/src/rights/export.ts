@@ -2,21 +2,15 @@
  * Streams a subject's data as a file (rule C4): everything as JSON, or one domain's records as CSV.
  */
 import type { z } from 'zod';
+import { openDocument } from '../store/subjects/documents.ts';
 import { openSubjectExport, type Pages, type SubjectExport } from '../store/subjects/subject-export.ts';
 import type { SubjectRecord } from '../store/subjects/subject-view.ts';
+import type { VaultStore } from '../store/vault-store.ts';
 import { Export } from './api.ts';
 import { csvRow } from './csv.ts';
 import { streamJson, PagedArray } from './json-stream.ts';
 import { RequestRefused } from './problem.ts';
-import {
-  budgetsShape,
-  consentsShape,
-  documentsShape,
-  keysShape,
-  consentHistoryShape,
-  useShape,
-  type RightsContext,
-} from './shapes.ts';
+import { budgetsShape, consentsShape, keysShape, useShape, type RightsContext } from './shapes.ts';
 
 /** A response that is a file. The caller must close it, whether or not it was read. */
 export class Download {
@@ -24,7 +18,7 @@ export class Download {
   readonly type: string;
   readonly parts: AsyncIterable<string | Uint8Array>;
   readonly close: () => Promise<void>;
-  constructor(name: string, type: string, parts: AsyncIterable<string | Uint8Array>, close: () => Promise<void>) {
+  constructor(name: string, type: string, parts: AsyncIterable<string | Uint8Array>, close = () => Promise.resolve()) {
     this.name = name;
     this.type = type;
     this.parts = parts;
@@ -36,7 +30,7 @@ export class Download {
 const paged = <From, To>(
   schema: z.ZodArray<z.ZodType<To>>,
   pages: Pages<From>,
-  shape: (item: From) => unknown,
+  shape = (item: From): unknown => item,
 ): PagedArray => {
   const shaped = async function* () {
     for await (const page of pages) yield schema.parse(page.map(shape));
@@ -52,22 +46,22 @@ const jsonParts = (held: SubjectExport, subject: string, context: RightsContext)
     subject,
     consents: {
       consents: consentsShape(held.consents, context),
-      history: paged(consents.shape.history, held.history, consentHistoryShape),
+      history: paged(consents.shape.history, held.history),
     },
     uses: {
       uses: paged(uses.shape.uses, held.uses, (use) => useShape(use, context)),
       budgets: budgetsShape(held.spendings, context),
-      accesses: paged(uses.shape.accesses, held.accesses, (access) => access),
+      accesses: paged(uses.shape.accesses, held.accesses),
     },
     keys: { keys: keysShape(held.keys) },
     domains: held.domains.map(({ records, total, ...of }) => ({
       ...of,
       total: String(total),
-      records: paged(domains.element.shape.records, records, (record) => record),
+      records: paged(domains.element.shape.records, records),
     })),
-    documents: documentsShape(held.documents),
+    documents: held.documents,
     features: held.features,
-    receipts: paged(receipts, held.receipts, (receipt) => receipt),
+    receipts: paged(receipts, held.receipts),
   });
 const csvParts = async function* (
   columns: readonly string[],
@@ -92,15 +86,24 @@ export const exportAnswer = async (
     subject,
     domain === undefined ? [...store.storedColumns.keys()] : [domain],
   );
-  try {
-    await store.logSubjectAccess(subject, 'exported', 'subject');
-  } catch (error) {
+  await store.logSubjectAccess(subject, 'exported', 'subject').catch(async (error: unknown) => {
     await held.close();
     throw error;
-  }
+  });
   const [first] = held.domains;
   const close = (): Promise<void> => held.close();
   return format === 'csv' && first
     ? new Download(`${first.domain}.csv`, 'text/csv; charset=utf-8', csvParts(first.columns, first.records), close)
     : new Download('export.json', 'application/json', jsonParts(held, subject, context), close);
+};
+
+/**
+ * A document is always an attachment, so no browser runs it under this origin. Throws
+ * RequestRefused and StoreError.
+ */
+export const documentFile = async (store: VaultStore, subject: string, document: string): Promise<Download> => {
+  const found = await openDocument(store, subject, document);
+  if (!found) throw new RequestRefused('NotFound');
+  await store.logSubjectAccess(subject, 'exported', 'subject');
+  return new Download(found.name, 'application/octet-stream', found.content);
 };

@@ -26,7 +26,7 @@ const parametersOf = ({ path, parameter, query }: Operation): readonly Json[] =>
   const name = /\{(\w+)\}$/.exec(path)?.[1];
   return [
     ...(name && parameter ? [{ name, in: 'path', required: true, schema: parameterSchema(parameter) }] : []),
-    ...Object.entries(query.shape).map(([key, value]) => ({
+    ...Object.entries(query?.shape ?? {}).map(([key, value]) => ({
       name: key,
       in: 'query',
       required: false,

@@ -8,9 +8,10 @@ import https from 'node:https';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import * as z from 'zod';
-import { close, errorCode, listen, type Logger } from '@scs/runtime';
+import { close, errorCode, listen, readAtMost, type Logger } from '@scs/runtime';
 import { ANSWER_TIMEOUT_MS } from '../receipts/reader-queue.ts';
 import { Busy, Mutex } from '../store/database/mutex.ts';
+import { ConcurrencyLimit } from '../stream-reply.ts';
 import { answer } from './answers.ts';
 import { AuthorizationCode, NewKey, operations, type Operation, type OperationName } from './api.ts';
 import { readCertificate, type Certificate } from './certificate.ts';
@@ -96,16 +97,8 @@ const routeOf = (method: string, path: string): Route => {
   return found;
 };
 
-const bodyOf = async (request: http.IncomingMessage, max = MAX_BODY): Promise<Uint8Array> => {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > max) throw new RequestRefused('BodyTooLarge');
-    chunks.push(chunk);
-  }
-  return Uint8Array.from(Buffer.concat(chunks));
-};
+const bodyOf = async (request: http.IncomingMessage, max = MAX_BODY): Promise<Uint8Array> =>
+  Uint8Array.from(await readAtMost(request, max, () => new RequestRefused('BodyTooLarge')));
 /** Reads the body of a caller who was authenticated by the headers. Throws RequestRefused. */
 const largeBodyOf = async (request: http.IncomingMessage, max: number): Promise<Uint8Array> => {
   const { socket, headers } = request;
@@ -127,6 +120,7 @@ const readBody = (schema: z.ZodType | undefined, type: string | undefined, bytes
   if (!/^application\/json(;|$)/i.test(type ?? '')) throw new RequestRefused('MediaTypeUnsupported');
   return schema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
 };
+const NO_QUERY = z.strictObject({});
 /** A parameter given twice is a mistake, not a list. */
 const readQuery = (search: URLSearchParams): Record<string, string> => {
   const query = Object.fromEntries(search);
@@ -140,6 +134,11 @@ const codeOf = (error: unknown): ProblemCode => {
   return 'Unavailable';
 };
 
+const jsonFile = (value: unknown, type = 'application/json'): StaticFile => ({
+  type,
+  bytes: Buffer.from(JSON.stringify(value)),
+});
+
 class RightsService {
   readonly #options: RightsOptions;
   readonly #gatekeeper: Authenticator;
@@ -148,8 +147,8 @@ class RightsService {
   readonly connections = new Connections();
   readonly #lanes = lanes();
   #nextLane = 0;
-  #exporting = 0;
-  #signingIn = 0;
+  readonly #exports = new ConcurrencyLimit(MAX_EXPORTS);
+  readonly #signIns = new ConcurrencyLimit(MAX_SIGN_INS);
   readonly #uploading: string[] = [];
   /**
    * This limit applies only to strangers, whose lookups load the store, because many subjects may
@@ -166,8 +165,7 @@ class RightsService {
     const rights = options.manifest.rights!;
     this.#gatekeeper = new Authenticator(rights, options.store, options.now, options.dividends);
     this.#headers = securityHeaders(rights);
-    const document = { type: 'application/json', bytes: Buffer.from(JSON.stringify(openApi(VERSION))) };
-    this.#files = new Map([...pageFiles(options.page), ['/openapi.json', document]]);
+    this.#files = new Map([...pageFiles(options.page), ['/openapi.json', jsonFile(openApi(VERSION))]]);
   }
 
   async serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
@@ -188,7 +186,7 @@ class RightsService {
     const [path = '/', search = ''] = target.split(/\?(.*)/s, 2);
     // The page's address may be long, because an issuer sends its code there.
     const file = this.#files.get(path);
-    if (file && method === 'GET') return this.#send(response, 200, file.type, file.bytes);
+    if (file && method === 'GET') return this.#send(response, 200, file);
     if (target.length > MAX_TARGET || !/^\/[!-~]*$/.test(target)) throw new RequestRefused('RequestInvalid');
     const route = routeOf(method, path);
     const { large } = route.operation;
@@ -211,26 +209,17 @@ class RightsService {
     // A picture waits for a reader, and must hold no lane meanwhile.
     const answered = route.name === 'addReceipt' ? work : () => this.#laneOf(route.operation).run(work);
     if (route.name === 'export' || route.name === 'document') return this.#export(response, answered);
-    this.#send(
-      response,
-      200,
-      'application/json',
-      Buffer.from(JSON.stringify(route.operation.reply.parse(await answered()))),
-    );
+    this.#send(response, 200, jsonFile(route.operation.reply.parse(await answered())));
   }
 
   /** Anybody can make the Vault call the issuer by this, so its rate is limited. */
   async #signIn(response: http.ServerResponse, body: unknown, address: string): Promise<void> {
     const { manifest, client, now } = this.#options;
     if (!this.#signInsByAddress.take(address, now())) throw new RequestRefused('TooManyRequests');
-    if (this.#signingIn >= MAX_SIGN_INS) throw new RequestRefused('Busy');
-    this.#signingIn++;
-    try {
-      const token = await redeemCode(manifest.rights?.oidc?.login, client, AuthorizationCode.parse(body));
-      this.#send(response, 200, 'application/json', Buffer.from(JSON.stringify(token)));
-    } finally {
-      this.#signingIn--;
-    }
+    using slot = this.#signIns.enter();
+    if (!slot) throw new RequestRefused('Busy');
+    const token = await redeemCode(manifest.rights?.oidc?.login, client, AuthorizationCode.parse(body));
+    this.#send(response, 200, jsonFile(token));
   }
 
   /** Throws RequestRefused. */
@@ -272,7 +261,7 @@ class RightsService {
     try {
       return {
         parameter: operation.parameter?.parse(parameter),
-        query: operation.query.parse(readQuery(search)),
+        query: (operation.query ?? NO_QUERY).parse(readQuery(search)),
         body: readBody(operation.body, type, body),
       };
     } catch (error) {
@@ -291,27 +280,23 @@ class RightsService {
    * or whatever `answered` throws.
    */
   async #export(response: http.ServerResponse, answered: () => Promise<unknown>): Promise<void> {
-    if (this.#exporting >= MAX_EXPORTS) throw new RequestRefused('Busy');
-    this.#exporting++;
+    using slot = this.#exports.enter();
+    if (!slot) throw new RequestRefused('Busy');
+    const download = await answered();
+    if (!(download instanceof Download)) throw new Error('what is exported is a file');
     try {
-      const download = await answered();
-      if (!(download instanceof Download)) throw new Error('what is exported is a file');
-      try {
-        const disposition = `attachment; filename="${download.name.replaceAll(/[^A-Za-z0-9._-]/g, '_')}"`;
-        response.writeHead(200, {
-          ...this.#headers,
-          'content-type': download.type,
-          'content-disposition': disposition,
-        });
-        await pipeline(download.parts, response, { signal: AbortSignal.timeout(EXPORT_MS) });
-      } catch (error) {
-        // A client that disconnects is not an error.
-        if (errorCode(error) !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
-      } finally {
-        await download.close();
-      }
+      const disposition = `attachment; filename="${download.name.replaceAll(/[^A-Za-z0-9._-]/g, '_')}"`;
+      response.writeHead(200, {
+        ...this.#headers,
+        'content-type': download.type,
+        'content-disposition': disposition,
+      });
+      await pipeline(download.parts, response, { signal: AbortSignal.timeout(EXPORT_MS) });
+    } catch (error) {
+      // A client that disconnects is not an error.
+      if (errorCode(error) !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
     } finally {
-      this.#exporting--;
+      await download.close();
     }
   }
   #refuse(response: http.ServerResponse, code: ProblemCode, detail?: string): void {
@@ -323,20 +308,13 @@ class RightsService {
       // The rest of the body is not read.
       ...(code === 'BodyTooLarge' && { connection: 'close' }),
     };
-    this.#send(
-      response,
-      status,
-      'application/problem+json',
-      Buffer.from(JSON.stringify(problemOf(code, detail))),
-      more,
-    );
+    this.#send(response, status, jsonFile(problemOf(code, detail), 'application/problem+json'), more);
   }
   #send(
     response: http.ServerResponse,
     status: number,
-    type: string,
-    bytes: Buffer,
-    more: Readonly<Record<string, string>> = {},
+    { type, bytes }: StaticFile,
+    more?: http.OutgoingHttpHeaders,
   ): void {
     response
       .writeHead(status, { ...this.#headers, ...more, 'content-type': type, 'content-length': bytes.length })

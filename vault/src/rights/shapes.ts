@@ -1,14 +1,14 @@
 /** Converts the store's data to the API's shapes, for both responses and exports. */
 import type { z } from 'zod';
-import type { Usage } from '@scs/protocol/governance';
+import type { BudgetScope } from '../store/budget/audit-view.ts';
+import type { SubjectKey } from '../store/subjects/subject-keys.ts';
 import type { Catalogues } from '../tasks/catalogues.ts';
 import type { Dividends } from '../dividends/dividends.ts';
 import { vaultBudgetLimit, type TaskCheckContext } from '../tasks/checks/task-checks.ts';
 import type { Receipts } from '../receipts/receipts.ts';
-import type { StoredDocument } from '../store/subjects/documents.ts';
 import type { SubjectConsents, SubjectUse, SubjectUses } from '../store/subjects/subject-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import type { Consents, Holdings, Keys, Uses } from './api.ts';
+import type { Consents, Keys, Uses } from './api.ts';
 
 export interface RightsContext extends Pick<TaskCheckContext, 'genesis' | 'manifest' | 'policies'> {
   readonly store: VaultStore;
@@ -28,12 +28,7 @@ export const submitterOf = (address: string, { genesis }: RightsContext): { addr
   return { address, ...(name !== undefined && { name }) };
 };
 /** Returns each domain and usage that the manifest offers, with a subject's budget limit. */
-export const scopesOf = ({
-  genesis,
-  manifest,
-  catalogues,
-  policies,
-}: RightsContext): readonly { domain: string; usage: Usage; limit: bigint }[] =>
+export const scopesOf = ({ genesis, manifest, catalogues, policies }: RightsContext): readonly BudgetScope[] =>
   manifest.domains.flatMap(({ name, usages: offered }) => {
     const first = genesis.catalogue.domains.find((domain) => domain.name === name)?.overlapBound;
     const overlapBound = catalogues?.overlapBoundOf(name) ?? first ?? 1;
@@ -55,7 +50,6 @@ export const budgetsShape = (spendings: SubjectUses['spendings'], context: Right
     return { domain, usage, limit: String(limit), reserved: String(lost.reserved), spent: String(lost.spent) };
   });
 
-const state = (granted: boolean) => (granted ? ('granted' as const) : ('revoked' as const));
 /** A Vault that takes part in joins also lists `matching` for somebody who has not decided yet. */
 export const consentsShape = (
   consents: SubjectConsents['consents'],
@@ -63,16 +57,7 @@ export const consentsShape = (
 ): Of<typeof Consents, 'consents'> => {
   const isUndecided = manifest.matching && !consents.some(({ usage }) => usage === 'matching');
   const all = isUndecided ? [...consents, { usage: 'matching', granted: false } as const] : consents;
-  return all.map(({ usage, granted }) => ({ usage, state: state(granted) }));
+  return all.map(({ usage, granted }) => ({ usage, state: granted ? 'granted' : 'revoked' }));
 };
-export const consentHistoryShape = (
-  entry: SubjectConsents['history'][number],
-): Of<typeof Consents, 'history'>[number] => ({
-  ...entry,
-  state: state(entry.state === 'granted'),
-});
-export const keysShape = (
-  keys: readonly { readonly publicKey: string; readonly since: number }[],
-): Of<typeof Keys, 'keys'> => keys.map(({ publicKey, since }) => ({ publicKey, since: new Date(since).toISOString() }));
-export const documentsShape = (documents: readonly StoredDocument[]): Of<typeof Holdings, 'documents'> =>
-  documents.map((document) => ({ ...document, of: document.of && { ...document.of } }));
+export const keysShape = (keys: readonly SubjectKey[]): Of<typeof Keys, 'keys'> =>
+  keys.map(({ publicKey, since }) => ({ publicKey, since: new Date(since).toISOString() }));

@@ -3,8 +3,8 @@ import type { z } from 'zod';
 import { attributeLabelOf } from '@scs/protocol/catalogue';
 import { explainLimit, explainPolicy, firstPolicy, oddsSentence, type Policy } from '@scs/protocol/governance';
 import { sharesNoise } from '@scs/protocol/plan';
+import type { Words } from './api.ts';
 import type { RightsContext } from './shapes.ts';
-import type { Words } from './words-api.ts';
 
 /** The policy lets each Vault choose, so a subject is told what this one does (rules B9, C5). */
 const ownNoise = (manifest: RightsContext['manifest'], policy: Policy) => {

@@ -101,13 +101,11 @@ export const unconfirmedBatch = async (sql: Sql, task: string): Promise<MemberBa
   return { key: String(first['batch']), subjects: ofFirst.map((row) => String(row['subject'])) };
 };
 /** Returns the IDs of all members of a batch, including those who have since revoked. */
-export const numbersOfBatch = async (sql: Sql, task: string, key: string): Promise<Uint32Array> => {
-  const rows = await sql.rows('SELECT id FROM audience_members WHERE task = $task AND batch = $key ORDER BY id', {
+export const numbersOfBatch = (sql: Sql, task: string, key: string): Promise<Uint32Array> =>
+  sql.numbers('SELECT id::UINTEGER FROM audience_members WHERE task = $task AND batch = $key ORDER BY 1', {
     task,
     key,
   });
-  return Uint32Array.from(rows, (row) => Number(row['id']));
-};
 
 const LISTED_MEMBERS = "task = $task AND id IN (SELECT unnest(string_split($numbers, ','))::BIGINT)";
 export const markBatch = (sql: Sql, task: string, key: string, numbers: Uint32Array): Promise<void> =>

@@ -73,15 +73,7 @@ export const loadOrCreateVaultKeys = (database: Database, dataKey: string): Prom
       await saveKey(sql, 'journalKey', stored.journalKey);
     }
     if (!hasAllKeys(stored)) throw new Error("the Vault's file lacks some of its keys");
-    const { signSeed, noiseKey, noiseNonce, sealKey, sealPrivateKey, subjectKey, journalKey } = stored;
-    return {
-      signSeed,
-      publicKey: publicKeyOf(signSeed),
-      noiseKey,
-      noiseKeyCommitment: commit('noise-key', noiseNonce, fromHex(noiseKey)),
-      sealKey,
-      sealPrivateKey,
-      subjectKey,
-      journalKey,
-    };
+    const { noiseNonce, ...keys } = stored;
+    const noiseKeyCommitment = commit('noise-key', noiseNonce, fromHex(keys.noiseKey));
+    return { ...keys, publicKey: publicKeyOf(keys.signSeed), noiseKeyCommitment };
   });

@@ -3,19 +3,14 @@
  * record carries that version, and a deleted record's subject is noted in `record_removals`.
  * Segments follow these traces (`snapshots/`), so they never read what did not change.
  */
-import { quoteIdentifier, quoteLiteral, type Parameter, type Sql } from './database/database.ts';
+import { quoteIdentifier, quoteLiteral, type Sql, type Values } from './database/database.ts';
 import { recordsTable, VERSION_COLUMN } from './database/schema.ts';
-import { hasRows } from './database/tables.ts';
-
-type Values = Readonly<Record<string, Parameter>>;
 
 const versionName = (domain: string): string => quoteLiteral(`records/${domain}`);
 const nextVersionSql = (domain: string): string =>
   `(SELECT coalesce(max(version), 0) + 1 FROM versions WHERE name = ${versionName(domain)})`;
 const raiseVersion = (sql: Sql, domain: string): Promise<void> =>
   sql.run(`INSERT INTO versions VALUES (${versionName(domain)}, 1) ON CONFLICT DO UPDATE SET version = version + 1`);
-const countOf = async (sql: Sql, statement: string, values: Values): Promise<bigint> =>
-  (await sql.rows(statement, values))[0]!['Count'] as bigint;
 
 /** Returns each domain's version, in their order. */
 export const recordVersions = async (sql: Sql, domains: readonly string[]): Promise<readonly bigint[]> => {
@@ -40,8 +35,7 @@ export const insertRecords = async (
   values: Values = {},
 ): Promise<bigint> => {
   const names = columns.join(', ');
-  const count = await countOf(
-    sql,
+  const count = await sql.bigint(
     `INSERT INTO ${recordsTable(domain)} (${names}, ${quoteIdentifier(VERSION_COLUMN)})
        SELECT *, ${nextVersionSql(domain)} FROM (${select}) new_records(${names}) ORDER BY subject`,
     values,
@@ -61,9 +55,9 @@ const remove = async (
   const rows = `FROM ${recordsTable(domain)} r WHERE ${condition}`;
   const noted = `INSERT INTO record_removals
     SELECT ${quoteLiteral(domain)}, ${nextVersionSql(domain)}, subject, ${kind === 'full'} FROM (SELECT DISTINCT r.subject ${rows})`;
-  if ((await countOf(sql, noted, values)) === 0n) return 0n;
+  if ((await sql.bigint(noted, values)) === 0n) return 0n;
   await raiseVersion(sql, domain);
-  return countOf(sql, `DELETE ${rows}`, values);
+  return sql.bigint(`DELETE ${rows}`, values);
 };
 /** Deletes the records `r` for which the SQL condition holds, and returns their number. */
 export const deleteRecords = (sql: Sql, domain: string, condition: string, values: Values = {}): Promise<bigint> =>
@@ -75,9 +69,7 @@ export const deleteRecords = (sql: Sql, domain: string, condition: string, value
  */
 export const eraseRecords = async (sql: Sql, id: bigint, others: readonly string[] = []): Promise<void> => {
   const keys = 'key_owners WHERE subject = $id::BIGINT';
-  const waiting = (await hasRows(sql, keys, { id }))
-    ? [`r.subject < 0 AND r.subject IN (SELECT key FROM ${keys})`]
-    : [];
+  const waiting = (await sql.hasRows(keys, { id })) ? [`r.subject < 0 AND r.subject IN (SELECT key FROM ${keys})`] : [];
   for (const condition of ['r.subject = $id::BIGINT', ...waiting]) {
     for (const domain of (await allRecordVersions(sql)).keys()) await remove(sql, domain, condition, { id }, 'full');
     for (const table of others) await sql.run(`DELETE FROM ${table} r WHERE ${condition}`, { id });

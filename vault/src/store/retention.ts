@@ -47,7 +47,7 @@ const pruneTasks = async (sql: Sql, now: number): Promise<boolean> => {
        ORDER BY r.id LIMIT ${MAX_TASKS_PER_PRUNE}`,
     { before: BigInt(now - RETENTION_MS) },
   );
-  const isAnyDue = (await sql.rows('SELECT 1 FROM bygone LIMIT 1')).length > 0;
+  const isAnyDue = await sql.hasRows('bygone');
   if (isAnyDue) {
     // Later reservations build on the steps of a shared cohort, which name neither task nor time.
     const own = '(SELECT cohort FROM cohort_steps WHERE domain IS NULL AND step IN (SELECT id FROM bygone))';

@@ -3,12 +3,11 @@
  * rollback drops it with the other temporary tables.
  */
 import type { Sql } from './database/database.ts';
-import { dropTables, hasRows } from './database/tables.ts';
 
 export const unstage = async (sql: Sql): Promise<void> => {
   for (const name of ['staged', 'checked']) {
-    const isView = await hasRows(sql, 'duckdb_views() WHERE temporary AND view_name = $name', { name });
+    const isView = await sql.hasRows('duckdb_views() WHERE temporary AND view_name = $name', { name });
     await sql.run(`DROP ${isView ? 'VIEW' : 'TABLE'} ${name}`);
   }
-  await dropTables(sql, 'people', 'entries', 'decisions', 'digests');
+  await sql.dropTables('people', 'entries', 'decisions', 'digests');
 };

@@ -89,6 +89,11 @@ const LONG_STEPS = new Set(['import records', 'import consents', 'import undo'])
 const REVOKING_STEPS = new Set(['erase', 'import consents']);
 
 export class VaultStore {
+  readonly vault: string;
+  readonly enterprise: string | undefined;
+  /** The domains that the manifest offers to tasks. */
+  readonly domains: readonly string[];
+  readonly disclosed: readonly string[];
   readonly database: Database;
   readonly keys: VaultKeys;
   readonly folders: StoreFolders;
@@ -109,26 +114,23 @@ export class VaultStore {
   /** Reservations that need the whole ledger go one by one, because each outdates it. */
   readonly #readingLedger = new Mutex();
   readonly #schema: RecordSchema;
+  readonly #now = (): number => (this.#options.now ?? Date.now)();
   #file: string;
 
   private constructor(options: StoreOptions, database: Database, keys: VaultKeys, folders: StoreFolders) {
     this.#options = options;
+    this.vault = options.vault;
+    this.enterprise = options.enterprise;
+    this.domains = options.domains;
+    this.disclosed = options.disclosed ?? [];
     this.#schema = new RecordSchema(options, database, (work) => this.write('learn', work));
     this.#file = options.file ?? FIRST_FILE;
     this.database = database;
     this.keys = keys;
     this.folders = folders;
     this.#copy = options.journalCopy?.(keys);
-    const { onStep, onDuration, onBroken } = options;
-    this.#writer = new Writer({
-      database,
-      copy: this.#copy,
-      records: () => this.#records(),
-      onStep,
-      onDuration,
-      onBroken,
-    });
-    this.#decisions = new Decisions(this.#writer, keys.subjectKey, () => this.#now());
+    this.#writer = new Writer({ ...options, database, copy: this.#copy, records: () => this.#records() });
+    this.#decisions = new Decisions(this.#writer, keys.subjectKey, this.#now);
     this.#snapshots = new Snapshots({
       database,
       writer: this.#writer,
@@ -136,8 +138,8 @@ export class VaultStore {
       limits: options.rangeLimits ?? RANGE_LIMITS,
       columnsOf: (domain) => this.columnsOf(domain).map(({ name }) => name),
       ensureRoom: (bytes) => this.#ensureFreeSpace(bytes),
-      now: () => this.#now(),
-      onStep,
+      now: this.#now,
+      onStep: options.onStep,
     });
   }
 
@@ -160,12 +162,8 @@ export class VaultStore {
     await migrate(database, (options.now ?? Date.now)());
     if (options.genesisDigest !== undefined) await joinGroup(database, options.genesisDigest);
     const catalogue = (await database.read(loadSavedCatalogue)) ?? options.catalogue;
-    const store = new VaultStore(
-      { ...options, catalogue },
-      database,
-      await loadOrCreateVaultKeys(database, options.key),
-      folders,
-    );
+    const keys = await loadOrCreateVaultKeys(database, options.key);
+    const store = new VaultStore({ ...options, catalogue }, database, keys, folders);
     for (const domain of store.domains) await database.write((sql) => addDomain(sql, domain, store.columnsOf(domain)));
     await store.#schema.load();
     await store.#syncWithJournalCopy();
@@ -195,19 +193,6 @@ export class VaultStore {
     return { tables: this.#schema.recordTables(), catalogue: this.catalogue, subjectKey: this.keys.subjectKey };
   }
 
-  get vault(): string {
-    return this.#options.vault;
-  }
-  get enterprise(): string | undefined {
-    return this.#options.enterprise;
-  }
-  /** The domains that the manifest offers to tasks. */
-  get domains(): readonly string[] {
-    return this.#options.domains;
-  }
-  get disclosed(): readonly string[] {
-    return this.#options.disclosed ?? [];
-  }
   /** The attributes of each domain that has records here, whether the manifest offers it or not. */
   get storedColumns(): ReadonlyMap<string, readonly RecordColumn[]> {
     return this.#schema.storedColumns;
@@ -341,15 +326,13 @@ export class VaultStore {
   async cleanUp(): Promise<void> {
     await this.#writer.runUnjournaled('tidy', (sql) => pruneExpired(sql, this.#now()));
     for (const deletion of await this.database.read(leftoverDeletions, 'leftovers'))
-      await this.#writer.runUnjournaled('tidy', (sql) => sql.run(deletion).then(() => false));
+      await this.#writer.runUnjournaled('tidy', (sql) => sql.run(deletion));
     await this.#snapshots.sweep();
     await this.removeOrphans();
   }
   /** Deletes the document files that have no database entry. */
   removeOrphans(): Promise<void> {
-    return this.#writer.runUnjournaled('orphans', (sql) =>
-      removeOrphanedDocuments(sql, this.folders.documents).then(() => false),
-    );
+    return this.#writer.runUnjournaled('orphans', (sql) => removeOrphanedDocuments(sql, this.folders.documents));
   }
   /**
    * Cuts new records into segments before a task asks for them, merges segments, and rids them of
@@ -406,11 +389,10 @@ export class VaultStore {
   }
 
   /** Logs that the snapshot is sent to an enclave again (C4). */
-  async logReview({ task, submitter }: Reservation): Promise<void> {
-    await this.#writer.runUnjournaled('review', async (sql) => {
-      await appendAccessLog(sql, { time: this.#now(), what: 'opened', task, by: submitter });
-      return false;
-    });
+  logReview({ task, submitter: by }: Reservation): Promise<void> {
+    return this.#writer.runUnjournaled('review', (sql) =>
+      appendAccessLog(sql, { time: this.#now(), what: 'opened', task, by }),
+    );
   }
 
   /**
@@ -461,7 +443,7 @@ export class VaultStore {
   }
   /** For tests: inspects the writer's cache between two steps. */
   inspectCache<T>(work: (cache: WriterCache) => T): Promise<T> {
-    return this.#writer.inspectCache((cache) => Promise.resolve(work(cache)));
+    return this.#writer.runBatched('look', ({ cache }) => Promise.resolve(work(cache)));
   }
 
   /** Whether the volume has room for new work. */
@@ -479,9 +461,6 @@ export class VaultStore {
     return (await stat(join(this.#options.folder, this.#file))).size;
   }
 
-  #now(): number {
-    return (this.#options.now ?? Date.now)();
-  }
   async #runStep<T>(name: string, work: (step: TaskStepContext) => Promise<T>): Promise<T> {
     const ended = Promise.withResolvers<void>();
     let turn: Promise<void> | undefined;
@@ -491,7 +470,7 @@ export class VaultStore {
       prepared: {},
       takeLedgerTurn: () => (turn ??= this.#readingLedger.holdUntil(ended.promise)),
       wordsPerStep: this.#options.wordsPerStep ?? WORDS_PER_STEP,
-      now: () => this.#now(),
+      now: this.#now,
     };
     return this.#writer.runBatched(name, (transaction) => work({ ...transaction, ...context })).finally(ended.resolve);
   }

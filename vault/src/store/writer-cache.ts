@@ -9,12 +9,11 @@
  */
 import { isJournalLost } from './journaling/replay.ts';
 import type { Sql } from './database/database.ts';
-import type { JournalHead } from '../journal/chain.ts';
+import { EMPTY_JOURNAL_HEAD } from '../journal/chain.ts';
 import { journalHead } from './journaling/table.ts';
 import { latestSteps } from './budget/cohorts.ts';
 import { highestCharges, lastReservations } from './budget/ledger.ts';
 import { BloomFilter } from './database/bloom-filter.ts';
-import type { QuotaUse } from './budget/quotas.ts';
 import { QuotaUses } from './budget/quota-uses.ts';
 import { domainsOfReadSet, sourcesOfReadSet } from './snapshots/read-set.ts';
 import { reservationOf, reservationOfTask, type Reservation } from './budget/reservations.ts';
@@ -39,23 +38,15 @@ export interface CachedTask {
   readonly hasOutput: boolean;
 }
 
-interface Loaded {
-  readonly head: JournalHead;
-  readonly versions: ReadonlyMap<string, bigint>;
-  readonly lost: boolean;
-  readonly uses: QuotaUses;
-  readonly highestCharges: Map<string, bigint>;
-  readonly lastReservations: Map<string, bigint>;
-  readonly sets: SubjectSets;
-}
-
 export class WriterCache {
-  #head: JournalHead;
-  #consentsAt: bigint;
-  #versions: ReadonlyMap<string, bigint>;
+  head = EMPTY_JOURNAL_HEAD;
+  #consentsAt = 0n;
+  #versions: ReadonlyMap<string, bigint> = new Map();
+  #highestCharges = new Map<string, bigint>();
+  #lastReservations = new Map<string, bigint>();
+  readonly uses: QuotaUses;
   readonly sets: SubjectSets;
   readonly lost: boolean;
-  readonly #uses: QuotaUses;
   /** The unfinished reservations, by task. */
   readonly #reservations = new Map<string, Reservation>();
   /** The submitters and nonces of the unfinished reservations (N5). */
@@ -66,31 +57,20 @@ export class WriterCache {
   readonly #outputs = new Set<string>();
   /** The last committed state of the tasks that the current transaction changes. */
   readonly #before = new Map<string, CachedTask>();
-  readonly #highestCharges: Map<string, bigint>;
-  readonly #lastReservations: Map<string, bigint>;
   #numbers: bigint[] = [];
 
-  private constructor(loaded: Loaded) {
-    this.#head = loaded.head;
-    this.#consentsAt = loaded.head.sequence;
-    this.#versions = loaded.versions;
-    this.lost = loaded.lost;
-    this.#uses = loaded.uses;
-    this.#highestCharges = loaded.highestCharges;
-    this.#lastReservations = loaded.lastReservations;
-    this.sets = loaded.sets;
+  private constructor(sets: SubjectSets, uses: QuotaUses, lost: boolean) {
+    this.sets = sets;
+    this.uses = uses;
+    this.lost = lost;
   }
 
   static async read(sql: Sql): Promise<WriterCache> {
-    const cache = new WriterCache({
-      head: await journalHead(sql),
-      versions: await allRecordVersions(sql),
-      lost: await isJournalLost(sql),
-      uses: await QuotaUses.read(sql),
-      highestCharges: await highestCharges(sql),
-      lastReservations: await lastReservations(sql),
-      sets: new SubjectSets(await latestSteps(sql)),
-    });
+    const sets = new SubjectSets(await latestSteps(sql));
+    const cache = new WriterCache(sets, await QuotaUses.read(sql), await isJournalLost(sql));
+    await cache.catchUp(sql);
+    cache.#highestCharges = await highestCharges(sql);
+    cache.#lastReservations = await lastReservations(sql);
     const sums = await sql.rows(
       `SELECT usage, domain, sum(CASE state WHEN 'reserved' THEN ask ELSE used END)::BIGINT AS sum FROM reservations r
          WHERE state <> 'released' AND NOT EXISTS (SELECT 1 FROM former_reservations f WHERE f.id = r.id) GROUP BY usage, domain`,
@@ -121,17 +101,11 @@ export class WriterCache {
    * charges.
    */
   async catchUp(sql: Sql): Promise<void> {
-    this.#head = await journalHead(sql);
-    this.#consentsAt = this.#head.sequence;
+    this.head = await journalHead(sql);
+    this.#consentsAt = this.head.sequence;
     this.#versions = await allRecordVersions(sql);
   }
 
-  get head(): JournalHead {
-    return this.#head;
-  }
-  set head(head: JournalHead) {
-    this.#head = head;
-  }
   /** Returns the reservation of an unfinished task. */
   reservation(task: string): Reservation | undefined {
     return this.#reservations.get(task);
@@ -147,18 +121,7 @@ export class WriterCache {
     if (this.#nonces.has(of)) return true;
     if (!this.#endedFilter.mightContain(nonceKey(of))) return false;
     const sql = await flushed();
-    return (
-      (
-        await sql.rows('SELECT 1 FROM reservations WHERE submitter = $submitter AND nonce = $nonce', {
-          submitter,
-          nonce,
-        })
-      ).length > 0
-    );
-  }
-  /** Returns the submitter's reservations that count towards quotas at `time` (C5). */
-  uses(flushed: FlushedSql, submitter: string, time: number): Promise<readonly QuotaUse[]> {
-    return this.#uses.before(flushed, submitter, time);
+    return await sql.hasRows('reservations WHERE submitter = $submitter AND nonce = $nonce', { submitter, nonce });
   }
   /**
    * Returns this Vault's public odometer for a usage and domain (B4): the total that its tasks
@@ -187,7 +150,7 @@ export class WriterCache {
   }
   /** Notes that the journal's last entry has changed a consent. */
   noteConsent(): void {
-    this.#consentsAt = this.#head.sequence;
+    this.#consentsAt = this.head.sequence;
   }
   /** No subject is charged more than this for the usage. It follows from public figures alone. */
   highestCharge(usage: string): bigint {
@@ -207,7 +170,7 @@ export class WriterCache {
 
   reserve(reservation: Reservation, time: number): void {
     this.#add(reservation);
-    this.#uses.add({ ...reservation, time });
+    this.uses.add({ ...reservation, time });
     this.#charge(reservation, reservation.ask);
     this.#lastReservations.set(reservation.usage, reservation.id);
   }
@@ -219,7 +182,7 @@ export class WriterCache {
   /** Turns the reservation into `used` spent budget, which is zero if it is released (B2). */
   settle(known: Reservation, state: 'committed' | 'released', used: bigint): void {
     this.#charge(known, used - known.ask);
-    this.#uses.settle(known.submitter, known.task, state);
+    this.uses.settle(known.submitter, known.task, state);
     this.replace({ ...known, state, used });
     this.sets.forgetCharged(known.id);
   }
@@ -234,7 +197,7 @@ export class WriterCache {
   }
   /** For tests: the number of cached entries that belong to tasks. */
   get size(): number {
-    return this.#reservations.size + this.#nonces.size + this.#outputs.size + this.sets.size + this.#uses.size;
+    return this.#reservations.size + this.#nonces.size + this.#outputs.size + this.sets.size + this.uses.size;
   }
 
   /**

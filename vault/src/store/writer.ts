@@ -14,7 +14,7 @@ import type { ReplayedRecords } from './journaling/replay.ts';
 import { catchUpWithCopy, appendMissingEntries } from './journaling/sync.ts';
 import { Bypass } from './bypass.ts';
 import type { Decision } from './subjects/decision-rows.ts';
-import { WriterCache } from './writer-cache.ts';
+import { WriterCache, type FlushedSql } from './writer-cache.ts';
 import { StoreError, type Database, type Sql } from './database/database.ts';
 import { entryAfter, type JournalEntry, type JournalHead, type JournalKind } from '../journal/chain.ts';
 import { journalHead, journalRow } from './journaling/table.ts';
@@ -28,6 +28,7 @@ export interface WriterTransaction {
   readonly sql: Sql;
   readonly cache: WriterCache;
   readonly buffer: AppendBuffer;
+  readonly flushed: FlushedSql;
   /** Adds an entry to the journal. */
   readonly journal: (kind: JournalKind, content: object) => void;
   /** During an import: the last account that the journal knows. Later ones must not be charged. */
@@ -264,16 +265,11 @@ export class Writer {
     });
   }
 
-  /** For tests: inspects the cache between two steps. */
-  inspectCache<T>(work: (cache: WriterCache) => Promise<T>): Promise<T> {
-    return this.runBatched('look', ({ cache }) => work(cache));
-  }
-
   /**
    * Runs `work` in its own transaction without a journal entry. It returns true to have the cache
    * reloaded. Throws StoreError.
    */
-  runUnjournaled(step: string, work: (sql: Sql) => Promise<boolean>): Promise<void> {
+  runUnjournaled(step: string, work: (sql: Sql) => Promise<boolean | void>): Promise<void> {
     this.#openBatch = undefined;
     return this.#timed(step, () =>
       this.#inTransaction(async (sql) => {
@@ -284,11 +280,8 @@ export class Writer {
 
   #enqueue(waiting: QueuedStep): void {
     if (this.#openBatch && this.#openBatch.length < MAX_BATCH_STEPS) return void this.#openBatch.push(waiting);
-    this.#begin([waiting]);
-  }
-  #begin(batch: QueuedStep[]): void {
-    this.#openBatch = batch;
-    void this.#commit(batch);
+    this.#openBatch = [waiting];
+    void this.#commit(this.#openBatch);
   }
   /** Never rejects, because it reports the outcome to each step of the batch. */
   async #commit(batch: readonly QueuedStep[]): Promise<void> {
@@ -326,15 +319,16 @@ export class Writer {
     if (before && before.sequence !== cache.head.sequence) cache = this.#cache = await WriterCache.read(sql);
     const entries: JournalEntry[] = [];
     const buffer = new AppendBuffer(sql);
+    const flushed: FlushedSql = () => buffer.flush().then(() => sql);
     const journal = (kind: JournalKind, content: object): void => {
       const entry = entryAfter(cache.head, kind, content);
-      cache.head = headOf(entry);
+      cache.head = { sequence: entry.sequence, head: entry.head };
       entries.push(entry);
       buffer.add('journal', journalRow(entry, kind));
     };
     for (const waiting of batch) {
       blame(waiting);
-      await waiting.run({ sql, cache, buffer, journal, lastAccount: this.#import?.lastAccount });
+      await waiting.run({ sql, cache, buffer, flushed, journal, lastAccount: this.#import?.lastAccount });
     }
     blame(undefined);
     await buffer.flush();
@@ -377,4 +371,3 @@ export class Writer {
     }
   }
 }
-const headOf = ({ sequence, head }: JournalEntry): JournalHead => ({ sequence, head });

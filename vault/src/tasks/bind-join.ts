@@ -3,6 +3,7 @@
  * It checks the joiner's host, and lets its noise be added to one set of inputs only. No refusal
  * depends on who matches.
  */
+import type { BindJoinRequest } from '@scs/proto';
 import { isDigest } from '@scs/protocol/core';
 import { affiliationInGenesis, sideOf, type Actor } from '@scs/protocol/governance';
 import { joinSetOf, type JoinSet, type TaskRecord } from '@scs/protocol/task';
@@ -14,13 +15,6 @@ import { admitEnclave, INPUTS_GONE } from './open-slice.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import type { ReleaseContext } from './release.ts';
 import { joinRefusal } from './checks/task-checks.ts';
-
-export interface BindJoinRequest {
-  readonly task: string;
-  readonly sealKey: string;
-  readonly mailbox: string;
-  readonly binding: string;
-}
 
 const JOIN_CHANGED = refusal(
   'JoinChanged',
@@ -58,7 +52,7 @@ const hostRefusal = async (
 
 /** Returns undefined if the slice may go on. Throws MastersUnavailable and StoreError. */
 export const bindJoin = async (
-  { task, sealKey, mailbox, binding }: BindJoinRequest,
+  { task, sealKey, mailbox, binding }: Omit<BindJoinRequest, '$typeName'>,
   context: ReleaseContext,
 ): Promise<Refusal | undefined> => {
   const { store, manifest } = context;

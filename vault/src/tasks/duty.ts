@@ -7,7 +7,6 @@
  * If the task ends or continues without this Vault before a release is decided, the Vault commits
  * the reservation if an enclave may have opened the snapshot, and returns it otherwise.
  */
-import { isTerminal } from '@scs/protocol/rules';
 import type { TaskRecord, VaultPart } from '@scs/protocol/task';
 import type { Reservation } from '../store/budget/reservations.ts';
 
@@ -53,9 +52,6 @@ export const dutyOf = (
   if (open && stored && record.state === 'dispatched') return { kind: 'send receipt' };
   return { kind: 'nothing' };
 };
-
-/** Checks whether the task's snapshot and stored output can be deleted. */
-export const isFinished = (record: TaskRecord): boolean => isTerminal(record.state);
 
 /**
  * Checks whether another Vault's request for approval ended the task before this Vault answered.

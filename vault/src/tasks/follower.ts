@@ -5,11 +5,11 @@
  * periodic sweep looks up the tasks that the Vault still holds.
  */
 import { setMaxListeners } from 'node:events';
-import { percentText, type CertifiedLeaf } from '@scs/protocol/core';
+import { percentText } from '@scs/protocol/core';
 import { taskOfLeaf } from '@scs/protocol/log';
 import { ruleFor } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
-import { replenishmentText } from '@scs/protocol/rules';
+import { isTerminal, replenishmentText } from '@scs/protocol/rules';
 import type { MastersPort } from '@scs/proto';
 import { errorCode, sleep, type Logger } from '@scs/runtime';
 import { isPilot } from '@scs/protocol/governance';
@@ -19,14 +19,15 @@ import { HeldTasks } from '../permissions/held-tasks.ts';
 import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { newRequest } from '../permissions/new-request.ts';
 import { certifiedTask } from './certified.ts';
-import { dutyOf, endedForApproval, isFinished, partOf } from './duty.ts';
+import { dutyOf, endedForApproval, partOf } from './duty.ts';
 import {
-  vaultBudgetLimit,
-  nonceOf,
   localReplenishments,
+  nonceOf,
   readingOf,
   taskPolicy,
   taskRefusal,
+  vaultBudgetLimit,
+  versionRefusal,
 } from './checks/task-checks.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { encodeReadSet } from '../store/snapshots/read-set.ts';
@@ -35,10 +36,9 @@ import { refusal, type Refusal } from './refusal.ts';
 import { cachedRollbackRefusal } from './checks/rollback-check.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
 import { StoreError } from '../store/database/database.ts';
-import type { ReserveOutcome, ReserveRequest } from '../store/tasks/task-steps.ts';
+import type { ReserveRequest } from '../store/tasks/task-steps.ts';
 import { sendAnswer, type ReservationAnswer } from './statements.ts';
 import { timeProblem } from './checks/time-check.ts';
-import { versionRefusal } from './checks/version-check.ts';
 import { pilotYearLimit } from './pilot.ts';
 
 export interface TaskFollowerOptions extends ReleaseContext {
@@ -59,6 +59,13 @@ export interface TaskFollowerOptions extends ReleaseContext {
  */
 const WORKERS = 8;
 const MAX_WAITING = 10_000;
+
+/** A full volume becomes a refusal, so the task goes on without this Vault and does not wait. */
+const refuseIfFull = (error: unknown): Refusal & { readonly ok: false } => {
+  if (!(error instanceof StoreError) || error.code !== 'StorageFull') throw error;
+  const message = 'this Vault takes no new work now, its volume is full: try later, or ask without it';
+  return { ok: false, code: error.code, message };
+};
 
 export class TaskFollower {
   readonly #options: TaskFollowerOptions;
@@ -113,7 +120,7 @@ export class TaskFollower {
     if (duty.kind !== 'nothing' && duty.kind !== 'answer') onDone?.(duty.kind);
     if (record.rejection?.code === 'ChallengeConfirmed' && record.plan?.audience)
       await withdrawAudience(store, record.uid);
-    if (isFinished(record) && reservation && !reservation.ended) await store.end(record.uid);
+    if (isTerminal(record.state) && reservation && !reservation.ended) await store.end(record.uid);
   }
 
   async #answer(record: TaskRecord): Promise<void> {
@@ -125,14 +132,11 @@ export class TaskFollower {
     await pace?.waitUntilDue(`answer/${record.uid}`);
     const reply = await sendAnswer(this.#options, record.uid, answer);
     const outcome = answer.kind === 'reserved' ? 'reserved' : answer.code;
-    if (reply.ok || reply.code === 'AlreadyDecided') {
-      onDone?.(outcome);
-      log.info({ task: record.uid, vault: store.vault, answer: outcome }, 'answered');
-    } else
-      log.warn(
-        { task: record.uid, vault: store.vault, answer: outcome, code: reply.code },
-        'the masters did not take the answer',
-      );
+    const fields = { task: record.uid, vault: store.vault, answer: outcome };
+    if (!reply.ok && reply.code !== 'AlreadyDecided')
+      return log.warn({ ...fields, code: reply.code }, 'the masters did not take the answer');
+    onDone?.(outcome);
+    log.info(fields, 'answered');
   }
 
   async #decide(record: TaskRecord): Promise<ReservationAnswer | undefined> {
@@ -159,7 +163,7 @@ export class TaskFollower {
     const policy = taskPolicy(record, this.#options)!;
     const limit = vaultBudgetLimit(plan, { ...this.#options, policy }, record.vaultPart);
     const percent = ruleFor(manifest, record.spec.submitter)?.budgetPercent;
-    const reserved = await this.#reserve({
+    const request: ReserveRequest = {
       task: record.uid,
       submitter: record.spec.submitter,
       nonce: nonceOf(record),
@@ -173,7 +177,8 @@ export class TaskFollower {
       ...(percent !== undefined && { share: (limit * BigInt(percent)) / 100n }),
       timeProblem: (records) => timeProblem(record, this.#options, policy, records),
       ...(plan.join && { join: joinTermsOf(plan.join, store.vault) }),
-    });
+    };
+    const reserved = await store.reserve(request).catch(refuseIfFull);
     if (reserved.ok) {
       const { reservation } = reserved;
       if (reservation.state !== 'reserved') return undefined;
@@ -202,31 +207,11 @@ export class TaskFollower {
     return approvals.ask(newRequest(record, record.plan, policy, this.#options), rule);
   }
 
-  /**
-   * Reserves budget. A full volume becomes a refusal, so the task continues without this Vault
-   * instead of waiting for it.
-   */
-  async #reserve(
-    request: ReserveRequest,
-  ): Promise<ReserveOutcome | { readonly ok: false; readonly code: 'StorageFull'; readonly message: string }> {
-    try {
-      return await this.#options.store.reserve(request);
-    } catch (error) {
-      if (!(error instanceof StoreError) || error.code !== 'StorageFull') throw error;
-      return {
-        ok: false,
-        code: 'StorageFull',
-        message: 'this Vault takes no new work now, its volume is full: try later, or ask without it',
-      };
-    }
-  }
-
   async #watch(signal: AbortSignal): Promise<void> {
-    for await (const leaf of this.#options.masters.watchTasks({ signal })) this.#onLeaf(leaf);
-  }
-  #onLeaf(leaf: CertifiedLeaf): void {
-    const record = taskOfLeaf(leaf);
-    if (leaf.key === `task/${record.uid}`) this.#enqueue(record);
+    for await (const leaf of this.#options.masters.watchTasks({ signal })) {
+      const record = taskOfLeaf(leaf);
+      if (leaf.key === `task/${record.uid}`) this.#enqueue(record);
+    }
   }
   #enqueue(record: TaskRecord): void {
     if (this.#pending.size >= MAX_WAITING && !this.#pending.has(record.uid)) return;

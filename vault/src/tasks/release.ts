@@ -3,8 +3,9 @@
  * and the masters decide its release statement. Only then may the output leave. Any caller may
  * repeat any step after a crash at any point.
  */
-import { decodeCanonical, fromHex, verifyStatement } from '@scs/protocol/core';
+import { decodeCanonical, fromHex, unlessMalformed, verifyStatement } from '@scs/protocol/core';
 import { featuresToKeep, keepsInVault, outputLength, type Plan } from '@scs/protocol/plan';
+import { isTerminal } from '@scs/protocol/rules';
 import {
   audienceCommitment,
   decodeSliceRelease,
@@ -18,10 +19,10 @@ import {
   type SliceRelease,
   type TaskRecord,
 } from '@scs/protocol/task';
-import { open, type MastersPort } from '@scs/proto';
+import { open, type MastersPort, type ReleaseRequest } from '@scs/proto';
 import { suspensionRefusal } from '../permissions/incident-reports.ts';
 import { certifiedTask } from './certified.ts';
-import { dutyOf, isFinished, partOf } from './duty.ts';
+import { dutyOf, partOf } from './duty.ts';
 import { enclaveRefusal } from './checks/enclave-check.ts';
 import { storedCommitmentOf } from './legacy/whole-file.ts';
 import { taskRefusal, type TaskCheckContext } from './checks/task-checks.ts';
@@ -39,13 +40,7 @@ export interface ReleaseContext extends TaskCheckContext {
   /** Hides how long replies take (B4). Tests that are not about timing omit it. */
   readonly pace?: ReplyDelay;
 }
-export interface SliceReleaseRequest {
-  readonly task: string;
-  /** The canonical encoding of a SignedSliceEvidence. */
-  readonly evidence: Uint8Array;
-  readonly sealedOutput: Uint8Array;
-  readonly enc: Uint8Array;
-}
+export type SliceReleaseRequest = Omit<ReleaseRequest, '$typeName'>;
 export type ReleaseOutcome =
   | { readonly ok: true; readonly height: bigint }
   | { readonly ok: false; readonly refusal: Refusal };
@@ -54,33 +49,17 @@ const refusedRelease = (code: string, message: string): ReleaseOutcome => ({
   refusal: refusal(code, message),
 });
 
-const parseEvidence = (bytes: Uint8Array): SignedSliceEvidence | undefined => {
-  if (bytes.length > 128 * 1024) return undefined;
-  try {
-    return SignedSliceEvidence.parse(decodeCanonical(bytes));
-  } catch {
-    // The caller treats all malformed evidence alike.
-    return undefined;
-  }
-};
-const openSealedOutput = async (
+const parseEvidence = (bytes: Uint8Array): SignedSliceEvidence | undefined =>
+  bytes.length > 128 * 1024 ? undefined : unlessMalformed(() => SignedSliceEvidence.parse(decodeCanonical(bytes)));
+/** A wrong key, altered bytes and malformed content all give undefined. */
+const openSealedOutput = (
   { store }: ReleaseContext,
   { sealedOutput, enc }: SliceReleaseRequest,
   envelope: string,
-): Promise<SliceRelease | undefined> => {
-  try {
-    const plain = await open(
-      store.keys.sealPrivateKey,
-      'slice-release',
-      { enc, ciphertext: sealedOutput },
-      envelopeAad(envelope),
-    );
-    return decodeSliceRelease(plain);
-  } catch {
-    // The caller treats a wrong key, altered bytes and malformed content alike.
-    return undefined;
-  }
-};
+): Promise<SliceRelease | undefined> =>
+  open(store.keys.sealPrivateKey, 'slice-release', { enc, ciphertext: sealedOutput }, envelopeAad(envelope))
+    .then(decodeSliceRelease)
+    .catch(() => undefined);
 
 /**
  * The evidence must be signed by the certified enclave, name this slice and envelope, and commit to
@@ -193,7 +172,7 @@ export const decideRelease = async (
   const evidence = sliceEvidenceDigest(signed);
   const { outputCommitment: commitment } = signed.evidence;
   const reply = await sendReleaseStatement(
-    { ...context },
+    context,
     { envelope, task, vault: store.vault, evidence, outputCommitment: commitment, committedMicroRho: reservation.ask },
     wide && signed,
   );
@@ -212,7 +191,7 @@ export const decideRelease = async (
   const duty = record && dutyOf(record, store.vault, reservation, true);
   if (duty?.kind === 'commit' || duty?.kind === 'give back') {
     await (duty.kind === 'commit' ? store.commit(task, duty.used, duty.height) : store.release(task));
-    if (isFinished(record!)) await store.end(task);
+    if (isTerminal(record!.state)) await store.end(task);
     return refusedRelease('TooLate', 'the task ended, or goes on, without this release');
   }
   if (reply.ok || reply.code === 'AlreadyDecided')

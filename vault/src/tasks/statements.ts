@@ -20,13 +20,12 @@ const MAX_OVERTAKEN = 16;
 
 const submitStatement = async (
   sender: StatementSender,
-  signal: AbortSignal | undefined,
   sign: (journal: JournalHead) => Command,
 ): Promise<SubmitResult> => {
   for (let overtaken = 1; ; overtaken++) {
     const next = await nextJournalHead(sender);
-    if (!next.ok) return { ok: false, ...next.refusal };
-    const reply = await sender.masters.submit(sign(next.journal), signal ? { signal } : {});
+    if ('code' in next) return { ok: false, ...next };
+    const reply = await sender.masters.submit(sign(next));
     if (reply.ok || reply.code !== 'JournalBehind' || overtaken >= MAX_OVERTAKEN) return reply;
     const refused = await rollbackRefusal(sender);
     if (refused) return { ok: false, ...refused };
@@ -40,22 +39,14 @@ export type UnsignedAnswer =
 export type ReservationAnswer = Extract<UnsignedAnswer, { kind: 'reserved' | 'refused' }>;
 
 /** Throws MastersUnavailable. */
-export const sendAnswer = (
-  sender: StatementSender,
-  task: string,
-  answer: UnsignedAnswer,
-  signal?: AbortSignal,
-): Promise<SubmitResult> =>
+export const sendAnswer = (sender: StatementSender, task: string, answer: UnsignedAnswer): Promise<SubmitResult> =>
   answer.kind === 'reserved'
-    ? submitStatement(sender, signal, (journal) => answerCommand(sender, task, { ...answer, journal }))
-    : sender.masters.submit(answerCommand(sender, task, answer), signal ? { signal } : {});
+    ? submitStatement(sender, (journal) => answerCommand(sender, task, { ...answer, journal }))
+    : sender.masters.submit(answerCommand(sender, task, answer));
 const answerCommand = ({ store, genesisDigest }: StatementSender, task: string, answer: SignedAnswerBody): Command => {
   const statement: VaultAnswer = { task, vault: store.vault, answer };
-  return {
-    type: 'vault.answer',
-    statement,
-    signature: signStatement(store.keys.signSeed, 'vault.answer', genesisDigest, statement),
-  };
+  const signature = signStatement(store.keys.signSeed, 'vault.answer', genesisDigest, statement);
+  return { type: 'vault.answer', statement, signature };
 };
 
 /** Sends the release statement (B3), and a wide task's evidence. Throws MastersUnavailable. */
@@ -64,12 +55,8 @@ export const sendReleaseStatement = (
   unsigned: Omit<ReleaseStatement, 'journal'>,
   evidence: SignedSliceEvidence | undefined,
 ): Promise<SubmitResult> =>
-  submitStatement(sender, undefined, (journal) => {
+  submitStatement(sender, (journal) => {
     const receipt: ReleaseStatement = { ...unsigned, journal };
-    return {
-      type: 'slice.release',
-      receipt,
-      signature: signStatement(sender.store.keys.signSeed, 'slice.release', sender.genesisDigest, receipt),
-      ...(evidence && { evidence }),
-    };
+    const signature = signStatement(sender.store.keys.signSeed, 'slice.release', sender.genesisDigest, receipt);
+    return { type: 'slice.release', receipt, signature, ...(evidence && { evidence }) };
   });

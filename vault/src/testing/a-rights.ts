@@ -12,10 +12,15 @@ import type { VaultSpec } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { createAuthority, issueCertificate } from '@scs/proto';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { digestOf, parametersOf, signatureBase } from '../rights/authentication/signed-request.ts';
+import { digestOf, signatureBase, type SignedBy } from '../rights/authentication/signed-request.ts';
 import { startRights, type RightsOptions, type RightsServer } from '../rights/server.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { genesisFor, manifestOf } from './a-group.ts';
+
+const COVERED = '("@method" "@path" "@query" "content-digest")';
+/** Builds the Signature-Input value without its label. */
+const parametersOf = ({ publicKey, nonce, created, expires }: SignedBy, vaultKey: string): string =>
+  `${COVERED};created=${created};expires=${expires};nonce="${nonce}";keyid="${publicKey}";alg="ed25519";tag="scs-vault:${vaultKey}"`;
 
 export const ISSUER = 'https://id.example';
 export const AUDIENCE = 'vault-alder';

@@ -46,15 +46,9 @@ export const withMarksOfFile = async (
   });
   return inputs.map((input) => {
     const place = open.indexOf(input);
-    return place < 0
-      ? input
-      : {
-          ...input,
-          field: withDecimalMark(
-            input.field,
-            rows.map((row) => row[place] ?? ''),
-          ),
-        };
+    if (place < 0) return input;
+    const cells = rows.map((row) => row[place] ?? '');
+    return { ...input, field: withDecimalMark(input.field, cells) };
   });
 };
 export const among = (text: string, texts: readonly string[] = []): string => {

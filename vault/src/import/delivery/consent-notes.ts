@@ -2,7 +2,6 @@
 import { guessSubjectKind } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
-import { countRows, dropTables, hasRows } from '../../store/database/tables.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
 import type { StagedFile } from '../staging.ts';
@@ -52,9 +51,9 @@ const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE strangers AS SELECT DISTINCT id, name FROM people ${withoutRecords.join(' ')}`,
   );
-  const strangers = await countRows(sql, 'strangers');
+  const strangers = await sql.countRows('strangers');
   if (strangers === 0n) return [];
-  const all = await countRows(sql, '(SELECT DISTINCT id FROM people)');
+  const all = await sql.countRows('(SELECT DISTINCT id FROM people)');
   const notes = [`${strangers} of ${all} subjects have no records here, so their consents match nobody yet`];
   notes.push(
     ...(await revocationNote(
@@ -83,9 +82,9 @@ const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
 /** Needs the stored entries, `people`, and `revocations` (number, id, usage, is_undated). */
 export const idleConsentNotes = async (sql: Sql): Promise<readonly string[]> => {
   const notes = [
-    ...((await hasRows(sql, 'revocations')) ? await overruledNotes(sql) : []),
+    ...((await sql.hasRows('revocations')) ? await overruledNotes(sql) : []),
     ...(await strangerNotes(sql)),
   ];
-  await dropTables(sql, 'strangers');
+  await sql.dropTables('strangers');
   return notes;
 };

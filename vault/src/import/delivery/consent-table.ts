@@ -28,7 +28,6 @@ import {
   type UsageReading,
 } from '@scs/ingest';
 import { quoteLiteral, type Sql } from '../../store/database/database.ts';
-import { countRows, deleteRows, dropTables } from '../../store/database/tables.ts';
 import { normalizeNameSql } from '../../store/subjects/spellings.ts';
 import { asText, inUtcSql, regexMatchSql } from '../columns.ts';
 import type { UtcOffsetRange } from '../local-time.ts';
@@ -170,10 +169,10 @@ export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReadin
     const cells = new Map(present.map(({ from, name, column }) => [from, { name, type: column.type }]));
     const decisions = usageReadings(mapping).map((usage) => decisionsSql(reading, usage, cells));
     await sql.run(`CREATE OR REPLACE TEMP TABLE decisions AS ${decisions.join(' UNION ALL ')}`);
-    const silent = await countRows(sql, 'exported WHERE number NOT IN (SELECT number FROM decisions)');
-    const early = await deleteRows(sql, 'decisions WHERE is_early');
-    const ending = await countRows(sql, "decisions WHERE ends_later AND state = 'granted'");
-    await dropTables(sql, 'exported');
+    const silent = await sql.countRows('exported WHERE number NOT IN (SELECT number FROM decisions)');
+    const early = await sql.deleteRows('decisions WHERE is_early');
+    const ending = await sql.countRows("decisions WHERE ends_later AND state = 'granted'");
+    await sql.dropTables('exported');
 
     // Step 3.
     const names = {

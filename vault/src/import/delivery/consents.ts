@@ -1,6 +1,5 @@
 /** Stores the staged rows of a file of consents (rule C4). */
 import type { Sql } from '../../store/database/database.ts';
-import { countRows, deleteRows, dropTables, hasRows } from '../../store/database/tables.ts';
 import { addConsents, addedConsents, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { isAnyErased, LAST_ERASURES } from '../../store/subjects/erasures.ts';
 import { enrol } from '../../store/subjects/people.ts';
@@ -17,16 +16,15 @@ import { dropUndatedRepeats, type UndatedDelivery } from './undated-revocations.
  * subject. It gets no account of its own.
  */
 const applyToOtherCase = async (sql: Sql): Promise<readonly string[]> => {
-  if (!(await hasRows(sql, 'people WHERE id IS NULL'))) return [];
+  if (!(await sql.hasRows('people WHERE id IS NULL'))) return [];
   const revokers = '(FROM people WHERE id IS NULL AND written NOT IN (SELECT written FROM spoken WHERE granted))';
-  if ((await namingOf(sql)).kind !== 'code' || !(await hasRows(sql, revokers))) return [];
-  const [row] = await sql.rows(
+  if ((await namingOf(sql)).kind !== 'code' || !(await sql.hasRows(revokers))) return [];
+  const count = await sql.bigint(
     `UPDATE people SET id = t.id FROM (
        SELECT written, min(s.id) AS id FROM ${revokers} p
        JOIN (SELECT id, subject FROM subjects UNION ALL SELECT id, name FROM spellings) s ON lower(s.subject) = lower(p.name) GROUP BY written) t
      WHERE people.written = t.written`,
   );
-  const count = row!['Count'] as bigint;
   return count === 0n
     ? []
     : [`${count} subjects differ from known ones in letter case alone, and their revocations are applied to those`];
@@ -48,28 +46,26 @@ const skip = async (
  * repeat if the subject's last decision revokes already.
  */
 const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
-  const stored = await deleteRows(
-    sql,
+  const stored = await sql.deleteRows(
     'entries e WHERE EXISTS (FROM consents c WHERE c.id = e.id AND c.usage = e.usage AND c.time = e.time AND c.granted = e.granted)',
   );
-  if (!(await hasRows(sql, `entries WHERE time = ${now} AND NOT granted`))) return stored;
+  if (!(await sql.hasRows(`entries WHERE time = ${now} AND NOT granted`))) return stored;
   const revoked = `SELECT id, usage FROM (FROM consents UNION ALL BY NAME FROM entries WHERE time < ${now})
     GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL}`;
   return (
     stored +
-    (await deleteRows(
-      sql,
+    (await sql.deleteRows(
       `entries e WHERE time = ${now} AND NOT granted AND EXISTS (FROM (${revoked}) r WHERE r.id = e.id AND r.usage = e.usage)`,
     ))
   );
 };
 export const carryRevocations = async (sql: Sql): Promise<readonly string[]> => {
-  if (!(await hasRows(sql, 'consents WHERE NOT granted'))) return [];
+  if (!(await sql.hasRows('consents WHERE NOT granted'))) return [];
   await findCarriedRevocations(sql);
-  const count = await countRows(sql, '(SELECT DISTINCT id FROM carried)');
+  const count = await sql.countRows('(SELECT DISTINCT id FROM carried)');
   await addConsents(sql, 'carried');
   await sql.run('INSERT INTO entries BY NAME SELECT id, usage, granted, time FROM carried');
-  await dropTables(sql, 'carried');
+  await sql.dropTables('carried');
   return count === 0n
     ? []
     : [`${count} subjects are revoked, because they revoked under another spelling of their name`];
@@ -89,7 +85,7 @@ export const loadConsents = async (
   const notes = [...(await lostRevocationNotes(sql, staged)), ...(await applyToOtherCase(sql))];
   // An undated revocation would pass for newer than the erasure, and bring the name back.
   const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.time = ${now} AND NOT s.granted AND e.id IN (SELECT id FROM nameless)))`;
-  const mayOverrule = (await isAnyErased(sql)) || (await hasRows(sql, 'own_revocations'));
+  const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
   const unmatched = !mayOverrule
     ? []
     : [
@@ -113,12 +109,12 @@ export const loadConsents = async (
   await sql.run(
     'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage, is_undated FROM entries WHERE NOT granted',
   );
-  await dropTables(sql, 'spoken');
+  await sql.dropTables('spoken');
   const duplicates = (undated ? await dropUndatedRepeats(sql, undated) : 0n) + (await dropRepeats(sql, now));
-  const rows = await countRows(sql, 'entries');
+  const rows = await sql.countRows('entries');
   await addConsents(sql, 'entries');
   notes.push(...(await carryRevocations(sql)), ...(await idleConsentNotes(sql)));
-  await dropTables(sql, 'revocations');
+  await sql.dropTables('revocations');
   return {
     rows,
     duplicates,

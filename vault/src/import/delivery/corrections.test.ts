@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { parsePeriod } from '@scs/ingest';
 import { keysTable, removedTable } from '../../store/database/schema.ts';
-import { countRows } from '../../store/database/tables.ts';
 import { keyHashSql } from '../../store/imports/record-keys.ts';
 import { pruneRemovedRecords } from '../../store/imports/removed-records.ts';
 import { aReceiver } from '../../testing/a-receiver.ts';
@@ -262,7 +261,7 @@ test('an import is taken back after those that build on it, and its source loads
     store.database.write(
       async (sql) => (
         await pruneRemovedRecords(sql, Date.now() + days * 86_400_000),
-        countRows(sql, removedTable(DOMAIN))
+        sql.countRows(removedTable(DOMAIN))
       ),
     );
   expect([await keptAfter(29), await keptAfter(31)]).toEqual([1n, 0n]);

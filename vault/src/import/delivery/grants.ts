@@ -3,7 +3,6 @@
  * older than any decision, so every revocation wins over it, even one that is imported later.
  */
 import type { ConsentKind } from '@scs/protocol/resources';
-import { countRows } from '../../store/database/tables.ts';
 import { addConsents, addedConsents, GROUND_TIME, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { enrol } from '../../store/subjects/people.ts';
 import { carryRevocations } from './consents.ts';
@@ -31,10 +30,9 @@ export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground
   );
   await addConsents(sql, 'entries');
   await sql.run('INSERT INTO grounds SELECT id, usage, $basis, $time::BIGINT FROM entries', { basis, time });
-  const rows = await countRows(sql, 'entries');
+  const rows = await sql.countRows('entries');
   const carried = await carryRevocations(sql);
-  const revoked = await countRows(
-    sql,
+  const revoked = await sql.countRows(
     `(SELECT DISTINCT id FROM consents SEMI JOIN ${asked} USING (id, usage) GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL})`,
   );
   const journaled = async function* (): AsyncGenerator<object, void> {

@@ -5,7 +5,6 @@
  */
 import { assertLossesAllowed, findingLine } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
-import { hasRows } from '../../store/database/tables.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
 import { appendEntries } from '../../store/journaling/table.ts';
 import { unstage } from '../../store/staged.ts';
@@ -41,7 +40,7 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | '
   readonly domain: string;
   readonly file: ImportFile;
   readonly name: string;
-  readonly origin: Origin | undefined;
+  readonly origin?: Origin | undefined;
   readonly rules: StagingRules;
   /**
    * Options that affect the file's meaning. Reading it with other options is a different import.
@@ -109,16 +108,11 @@ const standingOf = async (sql: Sql, request: ImportRequest, seen: SeenFile): Pro
   const { kind, origin, reading = '', corrects } = request;
   const blocked = 'taken_back WHERE domain = $domain AND digest = $digest AND reading = $reading';
   const isNew = !(await wasImported(sql, kind, seen)) || (corrects === true && (await isOvertaken(sql, request, seen)));
-  if (isNew) return origin && (await hasRows(sql, blocked, { ...seen, reading })) ? 'taken back' : 'new';
+  if (isNew) return origin && (await sql.hasRows(blocked, { ...seen, reading })) ? 'taken back' : 'new';
   return kind === 'records' && (await hasReturned(sql, seen)) ? 'again' : 'done';
 };
 
-const recordImported = async (
-  sql: Sql,
-  kind: ImportRequest['kind'],
-  seen: SeenFile,
-  sequence: bigint,
-): Promise<void> => {
+const recordImported = async (sql: Sql, { kind }: ImportRequest, seen: SeenFile, sequence: bigint): Promise<void> => {
   await sql.run('DELETE FROM imports WHERE kind = $kind AND domain = $domain AND digest = $digest', { kind, ...seen });
   await sql.run('INSERT INTO imports VALUES ($kind, $domain, $digest, $sequence::BIGINT)', { kind, ...seen, sequence });
   if (kind === 'consents') return;
@@ -161,23 +155,15 @@ export const importOnce = async (
     if (!again) assertLossesAllowed(staged.losses, Number(staged.rows), rules.unmatched);
     progress(`${STORING} ${staged.rows} rows`);
     const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey };
-    const {
-      journaled,
-      source = origin?.name ?? '',
-      days,
-      ...loaded
-    } = await withFormatErrors(file, () => request.load(step)).catch(async (error: unknown) => {
-      // A file that changed meanwhile explains any other fault.
-      await ensureSame();
-      throw error;
-    });
-    await ensureSame();
+    // A file that changed meanwhile explains any other fault.
+    const loading = withFormatErrors(file, () => request.load(step)).finally(ensureSame);
+    const { journaled, source = origin?.name ?? '', days, ...loaded } = await loading;
     const { sequence } = await appendEntries(sql, kind, withMore(journaled, seen));
     await unstage(sql);
     if (again) await recordReturned(sql, seen, sequence);
     else {
       await saveLocalCounts(sql, domain, staged.local);
-      await recordImported(sql, kind, seen, sequence);
+      await recordImported(sql, request, seen, sequence);
     }
     const lost = [
       ...staged.losses.map(({ expected: _said, ...count }) => count),

@@ -3,7 +3,7 @@ import type { Mapping } from '@scs/protocol/resources';
 import { changedKeyMessage, ImportError, lastRowNote, sharedKeyMessage, type DryRunResult } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { keysTable, recordsTable } from '../../store/database/schema.ts';
-import { amongSql, countRows, deleteRows, dropTables, hasRows } from '../../store/database/tables.ts';
+import { amongSql } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import { dropFormerRepeats } from '../legacy/former-keys.ts';
 import type { StagedFile } from '../staging.ts';
@@ -48,14 +48,14 @@ export const repeatedKeys = async (
   const values = attributesOf(staged).join(', ');
   const rows = `(SELECT number, subject, ${wholeKeySql(staged)} AS whole, ${deletedSql(mapping)} AS deleted, ${values} FROM ${source})`;
   const shared = await findRepeats(sql, rows, { key: 'subject, whole', values, rule: mapping.changed ?? 'refuse' });
-  return { duplicates: Number(await countRows(sql, 'repeats')), shared };
+  return { duplicates: Number(await sql.countRows('repeats')), shared };
 };
 
 /** The last row of a key counts, and a deletion voids those before it. Both need an order. */
 const assertOrderNeedless = async ({ sql, staged, mapping }: RecordStep, rule: ChangeRule): Promise<void> => {
   if (rule !== 'replace' && !mapping.deleted) return;
   const content = `if(deleted, 0, ${rule === 'replace' ? `hash(${attributesOf(staged).join(', ')})` : 1})`;
-  if (await hasRows(sql, `(SELECT 1 FROM incoming GROUP BY subject, hash HAVING min(${content}) <> max(${content}))`))
+  if (await sql.hasRows(`(SELECT 1 FROM incoming GROUP BY subject, hash HAVING min(${content}) <> max(${content}))`))
     throw new ImportError(
       'KeyNotUnique',
       `column ${columnOf(staged, 'key')}: a subject has different rows with one key, and a table's rows have no order that says which counts; merge the changes into the table, select only each key's latest row, or name what tells the rows apart in mapping.keyWith`,
@@ -71,7 +71,7 @@ const logNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): string[] =>
 /** The first 64 bits of a whole key's hash, which are quicker to compare than its text. */
 const SHORT_HASH = 'coalesce("import/line", "import/key")';
 const mayRepeatKeys = (sql: Sql): Promise<boolean> =>
-  hasRows(sql, `(SELECT 1 FROM incoming HAVING count(DISTINCT ${SHORT_HASH}) < count(*))`);
+  sql.hasRows(`(SELECT 1 FROM incoming HAVING count(DISTINCT ${SHORT_HASH}) < count(*))`);
 
 /** Drops the rows that repeat a key within the file. Throws ImportError KeyNotUnique. */
 export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
@@ -84,8 +84,8 @@ export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
     values: attributesOf(staged).join(', '),
     rule,
   });
-  const duplicates = await deleteRows(sql, 'incoming WHERE number IN (SELECT number FROM repeats)');
-  await dropTables(sql, 'repeats');
+  const duplicates = await sql.deleteRows('incoming WHERE number IN (SELECT number FROM repeats)');
+  await sql.dropTables('repeats');
   if (shared === undefined) return { duplicates, notes: step.isUnordered ? logNotes(step, duplicates) : [] };
   const message = (rule === 'replace' ? lastRowNote : sharedKeyMessage)(columnOf(staged, 'key'), shared);
   if (rule === 'refuse' && mapping.unmatched !== 'skip') throw new ImportError('KeyNotUnique', message);
@@ -112,18 +112,16 @@ const findMatches = async ({ sql, domain, staged }: RecordStep): Promise<boolean
          ON i.subject = r.subject AND i."import/key" = r."import/key"
        WHERE coalesce(i."import/line" = r."import/line", true)`,
   );
-  await dropTables(sql, 'found');
-  return hasRows(sql, 'matches');
+  await sql.dropTables('found');
+  return sql.hasRows('matches');
 };
 
 /** A sale that moves to another customer stays with the first one too, unless a row deletes it. */
 const movedNotes = async ({ sql, domain, staged }: RecordStep): Promise<readonly string[]> => {
   const fresh = '(FROM incoming WHERE NOT deleted AND number NOT IN (SELECT number FROM matches))';
-  const moved = await countRows(
-    sql,
-    `${fresh} i SEMI JOIN (FROM ${recordsTable(domain)} r WHERE ${await nearSql(sql, fresh)}) r
-       ON i."import/key" = r."import/key" AND ${equalSql('i', 'r', ['"import/line"'])}`,
-  );
+  const moved =
+    await sql.countRows(`${fresh} i SEMI JOIN (FROM ${recordsTable(domain)} r WHERE ${await nearSql(sql, fresh)}) r
+       ON i."import/key" = r."import/key" AND ${equalSql('i', 'r', ['"import/line"'])}`);
   const note = `column ${columnOf(staged, 'key')}: ${moved} rows have the key of another subject's record, which stays; to move a record, delete it by mapping.deleted`;
   // Keys that each subject counts for themselves, such as visit 1, 2 and 3, say nothing here.
   return moved === 0n || (await mayRepeatKeys(sql)) ? [] : [note];
@@ -135,7 +133,7 @@ const removeMatches = async ({ sql, domain, id }: RecordStep, condition: string)
 };
 const applyDeletions = async (step: RecordStep): Promise<Changes> => {
   const { sql } = step;
-  const vain = await countRows(sql, 'incoming WHERE deleted AND number NOT IN (SELECT number FROM matches)');
+  const vain = await sql.countRows('incoming WHERE deleted AND number NOT IN (SELECT number FROM matches)');
   const deleted = await removeMatches(step, 'deleted');
   await sql.run('DELETE FROM matches WHERE place IN (SELECT place FROM matches WHERE deleted)');
   await sql.run('DELETE FROM incoming WHERE deleted');
@@ -148,7 +146,7 @@ const applyChanges = async (step: RecordStep): Promise<Changes> => {
   const { sql, staged } = step;
   const rule = changeRuleOf(step);
   const same = rule === 'replace' ? 'exact AND equal' : 'equal OR NOT exact';
-  const duplicates = await deleteRows(sql, `incoming WHERE number IN (SELECT number FROM matches WHERE ${same})`);
+  const duplicates = await sql.deleteRows(`incoming WHERE number IN (SELECT number FROM matches WHERE ${same})`);
   if (rule === 'replace') {
     const outdated = `place NOT IN (SELECT place FROM matches WHERE ${same})`;
     return { duplicates, replaced: await removeMatches(step, outdated) };
@@ -176,7 +174,7 @@ export const applyKeys = async (step: RecordStep): Promise<readonly Changes[]> =
   if (rule === 'replace') changes.push({ notes: await movedNotes(step) });
   const known = isAnyKnown ? await applyChanges(step) : {};
   changes.push(known, { notes: step.isAppended ? logNotes(step, known.duplicates) : [] });
-  await dropTables(sql, 'matches');
+  await sql.dropTables('matches');
   return changes;
 };
 

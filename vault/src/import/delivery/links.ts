@@ -1,7 +1,6 @@
 /** The steps that an import adds for a table with a key or with links (ADR 0133). */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { recordsTable } from '../../store/database/schema.ts';
-import { countRows, dropTables, hasRows } from '../../store/database/tables.ts';
 import { isNewSql, isParent, sharedWithErased, type Linking } from '../../store/links/follow-links.ts';
 import { keyNumberSql, keyTextSql, saveKeyOwners } from '../../store/links/key-owners.ts';
 import { fieldsSql, linksToSql } from '../../store/links/link-sql.ts';
@@ -43,8 +42,8 @@ export const noteKeysOfErased = async (step: RecordStep, linking: Linking, table
 export const checkKeysOfErased = async ({ sql }: RecordStep, table: StoredTable): Promise<void> => {
   const key = fieldsSql(table.key?.fields ?? []).join(', ');
   const shared = `${recordsTable(table.name)} r JOIN of_erased e USING (${key}) WHERE r.subject > 0 AND r.subject <> e.subject`;
-  if (await hasRows(sql, shared)) throw sharedWithErased(table);
-  await dropTables(sql, 'of_erased');
+  if (await sql.hasRows(shared)) throw sharedWithErased(table);
+  await sql.dropTables('of_erased');
 };
 
 /** A file that is read again for a returned person gives way where a later one has its key. */
@@ -67,11 +66,9 @@ export const danglingNotes = async (linking: Linking, { name, links }: StoredTab
     const [hasPerson, isSamePerson] = target.withoutPeople
       ? ['', '']
       : ['AND subject > 0', 'AND r.subject = t.subject'];
-    const rows = await countRows(
-      linking.sql,
-      `(FROM ${recordsTable(name)} WHERE ${isNewSql(linking, name)} AND ${keyTextSql(link.fields)} <> '' ${hasPerson}) r
-         ANTI JOIN ${recordsTable(target.name)} t ON ${linksToSql(link, 'r', 't')} ${isSamePerson}`,
-    );
+    const rows = await linking.sql
+      .countRows(`(FROM ${recordsTable(name)} WHERE ${isNewSql(linking, name)} AND ${keyTextSql(link.fields)} <> '' ${hasPerson}) r
+         ANTI JOIN ${recordsTable(target.name)} t ON ${linksToSql(link, 'r', 't')} ${isSamePerson}`);
     const whose = target.withoutPeople ? '' : ' of their person';
     if (rows > 0n)
       notes.push(`column ${link.columns.join(', ')}: ${rows} rows find no row${whose} in ${target.name} so far`);

@@ -1,7 +1,6 @@
 /** Finds the records that a source no longer has, and keeps a read from removing most of them. */
 import { ImportError } from '@scs/ingest';
 import { recordsTable, removedTable } from '../../store/database/schema.ts';
-import { countRows } from '../../store/database/tables.ts';
 import { equalSql, type RecordStep } from './incoming.ts';
 
 /** Fewer records come and go in the ordinary course of things. */
@@ -32,8 +31,7 @@ export const assertMostStay = async (
   if (doubt !== undefined) throw heldBack(source, `${doubt}, and the read would remove records`);
   const losers = `SELECT coalesce(source, '') FROM import_reports
     WHERE id IN (SELECT "import/id" FROM ${removedTable(domain)} WHERE "import/remover" = ${id})`;
-  const left = await countRows(
-    sql,
+  const left = await sql.countRows(
     `${recordsTable(domain)} WHERE coalesce("import/id", ${id}) = ${id}
        OR "import/id" IN (SELECT id FROM import_reports WHERE source = $source OR coalesce(source, '') IN (${losers}))`,
     { source },
@@ -43,8 +41,7 @@ export const assertMostStay = async (
 
 /** Counts the source's records whose key no row of `incoming` has. */
 export const countGone = ({ sql, domain }: RecordStep, source: string): Promise<bigint> =>
-  countRows(
-    sql,
+  sql.countRows(
     `(FROM ${recordsTable(domain)} WHERE "import/key" IS NOT NULL AND "import/id" IN (SELECT id FROM import_reports WHERE source = $source)) r
        ANTI JOIN incoming i ON ${equalSql('i', 'r', ['subject', '"import/key"'])} AND coalesce(i."import/line" = r."import/line", true)`,
     { source },

@@ -2,7 +2,6 @@
 import { ImportError, secondRowMessage } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
-import { countRows, deleteRows, dropTables, hasRows } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import type { Changes, RecordStep } from './incoming.ts';
 import { columnOf } from './staged-people.ts';
@@ -29,25 +28,22 @@ export const assertOneRowEach = async ({ sql, staged, again }: RecordStep): Prom
 const dropOutdated = ({ sql, domain, seen }: RecordStep): Promise<bigint> => {
   const firstReads = 'import_reports WHERE again IS NOT TRUE';
   const newer = `SELECT digest FROM ${firstReads} AND id > (SELECT max(id) FROM ${firstReads} AND digest = '${seen.digest}')`;
-  return deleteRows(
-    sql,
-    `incoming WHERE subject IN (SELECT subject FROM ${recordsTable(domain)}
-       WHERE "import/id" IN (SELECT id FROM import_reports WHERE digest IN (${newer})))`,
-  );
+  return sql.deleteRows(`incoming WHERE subject IN (SELECT subject FROM ${recordsTable(domain)}
+       WHERE "import/id" IN (SELECT id FROM import_reports WHERE digest IN (${newer})))`);
 };
 
 /** Removes the records of the subjects who are left in `incoming`. */
 export const replaceHeldRows = async (step: RecordStep): Promise<Changes> => {
   const { sql, domain, id, again } = step;
   const records = recordsTable(domain);
-  if (!(await hasRows(sql, records))) return {};
+  if (!(await sql.hasRows(records))) return {};
   const duplicates = again ? await dropOutdated(step) : 0n;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE held AS SELECT rowid AS place FROM ${records} WHERE subject IN (SELECT subject FROM incoming)`,
   );
   const replaced = await removeRecords(sql, domain, { places: 'held', near: 'true' }, id);
-  await dropTables(sql, 'held');
-  const several = await countRows(sql, `(SELECT 1 FROM ${records} GROUP BY subject HAVING count(*) > 1)`);
+  await sql.dropTables('held');
+  const several = await sql.countRows(`(SELECT 1 FROM ${records} GROUP BY subject HAVING count(*) > 1)`);
   const note = `${several} subjects still have several rows from before the table had one for each; import all rows with --replace all`;
   return { duplicates, replaced, notes: several > 0n ? [note] : [] };
 };

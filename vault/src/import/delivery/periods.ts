@@ -7,7 +7,7 @@ import type { Replaces } from '@scs/protocol/resources';
 import { ImportError, type ImportField } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
-import { countRows, deleteRows, dropTables, hasRows, withinRangeSql } from '../../store/database/tables.ts';
+import { withinRangeSql } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import type { Days } from '../report.ts';
 import { FILTERED_ROWS } from '../cells/checked.ts';
@@ -159,7 +159,7 @@ const dropUnchanged = async ({ sql, domain, staged }: RecordStep): Promise<bigin
        JOIN ${numbered(`held WHERE ${['true', ...absent.map((name) => `${name} IS NULL`)].join(' AND ')}`)} r ON ${equalSql('i', 'r', [...compared, 'nth'])}`,
   );
   await sql.run('DELETE FROM held WHERE place IN (SELECT place FROM unchanged)');
-  return deleteRows(sql, 'incoming WHERE number IN (SELECT number FROM unchanged)');
+  return sql.deleteRows('incoming WHERE number IN (SELECT number FROM unchanged)');
 };
 
 /** Removes the period's records that the delivery no longer has. Throws ImportError. */
@@ -173,8 +173,8 @@ export const replacePeriod = async (
   const source = await sourceToReplace(step, replacement);
   await sql.run('DELETE FROM held WHERE source <> $source', { source });
   // A table mentions other sources' records only at its first read, so later reads skip the count.
-  const isQuiet = replacement.whole && (await hasRows(sql, 'import_reports WHERE source = $source', { source }));
-  const others = isQuiet ? 0n : (await countRows(sql, periodRecordsSql(step, period))) - (await countRows(sql, 'held'));
+  const isQuiet = replacement.whole && (await sql.hasRows('import_reports WHERE source = $source', { source }));
+  const others = isQuiet ? 0n : (await sql.countRows(periodRecordsSql(step, period))) - (await sql.countRows('held'));
   const inParts = replacement.delivery === 'folder';
   if (inParts) await spareOtherParts(step, replacement, source);
   else if (replacement.period && !replacement.whole && !replacement.isConfirmed && !again)
@@ -182,9 +182,9 @@ export const replacePeriod = async (
   // A part must own all its rows, or the next part would take the unchanged ones for outdated.
   const duplicates = inParts ? 0n : await dropUnchanged(step);
   const names = await sql.rows('SELECT DISTINCT period FROM held ORDER BY 1 LIMIT 12');
-  const more = (await countRows(sql, '(SELECT DISTINCT period FROM held)')) > names.length ? ' and more' : '';
+  const more = (await sql.countRows('(SELECT DISTINCT period FROM held)')) > names.length ? ' and more' : '';
   const replaced = await removeRecords(sql, domain, { places: 'held', near: period.condition }, id);
-  await dropTables(sql, 'periods', 'held', 'unchanged');
+  await sql.dropTables('periods', 'held', 'unchanged');
   const notes = [
     ...(replaced > 0n && replacement.period !== 'all'
       ? [`records were replaced in ${names.map((row) => String(row['period'])).join(', ')}${more}`]

@@ -1,6 +1,5 @@
 /** Stores the staged rows of a file of records, with the corrections that its mapping asks for. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { countRows, dropTables } from '../../store/database/tables.ts';
 import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
@@ -43,7 +42,7 @@ const leaveOutErased = async (
 /** Keeps only the returned subjects, and returns the number of their rows. */
 const keepReturned = async ({ sql, seen, staged }: RecordStep): Promise<bigint> => {
   await sql.run(`DELETE FROM people WHERE id IS NULL OR id NOT IN ${PENDING}`, { ...seen });
-  return countRows(sql, `${stagedRowsSql(staged)} SEMI JOIN people USING (written)`);
+  return sql.countRows(`${stagedRowsSql(staged)} SEMI JOIN people USING (written)`);
 };
 /** A deletion is no reason to learn a person's name. Such rows get ID 0, which has no records. */
 const passOverStrangers = ({ sql, staged, mapping }: RecordStep): Promise<void> =>
@@ -88,7 +87,7 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
       domain,
       subjectKey,
     });
-  const read = await countRows(sql, 'incoming');
+  const read = await sql.countRows('incoming');
   const changes: Changes[] = isKeyed(staged) ? [await dropRepeatsInFile(step)] : [];
   if (step.hasOneRow) await assertOneRowEach(step);
   // A delivery that replaces records fixes their digests.
@@ -102,7 +101,7 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
   const columns = storedColumns(staged);
   const rows = await insertRecords(sql, domain, columns, `SELECT ${columns.join(', ')} FROM incoming`);
   if (isKeyed(staged)) await saveSmallestKeys(step);
-  await dropTables(sql, 'incoming');
+  await sql.dropTables('incoming');
   return { read, rows, changes, ...gone, source: period?.source, days: period?.days };
 };
 

@@ -1,7 +1,7 @@
 /** Finds the rows without a key that repeat stored records, by their values. */
 import { quoteIdentifier } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
-import { countRows, deleteRows, dropTables, hasRows, withinRangeSql } from '../../store/database/tables.ts';
+import { withinRangeSql } from '../../store/database/tables.ts';
 import { attributesOf, equalSql, incomingSql, isKeyed, type Changes, type RecordStep } from './incoming.ts';
 
 /**
@@ -16,7 +16,7 @@ const alreadyStoredSql = async ({ sql, staged, domain }: RecordStep, table: stri
   ];
   // A night's rows are of the last few days, so the scan passes over all older records.
   for (const day of staged.fields.filter(({ kind }) => kind === 'date').map(({ name }) => quoteIdentifier(name)))
-    if (!(await hasRows(sql, `${table} WHERE ${day} IS NULL`)))
+    if (!(await sql.hasRows(`${table} WHERE ${day} IS NULL`)))
       conditions.push(await withinRangeSql(sql, day, day, table));
   return `(SELECT number FROM (SELECT *, row_number() OVER (PARTITION BY ${same.join(', ')} ORDER BY number) AS nth FROM ${table}) i
     JOIN (SELECT ${same.join(', ')}, count(*) AS held FROM ${recordsTable(domain)} WHERE ${conditions.join(' AND ')} GROUP BY ALL) r
@@ -25,7 +25,7 @@ const alreadyStoredSql = async ({ sql, staged, domain }: RecordStep, table: stri
 
 /** Drops the rows of a cumulative file that are already stored. */
 export const dropStoredRows = async (step: RecordStep): Promise<Changes> => ({
-  duplicates: await deleteRows(step.sql, `incoming WHERE number IN ${await alreadyStoredSql(step, 'incoming')}`),
+  duplicates: await step.sql.deleteRows(`incoming WHERE number IN ${await alreadyStoredSql(step, 'incoming')}`),
 });
 
 const PROBED = 100n;
@@ -36,12 +36,12 @@ const REPEATS_NOTE =
  */
 export const noteRepeats = async (step: RecordStep): Promise<Changes> => {
   const { sql, staged, domain, subjectKey } = step;
-  if (!(await hasRows(sql, recordsTable(domain)))) return {};
+  if (!(await sql.hasRows(recordsTable(domain)))) return {};
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE probed AS FROM (${incomingSql(step, 'true')}) WHERE number <= ${PROBED} OR number > ${staged.rows - PROBED}`,
     { domain, subjectKey },
   );
-  const held = await countRows(sql, await alreadyStoredSql(step, 'probed'));
-  await dropTables(sql, 'probed');
+  const held = await sql.countRows(await alreadyStoredSql(step, 'probed'));
+  await sql.dropTables('probed');
   return held > 0n && (held * 3n >= staged.rows || held * 3n >= 2n * PROBED) ? { notes: [REPEATS_NOTE] } : {};
 };

@@ -4,7 +4,6 @@
  */
 import { describeSubjects } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
-import { countRows, hasRows } from '../../store/database/tables.ts';
 import { keyTextSql } from '../../store/links/key-owners.ts';
 import { identify } from '../../store/subjects/people.ts';
 import { originalColumn } from '../cells/checked.ts';
@@ -46,7 +45,7 @@ export const leaveOut = async (
   condition: string,
   reason: UnmatchedCount['reason'],
 ): Promise<readonly UnmatchedCount[]> => {
-  if (!(await hasRows(sql, `people WHERE ${condition}`))) return [];
+  if (!(await sql.hasRows(`people WHERE ${condition}`))) return [];
   const theirs = `${stagedRowsSql(staged)} SEMI JOIN (FROM people WHERE ${condition}) USING (written)`;
   const counts = await countLeftOut(sql, theirs, columnOf(staged, 'subject'), reason);
   await sql.run(`DELETE FROM people WHERE ${condition}`);
@@ -65,10 +64,10 @@ export const identifyStaged = async (sql: Sql, staged: StagedFile, subjectKey: s
       `CREATE OR REPLACE TEMP TABLE people AS SELECT written, written AS name, ${NOBODY}::BIGINT AS id, NULL::BIGINT AS waits_as
          FROM ${stagedRowsSql(staged)} GROUP BY written`,
     );
-    return { ...staged, subjects: Number(await countRows(sql, 'people')) };
+    return { ...staged, subjects: Number(await sql.countRows('people')) };
   }
   const naming = await identify(sql, stagedRowsSql(staged), subjectKey, staged.subjects);
-  const isTypingError = !(await hasRows(sql, 'people WHERE unfit AND former IS NULL'));
+  const isTypingError = !(await sql.hasRows('people WHERE unfit AND former IS NULL'));
   const [unfit] = await leaveOut(sql, staged, 'unfit', 'TypeInvalid');
   if (!unfit) return staged;
   const rows = staged.rows - BigInt(unfit.rows);

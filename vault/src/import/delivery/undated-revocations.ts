@@ -7,7 +7,6 @@
  * In a read of a whole table, it is one if any read had it since the row last said otherwise.
  */
 import type { Sql } from '../../store/database/database.ts';
-import { deleteRows, dropTables } from '../../store/database/tables.ts';
 import type { Delivery } from './delivery.ts';
 
 export interface UndatedDelivery extends Pick<Delivery, 'isAppended' | 'isComplete' | 'isRepeated' | 'isUnordered'> {
@@ -31,8 +30,7 @@ export const dropUndatedRepeats = async (sql: Sql, delivery: UndatedDelivery): P
     ? 'true'
     : `EXISTS (FROM undated_revocations u WHERE source = $source AND u.id = b.id AND u.usage = b.usage
         AND u.rows >= b.rows AND (is_last OR file = $file OR ${isComplete}) AND NOT ${isAppended})`;
-  const repeats = await deleteRows(
-    sql,
+  const repeats = await sql.deleteRows(
     `entries e USING (FROM brought b SEMI JOIN (FROM consents WHERE NOT granted) USING (id, usage) WHERE ${known}) r
        WHERE e.is_undated AND r.id = e.id AND r.usage = e.usage`,
     isRepeated ? undefined : names,
@@ -53,6 +51,6 @@ export const dropUndatedRepeats = async (sql: Sql, delivery: UndatedDelivery): P
        ANTI JOIN (FROM undated_revocations WHERE source = $source) USING (id, usage)`,
     names,
   );
-  await dropTables(sql, 'brought');
+  await sql.dropTables('brought');
   return repeats;
 };

@@ -5,7 +5,6 @@
 import type { Mapping } from '@scs/protocol/resources';
 import { changedKeyMessage, ImportError } from '@scs/ingest';
 import { keysTable, recordsTable } from '../../store/database/schema.ts';
-import { deleteRows, dropTables, hasRows } from '../../store/database/tables.ts';
 import { FORMER_KEY, keyHashSql } from '../../store/imports/record-keys.ts';
 import {
   attributesOf,
@@ -30,7 +29,7 @@ export const dropFormerRepeats = async (
   rule: NonNullable<Mapping['changed']>,
 ): Promise<Changes> => {
   const keys = `${keysTable(domain)} WHERE import <= ${FORMER_KEY}`;
-  if (!(await hasRows(sql, keys))) return {};
+  if (!(await sql.hasRows(keys))) return {};
   // A stored key may predate normalization, or the mapping's `keyWith`.
   const spellings = [
     `${wholeKeySql(staged)} AS spelling, true AS exact`,
@@ -43,12 +42,10 @@ export const dropFormerRepeats = async (
      ) JOIN (FROM ${keys}) USING (subject, key) GROUP BY ALL`,
     { domain, subjectKey },
   );
-  const duplicates = await deleteRows(
-    sql,
-    `incoming WHERE NOT deleted AND number IN (SELECT number FROM former WHERE sure AND NOT exact AND ${rule !== 'replace'} UNION ALL
+  const duplicates =
+    await sql.deleteRows(`incoming WHERE NOT deleted AND number IN (SELECT number FROM former WHERE sure AND NOT exact AND ${rule !== 'replace'} UNION ALL
        SELECT number FROM (FROM incoming SEMI JOIN former USING (number)) i SEMI JOIN (FROM ${recordsTable(domain)} WHERE "import/key" IS NULL) r
-         ON i.subject = r.subject AND ${equalSql('i', 'r', attributesOf(staged))})`,
-  );
+         ON i.subject = r.subject AND ${equalSql('i', 'r', attributesOf(staged))})`);
   const changed = 'incoming WHERE number IN (SELECT number FROM former WHERE sure)';
   const [row] = await sql.rows(
     `SELECT number, deleted FROM ${changed} AND (deleted OR ${rule === 'refuse' || rule === 'replace'}) ORDER BY number LIMIT 1`,
@@ -61,7 +58,7 @@ export const dropFormerRepeats = async (
       isCorrection ? `column ${key}, row ${number}: ${UNLINKED}` : changedKeyMessage(key, number),
     );
   }
-  const ignored = rule === 'ignore' ? await deleteRows(sql, changed) : 0n;
-  await dropTables(sql, 'former');
+  const ignored = rule === 'ignore' ? await sql.deleteRows(changed) : 0n;
+  await sql.dropTables('former');
   return { duplicates: duplicates + ignored };
 };

@@ -1,6 +1,6 @@
 import { DuckDBInstance } from '@duckdb/node-api';
 import { expect, test } from 'vitest';
-import { sqlOn } from '../../store/database/database.ts';
+import { sqlOn } from '../../store/database/sql.ts';
 import type { FileTable } from '../table.ts';
 import { Sample } from './sample.ts';
 

@@ -160,10 +160,6 @@ const beginAtCursor = async (
     notes: below?.hasMissed ? [missed] : [],
   };
 };
-const beginWhole = async ({ rows }: Engine): Promise<Extent> => {
-  await rows('BEGIN');
-  return { next: {}, notes: [] };
-};
 
 const RISKS = `SELECT current_setting('is_superuser') = 'on' AS superuser, pg_is_in_recovery() AS standby,
   EXISTS (SELECT FROM pg_subscription s JOIN pg_database d ON d.oid = s.subdbid WHERE d.datname = current_database()) AS subscriber`;
@@ -206,9 +202,9 @@ const copyRows = async (reading: Reading, engine: Engine, postgres: PostgresSour
   const query = await describeQuery(engine, postgres.query);
   const columns = await copiedColumns(reading, engine, query);
   const rowSecurity = await rowSecurityOf(engine, query.from);
-  const extent = await (cursor === undefined
-    ? beginWhole(engine)
-    : beginAtCursor(reading, engine, query, cursor, position));
+  let extent: Extent = { next: {}, notes: [] };
+  if (cursor === undefined) await engine.rows('BEGIN');
+  else extent = await beginAtCursor(reading, engine, query, cursor, position);
   const rows = `${query.from} WHERE ${extent.condition ?? 'true'}`;
   const count = await engine.copy(
     `FROM ${remote(`SELECT ${columns.map(({ name, value }) => `${value} AS ${name}`).join(', ')} FROM ${rows}`)}`,

@@ -28,16 +28,11 @@ export interface SignedBy {
 export const MAX_LIFE_SECONDS = 300;
 /** The allowed clock skew of a signer. */
 export const CLOCK_AHEAD_SECONDS = 5;
-const COVERED = '("@method" "@path" "@query" "content-digest")';
 const INPUT =
   /^sig=(\("@method" "@path" "@query" "content-digest"\);created=(\d{1,12});expires=(\d{1,12});nonce="([A-Za-z0-9_-]{16,64})";keyid="([0-9a-f]{64})";alg="ed25519";tag="scs-vault:([0-9a-f]{64})")$/;
 const SIGNATURE = /^sig=:([A-Za-z0-9+/]{86}==):$/;
 
 export const digestOf = (body: Uint8Array): string => `sha-256=:${createHash('sha256').update(body).digest('base64')}:`;
-
-/** Builds the Signature-Input value without its label. */
-export const parametersOf = ({ publicKey, nonce, created, expires }: SignedBy, vaultKey: string): string =>
-  `${COVERED};created=${created};expires=${expires};nonce="${nonce}";keyid="${publicKey}";alg="ed25519";tag="scs-vault:${vaultKey}"`;
 
 /** Builds the signature base (RFC 9421, section 2.5). */
 export const signatureBase = (

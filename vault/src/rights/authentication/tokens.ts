@@ -3,6 +3,7 @@
  * subjects.
  */
 import { parseJsonAs } from '@scs/protocol/core';
+import { readAtMost } from '@scs/runtime';
 import { createLocalJWKSet, createRemoteJWKSet, customFetch, errors, jwtVerify, type JWTVerifyGetKey } from 'jose';
 import * as z from 'zod';
 import type { RightsSpec } from '@scs/protocol/resources';
@@ -36,14 +37,8 @@ const localKeys = (text: string): JWTVerifyGetKey => createLocalJWKSet(JwkSet.pa
 
 export const boundedFetch = async (url: string, options: RequestInit): Promise<Response> => {
   const response = await fetch(url, options);
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-    size += chunk.length;
-    if (size > MAX_ANSWER_BYTES) throw new RangeError("the issuer's answer is too large");
-    chunks.push(chunk);
-  }
-  return new Response(Buffer.concat(chunks), { status: response.status, headers: response.headers });
+  const body = await readAtMost(response.body ?? [], MAX_ANSWER_BYTES);
+  return new Response(body, { status: response.status, headers: response.headers });
 };
 const remoteKeys = (url: string): JWTVerifyGetKey =>
   createRemoteJWKSet(new URL(url), {

@@ -5,7 +5,6 @@
  */
 import { percentText } from '@scs/protocol/core';
 import type { Sql } from '../database/database.ts';
-import { countRows } from '../database/tables.ts';
 
 const yearStart = (time: number): bigint => BigInt(Date.UTC(new Date(time).getUTCFullYear(), 0));
 
@@ -29,4 +28,4 @@ export const yearProblem = async (sql: Sql, ask: bigint, limit: bigint, now: num
 export const MAX_OPENINGS_A_YEAR = 10_000n;
 
 export const hasOpeningsLeft = async (sql: Sql, now: number): Promise<boolean> =>
-  (await countRows(sql, `access WHERE what = 'opened' AND time >= ${yearStart(now)}`)) < MAX_OPENINGS_A_YEAR;
+  (await sql.countRows(`access WHERE what = 'opened' AND time >= ${yearStart(now)}`)) < MAX_OPENINGS_A_YEAR;

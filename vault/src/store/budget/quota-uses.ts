@@ -25,8 +25,15 @@ const useOf = (row: Row): QuotaUse => ({
   time: Number(row['time']),
   state: row['state'] as QuotaUse['state'],
 });
-const USES =
-  'SELECT q.task, q.submitter, q.usage, q.ask, q.time, r.state FROM quota_uses q JOIN reservations r ON r.task = q.task';
+/** Returns the open uses and those after `time`, of one submitter or of all. */
+const usesAfter = async (sql: Sql, time: number, submitter?: string): Promise<QuotaUse[]> => {
+  const rows = await sql.rows(
+    `SELECT q.*, r.state FROM quota_uses q JOIN reservations r USING (task)
+     WHERE q.submitter = coalesce($submitter, q.submitter) AND (q.time > $time::BIGINT OR r.state = 'reserved') ORDER BY r.id`,
+    { time: BigInt(time), submitter: submitter ?? null },
+  );
+  return rows.map(useOf);
+};
 
 export class QuotaUses {
   /** The uses by submitter, then by task. */
@@ -37,15 +44,9 @@ export class QuotaUses {
 
   static async read(sql: Sql): Promise<QuotaUses> {
     const uses = new QuotaUses();
-    const [row] = await sql.rows('SELECT coalesce(max(time), 0)::BIGINT AS latest FROM quota_uses');
-    uses.#latest = Number(row!['latest'] as bigint);
+    uses.#latest = Number(await sql.bigint('SELECT coalesce(max(time), 0) FROM quota_uses'));
     uses.#until = uses.#latest - 2 * DAY_MS;
-    const since = { until: BigInt(uses.#until) };
-    for (const kept of await sql.rows(
-      `${USES} WHERE q.time > $until::BIGINT OR r.state = 'reserved' ORDER BY r.id`,
-      since,
-    ))
-      uses.#put(useOf(kept));
+    for (const use of await usesAfter(sql, uses.#until)) uses.#put(use);
     return uses;
   }
 
@@ -63,14 +64,7 @@ export class QuotaUses {
   /** Returns the submitter's uses that count towards quotas at `time`. */
   async before(flushed: () => Promise<Sql>, submitter: string, time: number): Promise<readonly QuotaUse[]> {
     if (time - DAY_MS >= this.#until) return [...(this.#bySubmitter.get(submitter)?.values() ?? [])];
-    const sql = await flushed();
-    const since = { submitter, since: BigInt(time - DAY_MS) };
-    return (
-      await sql.rows(
-        `${USES} WHERE q.submitter = $submitter AND (q.time > $since::BIGINT OR r.state = 'reserved')`,
-        since,
-      )
-    ).map(useOf);
+    return usesAfter(await flushed(), time - DAY_MS, submitter);
   }
   /** For tests: the number of cached uses. */
   get size(): number {

@@ -27,32 +27,21 @@ export const quotasFor = (quotas: readonly Quota[], submitter: string, usage: st
 export interface QuotaUse extends QuotaRequest {
   readonly state: 'reserved' | 'committed' | 'released';
 }
-interface QuotaTotals {
-  readonly open: bigint;
-  readonly tasks: bigint;
-  readonly microRho: bigint;
-}
-const totalsOf = (uses: readonly QuotaUse[], usage: string | undefined, now: number): QuotaTotals => {
-  const of = uses.filter((use) => usage === undefined || use.usage === usage);
-  const recent = of.filter(({ time }) => time > now - DAY_MS);
-  return {
-    open: BigInt(of.filter(({ state }) => state === 'reserved').length),
-    tasks: BigInt(recent.length),
-    microRho: recent.reduce((sum, { state, ask }) => (state === 'released' ? sum : sum + ask), 0n),
-  };
-};
 
-const singleQuotaProblem = (quota: Quota, uses: QuotaTotals, ask: bigint): string | undefined => {
+const singleQuotaProblem = (quota: Quota, before: readonly QuotaUse[], request: QuotaRequest): string | undefined => {
+  const uses = before.filter(({ usage }) => quota.usage === undefined || usage === quota.usage);
+  const recent = uses.filter(({ time }) => time > request.time - DAY_MS);
+  const taken = recent.reduce((sum, { state, ask }) => (state === 'released' ? sum : sum + ask), 0n);
   const { openTasks, tasksPerDay, microRhoPerDay } = quota;
   // Limits round down (B5).
   const microRho = microRhoPerDay === undefined ? undefined : BigInt(microRhoPerDay.split('.')[0]!);
-  if (openTasks !== undefined && uses.open >= BigInt(openTasks))
+  if (openTasks !== undefined && uses.filter(({ state }) => state === 'reserved').length >= openTasks)
     return `this actor may hold ${openTasks} reservations at a time here: wait until a task has ended`;
-  if (tasksPerDay !== undefined && uses.tasks >= BigInt(tasksPerDay))
+  if (tasksPerDay !== undefined && recent.length >= tasksPerDay)
     return `this actor may reserve for ${tasksPerDay} tasks in 24 hours here: try later`;
-  if (microRho === undefined || uses.microRho + ask <= microRho) return undefined;
-  const left = microRho > uses.microRho ? microRho - uses.microRho : 0n;
-  return `the task takes ${percentText(ask, microRho)} of the budget that this actor may reserve in 24 hours here, and ${percentText(left, microRho)} is left: try later, or ask for a smaller epsilon`;
+  if (microRho === undefined || taken + request.ask <= microRho) return undefined;
+  const left = microRho > taken ? microRho - taken : 0n;
+  return `the task takes ${percentText(request.ask, microRho)} of the budget that this actor may reserve in 24 hours here, and ${percentText(left, microRho)} is left: try later, or ask for a smaller epsilon`;
 };
 
 /**
@@ -65,7 +54,7 @@ export const quotaProblem = (
   before: readonly QuotaUse[],
 ): string | undefined => {
   for (const quota of quotasFor(quotas, request.submitter, request.usage)) {
-    const problem = singleQuotaProblem(quota, totalsOf(before, quota.usage, request.time), request.ask);
+    const problem = singleQuotaProblem(quota, before, request);
     if (problem !== undefined) return quota.usage === undefined ? problem : `${quota.usage}: ${problem}`;
   }
   return undefined;

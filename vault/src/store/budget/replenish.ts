@@ -6,9 +6,8 @@ import type { Usage } from '@scs/protocol/governance';
 import type { Sql } from '../database/database.ts';
 import { appendJournal } from '../journaling/table.ts';
 
-export const isReplenished = async (sql: Sql, usage: Usage, count: number): Promise<boolean> =>
-  (await sql.rows('SELECT 1 FROM replenishments WHERE usage = $usage AND count >= $count::BIGINT', { usage, count }))
-    .length > 0;
+export const isReplenished = (sql: Sql, usage: Usage, count: number): Promise<boolean> =>
+  sql.hasRows('replenishments WHERE usage = $usage AND count >= $count::BIGINT', { usage, count });
 
 /**
  * Open reservations remain charged. Earlier commits leave the odometer, but their subjects can

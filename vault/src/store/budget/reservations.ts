@@ -112,18 +112,11 @@ export const reservationRow = (r: Reservation): readonly SqlCell[] => [
   r.join ? JSON.stringify(r.join) : null,
 ];
 /** Stores the snapshot and consent receipt of the next attempt (C2). */
-export const updateAttempt = (sql: Sql, r: Reservation): Promise<void> =>
+export const updateAttempt = (sql: Sql, { join: _, ...values }: Reservation): Promise<void> =>
   sql.run(
     `UPDATE reservations SET attempt = $attempt::BIGINT, snapshot = $snapshot::BIGINT, consent_version = $consentVersion::BIGINT,
        consent_nonce = $consentNonce, receipt = $receipt WHERE task = $task`,
-    {
-      task: r.task,
-      attempt: r.attempt,
-      snapshot: r.snapshot,
-      consentVersion: r.consentVersion,
-      consentNonce: r.consentNonce,
-      receipt: r.receipt,
-    },
+    values,
   );
 export const settleReservation = (
   sql: Sql,

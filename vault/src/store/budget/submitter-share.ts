@@ -1,26 +1,21 @@
 /** The share of the budget that a submitter's rule gives it (rule C5). It is public (B4). */
 import { percentText } from '@scs/protocol/core';
 import type { Sql } from '../database/database.ts';
-
-interface Asked {
-  readonly submitter: string;
-  readonly usage: string;
-  readonly ask: bigint;
-}
+import type { QuotaRequest } from './quotas.ts';
 
 /** Says why the task does not fit into `share`, which is in micro-rho, if it does not. */
 export const shareProblem = async (
   sql: Sql,
-  { submitter, usage, ask }: Asked,
+  { submitter, usage, ask }: Pick<QuotaRequest, 'submitter' | 'usage' | 'ask'>,
   share: bigint,
 ): Promise<string | undefined> => {
-  const [row] = await sql.rows(
+  const taken = await sql.bigint(
     `SELECT coalesce(sum(ask), 0)::BIGINT AS taken FROM reservations r
       WHERE submitter = $submitter AND usage = $usage AND state <> 'released'
         AND NOT EXISTS (SELECT 1 FROM former_reservations f WHERE f.id = r.id)`,
     { submitter, usage },
   );
-  const left = share - ((row?.['taken'] as bigint | undefined) ?? 0n);
+  const left = share - taken;
   if (ask <= left) return undefined;
   const rest = left > 0n ? `${percentText(left, share)} of it is left` : 'nothing is left';
   return `the task takes more of the budget for ${usage} than the rule for this submitter leaves, and ${rest}: ask for a smaller epsilon, or wait until budgets come back`;

@@ -1,12 +1,5 @@
 /** Moves rows and columns to and from DuckDB in bulk, without a statement or an object per row. */
-import {
-  DuckDBBigIntVector,
-  type DuckDBDataChunk,
-  DuckDBUIntegerVector,
-  type DuckDBAppender,
-  type DuckDBResult,
-  type DuckDBVector,
-} from '@duckdb/node-api';
+import { DuckDBBigIntVector, DuckDBUIntegerVector, type DuckDBAppender, type DuckDBResult } from '@duckdb/node-api';
 
 /** A value to append. Its type must match the column's. */
 export type SqlCell = string | bigint | boolean | Uint8Array | null;
@@ -27,27 +20,12 @@ export const appendRows = (appender: DuckDBAppender, rows: readonly (readonly Sq
   appender.closeSync();
 };
 
-const bigints = (vector: DuckDBVector): DuckDBBigIntVector => {
-  if (vector instanceof DuckDBBigIntVector) return vector;
-  throw new TypeError('the column is not of BIGINT');
-};
-const unsigned = (vector: DuckDBVector): DuckDBUIntegerVector => {
-  if (vector instanceof DuckDBUIntegerVector) return vector;
-  throw new TypeError('the column is not of UINTEGER');
-};
-
-const chunksOf = async function* (result: DuckDBResult): AsyncGenerator<DuckDBDataChunk, void> {
-  for (;;) {
-    const chunk = await result.fetchChunk();
-    if (!chunk || chunk.rowCount === 0) return;
-    yield chunk;
-  }
-};
 export const readUint32Column = async (result: DuckDBResult): Promise<Uint32Array> => {
   let numbers = new Uint32Array(CHUNK_ROWS);
   let count = 0;
-  for await (const chunk of chunksOf(result)) {
-    const column = unsigned(chunk.getColumnVector(0));
+  for await (const chunk of result) {
+    const column = chunk.getColumnVector(0);
+    if (!(column instanceof DuckDBUIntegerVector)) throw new TypeError('the column is not of UINTEGER');
     if (count + chunk.rowCount > numbers.length) {
       const wider = new Uint32Array(2 * numbers.length + chunk.rowCount);
       wider.set(numbers);
@@ -58,8 +36,11 @@ export const readUint32Column = async (result: DuckDBResult): Promise<Uint32Arra
   return numbers.slice(0, count);
 };
 export const visitSums = async (result: DuckDBResult, visit: (number: number, sum: bigint) => void): Promise<void> => {
-  for await (const chunk of chunksOf(result)) {
-    const [numbers, sums] = [unsigned(chunk.getColumnVector(0)), bigints(chunk.getColumnVector(1))];
+  for await (const chunk of result) {
+    const numbers = chunk.getColumnVector(0);
+    const sums = chunk.getColumnVector(1);
+    if (!(numbers instanceof DuckDBUIntegerVector)) throw new TypeError('the column is not of UINTEGER');
+    if (!(sums instanceof DuckDBBigIntVector)) throw new TypeError('the column is not of BIGINT');
     for (let i = 0; i < chunk.rowCount; i++) visit(numbers.getItem(i)!, sums.getItem(i)!);
   }
 };

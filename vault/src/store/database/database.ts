@@ -7,14 +7,13 @@
 import { statSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DuckDBBlobValue, DuckDBInstance, type DuckDBConnection, type DuckDBValue } from '@duckdb/node-api';
+import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { CodedError } from '@scs/runtime';
 import type { WriteProgress } from '../../liveness.ts';
-import { appendRows, readUint32Column, visitSums } from './columns.ts';
 import { Mutex } from './mutex.ts';
-import { withStatementCallback, type Parameter, type Row, type Sql } from './sql.ts';
+import { sqlOn, type Row, type Sql, type Values } from './sql.ts';
 
-export type { Parameter, Row, Sql };
+export type { Row, Sql, Values };
 
 export interface DatabaseOptions {
   /**
@@ -36,12 +35,12 @@ export interface DatabaseOptions {
   readonly onRead?: ((what: string, ms: number) => void) | undefined;
 }
 
+/** StorageFull clears once there is free space. StoreBroken lasts until the file is reopened. */
+export class StoreError extends CodedError<'StoreFailed' | 'StoreLocked' | 'StorageFull' | 'StoreBroken'> {}
 /**
  * DuckDB's messages may quote values, so only their kind ("Constraint Error") is logged. The rest
  * stays in `cause`.
  */
-/** StorageFull clears once there is free space. StoreBroken lasts until the file is reopened. */
-export class StoreError extends CodedError<'StoreFailed' | 'StoreLocked' | 'StorageFull' | 'StoreBroken'> {}
 const kindOf = (error: unknown): string =>
   /^[A-Z][A-Za-z ]{2,40}(?=:)/.exec(error instanceof Error ? error.message : '')?.[0] ?? 'Error';
 
@@ -52,43 +51,6 @@ const codeOf = (error: unknown): 'StorageFull' | 'StoreBroken' | 'StoreFailed' =
 };
 const wrapStoreError = (what: string, error: unknown): StoreError =>
   new StoreError(codeOf(error), `the store ${what} (${kindOf(error)})`, error);
-
-const bindable = (value: Parameter): DuckDBValue => (value instanceof Uint8Array ? new DuckDBBlobValue(value) : value);
-/** Quoted names and values may contain a `$` that is not a parameter. */
-const QUOTED = /'[^']*'|"[^"]*"/g;
-/**
- * Binds only the parameters that the statement names, because DuckDB rejects extra ones. Throws if
- * a value is missing.
- */
-const bindParameters = (
-  sql: string,
-  values: Readonly<Record<string, Parameter>>,
-): Record<string, DuckDBValue> | undefined => {
-  const names = new Set([...sql.replaceAll(QUOTED, '').matchAll(/\$([a-z][A-Za-z]*)/g)].map(([, name]) => name!));
-  if (names.size === 0) return undefined;
-  return Object.fromEntries(
-    [...names].map((name) => {
-      const value = values[name];
-      if (value === undefined) throw new RangeError(`no value for $${name}`);
-      return [name, bindable(value)];
-    }),
-  );
-};
-
-/**
- * Statements are never prepared and reused. DuckDB 1.5 plans with the statistics of that moment,
- * and returns wrong rows after they change.
- */
-export const sqlOn = (connection: DuckDBConnection, catalog: string): Sql => ({
-  run: async (sql, values = {}) => {
-    await connection.run(sql, bindParameters(sql, values));
-  },
-  rows: async (sql, values = {}) =>
-    (await connection.runAndReadAll(sql, bindParameters(sql, values))).getRowObjectsJS(),
-  numbers: async (sql, values = {}) => readUint32Column(await connection.stream(sql, bindParameters(sql, values))),
-  sums: async (sql, values, visit) => visitSums(await connection.stream(sql, bindParameters(sql, values)), visit),
-  append: async (table, rows) => appendRows(await connection.createAppender(table, 'main', catalog), rows),
-});
 
 /** A single-quoted SQL string. */
 export const quoteLiteral = (text: string): string => `'${text.replaceAll("'", "''")}'`;
@@ -110,6 +72,8 @@ interface RunningWrite {
 }
 /** Runs a transaction's commit, at a time of its choice. */
 type Committing = (commit: () => Promise<void>) => Promise<void>;
+/** Changes a copy of the database before it is closed. */
+type Marking = (sql: Sql) => Promise<void>;
 /** At 16 MiB of write-ahead log, DuckDB would make a checkpoint within some step's commit. */
 const CHECKPOINT_BYTES = 14 * 1024 ** 2;
 const MAX_READERS = 8;
@@ -118,6 +82,7 @@ interface PooledReader {
   readonly turns: Mutex;
   connection: DuckDBConnection | undefined;
 }
+const newReader = (): PooledReader => ({ turns: new Mutex(1000), connection: undefined });
 const closeReader = (reader: PooledReader): void => {
   reader.connection?.closeSync();
   reader.connection = undefined;
@@ -148,11 +113,8 @@ export class Database {
   readonly #writing = new Mutex();
   /** The writes under way, oldest first: at most the writer's and one beside it. */
   readonly #writes = new Set<RunningWrite>();
-  readonly #readers: readonly PooledReader[] = Array.from({ length: MAX_READERS }, () => ({
-    turns: new Mutex(1000),
-    connection: undefined,
-  }));
-  readonly #promptReader: PooledReader = { turns: new Mutex(1000), connection: undefined };
+  readonly #readers = Array.from({ length: MAX_READERS }, newReader);
+  readonly #promptReader = newReader();
   #readsHeld: Promise<void> | undefined;
 
   readonly #onRead: DatabaseOptions['onRead'];
@@ -220,7 +182,6 @@ export class Database {
       throw new StoreError(
         'StoreLocked',
         `the Vault's file can't be opened (${kindOf(error)}): check the data key, the httpfs extension, and that no other process holds it`,
-        undefined,
       );
     }
     // The file is locked now, so no other process uses the rest.
@@ -251,8 +212,8 @@ export class Database {
     }
   }
   #transact<T>(running: RunningWrite, work: (sql: Sql) => Promise<T>, committing?: Committing): Promise<T> {
-    const counting = (sql: Sql): Promise<T> => work(withStatementCallback(sql, () => void running.statements++));
-    return transaction(running.connection, this.#name, 'BEGIN TRANSACTION', counting, committing);
+    const sql = sqlOn(running.connection, this.#name, () => void running.statements++);
+    return transaction(running.connection, 'BEGIN TRANSACTION', () => work(sql), committing);
   }
   get isCheckpointDue(): boolean {
     return (statSync(`${this.#path}.wal`, { throwIfNoEntry: false })?.size ?? 0) >= CHECKPOINT_BYTES;
@@ -291,9 +252,7 @@ export class Database {
 
   /** Runs `work` in a read-only transaction. `what` names the read in the log. */
   read<T>(work: (sql: Sql) => Promise<T>, what = 'other'): Promise<T> {
-    return this.#withConnection(what, (connection) =>
-      transaction(connection, this.#name, 'BEGIN TRANSACTION READ ONLY', work),
-    );
+    return this.#withReader(what, (reader) => this.#readOn(reader, work));
   }
   /** Makes later reads wait until the database has what was acknowledged, or fail with `stored`. */
   holdReads(stored: Promise<void>): void {
@@ -301,21 +260,19 @@ export class Database {
   }
   /** Like `read`, for a revocation's lookups. It is never held, so consents may be stale. */
   readAtOnce<T>(work: (sql: Sql) => Promise<T>): Promise<T> {
-    const read = (connection: DuckDBConnection): Promise<T> =>
-      transaction(connection, this.#name, 'BEGIN TRANSACTION READ ONLY', work);
-    return this.#promptReader.turns.run(() => this.#connected(this.#promptReader, read));
+    return this.#promptReader.turns.run(() => this.#readOn(this.#promptReader, work));
   }
   /** Like `read`, for a single statement, which needs no explicit transaction. */
   readOne<T>(statement: (sql: Sql) => Promise<T>, what = 'other'): Promise<T> {
-    return this.#withConnection(what, (connection) => statement(sqlOn(connection, this.#name)).catch(rethrow));
+    return this.#withReader(what, (reader) => this.#connected(reader, (sql) => statement(sql).catch(rethrow)));
   }
-  #withConnection<T>(what: string, work: (connection: DuckDBConnection) => Promise<T>): Promise<T> {
-    return this.#withReader(what, (reader) => this.#connected(reader, work));
+  #readOn<T>(reader: PooledReader, work: (sql: Sql) => Promise<T>): Promise<T> {
+    return this.#connected(reader, (sql, on) => transaction(on, 'BEGIN TRANSACTION READ ONLY', () => work(sql)));
   }
-  async #connected<T>(reader: PooledReader, work: (connection: DuckDBConnection) => Promise<T>): Promise<T> {
+  async #connected<T>(reader: PooledReader, work: (sql: Sql, connection: DuckDBConnection) => Promise<T>): Promise<T> {
     try {
       reader.connection ??= await this.#connect();
-      return await work(reader.connection);
+      return await work(sqlOn(reader.connection, this.#name), reader.connection);
     } catch (error) {
       closeReader(reader);
       throw error;
@@ -329,7 +286,7 @@ export class Database {
     return this.#withReader(what, async () => {
       const connection = await this.#connect();
       try {
-        const taken = await transaction(connection, this.#name, 'BEGIN TRANSACTION', take);
+        const taken = await transaction(connection, 'BEGIN TRANSACTION', () => take(sqlOn(connection, this.#name)));
         await connection.run('USE memory');
         const turns = new Mutex();
         return {
@@ -370,7 +327,7 @@ export class Database {
    * continue. `mark` may change the copy before it is closed. The copy is reopened once as a check,
    * and is durable when this returns. Throws StoreError.
    */
-  async copyTo(path: string, key: string, mark?: (sql: Sql) => Promise<void>): Promise<void> {
+  async copyTo(path: string, key: string, mark?: Marking): Promise<void> {
     const connection = await this.#instance.connect();
     try {
       const name = await this.#copy(connection, path, key, mark);
@@ -388,15 +345,10 @@ export class Database {
       await connection.run(`DETACH ${name}`);
     } catch (error) {
       // The cause is dropped, because it may quote the key.
-      throw new StoreError(codeOf(error), `the store's copy does not open (${kindOf(error)})`, undefined);
+      throw new StoreError(codeOf(error), `the store's copy does not open (${kindOf(error)})`);
     }
   }
-  async #copy(
-    connection: DuckDBConnection,
-    path: string,
-    key: string,
-    mark?: (sql: Sql) => Promise<void>,
-  ): Promise<string> {
+  async #copy(connection: DuckDBConnection, path: string, key: string, mark?: Marking): Promise<string> {
     const name = `vault_${++this.#copies}`;
     try {
       await connection.run(attach(path, name, key));
@@ -412,7 +364,7 @@ export class Database {
       await connection.run(`USE ${connection === this.#writer ? this.#name : 'memory'}`);
       await connection.run(`DETACH DATABASE IF EXISTS ${name}`);
       // The cause is dropped, because DuckDB may quote the statement, which contains a key.
-      throw new StoreError(codeOf(error), `the store could not be copied (${kindOf(error)})`, undefined);
+      throw new StoreError(codeOf(error), `the store could not be copied (${kindOf(error)})`);
     }
   }
 
@@ -454,15 +406,14 @@ export class Database {
 
 const transaction = async <T>(
   connection: DuckDBConnection,
-  catalog: string,
   begin: string,
-  work: (sql: Sql) => Promise<T>,
+  work: () => Promise<T>,
   committing: Committing = (commit) => commit(),
 ): Promise<T> => {
   await connection.run(begin);
   let isOpen = true;
   try {
-    const result = await work(sqlOn(connection, catalog));
+    const result = await work();
     await committing(async () => {
       isOpen = false;
       await connection.run('COMMIT').catch((error: unknown) => {

@@ -319,8 +319,7 @@ export const localColumnsOf = (
 
 const schemaVersion = async (sql: Sql): Promise<number> => {
   await sql.run('CREATE TABLE IF NOT EXISTS migrations (version BIGINT NOT NULL, applied BIGINT NOT NULL)');
-  const [row] = await sql.rows('SELECT coalesce(max(version), 0) AS version FROM migrations');
-  return Number(row!['version']);
+  return Number(await sql.bigint('SELECT coalesce(max(version), 0) FROM migrations'));
 };
 
 /** Migrates the database to this program's schema. Throws if the database is newer. */
@@ -363,16 +362,11 @@ const IMPORT_COLUMNS = {
   'import/range': 'BIGINT',
 };
 const ensureTable = async (sql: Sql, table: string, types: Readonly<Record<string, string>>): Promise<void> => {
-  const columns = Object.entries(types).map(([name, type]) => ({
-    name,
-    definition: `${quoteIdentifier(name)} ${type}`,
-  }));
-  await sql.run(`CREATE TABLE IF NOT EXISTS ${table} (${columns.map(({ definition }) => definition).join(', ')})`);
-  const existing = new Set(
-    (await sql.rows(`SELECT column_name AS name FROM (DESCRIBE ${table})`)).map((row) => row['name']),
-  );
-  for (const { name, definition } of columns)
-    if (!existing.has(name)) await sql.run(`ALTER TABLE ${table} ADD COLUMN ${definition}`);
+  const define = (name: string): string => `${quoteIdentifier(name)} ${types[name]}`;
+  await sql.run(`CREATE TABLE IF NOT EXISTS ${table} (${Object.keys(types).map(define).join(', ')})`);
+  const existing = new Set((await sql.rows(`DESCRIBE ${table}`)).map((row) => row['column_name']));
+  for (const name of Object.keys(types))
+    if (!existing.has(name)) await sql.run(`ALTER TABLE ${table} ADD COLUMN ${define(name)}`);
 };
 /** Creates an offered domain's tables and adds any missing columns. */
 export const addDomain = async (sql: Sql, domain: string, columns: readonly RecordColumn[]): Promise<void> => {

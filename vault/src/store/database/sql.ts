@@ -1,39 +1,79 @@
 /** The interface through which the store's steps run SQL. */
-import type { SqlCell } from './columns.ts';
+import { DuckDBBlobValue, type DuckDBConnection, type DuckDBValue } from '@duckdb/node-api';
+import { appendRows, readUint32Column, visitSums, type SqlCell } from './columns.ts';
 
 export type Parameter = string | number | bigint | boolean | Uint8Array | null;
 export type Row = Record<string, unknown>;
 
-/** Statements within one transaction. */
+export type Values = Readonly<Record<string, Parameter>>;
+
+/** Statements within one transaction. `from` is what follows FROM, with any conditions. */
 export interface Sql {
-  run(sql: string, values?: Readonly<Record<string, Parameter>>): Promise<void>;
-  rows(sql: string, values?: Readonly<Record<string, Parameter>>): Promise<readonly Row[]>;
+  run(sql: string, values?: Values): Promise<void>;
+  rows(sql: string, values?: Values): Promise<readonly Row[]>;
+  /** Returns the only value of a statement that gives one BIGINT. */
+  bigint(sql: string, values?: Values): Promise<bigint>;
+  hasRows(from: string, values?: Values): Promise<boolean>;
+  countRows(from: string, values?: Values): Promise<bigint>;
+  /** Returns the number of deleted rows. */
+  deleteRows(from: string, values?: Values): Promise<bigint>;
+  dropTables(...temporary: readonly string[]): Promise<void>;
   /** Returns a statement's only column, which must be UINTEGER without NULLs. */
-  numbers(sql: string, values?: Readonly<Record<string, Parameter>>): Promise<Uint32Array>;
+  numbers(sql: string, values?: Values): Promise<Uint32Array>;
   /** Calls `visit` for each row of a statement with the columns UINTEGER and BIGINT. */
-  sums(
-    sql: string,
-    values: Readonly<Record<string, Parameter>>,
-    visit: (number: number, sum: bigint) => void,
-  ): Promise<void>;
+  sums(sql: string, values: Values, visit: (number: number, sum: bigint) => void): Promise<void>;
   /** Appends complete rows to a table, without parsing or planning a statement. */
   append(table: string, rows: readonly (readonly SqlCell[])[]): Promise<void>;
   /** Marks a transaction that writes beside the writer. */
   readonly isAside?: true;
 }
 
-/** Wraps `sql` so that `onEnd` is called after each successful statement. */
-export const withStatementCallback = (sql: Sql, onEnd: () => void): Sql => {
-  const reporting = async <T>(statement: Promise<T>): Promise<T> => {
-    const result = await statement;
-    onEnd();
+const bindable = (value: Parameter): DuckDBValue => (value instanceof Uint8Array ? new DuckDBBlobValue(value) : value);
+
+/** Quoted names and values may contain a `$` that is not a parameter. */
+const QUOTED = /'[^']*'|"[^"]*"/g;
+
+/**
+ * Binds only the parameters that the statement names, because DuckDB rejects extra ones. Throws if
+ * a value is missing.
+ */
+const bindParameters = (sql: string, values: Values): Record<string, DuckDBValue> | undefined => {
+  const names = new Set([...sql.replaceAll(QUOTED, '').matchAll(/\$([a-z][A-Za-z]*)/g)].map(([, name]) => name!));
+  if (names.size === 0) return undefined;
+  return Object.fromEntries(
+    [...names].map((name) => {
+      const value = values[name];
+      if (value === undefined) throw new RangeError(`no value for $${name}`);
+      return [name, bindable(value)];
+    }),
+  );
+};
+
+/**
+ * Statements are never prepared and reused. DuckDB 1.5 plans with the statistics of that moment,
+ * and returns wrong rows after they change. `onEnd` is called after each successful statement.
+ */
+export const sqlOn = (connection: DuckDBConnection, catalog: string, onEnd?: () => void): Sql => {
+  const ended = <T>(result: T): T => {
+    onEnd?.();
     return result;
   };
+  const stream = (sql: string, values: Values = {}) => connection.stream(sql, bindParameters(sql, values));
+  const run: Sql['run'] = async (sql, values = {}) =>
+    void ended(await connection.run(sql, bindParameters(sql, values)));
+  const rows: Sql['rows'] = async (sql, values = {}) =>
+    ended(await connection.runAndReadAll(sql, bindParameters(sql, values))).getRowObjectsJS();
+  const bigint: Sql['bigint'] = async (sql, values) => Object.values((await rows(sql, values))[0]!)[0] as bigint;
   return {
-    run: (...given) => reporting(sql.run(...given)),
-    rows: (...given) => reporting(sql.rows(...given)),
-    numbers: (...given) => reporting(sql.numbers(...given)),
-    sums: (...given) => reporting(sql.sums(...given)),
-    append: (...given) => reporting(sql.append(...given)),
+    run,
+    rows,
+    bigint,
+    hasRows: async (from, values) => (await rows(`SELECT 1 FROM ${from} LIMIT 1`, values)).length > 0,
+    countRows: (from, values) => bigint(`SELECT count(*) FROM ${from}`, values),
+    deleteRows: (from, values) => bigint(`DELETE FROM ${from}`, values),
+    dropTables: (...temporary) => run(temporary.map((table) => `DROP TABLE IF EXISTS temp.${table}`).join('; ')),
+    numbers: async (sql, values) => ended(await readUint32Column(await stream(sql, values))),
+    sums: async (sql, values, visit) => ended(await visitSums(await stream(sql, values), visit)),
+    append: async (table, added) => ended(appendRows(await connection.createAppender(table, 'main', catalog), added)),
   };
 };

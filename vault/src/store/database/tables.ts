@@ -1,16 +1,5 @@
-/** Small statements about whole tables. `from` is what follows FROM, with any conditions. */
-import type { Parameter, Sql } from './sql.ts';
-
-type Values = Readonly<Record<string, Parameter>>;
-export const hasRows = async (sql: Sql, from: string, values?: Values): Promise<boolean> =>
-  (await sql.rows(`SELECT 1 FROM ${from} LIMIT 1`, values)).length > 0;
-export const countRows = async (sql: Sql, from: string, values?: Values): Promise<bigint> =>
-  (await sql.rows(`SELECT count(*) AS n FROM ${from}`, values))[0]!['n'] as bigint;
-/** Returns the number of deleted rows. */
-export const deleteRows = async (sql: Sql, from: string, values?: Values): Promise<bigint> =>
-  (await sql.rows(`DELETE FROM ${from}`, values))[0]!['Count'] as bigint;
-export const dropTables = (sql: Sql, ...temporary: readonly string[]): Promise<void> =>
-  sql.run(temporary.map((table) => `DROP TABLE IF EXISTS temp.${table}`).join('; '));
+/** Conditions that narrow a scan. `from` is what follows FROM, with any conditions. */
+import type { Sql } from './sql.ts';
 
 /**
  * Returns a condition on `column` that every value of `values` in `from` meets. A scan passes over

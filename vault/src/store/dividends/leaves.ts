@@ -106,5 +106,5 @@ export const leavesOfAccount = async (sql: Sql, account: string, limit: number):
     amount: row['amount'] as bigint,
   }));
 
-export const hasDividendLeaves = async (sql: Sql, account: string): Promise<boolean> =>
-  (await sql.rows('SELECT 1 FROM dividend_leaves WHERE account = $account LIMIT 1', { account })).length > 0;
+export const hasDividendLeaves = (sql: Sql, account: string): Promise<boolean> =>
+  sql.hasRows('dividend_leaves WHERE account = $account', { account });

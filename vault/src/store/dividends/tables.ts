@@ -29,12 +29,8 @@ export const tasksWithoutShare = async (sql: Sql, limit: number): Promise<readon
       `SELECT task FROM reservations r ANTI JOIN dividend_tasks d USING (task) WHERE r.state = 'committed' ORDER BY r.id LIMIT ${limit}`,
     )
   ).map((row) => String(row['task']));
-export const saveTaskShare = (sql: Sql, { task, epoch, share }: TaskShare): Promise<void> =>
-  sql.run('INSERT INTO dividend_tasks VALUES ($task, $epoch::BIGINT, $share::BIGINT) ON CONFLICT DO NOTHING', {
-    task,
-    epoch,
-    share,
-  });
+export const saveTaskShare = (sql: Sql, share: TaskShare): Promise<void> =>
+  sql.run('INSERT OR IGNORE INTO dividend_tasks VALUES ($task, $epoch::BIGINT, $share::BIGINT)', { ...share });
 export const saveNoShare = (sql: Sql, task: string): Promise<void> =>
   saveTaskShare(sql, { task, epoch: NONE, share: 0n });
 
@@ -56,13 +52,8 @@ export const openEpochs = async (sql: Sql): Promise<readonly number[]> =>
          WHERE epoch >= 0 AND epoch NOT IN (SELECT epoch FROM dividend_roots WHERE number IS NOT NULL) ORDER BY epoch LIMIT 32`,
     )
   ).map((row) => Number(row['epoch']));
-export const sumOfShares = async (sql: Sql, epoch: number): Promise<bigint> => {
-  const [row] = await sql.rows(
-    'SELECT coalesce(sum(share), 0) AS amount FROM dividend_tasks WHERE epoch = $epoch::BIGINT',
-    { epoch },
-  );
-  return row!['amount'] as bigint;
-};
+export const sumOfShares = (sql: Sql, epoch: number): Promise<bigint> =>
+  sql.bigint('SELECT coalesce(sum(share), 0) FROM dividend_tasks WHERE epoch = $epoch::BIGINT', { epoch });
 
 export const dividendRootOf = (row: Row): StoredDividendRoot => ({
   epoch: Number(row['epoch']),

@@ -5,9 +5,9 @@
  * - `import/range`: the key's digits, coarsened. Most keys count up, so the ranges of a delivery
  *   let a scan pass over all older records (ADR 0074).
  */
+import { normalizeName } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { KEY_SEPARATOR, keysTable, recordsTable } from '../database/schema.ts';
-import { hasRows } from '../database/tables.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 
 /** Needs the parameters `$domain` and `$subjectKey`. */
@@ -27,19 +27,14 @@ export const DOUBTFUL_KEY = -1;
 /** Checks whether the subject has a record, or a receipt of several lines, with one of the keys. */
 export const hasRecordKey = (
   sql: Sql,
-  values: {
-    readonly subject: bigint;
-    readonly domain: string;
-    readonly record: string;
-    readonly tidy: string;
-    readonly subjectKey: string;
-  },
+  subject: bigint,
+  { domain, record }: { readonly domain: string; readonly record: string },
+  subjectKey: string,
 ): Promise<boolean> => {
   const former = ['$record', '$tidy', `${KEY_SEPARATOR} || $tidy`].map(keyHashSql);
-  return hasRows(
-    sql,
-    `(SELECT 1 FROM ${recordsTable(values.domain)} WHERE subject = $subject::BIGINT AND "import/key" = ${shortHashSql(keyHashSql('$tidy'))}
-      UNION ALL SELECT 1 FROM ${keysTable(values.domain)} WHERE import <= ${FORMER_KEY} AND subject = $subject::BIGINT AND key IN (${former.join(', ')}))`,
-    values,
+  return sql.hasRows(
+    `(SELECT 1 FROM ${recordsTable(domain)} WHERE subject = $subject::BIGINT AND "import/key" = ${shortHashSql(keyHashSql('$tidy'))}
+      UNION ALL SELECT 1 FROM ${keysTable(domain)} WHERE import <= ${FORMER_KEY} AND subject = $subject::BIGINT AND key IN (${former.join(', ')}))`,
+    { subject, domain, record, tidy: normalizeName(record), subjectKey },
   );
 };

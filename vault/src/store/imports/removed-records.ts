@@ -4,7 +4,6 @@
  */
 import { quoteIdentifier, type Sql } from '../database/database.ts';
 import { keysTable, recordsTable, removedTable, storedDomains } from '../database/schema.ts';
-import { hasRows } from '../database/tables.ts';
 import { deleteRecords, insertRecords } from '../records.ts';
 import { DOUBTFUL_KEY, FORMER_KEY } from './record-keys.ts';
 
@@ -20,7 +19,7 @@ export const columnsToKeep = async (sql: Sql, domain: string): Promise<readonly 
 
 /** Marks the former keys of subjects who lose a record `r`, since it may be any key's. */
 export const doubtFormerKeys = async (sql: Sql, domain: string, condition: string): Promise<void> => {
-  if (await hasRows(sql, `${keysTable(domain)} WHERE import = ${FORMER_KEY}`))
+  if (await sql.hasRows(`${keysTable(domain)} WHERE import = ${FORMER_KEY}`))
     await sql.run(
       `UPDATE ${keysTable(domain)} SET import = ${DOUBTFUL_KEY} WHERE import = ${FORMER_KEY}
          AND subject IN (SELECT subject FROM ${recordsTable(domain)} r WHERE ${condition} AND r."import/key" IS NULL)`,
@@ -40,7 +39,7 @@ export const removeRecords = async (
   { places, near }: Chosen,
   importId: bigint,
 ): Promise<bigint> => {
-  if (!(await hasRows(sql, places))) return 0n;
+  if (!(await sql.hasRows(places))) return 0n;
   const condition = `${near} AND r.rowid IN (SELECT place FROM ${places})`;
   const columns = (await columnsToKeep(sql, domain)).join(', ');
   await sql.run(

@@ -12,12 +12,11 @@ import { chainAfter, journalHead } from './table.ts';
 /** This many entries take about 500 KB, and keep the writer for 30 ms. */
 const ENTRIES_PER_STEP = 16n;
 
-const nextPlace = async (sql: Sql): Promise<bigint> =>
-  (await sql.rows('SELECT coalesce(max(place), 0) + 1 AS next FROM journal'))[0]!['next'] as bigint;
+const nextPlace = (sql: Sql): Promise<bigint> => sql.bigint('SELECT coalesce(max(place), 0) + 1 FROM journal');
 /** Returns the place of the first waiting entry, or undefined if none waits. */
 export const firstWaiting = async (sql: Sql): Promise<bigint | undefined> => {
   const next = await nextPlace(sql);
-  return (await sql.rows(`SELECT 1 FROM import_entries WHERE place = ${next} LIMIT 1`)).length > 0 ? next : undefined;
+  return (await sql.hasRows(`import_entries WHERE place = ${next}`)) ? next : undefined;
 };
 
 /** Links the next entries into the journal and its copy. Returns false if more may be waiting. */

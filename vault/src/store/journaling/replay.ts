@@ -12,6 +12,7 @@ import { consentKinds } from '@scs/protocol/resources';
 import { Incident } from '@scs/protocol/rules';
 import { savePart } from '../dividends/leaves.ts';
 import { eraseAccount } from '../subjects/consents.ts';
+import { forgetOwnRevocation } from '../subjects/decision-rows.ts';
 import { forgetImportedObjects, recordErasure, recordSeen } from '../subjects/erasures.ts';
 import type { Sql } from '../database/database.ts';
 import { dropDocument } from '../subjects/document-rows.ts';
@@ -26,7 +27,6 @@ import { cohortDomainOf, addDropped, addStep, membersAt } from '../budget/cohort
 import { AppendBuffer } from '../database/append-buffer.ts';
 import { idOfCommitment } from '../snapshots/segment-rows.ts';
 import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
-import { recordOwnDecision } from '../subjects/own-revocations.ts';
 import { JoinBinding, recordBinding } from '../tasks/join-bindings.ts';
 import { recordRequest } from '../statement-requests.ts';
 import { recordIncidents } from '../suspensions.ts';
@@ -190,23 +190,6 @@ const attemptOf = async (sql: Sql, given: z.infer<typeof opening>) => ({
   consentNonce: given?.consentNonce ?? '',
   receipt: fromHex(given?.receipt ?? ''),
 });
-const reservationOf = async (sql: Sql, e: Of<'reserve'>): Promise<Reservation> => ({
-  id: e.id,
-  task: e.task,
-  domain: e.domain,
-  usage: e.usage,
-  submitter: e.submitter,
-  nonce: e.nonce,
-  ask: e.ask,
-  used: 0n,
-  state: 'reserved',
-  attempt: 1n,
-  ...(await attemptOf(sql, e.opening)),
-  firstSnapshot: e.firstSnapshot,
-  firstConsent: e.firstConsent,
-  ended: false,
-  ...(e.join && { join: e.join }),
-});
 const requireReservation = async (sql: Sql, name: string): Promise<Reservation> => {
   const found = await reservationOfTask(sql, name);
   if (!found) throw new RangeError('an entry names a reservation that was never made');
@@ -230,7 +213,8 @@ const replayCharge = async (sql: Sql, e: Of<'reserve' | 'cohort' | 'refresh'>): 
   const out = new AppendBuffer(sql);
   if (e.kind === 'cohort') addStep(out, e, { joined: unpackSubjectIds(e.joined), gone: unpackSubjectIds(e.gone) });
   else if (e.kind === 'reserve') {
-    out.add('reservations', reservationRow(await reservationOf(sql, e)));
+    const first = { attempt: 1n, ...(await attemptOf(sql, e.opening)) };
+    out.add('reservations', reservationRow({ ...e, ...first, used: 0n, state: 'reserved', ended: false }));
     out.add('quota_uses', quotaUseRow({ ...e, time: Number(e.time ?? 0n) }));
     const domain = e.cohort === undefined ? null : cohortDomainOf(e);
     const change = { joined: unpackSubjectIds(e.subjects), gone: new Uint32Array() };
@@ -256,8 +240,7 @@ export const markJournalLost = async (sql: Sql): Promise<void> => {
   await sql.run("INSERT OR REPLACE INTO meta VALUES ('journal/lost', $value)", { value: new Uint8Array([1]) });
 };
 
-export const isJournalLost = async (sql: Sql): Promise<boolean> =>
-  (await sql.rows("SELECT 1 FROM meta WHERE key = 'journal/lost'")).length > 0;
+export const isJournalLost = (sql: Sql): Promise<boolean> => sql.hasRows("meta WHERE key = 'journal/lost'");
 
 export interface ReplayedRecords {
   /** The tables beside the records from which an erasure deletes. */
@@ -286,13 +269,11 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       if (e.more) return;
       // The journal does not say which revocations this export had, so the next ones count again.
       await sql.run('DELETE FROM undated_revocations');
-      return sql.run("INSERT INTO imports VALUES ('consents', '', $digest, $sequence::BIGINT)", {
-        digest: e.digest,
-        sequence,
-      });
+      return sql.append('imports', [['consents', '', e.digest, sequence]]);
     case 'consent':
       await replayAccounts(sql, e.accounts);
-      await recordOwnDecision(sql, e.account, e.usage, e.granted);
+      await forgetOwnRevocation(sql, e.account, e.usage);
+      if (!e.granted) await sql.append('own_revocations', [[e.account, e.usage]]);
       return sql.append('consents', [[e.account, e.usage, e.granted, e.time]]);
     case 'subject-key':
       await replayAccounts(sql, e.accounts);
@@ -317,13 +298,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       if (e.features) await recordFeatureSet(sql, { task: e.task, ...e.features });
       if (e.audience) await replayAudience(sql, e.task, e.audience);
       return sql.append('outputs', [
-        outputRow({
-          task: e.task,
-          envelope: e.envelope,
-          output: fromHex(e.output),
-          evidence: fromHex(e.evidence),
-          height: undefined,
-        }),
+        outputRow({ ...e, output: fromHex(e.output), evidence: fromHex(e.evidence), height: undefined }),
       ]);
     case 'join':
       return recordBinding(sql, e);
@@ -383,10 +358,10 @@ export const replay = async (
   }
   if (head.sequence === from.sequence) return head;
   await forgetImportedObjects(sql);
-  const [row] = await sql.rows(
+  const last = await sql.bigint(
     `SELECT greatest(0, (SELECT max(id) FROM reservations), (SELECT max(step) FROM cohort_steps), (SELECT max(id) FROM snapshots),
        (SELECT max(died) FROM segments))::BIGINT AS last`,
   );
-  await sql.run(`CREATE OR REPLACE SEQUENCE numbers START WITH ${(row!['last'] as bigint) + 1n}`);
+  await sql.run(`CREATE OR REPLACE SEQUENCE numbers START WITH ${last + 1n}`);
   return head;
 };

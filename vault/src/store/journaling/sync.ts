@@ -12,8 +12,7 @@ import { markJournalLost, replay, type ReplayedRecords } from './replay.ts';
 const ADOPTED = 'journal/adopted';
 /** Marks a Vault that was restored from a backup, until it has caught up. */
 export const RESTORED = 'journal/restored';
-const isMarked = async (sql: Sql, key: string): Promise<boolean> =>
-  (await sql.rows('SELECT 1 FROM meta WHERE key = $key', { key })).length > 0;
+const isMarked = (sql: Sql, key: string): Promise<boolean> => sql.hasRows('meta WHERE key = $key', { key });
 
 /**
  * Called when no copy is configured. Throws JournalError if the Vault has used a copy or must catch

@@ -33,18 +33,9 @@ export const journalContainsHead = async (sql: Sql, reported: JournalHead, key: 
   const { sequence, head } = reported;
   if (sequence === 0n || head === blindedHead({ ...EMPTY_JOURNAL_HEAD, sequence }, key)) return true;
   const last = (await journalHead(sql)).sequence;
-  for (const after of [last - RECENT_ENTRIES, 0n]) {
-    const found = await sql.rows(
-      `SELECT 1 FROM journal WHERE sequence > $after::BIGINT AND (head = $head OR ${BLINDED_HEAD_SQL} = $head) LIMIT 1`,
-      {
-        after,
-        head,
-        key,
-        sequence: String(sequence),
-      },
-    );
-    if (found.length > 0) return true;
-  }
+  const matching = `journal WHERE sequence > $after::BIGINT AND (head = $head OR ${BLINDED_HEAD_SQL} = $head)`;
+  for (const after of [last - RECENT_ENTRIES, 0n])
+    if (await sql.hasRows(matching, { after, head, key, sequence: String(sequence) })) return true;
   return false;
 };
 export interface EncodedEntry {
@@ -73,20 +64,6 @@ export const chainAfter = async (
   );
   return chain;
 };
-const chainEntries = async (sql: Sql, entries: readonly EncodedEntry[]): Promise<bigint> => {
-  const head = await journalHead(sql);
-  return ((await chainAfter(sql, head, entries)).at(-1) ?? head).sequence;
-};
-/** Leaves the entries for the writer (`outbox.ts`). */
-const leaveEntries = async (sql: Sql, entries: readonly EncodedEntry[]): Promise<bigint> => {
-  if (entries[0])
-    await storeImportEntries(
-      sql,
-      entries[0].kind,
-      entries.map(({ entry }) => entry),
-    );
-  return (await journalHead(sql)).sequence + 1n;
-};
 
 export const appendJournal = (sql: Sql, kind: JournalKind, content: object): Promise<Pick<JournalHead, 'sequence'>> =>
   appendEntries(sql, kind, [content]);
@@ -103,13 +80,20 @@ export const appendEntries = async (
   kind: JournalKind,
   contents: AsyncIterable<object> | readonly object[],
 ): Promise<Pick<JournalHead, 'sequence'>> => {
-  const append = sql.isAside ? leaveEntries : chainEntries;
+  const append = async (entries: readonly EncodedEntry[]): Promise<bigint> => {
+    const head = await journalHead(sql);
+    if (!sql.isAside) return ((await chainAfter(sql, head, entries)).at(-1) ?? head).sequence;
+    // An import leaves its entries for the writer (`outbox.ts`).
+    const texts = entries.map(({ entry }) => entry);
+    if (texts.length > 0) await storeImportEntries(sql, kind, texts);
+    return head.sequence + 1n;
+  };
   const batch: EncodedEntry[] = [];
   for await (const content of contents) {
-    if (batch.length === APPEND_BATCH_ENTRIES) await append(sql, batch.splice(0));
+    if (batch.length === APPEND_BATCH_ENTRIES) await append(batch.splice(0));
     batch.push({ kind, entry: encodeCanonical({ kind, ...content }) });
   }
-  return { sequence: await append(sql, batch) };
+  return { sequence: await append(batch) };
 };
 
 /**

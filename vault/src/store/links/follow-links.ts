@@ -7,7 +7,6 @@ import { storedTables, type Catalogue, type StoredLink, type StoredTable } from 
 import { ImportError } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
 import { recordsTable, removedTable, storedDomains, VERSION_COLUMN } from '../database/schema.ts';
-import { countRows, dropTables } from '../database/tables.ts';
 import { columnsToKeep } from '../imports/removed-records.ts';
 import { allRecordVersions, deleteRecords, insertRecords } from '../records.ts';
 import { isAnyErased } from '../subjects/erasures.ts';
@@ -63,7 +62,7 @@ const moveToOwners = async (linking: Linking, table: string, link: StoredLink): 
     `SELECT ${moved.join(', ')} FROM ${recordsTable(table)} r JOIN moves ON "move/place" = r.rowid`,
   );
   await deleteRecords(sql, table, 'r.rowid IN (SELECT "move/place" FROM moves)');
-  await dropTables(sql, 'moves');
+  await sql.dropTables('moves');
   // A line's replaced versions follow it, so that only its owner's erasure deletes them.
   await sql.run(
     `UPDATE ${removedTable(table)} r SET subject = p.subject FROM ${recordsTable(link.table)} p
@@ -136,7 +135,7 @@ export const followLinks = async (linking: Linking, changed: string, { refuses =
       if (!(await hasKeyOwners(sql, parent.name))) await checkKeys(linking, parent, refuses);
       await moveToOwners(linking, name, owner);
       if (await isAnyErased(sql)) await dropWaitingOfErased(linking, table);
-      const waiting = await countRows(sql, `${recordsTable(name)} WHERE subject < 0`);
+      const waiting = await sql.countRows(`${recordsTable(name)} WHERE subject < 0`);
       if (waiting > 0n)
         notes.push(
           `${waiting} rows of ${name} have no person, and are not used until their ${owner.columns.join(', ')} leads to one in ${owner.table}`,

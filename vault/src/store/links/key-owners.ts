@@ -9,7 +9,6 @@ import * as z from 'zod';
 import type { StoredTable } from '@scs/protocol/catalogue';
 import { quoteLiteral, type Sql } from '../database/database.ts';
 import { KEY_SEPARATOR } from '../database/schema.ts';
-import { dropTables, hasRows } from '../database/tables.ts';
 import { shortHashSql } from '../imports/record-keys.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 import { STILL_ERASED } from '../subjects/erasures.ts';
@@ -34,7 +33,7 @@ export const keysOwnedBy = async (sql: Sql, id: bigint): Promise<OwnedKey[]> =>
 
 /** A replay may bring the keys of erased people before any others are noted. */
 export const hasKeyOwners = (sql: Sql, table: string): Promise<boolean> =>
-  hasRows(sql, `key_owners WHERE domain = $table AND subject NOT IN (SELECT id FROM ${STILL_ERASED})`, { table });
+  sql.hasRows(`key_owners WHERE domain = $table AND subject NOT IN (SELECT id FROM ${STILL_ERASED})`, { table });
 
 /**
  * Notes whose keys the rows have. A waiting row counts for the last person of its link. Returns
@@ -52,9 +51,9 @@ export const saveKeyOwners = async (
          FROM ${rows} r LEFT JOIN key_owners o ON o.key = r.subject) WHERE text <> '' AND subject > 0 GROUP BY 1`,
     { subjectKey },
   );
-  const isTaken = await hasRows(sql, `owned JOIN ${ERASED_KEYS} e USING (key) WHERE e.id <> subject`);
+  const isTaken = await sql.hasRows(`owned JOIN ${ERASED_KEYS} e USING (key) WHERE e.id <> subject`);
   await sql.run('DELETE FROM key_owners WHERE key IN (SELECT key FROM owned)');
   await sql.run('INSERT INTO key_owners SELECT $name, key, subject FROM owned ORDER BY subject', { name });
-  await dropTables(sql, 'owned');
+  await sql.dropTables('owned');
   return isTaken;
 };

@@ -2,7 +2,6 @@
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { quoteIdentifier } from '../database/database.ts';
 import { recordsTable, removedTable } from '../database/schema.ts';
-import { dropTables } from '../database/tables.ts';
 import { columnsToKeep } from '../imports/removed-records.ts';
 import { importsBehind, type TakeBack } from '../imports/take-back.ts';
 import { deleteRecords, insertRecords } from '../records.ts';
@@ -40,7 +39,7 @@ const revise = async (linking: Linking, table: StoredTable, isDoubted: string, i
     );
     await revise(linking, child, `EXISTS (FROM ${doubted} d WHERE ${isLinked})`, isOfImport);
   }
-  await dropTables(sql, doubted);
+  await sql.dropTables(doubted);
 };
 
 /** Call it before the import's records go. */

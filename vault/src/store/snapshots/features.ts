@@ -97,7 +97,7 @@ export const keptColumns = async (
  * them.
  */
 export const pruneFeatures = async (sql: Sql, now: number): Promise<void> => {
-  if ((await sql.rows('SELECT 1 FROM feature_sets LIMIT 1')).length === 0) return;
+  if (!(await sql.hasRows('feature_sets'))) return;
   await sql.run(`UPDATE feature_sets SET expires = 0 WHERE task IN (SELECT task FROM ${RELEASED} WHERE age > 1)`);
   await sql.run(
     `DELETE FROM feature_sets f

@@ -4,14 +4,12 @@
  * answers. So the Vault first writes the same records with made-up values, and that sets the time.
  */
 import { keptColumn } from '@scs/protocol/plan';
+import type { Clock } from '@scs/runtime';
 import { quoteIdentifier } from '../database/database.ts';
 import { keptValuesSql, type KeptColumn } from './read-set.ts';
 
-export interface HoldClock {
-  /** Returns the milliseconds of a monotonic clock. */
-  now(): number;
-  sleep(ms: number): Promise<void>;
-}
+/** Its time must be monotonic. */
+export type HoldClock = Pick<Clock, 'now' | 'sleep'>;
 /** The real values get this many times as long as the made-up ones took. */
 const MARGIN = 2;
 

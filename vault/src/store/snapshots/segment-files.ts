@@ -1,5 +1,5 @@
 /** Keeps the folder of sealed segments in step with the database. */
-import { open, readdir, rm, stat } from 'node:fs/promises';
+import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fromHex } from '@scs/protocol/core';
 import { SEGMENT_TAG_BYTES } from '@scs/protocol/task';
@@ -38,11 +38,6 @@ export class SegmentFiles {
     } finally {
       for (const name of names) this.#unsaved.delete(name);
     }
-  }
-  /** Makes the names of new files durable. */
-  async flush(): Promise<void> {
-    await using folder = await open(this.#folder, 'r');
-    await folder.sync();
   }
   /** No file is removed while `work` runs. */
   async keeping<T>(work: () => Promise<T>): Promise<T> {

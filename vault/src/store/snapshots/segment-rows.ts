@@ -94,8 +94,7 @@ export const currentBases = async (
     ]),
   );
 
-const nextSnapshotId = async (sql: Sql): Promise<bigint> =>
-  (await sql.rows("SELECT nextval('numbers') AS id"))[0]!['id'] as bigint;
+const nextSnapshotId = (sql: Sql): Promise<bigint> => sql.bigint("SELECT nextval('numbers')");
 const endCurrent = async (sql: Sql, readSet: string, at: bigint, which = 'true'): Promise<void> => {
   await sql.run('UPDATE snapshots SET basis = NULL WHERE read_set = $readSet AND basis NOT NULL', { readSet });
   if (which !== 'false')
@@ -157,13 +156,9 @@ export const pruneSnapshots = async (sql: Sql, inUse: readonly bigint[]): Promis
 };
 
 /** Checks whether an unfinished task has a snapshot with this segment. */
-export const isHeldByTask = async (sql: Sql, segment: bigint): Promise<boolean> =>
-  (
-    await sql.rows(
-      `SELECT 1 FROM segments g JOIN snapshots s ON g.id = ${segment} AND ${BELONGS}
-         JOIN reservations r ON r.snapshot = s.id AND NOT r.ended LIMIT 1`,
-    )
-  ).length > 0;
+export const isHeldByTask = (sql: Sql, segment: bigint): Promise<boolean> =>
+  sql.hasRows(`segments g JOIN snapshots s ON g.id = ${segment} AND ${BELONGS}
+         JOIN reservations r ON r.snapshot = s.id AND NOT r.ended`);
 
 export const allSegments = async (sql: Sql): Promise<readonly StoredSegment[]> =>
   (await sql.rows('SELECT * EXCLUDE (subjects) FROM segments ORDER BY id')).map(segmentOf);
@@ -189,8 +184,8 @@ const isAfterSql = (followed: readonly DomainVersion[]): string =>
   ['false', ...followed.map(([domain, version]) => `(domain = ${quoteLiteral(domain)} AND version > ${version})`)].join(
     ' OR ',
   );
-export const hasRemovalsAfter = async (sql: Sql, followed: readonly DomainVersion[]): Promise<boolean> =>
-  (await sql.rows(`SELECT 1 FROM record_removals WHERE ${isAfterSql(followed)} LIMIT 1`)).length > 0;
+export const hasRemovalsAfter = (sql: Sql, followed: readonly DomainVersion[]): Promise<boolean> =>
+  sql.hasRows(`record_removals WHERE ${isAfterSql(followed)}`);
 /** Deletes the removals that every current snapshot has followed. */
 export const pruneRemovals = (sql: Sql, followed: readonly DomainVersion[]): Promise<void> =>
   sql.run(`DELETE FROM record_removals WHERE NOT (${isAfterSql(followed)})`);

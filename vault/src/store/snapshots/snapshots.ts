@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SubjectSet } from '@scs/protocol/task';
+import { flushFolder } from '../../durable-file.ts';
 import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 import { StoreError, type Database, type Sql } from '../database/database.ts';
 import { Mutex } from '../database/mutex.ts';
@@ -151,7 +152,6 @@ export class Snapshots {
           sql,
           [...(await rows.currentBases(sql))].flatMap(([name, { basis }]) => followedBy(name, basis)),
         );
-      return false;
     });
     await this.#drop(await this.files.sweep());
   }
@@ -237,14 +237,13 @@ export class Snapshots {
       };
       const changed = await database.read((sql) => cut({ ...context, sql }, before), 'segments');
       if (!changed) return;
-      await this.files.flush();
+      await flushFolder(folders.sealed);
       let snapshot: DataSnapshot | undefined;
       await writer.runUnjournaled('segments', async (sql) => {
         // A lost file may have taken `before` away in the meantime.
         if ((await rows.currentBases(sql)).get(readSet)?.id === before?.snapshot.id)
           snapshot = await rows.saveSnapshot(sql, readSet, changed.basis, changed.ranges, before?.snapshot);
         onStep?.('segments:uncommitted');
-        return false;
       });
       if (!snapshot) return void this.#current.delete(readSet);
       this.#current.set(readSet, {
@@ -273,7 +272,6 @@ export class Snapshots {
     if (loaded)
       await writer.runUnjournaled('segments', async (sql) => {
         if ((await rows.currentBases(sql)).has(readSet)) this.#current.set(readSet, loaded);
-        return false;
       });
     return this.#current.get(readSet);
   }
@@ -284,7 +282,6 @@ export class Snapshots {
         await rows.retireReadSet(sql, readSet);
         this.#current.delete(readSet);
         this.#askedAt.delete(readSet);
-        return false;
       }),
     );
   }

@@ -25,10 +25,7 @@ export interface AccountRange {
 }
 export const NO_ACCOUNT_RANGE: AccountRange = { first: 1n, last: 0n };
 export const NO_ACCOUNTS: NewAccounts = { first: 0n, hashes: '' };
-export const lastAccount = async (sql: Sql): Promise<bigint> => {
-  const [row] = await sql.rows('SELECT coalesce(max(id), 0)::BIGINT AS last FROM accounts');
-  return row!['last'] as bigint;
-};
+export const lastAccount = (sql: Sql): Promise<bigint> => sql.bigint('SELECT coalesce(max(id), 0) FROM accounts');
 
 /** Returns the hashes of the accounts, concatenated in order. */
 export const accountHashes = async (sql: Sql, { first, last }: AccountRange): Promise<string> => {

@@ -5,7 +5,6 @@
 import { guessSubjectKind, normalizeName, normalizeSubject } from '@scs/ingest';
 import { ConsentPacker, CONSENTS_PER_ENTRY, type PackedConsents } from '../../journal/packed-consents.ts';
 import type { Sql } from '../database/database.ts';
-import { hasRows } from '../database/tables.ts';
 import { namingOf, normalFormOf } from './spellings.ts';
 import { forgetImportedObjects, recordErasure } from './erasures.ts';
 import { appendJournal } from '../journaling/table.ts';
@@ -32,7 +31,7 @@ interface AddedConsents {
  */
 export const addConsents = async (sql: Sql, source: string): Promise<void> => {
   await sql.run(`INSERT INTO consents SELECT id, usage, granted, time FROM ${source} ORDER BY id`);
-  if (await hasRows(sql, `${source} JOIN erasures USING (id)`)) await forgetImportedObjects(sql);
+  if (await sql.hasRows(`${source} JOIN erasures USING (id)`)) await forgetImportedObjects(sql);
 };
 
 /** This many accounts are read at a time, which bounds the memory. */
@@ -94,8 +93,16 @@ export const eraseSubject = async (
   subjectKey: string,
 ): Promise<boolean> => {
   const reached = await accountsReachedBy(sql, name, 'erasure');
-  for (const { id, subject } of reached)
-    await eraseNow(sql, id, await hashesOfNormalForms(sql, id, subject, subjectKey), recordTables, now);
+  for (const { id, subject } of reached) {
+    const hashes = await hashesOfNormalForms(sql, id, subject, subjectKey);
+    // The time is never before the subject's latest consent, so that a wrong clock cannot undo the
+    // erasure.
+    const time = await sql.bigint(`SELECT greatest($now::BIGINT, max(time)) FROM consents WHERE id = ${id}`, { now });
+    await eraseAccount(sql, id, recordTables, hashes);
+    const keys = await keysOwnedBy(sql, id);
+    const entry = { account: id, time, hashes, ...(keys.length > 0 && { keys }) };
+    await recordErasure(sql, id, (await appendJournal(sql, 'erase', entry)).sequence, time);
+  }
   return reached.length > 0;
 };
 /**
@@ -117,33 +124,6 @@ const hashesOfNormalForms = async (
     hashes.push(String(row!['hash']));
   }
   return hashes;
-};
-const eraseNow = async (
-  sql: Sql,
-  id: bigint,
-  hashes: readonly string[],
-  recordTables: readonly string[],
-  now: number,
-): Promise<void> => {
-  // The time is never before the subject's latest consent, so that a wrong clock cannot undo the
-  // erasure.
-  const [row] = await sql.rows(
-    'SELECT greatest($now::BIGINT, max(time))::BIGINT AS time FROM consents WHERE id = $id::BIGINT',
-    {
-      id,
-      now,
-    },
-  );
-  const time = row!['time'] as bigint;
-  await eraseAccount(sql, id, recordTables, hashes);
-  const keys = await keysOwnedBy(sql, id);
-  const { sequence } = await appendJournal(sql, 'erase', {
-    account: id,
-    time,
-    hashes,
-    ...(keys.length > 0 && { keys }),
-  });
-  await recordErasure(sql, id, sequence, time);
 };
 
 /**

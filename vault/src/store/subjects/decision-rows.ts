@@ -1,5 +1,6 @@
 /** A subject's own decision, as the database and the journal have it for one account (rule C4). */
 import type { AppendBuffer } from '../database/append-buffer.ts';
+import type { Sql } from '../database/database.ts';
 import { NO_ACCOUNTS } from './accounts.ts';
 
 export interface Decision {
@@ -23,3 +24,7 @@ export const journaledDecision = ({ id, usage, granted, time }: Decision, accoun
   granted,
   time,
 });
+
+/** An import cannot override a subject's own revocation. Only the subject can grant that again. */
+export const forgetOwnRevocation = (sql: Sql, id: bigint, usage: string): Promise<void> =>
+  sql.run('DELETE FROM own_revocations WHERE id = $id::BIGINT AND usage = $usage', { id, usage });

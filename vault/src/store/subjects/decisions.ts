@@ -6,21 +6,17 @@ import type { ConsentEntry } from '@scs/protocol/rules';
 import type { Sql } from '../database/database.ts';
 import type { Writer, WriterTransaction, WriterView } from '../writer.ts';
 import type { NewAccounts } from './accounts.ts';
-import { addDecision, journaledDecision, type Decision } from './decision-rows.ts';
+import { addDecision, forgetOwnRevocation, journaledDecision, type Decision } from './decision-rows.ts';
 import { forgetImportedObjects } from './erasures.ts';
-import { forgetOwnRevocation } from './own-revocations.ts';
 import { namesakesOf } from './spellings.ts';
 import { enrolOne, subjectId } from './subjects.ts';
 import { accountsReachedBy } from './twins.ts';
 
-interface History {
-  readonly id: bigint;
-  /** The time of the latest consent for the usage, else of the last erasure, else -1. */
-  readonly latest: bigint;
-  readonly wasErased: boolean;
-  readonly hasRevoked: boolean;
-}
-const historyOf = async (sql: Sql, id: bigint, usage: string): Promise<History> => {
+/**
+ * The stored time is always after the latest consent or erasure, so that a wrong clock cannot undo
+ * the decision.
+ */
+const decisionOf = async (sql: Sql, id: bigint, { usage, state, time }: ConsentEntry): Promise<Decision> => {
   const rows = await sql.rows(
     `SELECT 'consent' AS kind, time FROM consents WHERE id = ${id} AND usage = $usage
      UNION ALL SELECT 'erasure', time FROM erasures WHERE id = ${id}
@@ -32,21 +28,15 @@ const historyOf = async (sql: Sql, id: bigint, usage: string): Promise<History> 
       .filter((row) => row['kind'] === kind)
       .map((row) => row['time'] as bigint)
       .reduce<bigint | undefined>((most, time) => (most !== undefined && most > time ? most : time), undefined);
+  const latest = last('consent') ?? last('erasure') ?? -1n;
   return {
     id,
-    latest: last('consent') ?? last('erasure') ?? -1n,
+    usage,
+    granted: state === 'granted',
+    time: BigInt(time) > latest ? BigInt(time) : latest + 1n,
     wasErased: last('erasure') !== undefined,
     hasRevoked: last('revocation') !== undefined,
   };
-};
-
-/**
- * The stored time is always after the latest consent or erasure, so that a wrong clock cannot undo
- * the decision.
- */
-const decisionOf = async (sql: Sql, id: bigint, { usage, state, time }: ConsentEntry): Promise<Decision> => {
-  const { latest, ...history } = await historyOf(sql, id, usage);
-  return { ...history, usage, granted: state === 'granted', time: BigInt(time) > latest ? BigInt(time) : latest + 1n };
 };
 const write = async (transaction: WriterTransaction, decision: Decision, accounts?: NewAccounts): Promise<void> => {
   const { sql, buffer, journal, cache } = transaction;

@@ -6,7 +6,6 @@
 import { createCipheriv, createHmac, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { fromHex } from '@scs/protocol/core';
-import { normalizeName } from '@scs/ingest';
 import { writeDurably } from '../../durable-file.ts';
 import type { Row, Sql } from '../database/database.ts';
 import { dropDocument } from './document-rows.ts';
@@ -60,23 +59,10 @@ const encryptDocument = (content: Uint8Array, key: Uint8Array): Uint8Array => {
 /** IDs are random and never reused, so that a backup cannot mistake one file for another. */
 const newDocumentId = (): bigint => BigInt(`0x${randomBytes(7).toString('hex')}`);
 
-const isRecordOf = async (
-  sql: Sql,
-  store: VaultStore,
-  subject: bigint,
-  { domain, record }: RecordName,
-): Promise<boolean> => {
-  if (!store.domains.includes(domain)) return false;
-  return hasRecordKey(sql, { subject, domain, record, tidy: normalizeName(record), subjectKey: store.keys.subjectKey });
-};
 const isAtDocumentLimit = async (sql: Sql, subject: bigint): Promise<boolean> => {
-  const [count] = await sql.rows(
-    'SELECT count(*) AS everybody, count(*) FILTER (subject = $subject::BIGINT) AS one FROM documents ANTI JOIN receipts USING (id)',
-    {
-      subject,
-    },
-  );
-  return (count!['one'] as bigint) >= MAX_DOCUMENTS.ofOne || (count!['everybody'] as bigint) >= MAX_DOCUMENTS.ofAll;
+  const counted = 'documents ANTI JOIN receipts USING (id)';
+  const own = await sql.countRows(`${counted} WHERE subject = $subject::BIGINT`, { subject });
+  return own >= MAX_DOCUMENTS.ofOne || (await sql.countRows(counted)) >= MAX_DOCUMENTS.ofAll;
 };
 
 export const documentHash = (store: VaultStore, content: Uint8Array): string =>
@@ -98,17 +84,7 @@ export const sealDocument = async (
   const [id, key] = [newDocumentId(), randomBytes(32)];
   await writeDurably(join(store.folders.documents, `${id}.sealed`), encryptDocument(content, key));
   await sql.append('documents', [
-    [
-      subject,
-      document,
-      id,
-      name,
-      of?.domain ?? null,
-      of?.record ?? null,
-      BigInt(content.length),
-      BigInt(time),
-      Uint8Array.from(key),
-    ],
+    [subject, document, id, name, of?.domain ?? null, of?.record ?? null, BigInt(content.length), BigInt(time), key],
   ]);
   await appendJournal(sql, 'document', { account: subject, document, added: true });
   return id;
@@ -128,7 +104,8 @@ export const addDocument = async (
   const add = async (sql: Sql): Promise<AddDocumentOutcome> => {
     const subject = await subjectId(sql, name);
     if (subject === undefined) return { ok: false, code: 'SubjectUnknown' };
-    if (of && !(await isRecordOf(sql, store, subject, of))) return { ok: false, code: 'RecordUnknown' };
+    if (of && !(store.domains.includes(of.domain) && (await hasRecordKey(sql, subject, of, store.keys.subjectKey))))
+      return { ok: false, code: 'RecordUnknown' };
     if (await rowOf(sql, subject, document)) {
       const link =
         'UPDATE documents SET domain = $domain, record = $record WHERE subject = $subject::BIGINT AND document = $document';
@@ -172,10 +149,7 @@ export const wasWithdrawn = (store: VaultStore, subject: string, content: Uint8A
   });
 const rowOf = async (sql: Sql, subject: bigint, document: string): Promise<Row | undefined> =>
   (
-    await sql.rows('SELECT * FROM documents WHERE subject = $subject::BIGINT AND document = $document', {
-      subject,
-      document,
-    })
+    await sql.rows('FROM documents WHERE subject = $subject::BIGINT AND document = $document', { subject, document })
   )[0];
 const storedDocumentOf = (row: Row): StoredDocument => ({
   document: String(row['document']),

@@ -27,17 +27,9 @@ export const PENDING = `(SELECT r.id FROM ${RETURNED} r, imports i
 
 /** `sequence` identifies the journal entry, and `time` is in milliseconds. */
 export const recordErasure = (sql: Sql, id: bigint, sequence: bigint, time: bigint): Promise<void> =>
-  sql.run(
-    'INSERT INTO erasures SELECT $id::BIGINT, $sequence::BIGINT, $time::BIGINT, coalesce(max(id), 0) FROM reservations',
-    {
-      id,
-      sequence,
-      time,
-    },
-  );
+  sql.run(`INSERT INTO erasures SELECT ${id}, ${sequence}, ${time}, coalesce(max(id), 0) FROM reservations`);
 
-export const isAnyErased = async (sql: Sql): Promise<boolean> =>
-  (await sql.rows('SELECT 1 FROM erasures LIMIT 1')).length > 0;
+export const isAnyErased = (sql: Sql): Promise<boolean> => sql.hasRows('erasures');
 
 /**
  * Selects the accounts erased since reservation `$id` was made. Its data on them predates the
@@ -72,14 +64,10 @@ export const recordSeen = (sql: Sql, digest: string, sequence: bigint): Promise<
   );
 
 /** Checks whether an already imported file has records of a subject who has since returned. */
-export const hasReturned = async (sql: Sql, { domain, digest }: SeenFile): Promise<boolean> =>
-  (await sql.rows(`SELECT 1 FROM ${PENDING} LIMIT 1`, { domain, digest })).length > 0;
+export const hasReturned = (sql: Sql, { domain, digest }: SeenFile): Promise<boolean> =>
+  sql.hasRows(`${PENDING}`, { domain, digest });
 /**
  * Records that the returned subjects' rows of the file were imported at journal entry `sequence`.
  */
-export const recordReturned = (sql: Sql, { domain, digest }: SeenFile, sequence: bigint): Promise<void> =>
-  sql.run(`INSERT INTO later_records SELECT $domain, $digest, id, $sequence::BIGINT FROM ${PENDING}`, {
-    domain,
-    digest,
-    sequence,
-  });
+export const recordReturned = (sql: Sql, seen: SeenFile, sequence: bigint): Promise<void> =>
+  sql.run(`INSERT INTO later_records SELECT $domain, $digest, id, ${sequence} FROM ${PENDING}`, { ...seen });

@@ -5,7 +5,6 @@
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES, meantPhoneNumber, NAMING_RULES, normalizeSubject } from '@scs/ingest';
 import type { Database, Sql } from '../database/database.ts';
-import { dropTables, hasRows } from '../database/tables.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { lastAccount, NO_ACCOUNT_RANGE } from './accounts.ts';
 import { addConsents, addedConsents } from './consents.ts';
@@ -27,16 +26,16 @@ const markIdleAccounts = async (sql: Sql): Promise<void> => {
        SELECT *, id IN (${await withRecordsSql(sql, 'SELECT id FROM namesakes')}) AS stocked FROM namesakes)
      QUALIFY NOT stocked AND bool_or(stocked) OVER (PARTITION BY name)`,
   );
-  if (await hasRows(sql, 'unused')) {
+  if (await sql.hasRows('unused')) {
     await sql.run('DELETE FROM unused WHERE id IN (SELECT subject FROM documents) OR id IN (SELECT id FROM ledger)');
     await sql.run('DELETE FROM spellings WHERE id IN (SELECT id FROM unused)');
     await sql.run('INSERT INTO spellings SELECT id, subject, name, true FROM unused');
   }
-  await dropTables(sql, 'namesakes', 'unused');
+  await sql.dropTables('namesakes', 'unused');
 };
 const carryRevocations = async (sql: Sql): Promise<void> => {
   await findCarriedRevocations(sql);
-  if (await hasRows(sql, 'carried')) {
+  if (await sql.hasRows('carried')) {
     await addConsents(sql, 'carried');
     await sql.run(
       `INSERT INTO own_revocations SELECT c.id, c.usage FROM carried c
@@ -46,7 +45,7 @@ const carryRevocations = async (sql: Sql): Promise<void> => {
     for await (const part of addedConsents(sql, 'carried', NO_ACCOUNT_RANGE))
       await appendJournal(sql, 'consents', { ...part, digest: '', more: true });
   }
-  await dropTables(sql, 'carried');
+  await sql.dropTables('carried');
 };
 
 /** A stored number that can't exist stands for the one that release 4 misread (ADR 0107). */
@@ -63,7 +62,7 @@ const respellSubjects = async (sql: Sql, naming: SubjectNaming, isSameNaming: bo
     WHERE normal <> subject)`;
   await sql.run(`DELETE FROM spellings ${isSameNaming ? `WHERE id IN (SELECT id FROM ${spelled})` : ''}`);
   await sql.run(`INSERT INTO spellings SELECT *, false FROM ${spelled}`);
-  await dropTables(sql, 'respelled');
+  await sql.dropTables('respelled');
   await markIdleAccounts(sql);
   await carryRevocations(sql);
 };
@@ -75,7 +74,7 @@ interface Store {
 /** Runs at each start, and costs a pass over the subjects only if naming or rules have changed. */
 export const useNaming = async (store: Store, naming = CODES): Promise<void> => {
   const [saved, hasSubjects] = await store.database.read(
-    async (sql) => [await savedNaming(sql), await hasRows(sql, 'subjects')] as const,
+    async (sql) => [await savedNaming(sql), await sql.hasRows('subjects')] as const,
   );
   const isSameNaming = saved?.kind === naming.kind && saved.countryCode === naming.countryCode;
   if (isSameNaming && saved.rules === NAMING_RULES) return;

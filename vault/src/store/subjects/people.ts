@@ -6,7 +6,6 @@
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
-import { dropTables, hasRows } from '../database/tables.ts';
 import { lastAccount, subjectHashSql, type AccountRange } from './accounts.ts';
 import { nameCodeSql, respell, savedNaming } from './spellings.ts';
 
@@ -41,7 +40,7 @@ const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
       `INSERT INTO known SELECT written, NULL, rank, id FROM (SELECT id, subject AS spelling FROM subjects WHERE ${part})
          JOIN (FROM ${SPELLED} WHERE ${part}) USING (spelling) ANTI JOIN (FROM spellings WHERE idle) USING (id)`,
     );
-  if (await hasRows(sql, 'nameless'))
+  if (await sql.hasRows('nameless'))
     await sql.run(
       `INSERT INTO known SELECT written, spelling, rank, id FROM (
          SELECT *, ${subjectHashSql('spelling')} AS hash FROM ${SPELLED} ANTI JOIN known USING (written, rank)) JOIN nameless USING (hash)`,
@@ -49,7 +48,7 @@ const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
     );
   // Release 4's form of this name may be the true name of somebody who came later.
   if (isRespelled) await sql.run(`DELETE FROM known WHERE rank = ${FORMER_RANK} AND id > ${formerAccounts}`);
-  if (isRespelled || (await hasRows(sql, 'spellings')))
+  if (isRespelled || (await sql.hasRows('spellings')))
     await sql.run(
       `INSERT INTO known SELECT written, spelling, 4, id FROM (FROM ${NORMALIZED} ANTI JOIN known USING (written)) JOIN (
          SELECT name, NULL AS spelling, id FROM spellings WHERE NOT idle
@@ -83,10 +82,10 @@ export const identify = async (sql: Sql, source: string, subjectKey: string, est
   for (const part of subjectPartitions(estimate, 'written'))
     await sql.run(`INSERT INTO mentioned SELECT DISTINCT written FROM ${source} WHERE ${part}`);
   const isRespelled = await respell(sql, 'mentioned', naming);
-  if (isRespelled || (await hasRows(sql, '(SELECT id FROM nameless UNION ALL SELECT id FROM spellings)')))
+  if (isRespelled || (await sql.hasRows('(SELECT id FROM nameless UNION ALL SELECT id FROM spellings)')))
     await matchSpellings(sql, { subjectKey, estimate, formerAccounts, isRespelled });
   else await matchExactly(sql, estimate);
-  await dropTables(sql, 'mentioned', 'respelled', 'known');
+  await sql.dropTables('mentioned', 'respelled', 'known');
   return naming;
 };
 
@@ -98,7 +97,7 @@ const restoreNames = async (sql: Sql): Promise<void> => {
   await sql.run(`INSERT INTO subjects SELECT id, subject, ${nameCodeSql('subject')} FROM renamed`);
   await sql.run('INSERT INTO spellings SELECT id, subject, name, false FROM renamed WHERE subject <> name');
   await sql.run('DELETE FROM nameless WHERE id IN (SELECT id FROM renamed)');
-  await dropTables(sql, 'renamed');
+  await sql.dropTables('renamed');
 };
 /**
  * Release 4 stored `4155550132.0` as +141555501320. Only a file shows whom such a name meant. From
@@ -116,9 +115,9 @@ const learnSpellings = (sql: Sql): Promise<void> =>
 export const enrol = async (sql: Sql, subjectKey: string, estimate = 1): Promise<AccountRange> => {
   const first = (await lastAccount(sql)) + 1n;
   let last = first - 1n;
-  if (await hasRows(sql, 'people WHERE spelling IS NOT NULL')) await restoreNames(sql);
-  if (await hasRows(sql, 'people WHERE former <> name')) await learnSpellings(sql);
-  if (!(await hasRows(sql, 'people WHERE id IS NULL'))) return { first, last };
+  if (await sql.hasRows('people WHERE spelling IS NOT NULL')) await restoreNames(sql);
+  if (await sql.hasRows('people WHERE former <> name')) await learnSpellings(sql);
+  if (!(await sql.hasRows('people WHERE id IS NULL'))) return { first, last };
   for (const part of subjectPartitions(estimate, 'name')) {
     // IDs are assigned in hash order, so they reveal nothing about the file.
     await sql.run(
@@ -131,6 +130,6 @@ export const enrol = async (sql: Sql, subjectKey: string, estimate = 1): Promise
     await sql.run('UPDATE people SET id = n.id FROM numbered n WHERE people.id IS NULL AND people.name = n.name');
     last = await lastAccount(sql);
   }
-  await dropTables(sql, 'numbered');
+  await sql.dropTables('numbered');
   return { first, last };
 };

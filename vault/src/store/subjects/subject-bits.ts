@@ -1,6 +1,6 @@
 /** Builds sets of subjects, and moves them to and from SQL as words of 32 bits. */
 import { SubjectSet } from '@scs/protocol/task';
-import type { Parameter, Sql } from '../database/database.ts';
+import type { Sql, Values } from '../database/database.ts';
 
 export const NOBODY = SubjectSet.of([]);
 
@@ -71,7 +71,7 @@ export const wordsSql = (ids: string): string =>
 export const readWords = async (
   sql: Sql,
   query: string,
-  values: Readonly<Record<string, Parameter>> = {},
+  values: Values = {},
   into = new SubjectBits(),
 ): Promise<SubjectBits> => {
   await sql.sums(`SELECT word::UINTEGER, bits::BIGINT FROM (${query})`, values, (word, bits) =>

@@ -5,7 +5,7 @@
 import type { TemporaryCopy, Row } from '../database/database.ts';
 import { documentsOf, type StoredDocument } from './documents.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
-import { keysOf } from './subject-keys.ts';
+import { keysOf, type SubjectKey } from './subject-keys.ts';
 import {
   ACCESSES,
   accessOf,
@@ -31,7 +31,7 @@ export interface SubjectExport extends Pick<SubjectConsents, 'consents'>, Pick<S
   readonly history: Pages<SubjectConsents['history'][number]>;
   readonly uses: Pages<SubjectUses['uses'][number]>;
   readonly accesses: Pages<SubjectUses['accesses'][number]>;
-  readonly keys: Awaited<ReturnType<typeof keysOf>>;
+  readonly keys: readonly SubjectKey[];
   /** Lists the documents without their content, which is downloaded separately. */
   readonly documents: readonly StoredDocument[];
   readonly features: readonly SubjectFeatures[];
@@ -77,7 +77,7 @@ export const openSubjectExport = async (
     const totals: bigint[] = [];
     for (const [i, domain] of domains.entries()) {
       await keep(`held_${i}`, subjectRecordsSql(store, domain), 'ALL');
-      totals.push((await from.rows(`SELECT count(*) AS total FROM held_${i}`))[0]!['total'] as bigint);
+      totals.push(await from.countRows(`held_${i}`));
     }
     return {
       totals,

@@ -26,16 +26,12 @@ const ownerOf = async (sql: Sql, publicKey: string): Promise<bigint | undefined>
   const [row] = await sql.rows('SELECT id FROM subject_keys WHERE public_key = $publicKey', { publicKey });
   return row?.['id'] as bigint | undefined;
 };
-export const keysOf = async (
-  sql: Sql,
-  account: bigint,
-): Promise<readonly { readonly publicKey: string; readonly since: number }[]> => {
-  const rows = await sql.rows(
-    'SELECT public_key, since FROM subject_keys WHERE id = $account::BIGINT ORDER BY since, public_key',
-    {
-      account,
-    },
-  );
+export interface SubjectKey {
+  readonly publicKey: string;
+  readonly since: number;
+}
+export const keysOf = async (sql: Sql, id: bigint): Promise<readonly SubjectKey[]> => {
+  const rows = await sql.rows('FROM subject_keys WHERE id = $id::BIGINT ORDER BY since, public_key', { id });
   return rows.map((row) => ({ publicKey: String(row['public_key']), since: Number(row['since']) }));
 };
 
@@ -50,11 +46,7 @@ export const addKey = async (
   if (owner !== undefined) return owner === known ? { ok: true } : { ok: false, code: 'KeyTaken' };
   if (known !== undefined && (await keysOf(sql, known)).length >= MAX_KEYS) return { ok: false, code: 'TooManyKeys' };
   const { id: account, accounts } = await enrolOne(sql, subject, subjectKey);
-  await sql.run('INSERT INTO subject_keys VALUES ($account::BIGINT, $publicKey, $time::BIGINT)', {
-    account,
-    publicKey,
-    time: BigInt(time),
-  });
+  await sql.append('subject_keys', [[account, publicKey, BigInt(time)]]);
   await appendAccessLog(sql, { time, what: 'key added', account, by });
   await appendJournal(sql, 'subject-key', { accounts, account, publicKey, added: true, time: BigInt(time) });
   return { ok: true };
@@ -84,11 +76,8 @@ export const removeKey = async (sql: Sql, { subject, publicKey, by, time }: KeyC
 export const subjectOfKey = async (sql: Sql, publicKey: string): Promise<string | undefined> => {
   const address = addressOf(publicKey);
   if ((await subjectId(sql, address)) !== undefined) return address;
-  const [row] = await sql.rows(
-    'SELECT subject FROM subjects JOIN subject_keys k USING (id) WHERE k.public_key = $publicKey',
-    {
-      publicKey,
-    },
-  );
+  const [row] = await sql.rows('FROM subjects JOIN subject_keys USING (id) WHERE public_key = $publicKey', {
+    publicKey,
+  });
   return row && String(row['subject']);
 };

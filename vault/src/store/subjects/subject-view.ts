@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { usages, type Usage } from '@scs/protocol/governance';
 import { consentKinds, type ConsentKind } from '@scs/protocol/resources';
-import { keysOf } from './subject-keys.ts';
+import { keysOf, type SubjectKey } from './subject-keys.ts';
 import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
 import { quoteIdentifier, type Row, type Sql } from '../database/database.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
@@ -32,7 +32,7 @@ export interface SubjectConsents {
   readonly consents: readonly { readonly usage: ConsentKind; readonly granted: boolean }[];
   readonly history: readonly {
     readonly usage: string;
-    readonly state: string;
+    readonly state: 'granted' | 'revoked';
     readonly time: string;
     /** The ground that the enterprise stated, where the subject did not decide. */
     readonly basis?: string;
@@ -104,31 +104,17 @@ export const subjectRecordsSql = (store: VaultStore, domain: string): string => 
 };
 export const recordOf = (row: Row): SubjectRecord =>
   Object.fromEntries(Object.entries(row).map(([name, value]) => [name, textOf(value)]));
-const recordsOf = async (
-  sql: Sql,
-  store: VaultStore,
-  id: bigint,
-  domain: string,
-  limit: number,
-): Promise<DomainRecords> => {
-  const [count] = await sql.rows(`SELECT count(*) AS total FROM ${recordsTable(domain)} WHERE subject = $id::BIGINT`, {
-    id,
-  });
-  const latest = store.storedColumns
-    .get(domain)!
-    .flatMap(({ name, type }) => (type === 'date' || type === 'timestamp' ? [`${quoteIdentifier(name)} DESC`] : []));
-  const rows = await sql.rows(
-    `FROM (${subjectRecordsSql(store, domain)}) ORDER BY ${[...latest, 'COLUMNS(*)'].join(', ')} LIMIT ${limit}`,
-    {
-      id,
-    },
-  );
-  return {
-    domain,
-    total: count!['total'] as bigint,
-    columns: subjectViewColumns(store, domain),
-    records: rows.map(recordOf),
-  };
+/** Returns the latest `limit` records of each domain. */
+const recordsOf = async (sql: Sql, store: VaultStore, id: bigint, limit: number): Promise<DomainRecords[]> => {
+  const held: DomainRecords[] = [];
+  for (const [domain, columns] of store.storedColumns) {
+    const total = await sql.countRows(`${recordsTable(domain)} WHERE subject = $id::BIGINT`, { id });
+    const times = columns.filter(({ type }) => type === 'date' || type === 'timestamp');
+    const order = [...times.map(({ name }) => `${quoteIdentifier(name)} DESC`), 'COLUMNS(*)'].join(', ');
+    const rows = await sql.rows(`FROM (${subjectRecordsSql(store, domain)}) ORDER BY ${order} LIMIT ${limit}`, { id });
+    held.push({ domain, total, columns: subjectViewColumns(store, domain), records: rows.map(recordOf) });
+  }
+  return held;
 };
 
 /** Builds a query for the latest rows of `select`, in ascending order. */
@@ -213,24 +199,15 @@ const readForSubject = <T>(
     const id = await subjectId(sql, subject);
     return id === undefined ? unknown : read(sql, id);
   }, what);
-const mapSequentially = async <T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> => {
-  const done: R[] = [];
-  for (const item of items) done.push(await work(item));
-  return done;
-};
 
-/**
- * Returns the latest `limit` records of each domain. All lists are empty for an unknown subject.
- */
+/** All lists are empty for an unknown subject. */
 export const readSubjectRecords = (
   store: VaultStore,
   subject: string,
   limit: number,
 ): Promise<readonly DomainRecords[]> => {
   const none = [...store.storedColumns.keys()].map((domain) => ({ domain, total: 0n, columns: [], records: [] }));
-  return readForSubject<readonly DomainRecords[]>('held', { store, subject }, none, (sql, id) =>
-    mapSequentially([...store.storedColumns.keys()], (domain) => recordsOf(sql, store, id, domain, limit)),
-  );
+  return readForSubject('held', { store, subject }, none, (sql, id) => recordsOf(sql, store, id, limit));
 };
 export const readSubjectFeatures = (store: VaultStore, subject: string): Promise<readonly SubjectFeatures[]> =>
   readForSubject<readonly SubjectFeatures[]>('features', { store, subject }, [], featuresOf);
@@ -261,15 +238,13 @@ export const readSubjectUses = (store: VaultStore, subject: string): Promise<Sub
     { uses: [], spendings: usages.map((usage) => ({ usage, reserved: 0n, spent: 0n })), accesses: [] },
     usesOf,
   );
-export const readSubjectKeys = (store: VaultStore, subject: string): Promise<Awaited<ReturnType<typeof keysOf>>> =>
-  readForSubject('keys', { store, subject }, [] as Awaited<ReturnType<typeof keysOf>>, keysOf);
+export const readSubjectKeys = (store: VaultStore, subject: string): Promise<readonly SubjectKey[]> =>
+  readForSubject('keys', { store, subject }, [], keysOf);
 
 /** Returns the whole view from one consistent read, or undefined for an unknown subject. */
 export const readSubjectView = (store: VaultStore, subject: string): Promise<SubjectView | undefined> =>
   readForSubject<SubjectView | undefined>('subject', { store, subject }, undefined, async (sql, id) => {
-    const held = await mapSequentially([...store.storedColumns.keys()], (domain) =>
-      recordsOf(sql, store, id, domain, MAX_RECORDS),
-    );
+    const held = await recordsOf(sql, store, id, MAX_RECORDS);
     const { uses, accesses } = await usesOf(sql, id);
     const { consents, history } = await consentsOf(sql, id);
     const records = Object.fromEntries(held.map((of) => [of.domain, of.records]));
@@ -278,13 +253,6 @@ export const readSubjectView = (store: VaultStore, subject: string): Promise<Sub
       ...held.filter((of) => of.total > of.records.length).map((of) => of.domain),
       ...full.map(([name]) => name),
     ];
-    return {
-      consents,
-      history,
-      uses,
-      accesses,
-      records,
-      features: await featuresOf(sql, id),
-      ...(cut.length > 0 ? { cut } : {}),
-    };
+    const features = await featuresOf(sql, id);
+    return { consents, history, uses, accesses, records, features, ...(cut.length > 0 && { cut }) };
   });

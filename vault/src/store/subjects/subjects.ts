@@ -3,7 +3,6 @@
  * erased.
  */
 import type { Sql } from '../database/database.ts';
-import { dropTables } from '../database/tables.ts';
 import { accountHashes, type NewAccounts } from './accounts.ts';
 import { enrol, identify } from './people.ts';
 import { namesakesOf } from './spellings.ts';
@@ -26,7 +25,7 @@ export const enrolOne = async (
   await identify(sql, 'newcomer', subjectKey);
   const range = await enrol(sql, subjectKey);
   const accounts = { first: range.first, hashes: await accountHashes(sql, range) };
-  const [row] = await sql.rows('SELECT id FROM people');
-  await dropTables(sql, 'newcomer', 'people');
-  return { id: row!['id'] as bigint, accounts };
+  const id = await sql.bigint('SELECT id FROM people');
+  await sql.dropTables('newcomer', 'people');
+  return { id, accounts };
 };

@@ -6,7 +6,6 @@
 import { guessSubjectKind } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { recordsTable, storedDomains } from '../database/schema.ts';
-import { dropTables, hasRows } from '../database/tables.ts';
 import { namesakesOf, namingOf, type NamedAccount, type Namesakes } from './spellings.ts';
 
 /** Selects those of the accounts in `ids` that have a record in any domain. */
@@ -34,7 +33,7 @@ export const accountsReachedBy = async (
   if (isCode && act === 'erasure') return own;
   if (isCode && twins.length > 0 && own.length > 0) {
     const stocked = await withRecordsSql(sql, own.map(({ id }) => id).join());
-    if (await hasRows(sql, `(${stocked})`)) return own;
+    if (await sql.hasRows(`(${stocked})`)) return own;
   }
   return [...own, ...twins];
 };
@@ -55,7 +54,7 @@ export const findCarriedRevocations = async (sql: Sql): Promise<void> => {
          SELECT *, ${folded} AS folded, ${CASELESS} AS caseless FROM ${NAMES} WHERE id IN (SELECT id FROM consents WHERE NOT granted)) a
        JOIN (SELECT *, ${folded} AS folded FROM ${NAMES}) b USING (folded) WHERE a.id <> b.id`,
   );
-  if (await hasRows(sql, 'twins WHERE NOT surely'))
+  if (await sql.hasRows('twins WHERE NOT surely'))
     await sql.run(
       `DELETE FROM twins WHERE NOT surely AND origin IN (${await withRecordsSql(sql, 'SELECT origin FROM twins')})`,
     );
@@ -66,5 +65,5 @@ export const findCarriedRevocations = async (sql: Sql): Promise<void> => {
        JOIN (${LATEST} WHERE id IN (SELECT id FROM twins) GROUP BY id, usage) g ON g.id = t.id AND g.usage = r.usage
        WHERE NOT r.granted AND g.granted AND g.time <= r.time GROUP BY t.id, r.usage`,
   );
-  await dropTables(sql, 'twins');
+  await sql.dropTables('twins');
 };

@@ -61,7 +61,7 @@ export const listKeptPart = async (
 };
 /** For the replay of a commit, in a database that has the output but not the commit. */
 export const listAllKeptParts = async (sql: Sql, of: Reservation): Promise<void> => {
-  if ((await sql.rows('SELECT 1 FROM kept_parts WHERE task = $task LIMIT 1', { task: of.task })).length === 0) return;
+  if (!(await sql.hasRows('kept_parts WHERE task = $task', { task: of.task }))) return;
   const charged = await membersAt(sql, of.id, of.attempt);
   while (await listKeptPart(sql, of, () => charged));
 };

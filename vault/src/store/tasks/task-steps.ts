@@ -20,7 +20,6 @@ import {
   type TaskStepContext,
 } from './attempts.ts';
 import { isBitmapOfSize, recordAudience, type AudienceToKeep } from '../audiences.ts';
-import type { FlushedSql } from '../writer-cache.ts';
 import { coversAllSubjects, recordFeatureSet, type FeaturesToKeep } from '../snapshots/features.ts';
 import { yearProblem } from '../budget/own-year.ts';
 import { quotaUseRow } from '../budget/quota-uses.ts';
@@ -101,25 +100,17 @@ export const commitmentsOf = (
 const logAccess = ({ buffer, now }: TaskStepContext, what: AccessKind, { task, submitter }: Reservation): void =>
   buffer.add('access', accessRow({ time: now(), what, task, by: submitter }));
 
-const flushingSql =
-  ({ sql, buffer }: TaskStepContext): FlushedSql =>
-  async () => {
-    await buffer.flush();
-    return sql;
-  };
-
 /** Decides from public information only whether to refuse a reservation (B4). */
 const reservationRefusal = async (
   step: TaskStepContext,
   request: ReserveRequest,
 ): Promise<Exclude<ReserveOutcome, { ok: true }> | undefined> => {
-  const { cache } = step;
-  const flushed = flushingSql(step);
+  const { cache, flushed } = step;
   if (await cache.isNonceUsed(flushed, request.submitter, request.nonce)) return { ok: false, code: 'NonceReused' };
   if (cache.lost) return { ok: false, code: 'BudgetExhausted', left: 0n };
   const quotas = request.quotas ?? [];
   const time = request.time ?? 0;
-  const uses = quotas.length === 0 ? [] : await cache.uses(flushed, request.submitter, time);
+  const uses = quotas.length === 0 ? [] : await cache.uses.before(flushed, request.submitter, time);
   const message = quotaProblem(quotas, { ...request, time }, uses);
   if (message !== undefined) return { ok: false, code: 'QuotaExceeded', message };
   const beyondShare =
@@ -145,7 +136,7 @@ const rangeClass = ({ ranges }: DataSnapshot): number => {
  */
 export const reserveTask = async (step: TaskStepContext, request: ReserveRequest): Promise<ReserveOutcome> => {
   const { cache, buffer, journal } = step;
-  const known = await cache.findReservation(flushingSql(step), request.task);
+  const known = await cache.findReservation(step.flushed, request.task);
   if (known) {
     const needsSnapshot = lacksSnapshot(known) && !cache.hasOutput(known.task);
     return { ok: true, reservation: needsSnapshot ? await refreshReservation(step, known) : known };
@@ -193,7 +184,7 @@ export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStor
   const { cache, buffer, journal } = step;
   const known = cache.reservation(given.task);
   if (!known) return { ok: false, code: 'NotReserved' };
-  const before = await existingOutput(step, given.task);
+  const before = cache.hasOutput(given.task) && (await outputOfTask(await step.flushed(), given.task));
   if (before)
     return equalBytes(before.evidence, given.evidence)
       ? { ok: true, stored: before, reservation: known }
@@ -219,14 +210,6 @@ export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStor
     ...(features && { features }),
   });
   return { ok: true, stored, reservation: current };
-};
-const existingOutput = async (
-  { sql, cache, buffer }: TaskStepContext,
-  task: string,
-): Promise<StoredOutput | undefined> => {
-  if (!cache.hasOutput(task)) return undefined;
-  await buffer.flush();
-  return outputOfTask(sql, task);
 };
 
 /** Stores an output's audience (T1), and returns its part of the journal entry. */

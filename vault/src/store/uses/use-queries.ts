@@ -1,7 +1,6 @@
 /** Reads the Vault's log (ADR 0120). A reservation that has no line yet stands in for it. */
 import { VaultUse, type UseFilter, type UseQuery, type VaultSummary } from '@scs/protocol/rules';
-import type { Row, Sql } from '../database/database.ts';
-import type { Parameter } from '../database/sql.ts';
+import type { Row, Sql, Values } from '../database/database.ts';
 import { domainsOfReadSet } from '../snapshots/read-set.ts';
 
 /** A read set also names columns and kept features. `tables` has only the names of its tables. */
@@ -28,7 +27,7 @@ const CONDITIONS: Readonly<Record<keyof UseFilter, string>> = {
 const keysWhere = async (
   sql: Sql,
   conditions: readonly string[],
-  values: Readonly<Record<string, Parameter>>,
+  values: Values,
   after: UseKey | undefined,
   limit: number,
 ): Promise<UseKey[]> => {

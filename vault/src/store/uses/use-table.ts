@@ -50,8 +50,7 @@ export const replayUse = (sql: Sql, entry: UseEntry, sequence: bigint): Promise<
   return putUse(sql, VaultUse.parse(JSON.parse(line)), sequence, line);
 };
 
-export const hasUse = async (sql: Sql, task: string): Promise<boolean> =>
-  (await sql.rows('SELECT 1 FROM uses WHERE task = $task', { task })).length > 0;
+export const hasUse = (sql: Sql, task: string): Promise<boolean> => sql.hasRows('uses WHERE task = $task', { task });
 
 /** The log has this missed task and all before it. A restore may safely turn that back. */
 export const lastLoggedMiss = async (sql: Sql): Promise<string | undefined> => {

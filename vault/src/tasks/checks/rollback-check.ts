@@ -26,13 +26,10 @@ export const ROLLED_BACK_HEALTH = {
     "the Vault's volume is an older copy and serves nothing: put the latest one back, or restore it with its journal",
 } as const;
 
-interface RollbackCheckContext {
+export interface RollbackCheckContext {
   readonly store: VaultStore;
   readonly masters: CertifiedLeafReader;
 }
-type NextJournalHead =
-  | { readonly ok: true; readonly journal: JournalHead }
-  | { readonly ok: false; readonly refusal: Refusal };
 const READ_TIMEOUT_MS = 8_000;
 
 /**
@@ -100,10 +97,10 @@ const headAfter = async (store: VaultStore, last: JournalHead): Promise<JournalH
 export const peekNextJournalHead = (store: VaultStore): Promise<JournalHead> =>
   headAfter(store, lastReportedHead(store));
 /** Claims the number and head for the next statement. Throws as `rollbackRefusal` does. */
-export const nextJournalHead = async (context: RollbackCheckContext): Promise<NextJournalHead> => {
+export const nextJournalHead = async (context: RollbackCheckContext): Promise<JournalHead | Refusal> => {
   const { store } = context;
   const refused = await cachedRollbackRefusal(context);
-  if (refused) return { ok: false, refusal: refused };
+  if (refused) return refused;
   for (;;) {
     const last = lastReportedHead(store);
     const journal = await headAfter(store, last);
@@ -111,6 +108,6 @@ export const nextJournalHead = async (context: RollbackCheckContext): Promise<Ne
     // never carry an earlier head.
     if (lastReportedHead(store) !== last) continue;
     reportedHeads.set(store, journal);
-    return { ok: true, journal };
+    return journal;
   }
 };

@@ -4,11 +4,20 @@
  * the record, the genesis, the manifest and the owners' approvals.
  */
 import { identifiersOf, ownOfManifest, parseOwnName } from '@scs/protocol/catalogue';
-import { addressOf, equalBytes, instantMs, NEWEST_PROTOCOL, verifySignature } from '@scs/protocol/core';
+import {
+  addressOf,
+  equalBytes,
+  instantMs,
+  INTRODUCED_IN,
+  NEWEST_PROTOCOL,
+  verifySignature,
+  versionHas,
+} from '@scs/protocol/core';
 import { isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
   domainsRead,
   encodePlan,
+  featuresToKeep,
   planOfVault,
   sharesNoise,
   tablesLinked,
@@ -34,6 +43,7 @@ import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
 import type { PolicyCache } from '@scs/proto';
 import { NOT_APPROVED, type Approvals } from '../../permissions/approvals.ts';
 import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from '../catalogues.ts';
+import { certifiedProtocolVersion, type CertifiedLeafReader } from '../certified.ts';
 import { refusal, type Refusal } from '../refusal.ts';
 import { pilotRefusal } from '../pilot.ts';
 
@@ -286,6 +296,22 @@ export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refu
     planRefusal(record, plan, context) ??
     submitterRefusal(record, plan, context)
   );
+};
+
+/**
+ * Under earlier versions, the masters reject the evidence of kept features only after the Vaults
+ * have released their outputs, which costs fee and budget. A refusal costs neither. Throws
+ * MastersUnavailable.
+ */
+export const versionRefusal = async (plan: Plan, masters: CertifiedLeafReader): Promise<Refusal | undefined> => {
+  if (!featuresToKeep(plan)) return undefined;
+  const version = await certifiedProtocolVersion(masters);
+  return version !== undefined && versionHas(version, 'keptFeatureEvidence')
+    ? undefined
+    : refusal(
+        'ProtocolVersionOld',
+        `keeping features needs version ${INTRODUCED_IN.keptFeatureEvidence} of the protocol: two masters activate it first`,
+      );
 };
 
 /**

@@ -3,6 +3,7 @@
  * masters (rule J3). Neither slice nor joiner has credentials, so the Vault signs a URL for each
  * part. It does so only after its release is decided, because no row may leave before (B3).
  */
+import type { SignRowUrlsRequest } from '@scs/proto';
 import type { Policy } from '@scs/protocol/governance';
 import { planOfVault } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
@@ -53,16 +54,9 @@ export const rowsRefusal = (
   return hasBucket || passesThroughMasters(size) ? undefined : NO_BUCKET;
 };
 
-export interface RowUrlsRequest {
-  readonly task: string;
-  readonly sealKey: string;
-  readonly mailbox: string;
-  readonly parts: number;
-}
-
 /** Throws MastersUnavailable, StoreError and CloudError. */
 export const signRowUrls = async (
-  { task, sealKey, mailbox, parts }: RowUrlsRequest,
+  { task, sealKey, mailbox, parts }: Omit<SignRowUrlsRequest, '$typeName'>,
   context: ReleaseContext,
   bucket: Pick<SegmentBucket, 'rowUrls'> | undefined,
 ): Promise<RowUrls | Refusal> => {

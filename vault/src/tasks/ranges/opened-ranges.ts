@@ -9,12 +9,10 @@ import { DuckDBInstance } from '@duckdb/node-api';
 import { SLICE_CHUNK_BYTES } from '@scs/protocol/task';
 import { openSegment, rangeRowsSql } from '@scs/proto';
 import { quoteLiteral } from '../../store/database/database.ts';
-import type { DataSnapshot } from '../../store/snapshots/segment-rows.ts';
+import type { StoredRange, StoredSegment } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 
-export type StoredRange = DataSnapshot['ranges'][number];
-
-export const sealedBytes = (store: VaultStore, segment: StoredRange['segments'][number]): AsyncIterable<Uint8Array> =>
+export const sealedBytes = (store: VaultStore, segment: StoredSegment): AsyncIterable<Uint8Array> =>
   createReadStream(store.segmentPath(segment), { highWaterMark: SLICE_CHUNK_BYTES });
 
 export interface ScratchFolder extends AsyncDisposable {

@@ -3,10 +3,11 @@
  * enclave has the keys, so the caller needs no attestation here.
  */
 import { SEGMENT_TAG_BYTES } from '@scs/protocol/task';
+import type { StoredRange } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { sealedWholeFile } from '../legacy/whole-file.ts';
 import { refusal, type Refusal } from '../refusal.ts';
-import { sealedBytes, type StoredRange } from './opened-ranges.ts';
+import { sealedBytes } from './opened-ranges.ts';
 import { paddedChunks } from './sealed-stream.ts';
 
 /** A task, and the commitment of the snapshot that its slice has opened. */

@@ -7,11 +7,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MAX_SUBJECTS_READ } from '@scs/protocol/task';
 import { quoteLiteral } from '../../store/database/database.ts';
+import type { StoredRange } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { admitEnclave, refusedSlice, type OpenedSlice } from '../open-slice.ts';
 import { refusal } from '../refusal.ts';
 import type { ReleaseContext } from '../release.ts';
-import { inOwnDatabase, openRange, scratchFolder, type StoredRange } from './opened-ranges.ts';
+import { inOwnDatabase, openRange, scratchFolder } from './opened-ranges.ts';
 import { rangesOfTask, SNAPSHOT_REPLACED, type SnapshotOfTask } from './read-range.ts';
 import { sealInput } from './sealed-stream.ts';
 

@@ -8,13 +8,13 @@ import { readdir } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { digest, fromHex } from '@scs/protocol/core';
 import { SEGMENT_TAG_BYTES } from '@scs/protocol/task';
-import { errorCode, sleep, type Logger } from '@scs/runtime';
+import { errorCode, type Logger } from '@scs/runtime';
 import type { Bucket } from '@scs/runtime/cloud';
+import type { StoredSegment } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
-import { sealedBytes, type StoredRange } from './opened-ranges.ts';
+import { sealedBytes } from './opened-ranges.ts';
 import { paddedChunks } from './sealed-stream.ts';
 
-type StoredSegment = StoredRange['segments'][number];
 type Objects = Pick<Bucket, 'put' | 'list' | 'remove' | 'signedUrl' | 'signedPutUrl'>;
 export interface RowUrls {
   readonly putUrls: string[];
@@ -25,8 +25,6 @@ const URL_LIFETIME_SECONDS = 300;
 /** The joiner reads a side's last part only after all sides have been written. */
 const ROW_URL_LIFETIME_SECONDS = 3600;
 const ROWS = 'rows';
-/** An object is removed at most this long after its segment, while the bucket answers. */
-const SWEEP_MS = 5 * 60_000;
 
 export class SegmentBucket {
   readonly #store: VaultStore;
@@ -108,12 +106,5 @@ export class SegmentBucket {
       }
       this.#present = present;
     });
-  }
-
-  async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      await this.sweep();
-      await sleep(SWEEP_MS, signal);
-    }
   }
 }
