@@ -1,11 +1,9 @@
 /** Wakes all waiters when something changes. Each then rechecks its own condition. */
 export class ChangeNotifier {
-  #waiting: (() => void)[] = [];
+  readonly #waiting: (() => void)[] = [];
 
   announce(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const wake of waiting) wake();
+    for (const wake of this.#waiting.splice(0)) wake();
   }
 
   /** Resolves at the next announcement, or when `signal` aborts. Never rejects. */

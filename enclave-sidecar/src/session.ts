@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events';
 import type { Attestation, EnclaveIdentity } from '@scs/protocol/attestation';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import type { Command } from '@scs/protocol/log';
-import { mailboxOf, type EnclaveReady, type TaskRecord } from '@scs/protocol/task';
+import { mailboxOf, type EnclaveReady, type ReplayReport, type TaskRecord } from '@scs/protocol/task';
 import { MastersUnavailable, type MastersPort, type SubmitResult } from '@scs/proto';
 import { errorCode, type Clock, type Logger } from '@scs/runtime';
 import type { Tee } from './attestation/tee.ts';
@@ -50,6 +50,8 @@ export interface EnclaveSession {
 /** The reason why an enclave is not needed any more. */
 export type EnclaveEnding = 'TaskEnded' | 'Stopped' | 'Replaced';
 
+type RecordTest = (record: TaskRecord) => boolean;
+
 export const taskPolicy = ({ view, genesis }: Pick<EnclaveSession, 'view' | 'genesis'>): Policy =>
   view.policy ?? genesis.policy;
 
@@ -76,7 +78,7 @@ export const identityOf = ({ genesisDigest, task, role, subject, keys }: Enclave
  */
 export const runWhile = async <Session extends EnclaveSession, T>(
   session: Session,
-  holds: (record: TaskRecord) => boolean,
+  holds: RecordTest,
   work: (session: Session) => Promise<T>,
 ): Promise<T> => {
   const over = new AbortController();
@@ -128,17 +130,12 @@ export const submit = async (session: EnclaveSession, command: Command): Promise
 
 /** Refusals after which the same command may still be decided. */
 const RETRYABLE_CODES = new Set(['TaskNotInState', 'TaskUnknown', 'NotDue']);
-/** These codes mean that the task has moved on without this enclave. */
-const TASK_ENDED_CODES = new Set(['TooLate']);
 const REPLACED = new Set(['EnclaveReplaced', 'NotTheAggregator']);
 export type SubmitOutcome = 'decided' | EnclaveEnding;
 
 /** The time that the certified record has to confirm a command that a master reports as decided. */
 const CERTIFIED_WITHIN_MS = 5_000;
-const waitUntilCertified = async (
-  { view, clock, signal }: EnclaveSession,
-  shows: (record: TaskRecord) => boolean,
-): Promise<boolean> => {
+const waitUntilCertified = async ({ view, clock, signal }: EnclaveSession, shows: RecordTest): Promise<boolean> => {
   const over = new AbortController();
   const either = AbortSignal.any([signal, over.signal]);
   void clock.sleep(CERTIFIED_WITHIN_MS, either).then(() => over.abort());
@@ -155,7 +152,7 @@ const waitUntilCertified = async (
 export const submitUntilDecided = async (
   session: EnclaveSession,
   command: Command,
-  shows: (record: TaskRecord) => boolean,
+  shows: RecordTest,
 ): Promise<SubmitOutcome> => {
   for (let failures = 0; ; failures++) {
     const submitted = await submit(session, command);
@@ -169,7 +166,7 @@ export const submitUntilDecided = async (
       );
       continue;
     }
-    if (TASK_ENDED_CODES.has(submitted.code)) return 'TaskEnded';
+    if (submitted.code === 'TooLate') return 'TaskEnded';
     if (REPLACED.has(submitted.code)) return 'Replaced';
     if (!RETRYABLE_CODES.has(submitted.code)) throw new EnclaveFault(submitted.code, submitted.message);
     session.log.warn({ code: submitted.code, command: command.type }, 'the masters do not take the command yet');
@@ -233,4 +230,11 @@ export const storeBlob = async (
       await backOff(failures, session, signal);
     }
   return false;
+};
+
+/** Tells the masters a review's finding (H3). */
+export const reportReplay = (session: EnclaveSession, statement: ReplayReport, shows: RecordTest): Promise<unknown> => {
+  session.enter('submitting');
+  const signature = session.keys.sign('review.replayed', session.genesisDigest, statement);
+  return submitUntilDecided(session, { type: 'review.replayed', statement, signature }, shows);
 };

@@ -231,7 +231,7 @@ const receiptServices = (
   return { receipts, folders: new ReceiptFolders({ store, receipts, spec, enterprise, places, log }) };
 };
 
-/** Runs `work` again and again, with pauses. With `failure`, an error is logged and ends nothing. */
+/** Runs `work` repeatedly, with pauses. With `failure`, an error is logged and ends nothing. */
 const repeater =
   (log: Logger, signal: AbortSignal) =>
   async (pauseMs: number, work: () => Promise<unknown>, failure?: string): Promise<void> => {

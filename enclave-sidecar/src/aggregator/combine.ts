@@ -62,11 +62,11 @@ const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[])
 };
 
 export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], vaults: number): TaskResult => {
-  const terms = { envelope, vaults, epsilon: plan.epsilon, cellsPerSubject: plan.cellsPerSubject };
+  const terms = { vaults, epsilon: plan.epsilon, cellsPerSubject: plan.cellsPerSubject };
   const report = reportLayoutOf(plan);
   if (report) {
     const numbers = suppressCells(report, sums, minShownCount(plan));
-    return { ...terms, cells: plan.group.cells.map(({ label }) => ({ label })), numbers };
+    return { envelope, cells: plan.group.cells.map(({ label }) => ({ label })), ...terms, numbers };
   }
   const measures = outputParts(plan).filter(({ measure }) => measure);
   const vector = vectorOf(plan);
@@ -75,10 +75,11 @@ export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], v
       ? { label, count }
       : { label, count, values: measures.map((part) => valueOf(sums, cell, part)) };
   return {
-    ...terms,
+    envelope,
     cells: plan.group.cells.map(({ label }, cell) =>
       isSuppressed(sums[cell]!, plan) ? { label } : shown(label, cell, sums[cell]!),
     ),
+    ...terms,
     ...(vector && { vector: isSuppressed(sums[0]!, plan) ? vector : suppressVector(plan, vector, sums.slice(1)) }),
     ...(hasThreshold(plan) && { threshold: true }),
     ...(plan.measures && { measures: plan.measures }),

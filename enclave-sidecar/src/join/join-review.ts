@@ -6,28 +6,20 @@ import { JOIN, reviewAt, type TaskRecord } from '@scs/protocol/task';
 import {
   becomeReady,
   forEachMailbox,
+  reportReplay,
   runWhile,
-  submitUntilDecided,
   type EnclaveEnding,
   type EnclaveSession,
 } from '../session.ts';
 import { joinSet } from './joiner.ts';
 
 const replay = async (session: EnclaveSession, record: TaskRecord): Promise<void> => {
-  const { task, subject, keys } = session;
   session.enter('collecting');
   const outcome = await joinSet(session, record);
   if (outcome?.kind !== 'joined') return;
   const finding = outcome.commitment === record.joined ? 'ReplayMatches' : 'ReplayDiffers';
-  session.enter('submitting');
   session.log.info({ finding }, 'the join was reviewed');
-  const statement = { task, vault: JOIN, finding } as const;
-  const signature = keys.sign('review.replayed', session.genesisDigest, statement);
-  await submitUntilDecided(
-    session,
-    { type: 'review.replayed', statement, signature },
-    (now) => !reviewAt(now, subject),
-  );
+  await reportReplay(session, { task: session.task, vault: JOIN, finding }, (now) => !reviewAt(now, session.subject));
 };
 
 const review = async (session: EnclaveSession): Promise<void> => {

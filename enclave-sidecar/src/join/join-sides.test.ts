@@ -18,8 +18,8 @@ import {
 import { call, column, DOMAIN, integer, sum as sumOf } from '@scs/protocol/testing/sql/sql.ts';
 import { joinRows, rowsOf, type JoinSettings, type TestSubject, type TestRows } from '../testing/join-rows.ts';
 import { sideIndex } from './in-process.ts';
-import { requireRoom } from './room.ts';
 import { openPart, partCount, sealedPartBytes, sealedParts } from './sealed-parts.ts';
+import { requireRoom } from './side.ts';
 
 const PERSON = unitsOf('1').bound;
 

@@ -23,3 +23,19 @@ const INDEX_BYTES = 20;
 /** The memory that a slice needs for the rows of so many subjects' size class. */
 export const sliceBytes = (plan: Plan, vault: string, subjects: number): number =>
   joinSizeClass(subjects) * (joinRowBytes(fieldCount(plan, vault)) + INDEX_BYTES);
+
+const MIB = 1024 * 1024;
+/** A sidecar takes about so much for its program and for messages on their way. */
+const OWN_BYTES = 160 * MIB;
+
+/**
+ * Fails with a reason before the kernel would end the process without one. `bytes` must follow from
+ * public sizes, so that the failure tells nothing (rule B4). A limit of zero is none.
+ */
+export const requireRoom = (bytes: number, limit = process.constrainedMemory()): void => {
+  if (limit === 0 || bytes + OWN_BYTES <= limit) return;
+  throw new EnclaveFault(
+    'JoinTooLarge',
+    `The join's rows take ${Math.ceil(bytes / MIB)} MiB, and this enclave has room for ${Math.floor((limit - OWN_BYTES) / MIB)}. Ask for fewer columns or events.`,
+  );
+};

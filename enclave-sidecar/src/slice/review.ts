@@ -23,7 +23,7 @@ import {
 import { paddedDurationMs } from '@scs/protocol/core';
 import { monotonic } from '@scs/runtime';
 import { sendRows, type ReleasedRows } from '../join/send-rows.ts';
-import { becomeReady, forEachMailbox, runWhile, submitUntilDecided, type EnclaveEnding } from '../session.ts';
+import { becomeReady, forEachMailbox, reportReplay, runWhile, type EnclaveEnding } from '../session.ts';
 import { outputOf } from './output.ts';
 import { countSnapshot } from './ranges/count-snapshot.ts';
 import { RangeCounter } from './ranges/range-counter.ts';
@@ -99,15 +99,9 @@ const review = async (session: SliceSession, record: TaskRecord): Promise<void> 
   await clock.sleep(paddedDurationMs(tookMs) - tookMs, signal);
   if (!replayed || signal.aborted) return;
   const finding = typeof replayed === 'string' ? replayed : 'ReplayMatches';
-  session.enter('submitting');
   session.log.info({ finding }, 'the slice was reviewed');
-  const statement = { task, vault, finding };
-  const signature = keys.sign('review.replayed', session.genesisDigest, statement);
-  await submitUntilDecided(
-    session,
-    { type: 'review.replayed', statement, signature },
-    (now) => !runningReview(now, vault) || runningReview(now, vault)!.finding !== undefined,
-  );
+  const isTaken = (now: TaskRecord) => !runningReview(now, vault) || runningReview(now, vault)!.finding !== undefined;
+  await reportReplay(session, { task, vault, finding }, isTaken);
   if (typeof replayed !== 'string') await forEachMailbox(session, (current, now) => sendRows(current, now, replayed));
 };
 

@@ -12,7 +12,7 @@ export const rotateDataKey = (store: VaultStore, keeper: KeyManager): Promise<vo
   return store.rekey(dataKey, async (file) => {
     const before = await keeper.open();
     await keeper.save({ dataKey, file }).catch(async (error: unknown) => {
-      // The key file may have been replaced before the failure, and must not name an abandoned file.
+      // The key file may have been replaced already, and must not name an abandoned file.
       await keeper.save(before);
       throw error;
     });

@@ -1,11 +1,13 @@
-/** The options for opening a Vault's store. */
+/** The options for opening a Vault's store, and the folders that follow from them. */
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Catalogue, OwnAttribute } from '@scs/protocol/catalogue';
 import type { SubjectNaming } from '@scs/protocol/resources';
 import type { JournalCopy } from '../journal/copy.ts';
 import type { FolderCopy } from '../journal/folder-copy.ts';
 import type { DatabaseOptions } from './database/database.ts';
 import type { VaultKeys } from './keys.ts';
-import type { RangeLimits } from './snapshots/segment-writer.ts';
+import type { RangeLimits, SnapshotFolders } from './snapshots/segment-writer.ts';
 import type { DiskSpace } from './database/disk-space.ts';
 
 export interface StoreOptions extends Pick<
@@ -58,3 +60,18 @@ export interface StoreOptions extends Pick<
   /** Called before and after each durable step. Crash tests kill the process there. */
   readonly onStep?: (step: string) => void;
 }
+
+export type StoreFolders = SnapshotFolders & { readonly incoming: string; readonly documents: string };
+
+/** Creates the store's folders, and empties its scratch folder. */
+export const prepareFolders = async (options: StoreOptions): Promise<StoreFolders> => {
+  const folders = {
+    scratch: join(options.scratch, 'scs-vault'),
+    sealed: join(options.folder, 'snapshots'),
+    incoming: join(options.folder, 'incoming'),
+    documents: join(options.folder, 'documents'),
+  };
+  await rm(folders.scratch, { recursive: true, force: true });
+  for (const folder of Object.values(folders)) await mkdir(folder, { recursive: true, mode: 0o700 });
+  return folders;
+};

@@ -5,7 +5,8 @@
  *   reserve -> storeOutput -> commit
  *
  * A task that ends earlier returns its reservation (`release`), but only if no slice can have read
- * the snapshot. Otherwise the reservation is spent (`commit`).
+ * the snapshot. Otherwise the reservation is spent (`commit`). `tasks/task-steps.ts` explains
+ * each step.
  */
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -32,7 +33,6 @@ import { leftoverDeletions, pruneExpired } from './retention.ts';
 import type { JournalHead } from '../journal/chain.ts';
 import { journalHead } from './journaling/table.ts';
 import type { ReplayedRecords } from './journaling/replay.ts';
-import { prepareFolders, type StoreFolders } from './folders.ts';
 import { RecordSchema } from './record-schema.ts';
 import { joinGroup } from './group.ts';
 import { membersAt } from './budget/cohorts.ts';
@@ -64,7 +64,7 @@ import { sealedPath } from './snapshots/sealed-file.ts';
 import { snapshotById, type DataSnapshot, type StoredSegment } from './snapshots/segment-rows.ts';
 import { RANGE_LIMITS } from './snapshots/segment-writer.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
-import type { StoreOptions } from './store-options.ts';
+import { prepareFolders, type StoreFolders, type StoreOptions } from './store-options.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
 import { subjectId } from './subjects/subjects.ts';
 import { recordIncidents, Suspensions } from './suspensions.ts';
@@ -247,11 +247,6 @@ export class VaultStore {
     return sealedPath(this.folders.sealed, id);
   }
 
-  /**
-   * Selects the eligible subjects, reserves their budget and takes the current snapshot, in one
-   * transaction (B2, B5). Subjects who lack consent or budget are left out silently (B4). The
-   * budget check uses the public odometer.
-   */
   async reserve(request: ReserveRequest): Promise<ReserveOutcome> {
     await this.#ensureFreeSpace();
     return this.#runStep('reserve', (step) => reserveTask(step, request));
@@ -266,25 +261,15 @@ export class VaultStore {
     await this.write('replenish', (sql) => replenish(sql, usage, count));
   }
 
-  /**
-   * Drops the subjects who have revoked, before any output leaves (C2). Returns undefined if the
-   * task has no open reservation. `logged` shows the subjects that the snapshot was opened.
-   */
+  /** `logged` shows the subjects that the snapshot was opened. */
   refresh(task: string, logged = true): Promise<Reservation | undefined> {
     return this.#runStep('refresh', (step) => refreshTask(step, task, logged));
   }
 
-  /**
-   * Stores output and evidence (B3), in the transaction that checks consent for the last time (C2).
-   */
   storeOutput(given: OutputToStore): Promise<StoreOutputOutcome> {
     return this.#runStep('output', (step) => storeTaskOutput(step, given));
   }
 
-  /**
-   * Spends `used` of the reservation (B2): the masters have decided the release at `height`, or a
-   * slice may have read the snapshot without a release.
-   */
   commit(task: string, used: bigint, height?: bigint): Promise<void> {
     return this.#runStep('commit', (step) => commitTask(step, task, used, height));
   }
@@ -307,17 +292,14 @@ export class VaultStore {
     return this.#runStep('use', (step) => saveUse(step, given));
   }
 
-  /** Returns the reserved budget (B2). Does nothing after a commit. */
   release(task: string): Promise<void> {
     return this.#runStep('release', (step) => releaseTask(step, task));
   }
 
-  /** Deletes the output of a finished task, and lets go of its snapshot. The charge remains. */
   end(task: string): Promise<void> {
     return this.#runStep('end', (step) => endTask(step, task));
   }
 
-  /** Locates the kept features that a plan reads, or explains why it cannot read them (T1). */
   async keptColumns(plan: Plan): ReturnType<typeof keptColumns> {
     return plan.compute?.kept ? this.database.read((sql) => keptColumns(sql, plan, this.#now())) : [];
   }
@@ -446,7 +428,6 @@ export class VaultStore {
     return this.#writer.runBatched('look', ({ cache }) => Promise.resolve(work(cache)));
   }
 
-  /** Whether the volume has room for new work. */
   async hasFreeSpace(): Promise<boolean> {
     return !isDiskFull(await this.#diskSpace());
   }

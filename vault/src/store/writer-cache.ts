@@ -121,7 +121,7 @@ export class WriterCache {
     if (this.#nonces.has(of)) return true;
     if (!this.#endedFilter.mightContain(nonceKey(of))) return false;
     const sql = await flushed();
-    return await sql.hasRows('reservations WHERE submitter = $submitter AND nonce = $nonce', { submitter, nonce });
+    return sql.hasRows('reservations WHERE submitter = $submitter AND nonce = $nonce', { submitter, nonce });
   }
   /**
    * Returns this Vault's public odometer for a usage and domain (B4): the total that its tasks

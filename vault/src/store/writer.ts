@@ -13,6 +13,7 @@ import { firstWaiting, chainWaitingEntries } from './journaling/outbox.ts';
 import type { ReplayedRecords } from './journaling/replay.ts';
 import { catchUpWithCopy, appendMissingEntries } from './journaling/sync.ts';
 import { Bypass } from './bypass.ts';
+import type { StoreOptions } from './store-options.ts';
 import type { Decision } from './subjects/decision-rows.ts';
 import { WriterCache, type FlushedSql } from './writer-cache.ts';
 import { StoreError, type Database, type Sql } from './database/database.ts';
@@ -35,13 +36,10 @@ export interface WriterTransaction {
   readonly lastAccount: bigint | undefined;
 }
 export type WriterView = Pick<WriterTransaction, 'sql' | 'lastAccount'>;
-export interface WriterOptions {
+export interface WriterOptions extends Pick<StoreOptions, 'onDuration' | 'onBroken' | 'onStep'> {
   readonly database: Database;
   readonly copy: JournalCopy | undefined;
   readonly records: () => ReplayedRecords;
-  readonly onDuration?: ((step: string, ms: number) => void) | undefined;
-  readonly onBroken?: (() => void) | undefined;
-  readonly onStep?: ((step: string) => void) | undefined;
 }
 interface QueuedStep {
   readonly name: string;

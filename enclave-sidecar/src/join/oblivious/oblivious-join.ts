@@ -7,7 +7,7 @@
  * and no total before the noise is in it.
  */
 import { joinRowBytes, rangeCapacity, type JoinSideSize } from '@scs/protocol/task';
-import { requireRoom } from '../room.ts';
+import { requireRoom } from '../side.ts';
 import { instantiate, memoryOf, type Instantiate } from './engine.ts';
 import { BATCH, joinerModule, strideOf, type Movers } from './kernels.ts';
 import { TOTAL_BYTES, type Program } from './program.ts';

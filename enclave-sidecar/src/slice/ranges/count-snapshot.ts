@@ -6,8 +6,7 @@
 import type { Attestation } from '@scs/protocol/attestation';
 import { MAX_SUBJECTS_READ, type SubjectSet } from '@scs/protocol/task';
 import { monotonic } from '@scs/runtime';
-import { requireRoom } from '../../join/room.ts';
-import { sliceBytes } from '../../join/side.ts';
+import { requireRoom, sliceBytes } from '../../join/side.ts';
 import type { RangeCounter } from './range-counter.ts';
 import { openRangeSum } from './sealed-sums.ts';
 import { Tally } from './tally.ts';

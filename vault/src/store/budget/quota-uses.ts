@@ -9,7 +9,6 @@ import type { QuotaRequest, QuotaUse } from './quotas.ts';
 const DAY_MS = 86_400_000;
 const HOUR_MS = 3_600_000;
 
-/** Converts a request to a row of the `quota_uses` table. */
 export const quotaUseRow = ({ task, submitter, usage, ask, time }: QuotaRequest): readonly SqlCell[] => [
   task,
   submitter,

@@ -90,7 +90,6 @@ export const reservationOfTask = async (sql: Sql, task: string): Promise<Reserva
 export const unfinishedReservations = async (sql: Sql): Promise<readonly Reservation[]> =>
   (await sql.rows('SELECT * FROM reservations WHERE NOT ended ORDER BY id')).map(reservationOf);
 
-/** Converts a reservation to a row of the `reservations` table. */
 export const reservationRow = (r: Reservation): readonly SqlCell[] => [
   r.id,
   r.task,
@@ -112,11 +111,14 @@ export const reservationRow = (r: Reservation): readonly SqlCell[] => [
   r.join ? JSON.stringify(r.join) : null,
 ];
 /** Stores the snapshot and consent receipt of the next attempt (C2). */
-export const updateAttempt = (sql: Sql, { join: _, ...values }: Reservation): Promise<void> =>
+export const updateAttempt = (
+  sql: Sql,
+  { task, attempt, snapshot, consentVersion, consentNonce, receipt }: Reservation,
+): Promise<void> =>
   sql.run(
     `UPDATE reservations SET attempt = $attempt::BIGINT, snapshot = $snapshot::BIGINT, consent_version = $consentVersion::BIGINT,
        consent_nonce = $consentNonce, receipt = $receipt WHERE task = $task`,
-    values,
+    { task, attempt, snapshot, consentVersion, consentNonce, receipt },
   );
 export const settleReservation = (
   sql: Sql,

@@ -24,11 +24,17 @@ export const keyRangeSql = (key: string): string =>
 export const FORMER_KEY = 0;
 export const DOUBTFUL_KEY = -1;
 
+/** Identifies a record by the name that `mapping.key` gave it. */
+export interface RecordName {
+  readonly domain: string;
+  readonly record: string;
+}
+
 /** Checks whether the subject has a record, or a receipt of several lines, with one of the keys. */
 export const hasRecordKey = (
   sql: Sql,
   subject: bigint,
-  { domain, record }: { readonly domain: string; readonly record: string },
+  { domain, record }: RecordName,
   subjectKey: string,
 ): Promise<boolean> => {
   const former = ['$record', '$tidy', `${KEY_SEPARATOR} || $tidy`].map(keyHashSql);

@@ -44,7 +44,6 @@ export interface EncodedEntry {
   /** The place of an import's entry, which is stored already. */
   readonly place?: bigint;
 }
-/** Converts an entry to a row of the `journal` table. */
 export const journalRow = (
   { sequence, entry, nonce, head }: JournalEntry,
   kind: string,

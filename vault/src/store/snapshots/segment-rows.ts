@@ -157,8 +157,10 @@ export const pruneSnapshots = async (sql: Sql, inUse: readonly bigint[]): Promis
 
 /** Checks whether an unfinished task has a snapshot with this segment. */
 export const isHeldByTask = (sql: Sql, segment: bigint): Promise<boolean> =>
-  sql.hasRows(`segments g JOIN snapshots s ON g.id = ${segment} AND ${BELONGS}
-         JOIN reservations r ON r.snapshot = s.id AND NOT r.ended`);
+  sql.hasRows(
+    `segments g JOIN snapshots s ON g.id = ${segment} AND ${BELONGS}
+     JOIN reservations r ON r.snapshot = s.id AND NOT r.ended`,
+  );
 
 export const allSegments = async (sql: Sql): Promise<readonly StoredSegment[]> =>
   (await sql.rows('SELECT * EXCLUDE (subjects) FROM segments ORDER BY id')).map(segmentOf);

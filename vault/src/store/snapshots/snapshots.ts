@@ -26,7 +26,7 @@ import {
 import { SegmentFiles } from './segment-files.ts';
 import * as rows from './segment-rows.ts';
 import type { Basis, DataSnapshot, StoredRange } from './segment-rows.ts';
-import { ScratchFull, type CutContext, type RangeLimits, type SnapshotFolders } from './segment-writer.ts';
+import { ScratchFull, type CutContext } from './segment-writer.ts';
 
 export interface CurrentSnapshot {
   readonly snapshot: DataSnapshot;
@@ -34,18 +34,15 @@ export interface CurrentSnapshot {
   /** The subjects who have records in it. */
   readonly subjects: SubjectSet;
 }
-export interface SnapshotsOptions {
+export interface SnapshotsOptions extends Pick<CutContext, 'folders' | 'limits' | 'onStep'> {
   readonly database: Database;
   readonly writer: Pick<Writer, 'runUnjournaled'>;
-  readonly folders: SnapshotFolders;
-  readonly limits: RangeLimits;
   /** Returns the names of a domain's columns. */
   readonly columnsOf: (domain: string) => readonly string[];
   /** Throws StoreError if the volume has no room for so many bytes. */
   readonly ensureRoom: (bytes: number) => Promise<void>;
   /** Returns Unix time in milliseconds. */
   readonly now: () => number;
-  readonly onStep: ((step: string) => void) | undefined;
 }
 /** A read set with other domains or kept features is retired when no task has asked for so long. */
 const IDLE_MS = 10 * 60_000;

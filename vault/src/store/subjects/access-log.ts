@@ -37,7 +37,6 @@ export interface AccessLogEntry {
 /** Three years. */
 export const RETENTION_MS = 3 * 366 * 86_400_000;
 
-/** Converts an entry to a row of the `access` table. */
 export const accessRow = ({ time, what, task, account, by }: AccessLogEntry): readonly SqlCell[] => [
   BigInt(time),
   what,

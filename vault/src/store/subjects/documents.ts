@@ -10,7 +10,7 @@ import { writeDurably } from '../../durable-file.ts';
 import type { Row, Sql } from '../database/database.ts';
 import { dropDocument } from './document-rows.ts';
 import { appendJournal } from '../journaling/table.ts';
-import { hasRecordKey } from '../imports/record-keys.ts';
+import { hasRecordKey, type RecordName } from '../imports/record-keys.ts';
 import { openSealed } from '../snapshots/sealed-file.ts';
 import { subjectId } from './subjects.ts';
 import type { VaultStore } from '../vault-store.ts';
@@ -20,11 +20,6 @@ export const MAX_NAME_LENGTH = 200;
 /** The limits per subject and per Vault. Receipts have separate limits. */
 const MAX_DOCUMENTS = { ofOne: 100n, ofAll: 100_000n };
 
-/** Identifies a record by the name that `mapping.key` gave it. */
-export interface RecordName {
-  readonly domain: string;
-  readonly record: string;
-}
 export interface StoredDocument {
   /** The keyed hash of the content, in hex. */
   readonly document: string;
