@@ -5,7 +5,7 @@ import { challengePolicy } from '@scs/protocol/governance';
 import { ChallengeSpec, ChallengeStatus } from '@scs/protocol/resources';
 import { hasClosed } from '@scs/protocol/rules';
 import { challenge } from '../commands/tasks/challenge.ts';
-import { ignoreErrorCode } from '../shell/errors.ts';
+import { ignoring } from '@scs/client/core';
 import type { ChallengesView, HealthStatus, TaskName } from './api.ts';
 import { Named, request } from './requests.ts';
 import type { ConsoleSources } from './sources.ts';
@@ -67,6 +67,6 @@ export const challengeOnce = async (sources: ConsoleSources, input: unknown): Pr
   const { id, reason, vault, maxBond, disclose, ...task } = request(Objection, input);
   const name = `${task.name.slice(0, 200)}-${id}`;
   const options = { name, reason, ...(vault && { vault }), 'max-bond': maxBond, disclose, 'no-wait': true };
-  await sources.commandOutput(challenge, task, options).catch(ignoreErrorCode('AlreadyExists'));
+  await sources.commandOutput(challenge, task, options).catch(ignoring('AlreadyExists'));
   return { namespace: task.namespace, name };
 };

@@ -4,7 +4,16 @@ import { CoreV1Api } from '@kubernetes/client-node';
 import { genesisDigest, isPilot, type Genesis } from '@scs/protocol/governance';
 import { proxyFor, reachMaster } from '@scs/runtime';
 import { apiCaller, connect, Kubeconfig, kubeConfig } from '@scs/client/cluster';
-import { printYaml, readPublicFile, readText, ScsError, SETTINGS_FILE, UsageError, withTexts } from '@scs/client/core';
+import {
+  ignoring,
+  printYaml,
+  readPublicFile,
+  readText,
+  ScsError,
+  SETTINGS_FILE,
+  UsageError,
+  withTexts,
+} from '@scs/client/core';
 import { printGenesis } from '../commands/group/genesis.ts';
 import { secretsOf } from '../commands/group/secrets.ts';
 import { VERSION } from '../commands/version.ts';
@@ -12,7 +21,6 @@ import { GENESIS_FILE, GroupFolder, namespaceObject, writePrivate } from '../fou
 import { agentKeys, enterpriseKeys, submitterKeys } from '../keys/generate.ts';
 import type { Invocation } from '../shell/command.ts';
 import { confirm } from '../shell/confirm.ts';
-import { ignoreErrorCode } from '../shell/errors.ts';
 import { MEMBERS_NAMESPACE, secretNames } from './access.ts';
 import { installedGenesis, readInvitation, type Invitation } from './invitation.ts';
 import { actorCalled, waitFor } from './objects.ts';
@@ -52,7 +60,7 @@ const fetchToken = async (invocation: Invocation, invitation: Invitation): Promi
   });
   const secrets = secretNames(invitation.name);
   const unused = await kube.secret(MEMBERS_NAMESPACE, secrets.invitation).catch((cause: unknown) => {
-    if (!(cause instanceof ScsError) || cause.code !== 'ClusterUnreachable') return ignoreErrorCode('Forbidden')(cause);
+    if (!(cause instanceof ScsError) || cause.code !== 'ClusterUnreachable') return ignoring('Forbidden')(cause);
     const why = cause.message.replace(/ Is the kubeconfig.*/, '');
     throw new ScsError(cause.code, `${why} Have the way to ${invitation.cluster.server} opened, and run this again.`);
   });
@@ -96,7 +104,7 @@ const useUp = async (member: Invocation, { name }: Invitation): Promise<void> =>
   const config = kubeConfig(member);
   const secret = { namespace: MEMBERS_NAMESPACE, name: secretNames(name).invitation };
   const remove = () => config.makeApiClient(CoreV1Api).deleteNamespacedSecret(secret);
-  await apiCaller(member.signal, config)('the invitation', remove).catch(ignoreErrorCode('NotFound'));
+  await apiCaller(member.signal, config)('the invitation', remove).catch(ignoring('NotFound'));
 };
 
 /** The owner must accept simulated enclaves itself, so no invitation sets that value. */

@@ -12,10 +12,9 @@ import {
   type RegistrationSpec,
 } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
-import { ScsError } from '@scs/client/core';
+import { ignoring, ScsError } from '@scs/client/core';
 import { kubeConfig, requestClusterObject } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
-import { ignoreErrorCode } from '../shell/errors.ts';
 
 export const LOOK_MS = 250;
 /** The number of polls before a progress line, and before the command gives up. */
@@ -89,7 +88,7 @@ export const statusOf = async (
   const asked = requestClusterObject(invocation, `registration ${name}`, object, (api) =>
     api.getClusterCustomObject({ ...KIND, name }),
   );
-  return (await asked.catch(ignoreErrorCode('NotFound')))?.status;
+  return (await asked.catch(ignoring('NotFound')))?.status;
 };
 
 /** Submits the statement to the masters, and waits until the Actor shows it. */
@@ -103,7 +102,7 @@ export const declareRegistration = async (
   await requestClusterObject(invocation, `registration ${name}`, z.unknown(), (api) =>
     api.createClusterCustomObject(request),
   )
-    .catch(ignoreErrorCode('AlreadyExists'))
+    .catch(ignoring('AlreadyExists'))
     .catch((cause: unknown) => {
       if (!(cause instanceof ScsError) || cause.code !== 'Forbidden') throw cause;
       throw new ScsError(

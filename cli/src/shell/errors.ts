@@ -1,4 +1,4 @@
-/** Handlers for `catch` that take one code of ScsError, and pass on all other errors. */
+/** A handler for `catch` that takes one code of ScsError, and passes on all other errors. */
 import { ScsError } from '@scs/client/errors';
 
 export const onErrorCode =
@@ -7,5 +7,3 @@ export const onErrorCode =
     if (cause instanceof ScsError && cause.code === code) return handle(cause);
     throw cause;
   };
-
-export const ignoreErrorCode = (code: string): ((cause: unknown) => undefined) => onErrorCode(code, () => undefined);

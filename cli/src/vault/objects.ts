@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { GROUP, VaultStatus, VERSION } from '@scs/protocol/resources';
 import { apiCaller, ownKubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
-import { ignoreErrorCode } from '../shell/errors.ts';
+import { ignoring } from '@scs/client/core';
 import { currentVaultStatus } from './current-status.ts';
 
 const VaultObject = z.object({ status: VaultStatus.optional() });
@@ -17,7 +17,7 @@ export interface VaultObjects {
   readonly deleteDataClaim: () => Promise<void>;
 }
 
-const absent = ignoreErrorCode('NotFound');
+const absent = ignoring('NotFound');
 
 export const vaultObjects = (invocation: Invocation, name: string): VaultObjects => {
   const config = ownKubeConfig(invocation);

@@ -4,12 +4,11 @@ import { signStatement } from '@scs/protocol/core';
 import { Amendment, ChipList, genesisDigest, isListedUser } from '@scs/protocol/governance';
 import { decodeRecord, type Records } from '@scs/protocol/log';
 import { checkCertified } from '@scs/client/cluster';
-import { parseWithSchema, ScsError, UsageError } from '@scs/client/core';
+import { ignoring, parseWithSchema, ScsError, UsageError } from '@scs/client/core';
 import { getProposal, openProposal } from '../../governance/objects.ts';
 import { proposalLines } from '../../governance/view.ts';
 import { declareRegistration, readActorStanding } from '../../joining/objects.ts';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
-import { ignoreErrorCode } from '../../shell/errors.ts';
 import { chipOf, CLUSTER_HELP, signerOf, type Signer } from './joining.ts';
 
 type Actor = Records['actor'];
@@ -61,7 +60,7 @@ const proposeChips = async (invocation: Invocation, { seed, genesis }: Signer, a
   // The same list finds its proposal again. One that has failed keeps its name forever.
   for (let attempt = 1; ; attempt++) {
     const name = `chips-${signature.slice(0, 8)}-${attempt}`;
-    const known = await getProposal(invocation, name).catch(ignoreErrorCode('NotFound'));
+    const known = await getProposal(invocation, name).catch(ignoring('NotFound'));
     if (['rejected', 'refused', 'lapsed'].includes(known?.status?.state ?? '')) continue;
     return known ?? openProposal(invocation, { name, reason: `${actor.name} changes its machines.`, change });
   }

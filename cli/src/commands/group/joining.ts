@@ -9,6 +9,7 @@ import { asChip, cloudAsChip } from '@scs/protocol/attestation';
 import { certifiedPolicy, connect, findGenesis, formatChainTime, type Ledger } from '@scs/client/cluster';
 import {
   chainUrlOf,
+  ignoring,
   kindWithArticle,
   parseWithSchema,
   readPublicFile,
@@ -33,7 +34,6 @@ import {
   type ActorStanding,
 } from '../../joining/objects.ts';
 import { parseAmountArgument, openChain, sym } from '../../money/money.ts';
-import { ignoreErrorCode } from '../../shell/errors.ts';
 import { GENESIS_HELP, keysOf } from '../../shell/options.ts';
 
 const CHAIN_HELP = '  --chain-url URL       Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL)';
@@ -187,7 +187,7 @@ const apply = async (invocation: Invocation): Promise<ProposalObject | undefined
     change: { kind: 'admit', enterprise: address, application } as const,
   };
   const object =
-    (await getProposal(invocation, proposal.name).catch(ignoreErrorCode('NotFound'))) ??
+    (await getProposal(invocation, proposal.name).catch(ignoring('NotFound'))) ??
     (await openProposal(invocation, proposal));
   if (object.spec.change.kind !== 'admit' || object.spec.change['enterprise'] !== address)
     throw new ScsError('AlreadyExists', `Another proposal is called ${proposal.name}. Give --proposal NAME.`);

@@ -1,8 +1,7 @@
 /** `keygen secrets` prints a key folder as Secret manifests for kubectl apply. */
 import { join } from 'node:path';
-import { kindWithArticle, printYaml, readPublicFile, readText, ScsError, UsageError } from '@scs/client/core';
+import { ignoring, kindWithArticle, printYaml, readPublicFile, readText, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand } from '../../shell/command.ts';
-import { ignoreErrorCode } from '../../shell/errors.ts';
 
 interface SecretLayout {
   readonly name: string;
@@ -66,5 +65,5 @@ const contents = (folder: string, { files, optional }: SecretLayout): Promise<Re
     return [file, Buffer.from(text).toString('base64')];
   };
   const data = Promise.all(files.map(read)).then((entries) => Object.fromEntries(entries));
-  return optional ? data.catch(ignoreErrorCode('FileMissing')) : data;
+  return optional ? data.catch(ignoring('FileMissing')) : data;
 };
