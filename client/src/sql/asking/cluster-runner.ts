@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { formatEpsilon, formatSym, parseEpsilon } from '@scs/protocol/core';
+import { formatEpsilon, formatSym, parseEpsilon, RecentCache } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { reportOf } from '@scs/protocol/plan';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
@@ -29,6 +29,7 @@ import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-task.ts';
+import { once } from '../answer/remembered.ts';
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
@@ -60,19 +61,15 @@ interface Opened {
   readonly resolved: ResolvedSql | ResolvedJoin | undefined;
 }
 
-const MAX_OPENED = 64;
+const KEPT_RESULTS = 64;
 
 /** The results that were used last. A result is opened again when its Task's status has changed. */
 export class OpenedResults {
-  readonly #byVersion = new Map<string, Opened>();
+  readonly #byVersion = new RecentCache<Opened>(KEPT_RESULTS);
 
   async of({ metadata, status }: Task, open: () => Promise<Opened>): Promise<Opened> {
     const version = JSON.stringify([metadata.uid, status?.state, status?.result, status?.fee]);
-    const opened = this.#byVersion.get(version) ?? (await open());
-    this.#byVersion.delete(version);
-    this.#byVersion.set(version, opened);
-    if (this.#byVersion.size > MAX_OPENED) this.#byVersion.delete(this.#byVersion.keys().next().value!);
-    return opened;
+    return this.#byVersion.get(version) ?? this.#byVersion.keep(version, await open());
   }
 }
 
@@ -209,17 +206,13 @@ const storedTasks = async (
     .flatMap((task) => {
       try {
         const { sqlPlan, privacy } = task.spec;
-        let release: Promise<ReleasedTask | undefined> | undefined;
-        return sqlPlan === undefined
-          ? []
-          : [
-              {
-                plan: decodeReportPlan(sqlPlan),
-                epsilon: parseEpsilon(privacy.epsilon),
-                isRunning: !task.status?.result,
-                open: () => (release ??= open(task)),
-              },
-            ];
+        if (sqlPlan === undefined) return [];
+        return {
+          plan: decodeReportPlan(sqlPlan),
+          epsilon: parseEpsilon(privacy.epsilon),
+          isRunning: !task.status?.result,
+          open: once(() => open(task)),
+        };
       } catch (error) {
         if (error instanceof PlanError) return [];
         throw error;

@@ -23,7 +23,7 @@ import {
 import { inUnitOf, isShownDirectly, rhoOf, type AggregateBudget } from './budget/split.ts';
 import { periodWarnings, type StatedPeriod } from './period-warnings.ts';
 import type { Preparation } from './preparation.ts';
-import { populationOf, type QuoteContext } from './quote-context.ts';
+import { peopleOf, type QuoteContext } from './quote-context.ts';
 import { rhoFor } from './request.ts';
 import { finalBudgets } from './tasks.ts';
 
@@ -47,13 +47,7 @@ export interface StatementForecast {
 const DROWNED = 1;
 
 /** People are taken to spread over the root of the cells, unless each is in one. */
-const relativeError = (
-  { aggregate }: AggregateBudget,
-  { sum, rho }: SumBudget,
-  people: number,
-  draws: number,
-): number => {
-  const cells = cellsIn(aggregate);
+const relativeError = (cells: number, { sum, rho }: SumBudget, people: number, draws: number): number => {
   const [entered, excess] = sum.maxNorm <= 1 ? [1, 1] : [Math.sqrt(cells), CELL_SIZE.boundToTypical];
   return (Z95 * unitNoise(rho, draws) * sum.sensitivity * excess * cells) / (people * Math.sqrt(entered));
 };
@@ -80,22 +74,17 @@ const warningsOf = (budget: AggregateBudget, preparation: Preparation, populatio
     (one, i) =>
       isMeasured(aggregate, i) &&
       one.source !== 'squared' &&
-      (errors[i] ?? relativeError(budget, one, people.count, draws)) >= DROWNED,
+      (errors[i] ?? relativeError(cells, one, people.count, draws)) >= DROWNED,
   );
   // A person who is in the root of the cells counts as the root of that in all of them together.
   const weight = aggregate.sums[0]!.maxNorm <= 1 ? 1 : cells ** 0.25;
   const filled = Math.floor((people.count * weight) / threshold);
-  return [
-    ...drowned.map(
-      ({ sum }) =>
-        `Noise will probably drown ${sum.label}, with ${people.text} over ${cellsText(cells)}. Use fewer cells or more budget.`,
-    ),
-    ...(filled < cells
-      ? [
-          `A cell needs ${threshold} people to be shown, so ${people.text} will probably fill no more than ${filled} of ${cellsText(cells)}.${cells > 1 ? ' Use coarser cells.' : ''}`,
-        ]
-      : []),
-  ];
+  const warnings = drowned.map(
+    ({ sum }) =>
+      `Noise will probably drown ${sum.label}, with ${people.text} over ${cellsText(cells)}. Use fewer cells or more budget.`,
+  );
+  const sparse = `A cell needs ${threshold} people to be shown, so ${people.text} will probably fill no more than ${filled} of ${cellsText(cells)}.${cells > 1 ? ' Use coarser cells.' : ''}`;
+  return filled < cells ? [...warnings, sparse] : warnings;
 };
 
 const knownBound = ({ sums }: AggregateBudget, index: number): number | undefined =>
@@ -165,7 +154,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
 };
 
 export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext): StatementForecast[] =>
-  forecast(preparation, populationOf(quoteContext), quoteContext.period);
+  forecast(preparation, peopleOf(quoteContext)?.most, quoteContext.period);
 
 /**
  * The rho that a question will probably take, while its quote can only name the limit. Undefined

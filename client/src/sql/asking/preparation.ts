@@ -8,14 +8,7 @@ import { BOUND_SEARCH } from '../tuning.ts';
 import { normsPlan, unknownSums, usableHistograms, weighableSums } from './bounds/search.ts';
 import { givenBounds, type KnownBounds, type Setting } from './bounds/sum-bound.ts';
 import { evenBudget, isShownDirectly, rhoOf, sharesOf, type AggregateBudget } from './budget/split.ts';
-import {
-  checkTarget,
-  pricedAmong,
-  pricingFor,
-  storedForTarget,
-  type Pricing,
-  type Target,
-} from './budget/target-error.ts';
+import { pricedAmong, pricingFor, storedForTarget, type Pricing, type Target } from './budget/target-error.ts';
 import { storedKeys, type KeyFindings } from './keys/search.ts';
 import { requestOf } from './request.ts';
 import type { TaskRequest, TaskRunner } from './runner.ts';
@@ -114,7 +107,10 @@ export const prepareSums = async (
   );
   const tasks = all.length > 0 ? await runner.stored() : [];
   const { target } = budgetRequest;
-  if (target) checkTarget(target, report);
+  if (target?.isRequired && pricedAmong(report, target).size === 0)
+    throw new UsageError(
+      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
+    );
   const answered = budgetRequest.fresh ? [] : tasks;
   const reused = target
     ? await storedForTarget(target, report, answered, all, { known: byHand, setting })

@@ -67,8 +67,6 @@ export const presentationOf = (statements: readonly PlannedStatement[], plan: Re
       ...presentedStatement(statement),
       answeredBy: statement.aggregates.map(({ key }) => keys.lastIndexOf(key)),
     })),
-    histogramLabels: histogramKeys(plan)
-      .flat()
-      .map((key) => labels.get(key) ?? ''),
+    histogramLabels: histogramKeys(plan).map((key) => labels.get(key) ?? ''),
   };
 };

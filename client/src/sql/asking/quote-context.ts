@@ -30,7 +30,7 @@ import { resolvedPlan, sentencesOf } from '../planner/assemble/check-plan.ts';
 import type { Setting } from './bounds/sum-bound.ts';
 import type { Target } from './budget/target-error.ts';
 import type { StatedPeriod } from './period-warnings.ts';
-import { rhoFor } from './request.ts';
+import { MILLION, rhoFor } from './request.ts';
 import type { TaskRequest } from './runner.ts';
 
 /** The Vaults of each table and their budgets, as the masters publish them. */
@@ -82,8 +82,6 @@ export interface QuoteContext {
   /** These say whose approval is needed, and which Vaults will refuse. */
   readonly ruleWarnings?: readonly string[];
 }
-
-const MILLION = 1_000_000;
 
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
 export const domainObject = ({ name }: Pick<Table, 'name'>): string => name.replaceAll('_', '-');
@@ -196,14 +194,9 @@ export const costOf = (
   };
 };
 
-/** The most people that the Vaults' size bands allow. */
-export const populationOf = ({ policy, availability }: QuoteContext): number | undefined =>
-  availability?.able.reduce((sum, { sizeBand }) => sum + bandSubjects(policy, sizeBand), 0);
-
-/** A Vault usually has more people than the band below its own allows. */
-export const peopleOf = (quoteContext: QuoteContext): Target['people'] => {
-  const { policy, vaults } = quoteContext;
-  const most = populationOf(quoteContext);
+/** The people that the size bands allow. A Vault usually has more than the band below its own. */
+export const peopleOf = ({ policy, vaults, availability }: QuoteContext): Target['people'] => {
+  const most = availability?.able.reduce((sum, { sizeBand }) => sum + bandSubjects(policy, sizeBand), 0);
   const fewest = vaults.reduce((sum, { sizeBand }) => sum + (sizeBand > 0 ? bandSubjects(policy, sizeBand - 1) : 0), 0);
   return most ? { fewest, most } : undefined;
 };

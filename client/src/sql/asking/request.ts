@@ -7,7 +7,7 @@ import { checkPresentation } from '../presentation/annotation.ts';
 import { presentationOf } from './present.ts';
 import type { TaskRequest } from './runner.ts';
 
-const MILLION = 1_000_000;
+export const MILLION = 1_000_000;
 
 export const epsilonFor = (rho: number): bigint =>
   BigInt(Math.floor(Math.sqrt(2 * Math.floor(rho * MILLION + 1e-3) * MILLION)));

@@ -6,10 +6,8 @@ import { budgetForAccuracy, evenBudget, leastPart, rhoOf, sumsPlan, type Aggrega
 import { pricedBudgets } from './budget/target-error.ts';
 import { searchRequests } from './keys/search.ts';
 import type { Preparation } from './preparation.ts';
-import { epsilonFor, requestOf, rhoFor } from './request.ts';
+import { epsilonFor, MILLION, requestOf, rhoFor } from './request.ts';
 import type { TaskRequest } from './runner.ts';
-
-const MILLION = 1_000_000;
 
 /**
  * The budgets under the bounds that are known. With `within`, sums of unknown bound are not
@@ -62,42 +60,26 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
   return histograms.flat().some(Boolean) ? { ...request, histograms } : request;
 };
 
-const requestsForSums = (preparation: Preparation): TaskRequest[] => {
-  const { bounds, budgetRequest } = preparation;
-  const answer = requestFor(
-    bounds
-      ? { ...preparation, pricing: undefined, budgetRequest: { ...budgetRequest, within: undefined } }
-      : preparation,
-  );
-  if (!answer || !bounds) return answer ? [answer] : [];
-  return [
-    bounds,
-    budgetRequest.within === undefined
-      ? answer
-      : { ...answer, epsilon: epsilonFor(budgetRequest.maxRho - rhoFor(bounds.epsilon)) },
-  ];
-};
-
 /**
  * The Tasks that asking would run. Where the accuracy's cost depends on a missing bound or on
  * missing keys, it is the most.
  */
 export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
-  const { report, search, preliminary, budgetRequest } = preparation;
-  if (!search && !preliminary) return requestsForSums(preparation);
-  const rho = budgetRequest.within === undefined ? budgetRequest.rho : budgetRequest.maxRho;
-  const first = preparation.bounds ? [preparation.bounds] : [];
-  const left = epsilonFor(rho - first.reduce((sum, { epsilon }) => sum + rhoFor(epsilon), 0));
-  const answers = requestsForSums(preparation).slice(first.length);
+  const { report, search, preliminary, bounds, budgetRequest } = preparation;
+  const { within, rho, maxRho } = budgetRequest;
+  const unpriced = { ...preparation, pricing: undefined, budgetRequest: { ...budgetRequest, within: undefined } };
+  const answer = requestFor(bounds ? unpriced : preparation);
+  const takesRest = search ?? preliminary ?? (bounds && within !== undefined);
+  const rest = (within === undefined ? rho : maxRho) - (bounds ? rhoFor(bounds.epsilon) : 0);
   const earlier = (preliminary?.questions ?? []).flatMap(({ purpose, preparation: own }) =>
     plannedRequests(own).map((request) => ({ ...request, purpose })),
   );
   return [
     ...earlier,
     ...(search ? searchRequests(report, search) : []),
-    ...first,
-    ...answers.map((answer) => ({ ...answer, epsilon: left })),
-  ];
+    bounds,
+    answer && takesRest ? { ...answer, epsilon: epsilonFor(rest) } : answer,
+  ].filter((request) => request !== undefined);
 };
 
 export const faintSums = (preparation: Preparation): string[] => [

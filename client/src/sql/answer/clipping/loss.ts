@@ -87,20 +87,16 @@ export const lossesWithMinority = ({ population, bound }: BoundedSum): Loss[] =>
   return resample(all, logWeights, SIMULATIONS).map((histogram) => scaleAlone({ population, bound, histogram }));
 };
 
-/** About how many people the other sums clip, inside and outside of a sum's group. */
-interface OtherPeople {
-  readonly related: number;
-  readonly unrelated: number;
-}
-
 /**
  * `SIMULATIONS` draws from the least loss to the greatest. Those that agree with the count of
- * people clipped come more often.
+ * people clipped come more often. The other sums clip about `related` people in this sum's group,
+ * and `unrelated` ones outside it.
  */
 const likelyDraws = (
   { population, bound }: BoundedSum,
   scaledDown: Estimate | undefined,
-  { related, unrelated }: OtherPeople,
+  related: number,
+  unrelated: number,
 ) => {
   const outcomes = [...population.smooth, ...population.withOutliers, ...population.withMinority]
     .map((histogram) => {
@@ -148,9 +144,7 @@ export const lossesOf = (
 ): Loss[][] | undefined => {
   const ofUnrelated = total(unrelated.map(typicalPeople));
   const ofGroup = group.map(typicalPeople);
-  const drawn = group.map((sum, i) =>
-    likelyDraws(sum, scaledDown, { related: total(ofGroup.filter((_, j) => j !== i)), unrelated: ofUnrelated }),
-  );
+  const drawn = group.map((sum, i) => likelyDraws(sum, scaledDown, total(ofGroup.toSpliced(i, 1)), ofUnrelated));
   if (!drawn.every((draws) => draws !== undefined)) return undefined;
   const outcomes = drawn[0]!.map((first, i) =>
     drawn.length === 1 ? [scaleAlone(first)] : scaleTogether(drawn.map((draws) => draws[i]!)),

@@ -13,7 +13,7 @@ import { centredWithLoss, clippedMomentsAt, plainSum } from '../clipping/moments
 import type { PrintableAggregate } from '../../presentation/printable.ts';
 import { total } from '../clipping/histogram.ts';
 import { lossesOf, type BoundedSum, type Loss } from '../clipping/loss.ts';
-import { populationOf, squaredPopulation, type Population } from '../clipping/tail.ts';
+import { populationOf, squaredPopulation } from '../clipping/tail.ts';
 import { noisedSum, restoredSum } from '../clipping/restored-sum.ts';
 import type { AggregateAnswer, EstimatedSum } from '../sums.ts';
 
@@ -25,18 +25,15 @@ const scaledGroups = ({ block, sums, factors }: PrintableAggregate, { bounds }: 
   return [...groups.values()].filter((group) => group.some(canScale));
 };
 
-const populationAt = (
-  aggregate: PrintableAggregate,
-  answer: AggregateAnswer,
-  index: number,
-): Population | undefined => {
-  const { squaresOf } = aggregate.sums[index]!;
-  const histogram = answer.histograms?.[squaresOf ?? index];
-  const population = histogram ? populationOf(histogram, aggregate.sums[squaresOf ?? index]!) : undefined;
-  if (!population || squaresOf === undefined) return population;
+/** Empty if the sum has no histogram. */
+const boundedSum = ({ sums, factors }: PrintableAggregate, answer: AggregateAnswer, index: number): BoundedSum[] => {
+  const ofValues = sums[index]!.squaresOf ?? index;
+  const histogram = answer.histograms?.[ofValues];
+  if (!histogram) return [];
+  const values = populationOf(histogram, sums[ofValues]!);
   // A sample's squares share their factor with its mean, and only widen that interval.
-  const isVariance = aggregate.factors[index] === undefined && !population.isFaint;
-  return squaredPopulation(population, isVariance ? RANGE_CHOICE.outliersInSquares : 1);
+  const odds = factors[index] === undefined && !values.isFaint ? RANGE_CHOICE.outliersInSquares : 1;
+  return [{ population: ofValues === index ? values : squaredPopulation(values, odds), bound: answer.bounds![index]! }];
 };
 
 /** A stored answer to the same sums may have had a lower bound. */
@@ -85,14 +82,7 @@ const restoredSums = (
   const groups = scaledGroups(aggregate, answer).map((members) => {
     const followers = members.filter((index) => followsCount(aggregate, answer, index));
     const indices = members.filter((index) => !followers.includes(index));
-    return {
-      indices,
-      followers,
-      bounded: indices.flatMap((index): BoundedSum[] => {
-        const population = populationAt(aggregate, answer, index);
-        return population ? [{ population, bound: answer.bounds![index]! }] : [];
-      }),
-    };
+    return { indices, followers, bounded: indices.flatMap((index) => boundedSum(aggregate, answer, index)) };
   });
   const isKnown = ({ indices, bounded }: (typeof groups)[number]): boolean => bounded.length === indices.length;
   // A count that also holds the people of an unknown group would say nothing about the others.

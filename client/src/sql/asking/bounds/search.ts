@@ -11,7 +11,7 @@ import { BOUND_SEARCH } from '../../tuning.ts';
 import { rhoOf, spreadsPeople, type AggregateBudget } from '../budget/split.ts';
 import type { Pricing } from '../budget/target-error.ts';
 import type { StoredTask } from '../runner.ts';
-import { storedHistograms } from '../stored/reuse.ts';
+import { histogramKeys, histogramsIn } from '../stored/reuse.ts';
 import { cellsIn, unitNoise, type Setting } from './sum-bound.ts';
 
 export const unknownSums = ({ aggregate, sums }: AggregateBudget): string[] =>
@@ -27,7 +27,8 @@ export const weighableSums = (budgets: readonly AggregateBudget[]): Set<string> 
 const wantsPeopleNorms = ({ aggregate, sums }: AggregateBudget): boolean =>
   !isMeasured(aggregate, 0) && spreadsPeople(aggregate) && sums.some(({ source }) => source === 'unknown');
 
-export const usableHistograms = (
+/** By the key of a sum, the newest stored histogram that is clear enough. */
+export const usableHistograms = async (
   tasks: readonly StoredTask[],
   budgets: readonly AggregateBudget[],
   { draws, needsApproval }: Setting,
@@ -54,7 +55,18 @@ export const usableHistograms = (
   };
   // Any histogram will do for a count that only suppresses.
   const ofPeople = budgets.filter(wantsPeopleNorms).map(({ aggregate }) => aggregate.sumKeys[0]!);
-  return storedHistograms(tasks, new Set([...noises.keys(), ...ofPeople]), accepts);
+  const missing = new Set([...noises.keys(), ...ofPeople]);
+  const found = new Map<string, NormHistogram>();
+  for (const { plan, open } of tasks) {
+    if (missing.size === 0) break;
+    const release = histogramKeys(plan).some((key) => missing.has(key)) ? await open() : undefined;
+    for (const [key, histogram] of release ? histogramsIn(release) : []) {
+      if (!missing.has(key) || !accepts(key, histogram)) continue;
+      found.set(key, histogram);
+      missing.delete(key);
+    }
+  }
+  return found;
 };
 
 /** The plan that asks for the missing histograms, if any. `weights` go by the key of a sum. */

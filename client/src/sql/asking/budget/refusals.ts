@@ -15,12 +15,6 @@ import { isEarlierBlurred, type Pricing } from './target-error.ts';
 
 const OTHER_WAYS = 'coarser cells or a longer period';
 
-const errorWithin = (limit: AggregateBudget, { people }: Pricing, knowledge: Knowledge): number => {
-  const rho = rhoOf([limit]);
-  const atBest = people ? leastError(limit.aggregate, rho, people.most, knowledge.setting) : 0;
-  return errorAt(limit.aggregate, rho, knowledge) ?? atBest;
-};
-
 /** The error above which it is refused. While a histogram is to come, that is a forecast. */
 const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowledge): number => {
   const { error, toSize, isRequired } = pricing;
@@ -44,14 +38,6 @@ const adviceFor = (limit: AggregateBudget, wanted: number, pricing: Pricing, pre
     ? `About --budget ${percent(budget)} would give ±${percent(wanted)}. It needs less with ${OTHER_WAYS}.`
     : `It needs a larger --budget, ${OTHER_WAYS}.`;
 };
-
-const leastChargeRefusal = ({ pacing, leastCharge, epochRho }: Pricing, tasks: number): ScsError | undefined =>
-  pacing && tasks * leastCharge > pacing.cap
-    ? new ScsError(
-        'AccuracyUnreachable',
-        `The policy charges this at least ${percent((tasks * leastCharge) / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower --questions, and ask several statements as one report.`,
-      )
-    : undefined;
 
 const withGuesses = (preparation: Preparation): Preparation => {
   const guessed = [...preparation.guesses].map(([key, histogram]) => [key, { histogram }] as const);
@@ -106,10 +92,17 @@ export const accuracyRefusal = (given: Preparation): ScsError | undefined => {
   const { pricing, budgets, bounds, report, budgetRequest } = preparation;
   if (!pricing || budgets.length === 0) return undefined;
   if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);
-  const tooExpensive = leastChargeRefusal(pricing, bounds ? 2 : 1);
-  if (tooExpensive) return tooExpensive;
+  const { pacing, epochRho } = pricing;
+  const charge = (bounds ? 2 : 1) * pricing.leastCharge;
+  if (pacing && charge > pacing.cap)
+    return new ScsError(
+      'AccuracyUnreachable',
+      `The policy charges this at least ${percent(charge / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower --questions, and ask several statements as one report.`,
+    );
   for (const limit of budgets.filter(({ aggregate }) => pricing.priced.has(aggregate.key))) {
-    const error = errorWithin(limit, pricing, preparation);
+    const rho = rhoOf([limit]);
+    const least = pricing.people ? leastError(limit.aggregate, rho, pricing.people.most, preparation.setting) : 0;
+    const error = errorAt(limit.aggregate, rho, preparation) ?? least;
     const isKnown = errorAt(limit.aggregate, 1, preparation) !== undefined;
     const bestCase = isKnown && !pricing.isRequired ? bestCaseFactor(limit.aggregate, preparation) : 1;
     if (error <= bestCase * allowedError(limit, pricing, preparation)) continue;
@@ -119,10 +112,10 @@ export const accuracyRefusal = (given: Preparation): ScsError | undefined => {
     const subject = report.statements.length > 1 ? `Statement ${index + 1}` : 'This';
     const atBest = isKnown ? '' : ' at best';
     const outcome = error < 1 ? `have an error of ±${percent(error)}${atBest}` : 'be mostly noise';
-    const taker = pricing.pacing ? `one of ${pricing.pacing.questions} questions` : 'it';
+    const taker = pacing ? `one of ${pacing.questions} questions` : 'it';
     return new ScsError(
       'AccuracyUnreachable',
-      `${subject} would ${outcome} with the ${percent(budgetRequest.rho / pricing.epochRho)} of your budget that ${taker} may take. ${adviceFor(limit, pricing.error, pricing, preparation)}`,
+      `${subject} would ${outcome} with the ${percent(budgetRequest.rho / epochRho)} of your budget that ${taker} may take. ${adviceFor(limit, pricing.error, pricing, preparation)}`,
     );
   }
   return pricing.isRequired ? undefined : allNoiseRefusal(preparation, pricing);

@@ -142,14 +142,9 @@ export const budgetForAccuracy = (
   };
 };
 
-/** Whole weights in the ratio of the parts. */
-const weigher = (parts: readonly number[]): ((part: number) => number) => {
-  const largest = Math.max(...parts);
-  return (part) => Math.min(MAX_WEIGHT, Math.ceil((part / largest) * MAX_WEIGHT));
-};
-
 export const sumsPlan = (over: Over, budgets: readonly AggregateBudget[]): ReportPlan => {
-  const weight = weigher(budgets.flatMap(({ sums }) => sums.map(({ rho }) => rho)));
+  const largest = Math.max(...budgets.flatMap(({ sums }) => sums.map(({ rho }) => rho)));
+  const weight = (rho: number): number => Math.min(MAX_WEIGHT, Math.ceil((rho / largest) * MAX_WEIGHT));
   const drafts = budgets.map((budget) => {
     const { aggregate, sums, clipped } = budget;
     const planned = sums.map(({ sum, of = sum.of }) => ({ ...sum, of }));

@@ -6,7 +6,6 @@
  *   pricingFor        decides what the first Task buys, from earlier results and size bands
  *   pricedBudgets    prices the answer, from all that is known by then
  */
-import { UsageError } from '../../../errors.ts';
 import { total } from '../../answer/clipping/histogram.ts';
 import { statementKey } from '../../planner/assemble/assemble.ts';
 import { isMeasured } from '../../planner/assemble/sums-statements.ts';
@@ -70,14 +69,6 @@ export const pricedAmong = ({ statements }: Report, { isRequired }: Target): Set
   );
   const others = new Set(judged.filter(({ isPriced }) => !isPriced).map(({ key }) => key));
   return new Set(judged.map(({ key }) => key).filter((key) => !others.has(key)));
-};
-
-/** Throws UsageError. */
-export const checkTarget = (target: Target, report: Report): void => {
-  if (target.isRequired && pricedAmong(report, target).size === 0)
-    throw new UsageError(
-      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
-    );
 };
 
 const olderThanAnswerTo = ({ key }: PrivateAggregate, tasks: readonly StoredTask[]): readonly StoredTask[] =>

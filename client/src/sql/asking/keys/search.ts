@@ -2,13 +2,11 @@
  * Finds the common values of free texts in two Tasks (ADR 0115). The first finds their
  * fingerprints, and the second spells them. Both are kept like bounds, so asking again is free.
  */
-import { noiseDraws } from '@scs/protocol/plan';
 import {
   FINGERPRINT_BYTES,
   isKeyBits,
   lengthInFingerprint,
   MAX_SQL_OUTPUT_VALUES,
-  readAnswers,
   type ReportPlan,
 } from '@scs/protocol/sql';
 import { ScsError } from '../../../errors.ts';
@@ -25,6 +23,7 @@ import { overOf } from '../../planner/assemble/sums-statements.ts';
 import type { Report } from '../../planner/model.ts';
 import { requestOf, rhoFor } from '../request.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from '../runner.ts';
+import { answersOf } from '../stored/reuse.ts';
 import { commonFingerprints, spelledTexts } from './decode.ts';
 
 /** The parts of a search's budget. A text has more bits than its fingerprint. */
@@ -121,39 +120,27 @@ interface Finding {
 
 /** For each search of a result, the fingerprints or the keys that it found. */
 export const findingsIn = (release: ReleasedTask): Finding[] => {
-  const answers = readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
+  const answers = answersOf(release);
   return bitsIn(release.plan).flatMap(({ key, sums: [first] }, i): Finding[] => {
     const [, ...estimates] = answers[i]!.sums;
     if (key === undefined || !first) return [];
-    if (first.fn === 'spelling')
-      return [
-        {
-          key,
-          fingerprints: first.fingerprints,
-          keys: spelledTexts(first.fingerprints, estimates[0]!).filter((text) => text !== OTHER_KEY),
-        },
-      ];
+    if (first.fn === 'spelling') {
+      const keys = spelledTexts(first.fingerprints, estimates[0]!).filter((text) => text !== OTHER_KEY);
+      return [{ key, fingerprints: first.fingerprints, keys }];
+    }
     const fingerprints = commonFingerprints(estimates, release.threshold);
     return [{ key, fingerprints, keys: fingerprints.length === 0 ? [] : undefined }];
   });
 };
 
-const withFindings = (
-  findings: KeyFindings,
-  release: ReleasedTask | undefined,
-  wanted: readonly string[],
-): KeyFindings => {
-  const news = (release ? findingsIn(release) : []).filter(({ key }) => wanted.includes(key));
-  const keys = new Map([...findings.keys, ...news.flatMap((one) => (one.keys ? [[one.key, one.keys] as const] : []))]);
-  return {
-    ...findings,
-    keys,
-    fingerprints: new Map([
-      ...findings.fingerprints,
-      ...news.map(({ key, fingerprints }) => [key, fingerprints] as const),
-    ]),
-    open: findings.open.filter(({ key }) => !keys.has(key)),
-  };
+const withFindings = (findings: KeyFindings, news: readonly Finding[]): KeyFindings => {
+  const keys = new Map(findings.keys);
+  const fingerprints = new Map(findings.fingerprints);
+  for (const found of news) {
+    fingerprints.set(found.key, found.fingerprints);
+    if (found.keys) keys.set(found.key, found.keys);
+  }
+  return { ...findings, keys, fingerprints, open: findings.open.filter(({ key }) => !keys.has(key)) };
 };
 
 /**
@@ -178,7 +165,9 @@ export const storedKeys = async (report: Report, rho: number, tasks: readonly St
       const isMissing = findings.open.some((search) => search.key === key) && !findings.fingerprints.has(key);
       return first && isMissing && spent >= STALE_BUDGET * SHARES[first.fn] * each ? [key] : [];
     });
-    if (wanted.length > 0) findings = withFindings(findings, await openTask(), wanted);
+    const release = wanted.length > 0 ? await openTask() : undefined;
+    const news = release ? findingsIn(release).filter(({ key }) => wanted.includes(key)) : [];
+    findings = withFindings(findings, news);
   }
   return findings;
 };
@@ -192,11 +181,7 @@ export const findKeys = async (report: Report, known: KeyFindings, runner: Pick<
     if (!request) continue;
     const release = await runner.run(request);
     paid.push(release);
-    findings = withFindings(
-      findings,
-      release,
-      findings.open.map(({ key }) => key),
-    );
+    findings = withFindings(findings, findingsIn(release));
   }
   return { keys: findings.keys, paid };
 };

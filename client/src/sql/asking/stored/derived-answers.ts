@@ -5,18 +5,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   cellCount,
-  isJoin,
   tablesIn,
   type Expression,
   type Relation,
   type SqlPlan,
   type SumsStatement,
-  type Table,
 } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
 import { estimatedSums } from '../../answer/estimate/roll-up.ts';
 import { withoutWeights } from '../../cell-weights.ts';
 import { asDeclared } from '../../centring.ts';
+import { conjunctsOf } from '../../planner/algebra/product.ts';
 import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../../planner/algebra/relation.ts';
 import { columnsIn, keyOf } from '../../planner/algebra/value.ts';
 import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
@@ -25,8 +24,8 @@ import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner
 import { shownCells, type ShownCells } from '../budget/expected-error.ts';
 import type { StoredTask } from '../runner.ts';
 import { cellMembers } from './cell-mapping.ts';
-import { openIfAtHand } from './earlier-results.ts';
-import { answersByIndex, type ReleasedAnswer } from './reuse.ts';
+import { storedTables } from './earlier-results.ts';
+import type { ReleasedAnswer } from './reuse.ts';
 
 /** The half width that intervals may have: in the unit of each sum, or as a share of its cells. */
 export type Accuracy = { readonly within: number } | { readonly error: number };
@@ -36,9 +35,6 @@ interface Derivation {
   readonly sums: readonly number[];
   readonly members: readonly (readonly number[])[];
 }
-
-const conjunctsOf = (condition: Expression): Expression[] =>
-  condition.op === 'and' ? condition.args.flatMap(conjunctsOf) : [condition];
 
 export const conditionsOf = (operator: Relation | RelationTree['operator']): Expression[] =>
   operator.op === 'filter' ? conjunctsOf(operator.where) : [];
@@ -136,25 +132,21 @@ const canBeDerived = ({ isJoined, clipped, block }: PrivateAggregate): boolean =
 
 const newestDerived = async (
   tasks: readonly StoredTask[],
-  tables: readonly Table[],
+  tables: Report['tables'],
   wanted: PrivateAggregate,
   accuracy: Accuracy,
 ): Promise<ReleasedAnswer | undefined> => {
-  for (const task of tasks) {
-    const { plan } = task;
-    if (isJoin(plan) || !tables.some(({ name }) => tablesIn(plan).includes(name))) continue;
-    for (const [index, statement] of plan.statements.entries()) {
-      const derivation = statement.kind === 'sums' ? derivationOf(wanted, plan, statement) : undefined;
-      const release = derivation && (await openIfAtHand(task));
-      if (!derivation || !release) continue;
-      const storedAnswer = answersByIndex(release)[index]!;
-      const answer = derivedAnswer(wanted, storedAnswer, derivation);
-      if (!derivedSums(wanted, answer)?.every((sum) => meets(sum, accuracy))) continue;
-      // The count of people clipped has shown that the data did not outgrow their bounds. It
-      // says no more if it also holds the people of sums that the question leaves out.
-      if (answer.sums.length === storedAnswer.sums.length) return answer;
-      return { ...answer, scaledDown: undefined, scaledDownUnderFound: undefined };
-    }
+  for (const { plan, statement, open } of storedTables(tasks)) {
+    if (!tables.some(({ name }) => tablesIn(plan).includes(name))) continue;
+    const derivation = derivationOf(wanted, plan, statement);
+    const stored = derivation && (await open());
+    if (!stored) continue;
+    const answer = derivedAnswer(wanted, stored, derivation);
+    if (!derivedSums(wanted, answer)?.every((sum) => meets(sum, accuracy))) continue;
+    // The count of people clipped has shown that the data did not outgrow their bounds. It
+    // says no more if it also holds the people of sums that the question leaves out.
+    if (answer.sums.length === stored.sums.length) return answer;
+    return { ...answer, scaledDown: undefined, scaledDownUnderFound: undefined };
   }
   return undefined;
 };

@@ -4,16 +4,7 @@
  * many people a question on one of them will find.
  */
 import { isDeepStrictEqual } from 'node:util';
-import {
-  isJoin,
-  parseDay,
-  type Constant,
-  type Contribution,
-  type Expression,
-  type Relation,
-  type SqlPlan,
-  type SumsStatement,
-} from '@scs/protocol/sql';
+import { parseDay, type Constant, type Contribution, type Expression, type Relation } from '@scs/protocol/sql';
 import { factorsFor, isListed, partsAlong, type Part } from '../bounds/dominant-cell.ts';
 import { total, type NormHistogram } from '../../answer/clipping/histogram.ts';
 import { weighted, weightsAlong, withoutWeights, type CellWeights } from '../../cell-weights.ts';
@@ -27,8 +18,7 @@ import { CELL_SIZE } from '../../tuning.ts';
 import { visiblePart } from '../budget/expected-error.ts';
 import type { StoredTask } from '../runner.ts';
 import { conditionsOf } from './derived-answers.ts';
-import { openIfAtHand } from './earlier-results.ts';
-import { answersByIndex } from './reuse.ts';
+import { storedTables } from './earlier-results.ts';
 
 /** The records of a table that a statement reads. */
 interface Rows {
@@ -70,11 +60,6 @@ const rowsOf = (top: Operator, below: Operator | undefined): Rows | undefined =>
 const wantedRows = ({ relation, isJoined }: PrivateAggregate): Rows | undefined =>
   isJoined ? undefined : rowsOf(relation.operator, relation.inputs[0]?.operator);
 
-const storedRows = ({ relations }: SqlPlan, { input }: SumsStatement): Rows | undefined => {
-  const top = relations[input]!;
-  return rowsOf(top, top.op === 'filter' ? relations[top.input] : undefined);
-};
-
 const areSame = (a: readonly Expression[], b: readonly Expression[]): boolean =>
   a.length === b.length && a.every((one) => b.some((other) => isDeepStrictEqual(one, other)));
 
@@ -82,36 +67,38 @@ const newestBreakdown = async (
   tasks: readonly StoredTask[],
   wanted: { table: string | undefined; conditions: readonly Expression[]; of: Contribution; by: Expression },
 ): Promise<Breakdown | undefined> => {
-  for (const task of tasks) {
-    const { plan } = task;
-    if (isJoin(plan)) continue;
-    for (const [place, statement] of plan.statements.entries()) {
-      if (statement.kind !== 'sums') continue;
-      const { dimensions, sums } = statement;
-      const dimension = dimensions.findIndex(({ value }) => isDeepStrictEqual(value, wanted.by));
-      const rows = dimension >= 0 ? storedRows(plan, statement) : undefined;
-      if (!rows || (rows.table ?? plan.domain) !== wanted.table || !areSame(rows.conditions, wanted.conditions))
-        continue;
-      const index = sums.findIndex(({ of }) => isDeepStrictEqual(withoutWeights(of, dimensions).of, wanted.of));
-      const release = index >= 0 ? await openIfAtHand(task) : undefined;
-      if (!release) continue;
-      const answer = answersByIndex(release)[place]!;
-      const histogram = answer.histograms?.[index] ?? undefined;
-      return {
-        parts: partsAlong(dimensions, dimension, answer, index),
-        days: rows.days,
-        histogram,
-        peopleBound: answer.bounds[0]!,
-      };
-    }
+  for (const { plan, statement, open } of storedTables(tasks)) {
+    const { dimensions, sums, input } = statement;
+    const dimension = dimensions.findIndex(({ value }) => isDeepStrictEqual(value, wanted.by));
+    if (dimension < 0) continue;
+    const top = plan.relations[input]!;
+    const rows = rowsOf(top, top.op === 'filter' ? plan.relations[top.input] : undefined);
+    if (!rows || (rows.table ?? plan.domain) !== wanted.table || !areSame(rows.conditions, wanted.conditions)) continue;
+    const index = sums.findIndex(({ of }) => isDeepStrictEqual(withoutWeights(of, dimensions).of, wanted.of));
+    const answer = index >= 0 ? await open() : undefined;
+    if (!answer) continue;
+    return {
+      parts: partsAlong(dimensions, dimension, answer, index),
+      days: rows.days,
+      histogram: answer.histograms?.[index] ?? undefined,
+      peopleBound: answer.bounds[0]!,
+    };
   }
   return undefined;
 };
 
-const sumsWith = ({ statements }: Report, keys: ReadonlySet<string>) =>
-  distinctAggregates(statements).flatMap((aggregate) =>
-    aggregate.sumKeys.flatMap((key, index) => (keys.has(key) ? [{ aggregate, index, key }] : [])),
-  );
+/** Gathers what `learn` finds for each of the report's sums with these keys. */
+const bySumKey =
+  <Fact>(learn: (tasks: readonly StoredTask[], of: PrivateAggregate, sum: PrivateSum) => Promise<Fact | undefined>) =>
+  async (tasks: readonly StoredTask[], report: Report, keys: ReadonlySet<string>): Promise<Map<string, Fact>> => {
+    const found = new Map<string, Fact>();
+    for (const aggregate of distinctAggregates(report.statements))
+      for (const [index, key] of aggregate.sumKeys.entries()) {
+        const fact = keys.has(key) && (await learn(tasks, aggregate, aggregate.sums[index]!));
+        if (fact) found.set(key, fact);
+      }
+    return found;
+  };
 
 /** Whether the plan still passes the masters' limits. */
 const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): boolean => {
@@ -131,30 +118,22 @@ const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): bo
   }
 };
 
-const weightsOf = async (tasks: readonly StoredTask[], aggregate: PrivateAggregate, index: number) => {
-  const { dimensions, sums } = aggregate;
+const wantedWeights = bySumKey(async (tasks, aggregate, { of }) => {
+  const { dimensions } = aggregate;
   const { table, conditions } = wantedRows(aggregate) ?? {};
   for (const [i, { value: by, cells }] of dimensions.entries()) {
     if (!conditions || !isListed(dimensions[i]!)) continue;
-    const { parts = [] } = (await newestBreakdown(tasks, { table, conditions, of: sums[index]!.of, by })) ?? {};
+    const { parts = [] } = (await newestBreakdown(tasks, { table, conditions, of, by })) ?? {};
     const byValue = new Map(factorsFor(parts)?.map((factor, part) => [parts[part]!.value, factor]));
     const factors = cells.map((cell) => byValue.get(cell) ?? 1);
     if (byValue.size > 0) return weightsAlong(dimensions, i, factors);
   }
   return undefined;
-};
+});
 
 /** The weights of the sums with these keys, where a stored table shows a dominant cell. */
-export const weightsFrom = async (
-  tasks: readonly StoredTask[],
-  report: Report,
-  keys: ReadonlySet<string>,
-): Promise<Map<string, CellWeights>> => {
-  const found = new Map<string, CellWeights>();
-  for (const { aggregate, index, key } of sumsWith(report, keys)) {
-    const weights = await weightsOf(tasks, aggregate, index);
-    if (weights) found.set(key, weights);
-  }
+export const weightsFrom: typeof wantedWeights = async (tasks, report, keys) => {
+  const found = await wantedWeights(tasks, report, keys);
   return found.size === 0 || fitsWith(report, found) ? found : new Map();
 };
 
@@ -175,11 +154,11 @@ const histogramOf = (picked: readonly Part[], growth: number, stored: Breakdown,
   return { ...histogram, weights: undefined, values: histogram.values.map((people) => share * people!) };
 };
 
-const guessedHistogram = async (
-  tasks: readonly StoredTask[],
-  aggregate: PrivateAggregate,
-  { of }: PrivateSum,
-): Promise<NormHistogram | undefined> => {
+/**
+ * By the key of a sum, a guess of its histogram, where its question picks values of a column by
+ * which a stored table is split. A guess can refuse a question for free, and never gives a bound.
+ */
+export const guessedHistograms = bySumKey(async (tasks, aggregate, { of }): Promise<NormHistogram | undefined> => {
   const { table, conditions = [], days } = wantedRows(aggregate) ?? {};
   for (const condition of conditions) {
     const { by, values = [] } = choiceIn(condition) ?? {};
@@ -193,21 +172,4 @@ const guessedHistogram = async (
     return histogramOf(picked, growth, stored, stored.histogram);
   }
   return undefined;
-};
-
-/**
- * By the key of a sum, a guess of its histogram, where its question picks values of a column by
- * which a stored table is split. A guess can refuse a question for free, and never gives a bound.
- */
-export const guessedHistograms = async (
-  tasks: readonly StoredTask[],
-  report: Report,
-  keys: ReadonlySet<string>,
-): Promise<Map<string, NormHistogram>> => {
-  const found = new Map<string, NormHistogram>();
-  for (const { aggregate, index, key } of sumsWith(report, keys)) {
-    const histogram = await guessedHistogram(tasks, aggregate, aggregate.sums[index]!);
-    if (histogram) found.set(key, histogram);
-  }
-  return found;
-};
+});

@@ -2,7 +2,7 @@
  * Finds what earlier Tasks tell about the size of a sum (ADR 0097). An earlier result asked the
  * same sum with the same conditions and cells, perhaps for another period of the same length.
  */
-import { parseDay, type ReportPlan } from '@scs/protocol/sql';
+import { isJoin, parseDay, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError } from '../../../errors.ts';
 import { total, type NormHistogram } from '../../answer/clipping/histogram.ts';
 import type { AggregateAnswer } from '../../answer/sums.ts';
@@ -85,7 +85,7 @@ const resultsOf = (release: ReleasedTask): EarlierResult[] => {
 };
 
 /** Another question's Task only saves budget, so no question waits for one or fails by one. */
-export const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
+const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
   try {
     return isRunning ? undefined : await open();
   } catch (error) {
@@ -93,6 +93,15 @@ export const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<Rel
     throw error;
   }
 };
+
+/** The tables that `tasks` hold outside of joins, newest first. */
+export const storedTables = (tasks: readonly StoredTask[]) =>
+  tasks.flatMap(({ plan }, at) =>
+    plan.statements.flatMap((statement, place) => {
+      const open = () => openIfAtHand(tasks[at]!).then((release) => release && answersByIndex(release)[place]);
+      return statement.kind === 'sums' && !isJoin(plan) ? [{ plan, statement, open }] : [];
+    }),
+  );
 
 /** For each sum the newest answer among `tasks`, or else the newest histogram. */
 export const earlierResultsIn = async (

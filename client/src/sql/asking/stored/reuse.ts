@@ -21,7 +21,8 @@ export interface ReleasedAnswer extends DerivableAnswer, AggregateSource {
   readonly bounds: readonly number[];
 }
 
-const answersOf = (release: ReleasedTask) => readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
+export const answersOf = (release: ReleasedTask) =>
+  readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
 
 /** The answer to each statement of a result's plan. One that finds bounds has none. */
 export const answersByIndex = (release: ReleasedTask): (ReleasedAnswer | undefined)[] => {
@@ -53,8 +54,8 @@ export const answersIn = (release: ReleasedTask): Map<string, ReleasedAnswer> =>
     answersByIndex(release).flatMap((answer) => (answer ? [[statementKey(release.plan, answer.planned), answer]] : [])),
   );
 
-export const histogramKeys = (plan: ReportPlan): string[][] =>
-  plan.statements.map((statement) =>
+export const histogramKeys = (plan: ReportPlan): string[] =>
+  plan.statements.flatMap((statement) =>
     statement.kind === 'lengths' ? statement.histograms.map(({ of }) => sumKey(plan, statement, of)) : [],
   );
 
@@ -82,7 +83,7 @@ const inWholePeople = ({ values, deviation, ...rest }: NormHistogram): NormHisto
 
 /** The histograms of a result, by the keys of their sums. */
 export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> => {
-  const keys = histogramKeys(release.plan).flat();
+  const keys = histogramKeys(release.plan);
   return new Map(histogramsByIndex(release).map((histogram, i) => [keys[i]!, inWholePeople(histogram)]));
 };
 
@@ -106,12 +107,8 @@ const isAccurateEnough = (
     reportsScaling &&
     sums.every(({ sum, rho, bound, source }, i) => {
       if (!isMeasured(aggregate, i) && !needsNoSum) return true;
-      if (
-        (source === 'given' || source === 'statement') &&
-        isMeasured(aggregate, i) &&
-        stored.sums[i]!.length !== boundText(bound)
-      )
-        return false;
+      const isFixed = (source === 'given' || source === 'statement') && isMeasured(aggregate, i);
+      if (isFixed && stored.sums[i]!.length !== boundText(bound)) return false;
       if (within !== undefined && isShownDirectly(aggregate, i))
         return Z95 * deviations[i]! <= inUnitOf(aggregate.sums[i]!, within) * 1.001;
       return deviations[i]! / Number(stored.sums[i]!.length) <= unitNoise(rho * SAME_BUDGET, draws) * sum.sensitivity;
@@ -143,23 +140,6 @@ export const storedAnswers = async (
     // Only its result tells whether a Task shared its noise as well as a new one would.
     const fitting = release ? fittingWith(Math.max(draws, noiseDraws(release))) : [];
     for (const [key, answer] of release ? answersIn(release) : []) if (fitting.includes(key)) found.set(key, answer);
-  }
-  return found;
-};
-
-/** For each key, the newest stored histogram that `accepts` takes. */
-export const storedHistograms = async (
-  tasks: readonly StoredTask[],
-  keys: ReadonlySet<string>,
-  accepts: (key: string, histogram: NormHistogram) => boolean,
-): Promise<Map<string, NormHistogram>> => {
-  const found = new Map<string, NormHistogram>();
-  const isMissing = (key: string): boolean => keys.has(key) && !found.has(key);
-  for (const { plan, open } of tasks) {
-    if (found.size === keys.size) break;
-    const release = histogramKeys(plan).flat().some(isMissing) ? await open() : undefined;
-    for (const [key, histogram] of release ? histogramsIn(release) : [])
-      if (isMissing(key) && accepts(key, histogram)) found.set(key, histogram);
   }
   return found;
 };

@@ -172,7 +172,7 @@ export const product = (rows: PersonRelation, factor: Factor, paired?: string): 
   };
 };
 
-const conjunctsOf = (condition: Expression): Expression[] =>
+export const conjunctsOf = (condition: Expression): Expression[] =>
   condition.op === 'and' ? condition.args.flatMap(conjunctsOf) : [condition];
 
 /**
