@@ -4,12 +4,17 @@
  */
 import { atRiskOf, type LifeTable, type Vector } from '@scs/protocol/plan';
 import type { Estimate, SurvivalCurve } from '../../api.ts';
+import { Z95 } from '../../sql/answer/gaussian.ts';
 import { around, mapped, sum } from './estimates.ts';
 
+/** The count of people at risk adds up the noise of all later times. */
+const noiseAtRisk = ({ events }: LifeTable, noise: number, at: number): number =>
+  noise * Math.sqrt(2 * (events.length - at));
+
 /** The number of times, from the first, at which `least` are at risk and noise can't explain it. */
-export const visibleTimes = (table: LifeTable, noise: number, least: number): number => {
+export const visibleTimes = (table: LifeTable, noise: number, least: number, deviations = 3): number => {
   const atRisk = atRiskOf(table);
-  const end = atRisk.findIndex((count, i) => count < Math.max(least, 3 * noise * Math.sqrt(2 * (atRisk.length - i))));
+  const end = atRisk.findIndex((count, i) => count < Math.max(least, deviations * noiseAtRisk(table, noise, i)));
   return end < 0 ? atRisk.length : end;
 };
 
@@ -25,9 +30,12 @@ const decreasing = (values: Vector): number[] => {
   return pools.flatMap((pool) => pool.map(() => mean(pool)));
 };
 
-/** Each interval has Greenwood's variance, and that of the noise by the delta method. */
+/**
+ * Each interval has Greenwood's variance, and that of the noise by the delta method. The curve ends
+ * where the interval of the people at risk reaches zero.
+ */
 export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, least: number): SurvivalCurve['points'] => {
-  const atRisk = atRiskOf(table).slice(0, visibleTimes(table, noise, least));
+  const atRisk = atRiskOf(table).slice(0, visibleTimes(table, noise, least, Z95));
   const survivors = atRisk.map((count, i) => Math.max(count - table.events[i]!, 1e-6));
   const curve: number[] = [];
   const greenwood: number[] = [];
@@ -44,7 +52,14 @@ export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, leas
     // Greenwood's formula gives no width before the first event, so this allows for two more.
     const unseen = 2 * ((curve[at - 1] ?? 1) / atRisk[at]!) ** 2;
     const estimate = around(Math.min(value, 1), Math.sqrt(curve[at]! ** 2 * relative + unseen));
-    return { time: times[at]!, ...mapped(estimate, (share) => Math.min(Math.max(share, 0), 1)) };
+    // With few people at risk, the curve falls faster than the delta method's straight line.
+    const fewer = Z95 * noiseAtRisk(table, noise, at);
+    const withFewer = atRisk
+      .slice(0, at + 1)
+      .reduce((share, count, i) => (share * Math.max(0, survivors[i]! - fewer)) / (count - fewer), 1);
+    const bend = Math.max(0, curve[at]! * (1 - fewer * greenwood[at]!) - withFewer);
+    const bent = { ...estimate, low: estimate.low - bend };
+    return { time: times[at]!, ...mapped(bent, (share) => Math.min(Math.max(share, 0), 1)) };
   });
 };
 

@@ -17,6 +17,7 @@ import {
   type PlainRow,
 } from '../testing/studies.ts';
 import { chiSquareTail, sum } from './estimates.ts';
+import { kaplanMeier } from './kaplan-meier.ts';
 
 const holds = ({ low, high }: Estimate, truth: number): boolean => low <= truth && truth <= high;
 const share = (held: readonly boolean[]): number => held.filter(Boolean).length / held.length;
@@ -105,6 +106,18 @@ describe('with noise', { timeout: 60_000 }, () => {
     expect(share(men.map(({ median }) => holds(median, Math.LN2 / HAZARDS[1])))).toBeGreaterThan(0.93);
     expect(share(men.map(({ hazardRatio }) => holds(hazardRatio!, 1.5)))).toBeGreaterThan(0.9);
     expect(share(fits.map(({ logRank }) => logRank!.p < 0.05))).toBeGreaterThan(0.8);
+  });
+
+  test('a band goes on while few are at risk, and holds there', () => {
+    const normal = seededNormal(1);
+    const times = range(40);
+    const noised = (count: (time: number) => number): number[] => times.map((time) => count(time) + 8 * normal());
+    const held = range(200).map(() => {
+      const table = { events: noised((t) => (t < 15 ? 30 : 0)), censored: noised((t) => (t === 20 ? 150 : 0)) };
+      const point = kaplanMeier(table, times, 8, 60)[14];
+      return point !== undefined && holds(point, 150 / 600);
+    });
+    expect(share(held)).toBeGreaterThan(0.8);
   });
 
   if (LONG_RUN)
