@@ -129,6 +129,25 @@ export const FAR_MINORITY = {
 };
 
 /**
+ * The Pareto tails that an interval allows for, unless they lack so many `deviations` of people.
+ * Evidence: the tuning half of sql-studies, and test/sql/minority.long.test.ts. With 1.5
+ * deviations, flchain's sum(kappa * lambda) holds in about 70 %.
+ */
+export const POWER_LAW = {
+  /** The fitted tails have 2 and more. The heaviest need a closer fit, or most sums get wide. */
+  tails: [
+    { index: 1.1, deviations: 0.5 },
+    { index: 1.2, deviations: 1 },
+    { index: 1.3, deviations: 1.5 },
+    ...[1.4, 1.5, 1.6, 1.8].map((index) => ({ index, deviations: 2.5 })),
+  ],
+  /** A tail starts at the last bin with so many deviations of people. */
+  clear: 6,
+  /** It ends where a bin expects fewer people than this. */
+  fewest: 0.2,
+};
+
+/**
  * A percentile's end this many times beyond its estimate is one of the grid, and so is left open.
  */
 export const OPEN_PERCENTILE = 100;

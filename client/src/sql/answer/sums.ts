@@ -62,3 +62,6 @@ export interface PlainSum {
   readonly released: Estimate;
   readonly bound: number;
 }
+
+export const isScaledWith = (factors: readonly (number | undefined)[], index: number, other: number): boolean =>
+  other === index || (factors[index] !== undefined && factors[other] === factors[index]);

@@ -4,6 +4,7 @@ import { binCount, cellCount, type Contribution } from '@scs/protocol/sql';
 import { UsageError } from '../../../errors.ts';
 import { Z95 } from '../../answer/gaussian.ts';
 import { boundText, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import { isScaledWith } from '../../answer/sums.ts';
 import { weighted } from '../../cell-weights.ts';
 import { centringOf, momentsAt, rangeWithin, recentred, type Moments, type ValueRange } from '../../centring.ts';
 import { hasKnownBound, isMeasured, sizedAs } from '../../planner/assemble/sums-statements.ts';
@@ -63,9 +64,6 @@ export const unitNoise = (rho: number, draws: number): number => Math.sqrt(draws
 /** The half width of a typical cell's interval. `noise` is for each unit of the bound. */
 export const halfWidthAt = ({ bound, choice }: Pick<SumBudget, 'bound' | 'choice'>, noise: number): number =>
   choice ? expectedHalfWidth(choice, noise) : Z95 * noise * bound;
-
-export const isScaledWith = (factors: PrivateAggregate['factors'], index: number, other: number): boolean =>
-  other === index || (factors[index] !== undefined && factors[other] === factors[index]);
 
 /** Whether a bound is sought within the sum's declared range. A statistic of two keeps both. */
 const isWide = ({ sums, block }: PrivateAggregate, index: number): boolean =>

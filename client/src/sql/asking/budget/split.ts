@@ -2,11 +2,12 @@
 import { MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
 import { boundText, total } from '../../answer/clipping/histogram.ts';
+import { isScaledWith } from '../../answer/sums.ts';
 import { assemble, type Over } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
 import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../../planner/model.ts';
 import { BUDGET_SPLIT } from '../../tuning.ts';
-import { boundOf, cellsIn, isScaledWith, type KnownBounds, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
+import { boundOf, cellsIn, type KnownBounds, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 
 /** From nine cells on, the bound 1 could count a person as a third or less. */
 const MANY_CELLS_NORM = 3;
