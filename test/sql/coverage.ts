@@ -4,6 +4,8 @@ import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts'
 
 /** A noised number beside its truth. */
 export interface Compared {
+  /** Set beside an open interval: the one that holds without a bias. */
+  readonly unbiased?: { readonly low: number; readonly high: number } | undefined;
   readonly value: number;
   readonly low: number;
   readonly high: number;

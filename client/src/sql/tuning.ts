@@ -134,7 +134,7 @@ export const FAR_MINORITY = {
  * deviations, flchain's sum(kappa * lambda) holds in about 70 %.
  */
 export const POWER_LAW = {
-  /** The fitted tails have 2 and more. The heaviest need a closer fit, or most sums get wide. */
+  /** The heaviest need a closer fit, or most sums would be wide. */
   tails: [
     { index: 1.1, deviations: 0.5 },
     { index: 1.2, deviations: 1 },

@@ -72,7 +72,8 @@ const measure = async (
         const { statements } = await asking(group.runner({ seed: `${name} ${rho} ${draw}`, noise }));
         for (const [i, { result }] of statements.entries()) numbers[i]!.push(...compared(result, truths[i]!));
       }
-      return numbers.map(scoreOf);
+      // Release 4's bounds are given by hand here, and an open interval would always hold.
+      return numbers.map((own) => scoreOf(own.map((one) => ({ ...one, ...one.unbiased }))));
     };
     const budget = rho * truths.length;
     const preparation = await prepare(report, { rho: budget, maxRho: budget, fresh: true }, setting, group.runner());
