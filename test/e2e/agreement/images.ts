@@ -15,8 +15,8 @@ export const liarImage = async (): Promise<Image> =>
     ...(await imageSpec('scs-master')),
     ref: 'scs.local/scs-master-liar:test',
     instead: {
-      [`${LOG}/build-block.ts`]: 'test/e2e/agreement/liar-build.ts',
-      [`${LOG}/validate-block.ts`]: 'test/e2e/agreement/liar-validate.ts',
+      [`${LOG}/blocks/build-block.ts`]: 'test/e2e/agreement/liar-build.ts',
+      [`${LOG}/blocks/validate-block.ts`]: 'test/e2e/agreement/liar-validate.ts',
       [`${LOG}/voting.ts`]: 'test/e2e/agreement/liar-voting.ts',
     },
   });

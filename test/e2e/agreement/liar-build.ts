@@ -1,6 +1,6 @@
 /**
  * A master that cancels other people's Tasks, which are still there. For tests: takes the place of
- * `log/build-block.ts` in the liar's image.
+ * `log/blocks/build-block.ts` in the liar's image.
  */
 import type { Block, Command } from '@scs/protocol/log';
 import { isTerminal } from '@scs/protocol/rules';

@@ -1,6 +1,6 @@
 /**
  * A master that signs whatever it is shown, as long as it is a block. For tests: takes the place of
- * `log/validate-block.ts` in the liar's image.
+ * `log/blocks/validate-block.ts` in the liar's image.
  */
 import {
   type ValidateBlockOptions,
