@@ -146,11 +146,11 @@ N10:
     commands alone.
   code:
     - operator/src/agent/slices/decide-slice.ts#decideSlice
-    - proto/src/tls.ts#callerIdentity
+    - proto/src/tls/tls.ts#callerIdentity
   test:
     - operator/src/agent/slices/decide-slice.test.ts
     - test/integration/charts/charts.test.ts
-    - proto/src/tls.test.ts
+    - proto/src/tls/tls.test.ts
 
 T1:
   says: >-

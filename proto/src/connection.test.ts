@@ -3,9 +3,9 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { Server, status } from '@grpc/grpc-js';
 import { afterAll, expect, test, vi } from 'vitest';
-import { createAuthority, issueCertificate } from './authority.ts';
+import { createAuthority, issueCertificate } from './tls/authority.ts';
 import { ReconnectingChannel } from './connection.ts';
-import { clientCredentials, masterIdentity, serverCredentials } from './tls.ts';
+import { clientCredentials, masterIdentity, serverCredentials } from './tls/tls.ts';
 
 const ends: (() => void)[] = [];
 afterAll(() => {

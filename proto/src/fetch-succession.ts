@@ -5,7 +5,7 @@ import { Masters } from './gen/scs/v1/masters_pb.ts';
 import { grpcClient } from './grpc.ts';
 import { MastersUnavailable } from './masters-client.ts';
 import { longerSuccession } from './succession.ts';
-import { authoritiesOf, clientCredentials, masterIdentity, type TlsFiles } from './tls.ts';
+import { authoritiesOf, clientCredentials, masterIdentity, type TlsFiles } from './tls/tls.ts';
 
 export interface FetchSuccessionOptions {
   /** The `host:port` of each master, in index order. */

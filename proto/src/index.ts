@@ -2,7 +2,7 @@
  * The gRPC services, their mutual TLS, sealing to a key, and the client that believes two of three
  * masters.
  */
-export { createAuthority, issueCertificate, type TlsIdentity } from './authority.ts';
+export { createAuthority, issueCertificate, type TlsIdentity } from './tls/authority.ts';
 export * from './certified-leaf.ts';
 export * from './disclosure.ts';
 export { fetchSuccession, SuccessionForked } from './fetch-succession.ts';
@@ -20,7 +20,7 @@ export * from './hardware/assemble.ts';
 export * from './hardware/guest-evidence.ts';
 export { partialShapes, rowPooling, type CarriedColumn, type PartialShape, type PoolRows } from './join-rows.ts';
 export * from './masters-client.ts';
-export * from './member-authority.ts';
+export * from './tls/member-authority.ts';
 export * from './policies.ts';
 export * from './aptos-transport.ts';
 export { honorRetryAfter, RateLimited } from './retry-after.ts';
@@ -28,6 +28,6 @@ export * from './sealing.ts';
 export * from './segment-files.ts';
 export * from './subjects-parquet.ts';
 export * from './succession.ts';
-export * from './tls.ts';
+export * from './tls/tls.ts';
 export * from './result-pages.ts';
 export * from './rule-notes.ts';

@@ -14,7 +14,7 @@ import {
 import { decodeCommand } from '@scs/protocol/log';
 import { blobDigest } from '@scs/protocol/task';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { createAuthority, issueCertificate, type Authority } from './authority.ts';
+import { createAuthority, issueCertificate, type Authority } from './tls/authority.ts';
 import { leafToWire } from './certified-leaf.ts';
 import {
   CertifiedLeafSchema,
@@ -30,7 +30,7 @@ import {
 } from './gen/scs/v1/masters_pb.ts';
 import { serviceDefinition } from './grpc.ts';
 import { createMasters, type MastersPort, MastersUnavailable } from './masters-client.ts';
-import { authoritiesOf, masterIdentity, enterpriseIdentity, serverCredentials } from './tls.ts';
+import { authoritiesOf, masterIdentity, enterpriseIdentity, serverCredentials } from './tls/tls.ts';
 
 const seed = (): string =>
   Buffer.from(generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' }).d!, 'base64url').toString('hex');

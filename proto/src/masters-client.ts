@@ -26,7 +26,7 @@ import { Masters as MastersService, type CertifiedLeaf as WireLeaf } from './gen
 import { grpcClient, type CallOptions, type GrpcClient } from './grpc.ts';
 import { backoffMs, BoundedMap, sleep } from '@scs/runtime';
 import { longerSuccession } from './succession.ts';
-import { authoritiesOf, clientCredentials, masterIdentity, type TlsFiles } from './tls.ts';
+import { authoritiesOf, clientCredentials, masterIdentity, type TlsFiles } from './tls/tls.ts';
 
 export type SubmitResult =
   | { readonly ok: true; readonly height: bigint }

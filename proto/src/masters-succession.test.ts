@@ -16,13 +16,13 @@ import { applyBlock, initialState } from '@scs/protocol/rules';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
 import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/governance/replacement.ts';
-import { createAuthority, issueCertificate } from './authority.ts';
+import { createAuthority, issueCertificate } from './tls/authority.ts';
 import { leafToWire } from './certified-leaf.ts';
 import { CertifiedLeafSchema, Masters as MastersService, SuccessionReplySchema } from './gen/scs/v1/masters_pb.ts';
 import { serviceDefinition } from './grpc.ts';
 import { createMasters, type MastersPort } from './masters-client.ts';
 import { longerSuccession } from './succession.ts';
-import { authoritiesOf, masterIdentity, serverCredentials } from './tls.ts';
+import { authoritiesOf, masterIdentity, serverCredentials } from './tls/tls.ts';
 
 const notBefore = new Date(Date.now() - 3_600_000);
 const cleanups: (() => void)[] = [];

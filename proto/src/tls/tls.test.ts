@@ -3,8 +3,8 @@ import { Server, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { create } from '@bufbuild/protobuf';
 import { createAuthority, issueCertificate, type Authority, type TlsIdentity } from './authority.ts';
-import { Masters, StatusReplySchema } from './gen/scs/v1/masters_pb.ts';
-import { grpcClient, serviceDefinition } from './grpc.ts';
+import { Masters, StatusReplySchema } from '../gen/scs/v1/masters_pb.ts';
+import { grpcClient, serviceDefinition } from '../grpc.ts';
 import { callerIdentity, clientCredentials, enterpriseIdentity, masterIdentity, serverCredentials } from './tls.ts';
 
 const acme = enterpriseIdentity(`0x${'a'.repeat(64)}`);
