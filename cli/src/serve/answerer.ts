@@ -16,13 +16,13 @@ import {
   type StatementResult,
 } from '@scs/client/sql';
 import type { Row } from '@scs/client/postgres';
+import { BoundedMap } from '@scs/runtime';
 import type { Invocation } from '../shell/command.ts';
 import { askOptions } from '../sql/options.ts';
 import { errorNotes, inSettings, priceNote, rowsOf, stateErrorOf, type Display } from './answers.ts';
 import { withRulesInComments } from './rule-comments.ts';
 import type { EnginePool } from './engine-pool.ts';
 import { JSON_TYPE, type Period, type Question, type Settings, type Shape } from './engine/calls.ts';
-import { Recent } from './recent.ts';
 import { notice, sqlError, warning, type Notice } from './wire/errors.ts';
 
 export type AskingSession = Pick<Session, 'rules' | 'tables' | 'quote' | 'ask' | 'spent'>;
@@ -53,8 +53,8 @@ export class Answerer {
   readonly #engines: EnginePool;
   readonly #terminal: Pick<Invocation, 'err' | 'now'>;
   /** The intervals of a computed column take 199 runs of its statement. */
-  readonly #results = new Recent<StatementResult>(REMEMBERED_RESULTS);
-  readonly #logged = new Recent<true>(REMEMBERED_ANSWERS);
+  readonly #results = new BoundedMap<string, StatementResult>(REMEMBERED_RESULTS);
+  readonly #logged = new BoundedMap<string, true>(REMEMBERED_ANSWERS);
   readonly #periods: Record<string, Period> = {};
 
   /** The session must have these caps. */
@@ -143,7 +143,8 @@ export class Answerer {
         release: { task: release.task, threshold: release.threshold, plan: release.plan },
       }));
       const result = this.#results.get(key) ?? (await this.#engines.call(signal, 'result', statement, cells));
-      return this.#results.obtain(key, () => result);
+      this.#results.set(key, result);
+      return result;
     };
   }
 
@@ -188,7 +189,7 @@ export class Answerer {
     const tasks = answer.statements[0]!.answers.map(({ release }) => release.task);
     const key = JSON.stringify([question.report.source.text, question.notices, tasks]);
     const isNew = !this.#logged.get(key);
-    this.#logged.obtain(key, () => true);
+    this.#logged.set(key, true);
     if (!isPaid && !isNew) return;
     if (!isPaid) this.#terminal.err(`Stored answer: ${shortText(question)}`);
     const lines = notices.map(({ severity, message }) => `${severity === 'WARNING' ? 'Warning' : 'Note'}: ${message}`);

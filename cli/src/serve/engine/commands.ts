@@ -10,12 +10,12 @@ const CURSOR = { binary: 0x1, hold: 0x20 };
 /** FETCH ALL has the largest number that the parser can hold. */
 const ALL_ROWS = 2 ** 31 - 1;
 
-const unsupported = (message: string): Command => ({ kind: 'refused', state: 'featureNotSupported', message });
-const READ_ONLY: Command = {
-  kind: 'refused',
-  state: 'readOnlySqlTransaction',
-  message: 'This server only reads. It takes SELECT, EXPLAIN, COPY TO STDOUT, cursors, SET and SHOW.',
-};
+const refused = (state: keyof typeof SQLSTATE, message: string): Command => ({ kind: 'refused', state, message });
+const unsupported = (message: string): Command => refused('featureNotSupported', message);
+const READ_ONLY = refused(
+  'readOnlySqlTransaction',
+  'This server only reads. It takes SELECT, EXPLAIN, COPY TO STDOUT, cursors, SET and SHOW.',
+);
 
 const constantText = ({ sval, ival, fval }: A_Const = {}): string =>
   sval ? (sval.sval ?? '') : (fval?.fval ?? String(ival?.ival ?? 0));
@@ -71,11 +71,7 @@ const commandOf = (node: Node, postgres: Postgres): Command => {
   if ('CopyStmt' in node && (node.CopyStmt.is_from || node.CopyStmt.filename !== undefined)) return READ_ONLY;
   // COPY reads a table without a plan, and so would show it as empty.
   if (as('CopyStmt', node)?.relation)
-    return {
-      kind: 'refused',
-      state: 'insufficientPrivilege',
-      message: "A table's rows are private. Write COPY (SELECT ...) TO STDOUT.",
-    };
+    return refused('insufficientPrivilege', "A table's rows are private. Write COPY (SELECT ...) TO STDOUT.");
   const command = queryCommand(node);
   if (command.kind !== 'query' || !('DeclareCursorStmt' in node)) return command;
   const { portalname, query, options = 0 } = node.DeclareCursorStmt;

@@ -9,7 +9,7 @@ import { tablesOf, type Table } from '@scs/protocol/sql';
 import { statementResult, type DerivableAnswer, type PrintableStatement, type StatementResult } from '@scs/client/sql';
 import { as, findAll, functionName } from '@scs/client/syntax-tree';
 import { quoteLiteral, type Postgres, type Row } from '@scs/client/postgres';
-import { Recent } from '../recent.ts';
+import { BoundedMap } from '@scs/runtime';
 import { sqlError } from '../wire/errors.ts';
 import { NO_PARAMETERS, type Formats } from '../wire/messages.ts';
 import {
@@ -50,7 +50,7 @@ const configuredNames = (node: Node): string[] =>
 export class Engine {
   readonly #database: Database;
   readonly #postgres: Postgres;
-  readonly #plans = new Recent<Question>(REMEMBERED_PLANS);
+  readonly #plans = new BoundedMap<string, Question>(REMEMBERED_PLANS);
   #catalogue: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };
   #tables: readonly Table[] = [];
 
@@ -150,10 +150,12 @@ export class Engine {
       tables.map((one) => [one.table.name, one.period]),
       adapts,
     ]);
-    const question = this.#plans.obtain(key, () => {
+    let question = this.#plans.get(key);
+    if (!question) {
       this.#use(PLANNER_SETTINGS);
-      return planQuestion({ select, choices, text, tables, adapts }, this.#catalogue, postgres);
-    });
+      question = planQuestion({ select, choices, text, tables, adapts }, this.#catalogue, postgres);
+    }
+    this.#plans.set(key, question);
     return { kind: explain ? 'explain' : 'ask', question, shape };
   }
 

@@ -15,7 +15,7 @@ import {
 } from '@scs/client/planner';
 import { findAll } from '@scs/client/syntax-tree';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
-import { SQLSTATE, SqlStateError, type Notice } from '../wire/errors.ts';
+import { sqlError, SQLSTATE, SqlStateError, type Notice } from '../wire/errors.ts';
 import type { Period, Question } from './calls.ts';
 import { placeOf } from './catalogue.ts';
 import { takeIntervalEnds } from './interval-ends.ts';
@@ -52,9 +52,7 @@ export const takeChoicesOf: typeof takeChoices = (tree) => {
   try {
     return takeChoices(tree);
   } catch (error) {
-    throw error instanceof Refusal
-      ? new SqlStateError({ code: SQLSTATE[STATES[error.code]], message: error.message })
-      : error;
+    throw error instanceof Refusal ? sqlError(STATES[error.code], error.message) : error;
   }
 };
 
@@ -92,15 +90,9 @@ export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postg
   const { select, tables } = draft;
   const before = JSON.stringify(select);
   const ownText = (): string | undefined => (JSON.stringify(select) === before ? draft.text : undefined);
+  const text = (): string => ownText() ?? postgres.deparse({ SelectStmt: withChoices(select, draft.choices) });
   const plan = (): Question['report'] =>
-    planReport(
-      {
-        text: ownText() ?? postgres.deparse({ SelectStmt: withChoices(select, draft.choices) }),
-        name: 'As the server wrote it',
-      },
-      catalogue,
-      postgres,
-    );
+    planReport({ text: text(), name: 'As the server wrote it' }, catalogue, postgres);
   for (const { table } of tables) nameDomain(select, table, tablesOf(catalogue));
   const ends = takeIntervalEnds(select);
   try {
@@ -116,8 +108,7 @@ export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postg
       return { report: plan(), ends, notices };
     }
   } catch (error) {
-    if (error instanceof PostgresError)
-      throw new SqlStateError({ code: SQLSTATE.dataException, message: error.message });
+    if (error instanceof PostgresError) throw sqlError('dataException', error.message);
     throw error instanceof SqlError ? refusalOf(error, ownText()) : error;
   }
 };
