@@ -77,8 +77,10 @@ const listedFor = (rule: DerivationRule): Candidate[] => {
 const typedCandidates = (column: TableColumn, constants: readonly string[], today: string): [string, Candidate[]] => {
   const rule = column.attribute.derivation;
   if (rule.kind === 'boolean' || rule.kind === 'nullableBoolean') {
-    const [yes = '1', no = '0'] = rule.kind === 'boolean' ? [rule.values[0], UNLISTED] : [];
-    return ['boolean', Object.entries({ true: yes, false: no }).map(([value, stored]) => ({ value, stored }))];
+    const isListed = rule.kind === 'boolean';
+    const yes = { value: 'true', stored: isListed ? (rule.values[0] ?? '1') : '1' };
+    const no = { value: 'false', stored: isListed ? UNLISTED : '0' };
+    return ['boolean', [yes, no]];
   }
   if (rule.kind === 'timestamp') {
     // The step is prime to a day's minutes, so the times spread over all hours.
