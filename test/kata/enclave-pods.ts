@@ -24,7 +24,8 @@ const config = {
 const [enterprise, task] = [`0x${'a1'.repeat(32)}`, '0b5e7c1a-93f4-4d28-a6b0-7f1c2e9d8a34'];
 const slice = { namespace: 'alder', role: 'slice', vault: 'shoppers', task, subjects: 2 ** 20 } as const;
 const aggregator = { namespace: 'alder', role: 'aggregator', vault: undefined, task } as const;
-const podOf = (part: Parameters<typeof slicePodSpec>[0]) => slicePodSpec(part, config, enterprise, false);
+const podOf = (part: Parameters<typeof slicePodSpec>[0]) =>
+  slicePodSpec(part, { config, enterprise, simulated: false });
 const vault = {
   metadata: { name: 'shoppers', namespace: 'alder', uid: 'u' },
   spec: { enterprise, domains: [{ name: 'retail.purchase', usages: ['marketing'], classes: ['query'] }], sizeBand: 1 },

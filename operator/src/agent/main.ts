@@ -23,7 +23,7 @@ import {
   Worker,
   type TlsFiles,
 } from '@scs/proto';
-import { reachMaster, realClock } from '@scs/runtime';
+import { guestAnnotations, reachMaster, realClock } from '@scs/runtime';
 import { createCluster, type Cluster } from '../kube/client.ts';
 import { createEventRecorder, type EventRecorder } from '../kube/events.ts';
 import { startHealth, type Health } from '../kube/health.ts';
@@ -37,7 +37,6 @@ import { markVaultsUnknown } from './vaults/agent-stopped.ts';
 import { checkAgentKey, readAgentKey, ENTERPRISE_KEY_WARNING, type AgentKey } from './agent-key.ts';
 import { readConfig, type AgentConfig } from './config.ts';
 import { deregisterDeletedVaults } from './vaults/deleted-vaults.ts';
-import { withGuest } from './guest.ts';
 import { waitForMembership } from './membership.ts';
 import { configUnder, readReleases, type Releases } from './releases.ts';
 import { recoveriesOf } from './slices/recoveries.ts';
@@ -143,9 +142,11 @@ interface Informers {
  * Reads the configuration and the keys, and makes the clients of the cluster and of the masters.
  */
 const connectAgent = async (): Promise<Agent> => {
-  const settings = await withGuest(readConfig(process.env));
+  const settings = readConfig(process.env);
+  const { initdataFile, runtimeClass } = settings;
+  const forKata = initdataFile && { guest: guestAnnotations(await readFile(initdataFile), runtimeClass) };
   const identity = await loadIdentity(settings);
-  const config = { ...settings, recoveries: recoveriesOf(identity.genesis) };
+  const config = { ...settings, ...forKata, recoveries: recoveriesOf(identity.genesis) };
   const kubeConfig = new KubeConfig();
   kubeConfig.loadFromDefault();
   const cluster = createCluster(kubeConfig, { fieldManager: 'scs-agent', userAgent: 'scs-agent' });
@@ -183,11 +184,12 @@ const startInformers = (
   tasksOfWarmPod: (pod: string) => readonly string[],
   signal: AbortSignal,
 ): Informers => {
-  const inNamespace = { cluster, namespace: config.namespace, signal, logger: log };
+  const watched = (kind: kinds.ResourceKind) => {
+    const observer = informerMetrics(registry, kind.kind);
+    return { cluster, kind, namespace: config.namespace, signal, logger: log, observer };
+  };
   const vaults = startInformer<Vault & Pod>({
-    ...inNamespace,
-    kind: kinds.scpKind('Vault'),
-    observer: informerMetrics(registry, 'Vault'),
+    ...watched(kinds.scpKind('Vault')),
     onChange: ({ object }) => {
       queue.add(`vault:${object.metadata.name}`);
       queue.add(warmKey(object.metadata.name));
@@ -195,9 +197,7 @@ const startInformers = (
   });
   const sliceIndex = new SliceIndex();
   const slices = startInformer<Slice & Pod>({
-    ...inNamespace,
-    kind: kinds.scpKind('Slice'),
-    observer: informerMetrics(registry, 'Slice'),
+    ...watched(kinds.scpKind('Slice')),
     onChange: (change) => {
       sliceIndex.update(change);
       queue.add(`slice:${change.object.metadata.name}`);
@@ -212,10 +212,8 @@ const startInformers = (
     signal,
   });
   const pods = startInformer<Pod>({
-    ...inNamespace,
-    kind: kinds.Pod,
+    ...watched(kinds.Pod),
     labelSelector: 'app.kubernetes.io/part-of=symphony',
-    observer: informerMetrics(registry, 'Pod'),
     onChange: ({ object, type }) => {
       void reportCrashes(object, type === 'deleted');
       const slice = object.metadata.labels?.[SLICE_LABEL];
@@ -234,12 +232,10 @@ const startInformers = (
 const createReconcilers = (
   { config, identity, cluster, owner, masters, releases, policies }: Agent,
   { vaults, slices, pods, sliceIndex }: Informers,
-  {
-    queue,
-    events,
-    tasks,
-    aggregates,
-  }: { queue: WorkQueue<string>; events: EventRecorder; tasks: CertifiedTasks; aggregates: boolean },
+  queue: WorkQueue<string>,
+  events: EventRecorder,
+  tasks: CertifiedTasks,
+  aggregates: boolean,
 ): { warm: WarmPods; reconcile: (key: string, stop: AbortSignal) => Promise<Requeue | void> } => {
   const simulated = identity.genesis.enclave.kind === 'simulated';
   const refusals = new Map<string, RegistrationFailure>();
@@ -363,12 +359,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
   });
   const informers: Informers = startInformers(agent, queue, health.registry, (pod) => warm.tasksOf(pod), signal);
   const { vaults, slices, pods } = informers;
-  const { warm, reconcile } = createReconcilers(agent, informers, {
-    queue,
-    events,
-    tasks,
-    aggregates: terms.contributesCompute,
-  });
+  const { warm, reconcile } = createReconcilers(agent, informers, queue, events, tasks, terms.contributesCompute);
 
   health.watchLoop({ name: 'queue', lastProgressAt: () => queue.lastProgressAt(), maxAgeMs: STUCK_MS });
   for (const [name, informer] of Object.entries({ vaults, slices, pods }))

@@ -64,12 +64,8 @@ const waiting = (pod: Pod): Diagnosis | undefined => {
     const reason = state?.waiting?.reason;
     if (!reason || reason === 'PodInitializing' || reason === 'ContainerCreating') continue;
     const said = lastState?.terminated?.message?.trim() || state?.waiting?.message || reason;
-    return (
-      diagnoseTermination(name, lastState?.terminated) ?? {
-        reason,
-        message: `Container ${name}: ${said}`.slice(0, 800),
-      }
-    );
+    const message = `Container ${name}: ${said}`.slice(0, 800);
+    return diagnoseTermination(name, lastState?.terminated) ?? { reason, message };
   }
   return undefined;
 };
@@ -96,13 +92,9 @@ const failed = (pod: Pod): Diagnosis | undefined => {
 export const anyTermination = (pod: Pod): Diagnosis | undefined => {
   for (const { name, state, lastState } of statuses(pod)) {
     const ended = state?.terminated ?? lastState?.terminated;
-    if (ended)
-      return (
-        diagnoseTermination(name, ended) ?? {
-          reason: 'PodEnded',
-          message: `Container ${name} ended with exit code ${ended.exitCode}.`,
-        }
-      );
+    if (!ended) continue;
+    const message = `Container ${name} ended with exit code ${ended.exitCode}.`;
+    return diagnoseTermination(name, ended) ?? { reason: 'PodEnded', message };
   }
   return undefined;
 };

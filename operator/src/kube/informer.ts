@@ -102,11 +102,9 @@ class Reflector<T extends KubeObject> {
   }
 
   #handlerFailed(thrown: unknown): void {
-    this.#options.observer?.handlerFailed();
-    this.#options.logger.error(
-      { plural: this.#options.kind.plural, ...errorFields(thrown) },
-      'an informer handler failed',
-    );
+    const { kind, logger, observer } = this.#options;
+    observer?.handlerFailed();
+    logger.error({ plural: kind.plural, ...errorFields(thrown) }, 'an informer handler failed');
   }
 
   #notify(change: Change<T>): void {

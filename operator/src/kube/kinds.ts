@@ -1,3 +1,4 @@
+import { API_VERSION, GROUP, VERSION } from '@scs/protocol/resources';
 import type { KubeObject } from './objects.ts';
 
 /** Identifies a resource in the API server. */
@@ -43,24 +44,21 @@ export const CustomResourceDefinition = inCluster(
   'CustomResourceDefinition',
 );
 
-export const scpGroup = 'scp.symphony.foundation';
-export const scpVersion = 'v1alpha1';
-
 /** The project's custom resources, both namespaced and cluster-scoped (G7). */
 const scpKinds = {
-  Task: inNamespace(scpGroup, scpVersion, 'tasks', 'Task'),
-  Vault: inNamespace(scpGroup, scpVersion, 'vaults', 'Vault'),
-  Challenge: inNamespace(scpGroup, scpVersion, 'challenges', 'Challenge'),
-  Slice: inNamespace(scpGroup, scpVersion, 'slices', 'Slice'),
-  Proposal: inCluster(scpGroup, scpVersion, 'proposals', 'Proposal'),
-  PolicyVersion: inCluster(scpGroup, scpVersion, 'policyversions', 'PolicyVersion'),
-  Epoch: inCluster(scpGroup, scpVersion, 'epochs', 'Epoch'),
-  Settlement: inCluster(scpGroup, scpVersion, 'settlements', 'Settlement'),
-  Actor: inCluster(scpGroup, scpVersion, 'actors', 'Actor'),
-  Registration: inCluster(scpGroup, scpVersion, 'registrations', 'Registration'),
-  Domain: inCluster(scpGroup, scpVersion, 'domains', 'Domain'),
-  CanonicalAttribute: inCluster(scpGroup, scpVersion, 'canonicalattributes', 'CanonicalAttribute'),
-  QueryAttribute: inCluster(scpGroup, scpVersion, 'queryattributes', 'QueryAttribute'),
+  Task: inNamespace(GROUP, VERSION, 'tasks', 'Task'),
+  Vault: inNamespace(GROUP, VERSION, 'vaults', 'Vault'),
+  Challenge: inNamespace(GROUP, VERSION, 'challenges', 'Challenge'),
+  Slice: inNamespace(GROUP, VERSION, 'slices', 'Slice'),
+  Proposal: inCluster(GROUP, VERSION, 'proposals', 'Proposal'),
+  PolicyVersion: inCluster(GROUP, VERSION, 'policyversions', 'PolicyVersion'),
+  Epoch: inCluster(GROUP, VERSION, 'epochs', 'Epoch'),
+  Settlement: inCluster(GROUP, VERSION, 'settlements', 'Settlement'),
+  Actor: inCluster(GROUP, VERSION, 'actors', 'Actor'),
+  Registration: inCluster(GROUP, VERSION, 'registrations', 'Registration'),
+  Domain: inCluster(GROUP, VERSION, 'domains', 'Domain'),
+  CanonicalAttribute: inCluster(GROUP, VERSION, 'canonicalattributes', 'CanonicalAttribute'),
+  QueryAttribute: inCluster(GROUP, VERSION, 'queryattributes', 'QueryAttribute'),
 } as const;
 export type ScpKind = keyof typeof scpKinds;
 export const scpKind = (kind: ScpKind): ResourceKind => scpKinds[kind];
@@ -103,6 +101,12 @@ export const identityOf = ({
   kind,
   metadata: { name, namespace, uid },
 }: Required<KubeObject>): KubeObject => ({ apiVersion, kind, metadata: { name, namespace: namespace!, uid: uid! } });
+
+/** The object that `applyStatus` takes for a namespaced resource. */
+export const statusPatch = <Status>(kind: ScpKind, of: KubeObject, status: Status): KubeObject & { status: Status } => {
+  const { name, namespace } = of.metadata;
+  return { apiVersion: API_VERSION, kind, metadata: { name, namespace: namespace! }, status };
+};
 
 /** Encodes a name as one path segment, and rejects names that would change the path. */
 const segment = (name: string): string => {

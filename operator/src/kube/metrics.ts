@@ -5,67 +5,36 @@ import type { QueueObserver } from './work-queue.ts';
 /** The buckets, in seconds, range from a cached read to a request timeout. */
 const durationBuckets = [0.001, 0.005, 0.02, 0.1, 0.5, 2, 10, 60];
 
-interface Instruments {
-  readonly depth: Gauge<'queue'>;
-  readonly took: Histogram<'queue' | 'outcome'>;
-  readonly refused: Counter<'queue'>;
-  readonly objects: Gauge<'kind'>;
-  readonly events: Counter<'kind'>;
-  readonly failures: Counter<'kind' | 'code'>;
-}
+type Collect<Label extends string> = (gauge: Gauge<Label>) => void;
 
-const instruments = new WeakMap<Registry, Instruments>();
-
-/** Returns the registry's instruments, which all queues and informers share by label. */
-function instrumentsOf(registry: Registry): Instruments {
-  const made = instruments.get(registry);
-  if (made !== undefined) return made;
+/** Makes each metric of a registry once, so that all queues and informers share theirs by label. */
+export const instrumentsOf = (registry: Registry) => {
   const registers = [registry];
-  const fresh: Instruments = {
-    depth: new Gauge({
-      name: 'scs_queue_depth',
-      help: 'Keys that wait for a reconcile.',
-      labelNames: ['queue'],
-      registers,
-    }),
-    took: new Histogram({
-      name: 'scs_reconcile_seconds',
-      help: 'Duration of a reconcile by its outcome.',
-      labelNames: ['queue', 'outcome'],
-      buckets: durationBuckets,
-      registers,
-    }),
-    refused: new Counter({
-      name: 'scs_queue_refused_total',
-      help: 'Keys refused by a full queue.',
-      labelNames: ['queue'],
-      registers,
-    }),
-    objects: new Gauge({
-      name: 'scs_informer_objects',
-      help: 'Objects in the last list.',
-      labelNames: ['kind'],
-      registers,
-    }),
-    events: new Counter({
-      name: 'scs_informer_events_total',
-      help: 'Watch events, bookmarks included.',
-      labelNames: ['kind'],
-      registers,
-    }),
-    failures: new Counter({
-      name: 'scs_informer_failures_total',
-      help: 'Failed lists, watches and handlers by code.',
-      labelNames: ['kind', 'code'],
-      registers,
-    }),
+  const known = <M>(name: string): M | undefined => registry.getSingleMetric(name) as M | undefined;
+  return {
+    counter: <L extends string>(name: string, help: string, labelNames: L[]): Counter<L> =>
+      known(name) ?? new Counter({ name, help, labelNames, registers }),
+    histogram: <L extends string>(name: string, help: string, labelNames: L[], buckets: number[]): Histogram<L> =>
+      known(name) ?? new Histogram({ name, help, labelNames, buckets, registers }),
+    /** `collect` sets its values before each scrape. */
+    gauge: <L extends string>(name: string, help: string, labelNames: L[], collect?: Collect<L>): Gauge<L> => {
+      const gauge: Gauge<L> =
+        known(name) ?? new Gauge({ name, help, labelNames, registers, collect: () => collect?.(gauge) });
+      return gauge;
+    },
   };
-  instruments.set(registry, fresh);
-  return fresh;
-}
+};
 
 export function queueMetrics(registry: Registry, queue: string): QueueObserver {
-  const { depth, took, refused } = instrumentsOf(registry);
+  const { counter, gauge, histogram } = instrumentsOf(registry);
+  const depth = gauge('scs_queue_depth', 'Keys that wait for a reconcile.', ['queue']);
+  const took = histogram(
+    'scs_reconcile_seconds',
+    'Duration of a reconcile by its outcome.',
+    ['queue', 'outcome'],
+    durationBuckets,
+  );
+  const refused = counter('scs_queue_refused_total', 'Keys refused by a full queue.', ['queue']);
   return {
     depth: (keys) => depth.set({ queue }, keys),
     finished: (outcome, tookMs) => took.observe({ queue, outcome }, tookMs / 1000),
@@ -74,7 +43,13 @@ export function queueMetrics(registry: Registry, queue: string): QueueObserver {
 }
 
 export function informerMetrics(registry: Registry, kind: string): InformerObserver {
-  const { objects, events, failures } = instrumentsOf(registry);
+  const { counter, gauge } = instrumentsOf(registry);
+  const objects = gauge('scs_informer_objects', 'Objects in the last list.', ['kind']);
+  const events = counter('scs_informer_events_total', 'Watch events, bookmarks included.', ['kind']);
+  const failures = counter('scs_informer_failures_total', 'Failed lists, watches and handlers by code.', [
+    'kind',
+    'code',
+  ]);
   return {
     listed: (count) => objects.set({ kind }, count),
     event: () => events.inc({ kind }),

@@ -2,7 +2,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeConfig } from '@kubernetes/client-node';
-import { WOKEN, type Clock } from '@scs/runtime';
+import { readAtMost, WOKEN, type Clock } from '@scs/runtime';
 import { ApiError, errorFromReply, networkError } from './errors.ts';
 
 export interface HttpRequest {
@@ -193,21 +193,9 @@ async function* chunks(
 }
 
 async function readAll(response: http.IncomingMessage, maxBytes: number): Promise<string> {
-  const parts: Buffer[] = [];
-  let size = 0;
-  for await (const part of response as AsyncIterable<Buffer>) {
-    size += part.length;
-    if (size > maxBytes) {
-      response.destroy();
-      throw new ApiError(
-        'TooLarge',
-        response.statusCode ?? 0,
-        `the API server's answer is longer than ${maxBytes} bytes`,
-      );
-    }
-    parts.push(part);
-  }
-  return Buffer.concat(parts).toString('utf8');
+  const tooLarge = (): ApiError =>
+    new ApiError('TooLarge', response.statusCode ?? 0, `the API server's answer is longer than ${maxBytes} bytes`);
+  return (await readAtMost(response, maxBytes, tooLarge)).toString('utf8');
 }
 
 function parseJson(body: string): unknown {

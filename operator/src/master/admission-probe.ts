@@ -91,7 +91,9 @@ export class AdmissionProbe {
     annotations: Record<string, string>,
   ): Promise<string | typeof REFUSED | undefined> {
     try {
-      return (await this.#create(namespace, annotations)).metadata.annotations?.[SUBMITTED_BY];
+      const options = { dryRun: true, attempts: 1, timeoutMs: 5_000 };
+      const stored = await this.#cluster.create(probeTask(namespace, annotations), options);
+      return stored.metadata.annotations?.[SUBMITTED_BY];
     } catch (thrown) {
       if (
         isApiError(thrown, 'Forbidden', 'Invalid') &&
@@ -101,9 +103,5 @@ export class AdmissionProbe {
         return REFUSED;
       throw thrown;
     }
-  }
-
-  #create(namespace: string, annotations: Record<string, string>): Promise<TaskObject> {
-    return this.#cluster.create(probeTask(namespace, annotations), { dryRun: true, attempts: 1, timeoutMs: 5_000 });
   }
 }

@@ -26,6 +26,7 @@ export interface MasterInputs {
   readonly witness: Witness;
   /** Returns whether all Tasks have been listed. */
   readonly isListed: () => boolean;
+  readonly maxEscrowAgeMs: () => number;
 }
 export interface MasterInputsOptions extends MasterOptions {
   readonly rules: Rules;
@@ -100,5 +101,5 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
     },
     () => {}, // The master was stopped first.
   );
-  return { activity, probe, objects, reader, proposer, witness, isListed: () => isListed };
+  return { activity, probe, objects, reader, proposer, witness, maxEscrowAgeMs, isListed: () => isListed };
 };

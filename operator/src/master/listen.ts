@@ -18,14 +18,7 @@ const MAX_CONNECTIONS_PER_IP = { enterprises: 4_096, masters: 64 } as const;
 
 /** Rejects if a port is in use. */
 export const startServers = async (
-  {
-    genesis,
-    index,
-    tls,
-    listen,
-    clock,
-    logger,
-  }: Pick<MasterOptions, 'genesis' | 'index' | 'tls' | 'listen' | 'clock' | 'logger'>,
+  { genesis, index, tls, listen, clock, logger }: MasterOptions,
   api: { readonly peers: PeersApi; readonly masters: MastersApi },
 ): Promise<{ readonly peers: RunningGrpcServer; readonly public: RunningGrpcServer }> => {
   const authorities = new Map(authoritiesOf(genesis));
@@ -38,13 +31,8 @@ export const startServers = async (
   });
   const isPeer = (identity: string): boolean => [0, 1, 2].some((i) => i !== index && identity === masterIdentity(i));
   const forMasters = { service: Peers, methods: peersService(api.peers, context(RATE_LIMITS.masters, isPeer)) };
-  const forEnterprises = {
-    service: Masters,
-    methods: mastersService(
-      api.masters,
-      context(RATE_LIMITS.enterprises, () => true),
-    ),
-  };
+  const anyone = context(RATE_LIMITS.enterprises, () => true);
+  const forEnterprises = { service: Masters, methods: mastersService(api.masters, anyone) };
   const servers = {
     peers: await serve(listen.peers, credentials, authorities, MAX_CONNECTIONS_PER_IP.masters, [forMasters]),
     public: await serve(listen.public, credentials, authorities, MAX_CONNECTIONS_PER_IP.enterprises, [forEnterprises]),

@@ -1,6 +1,5 @@
 /** Builds the consumers of the log: projection, settlement, archive, task streams and metrics. */
 import { committeeOf, decodeBlock, type Block } from '@scs/protocol/log';
-import { policyInForce } from '@scs/protocol/rules';
 import { createEventRecorder, type EventRecorder } from '../kube/events.ts';
 import { queueMetrics } from '../kube/metrics.ts';
 import { Blobs } from './api/blobs.ts';
@@ -41,7 +40,7 @@ export interface LogConsumersOptions extends Omit<MasterOptions, 'peers'> {
 
 export const createLogConsumers = (o: LogConsumersOptions): LogConsumers => {
   const { genesis, genesisDigest, index, log, peers, disk, archive, registry, clock, logger } = o;
-  const { objects, probe, proposer, reader } = o.world;
+  const { objects, probe, proposer, reader, maxEscrowAgeMs } = o.world;
   const committee = committeeOf(genesis);
   const tasks = new TaskIndex(log);
   const blobs = new Blobs(disk, tasks, peers, logger);
@@ -58,13 +57,7 @@ export const createLogConsumers = (o: LogConsumersOptions): LogConsumers => {
     blockAt,
     events,
     committee,
-    notAdmitting: () =>
-      probe.notAdmitting() ??
-      staleReadingReason(
-        log.state(),
-        clock.now(),
-        policyInForce({ genesis, state: log.state() }).settlement.maxEscrowAgeMs,
-      ),
+    notAdmitting: () => probe.notAdmitting() ?? staleReadingReason(log.state(), clock.now(), maxEscrowAgeMs()),
     observer: queueMetrics(registry, 'projection'),
   });
   const effects = new SettlementEffects({

@@ -1,8 +1,9 @@
 /** A master's Prometheus metrics. None depends on records or on who was in a result. */
-import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { State } from '@scs/protocol/log';
 import { forgottenIn } from '@scs/protocol/rules';
 import type { Clock } from '@scs/runtime';
+import { instrumentsOf } from '../kube/metrics.ts';
 import type { AnchoredLog } from './log/anchored-log.ts';
 import type { Archive } from './log/archive/archive.ts';
 import type { ArchiveBatches } from './forgetting/archive-batches.ts';
@@ -50,21 +51,16 @@ export const CONDITION_CODES = [
   'MasterReplaced',
 ] as const;
 
+const ROUND_SECONDS = [0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30, 60];
+
 const gaugesIn =
   (registry: Registry) =>
-  (name: string, help: string, value: () => number): Gauge =>
-    new Gauge({
-      name,
-      help,
-      registers: [registry],
-      collect() {
-        this.set(value());
-      },
-    });
+  (name: string, help: string, value: () => number): void =>
+    void instrumentsOf(registry).gauge(name, help, [], (gauge) => gauge.set(value()));
 
 export const masterMetrics = (registry: Registry, m: MetricSources): MasterMetrics => {
   const gauge = gaugesIn(registry);
-  const registers = [registry];
+  const { counter, histogram, gauge: labelled } = instrumentsOf(registry);
   gauge('scs_log_height', 'Height of the last decided block.', () => Number(m.log.height()));
   gauge('scs_log_primary', '1 where this master does the effects of what is decided.', () =>
     m.log.isPrimary() ? 1 : 0,
@@ -84,45 +80,24 @@ export const masterMetrics = (registry: Registry, m: MetricSources): MasterMetri
   gauge('scs_settlement_stuck', '1 while something cannot land on the chain until somebody acts.', () =>
     m.settlementStuck() ? 1 : 0,
   );
-  new Gauge({
-    name: 'scs_tasks',
-    help: 'Tasks by state.',
-    labelNames: ['state'],
-    registers,
-    collect() {
-      for (const [state, uids] of m.tasks.counts()) this.set({ state }, uids.size);
-    },
+  labelled('scs_tasks', 'Tasks by state.', ['state'], (series) => {
+    for (const [state, uids] of m.tasks.counts()) series.set({ state }, uids.size);
   });
-  const decided = new Counter({
-    name: 'scs_commands_decided_total',
-    help: 'Decided commands by type.',
-    labelNames: ['type'],
-    registers,
-  });
-  const took = new Histogram({
-    name: 'scs_round_seconds',
-    help: 'From the making of a block until it was decided here.',
-    buckets: [0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30, 60],
-    registers,
-  });
-  const sizes = new Histogram({
-    name: 'scs_block_commands',
-    help: 'Commands a block.',
-    buckets: [1, 2, 5, 10, 50, 100, 400, 1_000],
-    registers,
-  });
+  const decided = counter('scs_commands_decided_total', 'Decided commands by type.', ['type']);
+  const took = histogram(
+    'scs_round_seconds',
+    'From the making of a block until it was decided here.',
+    [],
+    ROUND_SECONDS,
+  );
+  const sizes = histogram('scs_block_commands', 'Commands a block.', [], [1, 2, 5, 10, 50, 100, 400, 1_000]);
   m.log.onDecided(({ block }) => {
     for (const { type } of block.commands) decided.inc({ type });
     took.observe(Math.max(0, m.clock.now() - block.time) / 1_000);
     sizes.observe(block.commands.length);
   });
   agreementMetrics(registry, m);
-  const faults = new Counter({
-    name: 'scs_settlement_faults_total',
-    help: 'Failed settlements by code.',
-    labelNames: ['code'],
-    registers,
-  });
+  const faults = counter('scs_settlement_faults_total', 'Failed settlements by code.', ['code']);
   return { chainFault: (code) => faults.inc({ code }) };
 };
 
@@ -132,34 +107,27 @@ const agreementMetrics = (
   { log, peers, gas }: Pick<MetricSources, 'log' | 'peers' | 'gas'>,
 ): void => {
   const gauge = gaugesIn(registry);
-  const registers = [registry];
+  const { gauge: labelled } = instrumentsOf(registry);
   gauge(
     'scs_register_height',
     "Height that this master's chain node shows in the register; -1 before its first answer.",
     () => Number(log.registerHeight() ?? -1n),
   );
   gauge('scs_agreement_turn', 'Index of the master whose turn it is to propose.', () => log.nextProposer());
-  new Gauge({
-    name: 'scs_agreement_condition',
-    help: '1 for why this master does not take part as it should.',
-    labelNames: ['code'],
-    registers,
-    collect() {
-      // An empty gas account takes priority, because it causes other warnings and may never produce
-      // a failed transaction.
-      const now = log.condition()?.code ?? (gas() === 0n ? 'GasUsedUp' : log.warning()?.code);
-      for (const code of CONDITION_CODES) this.set({ code }, code === now ? 1 : 0);
-    },
+  labelled('scs_agreement_condition', '1 for why this master does not take part as it should.', ['code'], (series) => {
+    // An empty gas account takes priority, because it causes other warnings and may never produce
+    // a failed transaction.
+    const now = log.condition()?.code ?? (gas() === 0n ? 'GasUsedUp' : log.warning()?.code);
+    for (const code of CONDITION_CODES) series.set({ code }, code === now ? 1 : 0);
   });
-  new Gauge({
-    name: 'scs_agreement_peer_lag',
-    help: 'Blocks that a peer is behind this master, by its last word.',
-    labelNames: ['peer'],
-    registers,
-    collect() {
-      for (const { index } of peers) this.set({ peer: String(index) }, log.lagOf(index));
+  labelled(
+    'scs_agreement_peer_lag',
+    'Blocks that a peer is behind this master, by its last word.',
+    ['peer'],
+    (series) => {
+      for (const { index } of peers) series.set({ peer: String(index) }, log.lagOf(index));
     },
-  });
+  );
 };
 
 /** Registers the metrics for live, archived and missing blocks. */

@@ -68,10 +68,8 @@ const statementStatus = (
   state: State,
   { register, amend, leave, signature }: RegistrationSpec,
 ): 'decided' | 'outdated' | undefined => {
-  const last = state.get(
-    'actor',
-    register ? addressOf(register.publicKey) : (amend?.actor ?? leave!.enterprise),
-  )?.signed;
+  const actor = register ? addressOf(register.publicKey) : (amend?.actor ?? leave!.enterprise);
+  const last = state.get('actor', actor)?.signed;
   if (last?.signature === signature) return 'decided';
   return last && last.number > (register ?? amend ?? leave!).number ? 'outdated' : undefined;
 };

@@ -3,7 +3,7 @@
  * API server leaves out the Tasks of forgotten records, however many are kept (T9).
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { encodeCanonical, equalBytes, INTRODUCED_IN, versionHas } from '@scs/protocol/core';
+import { encodeCanonical, INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import { Command, MAX_TASK_BYTES, type State } from '@scs/protocol/log';
 import { SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol/resources';
 import { isTerminal, rowsSectionOf } from '@scs/protocol/rules';
@@ -80,8 +80,6 @@ const problems = ({ issues }: z.ZodError): string =>
     .map((i) => `${i.path.join('.')}: ${i.message}`)
     .join('; ')
     .slice(0, 500);
-export const sameTask = (a: ObservedTask, b: ObservedTask): boolean =>
-  equalBytes(encodeCanonical(a), encodeCanonical(b));
 
 /**
  * A compact form of a finished Task, since thousands of them stay in the cluster. It keeps the

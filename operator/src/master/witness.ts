@@ -3,6 +3,7 @@
  * T8). The rules check everything that is in the commands themselves, such as signatures,
  * attestations and budgets.
  */
+import { isCanonicallyEqual } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import type { Block, Command, State } from '@scs/protocol/log';
 import { isTerminal, payersIn } from '@scs/protocol/rules';
@@ -13,7 +14,7 @@ import type { WitnessResult, Witness } from './log/log.ts';
 import type { Rules } from './log/rules-port.ts';
 import { ChainError, type Chain } from './settlement/chain.ts';
 import { economyReadingProblem, economyQueryOf } from './settlement/economy-reading.ts';
-import { sameTask, parseTaskObject, type TaskObject, type TaskObjects } from './task-objects.ts';
+import { parseTaskObject, type TaskObject, type TaskObjects } from './task-objects.ts';
 
 type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
 export interface WitnessOptions {
@@ -80,7 +81,7 @@ const checkAdmission = async (
     return { code: 'AlreadyDecided', message: `Task ${namespace}/${name} is as old as tasks that are forgotten` };
   const seen = parseTaskObject(object, before);
   const { type: _, ...claimed } = command;
-  return typeof seen !== 'string' && sameTask(seen, claimed)
+  return typeof seen !== 'string' && isCanonicallyEqual(seen, claimed)
     ? undefined
     : { code: 'TaskDiffers', message: `Task ${namespace}/${name} has another spec or user than the command says` };
 };

@@ -17,9 +17,7 @@ const config = readConfig({
 });
 const spec = slicePodSpec(
   { namespace: 'alder', role: 'slice', vault: 'shoppers', task: undefined },
-  config,
-  '0x1',
-  true,
+  { config, enterprise: '0x1', simulated: true },
 );
 
 const ended = (name: string, exitCode: number, reason: string, more: Pod['status'] = {}, as = 'state'): Pod => {

@@ -104,7 +104,7 @@ export interface SlicePodOptions {
 
 /** With `helper`, the pod is that helper of the slice. */
 export const slicePod = (slice: Slice, attempt: number, options: SlicePodOptions, helper?: number): Pod => {
-  const { config, enterprise, simulated, subjects, holdsManyRows = false } = options;
+  const { config, subjects, holdsManyRows = false } = options;
   const { role, vault, taskUid } = slice.spec;
   const namespace = slice.metadata.namespace!;
   const work = { namespace, role: helper ? 'helper' : role, vault, task: taskUid, subjects, holdsManyRows } as const;
@@ -125,7 +125,7 @@ export const slicePod = (slice: Slice, attempt: number, options: SlicePodOptions
       ...(config.guest && { annotations: config.guest }),
       ownerReferences: [ownerReference(slice, scpKind('Slice'))],
     },
-    spec: slicePodSpec(work, config, enterprise, simulated),
+    spec: slicePodSpec(work, options),
   };
 };
 
@@ -146,13 +146,9 @@ interface PodAssignment {
   /** Undefined for a warm pod, which receives its tasks later. */
   readonly task: string | undefined;
 }
-export const slicePodSpec = (
-  part: PodAssignment,
-  config: AgentConfig,
-  enterprise: string,
-  simulated: boolean,
-): NonNullable<Pod['spec']> => {
-  const sidecar = sidecarContainer(part, config, enterprise, simulated);
+export const slicePodSpec = (part: PodAssignment, options: SlicePodOptions): NonNullable<Pod['spec']> => {
+  const { config, simulated } = options;
+  const sidecar = sidecarContainer(part, options);
   const executors = part.vault === undefined ? [] : [executorContainer(part, config)];
   return {
     automountServiceAccountToken: false,
@@ -218,9 +214,7 @@ const freshProcessesEnv = ({ freshProcesses }: AgentConfig) =>
 
 const sidecarContainer = (
   { namespace, role, vault, task, subjects, holdsManyRows = false }: PodAssignment,
-  config: AgentConfig,
-  enterprise: string,
-  simulated: boolean,
+  { config, enterprise, simulated }: SlicePodOptions,
 ): Container => ({
   name: 'enclave-sidecar',
   image: config.images.sidecar,

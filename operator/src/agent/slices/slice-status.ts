@@ -3,11 +3,11 @@
  * after it has lasted a while, because most slices finish within seconds and the writes would be
  * wasted.
  */
-import { API_VERSION, type Slice, type SliceStatus } from '@scs/protocol/resources';
+import type { Slice, SliceStatus } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
 import { ignoring } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
-import { identityOf } from '../../kube/kinds.ts';
+import { identityOf, statusPatch } from '../../kube/kinds.ts';
 import { sameJson } from '../../kube/same-json.ts';
 
 export interface StatusContext {
@@ -54,25 +54,14 @@ export class SliceStatusWriter {
     const dueAt =
       since + Math.max(STATUS_DELAY_MS, Math.min(BACKLOG_DELAY.mostMs, this.#waiting.size * BACKLOG_DELAY.eachMs));
     if (ordinary && now < dueAt) return dueAt - now;
-    await this.#write(slice, status);
-    if (!ordinary && slice.status?.reason !== status.reason) this.#record(slice, status);
+    await this.#context.cluster.applyStatus(statusPatch('Slice', slice, status)).catch(ignoring('NotFound'));
+    const reason = status.reason ?? 'Unknown';
+    const note = status.message ?? '';
+    if (!ordinary && slice.status?.reason !== status.reason)
+      this.#context.events.record({ regarding: identityOf(slice), type: 'Warning', reason, action: 'Reconcile', note });
     return this.forget(uid);
   }
   forget(uid: string): undefined {
     this.#waiting.delete(uid);
-  }
-
-  async #write({ metadata: { name, namespace } }: Slice, status: SliceStatus): Promise<void> {
-    const slice = { apiVersion: API_VERSION, kind: 'Slice', metadata: { name, namespace: namespace! }, status };
-    await this.#context.cluster.applyStatus(slice).catch(ignoring('NotFound'));
-  }
-  #record(slice: Slice, { reason, message }: SliceStatus): void {
-    this.#context.events.record({
-      regarding: identityOf(slice),
-      type: 'Warning',
-      reason: reason ?? 'Unknown',
-      action: 'Reconcile',
-      note: message ?? '',
-    });
   }
 }

@@ -1,5 +1,5 @@
 /** Builds the warm pods of a Vault or of the enterprise's aggregators. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { OwnerReference, Pod } from '../../kube/objects.ts';
 import { recoveryLabel } from './recoveries.ts';
 import { partName, sliceLabels, slicePodSpec, type SlicePodOptions } from './slice-objects.ts';
@@ -28,27 +28,12 @@ export interface WarmPodOptions extends Omit<SlicePodOptions, 'holdsManyRows'> {
   readonly mark: string;
 }
 /** The agent's Deployment owns the pod, as it owns Slices. */
-export const warmPod = ({
-  vault,
-  subjects,
-  config,
-  enterprise,
-  simulated,
-  genesisFileDigest,
-  owner,
-  mark,
-}: WarmPodOptions): Pod => {
+export const warmPod = (options: WarmPodOptions): Pod => {
+  const { vault, subjects, config, genesisFileDigest, owner, mark } = options;
   const role = vault === undefined ? 'aggregator' : 'slice';
-  const spec = slicePodSpec(
-    { namespace: config.namespace, role, vault, task: undefined, subjects },
-    config,
-    enterprise,
-    simulated,
-  );
-  const template = createHash('sha256')
-    .update(JSON.stringify([spec, genesisFileDigest, ...Object.values(config.guest ?? {})]))
-    .digest('hex')
-    .slice(0, 32);
+  const spec = slicePodSpec({ namespace: config.namespace, role, vault, task: undefined, subjects }, options);
+  const settings = [spec, genesisFileDigest, ...Object.values(config.guest ?? {})];
+  const template = hash('sha256', JSON.stringify(settings)).slice(0, 32);
   return {
     apiVersion: 'v1',
     kind: 'Pod',

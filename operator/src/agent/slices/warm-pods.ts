@@ -7,26 +7,21 @@ import type { Slice, Vault } from '@scs/protocol/resources';
 import type { Logger } from '@scs/runtime';
 import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
-import type { OwnerReference, Pod } from '../../kube/objects.ts';
+import type { Pod } from '../../kube/objects.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 import type { AgentConfig } from '../config.ts';
 import { isReady, type Diagnosis } from '../pod-diagnosis.ts';
 import { decidePool, poolSize } from './decide-pool.ts';
 import { isPodFinished } from './decide-slice.ts';
 import type { QueuedTask } from './warm-queue.ts';
-import { isWarmFor, templateOf, warmPod } from './warm-objects.ts';
+import { isWarmFor, templateOf, warmPod, type WarmPodOptions } from './warm-objects.ts';
 import { assignPlaces, isBehindShort, type PodPlaces, type TaskLoad } from './warm-places.ts';
 import { WarmWorkers, type WorkerPort } from './warm-workers.ts';
 
-export interface WarmContext {
+export interface WarmContext extends Omit<WarmPodOptions, 'vault' | 'subjects' | 'mark'> {
   readonly cluster: Pick<Cluster, 'create' | 'delete'>;
-  readonly config: AgentConfig;
-  readonly enterprise: string;
   /** Whether the enterprise contributes compute. */
   readonly aggregates: boolean;
-  readonly simulated: boolean;
-  readonly genesisFileDigest: string;
-  readonly owner: OwnerReference;
   readonly now: () => number;
   readonly pods: () => readonly Pod[];
   readonly vaults: () => readonly Vault[];

@@ -53,22 +53,18 @@ export const namedActors = async (
 export const withAddresses = (vault: Vault, named: NamedActors): Vault => {
   const addressOf = (actor: string): string | undefined =>
     isActorName(actor) ? named.find(({ name }) => name === actor)?.address : actor;
+  const addressed = <T extends { readonly actor?: string | undefined }>(entry: T): T[] => {
+    if (entry.actor === undefined) return [entry];
+    const actor = addressOf(entry.actor);
+    return actor === undefined ? [] : [{ ...entry, actor }];
+  };
   const { enterprise, actors, quotas, rules } = vault.spec;
   const spec = {
     ...vault.spec,
     enterprise: addressOf(enterprise) ?? enterprise,
     actors: [...new Set(actors.flatMap((actor) => addressOf(actor) ?? []))],
-    quotas: quotas.flatMap((quota) => {
-      if (quota.actor === undefined) return [quota];
-      const actor = addressOf(quota.actor);
-      return actor === undefined ? [] : [{ ...quota, actor }];
-    }),
-    ...(rules && {
-      rules: rules.flatMap((rule) => {
-        const actor = addressOf(rule.actor);
-        return actor === undefined ? [] : [{ ...rule, actor }];
-      }),
-    }),
+    quotas: quotas.flatMap(addressed),
+    ...(rules && { rules: rules.flatMap(addressed) }),
   };
   return { ...vault, spec };
 };

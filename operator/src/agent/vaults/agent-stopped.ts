@@ -1,7 +1,8 @@
 /** Sets the Vaults' status to Unknown when the agent stops, because nobody else may update it. */
-import { API_VERSION, type Vault, type VaultStatus } from '@scs/protocol/resources';
+import type { Vault, VaultStatus } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
 import { setCondition, type Condition } from '../../kube/conditions.ts';
+import { statusPatch } from '../../kube/kinds.ts';
 
 /** This is well within the pod's termination grace period. */
 const WRITE_MS = 5_000;
@@ -30,13 +31,7 @@ export const markVaultsUnknown = async (
 ): Promise<readonly string[]> => {
   const signal = AbortSignal.timeout(WRITE_MS);
   const written = await Promise.allSettled(
-    vaults.map((vault) => {
-      const metadata = { name: vault.metadata.name, namespace: vault.metadata.namespace! };
-      return cluster.applyStatus(
-        { apiVersion: API_VERSION, kind: 'Vault', metadata, status: unknown(vault, now) },
-        { signal },
-      );
-    }),
+    vaults.map((vault) => cluster.applyStatus(statusPatch('Vault', vault, unknown(vault, now)), { signal })),
   );
   return vaults.filter((_, i) => written[i]!.status === 'rejected').map(({ metadata }) => metadata.name);
 };

@@ -217,16 +217,12 @@ const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput): VaultO
 /** Reports where the journal is stored, so that a missing copy is visible (B8). */
 const journalCopied = ({ vault: { spec }, hasJournalClaim }: VaultInput): NewCondition => {
   const type = 'JournalCopied';
-  const kept = 'encrypted, before it takes effect; a restored Vault catches up first.';
-  if (spec.journal?.s3 ?? spec.journal?.azure)
-    return { type, status: 'True', reason: 'Bucket', message: `Each entry of the journal is in a bucket, ${kept}` };
-  if (spec.journal?.volumeClaim !== undefined || hasJournalClaim)
-    return {
-      type,
-      status: 'True',
-      reason: 'SecondVolume',
-      message: `Each entry of the journal is on a second volume, ${kept}`,
-    };
+  const copied = (reason: string, where: string): NewCondition => {
+    const message = `Each entry of the journal is ${where}, encrypted, before it takes effect; a restored Vault catches up first.`;
+    return { type, status: 'True', reason, message };
+  };
+  if (spec.journal?.s3 ?? spec.journal?.azure) return copied('Bucket', 'in a bucket');
+  if (spec.journal?.volumeClaim !== undefined || hasJournalClaim) return copied('SecondVolume', 'on a second volume');
   return {
     type,
     status: 'False',
@@ -256,17 +252,16 @@ const NORMAL_REASONS: ReadonlySet<string> = new Set([
 ]);
 export const isNormalReason = (reason: string): boolean => NORMAL_REASONS.has(reason);
 
-const diagnoseVault = (
-  input: VaultInput,
-  registered: boolean,
-): { state: NonNullable<VaultStatus['state']>; reason: string; message: string } => {
+type VaultFinding = Diagnosis & { readonly state: NonNullable<VaultStatus['state']> };
+const degraded = (reason: string, message: string): VaultFinding => ({ state: 'Degraded', reason, message });
+
+const diagnoseVault = (input: VaultInput, registered: boolean): VaultFinding => {
   const { vault, enterprise, pod, health, refusal, certified } = input;
   if (vault.spec.enterprise !== enterprise)
-    return {
-      state: 'Degraded',
-      reason: 'WrongEnterprise',
-      message: `spec.enterprise is not the enterprise of this namespace. Set it to ${enterprise}.`,
-    };
+    return degraded(
+      'WrongEnterprise',
+      `spec.enterprise is not the enterprise of this namespace. Set it to ${enterprise}.`,
+    );
   if (input.refusalAhead) return { state: 'Degraded', ...input.refusalAhead };
   if (!health) {
     const trouble = diagnosePod(pod) ?? lastTermination(pod) ?? input.unapplied;
@@ -282,13 +277,11 @@ const diagnoseVault = (
       message: health.message || 'The Vault is not ready yet.',
     };
   if (!input.mastersReachable)
-    return {
-      state: 'Degraded',
-      reason: 'MastersUnavailable',
-      message: 'No master answers. Check the masters and the network between; the agent tries on.',
-    };
-  if (registered && DEGRADED_REASONS.has(health.reason))
-    return { state: 'Degraded', reason: health.reason, message: health.message };
+    return degraded(
+      'MastersUnavailable',
+      'No master answers. Check the masters and the network between; the agent tries on.',
+    );
+  if (registered && DEGRADED_REASONS.has(health.reason)) return degraded(health.reason, health.message);
   if (registered)
     return {
       state: 'Ready',
@@ -296,7 +289,7 @@ const diagnoseVault = (
       message: 'The Vault is registered with the masters and serves tasks.',
     };
   if (isLoading(health)) return { state: 'Importing', reason: health.reason, message: health.message };
-  if (refusal) return { state: 'Degraded', reason: refusal.code, message: refusal.message };
+  if (refusal) return degraded(refusal.code, refusal.message);
   return { state: 'Registering', reason: 'Registering', message: 'The registration is waiting for the masters.' };
 };
 

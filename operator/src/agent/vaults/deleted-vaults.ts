@@ -3,12 +3,10 @@
  * the cluster, so it also finds deletions that happened while no agent ran.
  */
 import { signStatement, versionHas } from '@scs/protocol/core';
-import type { Vault } from '@scs/protocol/resources';
 import { offeringIndex } from '@scs/protocol/rules';
 import type { Cluster } from '../../kube/client.ts';
 import { readRecord, type MastersPort } from '@scs/proto';
 import * as kinds from '../../kube/kinds.ts';
-import type { KubeObject } from '../../kube/objects.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 
 export interface DeletedVaultsContext {
@@ -36,20 +34,12 @@ const registeredHere = async (context: DeletedVaultsContext, signal: AbortSignal
   );
 };
 
-const isDeleted = async (
-  { cluster, config: { namespace } }: DeletedVaultsContext,
-  name: string,
-  signal: AbortSignal,
-): Promise<boolean> => {
-  const vault = await cluster.get<Vault & KubeObject>({ kind: kinds.scpKind('Vault'), namespace, name }, { signal });
-  return !vault || vault.metadata.deletionTimestamp !== undefined;
-};
-
 /** Throws MastersUnavailable or ApiError, after which the caller retries. */
 export const deregisterDeletedVaults = async (context: DeletedVaultsContext, signal: AbortSignal): Promise<Requeue> => {
-  const { masters, enterprise, genesisDigest, config } = context;
+  const { cluster, masters, enterprise, genesisDigest, config } = context;
   for (const name of await registeredHere(context, signal)) {
-    if (!(await isDeleted(context, name, signal))) continue;
+    const object = await cluster.get({ kind: kinds.scpKind('Vault'), namespace: config.namespace, name }, { signal });
+    if (object && object.metadata.deletionTimestamp === undefined) continue;
     const vault = `${config.namespace}/${name}`;
     const known = await readRecord(masters, 'vault', vault, { signal });
     if (!known || known.removedAt !== undefined) continue;

@@ -35,9 +35,7 @@ export const readerStatefulSet = (
   };
   const pod = slicePodSpec(
     { namespace: config.namespace, role: 'slice', vault: instance, task: '' },
-    config,
-    vault.spec.enterprise,
-    simulated,
+    { config, enterprise: vault.spec.enterprise, simulated },
   );
   const resources = { requests: { cpu: '50m', memory: '512Mi' }, limits: { memory: '1536Mi' } };
   return {

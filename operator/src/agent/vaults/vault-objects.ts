@@ -1,8 +1,8 @@
 /** Builds the Kubernetes objects of one Vault from its resource (rule C5). */
 import { hash } from 'node:crypto';
-import { bucketPlaceOf, RESTORE_BACKUP, RESTORE_REQUEST, VaultSpec, type Vault } from '@scs/protocol/resources';
+import { bucketPlaceOf, GROUP, RESTORE_BACKUP, RESTORE_REQUEST, VaultSpec, type Vault } from '@scs/protocol/resources';
 import { activationParts } from './activation-objects.ts';
-import { scpGroup, scpKind } from '../../kube/kinds.ts';
+import { scpKind } from '../../kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, Service, StatefulSet } from '../../kube/objects.ts';
 import { ownerReference } from '../../kube/owner.ts';
 import type { AgentConfig } from '../config.ts';
@@ -82,7 +82,7 @@ export const vaultDataKey = (vault: Vault, keyHex: string): Secret => ({
 /** Removes the Vault owner reference that older agents set. Returns undefined if there is none. */
 export const withoutVaultOwner = (found: Secret): Secret | undefined => {
   const owners = found.metadata.ownerReferences ?? [];
-  const others = owners.filter(({ apiVersion, kind }) => kind !== 'Vault' || !apiVersion.startsWith(`${scpGroup}/`));
+  const others = owners.filter(({ apiVersion, kind }) => kind !== 'Vault' || !apiVersion.startsWith(`${GROUP}/`));
   if (others.length === owners.length) return undefined;
   return { ...found, apiVersion: 'v1', kind: 'Secret', metadata: { ...found.metadata, ownerReferences: others } };
 };
@@ -148,18 +148,15 @@ const extraVolumesOf = ({ journal, backup, cloudSecret, importVolumeClaim, recei
   };
 };
 
+type PodSetting = 'masters' | 'images' | 'placement' | 'isOpenShift' | 'proxy' | 'trustedCa' | 'vaultRequestPercent';
+
 /**
  * A change of `genesisFileDigest` restarts the Vault, which reads the list of masters only at
  * startup (P5).
  */
 export const vaultStatefulSet = (
   vault: Vault,
-  config: Pick<
-    AgentConfig,
-    'masters' | 'images' | 'placement' | 'isOpenShift' | 'proxy' | 'trustedCa' | 'vaultRequestPercent'
-  > & {
-    readonly genesisFileDigest: string;
-  },
+  config: Pick<AgentConfig, PodSetting> & { readonly genesisFileDigest: string },
   own: OwnClaims = {},
 ): StatefulSet => {
   const labels = labelsOf(vault);

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { signStatement } from '@scs/protocol/core';
 import type { VaultOffer } from '@scs/protocol/log';
-import { API_VERSION, type Vault } from '@scs/protocol/resources';
+import type { Vault, VaultStatus } from '@scs/protocol/resources';
 import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
 import type { Cluster } from '../../kube/client.ts';
 import { ignoring, isApiError } from '../../kube/errors.ts';
@@ -76,11 +76,9 @@ export const reconcileVault = async (
     return { requeueAfterMs: NOT_READY_MS };
   const key = `${vault.metadata.namespace}/${vault.metadata.name}`;
   const isOurs = vault.spec.enterprise === enterprise.address;
+  const podName = `${vaultObjectName(vault.metadata.name)}-0`;
   const [pod, health, known] = await Promise.all([
-    cluster.get<Pod>(
-      { kind: kinds.Pod, namespace: config.namespace, name: `${vaultObjectName(vault.metadata.name)}-0` },
-      { signal },
-    ),
+    cluster.get<Pod>({ kind: kinds.Pod, namespace: config.namespace, name: podName }, { signal }),
     isOurs ? context.healthOf(vaultAddress(config.namespace, vault.metadata.name), signal) : undefined,
     certifiedVault(context, key, vault, signal),
   ]);
@@ -143,7 +141,7 @@ const ensureObjects = async (
     const withoutPassword = await ensureSourceSecret(cluster, vault, secret, signal);
     await cluster.apply(vaultConfigMap(vault), { signal });
     await cluster.apply(vaultService(vault), { signal });
-    await ensureRightsService(cluster, vault, config, signal);
+    await ensureRightsService(context, vault, signal);
     await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
     const { own, refused } = await ensureClaims(cluster, vault, config.journalClaims, signal);
     const set = await cluster.apply(vaultStatefulSet(vault, { ...config, genesisFileDigest }, own), { signal });
@@ -175,17 +173,11 @@ const ensureReaders = async (context: VaultContext, vault: Vault, signal: AbortS
 };
 
 /** Returns whether the TLS certificate for serving subjects exists (C4). */
-const hasCertificate = async (
-  { cluster, config }: VaultContext,
-  vault: Vault,
-  signal: AbortSignal,
-): Promise<boolean> => {
+const hasCertificate = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<boolean> => {
   const { rights } = vault.spec;
-  if (!rights || !config.subjectRights) return false;
-  const found = await cluster.get<Secret>(
-    { kind: kinds.Secret, namespace: vault.metadata.namespace!, name: rights.tlsSecret },
-    { signal },
-  );
+  if (!rights || !context.config.subjectRights) return false;
+  const ref = { kind: kinds.Secret, namespace: vault.metadata.namespace!, name: rights.tlsSecret };
+  const found = await context.cluster.get<Secret>(ref, { signal });
   return ['tls.crt', 'tls.key'].every((entry) => found?.data?.[entry] !== undefined);
 };
 
@@ -206,12 +198,8 @@ const missingSecret = async (
 };
 
 /** Without `rights`, deletes the Service, but only if this Vault owns it. */
-const ensureRightsService = async (
-  cluster: VaultContext['cluster'],
-  vault: Vault,
-  config: AgentConfig,
-  signal: AbortSignal,
-): Promise<void> => {
+const ensureRightsService = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<void> => {
+  const { cluster, config } = context;
   const wanted = rightsService(vault, config);
   if (vault.spec.rights) return void (await cluster.apply(wanted, { signal }));
   const ref = kinds.refOf(wanted);
@@ -299,19 +287,10 @@ const register = async (
   else refusals.set(offer.vault, { code: submitted.code, message: submitted.message });
 };
 
-const writeStatus = async (
-  { cluster, events }: VaultContext,
-  vault: Vault,
-  status: NonNullable<Vault['status']>,
-): Promise<void> => {
+const writeStatus = async ({ cluster, events }: VaultContext, vault: Vault, status: VaultStatus): Promise<void> => {
   const before = vault.status;
   if (sameJson(before, status)) return;
-  await cluster.applyStatus({
-    apiVersion: API_VERSION,
-    kind: 'Vault',
-    metadata: { name: vault.metadata.name, namespace: vault.metadata.namespace! },
-    status,
-  });
+  await cluster.applyStatus(kinds.statusPatch('Vault', vault, status));
   const record = (type: 'Normal' | 'Warning', { reason, message: note }: Diagnosis): void =>
     events.record({ regarding: kinds.identityOf(vault), type, reason, action: 'Reconcile', note });
   const requested = status.conditions?.find(({ type }) => type === 'RequestsAnswered');

@@ -6,27 +6,26 @@
  * - repairs the result's ConfigMap and the status, and sets `status.forgotten`
  * - deletes the Task if its time to live has ended
  */
-import { MASTERS, type Committee } from '@scs/protocol/core';
+import { MASTERS } from '@scs/protocol/core';
 import { MAX_TRANSFERS } from '@scs/protocol/economy';
 import type { Genesis } from '@scs/protocol/governance';
-import type { Block } from '@scs/protocol/log';
 import { has, isForgettable, policyOf } from '@scs/protocol/rules';
 import { blobDigest, signedName, type TaskRecord } from '@scs/protocol/task';
-import { errorFields, type Clock, type Logger } from '@scs/runtime';
-import type { Cluster } from '../../kube/client.ts';
-import { ConfigMap, scpKind } from '../../kube/kinds.ts';
+import { errorFields, type Logger } from '@scs/runtime';
+import { ConfigMap, refOf, scpKind } from '../../kube/kinds.ts';
 import type { Blobs } from '../api/blobs.ts';
 import type { ArchiveStore } from '../log/archive/archive-store.ts';
 import type { Log } from '../log/log.ts';
 import type { Disk } from '../log/storage/disk.ts';
 import { successionFile, type ResultConfigMap } from '../projection/results/result-files.ts';
 import { expiryOf } from '../projection/resync-queue.ts';
-import { TaskReconciler } from '../projection/task-reconciler.ts';
+import { TaskReconciler, type TaskReconcilerOptions } from '../projection/task-reconciler.ts';
 import { resultName } from '../projection/task-status.ts';
 import type { TaskObject } from '../task-objects.ts';
 import { viewNow, type CertifiedView, type ArchiveBatches } from './archive-batches.ts';
 
-export interface ForgottenTasksOptions {
+type PassedOn = Pick<TaskReconcilerOptions, 'blobs' | 'blockAt' | 'cluster' | 'committee' | 'clock'>;
+export interface ForgottenTasksOptions extends PassedOn {
   readonly log: Pick<Log, 'state' | 'certificate'>;
   /** False while this master may lack blocks, so that it writes no outdated status. */
   readonly isLevel: () => boolean;
@@ -34,14 +33,9 @@ export interface ForgottenTasksOptions {
   /** The sealed results of forgotten tasks. */
   readonly results: ArchiveStore;
   readonly disk: Pick<Disk, 'dropBlobs'>;
-  readonly blobs: Pick<Blobs, 'find'>;
-  readonly blockAt: (height: bigint) => Promise<Block | undefined>;
-  readonly cluster: Cluster;
   readonly namespaces: readonly string[];
   readonly genesis: Genesis;
   readonly genesisDigest: string;
-  readonly committee: Committee;
-  readonly clock: Clock;
   readonly logger: Logger;
 }
 
@@ -126,13 +120,10 @@ export class ForgottenTasks {
   }
 
   /** Every master may delete by the log's time, because two of them have certified it. */
-  async #expire({ metadata }: TaskObject, record: TaskRecord): Promise<boolean> {
+  async #expire(object: TaskObject, record: TaskRecord): Promise<boolean> {
     const { log, cluster } = this.#options;
     if (expiryOf(record) > log.state().must('meta').time) return false;
-    await cluster.delete(
-      { kind: scpKind('Task'), namespace: record.namespace, name: metadata.name },
-      { uid: record.uid },
-    );
+    await cluster.delete(refOf(object, scpKind('Task')), { uid: record.uid });
     return true;
   }
 

@@ -23,10 +23,8 @@ const adviceFor = ({ usage, vault }: Exhausted, epoch: number, state: State, pol
 };
 
 /** Adds the time of the next replenishment to a BudgetExhausted rejection, for display. */
-export const withBudgetReturn = (record: TaskRecord, state: State, policy: Policy): TaskRecord =>
-  record.rejection?.code === 'BudgetExhausted'
-    ? {
-        ...record,
-        rejection: { ...record.rejection, advice: adviceFor(record.rejection, record.epoch, state, policy) },
-      }
-    : record;
+export const withBudgetReturn = (record: TaskRecord, state: State, policy: Policy): TaskRecord => {
+  const { rejection, epoch } = record;
+  if (rejection?.code !== 'BudgetExhausted') return record;
+  return { ...record, rejection: { ...rejection, advice: adviceFor(rejection, epoch, state, policy) } };
+};

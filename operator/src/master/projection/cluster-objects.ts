@@ -21,6 +21,7 @@ import { settlementNames, settlementObject } from './settlement-object.ts';
 import type { ProjectionSources, DesiredObject } from './desired-object.ts';
 
 export type ClusterKind = keyof typeof builders;
+type ObjectNames = readonly (readonly [ClusterKind, string])[];
 export type { ProjectionSources, DesiredObject } from './desired-object.ts';
 
 /** Epochs accumulate without limit, so only the newest ones get an object. */
@@ -42,6 +43,7 @@ export const actorName = ({ name, address }: Pick<Actor, 'name' | 'address'>): s
 const policyVersion = ({ genesis, state, leaf }: ProjectionSources, name: string): DesiredObject | undefined => {
   const { policy, epoch: sinceEpoch } = state.get('policy', name.slice(1)) ?? firstPolicy(genesis);
   if (name !== `v${policy.version}`) return undefined;
+  const { privacy } = policy;
   const { query, compute, shares } = policy.fees;
   const { answerMs, executionMs, verificationMs, challengeMs, maxTaskMs } = policy.windows;
   return {
@@ -57,18 +59,16 @@ const policyVersion = ({ genesis, state, leaf }: ProjectionSources, name: string
         shares,
       },
       privacy: {
-        minimumResultCardinality: policy.privacy.minimumResultCardinality,
-        maxEpsilonPerTask: formatEpsilon(policy.privacy.maxEpsilonPerTask),
-        ...(policy.privacy.yearlyLimit && { yearlyEpsilon: formatEpsilon(policy.privacy.yearlyLimit.epsilon) }),
-        ...(policy.privacy.demo && { demo: true }),
-        subjectLimits: usages.map((usage) => ({ usage, microRho: String(policy.privacy.subjectLimitMicroRho[usage]) })),
-        actorShareBasisPoints: policy.privacy.actorShareBasisPoints,
-        ...(policy.privacy.vaultsPerPerson && { vaultsPerPerson: policy.privacy.vaultsPerPerson }),
-        ...(policy.privacy.colludingEnterprises !== undefined && {
-          colludingEnterprises: policy.privacy.colludingEnterprises,
-        }),
-        ...(policy.privacy.deltaExponent && { deltaExponent: policy.privacy.deltaExponent }),
-        ...(policy.privacy.replenishEpochs && { replenishEpochs: policy.privacy.replenishEpochs }),
+        minimumResultCardinality: privacy.minimumResultCardinality,
+        maxEpsilonPerTask: formatEpsilon(privacy.maxEpsilonPerTask),
+        ...(privacy.yearlyLimit && { yearlyEpsilon: formatEpsilon(privacy.yearlyLimit.epsilon) }),
+        ...(privacy.demo && { demo: true }),
+        subjectLimits: usages.map((usage) => ({ usage, microRho: String(privacy.subjectLimitMicroRho[usage]) })),
+        actorShareBasisPoints: privacy.actorShareBasisPoints,
+        ...(privacy.vaultsPerPerson && { vaultsPerPerson: privacy.vaultsPerPerson }),
+        ...(privacy.colludingEnterprises !== undefined && { colludingEnterprises: privacy.colludingEnterprises }),
+        ...(privacy.deltaExponent && { deltaExponent: privacy.deltaExponent }),
+        ...(privacy.replenishEpochs && { replenishEpochs: privacy.replenishEpochs }),
       },
       windows: { answerMs, executionMs, verificationMs, challengeMs, maxTaskMs },
       epochLengthMs: policy.epoch.lengthMs,
@@ -225,7 +225,7 @@ const policyNames = (from: number, state: State) =>
   numbers(from, state.must('meta').policyVersion).map((n) => ['PolicyVersion', `v${n}`] as const);
 
 /** Returns the names of all objects that should exist. */
-export const desiredNames = ({ genesis, state }: ProjectionSources): readonly (readonly [ClusterKind, string])[] => {
+export const desiredNames = ({ genesis, state }: ProjectionSources): ObjectNames => {
   const { epoch: current } = state.must('meta');
   return [
     ...policyNames(genesis.policy.version, state),
@@ -243,21 +243,18 @@ const ownNamesOf = (state: State, vault: string) => {
   const shown = state.get('own', vault)?.attributes.filter((record) => stateIn(record, epoch) !== undefined) ?? [];
   return shown.map(({ definition }) => ['QueryAttribute', ownObjectName(vault, definition.name)] as const);
 };
-const ownNames = (state: State): readonly (readonly [ClusterKind, string])[] => {
+const ownNames = (state: State): ObjectNames => {
   const offering = catalogueInForce(state).domains.flatMap(({ name }) => state.get('index', offeringIndex(name)) ?? []);
   return [...new Set(offering)].flatMap((vault) => ownNamesOf(state, vault));
 };
-const catalogueNames = (state: State): readonly (readonly [ClusterKind, string])[] => [
+const catalogueNames = (state: State): ObjectNames => [
   ...domainNames(state),
   ...catalogueInForce(state).canonicalAttributes.map((a) => ['CanonicalAttribute', catalogueName(a.name)] as const),
   ...catalogueInForce(state).queryAttributes.map((a) => ['QueryAttribute', catalogueName(fullName(a))] as const),
 ];
 
 /** Returns the objects that show a state record. Objects from the genesis never change. */
-export const objectsOfKey = (
-  key: string,
-  { state }: Pick<ProjectionSources, 'state'>,
-): readonly (readonly [ClusterKind, string])[] => {
+export const objectsOfKey = (key: string, { state }: Pick<ProjectionSources, 'state'>): ObjectNames => {
   const slash = key.indexOf('/');
   const [kind, name] = [key.slice(0, slash), key.slice(slash + 1)];
   // A Vault's changes to its own attributes take effect when an epoch begins (S3).
@@ -265,13 +262,8 @@ export const objectsOfKey = (
   if (kind === 'policy') return [...policyNames(Number(name) - 1, state), ...domainNames(state)];
   if (kind === 'own') return ownNamesOf(state, name);
   if (kind === 'settlement') return [['Settlement', `settlement-${name}`]];
-  const holder =
-    kind === 'actor' || kind === 'credit' || kind === 'conduct'
-      ? name
-      : kind === 'bond'
-        ? name.replace(/^enterprise\//, '')
-        : undefined;
-  const held = holder !== undefined && state.get('actor', holder);
+  const holder = kind === 'bond' ? name.replace(/^enterprise\//, '') : name;
+  const held = ['actor', 'credit', 'conduct', 'bond'].includes(kind) && state.get('actor', holder);
   // Objects under the actor's former names must be deleted.
   if (held)
     return [held.name, ...(held.formerNames ?? [])].map(

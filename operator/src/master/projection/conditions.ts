@@ -139,42 +139,35 @@ const entered = (record: TaskRecord, state: TaskState): HistoryEntry | undefined
 export const wasRejectedAtAdmission = ({ history }: TaskRecord): boolean =>
   history.length === 2 && history[1]!.state === 'rejected' && history[1]!.height === history[0]!.height;
 
+const PENDING: ConditionReason = { reason: 'Pending', message: 'The steps before it come first.' };
+const SETTLED: ConditionReason = { reason: 'Settled', message: 'The batch is final on the chain.' };
+
+const condition = (type: string, status: 'True' | 'False', why: ConditionReason, since: HistoryEntry): Condition => ({
+  type,
+  observedGeneration: 1,
+  status,
+  ...why,
+  lastTransitionTime: rfc3339(since.time),
+});
+
 const stageCondition = (record: TaskRecord, { type, state, done }: Stage, next: boolean): Condition => {
   const entry = entered(record, state);
-  const last = record.history.at(-1)!;
   const end = failureReason(record);
   const refused = state === 'accepted' && wasRejectedAtAdmission(record);
-  const base = { type, observedGeneration: 1 };
   if (entry && !refused)
-    return {
-      ...base,
-      status: 'True',
-      reason: type,
-      message: parentStageMessage(record, state) ?? done(record),
-      lastTransitionTime: rfc3339(entry.time),
-    };
-  if (end) return { ...base, status: 'False', ...end, lastTransitionTime: rfc3339(last.time) };
-  const pending = next ? waitingReason(record) : { reason: 'Pending', message: 'The steps before it come first.' };
-  return { ...base, status: 'False', ...pending, lastTransitionTime: rfc3339(record.history[0]!.time) };
+    return condition(type, 'True', { reason: type, message: parentStageMessage(record, state) ?? done(record) }, entry);
+  if (end) return condition(type, 'False', end, record.history.at(-1)!);
+  return condition(type, 'False', next ? waitingReason(record) : PENDING, record.history[0]!);
 };
 
 /** Unlike the other conditions, AwaitingSettlement is true only while the task is in that state. */
 const settlementCondition = (record: TaskRecord): Condition => {
-  const entry = entered(record, 'awaiting_settlement');
+  const type = 'AwaitingSettlement';
   const last = record.history.at(-1)!;
-  const base = { type: 'AwaitingSettlement', observedGeneration: 1 };
   if (record.state === 'awaiting_settlement')
-    return {
-      ...base,
-      status: 'True',
-      ...waitingForSettlement(record),
-      lastTransitionTime: rfc3339(entry?.time ?? last.time),
-    };
-  const settled =
-    record.state === 'completed' ? { reason: 'Settled', message: 'The batch is final on the chain.' } : undefined;
-  const reason = settled ?? failureReason(record) ?? { reason: 'Pending', message: 'The steps before it come first.' };
-  const since = isTerminal(record.state) ? last : record.history[0]!;
-  return { ...base, status: 'False', ...reason, lastTransitionTime: rfc3339(since.time) };
+    return condition(type, 'True', waitingForSettlement(record), entered(record, record.state) ?? last);
+  const why = record.state === 'completed' ? SETTLED : (failureReason(record) ?? PENDING);
+  return condition(type, 'False', why, isTerminal(record.state) ? last : record.history[0]!);
 };
 
 /** Returns the conditions in lifecycle order. */

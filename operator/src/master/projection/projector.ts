@@ -3,17 +3,12 @@
  * Followers check a little later and have work only if the primary failed or lied
  * (`failover-delay.ts`). The cost is proportional to what changed.
  */
-import type { Committee } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import type { Block } from '@scs/protocol/log';
 import { isTerminal, policyOf } from '@scs/protocol/rules';
-import type { Clock, Logger } from '@scs/runtime';
-import type { Cluster } from '../../kube/client.ts';
-import type { EventRecorder } from '../../kube/events.ts';
+import type { Logger } from '@scs/runtime';
 import { startInformer, type Change, type Informer } from '../../kube/informer.ts';
 import { scpKind } from '../../kube/kinds.ts';
 import { createWorkQueue, type QueueObserver, type Requeue, type WorkQueue } from '../../kube/work-queue.ts';
-import type { Blobs } from '../api/blobs.ts';
 import type { ArchiveBatches } from '../forgetting/archive-batches.ts';
 import type { Log } from '../log/log.ts';
 import type { TaskObject, TaskObjects } from '../task-objects.ts';
@@ -25,29 +20,20 @@ import {
   type ClusterKind,
   type ProjectionSources,
 } from './cluster-objects.ts';
-import type { ConditionReason } from './conditions.ts';
 import { FailoverDelay } from './failover-delay.ts';
 import { expiryOf, ResyncQueue, RESYNC_TICK_MS } from './resync-queue.ts';
 import { provedEntryDigest, sameJson, sameStatus } from './compare-status.ts';
 import { successionFile } from './results/result-files.ts';
-import { TaskReconciler } from './task-reconciler.ts';
+import { TaskReconciler, type TaskReconcilerOptions } from './task-reconciler.ts';
 import { writeSpec, writeStatus, type ProjectedObject } from './write-object.ts';
 
-export interface ProjectorOptions {
-  readonly cluster: Cluster;
+export interface ProjectorOptions extends Omit<TaskReconcilerOptions, 'genesis' | 'succession' | 'policy'> {
   readonly log: Log;
   readonly tasks: () => Pick<TaskObjects, 'byUid' | 'uids'>;
-  readonly blobs: Pick<Blobs, 'find'>;
-  /** Returns a decided block from the log or its archive. */
-  readonly blockAt: (height: bigint) => Promise<Block | undefined>;
-  readonly events: Pick<EventRecorder, 'record'>;
   readonly genesis: Genesis;
   readonly genesisDigest: string;
-  readonly committee: Committee;
-  readonly clock: Clock;
   readonly logger: Logger;
   readonly random?: () => number;
-  readonly notAdmitting: () => ConditionReason | undefined;
   readonly observer?: QueueObserver;
   readonly archiveBatches: Pick<ArchiveBatches, 'mayHaveForgotten' | 'checks'>;
   /** How long a follower waits before it checks an object. */
@@ -66,7 +52,7 @@ export class Projector {
   readonly #random: () => number;
   readonly #taskReconciler: TaskReconciler;
   readonly #queue: WorkQueue<ProjectionKey>;
-  #informers: ReadonlyMap<ClusterKind, Informer<ProjectedObject>> = new Map();
+  readonly #informers = new Map<ClusterKind, Informer<ProjectedObject>>();
   readonly #unsubscribe: () => void;
   readonly #followMs: number;
   readonly #failoverDelay: FailoverDelay;
@@ -77,11 +63,10 @@ export class Projector {
     this.#random = options.random ?? Math.random;
     this.#followMs = options.followMs ?? FOLLOW_MS;
     this.#failoverDelay = new FailoverDelay(options.clock, this.#followMs);
-    const { log, genesisDigest, committee, clock, logger, observer } = options;
+    const { log, genesisDigest, clock, logger, observer } = options;
     this.#taskReconciler = new TaskReconciler({
       ...options,
       genesis: genesisDigest,
-      committee,
       succession: successionFile(options.genesis),
       policy: (version) => policyOf({ genesis: options.genesis, state: log.state() }, version),
     });
@@ -100,18 +85,11 @@ export class Projector {
   /** Starts watching the cluster-scoped kinds. Tasks are reported through `taskChanged`. */
   start(): void {
     const { cluster, clock, logger } = this.#options;
-    this.#informers = new Map(
-      clusterKinds.map((kind) => [
-        kind,
-        startInformer<ProjectedObject>({
-          cluster,
-          kind: scpKind(kind),
-          clock,
-          logger,
-          onChange: ({ object }) => this.#add(`object/${kind}/${object.metadata.name}`),
-        }),
-      ]),
-    );
+    for (const kind of clusterKinds) {
+      const onChange = ({ object }: Change<ProjectedObject>): void =>
+        this.#add(`object/${kind}/${object.metadata.name}`);
+      this.#informers.set(kind, startInformer({ cluster, kind: scpKind(kind), clock, logger, onChange }));
+    }
     void this.#initialSync();
   }
 

@@ -45,13 +45,8 @@ const reconcile = async (name: string, found: ProposalObject | undefined, o: Opt
   }
   if (!found) return;
   const now = { time: clock.now(), height: log.height() + 1n };
-  const next = decideProposalStep(name, found.spec, {
-    genesis,
-    genesisDigest,
-    state,
-    leaf: (key) => log.leaf(key),
-    ...now,
-  });
+  const sources = { genesis, genesisDigest, state, leaf: (key: string) => log.leaf(key) };
+  const next = decideProposalStep(name, found.spec, { ...sources, ...now });
   if ('bring' in next) return (await log.propose(next.bring)).ok ? { requeueAfterMs: 0 } : RETRY;
   const status = { ...next.show, observedGeneration: found.metadata.generation ?? 1 };
   if (!sameStatus(found.status, status, genesisDigest, committeeOf(genesis)))

@@ -102,10 +102,8 @@ export class TaskReconciler {
       return retryMs === RECHECK_MS.raced ? { requeueAfterMs: retryMs } : undefined;
     }
     if (!record) return this.#explainUnadmitted(object);
-    const status = taskStatus(
-      withBudgetReturn(record, log.state(), this.#options.policy(record.policyVersion)),
-      log.leaf(`task/${uid}`),
-    );
+    const shown = withBudgetReturn(record, log.state(), this.#options.policy(record.policyVersion));
+    const status = taskStatus(shown, log.leaf(`task/${uid}`));
     // Write the result first, so that a client that sees it in the status can find it.
     let resultMs: number | undefined;
     try {
@@ -114,12 +112,9 @@ export class TaskReconciler {
       await this.#reconcileStatus(object, this.#options.forgotten ? { ...status, forgotten: true } : status);
     }
     const roundsMs = await this.#resultsOfDeletedRounds(object, record);
-    const waits = [
-      resultMs,
-      ...roundsMs,
-      await this.#rounds.start(object, record),
-      await this.#expire(object, record),
-    ].filter((ms) => ms !== undefined);
+    const startMs = await this.#rounds.start(object, record);
+    const expiryMs = await this.#expire(object, record);
+    const waits = [resultMs, ...roundsMs, startMs, expiryMs].filter((ms) => ms !== undefined);
     return waits.length > 0 ? { requeueAfterMs: Math.min(...waits) } : undefined;
   }
 
@@ -193,11 +188,8 @@ export class TaskReconciler {
     const lastCheck = this.#resultChecks.get(record.uid);
     if (lastCheck?.record === digest && lastCheck !== undefined && now < lastCheck.at + everyMs)
       return lastCheck.at + everyMs - now;
-    const found = await cluster.get<ResultConfigMap>({
-      kind: ConfigMap,
-      namespace: record.namespace,
-      name: resultName(record.name),
-    });
+    const { namespace, name } = record;
+    const found = await cluster.get<ResultConfigMap>({ kind: ConfigMap, namespace, name: resultName(name) });
     const pages = await readPages(cluster, record, found);
     const all = [found, ...pages.map((page) => page.found)];
     const isAsBefore = found !== undefined && lastCheck?.record === digest && lastCheck?.version === versionOf(all);
@@ -251,7 +243,7 @@ export class TaskReconciler {
       }
       return [await write(files, found), ...written];
     } catch (thrown) {
-      if (isApiError(thrown, 'AlreadyExists') || isApiError(thrown, 'Conflict')) return 'raced';
+      if (isApiError(thrown, 'AlreadyExists', 'Conflict')) return 'raced';
       throw thrown;
     }
   }

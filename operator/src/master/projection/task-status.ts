@@ -44,13 +44,10 @@ const feeOf = (record: TaskRecord): NonNullable<TaskStatus['fee']> => {
     ...(left !== undefined && { freed: formatSym(left) }),
   };
 };
-const settlementOf = ({ batch, transaction }: TaskRecord): TaskStatus['settlement'] =>
-  batch === undefined
-    ? undefined
-    : {
-        batch: Number(batch),
-        ...(transaction && { transaction: transaction.hash, version: transaction.version.toString() }),
-      };
+const settlementOf = ({ batch, transaction }: TaskRecord): TaskStatus['settlement'] => {
+  const landed = transaction && { transaction: transaction.hash, version: transaction.version.toString() };
+  return batch === undefined ? undefined : { batch: Number(batch), ...landed };
+};
 
 const suppressionOf = ({ minimumResultCardinality, overlapBound }: Plan): TaskStatus['suppression'] => ({
   minimumResultCardinality,
@@ -64,14 +61,9 @@ const resultOf = (record: TaskRecord): TaskStatus['result'] => {
   if (isParent(record) && record.rejection) return undefined;
   const of = isParent(record) ? finalRound(record) : record;
   const provisional = isParent(record) ? record.state !== 'completed' && !record.profile : record.readyAt === undefined;
-  return of?.sealedResult === undefined
-    ? undefined
-    : {
-        configMap: resultName(of.name),
-        digest: of.sealedResult,
-        provisional,
-        ...(record.rejection && { invalid: true }),
-      };
+  if (of?.sealedResult === undefined) return undefined;
+  const result = { configMap: resultName(of.name), digest: of.sealedResult, provisional };
+  return record.rejection ? { ...result, invalid: true } : result;
 };
 /** A finished parent shows the total charge of its rounds. */
 const withRounds = (record: TaskRecord): TaskRecord =>

@@ -17,8 +17,7 @@ import type { Clock } from '@scs/runtime';
 import { aptosTransport, honorRetryAfter } from '@scs/proto';
 import { parseAptosInteger, invalidAnswerError } from './aptos-answers.ts';
 import { asChainError, errorCodeOf, type CallAddresses } from './chain-fault.ts';
-import { ChainError } from './chain.ts';
-import type { ChainPoint } from './chain.ts';
+import { ChainError, type ChainPoint } from './chain.ts';
 
 export interface AptosNodeConfig {
   /** The URL of the fullnode's API, ending in `/v1`. */
@@ -86,11 +85,8 @@ export class AptosNode {
 
   /** Returns the time of the block that contains the version. */
   async blockTimeMs(version: bigint): Promise<bigint> {
-    return (
-      parseAptosInteger(
-        (await this.#get<{ block_timestamp?: unknown }>(`blocks/by_version/${version}`)).block_timestamp,
-      ) / 1000n
-    );
+    const block = await this.#get<{ block_timestamp?: unknown }>(`blocks/by_version/${version}`);
+    return parseAptosInteger(block.block_timestamp) / 1000n;
   }
 
   /** Calls a view function at the given version, or the latest. */
@@ -161,14 +157,10 @@ export class AptosNode {
   }
   /** Returns undefined if the node answers "not found" or "pruned". */
   #find<T>(path: string, params: Query = {}): Promise<T | undefined> {
-    return this.#call(async () => {
-      try {
-        return await this.#raw<T>(path, params);
-      } catch (error) {
-        const absent = /^(resource|account|transaction)_not_found$|^version_pruned$/;
-        if (error instanceof AptosApiError && absent.test(errorCodeOf(error.data))) return undefined;
-        throw error;
-      }
+    return this.#raw<T>(path, params).catch((error: unknown) => {
+      const absent = /^(resource|account|transaction)_not_found$|^version_pruned$/;
+      if (error instanceof AptosApiError && absent.test(errorCodeOf(error.data))) return undefined;
+      throw asChainError(error, {});
     });
   }
   async #raw<T>(path: string, params: Query = {}): Promise<T> {

@@ -36,22 +36,18 @@ export interface AptosRegisterOptions {
 }
 
 export class AptosRegister implements OrderRegister {
-  readonly #node: AptosNode;
-  readonly #sender: AptosSender;
-  readonly #genesis: string;
+  readonly #options: AptosRegisterOptions;
   readonly address: string;
 
-  constructor({ node, sender, address, genesis }: AptosRegisterOptions) {
-    this.#node = node;
-    this.#sender = sender;
-    this.#genesis = genesis;
-    this.address = address;
+  constructor(options: AptosRegisterOptions) {
+    this.#options = options;
+    this.address = options.address;
   }
 
   async read(): Promise<RegisterReading> {
     const abi = view([], []);
     abi.returnTypes = [parseTypeTag(`vector<${this.address}::order::Head>`), parseTypeTag('u64')];
-    const [heads, seconds] = await this.#node.view(`${this.address}::order::head`, abi, []);
+    const [heads, seconds] = await this.#options.node.view(`${this.address}::order::head`, abi, []);
     if (!Array.isArray(heads)) throw invalidAnswerError('list of heads');
     const [head] = heads as readonly MoveValue[];
     return { seconds: parseAptosInteger(seconds), ...(head !== undefined && { head: this.#headOf(head) }) };
@@ -60,7 +56,7 @@ export class AptosRegister implements OrderRegister {
     const parent = bytes(field(head, 'parent'));
     return {
       register: this.address,
-      genesis: this.#genesis,
+      genesis: this.#options.genesis,
       generation: parseAptosInteger(field(head, 'generation')),
       height: parseAptosInteger(field(head, 'height')),
       parent,
@@ -82,8 +78,8 @@ export class AptosRegister implements OrderRegister {
    * Ignores the contract's refusal, which is final: another block won or the signatures expired.
    */
   async #send(name: 'anchor' | 'begin', abi: typeof anchorAbi, args: readonly EntryArgument[]): Promise<void> {
-    const sent = await this.#sender.serialized(() =>
-      this.#sender.transact({ name: `${this.address}::order::${name}`, abi, arguments: args }),
+    const sent = await this.#options.sender.serialized(() =>
+      this.#options.sender.transact({ name: `${this.address}::order::${name}`, abi, arguments: args }),
     );
     if ('fault' in sent && sent.fault.code !== 'ContractRefused') throw new ChainError(sent.fault);
   }

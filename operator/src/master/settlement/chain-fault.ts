@@ -97,16 +97,13 @@ const faultOfApi = ({ status, data }: AptosApiError, concerned: CallAddresses): 
 /** Detects the SDK's wait timeout, for which it exports no class. */
 const isSdkTimeout = (error: unknown): error is Error => error instanceof Error && 'lastSubmittedTransaction' in error;
 
-/** Converts any error to a ChainError. An answer that the SDK cannot parse is the node's fault. */
-export const asChainError = (error: unknown, concerned: CallAddresses): ChainError => {
-  if (error instanceof ChainError) return error;
-  if (error instanceof TransportError || error instanceof RateLimited)
-    return new ChainError({ code: 'ChainUnavailable', detail: error.message }, { cause: error });
-  if (isSdkTimeout(error))
-    return new ChainError({ code: 'ChainUnavailable', detail: shorten(error.message) }, { cause: error });
-  if (error instanceof AptosApiError) return new ChainError(faultOfApi(error, concerned), { cause: error });
-  return new ChainError(
-    { code: 'ChainMisbehaves', detail: shorten(error instanceof Error ? error.message : 'no error') },
-    { cause: error },
-  );
+const faultOf = (error: unknown, concerned: CallAddresses): ChainFault => {
+  if (error instanceof TransportError || error instanceof RateLimited) return wait({ detail: error.message });
+  if (isSdkTimeout(error)) return wait({ detail: shorten(error.message) });
+  if (error instanceof AptosApiError) return faultOfApi(error, concerned);
+  return odd({ detail: shorten(error instanceof Error ? error.message : 'no error') });
 };
+
+/** Converts any error to a ChainError. An answer that the SDK cannot parse is the node's fault. */
+export const asChainError = (error: unknown, concerned: CallAddresses): ChainError =>
+  error instanceof ChainError ? error : new ChainError(faultOf(error, concerned), { cause: error });

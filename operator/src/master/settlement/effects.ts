@@ -3,20 +3,14 @@
  * and leaves, mints what is due and reports double votes. The primary does one item per lane at a
  * time, and a follower takes over after a delay. Every item is idempotent.
  */
-import type { Equivocation } from '@scs/protocol/economy';
-import type { ReplacementLink } from '@scs/protocol/log';
 import { backoffMs, errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Log } from '../log/log.ts';
 import { ChainError } from './chain.ts';
-import { lanesOf, type SettlementLane, type LanesChain, type ChainWorkItem } from './lanes.ts';
+import { lanesOf, type ChainWorkItem, type LanesChain, type LanesOptions, type SettlementLane } from './lanes.ts';
 
-export interface SettlementEffectsOptions {
+export interface SettlementEffectsOptions extends Partial<Pick<LanesOptions, 'replacements' | 'offences'>> {
   readonly chain: LanesChain;
   readonly log: Pick<Log, 'state' | 'leaf' | 'isPrimary'>;
-  /** The committees that governance has appointed since genesis, in order (P5). */
-  readonly replacements?: readonly ReplacementLink[];
-  /** Proofs that a master signed twice. */
-  readonly offences?: () => readonly Equivocation[];
   readonly clock: Clock;
   readonly logger: Logger;
   readonly random?: () => number;

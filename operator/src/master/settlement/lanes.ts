@@ -34,6 +34,12 @@ export interface LanesOptions {
 
 const later = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 
+/** The item reports its landing, so that the chain is read again. */
+const reported = (o: LanesOptions, what: string, land: () => Promise<void>): ChainWorkItem => ({
+  what,
+  run: () => land().then(() => o.onLanded(what)),
+});
+
 /** Lands numbered leaves in order. `done` tracks landings that the log may not know yet. */
 const numberedLane = (
   o: LanesOptions,
@@ -48,14 +54,10 @@ const numberedLane = (
       const number = later(landed, done) + 1n;
       const leaf = number < next ? o.log.leaf(keyOf(number)) : undefined;
       if (!leaf) return undefined;
-      return {
-        what: keyOf(number),
-        run: async () => {
-          await land(number, leaf);
-          done = number;
-          o.onLanded(keyOf(number));
-        },
-      };
+      return reported(o, keyOf(number), async () => {
+        await land(number, leaf);
+        done = number;
+      });
     },
   };
 };
@@ -83,19 +85,14 @@ const leaves = (kind: LeafKind, o: LanesOptions): SettlementLane =>
 /** The chain accepts this generation's certificates only once it knows the committee (P5). */
 const committees = (o: LanesOptions): SettlementLane => {
   const waiting = [...o.replacements];
-  const nameOf = (link: ReplacementLink): string => `committee/${appointedBy(link)}`;
   return {
     next: () => {
       const [link] = waiting;
       if (!link) return undefined;
-      return {
-        what: nameOf(link),
-        run: async () => {
-          await o.chain.appoint(link);
-          waiting.shift();
-          o.onLanded(nameOf(link));
-        },
-      };
+      return reported(o, `committee/${appointedBy(link)}`, async () => {
+        await o.chain.appoint(link);
+        waiting.shift();
+      });
     },
   };
 };
@@ -107,14 +104,10 @@ const minting = (o: LanesOptions): SettlementLane => {
     next: (state) => {
       const { epoch } = state.must('meta');
       if (Math.max(economyIn(state).mintedEpoch, tried) >= epoch) return undefined;
-      return {
-        what: `mint/${epoch}`,
-        run: async () => {
-          await o.chain.mintDue();
-          tried = epoch;
-          o.onLanded(`mint/${epoch}`);
-        },
-      };
+      return reported(o, `mint/${epoch}`, async () => {
+        await o.chain.mintDue();
+        tried = epoch;
+      });
     },
   };
 };

@@ -3,6 +3,8 @@ import * as z from 'zod';
 import { S3Location } from '@scs/protocol/resources';
 import { HOST_PORT, LISTEN } from '@scs/runtime';
 
+const list = z.string().transform((text) => text.split(','));
+const namespace = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/);
 const listen = z.string().regex(LISTEN);
 const Environment = z.object({
   SCS_MASTER_INDEX: z.coerce.number().int().min(0).max(2),
@@ -10,25 +12,11 @@ const Environment = z.object({
   SCS_KEYS: z.string().min(1),
   SCS_TLS: z.string().min(1),
   SCS_DATA: z.string().min(1),
-  SCS_PEERS: z
-    .string()
-    .transform((list) => list.split(','))
-    .pipe(z.array(z.string().regex(HOST_PORT)).length(3)),
+  SCS_PEERS: list.pipe(z.array(z.string().regex(HOST_PORT)).length(3)),
   /** One chain node, or two that must agree. */
-  SCS_CHAIN_URL: z
-    .string()
-    .transform((list) => list.split(','))
-    .pipe(z.array(z.url()).min(1).max(2)),
+  SCS_CHAIN_URL: list.pipe(z.array(z.url()).min(1).max(2)),
   SCS_CHAIN_API_KEY: z.string().optional(),
-  SCS_NAMESPACES: z
-    .string()
-    .transform((list) => list.split(',').filter((n) => n !== ''))
-    .pipe(
-      z
-        .array(z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/))
-        .min(1)
-        .max(200),
-    ),
+  SCS_NAMESPACES: list.transform((names) => names.filter(Boolean)).pipe(z.array(namespace).min(1).max(200)),
   SCS_NAMESPACE: z.string().min(1).max(63),
   /** The address of the Move module `order`. The default is the contracts' address. */
   SCS_REGISTER: z

@@ -102,19 +102,15 @@ export class Archive {
     const { name } = range;
     if (this.#last?.name === name) return this.#last.blocks;
     try {
-      const blocks = await this.#unpacked(name);
+      const content = await this.#options.store.get(name);
+      if (!content) throw new ArchiveError('ArchiveMissing', `${name} is missing`);
+      const { blocks } = await unpackFile(this.#options.genesis, name, content);
       this.#last = { name, blocks };
       return blocks;
     } catch (error) {
       if (error instanceof ArchiveError) this.#index.forget(range);
       throw error;
     }
-  }
-  async #unpacked(name: string): Promise<readonly StoredBlock[]> {
-    const { genesis, store } = this.#options;
-    const content = await store.get(name);
-    if (!content) throw new ArchiveError('ArchiveMissing', `${name} is missing`);
-    return (await unpackFile(genesis, name, content)).blocks;
   }
   /** Rereads a range's file and returns the error, if there is one. */
   async check(range: ArchivedRange): Promise<ArchiveError | undefined> {
