@@ -30,7 +30,7 @@ export type ExecutorEnding =
 /**
  * The timeout of a call to the sidecar is longer than any task. A lost connection fails at once.
  */
-const WAIT_MS = 2 * 86_400_000;
+const PATIENT = { timeoutMs: 2 * 86_400_000 };
 const RETRY_BACKOFF = { baseMs: 200, capMs: 5_000 };
 const MAX_MEMORY_BYTES = 64 * 1024 ** 3;
 
@@ -53,7 +53,7 @@ const evaluate = async (
 
 const reportOverrun = async ({ task, round: number }: Work, { enclave, log }: ExecutorPorts): Promise<void> => {
   try {
-    await enclave.reportOverrun({ round: number }, { timeoutMs: WAIT_MS });
+    await enclave.reportOverrun({ round: number }, PATIENT);
   } catch (error) {
     log.warn({ task, status: statusOf(error) }, 'the sidecar did not take the report of an overrun');
   }
@@ -63,7 +63,7 @@ const reportOverrun = async ({ task, round: number }: Work, { enclave, log }: Ex
 const whileWanted = ({ round: number }: Work, { enclave, log }: ExecutorPorts) => {
   const done = new AbortController();
   const withdrawn = new AbortController();
-  enclave.withdrawn({ round: number }, { timeoutMs: WAIT_MS, signal: done.signal }).then(
+  enclave.withdrawn({ round: number }, { ...PATIENT, signal: done.signal }).then(
     () => done.signal.aborted || withdrawn.abort(),
     (error: unknown) =>
       done.signal.aborted ||
@@ -84,7 +84,7 @@ const whileWanted = ({ round: number }: Work, { enclave, log }: ExecutorPorts) =
 /** Runs one round. Returns undefined if another is needed. gRPC errors propagate. */
 const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> => {
   void ports.plans.prepare();
-  const work = await ports.enclave.getWork({ readsLaterSegments: true }, { timeoutMs: WAIT_MS });
+  const work = await ports.enclave.getWork({ readsLaterSegments: true }, PATIENT);
   ports.log.info({ task: work.task }, 'work received');
   const wanted = whileWanted(work, ports);
   const begun = performance.now();
@@ -103,12 +103,10 @@ const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> 
   if (overran) ports.log.warn({ task: work.task, code: 'Overrun' }, 'the plan took longer than its padded time');
   if (!outcome.ok) ports.log.warn({ task: work.task, code: outcome.fault.code }, 'the plan gave no answer');
   const { enclave, program } = ports;
-  const reply = await (outcome.ok
-    ? enclave.finish(
-        { ...outcome.value, cells: outcome.value.cells.map(String), program, round: work.round, overran },
-        { timeoutMs: WAIT_MS },
-      )
-    : enclave.fail({ ...outcome.fault, round: work.round }, { timeoutMs: WAIT_MS }));
+  const finish = (result: PlanResult) =>
+    enclave.finish({ ...result, cells: result.cells.map(String), program, round: work.round, overran }, PATIENT);
+  const fail = (fault: ExecutorFault) => enclave.fail({ ...fault, round: work.round }, PATIENT);
+  const reply = await (outcome.ok ? finish(outcome.value) : fail(outcome.fault));
   if (reply.released) return { code: 'Released' };
   if (reply.code === 'RunAgain') return undefined;
   return { code: 'Failed', fault: outcome.ok ? { code: reply.code, message: reply.message } : outcome.fault };

@@ -1,11 +1,11 @@
 /**
- * Tests the process as a pod runs it, with unreachable masters: environment, TLS, health, the admin
+ * Tests the process as a pod runs it, with silent masters: environment, TLS, health, the admin
  * socket and shutdown.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
+import { createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -38,6 +38,7 @@ let remove: () => Promise<void>;
 let genesis: Genesis;
 let parties: Parties;
 let environment: Record<string, string>;
+let silent: Server;
 const running: ChildProcess[] = [];
 
 beforeEach(async () => {
@@ -54,11 +55,14 @@ beforeEach(async () => {
   await writeFile(join(folder, 'key'), `${'ab'.repeat(32)}\n`);
   await writeFile(join(folder, 'tls', 'tls.crt'), parties.tlsOf('alder').certificatePem);
   await writeFile(join(folder, 'tls', 'tls.key'), parties.tlsOf('alder').keyPem);
+  silent = createServer((socket) => socket.resume().on('error', () => undefined));
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  const master = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
   environment = {
     PATH: process.env['PATH'] ?? '',
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? '',
     SCS_VAULT: 'alder/shoppers',
-    SCS_MASTERS: '127.0.0.1:1,127.0.0.1:1,127.0.0.1:1',
+    SCS_MASTERS: [master, master, master].join(),
     SCS_GENESIS: join(folder, 'genesis.bin'),
     SCS_TLS: join(folder, 'tls'),
     SCS_VAULT_SPEC: join(folder, 'spec.json'),
@@ -75,6 +79,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   for (const child of running.splice(0)) child.kill('SIGKILL');
+  silent.close();
   await remove();
 });
 
@@ -197,11 +202,6 @@ test("C5: the serving process seals a submitter's rule, and takes its owners' de
     join(folder, 'spec.json'),
     JSON.stringify(manifestOf({ rules: [{ actor, statements: 'approved' }] })),
   );
-  await using silent = createServer((socket) => socket.resume().on('error', () => undefined));
-  await once(silent.listen(0, '127.0.0.1'), 'listening');
-  environment['SCS_MASTERS'] = Array(3)
-    .fill(`127.0.0.1:${(silent.address() as AddressInfo).port}`)
-    .join();
   const server = run(['serve']);
   const own = clientOf('alder');
   try {
@@ -220,11 +220,25 @@ test("C5: the serving process seals a submitter's rule, and takes its owners' de
   }
 });
 
+test('the commands sources, resume and activate reach the serving process with their options', async () => {
+  const mapping = { producer: PRODUCER, attributes: [], unmatched: 'refuse' as const };
+  const sources = [{ domain: 'retail.purchase', format: 'csv' as const, path: 'none.csv', mapping }];
+  await writeFile(join(folder, 'spec.json'), JSON.stringify(manifestOf({ sources })));
+  run(['serve']);
+  await expect.poll(() => finished(run(['resume'])), { timeout: 150_000 }).toMatchObject({ code: 0, out: '' });
+  expect(await finished(run(['resume', '--submitter', PRODUCER]))).toMatchObject({ code: 0, out: '' });
+  for (const [command, says] of [
+    ['sources --compare', 'SourceFailed'],
+    ['sources --confirm till', 'there is no source till'],
+    ['activate --task offer --message hello', 'ActivationNotConfigured'],
+  ] as const)
+    expect(await finished(run(command.split(' ')))).toMatchObject({
+      code: 1,
+      error: expect.stringContaining(says) as unknown,
+    });
+});
+
 test('stops when it is told to, although a master has yet to answer its connection', async () => {
-  await using silent = createServer((socket) => socket.resume().on('error', () => undefined));
-  await once(silent.listen(0, '127.0.0.1'), 'listening');
-  const master = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
-  environment['SCS_MASTERS'] = [master, master, master].join();
   const server = run(['serve']);
   try {
     await once(silent, 'connection');

@@ -119,9 +119,9 @@ const findMatches = async ({ sql, domain, staged }: RecordStep): Promise<boolean
 /** A sale that moves to another customer stays with the first one too, unless a row deletes it. */
 const movedNotes = async ({ sql, domain, staged }: RecordStep): Promise<readonly string[]> => {
   const fresh = '(FROM incoming WHERE NOT deleted AND number NOT IN (SELECT number FROM matches))';
-  const moved =
-    await sql.countRows(`${fresh} i SEMI JOIN (FROM ${recordsTable(domain)} r WHERE ${await nearSql(sql, fresh)}) r
-       ON i."import/key" = r."import/key" AND ${equalSql('i', 'r', ['"import/line"'])}`);
+  const rivals = `${fresh} i SEMI JOIN (FROM ${recordsTable(domain)} r WHERE ${await nearSql(sql, fresh)}) r
+       ON i."import/key" = r."import/key" AND ${equalSql('i', 'r', ['"import/line"'])}`;
+  const moved = await sql.countRows(rivals);
   const note = `column ${columnOf(staged, 'key')}: ${moved} rows have the key of another subject's record, which stays; to move a record, delete it by mapping.deleted`;
   // Keys that each subject counts for themselves, such as visit 1, 2 and 3, say nothing here.
   return moved === 0n || (await mayRepeatKeys(sql)) ? [] : [note];

@@ -66,9 +66,9 @@ export const danglingNotes = async (linking: Linking, { name, links }: StoredTab
     const [hasPerson, isSamePerson] = target.withoutPeople
       ? ['', '']
       : ['AND subject > 0', 'AND r.subject = t.subject'];
-    const rows = await linking.sql
-      .countRows(`(FROM ${recordsTable(name)} WHERE ${isNewSql(linking, name)} AND ${keyTextSql(link.fields)} <> '' ${hasPerson}) r
-         ANTI JOIN ${recordsTable(target.name)} t ON ${linksToSql(link, 'r', 't')} ${isSamePerson}`);
+    const dangling = `(FROM ${recordsTable(name)} WHERE ${isNewSql(linking, name)} AND ${keyTextSql(link.fields)} <> '' ${hasPerson}) r
+         ANTI JOIN ${recordsTable(target.name)} t ON ${linksToSql(link, 'r', 't')} ${isSamePerson}`;
+    const rows = await linking.sql.countRows(dangling);
     const whose = target.withoutPeople ? '' : ' of their person';
     if (rows > 0n)
       notes.push(`column ${link.columns.join(', ')}: ${rows} rows find no row${whose} in ${target.name} so far`);

@@ -28,8 +28,8 @@ export const assertOneRowEach = async ({ sql, staged, again }: RecordStep): Prom
 const dropOutdated = ({ sql, domain, seen }: RecordStep): Promise<bigint> => {
   const firstReads = 'import_reports WHERE again IS NOT TRUE';
   const newer = `SELECT digest FROM ${firstReads} AND id > (SELECT max(id) FROM ${firstReads} AND digest = '${seen.digest}')`;
-  return sql.deleteRows(`incoming WHERE subject IN (SELECT subject FROM ${recordsTable(domain)}
-       WHERE "import/id" IN (SELECT id FROM import_reports WHERE digest IN (${newer})))`);
+  const later = `${recordsTable(domain)} WHERE "import/id" IN (SELECT id FROM import_reports WHERE digest IN (${newer}))`;
+  return sql.deleteRows(`incoming WHERE subject IN (SELECT subject FROM ${later})`);
 };
 
 /** Removes the records of the subjects who are left in `incoming`. */

@@ -42,10 +42,10 @@ export const dropFormerRepeats = async (
      ) JOIN (FROM ${keys}) USING (subject, key) GROUP BY ALL`,
     { domain, subjectKey },
   );
-  const duplicates =
-    await sql.deleteRows(`incoming WHERE NOT deleted AND number IN (SELECT number FROM former WHERE sure AND NOT exact AND ${rule !== 'replace'} UNION ALL
+  const repeats = `SELECT number FROM former WHERE sure AND NOT exact AND ${rule !== 'replace'} UNION ALL
        SELECT number FROM (FROM incoming SEMI JOIN former USING (number)) i SEMI JOIN (FROM ${recordsTable(domain)} WHERE "import/key" IS NULL) r
-         ON i.subject = r.subject AND ${equalSql('i', 'r', attributesOf(staged))})`);
+         ON i.subject = r.subject AND ${equalSql('i', 'r', attributesOf(staged))}`;
+  const duplicates = await sql.deleteRows(`incoming WHERE NOT deleted AND number IN (${repeats})`);
   const changed = 'incoming WHERE number IN (SELECT number FROM former WHERE sure)';
   const [row] = await sql.rows(
     `SELECT number, deleted FROM ${changed} AND (deleted OR ${rule === 'refuse' || rule === 'replace'}) ORDER BY number LIMIT 1`,

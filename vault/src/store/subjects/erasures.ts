@@ -65,7 +65,7 @@ export const recordSeen = (sql: Sql, digest: string, sequence: bigint): Promise<
 
 /** Checks whether an already imported file has records of a subject who has since returned. */
 export const hasReturned = (sql: Sql, { domain, digest }: SeenFile): Promise<boolean> =>
-  sql.hasRows(`${PENDING}`, { domain, digest });
+  sql.hasRows(PENDING, { domain, digest });
 /**
  * Records that the returned subjects' rows of the file were imported at journal entry `sequence`.
  */
