@@ -12,12 +12,11 @@ import {
   VARCHAR,
   type DuckDBConnection,
   type DuckDBMaterializedResult,
-  type DuckDBPreparedStatement,
   type DuckDBVector,
 } from '@duckdb/node-api';
 import { groupFunction } from './scan/hash-groups.ts';
 import { withVectors } from './scan/vectors.ts';
-import type { Columns, SqlParameter, SqlStatement } from './statement.ts';
+import type { Columns, SqlStatement } from './statement.ts';
 
 export interface QueryLimits {
   readonly memoryBytes: number;
@@ -124,16 +123,16 @@ export class LockedDatabase implements Disposable {
   }
 
   async columns(path: string): Promise<Columns> {
-    const prepared = await this.#connection.prepare('SELECT * FROM read_parquet($1) LIMIT 0');
-    prepared.bindVarchar(1, path);
-    const result = await prepared.run();
+    const result = await this.#connection.run('SELECT * FROM read_parquet($1) LIMIT 0', [path]);
     const types = result.columnTypes();
     return new Map(result.columnNames().map((name, i) => [name, String(types[i])]));
   }
 
   async #result({ sql, parameters }: SqlStatement): Promise<DuckDBMaterializedResult> {
     const prepared = await this.#connection.prepare(sql);
-    parameters.forEach((parameter, i) => bind(prepared, i + 1, parameter));
+    for (const [i, parameter] of parameters.entries())
+      if (typeof parameter === 'string') prepared.bindVarchar(i + 1, parameter);
+      else prepared.bindList(i + 1, [...parameter], LIST(VARCHAR));
     this.throwIfInterrupted();
     return prepared.run().finally(() => prepared.destroySync());
   }
@@ -180,8 +179,3 @@ export class LockedDatabase implements Disposable {
     this.#instance.closeSync();
   }
 }
-
-const bind = (prepared: DuckDBPreparedStatement, place: number, parameter: SqlParameter): void =>
-  parameter.type === 'text'
-    ? prepared.bindVarchar(place, parameter.value)
-    : prepared.bindList(place, [...parameter.values], LIST(VARCHAR));

@@ -33,7 +33,7 @@ const readingTextsMs = async ({ database, plan, files, columns: types }: Executi
   if (columns.length === 0) return 0;
   const sql = `SELECT CAST(coalesce(sum(total_uncompressed_size), 0) AS VARCHAR) FROM parquet_metadata($1)
     WHERE list_contains($2, path_in_schema)`;
-  const parameters = [segmentPaths(files), columns].map((values) => ({ type: 'texts' as const, values }));
+  const parameters = [segmentPaths(files), columns];
   const [[bytes] = ['0']] = await database.rows({ sql, parameters });
   const least = LEAST_BYTES * records * columns.length;
   return BYTE_MS * least * 2 ** Math.max(0, Math.ceil(Math.log2(Number(bytes) / least)));

@@ -4,9 +4,7 @@
 
 /** Maps each column of the snapshot to its DuckDB type. */
 export type Columns = ReadonlyMap<string, string>;
-export type SqlParameter =
-  | { readonly type: 'text'; readonly value: string }
-  | { readonly type: 'texts'; readonly values: readonly string[] };
+export type SqlParameter = string | readonly string[];
 export interface SqlStatement {
   readonly sql: string;
   readonly parameters: readonly SqlParameter[];

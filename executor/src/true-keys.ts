@@ -25,7 +25,7 @@ const withTexts = async (
 ): Promise<Map<string, number>> => {
   const commonest = [...people].toSorted(([, a], [, b]) => b - a).slice(0, MAX_VALUES);
   const sql = new ColumnSql();
-  const list = (values: readonly string[]): string => `${sql.parameters.add({ type: 'texts', values })}::VARCHAR[]`;
+  const list = (values: readonly string[]): string => `${sql.parameters.add(values)}::VARCHAR[]`;
   const texts = origins.map(({ of, steps }) =>
     'texts' in of
       ? `SELECT ${withSteps('text', steps)} AS text FROM unnest(${list(of.texts)}) r(text)`

@@ -10,6 +10,7 @@ export { ConcurrencyLimiter } from './concurrency-limiter.ts';
 export { FreshProcesses, isFreshProcess, startFreshProcess, waitForTask } from './fresh-process.ts';
 export { serveHealth, type HealthOptions, type HealthServer } from './health.ts';
 export { allowHeapToDouble } from './heap-growth.ts';
+export { httpRequest } from './http-request.ts';
 export { GUEST_ANNOTATIONS, guestAnnotations, guestResources, isPeerPod, PEER_POD_ANNOTATIONS } from './kata-guest.ts';
 export { errorCode, errorFields, type Logger } from './logger.ts';
 export { agentProxy, proxyFor } from './proxy.ts';

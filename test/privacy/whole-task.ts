@@ -118,7 +118,7 @@ interface Executed {
 const idsIn = async ({ eligible }: PlanInputs): Promise<readonly string[]> => {
   using database = await (await StartedDatabase.start()).lock([eligible], LIMITS);
   const sql = 'SELECT CAST(e.subject AS VARCHAR) FROM read_parquet($1) e ORDER BY e.subject';
-  return (await database.rows({ sql, parameters: [{ type: 'text', value: eligible }] })).map(([id]) => String(id));
+  return (await database.rows({ sql, parameters: [eligible] })).map(([id]) => String(id));
 };
 /**
  * Works out by itself what the slice should have made of its runs. The first one counts everybody,

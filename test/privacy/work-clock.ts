@@ -41,6 +41,7 @@ export class WorkClock implements ReplyDelayClock {
       run: (...given) => count(sql.run(...given)),
       rows: (...given) => count(sql.rows(...given), length),
       bigint: (...given) => count(sql.bigint(...given), () => 1),
+      texts: (...given) => count(sql.texts(...given), length),
       hasRows: (...given) => count(sql.hasRows(...given), Number),
       countRows: (...given) => count(sql.countRows(...given), () => 1),
       deleteRows: (...given) => count(sql.deleteRows(...given), () => 1),

@@ -76,9 +76,9 @@ export class Maintenance {
 
   /** Runs the jobs that are due. Failures are logged and retried later. */
   async runDueJobs(): Promise<void> {
-    const { keeper: keyManager, log, onDone } = this.#options;
+    const { keeper, log, onDone } = this.#options;
     await this.#runJob('keys', async () => {
-      if (!(await keyManager.rewrapIfNeeded())) return;
+      if (!(await keeper.rewrapIfNeeded())) return;
       log.info({}, 'the data key is wrapped by the present key');
       onDone?.('keys renewed');
     });
@@ -98,14 +98,14 @@ export class Maintenance {
 
   /** Makes a backup and returns its ID. Throws BackupError, KeyError and StoreError. */
   async backup(onBegun?: () => void): Promise<string> {
-    const { store, keeper: keyManager, place: storage, manifest, now, log, onDone } = this.#options;
+    const { store, keeper, place: storage, manifest, now, log, onDone } = this.#options;
     if (!storage || !manifest.backup)
       throw new BackupError(
         'BackupNotConfigured',
         'the manifest has no spec.backup: name a bucket or a volume claim there',
       );
     onBegun?.();
-    const id = await makeBackup(store, keyManager, storage, now());
+    const id = await makeBackup(store, keeper, storage, now());
     this.#setLastBackup(id);
     await pruneBackups(storage, manifest.backup.keep, id);
     this.#failures.delete('backup');
@@ -120,8 +120,8 @@ export class Maintenance {
   }
   /** Re-encrypts the database under a new data key. Throws KeyError and StoreError. */
   async rotate(): Promise<void> {
-    const { store, keeper: keyManager, log, onDone } = this.#options;
-    await rotateDataKey(store, keyManager);
+    const { store, keeper, log, onDone } = this.#options;
+    await rotateDataKey(store, keeper);
     log.info({}, 'the file is encrypted under a new data key');
     onDone?.('data key rotated');
   }
@@ -137,9 +137,9 @@ export class Maintenance {
     return last === undefined || now() - timeOfBackup(last) >= manifest.backup.everyHours * HOUR_MS;
   }
   async #newestUsable(storage: BackupStorage): Promise<string | undefined> {
-    const { store, keeper: keyManager } = this.#options;
+    const { store, keeper } = this.#options;
     const id = (await listBackups(storage)).at(-1);
-    return id !== undefined && (await isBackupUsable(storage, id, store.vault, keyManager)) ? id : undefined;
+    return id !== undefined && (await isBackupUsable(storage, id, store.vault, keeper)) ? id : undefined;
   }
   async #runJob(what: MaintenanceJob, work: () => Promise<void>): Promise<void> {
     const { now, log, onDone } = this.#options;

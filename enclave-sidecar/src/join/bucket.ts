@@ -1,26 +1,20 @@
 /** Puts and gets an object by a signed URL. Neither follows a redirect. */
 import type { IncomingMessage } from 'node:http';
+import { httpRequest } from '@scs/runtime';
 import { EnclaveFault } from '../fault.ts';
 
 /** A bucket that is silent for so long is asked again. */
 const PATIENCE_MS = 30_000;
 
-const ask = (url: string, signal: AbortSignal, body?: Uint8Array): Promise<IncomingMessage> =>
-  new Promise((resolve, reject) => {
-    const { request } = url.startsWith('https:')
-      ? process.getBuiltinModule('node:https')
-      : process.getBuiltinModule('node:http');
-    // Azure demands this header and answers 201. Other stores ignore it.
-    const headers = body && { 'x-ms-blob-type': 'BlockBlob' };
-    const options = { method: body ? 'PUT' : 'GET', headers, signal, timeout: PATIENCE_MS };
-    const asked = request(url, options, (response) => {
-      if (response.statusCode === 200 || response.statusCode === 201) return resolve(response);
-      response.destroy();
-      reject(new EnclaveFault('BucketUnavailable', `The bucket answered with status ${response.statusCode}.`));
-    });
-    asked.on('timeout', () => asked.destroy()).on('error', reject);
-    asked.end(body);
-  });
+const ask = async (url: string, signal: AbortSignal, body?: Uint8Array): Promise<IncomingMessage> => {
+  // Azure demands this header and answers 201. Other stores ignore it.
+  const headers = body && { 'x-ms-blob-type': 'BlockBlob' };
+  const options = { method: body ? 'PUT' : 'GET', headers, signal, timeout: PATIENCE_MS };
+  const response = await httpRequest(url, options, body);
+  if (response.statusCode === 200 || response.statusCode === 201) return response;
+  response.destroy();
+  throw new EnclaveFault('BucketUnavailable', `The bucket answered with status ${response.statusCode}.`);
+};
 
 export const putObject = async (url: string, body: Uint8Array, signal: AbortSignal): Promise<void> =>
   void (await ask(url, signal, body)).resume();

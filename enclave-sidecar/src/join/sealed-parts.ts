@@ -27,10 +27,8 @@ const transform = (cipher: Pick<Cipheriv, 'update'>, from: Uint8Array, to: Uint8
 
 /** A key must seal only one message in each place. */
 export const sealPart = (key: Uint8Array, part: number, plain: Uint8Array): Uint8Array => {
-  const [cipher, sealed] = [
-    createCipheriv('aes-256-gcm', key, nonceOf(part)),
-    new Uint8Array(plain.length + JOIN_TAG_BYTES),
-  ];
+  const cipher = createCipheriv('aes-256-gcm', key, nonceOf(part));
+  const sealed = new Uint8Array(plain.length + JOIN_TAG_BYTES);
   transform(cipher, plain, sealed);
   cipher.final();
   sealed.set(cipher.getAuthTag(), plain.length);

@@ -23,11 +23,9 @@ const addsUp = (entries: readonly ReceiptEntry[], at: number): boolean => {
 
 export const totalOf = (all: readonly ReceiptEntry[], ofItems: number): ReadField<number> | undefined => {
   const entries = all.filter(({ amounts }) => amounts.length > 0);
-  const [named, paid, change] = [
-    valuesOf(entries, 'total', 'due'),
-    valuesOf(entries, 'paid'),
-    valuesOf(entries, 'change'),
-  ];
+  const named = valuesOf(entries, 'total', 'due');
+  const paid = valuesOf(entries, 'paid');
+  const change = valuesOf(entries, 'change');
   const [subtotals, added] = [valuesOf(entries, 'subtotal'), sumOf(valuesOf(entries, 'tax', 'fee'), (value) => value)];
   const printed = [...new Set(entries.map(lastOf))].filter((value) => value > 0);
   const largest = Math.max(...printed);

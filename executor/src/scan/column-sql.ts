@@ -103,7 +103,7 @@ export class ColumnSql {
   }
 
   #text(value: string): string {
-    return `CAST(${this.parameters.add({ type: 'text', value })} AS VARCHAR)`;
+    return `CAST(${this.parameters.add(value)} AS VARCHAR)`;
   }
 
   #key(cell: string, isNumber: boolean, view: TextView): string {
@@ -125,7 +125,7 @@ export class ColumnSql {
 
   #place(text: string, { texts }: { readonly texts: readonly string[] }): string {
     if (new Set(texts).size < texts.length) throw new RangeError('a text is listed twice');
-    const list = `${this.parameters.add({ type: 'texts', values: texts })}::VARCHAR[]`;
+    const list = `${this.parameters.add(texts)}::VARCHAR[]`;
     if (texts.length <= MAX_SEARCHED) return `list_position(${list}, ${text})`;
     const alias = `listed${this.joins.length}`;
     const table = `SELECT unnest(${list}) AS value, CAST(unnest(range(${texts.length})) + 1 AS INTEGER) AS place`;

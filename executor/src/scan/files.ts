@@ -24,7 +24,7 @@ export const segmentPaths = (input: Input): readonly string[] => segmentsOf(inpu
 export const sizesOf = async (database: LockedDatabase, input: Input): Promise<RangeSizes> => {
   const rowsIn = async (values: readonly string[]): Promise<number> => {
     const sql = 'SELECT sum(num_rows) FROM parquet_file_metadata($1)';
-    const [[count] = []] = await database.rows({ sql, parameters: [{ type: 'texts', values }] });
+    const [[count] = []] = await database.rows({ sql, parameters: [values] });
     return Number(count);
   };
   return { records: await rowsIn(segmentPaths(input)), subjects: await rowsIn([input.eligible]) };

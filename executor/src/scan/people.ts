@@ -30,7 +30,7 @@ const ZERO = '0'.charCodeAt(0);
 const joined = ({ files, sizes }: ExecutionContext): People => ({
   placeOfNumber: new Int32Array(sizes.subjects).map((_, place) => place),
   recordsSql: ({ first, end, skipped }, parameters) => {
-    const text = (value: string): string => parameters.add({ type: 'text', value });
+    const text = (value: string): string => parameters.add(value);
     const numbered = `SELECT subject, CAST(row_number() OVER (ORDER BY subject) - 1 AS INTEGER) AS ${NUMBER}
       FROM (SELECT DISTINCT subject FROM read_parquet(${text(files.eligible)}))`;
     return `SELECT * FROM (${rangeRowsSql(segmentsOf(files), text)}) JOIN (${numbered}) USING (subject)
@@ -45,7 +45,7 @@ const masked = async ({ database, files, sizes }: ExecutionContext, least: bigin
     {
       selected: [`CAST(subject - ${least} AS INTEGER)`],
       from: 'read_parquet($1) WHERE subject IS NOT NULL',
-      parameters: [{ type: 'text', value: files.eligible }],
+      parameters: [files.eligible],
     },
     ([vector]) => numbersOf(vector!, 1).forEach((number) => (digits[number] = ZERO + 1)),
   );
@@ -57,7 +57,7 @@ const masked = async ({ database, files, sizes }: ExecutionContext, least: bigin
     place += digits[number]! - ZERO;
   }
   const recordsSql: People['recordsSql'] = ({ first, end, skipped }, parameters) => {
-    const text = (value: string): string => parameters.add({ type: 'text', value });
+    const text = (value: string): string => parameters.add(value);
     const start = numberOfPlace[first]!;
     const bits = Buffer.from(digits.subarray(start, numberOfPlace[end]));
     for (const place of skipped) bits[numberOfPlace[place]! - start] = ZERO;
@@ -79,7 +79,7 @@ export const peopleOf = async (execution: ExecutionContext): Promise<People> => 
   if (columns.get('subject') !== 'BIGINT') return joined(execution);
   const [[least, greatest] = []] = await database.rows({
     sql: 'SELECT min(subject), max(subject) FROM read_parquet($1)',
-    parameters: [{ type: 'text', value: files.eligible }],
+    parameters: [files.eligible],
   });
   return typeof least === 'bigint' && typeof greatest === 'bigint' && least >= 0n && greatest - least < MAX_MASK_BITS
     ? masked(execution, least, Number(greatest - least) + 1)

@@ -120,7 +120,7 @@ export class Run {
 
   #ofTables(names: readonly string[], parameters: SqlParameters): string {
     if (!this.#execution.columns.has(TABLE_COLUMN)) return '';
-    return `WHERE r.${quote(TABLE_COLUMN)} IN (${names.map((value) => parameters.add({ type: 'text', value })).join()})`;
+    return `WHERE r.${quote(TABLE_COLUMN)} IN (${names.map((value) => parameters.add(value)).join()})`;
   }
 
   async #decode({ recordsSql, placeOfNumber }: People, places: Places): Promise<void> {
@@ -178,7 +178,7 @@ export class Run {
       const { texts, steps, view } = target.column;
       const sql = new ColumnSql();
       const selected = ['CAST(r.index - 1 AS INTEGER)', sql.view(withSteps('r.text', steps), view)];
-      const list = sql.parameters.add({ type: 'texts', values: texts });
+      const list = sql.parameters.add(texts);
       const from = [`unnest(${list}::VARCHAR[]) WITH ORDINALITY r(text, index)`, ...sql.joins].join(' ');
       await this.#execution.database.scan({ selected, from, parameters: sql.parameters.list }, ([indices, vector]) => {
         this.#copy(vector!, target, target.indices.length);

@@ -66,7 +66,7 @@ const executed = async (program: PlanProgram, files: PlanInputs): Promise<number
 /** The rule in bare DuckDB, and all records row by row. */
 const bare = async ({ snapshot }: PlanInputs, subjects: number): Promise<readonly [Measured, Int32Array]> => {
   using database = await (await StartedDatabase.start()).lock([snapshot], SLICE);
-  const parameters = [{ type: 'text', value: snapshot }] as const;
+  const parameters = [snapshot] as const;
   const rule = await measured(async () => Number((await database.rows({ sql: SQL, parameters }))[0]![0]));
   const numbers = new Int32Array(subjects * RECORDS * COLUMNS.length);
   let at = 0;

@@ -27,7 +27,7 @@ const measure = async (population: Population, runs: number): Promise<string[]> 
   const [truth] = await group.truth(report, postgres);
   const rows = await snapshot.database.rows({
     sql: "SELECT DISTINCT COLUMNS('code') FROM read_parquet($1)",
-    parameters: [{ type: 'text', value: snapshot.input.snapshot }],
+    parameters: [snapshot.input.snapshot],
   });
   const present = new Set(rows.flat());
   const hits: number[] = [];

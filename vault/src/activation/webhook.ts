@@ -11,9 +11,9 @@
  *   fewer subjects or another message.
  */
 import { createHmac } from 'node:crypto';
-import http from 'node:http';
+import type { OutgoingHttpHeaders } from 'node:http';
 import https from 'node:https';
-import { agentProxy, CodedError } from '@scs/runtime';
+import { agentProxy, CodedError, httpRequest } from '@scs/runtime';
 
 export interface WebhookBatch {
   /** The idempotency key, which is unique to the batch. */
@@ -50,22 +50,13 @@ export const signatureOf = (key: Uint8Array, timestamp: string, body: string): s
  * Returns the response's status, without following redirects or reading the body. Rejects on a
  * timeout.
  */
-const post = (url: URL, headers: http.OutgoingHttpHeaders, body: string, ca: string | undefined): Promise<number> =>
-  new Promise((resolve, reject) => {
-    const options = {
-      method: 'POST',
-      agent: url.protocol === 'https:' && new https.Agent(agentProxy()),
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-      headers,
-      ...(ca !== undefined && { ca }),
-    };
-    const request = (url.protocol === 'https:' ? https : http).request(url, options, (response) => {
-      resolve(response.statusCode ?? 0);
-      response.destroy();
-    });
-    request.on('error', reject);
-    request.end(body);
-  });
+const post = async (url: URL, headers: OutgoingHttpHeaders, body: string, ca: string | undefined): Promise<number> => {
+  const agent = url.protocol === 'https:' && new https.Agent(agentProxy());
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const response = await httpRequest(url.href, { method: 'POST', agent, signal, headers, ca }, body);
+  response.destroy();
+  return response.statusCode ?? 0;
+};
 
 export interface WebhookKeys {
   /** Signs each batch. */

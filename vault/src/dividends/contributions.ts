@@ -42,14 +42,11 @@ const inTablesSql = (tables: readonly string[], readSets: readonly string[]): st
 
 /** Fills the temporary table `contributions`. Returns false if the epoch's tasks read nothing. */
 const addUp = async (sql: Sql, epoch: number): Promise<boolean> => {
-  const asked = await sql.rows(
+  const asked = await sql.texts(
     'SELECT DISTINCT domain FROM reservations JOIN dividend_tasks USING (task) WHERE epoch = $epoch::BIGINT',
     { epoch },
   );
-  const byTables = Map.groupBy(
-    asked.map((row) => String(row['domain'])),
-    (readSet) => decodeReadSet(readSet).tables.join(),
-  );
+  const byTables = Map.groupBy(asked, (readSet) => decodeReadSet(readSet).tables.join());
   if (byTables.size === 0) return false;
   const domains = [...byTables]
     .map(([tables, readSets]) => inTablesSql(tables.split(','), readSets))

@@ -44,11 +44,10 @@ const plainlyNormal = ({ identifier, hashed }: IdentifierReading): readonly [hol
 const readDoubtful = async (sql: Sql, name: string, reading: IdentifierReading): Promise<readonly string[]> => {
   const expectations = new Set<string>();
   for (let from = 1, isFull = true; isFull; from += CELLS_PER_PAGE) {
-    const page = await sql.rows(
+    const page = await sql.texts(
       `SELECT written FROM doubtful WHERE number >= ${from} AND number < ${from + CELLS_PER_PAGE}`,
     );
-    const cells = page.map((row) => {
-      const written = String(row['written']);
+    const cells = page.map((written) => {
       const tidy = normalizeName(written);
       const read = readIdentifier(tidy, reading);
       if (read === null || typeof read === 'string') {

@@ -44,28 +44,23 @@ export const rulesOf = (
   mapping: Mapping | undefined,
   preset?: MappingPreset,
 ): StagingRules => {
+  const notOffered = (why: string): ImportError => new ImportError('DomainNotOffered', why);
   if (!store.domains.includes(domain))
-    throw new ImportError(
-      'DomainNotOffered',
+    throw notOffered(
       `this Vault offers ${store.domains.join(', ')}, not ${domain}; add it to the Vault's spec.domains`,
     );
   if (!knowsTable(store, domain))
-    throw new ImportError(
-      'DomainNotOffered',
+    throw notOffered(
       `the catalogue in force has no table ${domain}; a table that was voted in comes with the next epoch`,
     );
   const table = domainNamed(store.catalogue, domain);
   if (isWithoutPeople(table) && !store.disclosed.includes(domain))
-    throw new ImportError(
-      'DomainNotOffered',
+    throw notOffered(
       `${domain} is a table without people, so no noise protects its rows; if they tell nothing of a person, write disclosed: true beside it in the Vault's spec.domains`,
     );
   const parent = table && ownerLinkOf(table)?.table;
   if (parent !== undefined && !store.domains.includes(parent))
-    throw new ImportError(
-      'DomainNotOffered',
-      `the rows of ${domain} find their person in ${parent}; add it to the Vault's spec.domains`,
-    );
+    throw notOffered(`the rows of ${domain} find their person in ${parent}; add it to the Vault's spec.domains`);
   const producer = mapping?.producer ?? store.enterprise;
   const fields = tableFieldsOf(store.catalogue, domain, attributesIn(store, domain), withPreset(mapping, preset));
   return {
@@ -116,6 +111,7 @@ export const importRecords = (
   // The first part of a delivery replaces all parts of the one before.
   const isGuarded = origin && !isConfirmed && replaces?.delivery !== 'folder';
   const guard = isGuarded ? { source: origin.name, doubt } : undefined;
+  const goneFrom = countsGone ? origin?.name : undefined;
   // A file that replaces records counts again once its table has gained a field.
   const described = rules.expected.flatMap(({ of }) => (of?.field === undefined ? [] : of.name));
   const request: ImportRequest = {
@@ -132,13 +128,7 @@ export const importRecords = (
     load: (step) =>
       loadRecords(
         { ...step, domain, mapping: mapping ?? {}, hasOneRow, isUnordered, isAppended },
-        {
-          ...file,
-          replacement,
-          isReread: version !== undefined,
-          guard,
-          goneFrom: countsGone ? origin?.name : undefined,
-        },
+        { ...file, replacement, isReread: version !== undefined, guard, goneFrom },
         store.catalogue,
       ),
   };

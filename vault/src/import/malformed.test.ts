@@ -12,7 +12,7 @@ import { bought, DOMAIN, fill, parquetOf, PRODUCER } from '../testing/a-store.ts
 import { aStore } from '../testing/store-for-test.ts';
 import { ImportError } from '@scs/ingest';
 import { importRecords } from './import.ts';
-import type { ImportFormat } from './table.ts';
+import type { ImportFile } from './table.ts';
 
 let store: VaultStore;
 beforeEach(async () => {
@@ -31,7 +31,7 @@ let files = 0;
  * Code of the refusal; undefined when the file was read. Anything but an ImportError fails the
  * test.
  */
-const refusalOf = async (bytes: Uint8Array, format: ImportFormat): Promise<string | undefined> => {
+const refusalOf = async (bytes: Uint8Array, format: ImportFile['format']): Promise<string | undefined> => {
   const path = join(store.folders.incoming, `malformed-${++files}`);
   await writeFile(path, bytes);
   try {

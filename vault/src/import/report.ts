@@ -79,26 +79,16 @@ interface Imported extends Pick<ImportReport, 'kind' | 'domain' | 'file' | 'sour
   readonly days: Days | undefined;
 }
 export const recordReport = (sql: Sql, imported: Imported, result: ImportResult): Promise<void> => {
-  const { days, reading = null, ...rest } = imported;
+  const { days = { first: null, last: null }, reading = null, ...rest } = imported;
   const { rows, duplicates, replaced, deleted } = result;
-  const [unmatched, notes] = [JSON.stringify(result.unmatched), JSON.stringify(result.notes)];
+  const unmatched = JSON.stringify(result.unmatched);
+  const notes = JSON.stringify(result.notes);
+  const findings = JSON.stringify(SavedFindings.parse(result.findings ?? []));
   return sql.run(
     `INSERT INTO import_reports (id, time, kind, domain, file, source, digest, reading, again, first_day, last_day, rows, stored, duplicates, replaced, deleted, unmatched, notes, findings)
        VALUES ($id::BIGINT, $time::BIGINT, $kind, $domain, $file, $source, $digest, $reading, $again, $first::DATE, $last::DATE,
          $read::BIGINT, $rows::BIGINT, $duplicates::BIGINT, $replaced::BIGINT, $deleted::BIGINT, $unmatched, $notes, $findings)`,
-    {
-      ...rest,
-      reading,
-      first: days?.first ?? null,
-      last: days?.last ?? null,
-      rows,
-      duplicates,
-      replaced,
-      deleted,
-      unmatched,
-      notes,
-      findings: JSON.stringify(SavedFindings.parse(result.findings ?? [])),
-    },
+    { ...rest, ...days, reading, rows, duplicates, replaced, deleted, unmatched, notes, findings },
   );
 };
 
@@ -112,10 +102,8 @@ const findingsOf = async (sql: Sql, store: VaultStore, report: Row, quotes: bool
   for (const finding of saved) {
     const of = limits.find(({ limit }) => limit.column === finding.column && limit.kind === finding.kind);
     const isStored = of && store.storedColumns.get(domain)?.some(({ name }) => name === of.attribute.name);
-    findings.push({
-      ...finding,
-      commonest: isStored ? (await findingOf(sql, held, of.attribute, of.limit)).commonest : [],
-    });
+    const commonest = isStored ? (await findingOf(sql, held, of.attribute, of.limit)).commonest : [];
+    findings.push({ ...finding, commonest });
   }
   return findings;
 };

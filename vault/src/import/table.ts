@@ -27,10 +27,9 @@ import { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql } from '.
 import { storageFullError } from '../store/database/disk-space.ts';
 import { countStrictCsv, rewriteAsStrictCsv } from './plain-csv.ts';
 
-export type ImportFormat = FileFormat;
 export interface ImportFile {
   readonly path: string;
-  readonly format: ImportFormat;
+  readonly format: FileFormat;
   /** A text file's encoding, which overrides the mapping's. */
   readonly encoding?: string | undefined;
 }
@@ -38,7 +37,7 @@ export interface TableColumn extends FileColumn {
   readonly sql: string;
 }
 export interface FileTable {
-  readonly format: ImportFormat;
+  readonly format: FileFormat;
   /** The SQL expressions of the rows and of a row's number, counted from 1. */
   readonly source: string;
   readonly number: string;
@@ -60,7 +59,7 @@ export interface TableHost {
   hasFreeSpace(): Promise<boolean>;
 }
 
-export const damaged = (format: ImportFormat): ImportError => unreadableFileError(format, 'it is cut short or damaged');
+export const damaged = (format: FileFormat): ImportError => unreadableFileError(format, 'it is cut short or damaged');
 /** Matches errors that the file did not cause: a full disk, no memory or a broken store. */
 const STORE_FAILURE =
   /No space left|out of disk space|Out of Memory Error|FATAL Error|has been invalidated|INTERNAL Error|Constraint Error/i;
@@ -77,7 +76,7 @@ const UNREADABLE = [
  * by ImportError FormatInvalid.
  */
 export const withFormatErrors = async <T>(
-  { format }: { readonly format: ImportFormat },
+  { format }: { readonly format: FileFormat },
   work: () => Promise<T>,
 ): Promise<T> => {
   try {
@@ -140,7 +139,7 @@ const parquetTable = async (store: TableHost, path: string, wanted?: readonly st
   return { format, source, number, rows: stated!['num_rows'] as bigint, columns, shape: '', notes: facts.notes };
 };
 /** `path` has the rows as strict CSV. */
-const csvTable = (path: string, delimiter: string, format: ImportFormat, rows: FileRows): FileTable => {
+const csvTable = (path: string, delimiter: string, format: FileFormat, rows: FileRows): FileTable => {
   const columns = rows.columns.map((column, i) => ({ ...column, sql: `c${i}` }));
   const source = `read_csv(${fileSql(path)}, header = true, auto_detect = false, columns = {${columns.map(({ sql, type }) => `${sql}: '${type}'`).join(', ')}},
     delim = ${quoteLiteral(delimiter)}, quote = '"', escape = '"', strict_mode = true, compression = 'none', hive_partitioning = false, max_line_size = ${MAX_ROW_LENGTH})`;

@@ -103,9 +103,8 @@ export const isKeptAlready = async (
   sql: Sql,
   { id, subject, fields }: Omit<ReceiptToKeep, 'producer'>,
 ): Promise<boolean> => {
-  const other =
-    'SELECT 1 FROM receipts WHERE subject = $subject::BIGINT AND id <> $id::BIGINT AND purchase = $purchase';
-  return fields.time !== undefined && (await sql.rows(other, { id, subject, purchase: purchaseOf(fields) })).length > 0;
+  const other = 'receipts WHERE subject = $subject::BIGINT AND id <> $id::BIGINT AND purchase = $purchase';
+  return fields.time !== undefined && sql.hasRows(other, { id, subject, purchase: purchaseOf(fields) });
 };
 
 /**

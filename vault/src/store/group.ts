@@ -3,19 +3,11 @@
  * budget its subjects have spent, and would grant it all again.
  */
 import { utf8 } from '@scs/protocol/core';
+import { CodedError } from '@scs/runtime';
 import type { Database } from './database/database.ts';
 
 /** The volume belongs to a Vault of another group. */
-export class OtherGroup extends Error {
-  readonly code = 'OtherGroup';
-  constructor(own: string, given: string) {
-    super(
-      `this Vault belongs to the group with genesis digest ${own}, and the genesis file that it was given has ${given}. ` +
-        "Give it its own group's file back; for another group make a Vault under another name and import the records there",
-    );
-    this.name = 'OtherGroup';
-  }
-}
+class OtherGroup extends CodedError<'OtherGroup'> {}
 const GROUP = 'genesis digest';
 
 /**
@@ -23,10 +15,14 @@ const GROUP = 'genesis digest';
  * OtherGroup.
  */
 export const joinGroup = async (database: Database, digest: string): Promise<void> => {
-  const own = await database.write(async (sql) => {
+  const [own] = await database.write(async (sql) => {
     await sql.run('INSERT INTO meta VALUES ($key, $value) ON CONFLICT DO NOTHING', { key: GROUP, value: utf8(digest) });
-    const [row] = await sql.rows('SELECT decode(value) AS digest FROM meta WHERE key = $key', { key: GROUP });
-    return String(row!['digest']);
+    return sql.texts('SELECT decode(value) FROM meta WHERE key = $key', { key: GROUP });
   });
-  if (own !== digest) throw new OtherGroup(own, digest);
+  if (own !== digest)
+    throw new OtherGroup(
+      'OtherGroup',
+      `this Vault belongs to the group with genesis digest ${own}, and the genesis file that it was given has ${digest}. ` +
+        "Give it its own group's file back; for another group make a Vault under another name and import the records there",
+    );
 };

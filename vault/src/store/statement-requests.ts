@@ -1,5 +1,5 @@
 /** Keeps the requests for approval and the owners' decisions (rule C5, ADR 0119). */
-import { fromUtf8, utf8 } from '@scs/protocol/core';
+import { utf8 } from '@scs/protocol/core';
 import { StatementRequest } from '@scs/protocol/rules';
 import type { Sql } from './database/database.ts';
 
@@ -7,10 +7,8 @@ const PREFIX = 'request/';
 
 /** Returns them in the order of their numbers. */
 export const readRequests = async (sql: Sql): Promise<StatementRequest[]> => {
-  const rows = await sql.rows('SELECT value FROM meta WHERE starts_with(key, $prefix)', { prefix: PREFIX });
-  return rows
-    .map((row) => StatementRequest.parse(JSON.parse(fromUtf8(Uint8Array.from(row['value'] as Uint8Array)))))
-    .toSorted((a, b) => a.number - b.number);
+  const texts = await sql.texts('SELECT decode(value) FROM meta WHERE starts_with(key, $prefix)', { prefix: PREFIX });
+  return texts.map((json) => StatementRequest.parse(JSON.parse(json))).toSorted((a, b) => a.number - b.number);
 };
 
 /** A request as the journal has it. The JSON of a submitter's text is always valid Unicode. */

@@ -4,6 +4,7 @@
  * data sets fall into the same bucket, except rarely at its edge.
  */
 import { paddedDurationMs } from '@scs/protocol/core';
+import { BoundedMap } from '@scs/runtime';
 
 export interface ReplyDelayClock {
   /** Returns the milliseconds of a monotonic clock. */
@@ -14,17 +15,14 @@ const MAX_PENDING_REPLIES = 10_000;
 
 export class ReplyDelay {
   readonly #clock: ReplyDelayClock;
-  readonly #startTimes = new Map<string, number>();
+  readonly #startTimes = new BoundedMap<string, number>(MAX_PENDING_REPLIES);
   constructor(clock: ReplyDelayClock) {
     this.#clock = clock;
   }
 
   /** Starts the timer. Each call restarts it, because earlier work ran on other data. */
   begin(what: string): void {
-    this.#startTimes.delete(what);
     this.#startTimes.set(what, this.#clock.now());
-    const oldest = this.#startTimes.keys().next().value;
-    if (this.#startTimes.size > MAX_PENDING_REPLIES && oldest !== undefined) this.#startTimes.delete(oldest);
   }
   /**
    * Resolves when the reply may be sent. It resolves at once if no timer was started, as after a

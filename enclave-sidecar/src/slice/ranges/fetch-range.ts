@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { paddedFileSize } from '@scs/protocol/core';
 import { SEGMENT_TAG_BYTES, wholeFileCommitment, type Segment } from '@scs/protocol/task';
 import { openSegment, SealError, type OpenedSegment, type RangeChunk } from '@scs/proto';
-import { errorCode } from '@scs/runtime';
+import { errorCode, httpRequest } from '@scs/runtime';
 import { vaultFault, type Snapshot } from '../sealed-input.ts';
 import { orScratchFull } from '../scratch.ts';
 import type { VaultLink } from '../vault-link.ts';
@@ -41,17 +41,11 @@ const skipPadding = async (take: Take, bytes: number): Promise<void> => {
 };
 
 /** Node's `fetch` ends the process if a server closes its connection while the reader is behind. */
-const download = (url: string, signal: AbortSignal): Promise<Take> =>
-  new Promise((resolve, reject) => {
-    const { get } = url.startsWith('https:')
-      ? process.getBuiltinModule('node:https')
-      : process.getBuiltinModule('node:http');
-    const request = get(url, { signal, timeout: BUCKET_PATIENCE_MS }, (response) => {
-      const chunks: AsyncIterator<Uint8Array, undefined> = response[Symbol.asyncIterator]();
-      resolve(reader(async () => (await chunks.next()).value));
-    });
-    request.on('timeout', () => request.destroy()).on('error', reject);
-  });
+const download = async (url: string, signal: AbortSignal): Promise<Take> => {
+  const response = await httpRequest(url, { signal, timeout: BUCKET_PATIENCE_MS });
+  const chunks: AsyncIterator<Uint8Array, undefined> = response[Symbol.asyncIterator]();
+  return reader(async () => (await chunks.next()).value);
+};
 
 /** Writes the plaintext, and returns whether it is the one that the snapshot commits to. */
 const writeSegment = async (

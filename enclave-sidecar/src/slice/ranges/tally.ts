@@ -68,13 +68,10 @@ export class Tally {
       throw unfit('has subjects outside of its range');
     const keeps = keepsInVault(this.#plan);
     const { length } = sum.subjects;
-    if (
-      keeps &&
-      (sum.audience.length !== Math.ceil(length / 8) || sum.features.length !== length * rowBytes(this.#plan))
-    )
-      throw unfit('has not one row for each subject');
-    if (this.#joinRows && sum.features.length !== length * this.#joinRows.rowBytes)
-      throw unfit('has not one row for each subject');
+    const hasRowsOf = (bytes: number): boolean => sum.features.length === length * bytes;
+    const fitsVault = !keeps || (sum.audience.length === Math.ceil(length / 8) && hasRowsOf(rowBytes(this.#plan)));
+    const fitsJoin = !this.#joinRows || hasRowsOf(this.#joinRows.rowBytes);
+    if (!fitsVault || !fitsJoin) throw unfit('has not one row for each subject');
     this.#apply(sum, 1n);
     this.#joinRows?.add(sum.range, sum.subjects, sum.features);
     this.#added.set(sum.range, keeps ? sum : undefined);

@@ -156,7 +156,9 @@ export const importOnce = async (
     progress(`${STORING} ${staged.rows} rows`);
     const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey };
     // A file that changed meanwhile explains any other fault.
-    const loading = withFormatErrors(file, () => request.load(step)).finally(ensureSame);
+    const loading = withFormatErrors(file, () => request.load(step));
+    await Promise.allSettled([loading]);
+    await ensureSame();
     const { journaled, source = origin?.name ?? '', days, ...loaded } = await loading;
     const { sequence } = await appendEntries(sql, kind, withMore(journaled, seen));
     await unstage(sql);

@@ -104,9 +104,8 @@ const findHeld = async (step: RecordStep, { origin }: Replacement, period: Perio
 /** A command replaces the records of any source, but not of two at once. Throws ImportError. */
 const sourceToReplace = async ({ sql, domain }: RecordStep, { origin, asSource }: Replacement): Promise<string> => {
   if (origin) return origin.name;
-  const namesIn = async (from: string): Promise<readonly string[]> =>
-    (await sql.rows(`SELECT DISTINCT source FROM ${from} ORDER BY 1`, { domain })).map((row) => String(row['source']));
-  const names = await namesIn(asSource ? "import_reports WHERE domain = $domain AND source <> ''" : 'held');
+  const from = asSource ? "import_reports WHERE domain = $domain AND source <> ''" : 'held';
+  const names = await sql.texts(`SELECT DISTINCT source FROM ${from} ORDER BY 1`, { domain });
   if (asSource === undefined ? names.length <= 1 : asSource === '' || names.includes(asSource))
     return asSource ?? names[0] ?? '';
   const listed = names.map((name) => (name === '' ? '"" (commands)' : name)).join(', ') || 'none';
@@ -181,22 +180,17 @@ export const replacePeriod = async (
     await assertNoCollapse(step, period);
   // A part must own all its rows, or the next part would take the unchanged ones for outdated.
   const duplicates = inParts ? 0n : await dropUnchanged(step);
-  const names = await sql.rows('SELECT DISTINCT period FROM held ORDER BY 1 LIMIT 12');
+  const names = await sql.texts('SELECT DISTINCT period FROM held ORDER BY 1 LIMIT 12');
   const more = (await sql.countRows('(SELECT DISTINCT period FROM held)')) > names.length ? ' and more' : '';
   const replaced = await removeRecords(sql, domain, { places: 'held', near: period.condition }, id);
   await sql.dropTables('periods', 'held', 'unchanged');
-  const notes = [
-    ...(replaced > 0n && replacement.period !== 'all'
-      ? [`records were replaced in ${names.map((row) => String(row['period'])).join(', ')}${more}`]
-      : []),
-    ...(others > 0n && !replacement.whole
-      ? [`${others} records of the same days came from other sources or by command, and stay`]
-      : []),
-    ...(others > 0n && replacement.whole
-      ? [
-          `${others} records came from other sources or by command, and stay; if this table delivered them under another name, take those imports back`,
-        ]
-      : []),
-  ];
+  const notes: string[] = [];
+  if (replaced > 0n && replacement.period !== 'all') notes.push(`records were replaced in ${names.join(', ')}${more}`);
+  if (others > 0n)
+    notes.push(
+      replacement.whole
+        ? `${others} records came from other sources or by command, and stay; if this table delivered them under another name, take those imports back`
+        : `${others} records of the same days came from other sources or by command, and stay`,
+    );
   return { duplicates, replaced, notes, source, days: period.days };
 };

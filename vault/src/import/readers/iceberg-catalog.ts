@@ -1,10 +1,10 @@
 /** Asks an Iceberg REST catalog which metadata file is current (the REST Catalog Open API). */
-import http from 'node:http';
+import type http from 'node:http';
 import https from 'node:https';
 import * as z from 'zod';
 import type { IcebergCatalog } from '@scs/protocol/resources';
 import { ImportError } from '@scs/ingest';
-import { agentProxy } from '@scs/runtime';
+import { agentProxy, httpRequest } from '@scs/runtime';
 import { MAX_LOG_BYTES } from './log-text.ts';
 import { secretEntry, type Reading } from './reader.ts';
 
@@ -25,14 +25,8 @@ const adviceFor = (status: number, code: string | undefined): string => {
 
 /** Follows no redirect, so the credentials go only where the manifest says. */
 const send = async (url: string, options: https.RequestOptions, body?: string) => {
-  const isSecure = url.startsWith('https:');
-  const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
-    const agent = isSecure && new https.Agent(agentProxy());
-    (isSecure ? https : http)
-      .request(url, { ...options, agent }, resolve)
-      .on('error', reject)
-      .end(body);
-  });
+  const agent = url.startsWith('https:') && new https.Agent(agentProxy());
+  const response = await httpRequest(url, { ...options, agent }, body);
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {

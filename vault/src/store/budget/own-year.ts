@@ -10,13 +10,13 @@ const yearStart = (time: number): bigint => BigInt(Date.UTC(new Date(time).getUT
 
 /** A task whose slice has read records counts even if the masters have given its budget back. */
 export const yearProblem = async (sql: Sql, ask: bigint, limit: bigint, now: number): Promise<string | undefined> => {
-  const [row] = await sql.rows(
-    `SELECT coalesce(sum(r.ask), 0)::BIGINT AS taken FROM reservations r JOIN quota_uses q USING (task)
+  const taken = await sql.bigint(
+    `SELECT coalesce(sum(r.ask), 0)::BIGINT FROM reservations r JOIN quota_uses q USING (task)
       WHERE q.time >= $start::BIGINT
         AND (r.state <> 'released' OR task IN (SELECT task FROM access WHERE what = 'opened'))`,
     { start: yearStart(now) },
   );
-  const left = limit - (row!['taken'] as bigint);
+  const left = limit - taken;
   if (ask <= left) return undefined;
   return `the task takes ${percentText(ask, limit)} of what this Vault allows in a year, over all tables and usages, and ${percentText(left > 0n ? left : 0n, limit)} is left: ask for a smaller epsilon, or wait until 1 January`;
 };

@@ -13,6 +13,8 @@ export interface Sql {
   rows(sql: string, values?: Values): Promise<readonly Row[]>;
   /** Returns the only value of a statement that gives one BIGINT. */
   bigint(sql: string, values?: Values): Promise<bigint>;
+  /** Returns a statement's only column as text. */
+  texts(sql: string, values?: Values): Promise<readonly string[]>;
   hasRows(from: string, values?: Values): Promise<boolean>;
   countRows(from: string, values?: Values): Promise<bigint>;
   /** Returns the number of deleted rows. */
@@ -68,6 +70,7 @@ export const sqlOn = (connection: DuckDBConnection, catalog: string, onEnd?: () 
     run,
     rows,
     bigint,
+    texts: async (sql, values) => (await rows(sql, values)).map((row) => String(Object.values(row)[0])),
     hasRows: async (from, values) => (await rows(`SELECT 1 FROM ${from} LIMIT 1`, values)).length > 0,
     countRows: (from, values) => bigint(`SELECT count(*) FROM ${from}`, values),
     deleteRows: (from, values) => bigint(`DELETE FROM ${from}`, values),

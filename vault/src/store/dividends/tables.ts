@@ -23,12 +23,10 @@ export type PromisedRoot = Pick<StoredDividendRoot, 'epoch' | 'root' | 'bits'>;
 const NONE = -1;
 
 /** Returns the committed tasks whose share is not known yet, oldest first. */
-export const tasksWithoutShare = async (sql: Sql, limit: number): Promise<readonly string[]> =>
-  (
-    await sql.rows(
-      `SELECT task FROM reservations r ANTI JOIN dividend_tasks d USING (task) WHERE r.state = 'committed' ORDER BY r.id LIMIT ${limit}`,
-    )
-  ).map((row) => String(row['task']));
+export const tasksWithoutShare = (sql: Sql, limit: number): Promise<readonly string[]> =>
+  sql.texts(
+    `SELECT task FROM reservations r ANTI JOIN dividend_tasks d USING (task) WHERE r.state = 'committed' ORDER BY r.id LIMIT ${limit}`,
+  );
 export const saveTaskShare = (sql: Sql, share: TaskShare): Promise<void> =>
   sql.run('INSERT OR IGNORE INTO dividend_tasks VALUES ($task, $epoch::BIGINT, $share::BIGINT)', { ...share });
 export const saveNoShare = (sql: Sql, task: string): Promise<void> =>
@@ -45,13 +43,11 @@ export const markPotEmpty = (sql: Sql, epoch: number): Promise<void> =>
   sql.run(`UPDATE dividend_tasks SET epoch = ${NONE} WHERE task = $task`, { task: scoresOf(epoch) });
 
 /** Returns the epochs that have shares, scores or a root, but no decided root number. */
-export const openEpochs = async (sql: Sql): Promise<readonly number[]> =>
-  (
-    await sql.rows(
-      `SELECT epoch FROM (SELECT epoch FROM dividend_tasks UNION SELECT epoch FROM dividend_roots)
-         WHERE epoch >= 0 AND epoch NOT IN (SELECT epoch FROM dividend_roots WHERE number IS NOT NULL) ORDER BY epoch LIMIT 32`,
-    )
-  ).map((row) => Number(row['epoch']));
+export const openEpochs = async (sql: Sql): Promise<readonly number[]> => {
+  const open = `SELECT epoch FROM (SELECT epoch FROM dividend_tasks UNION SELECT epoch FROM dividend_roots)
+    WHERE epoch >= 0 AND epoch NOT IN (SELECT epoch FROM dividend_roots WHERE number IS NOT NULL) ORDER BY epoch LIMIT 32`;
+  return (await sql.texts(open)).map(Number);
+};
 export const sumOfShares = (sql: Sql, epoch: number): Promise<bigint> =>
   sql.bigint('SELECT coalesce(sum(share), 0) FROM dividend_tasks WHERE epoch = $epoch::BIGINT', { epoch });
 

@@ -171,8 +171,7 @@ export const allSegments = async (sql: Sql): Promise<readonly StoredSegment[]> =
  */
 export const dropLostSegments = async (sql: Sql, lost: readonly bigint[]): Promise<readonly string[]> => {
   const ids = lost.join(', ');
-  const current = await sql.rows(`SELECT DISTINCT read_set FROM segments WHERE id IN (${ids}) AND died IS NULL`);
-  const readSets = current.map((row) => String(row['read_set']));
+  const readSets = await sql.texts(`SELECT DISTINCT read_set FROM segments WHERE id IN (${ids}) AND died IS NULL`);
   for (const readSet of readSets) await retireReadSet(sql, readSet);
   const broken = `(SELECT s.id FROM snapshots s JOIN segments g ON g.id IN (${ids}) AND ${BELONGS})`;
   await sql.run(`UPDATE reservations SET snapshot = 0 WHERE snapshot IN ${broken}`);

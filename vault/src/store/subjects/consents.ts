@@ -116,13 +116,11 @@ const hashesOfNormalForms = async (
   subjectKey: string,
 ): Promise<readonly string[]> => {
   const guessed = normalizeSubject(subject, { kind: guessSubjectKind(subject) }) ?? subject;
-  const spelled = await sql.rows('SELECT name FROM spellings WHERE id = $id::BIGINT', { id });
+  const spelled = await sql.texts('SELECT name FROM spellings WHERE id = $id::BIGINT', { id });
   const forms = [normalizeName(subject), normalFormOf(subject, await namingOf(sql)), guessed];
   const hashes: string[] = [];
-  for (const name of new Set([subject, ...forms, ...spelled.map((row) => String(row['name']))])) {
-    const [row] = await sql.rows(`SELECT ${subjectHashSql('$name')} AS hash`, { name, subjectKey });
-    hashes.push(String(row!['hash']));
-  }
+  for (const name of new Set([subject, ...forms, ...spelled]))
+    hashes.push(...(await sql.texts(`SELECT ${subjectHashSql('$name')}`, { name, subjectKey })));
   return hashes;
 };
 

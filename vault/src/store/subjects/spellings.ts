@@ -96,11 +96,10 @@ export const respell = async (
   );
   let found = false;
   for (let from = 1, isFull = true; isFull; from += NAMES_PER_PAGE) {
-    const page = await sql.rows(
+    const page = await sql.texts(
       `SELECT written FROM doubtful WHERE number >= ${from} AND number < ${from + NAMES_PER_PAGE}`,
     );
     const names = page
-      .map((row) => String(row['written']))
       .map((written) => {
         const [name = null, former = null] = [read(written, naming), formerSubject(written, naming)];
         return [written, normalizeName(written), name, former === name ? null : former];

@@ -76,8 +76,6 @@ export const removeKey = async (sql: Sql, { subject, publicKey, by, time }: KeyC
 export const subjectOfKey = async (sql: Sql, publicKey: string): Promise<string | undefined> => {
   const address = addressOf(publicKey);
   if ((await subjectId(sql, address)) !== undefined) return address;
-  const [row] = await sql.rows('FROM subjects JOIN subject_keys USING (id) WHERE public_key = $publicKey', {
-    publicKey,
-  });
-  return row && String(row['subject']);
+  const holders = 'SELECT subject FROM subjects JOIN subject_keys USING (id) WHERE public_key = $publicKey';
+  return (await sql.texts(holders, { publicKey }))[0];
 };

@@ -53,9 +53,7 @@ export const replayUse = (sql: Sql, entry: UseEntry, sequence: bigint): Promise<
 export const hasUse = (sql: Sql, task: string): Promise<boolean> => sql.hasRows('uses WHERE task = $task', { task });
 
 /** The log has this missed task and all before it. A restore may safely turn that back. */
-export const lastLoggedMiss = async (sql: Sql): Promise<string | undefined> => {
-  const [row] = await sql.rows("SELECT decode(value) AS task FROM meta WHERE key = 'log/missed'");
-  return row && String(row['task']);
-};
+export const lastLoggedMiss = async (sql: Sql): Promise<string | undefined> =>
+  (await sql.texts("SELECT decode(value) FROM meta WHERE key = 'log/missed'"))[0];
 export const setLastLoggedMiss = (sql: Sql, task: string): Promise<void> =>
   sql.run("INSERT OR REPLACE INTO meta VALUES ('log/missed', encode($task))", { task });
