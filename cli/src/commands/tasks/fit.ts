@@ -136,7 +136,7 @@ ${LOOKUP_HELP}
   -o, --output FORMAT   text, json, csv, onnx, or model: the file that an audience scores with
   --data PATH           fit to files on this machine, beside the fit without noise; one Vault, repeatable
   --policy POLICY       with --data: production (default), study, or a file, as for try
-  --runs N              with --data: fit N times, and show each number's error, coverage and power
+  --runs N              with --data: draw the noise N times, and show each number's error, coverage and significance
   --subject COLUMN      with --data: the column that names the person (default: guessed)
   --identifier COLUMN   with --data: the column by which people are matched across Vaults
   --table FILE          with --data: a description of the tables, in place of the inferred one
