@@ -34,7 +34,8 @@ const account = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
 
 const resource = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   const { read } = readerOf(chain, request);
-  const [address, type] = [addressParam(request), structType(param(request, 'type'))];
+  const address = addressParam(request);
+  const type = structType(param(request, 'type'));
   const value = read(resourceKey(address, type));
   if (value === undefined)
     throw notFound(
@@ -55,7 +56,8 @@ const resources = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
 
 const module = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   const { read } = readerOf(chain, request);
-  const [address, name] = [addressParam(request), param(request, 'module')];
+  const address = addressParam(request);
+  const name = param(request, 'module');
   if (!isIdentifier(name)) throw invalidInput(`Not a module name: ${name}`);
   const bytecode = chain.modules.bytecode(read, address, name);
   if (bytecode === undefined)

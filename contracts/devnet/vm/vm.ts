@@ -135,8 +135,8 @@ const bindStorage = (current: () => StateAccess, fail: (error: unknown) => void,
     remove: koffi.register(remove, koffi.pointer(types.remove)),
     unsupported: koffi.register(unsupported, koffi.pointer(types.unsupported)),
   };
-  const none = registered.unsupported;
-  const db: Handles = { ...registered, state: null, scan: none };
+  const { unsupported: none, ...storage } = registered;
+  const db: Handles = { state: null, ...storage, scan: none };
   const api: Handles = { state: null, ...Object.fromEntries(hostFunctions.map((name) => [name, none])) };
   return { db, api, release: () => Object.values(registered).forEach((r) => koffi.unregister(r)) };
 };

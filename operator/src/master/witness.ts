@@ -202,8 +202,9 @@ const stateAt = (options: WitnessOptions, block: Block, index: number, before: S
 const checkCommand = (
   options: WitnessOptions,
   index: number,
-  { block, before, after }: CheckedBlock,
+  checked: CheckedBlock,
 ): Promise<WitnessObjection> | WitnessObjection => {
+  const { block, before, after } = checked;
   const command = block.commands[index]!;
   switch (command.type) {
     case 'task.admit':
@@ -215,7 +216,7 @@ const checkCommand = (
     case 'aggregate.evidence':
       return checkResultStored(options, command);
     case 'tick':
-      return checkTick(options, index, { block, before, after });
+      return checkTick(options, index, checked);
     case 'review.checked':
       return checkSumFinding(options, command, before);
     case 'actor.register':

@@ -7,7 +7,7 @@ import type { Catalogue } from '../catalogue/catalogue.ts';
 import type { Actor, Genesis } from '../governance/genesis.ts';
 import type { Policy } from '../governance/policy.ts';
 import { NEWEST_PROTOCOL } from '../core/protocol-version.ts';
-import { type SimulatedChip } from '../attestation/simulated-enclave.ts';
+import type { SimulatedChip } from '../attestation/simulated-enclave.ts';
 import { makeChip, simulatedRoot } from './enclaves/simulated-chip.ts';
 import { actorKey, digestOf, masterKey, testKey } from './keys.ts';
 

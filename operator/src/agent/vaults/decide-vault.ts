@@ -114,7 +114,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     restorableCondition(backups),
     ...subjectsServed(input),
     ...joinsPrivate(input),
-    ...(input.unapplied ? unmet('ManifestApplied', input.unapplied.reason, input.unapplied.message) : []),
+    ...manifestApplied(input),
     ...sourcesMatch(sources),
     ...requestsAnswered(vault, waitingRequests),
     ...submittersServed(input),
@@ -187,6 +187,10 @@ const joinsPrivate = ({ vault: { metadata, spec }, simulated }: VaultInput): New
   const message = `The partner ${party} may host the joiner. With physical access to that machine, it could tell which named people this Vault knows, and read their rows. Set spec.matching.neutralHost, and list a third enterprise in spec.matching.hosts.`;
   return party && !neutralHost ? unmet(type, 'PartnerHosts', message) : [];
 };
+
+/** This condition exists only while part of the manifest has no effect. */
+const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
+  unapplied ? unmet('ManifestApplied', unapplied.reason, unapplied.message) : [];
 
 /** This condition exists only while a source differs from its records (ADR 0106). */
 const sourcesMatch = (sources: NonNullable<VaultStatus['sources']>): NewCondition[] => {
