@@ -436,7 +436,7 @@ C1:
     name, label or size.
   code:
     - protocol/src/resources/vault-choice.ts#matchingVaults
-    - protocol/src/rules/budget/consent.ts#hasConsented
+    - vault/src/store/subjects/consents.ts#CONSENTING
     - protocol/src/rules/resolution/vault-selection.ts#selectVaults
     - vault/src/tasks/checks/task-checks.ts#taskRefusal
   test:
@@ -475,7 +475,7 @@ C4:
     who used it, grant and revoke consent, export their data and erase it; erasure gives nobody a
     fresh budget.
   code:
-    - protocol/src/rules/budget/consent.ts#hasConsented
+    - vault/src/store/subjects/consents.ts#CONSENTING
     - vault/src/store/subjects/consents.ts#eraseSubject
     - vault/src/import/delivery/records.ts#loadRecords
     - vault/src/store/subjects/documents.ts#openDocument

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { catalogueProblem, lineageOf, type Catalogue } from '@scs/protocol/catalogue';
+import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { TaskTerms } from '@scs/protocol/resources';
 import { resolveQuery } from '@scs/protocol/rules';
@@ -12,6 +12,7 @@ import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { readCatalogue } from '../genesis/catalogue-file.ts';
 import { symphony } from '../testing/cli.ts';
+import { catalogueProblem } from '@scs/protocol/testing/catalogue-problem.ts';
 
 const examples = join(import.meta.dirname, '../../../examples');
 const read = (file: string): string => readFileSync(join(examples, file), 'utf8');

@@ -4,6 +4,7 @@
  * parsing and binding checks.
  */
 import * as z from 'zod';
+import { Hex } from '../core/schemas.ts';
 import type { SignedChips } from '../governance/membership.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { taggedHash } from '../core/encoding/hash.ts';
@@ -28,10 +29,7 @@ export type VirtualTpm = z.infer<typeof VirtualTpm>;
 export const Attestation = z.strictObject({
   kind: z.enum(['simulated', 'sev-snp', 'tdx']),
   /** The raw report, in hex. */
-  report: z
-    .string()
-    .regex(/^([0-9a-f]{2})*$/)
-    .max(32_768),
+  report: Hex(16_384),
   /**
    * The collateral travels in the command (A5). Its parts depend on the kind:
    * - simulated: the chip's Ed25519 public key, and the simulated root's signature over

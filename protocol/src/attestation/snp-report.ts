@@ -8,51 +8,13 @@ export const SNP_REPORT_BYTES = 0x4a0;
 /** The signature covers this many leading bytes. */
 export const SNP_SIGNED_BYTES = 0x2a0;
 
-export interface SnpReport {
-  readonly version: number;
-  readonly guestSvn: number;
-  readonly policy: bigint;
-  readonly familyId: string;
-  readonly imageId: string;
-  readonly vmpl: number;
-  readonly signatureAlgorithm: number;
-  readonly currentTcb: bigint;
-  readonly platformInfo: bigint;
-  /** Bit 0 is the author key, bit 1 the masked chip key, and bits 2-4 the signer (0 = VCEK). */
-  readonly keyFlags: number;
-  readonly reportData: string;
-  readonly measurement: string;
-  readonly hostData: string;
-  readonly idKeyDigest: string;
-  readonly authorKeyDigest: string;
-  readonly reportId: string;
-  readonly reportIdMa: string;
-  readonly reportedTcb: bigint;
-  /** The CPU's family, model and stepping. They are zero before version 3. */
-  readonly cpuid: string;
-  readonly chipId: string;
-  readonly committedTcb: bigint;
-  /** The build, minor and major versions of the running and the committed firmware. */
-  readonly currentVersion: string;
-  readonly committedVersion: string;
-  readonly launchTcb: bigint;
-  /** The mitigation vectors at launch and at present. They are zero before version 5. */
-  readonly launchMitigations: bigint;
-  readonly currentMitigations: bigint;
-  /** The 512 bytes of the signature field. */
-  readonly signature: string;
-}
-
-type Field =
-  | { readonly kind: 'bytes' | 'u64' | 'u32'; readonly name: keyof SnpReport; readonly length: number }
-  | { readonly kind: 'zero'; readonly length: number };
-const bytes = (name: keyof SnpReport, length: number): Field => ({ kind: 'bytes', name, length });
-const u32 = (name: keyof SnpReport): Field => ({ kind: 'u32', name, length: 4 });
-const u64 = (name: keyof SnpReport): Field => ({ kind: 'u64', name, length: 8 });
-const zero = (length: number): Field => ({ kind: 'zero', length });
+const bytes = <Name extends string>(name: Name, length: number) => ({ kind: 'bytes', name, length }) as const;
+const u32 = <Name extends string>(name: Name) => ({ kind: 'u32', name, length: 4 }) as const;
+const u64 = <Name extends string>(name: Name) => ({ kind: 'u64', name, length: 8 }) as const;
+const zero = (length: number) => ({ kind: 'zero', length }) as const;
 
 /** The fields of the ABI's table, in order and without gaps. */
-const layout: readonly Field[] = [
+const layout = [
   u32('version'),
   u32('guestSvn'),
   u64('policy'),
@@ -62,6 +24,7 @@ const layout: readonly Field[] = [
   u32('signatureAlgorithm'),
   u64('currentTcb'),
   u64('platformInfo'),
+  // Bit 0 is the author key, bit 1 the masked chip key, and bits 2-4 the signer (0 = VCEK).
   u32('keyFlags'),
   zero(4),
   bytes('reportData', 64),
@@ -72,26 +35,33 @@ const layout: readonly Field[] = [
   bytes('reportId', 32),
   bytes('reportIdMa', 32),
   u64('reportedTcb'),
+  // The CPU's family, model and stepping. They are zero before version 3.
   bytes('cpuid', 3),
   zero(21),
   bytes('chipId', 64),
   u64('committedTcb'),
+  // The build, minor and major versions of the running and the committed firmware.
   bytes('currentVersion', 3),
   zero(1),
   bytes('committedVersion', 3),
   zero(1),
   u64('launchTcb'),
+  // The mitigation vectors at launch and at present. They are zero before version 5.
   u64('launchMitigations'),
   u64('currentMitigations'),
   zero(152),
   bytes('signature', 512),
 ];
+type Field = Exclude<(typeof layout)[number], { kind: 'zero' }>;
+type ValueOfKind = { bytes: string; u32: number; u64: bigint };
+/** Bytes are in hex. */
+export type SnpReport = { readonly [F in Field as F['name']]: ValueOfKind[F['kind']] };
 
 const readInteger = (at: Uint8Array): bigint => at.reduceRight((n, byte) => (n << 8n) | BigInt(byte), 0n);
 const writeInteger = (value: bigint, length: number): Uint8Array =>
   Uint8Array.from({ length }, (_, i) => Number((value >> BigInt(8 * i)) & 0xffn));
 
-const readField = (field: Exclude<Field, { kind: 'zero' }>, at: Uint8Array): string | number | bigint => {
+const readField = (field: Field, at: Uint8Array): string | number | bigint => {
   if (field.kind === 'bytes') return hex(at);
   return field.kind === 'u64' ? readInteger(at) : Number(readInteger(at));
 };

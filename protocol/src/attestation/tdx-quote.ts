@@ -66,15 +66,8 @@ const withLengthPrefix = (width: number, ...parts: readonly Uint8Array[]): Uint8
 /**
  * Encodes canonically: both signatures have the lower s, and nothing follows the last certificate.
  */
-export const encodeTdxQuote = ({
-  signed,
-  signature,
-  attestationKey,
-  qeReport,
-  qeSignature,
-  qeData,
-  chain,
-}: TdxQuote): Uint8Array => {
+export const encodeTdxQuote = (quote: TdxQuote): Uint8Array => {
+  const { signed, signature, attestationKey, qeReport, qeSignature, qeData, chain } = quote;
   const pem = utf8(chain.map((one) => `${one.trimEnd()}\n`).join(''));
   const qe = withLengthPrefix(
     4,

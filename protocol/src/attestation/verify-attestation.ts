@@ -64,15 +64,12 @@ export const paravisorProblem = ({ paravisor }: Guest, { azure }: Policy['enclav
     : undefined;
 };
 
-const underListedParavisor: Check = ({ guest, policy }) => paravisorProblem(guest, policy.enclave);
-const isolated: Check = ({ guest, policy }) => guest.isolated(policy.enclave);
 const measured: Check = ({ guest, policy }) =>
   policy.enclave.measurements.includes(guest.measurement)
     ? undefined
     : `measurement ${guest.measurement} is not in the policy`;
 const bound: Check = ({ guest, expected }) =>
   guest.reportData === expected ? undefined : 'report_data does not bind these keys, task, role and group';
-const upToDate: Check = ({ guest, policy }) => guest.upToDate(policy.enclave);
 const hostDataPinned: Check = ({ guest, policy, attestation }) => {
   const listed = policy.enclave.hostData;
   if (!listed && attestation.kind !== 'simulated') return 'the policy lists no HOST_DATA, which hardware needs';
@@ -103,18 +100,17 @@ const chipIsTheActors: Check = ({ guest: { chip, cloud }, identity, member, gene
     ? undefined
     : `the ${cloud ? `cloud provider ${cloud}` : 'chip'} is not registered to the enterprise`;
 };
-const genuine: Check = ({ guest, genesis }) => guest.genuine(genesis.enclave);
 
 /** The most helpful message comes first. The signature is checked last, because it costs most. */
 const checks: readonly Check[] = [
-  underListedParavisor,
-  isolated,
+  ({ guest, policy }) => paravisorProblem(guest, policy.enclave),
+  ({ guest, policy }) => guest.isolated(policy.enclave),
   bound,
   measured,
   hostDataPinned,
-  upToDate,
+  ({ guest, policy }) => guest.upToDate(policy.enclave),
   chipIsTheActors,
-  genuine,
+  ({ guest, genesis }) => guest.genuine(genesis.enclave),
 ];
 
 /**
@@ -129,14 +125,10 @@ export const attestationFault = (
   policy: Policy,
   period?: ValidityPeriod,
   member?: Actor,
-): AttestationFault | undefined =>
-  claimFault(
-    attestation,
-    { expected: reportData(identity), identity, member, period },
-    identity.subject,
-    genesis,
-    policy,
-  );
+): AttestationFault | undefined => {
+  const expected = reportData(identity);
+  return claimFault({ attestation, expected, identity, member, period, genesis, policy }, identity.subject);
+};
 
 /**
  * Caches valid attestations by their report_data, with all inputs of the checks. A master sees each
@@ -145,14 +137,8 @@ export const attestationFault = (
 const verifiedAttestations = new RecentCache<readonly unknown[]>(1024);
 
 /** Runs every check against the expected report_data. */
-export const claimFault = (
-  attestation: Attestation,
-  about: Pick<Claim, 'expected' | 'identity' | 'member' | 'period'>,
-  subject: string,
-  genesis: Genesis,
-  policy: Policy,
-): AttestationFault | undefined => {
-  const { identity, member, period } = about;
+export const claimFault = (about: Omit<Claim, 'guest'>, subject: string): AttestationFault | undefined => {
+  const { attestation, identity, member, period, genesis, policy } = about;
   const given = [
     genesis,
     policy,
@@ -172,7 +158,7 @@ export const claimFault = (
   if (wrongKind) return fault(wrongKind);
   const guest = guestOf(attestation, period);
   if (typeof guest === 'string') return fault(guest);
-  const claim: Claim = { attestation, ...about, genesis, policy, guest };
+  const claim: Claim = { ...about, guest };
   for (const check of checks) {
     const problem = check(claim);
     if (problem) return fault(problem);

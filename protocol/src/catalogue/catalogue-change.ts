@@ -91,7 +91,7 @@ const withBound = (catalogue: Catalogue, { domain, overlapBound }: Raise): Catal
 };
 
 type Crossing = Extract<CatalogueChange, { kind: 'approveCrossDomain' | 'withdrawCrossDomain' }>;
-/** Approves or withdraws a cross-domain derivation (S4). `catalogueProblem` checks the rest. */
+/** Approves or withdraws a cross-domain derivation (S4). `catalogueFaults` checks the rest. */
 const withCrossing = (catalogue: Catalogue, change: Crossing): Catalogue | string => {
   const found = catalogue.queryAttributes.find((a) => fullName(a) === change.name);
   if (!found) return `there is no query attribute ${change.name} to approve`;

@@ -215,10 +215,6 @@ export const catalogueFaults = function* (catalogue: Catalogue): Generator<Catal
         yield { name: domain.name, message: `table ${domain.name}: ${problem}`, place: [domain.name, setting] };
 };
 
-/** Returns the first problem as a sentence, or undefined if the catalogue is valid. */
-export const catalogueProblem = (catalogue: Catalogue): string | undefined =>
-  catalogueFaults(catalogue).next().value?.message;
-
 type Attribute = CanonicalAttribute | QueryAttribute;
 /** A successor must be in the same layer, and the chain of successors must not loop (S7). */
 const successorFault = (attribute: Attribute, layer: ReadonlyMap<string, Attribute>): CatalogueFault | undefined => {

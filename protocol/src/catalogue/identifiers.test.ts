@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { matchingRefusal } from '../resources/matching.ts';
 import { tableOf } from '../sql/tables.ts';
+import { catalogueProblem } from '../testing/catalogue-problem.ts';
 import { applyCatalogueChanges, type CatalogueChange } from './catalogue-change.ts';
-import { catalogueProblem } from './catalogue-problem.ts';
 import type { CanonicalAttribute, Catalogue, QueryAttribute } from './catalogue.ts';
 import { unapprovedJoin } from './identifiers.ts';
 

@@ -1,7 +1,7 @@
 /** The semantic catalogue: domains, attributes, and the changes that masters vote on. */
 export * from './attribute-labels.ts';
 export { CatalogueChange, tryChanges } from './catalogue-change.ts';
-export { catalogueFaults, catalogueProblem, type CatalogueFault } from './catalogue-problem.ts';
+export { catalogueFaults, type CatalogueFault } from './catalogue-problem.ts';
 export * from './catalogue.ts';
 export { identifierName, identifiersOf, unapprovedJoin, type Identifier } from './identifiers.ts';
 export * from './joined-tables.ts';
@@ -12,4 +12,3 @@ export * from './own-attribute-spec.ts';
 export * from './own-attributes.ts';
 export * from './semantic-hash.ts';
 export * from './tables/definition.ts';
-export * from './joined-sides.ts';

@@ -1,5 +1,6 @@
-/** Governance approves which tables of one Vault a task may read together (rule S4). */
+/** Governance approves which tables a task may read together, in a Vault or a join (rule S4). */
 import { lineageOf, type Catalogue } from './catalogue.ts';
+import { unapprovedJoin } from './identifiers.ts';
 import { domainNamed, isWithoutPeople } from './links.ts';
 
 type Domains = Pick<Catalogue, 'domains'>;
@@ -36,4 +37,25 @@ export const unapprovedTables = (
   const together = connectedTables(catalogue).find((set) => set.includes(first));
   const apart = others.find((other) => !together?.includes(other));
   return apart === undefined ? undefined : [first, apart];
+};
+
+/**
+ * Returns the first two tables of different sides that must not meet. `sides` lists the tables of
+ * each, its domain first. The identifier must be approved for the domains. A further table may
+ * lack the identifier, so an approval of two tables to go together serves for it too.
+ */
+export const unapprovedSides = (
+  catalogue: Catalogue,
+  identifier: string,
+  sides: readonly (readonly string[])[],
+): readonly [string, string] | undefined => {
+  const domains = sides.flatMap((tables) => tables.slice(0, 1));
+  const pairs = sides.flatMap((tables, i) => {
+    const later = sides.slice(i + 1).flat();
+    return tables.flatMap((table) => later.map((other) => [table, other] as const));
+  });
+  return (
+    unapprovedJoin(catalogue, identifier, domains) ??
+    pairs.find((pair) => unapprovedJoin(catalogue, identifier, pair) && unapprovedTables(catalogue, pair))
+  );
 };

@@ -12,6 +12,7 @@ export const ActorReference = z
   .max(66);
 /** A key or a digest. A resource needs `PublicKey` or `DigestHex`, which state their length. */
 export const Hex32 = z.string().regex(/^[0-9a-f]{64}$/);
+export const Signature = z.string().regex(/^[0-9a-f]{128}$/);
 export const PublicKey = Hex32.max(64);
 export const Hex = (maxBytes: number) =>
   z

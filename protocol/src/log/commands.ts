@@ -333,6 +333,7 @@ export const Command = z.discriminatedUnion('type', [
 export type Command = z.infer<typeof Command>;
 export type ReplenishStatement = z.infer<typeof ReplenishStatement>;
 export type CommandType = Command['type'];
+export type CommandOf<T extends CommandType> = Extract<Command, { type: T }>;
 export type VaultOffer = z.infer<typeof VaultOffer>;
 export type VaultRemoval = z.infer<typeof VaultRemoval>;
 export type VaultAnswer = z.infer<typeof VaultAnswer>;

@@ -118,15 +118,12 @@ export const rowLength = ({ output }: Pick<PlanCompute, 'output'>): number => {
  * The limit on subjects times features that a task leaves in a Vault. They must fit in one message.
  */
 export const MAX_KEPT_VALUES = 2 ** 21;
-export const featuresToKeep = ({
-  compute,
-}: {
-  readonly compute?: PlanCompute;
-}): Extract<PlanOutput, { kind: 'features' }> | undefined =>
+type Computing = { readonly compute?: PlanCompute };
+export const featuresToKeep = ({ compute }: Computing): Extract<PlanOutput, { kind: 'features' }> | undefined =>
   compute?.output.kind === 'features' ? compute.output : undefined;
 
 /** Whether the plan selects an audience by a noised threshold (ADR 0058). */
-export const hasThreshold = ({ compute }: { readonly compute?: PlanCompute }): boolean =>
+export const hasThreshold = ({ compute }: Computing): boolean =>
   compute?.output.kind === 'audience' && compute.output.bestPerMillion !== undefined;
 
 export const trainingOf = (compute: PlanCompute | undefined): PlanTraining | undefined =>

@@ -14,7 +14,7 @@ export { ONE, range, total } from './models/fixed-point.ts';
 export { itemWeights, recommendationCount } from './models/items.ts';
 export * from './models/plan.ts';
 export * from './models/scale.ts';
-export { scorer } from './models/score.ts';
+export { scorer } from './models/learners.ts';
 export { Feature, MAX_FEATURES, ModelSpec, TrainedModel } from './models/spec.ts';
 export * from './models/state.ts';
 export { roundOf, roundRho, roundSums, trainingStep } from './models/training.ts';

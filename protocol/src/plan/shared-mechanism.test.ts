@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { resolveTerms } from '../rules/resolution/plan-of-terms.ts';
+import { resolveTerms } from '../rules/classes/task-classes.ts';
 import type { TaskResult } from '../task/evidence.ts';
 import { commitTo } from '../task/masked-sums/curve.ts';
 import { verifyResultOpening, withOpening } from '../task/masked-sums/result-opening.ts';

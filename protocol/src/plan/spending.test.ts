@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { resolveTerms } from '../rules/classes/task-classes.ts';
 import { LONG_RUN } from '../testing/long-run.ts';
 import { noiseOutput } from './output-noise.ts';
 import { roundSums } from './models/training.ts';
@@ -7,7 +8,6 @@ import { explainPolicy } from '../governance/explain-policy.ts';
 import { lossText, privacyLoss } from '../privacy/privacy-loss.ts';
 import { spendingOf } from './spending.ts';
 import { firstPolicy } from '../governance/proposal.ts';
-import { resolveTerms } from '../rules/resolution/plan-of-terms.ts';
 import { computing } from '../testing/compute.ts';
 import { aCatalogueOfNumbers, aGenesis, aPolicy } from '../testing/genesis.ts';
 import { epsilonLowerBound } from '../testing/privacy/least-epsilon.ts';

@@ -1,12 +1,11 @@
 /** The privacy that a plan spends (rule B7). */
+import { hasThreshold } from './compute-plan.ts';
 import { outputParts } from './output-layout.ts';
 import { reportOf, type Plan } from './plan.ts';
 import { type Spending } from '../privacy/privacy-loss.ts';
 
 const hasOnlyLaplaceNoise = (plan: Plan): boolean => {
-  if (reportOf(plan) || plan.sharedNoise) return false;
-  const output = plan.compute?.output;
-  if (output?.kind === 'audience' && output.bestPerMillion !== undefined) return false;
+  if (reportOf(plan) || plan.sharedNoise || hasThreshold(plan)) return false;
   return outputParts(plan).every(({ measure, vector }) => !vector && measure?.kind !== 'quantile');
 };
 

@@ -16,7 +16,7 @@ import { replaceAggregator } from './execution/aggregator-turns.ts';
 import { admitCounter } from './legacy/admit-counter.ts';
 import { cancelTask } from './admission/cancel.ts';
 import { chainObserved } from './settlement/chain-observed.ts';
-import { fault, type Fault, type RuleContext } from './common/context.ts';
+import { fault, type Fault, type Rule, type RuleContext } from './common/context.ts';
 import { dispatchTask } from './execution/dispatch.ts';
 import { publishDividends } from './settlement/dividend-pots.ts';
 import { Draft } from './common/draft.ts';
@@ -50,11 +50,7 @@ export type Applied =
   | { readonly ok: true; readonly state: State; readonly touched: readonly string[] }
   | { readonly ok: false; readonly fault: Fault };
 
-type CommandOf<T extends CommandType> = Extract<Command, { type: T }>;
-type Rule<C> = (draft: Draft, command: C, ctx: RuleContext) => Fault | undefined;
-
-type Rules = { readonly [T in CommandType]: Rule<CommandOf<T>> };
-const rules: Rules = {
+const rules: { readonly [T in CommandType]: Rule<T> } = {
   'vault.register': registerVault,
   'vault.remove': removeVault,
   'agent.appoint': appointAgent,
@@ -92,7 +88,7 @@ const rules: Rules = {
 };
 
 const write = (draft: Draft, command: Command, ctx: RuleContext): Fault | undefined =>
-  versionFault(draft, ctx) ?? (rules[command.type] as Rule<Command>)(draft, command, ctx);
+  versionFault(draft, ctx) ?? (rules[command.type] as Rule<CommandType>)(draft, command, ctx);
 
 /** Removes finished work from the front of the queue, a few items per command to bound the cost. */
 const trimNext = (draft: Draft): void => {

@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { certificateFault, type Certificate, type Committee } from '../core/certificate.ts';
 import { concat, fromHex, hex, utf8 } from '../core/encoding/bytes.ts';
 import { decodeCanonicalAs, encodeCanonical } from '../core/encoding/canonical.ts';
+import { unlessMalformed } from '../core/encoding/malformed.ts';
 import { State } from '../log/state.ts';
 
 const FirstLine = z.strictObject({
@@ -35,15 +36,12 @@ export function* stateLines(state: State, certificate: Certificate): Generator<U
 }
 
 /** Returns the state so far with this line, or undefined if the line is not what comes next. */
-export const withStateLine = (read: CertifiedState | undefined, bytes: Uint8Array): CertifiedState | undefined => {
-  try {
+export const withStateLine = (read: CertifiedState | undefined, bytes: Uint8Array): CertifiedState | undefined =>
+  unlessMalformed(() => {
     if (!read) return { ...decodeCanonicalAs((value) => FirstLine.parse(value), bytes), state: new State() };
     const { key, value } = decodeCanonicalAs((found) => EntryLine.parse(found), bytes);
     return { ...read, state: read.state.putRaw(key, fromHex(value)) };
-  } catch {
-    return undefined; // Any decoding error means that the line is malformed.
-  }
-};
+  });
 
 /** Returns undefined if two masters certified exactly these entries. */
 export const stateProblem = (

@@ -2,6 +2,7 @@
  * Replays the log, which anyone with a copy can do (rule X1). Each block must follow its
  * predecessor, be certified by two masters, and produce exactly the certified state.
  */
+import { unlessMalformed } from '../core/encoding/malformed.ts';
 import type { Genesis } from '../governance/genesis.ts';
 import { Block, blockDigest, headOf } from '../log/block.ts';
 import { certificateFault, generationAfter, sameHead, type Certificate } from '../core/certificate.ts';
@@ -41,17 +42,14 @@ export const replayStart = (genesis: Genesis): Replayed => ({ state: initialStat
 
 const no = (code: ReplayFault['code'], message: string): ReplayStep => ({ ok: false, fault: { code, message } });
 
-const decodeLogged = (line: Uint8Array): LoggedBlock | undefined => {
-  try {
+const decodeLogged = (line: Uint8Array): LoggedBlock | undefined =>
+  unlessMalformed(() => {
     const { block, certificate } = decodeCanonical(line) as LoggedBlock;
     const head = certificate.head;
     if (typeof head.height !== 'bigint' || typeof head.stateRoot !== 'string' || !Array.isArray(certificate.votes))
       return undefined;
     return { block: Block.parse(block), certificate };
-  } catch {
-    return undefined; // Any decoding error means that the line is malformed.
-  }
-};
+  });
 
 /** Returns the height of a line's block, or undefined if the line is malformed. */
 export const loggedHeight = (line: Uint8Array): bigint | undefined => decodeLogged(line)?.block.height;
@@ -67,16 +65,12 @@ export const replayNext = (
   const { block, certificate } = logged;
   const committee = committeeOf(group.genesis);
   const fault = certificateFault(certificate, group.genesisDigest, committee);
-  if (fault?.code === 'WrongGeneration' && typeof fault.got === 'bigint' && fault.got > committee.generation)
-    return {
-      ok: false,
-      fault: {
-        code: 'CertificateInvalid',
-        message: 'two masters did not certify it: WrongGeneration',
-        generation: fault.got,
-      },
-    };
-  if (fault) return no('CertificateInvalid', `two masters did not certify it: ${fault.code}`);
+  if (fault) {
+    const message = `two masters did not certify it: ${fault.code}`;
+    if (fault.code === 'WrongGeneration' && typeof fault.got === 'bigint' && fault.got > committee.generation)
+      return { ok: false, fault: { code: 'CertificateInvalid', message, generation: fault.got } };
+    return no('CertificateInvalid', message);
+  }
   // This check comes first, so that only certified blocks reach the rules.
   if (blockDigest(block) !== certificate.head.block)
     return no('CertificateInvalid', 'the certificate is of another block');

@@ -7,9 +7,9 @@ import {
   arithmeticTraces,
   comparisonCuts,
   comparisonRange,
-  constantOf,
   cutsOf,
   equalityTest,
+  numberOf,
   periodTraces,
   selectionTraces,
   timestampTraces,
@@ -18,7 +18,7 @@ import {
 import { isTextFunction } from './free-text.ts';
 import type { ColumnType, Constant, Expression, FunctionName } from './plan-expressions.ts';
 import { MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_NODES } from './plan.ts';
-import { PlanError, type PlanPath } from './problem.ts';
+import { malformed, PlanError, tooLarge, type PlanPath } from './problem.ts';
 import type { Table, TableColumn } from './tables.ts';
 import { caseParts, resultType } from './types.ts';
 
@@ -70,13 +70,12 @@ export const countSteps = ({ size }: Pick<Scope, 'size'>, { cuts, traces, reads 
     if (kind !== 'gap' || size.followsGaps)
       size.steps += kind === 'texts' ? 1 + (origin.column.values?.length ?? 0) / 16 : 1;
   if (size.steps > MAX_STEPS || traces.length > MAX_TRACES)
-    throw new PlanError('TooLarge', 'the report has too many conditions to be checked; split it', path);
+    throw tooLarge('the report has too many conditions to be checked; split it', path);
 };
 
 const knownValues = new WeakMap<TableColumn, ReadonlySet<Constant>>();
 
 export const union = <T>(sets: readonly Iterable<T>[]): ReadonlySet<T> => new Set(sets.flatMap((set) => [...set]));
-export const malformed = (problem: string, path: PlanPath): PlanError => new PlanError('Malformed', problem, path);
 
 /** A value that is computed from `args`. It has no traces until the caller gives it some. */
 export const derived = (type: ColumnType, args: readonly Checked[], cuts: readonly Cut[] = []): Checked => ({
@@ -112,7 +111,7 @@ export const checkConstant = (type: ColumnType, value: Constant, path: PlanPath)
   const number = type === 'key' ? undefined : constantNumber(type, value);
   if (type === 'key' || number === undefined)
     throw malformed(`${JSON.stringify(value)} is no constant of type ${type}`, path);
-  return constantOf(type, value, number);
+  return { value, number: numberOf(type, number) };
 };
 
 /** A misspelt value would silently match nobody, and the budget would be spent. */
@@ -217,16 +216,11 @@ const checkNode = (expression: Expression, scope: Scope, path: PlanPath): Checke
 
 export const checkExpression = (expression: Expression, scope: Scope, path: PlanPath): Checked => {
   if (++scope.size.nodes > MAX_EXPRESSION_NODES)
-    throw new PlanError(
-      'TooLarge',
-      `the expressions have more than ${MAX_EXPRESSION_NODES} parts; split the report`,
-      path,
-    );
+    throw tooLarge(`the expressions have more than ${MAX_EXPRESSION_NODES} parts; split the report`, path);
   const value = checkNode(expression, scope, path);
   countSteps(scope, value, path);
   if (value.depth > MAX_EXPRESSION_DEPTH)
-    throw new PlanError(
-      'TooLarge',
+    throw tooLarge(
       `the expression, with the columns that it uses, is more than ${MAX_EXPRESSION_DEPTH} levels deep`,
       path,
     );

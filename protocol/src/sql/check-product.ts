@@ -1,18 +1,19 @@
 /** Checks the one operator that multiplies a person's rows (rules S2, B4, ADR 0110). */
-import { columnIn, countSteps, derived, malformed, type Checked } from './check-expression.ts';
+import { countSteps, derived, type Checked } from './check-expression.ts';
 import {
   checkJoinKey,
+  checkWidth,
   cutsWhere,
-  MAX_JOINED_COLUMNS,
   named,
   originCopier,
+  pairsOn,
   tiesRows,
   withoutRanges,
   type CheckedRelation,
 } from './check-relation.ts';
 import type { Cut } from './granularity.ts';
 import type { Relation } from './plan.ts';
-import { PlanError, type PlanPath } from './problem.ts';
+import { malformed, PlanError, type PlanPath } from './problem.ts';
 
 export const checkProduct = (
   { on, limit, paired }: Extract<Relation, { op: 'product' }>,
@@ -20,10 +21,7 @@ export const checkProduct = (
   right: CheckedRelation,
   path: PlanPath,
 ): CheckedRelation => {
-  const pairs = on.map(
-    (pair, i) =>
-      [columnIn(left, pair.left, [...path, 'on', i]), columnIn(right, pair.right, [...path, 'on', i])] as const,
-  );
+  const pairs = pairsOn(on, left, right, path);
   const { pairsValues } = left.size;
   if (pairsValues && pairs.some(([a, b]) => a.type !== b.type))
     throw malformed('a product compares values of one type', path);
@@ -35,8 +33,7 @@ export const checkProduct = (
   const isLeftSingle = left.uniqueBy?.every(isOn) || (pairsValues && left.numberedBy?.every(isOn));
   if (limit === undefined && !isLeftSingle)
     throw new PlanError('WorkDependsOnData', 'this product has no bound; give it a limit', path);
-  if (left.columns.size + right.columns.size >= MAX_JOINED_COLUMNS)
-    throw new PlanError('TooLarge', `the join has more than ${MAX_JOINED_COLUMNS} columns`, path);
+  checkWidth(left, right, path);
   // Rows with one key may all be of one day, so their cuts meet as they do in a join.
   const copy = originCopier({});
   const isTied = pairs.flat().some(tiesRows);

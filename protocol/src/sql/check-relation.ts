@@ -8,7 +8,6 @@ import {
   columnIn,
   countSteps,
   derived,
-  malformed,
   refuseKeys,
   union,
   type Checked,
@@ -17,7 +16,7 @@ import {
 import { movingTo, type Cut, type Origin } from './granularity.ts';
 import { obscured, type Trace } from './lineage.ts';
 import type { Aggregate, Relation } from './plan.ts';
-import { PlanError, type PlanPath } from './problem.ts';
+import { malformed, PlanError, tooLarge, type PlanPath } from './problem.ts';
 import type { Table, TableColumn } from './tables.ts';
 import { commonType, isNumber } from './types.ts';
 
@@ -72,41 +71,11 @@ export const checkScan = (
     if (!column) throw new PlanError('UnknownColumn', `${table.name} has no column ${name}`, [...path, 'columns', i]);
     scannedTables.set(column, table.name);
     const itself = new Set([column]);
-    return [
-      name,
-      {
-        ...derived(column.type, []),
-        isAttribute: true,
-        perSubject: false,
-        reads: itself,
-        shows: itself,
-        traces: tracesOf(column, size),
-      },
-    ];
+    const attribute = { isAttribute: true, perSubject: false, reads: itself, shows: itself };
+    return [name, { ...derived(column.type, []), ...attribute, traces: tracesOf(column, size) }];
   });
   return { columns: named(found, path), size, conditions: [], scanned: found.map(([, value]) => value) };
 };
-
-export const checkFilter = (
-  { where }: RelationOf<'filter'>,
-  input: CheckedRelation,
-  path: PlanPath,
-): CheckedRelation => ({
-  ...input,
-  conditions: [...input.conditions, checkCondition(where, input, [...path, 'where'])],
-});
-
-export const checkProject = (
-  { columns }: RelationOf<'project'>,
-  input: CheckedRelation,
-  path: PlanPath,
-): CheckedRelation => ({
-  ...input,
-  columns: named(
-    columns.map(({ name, value }, i) => [name, checkExpression(value, input, [...path, 'columns', i, 'value'])]),
-    path,
-  ),
-});
 
 export const checkGroupKey = (
   { isAttribute, perSubject }: Checked,
@@ -174,7 +143,7 @@ const checkAggregation = (
   return { ...count, type: value.type, traces: carried(obscured([value])) };
 };
 
-export const checkAggregate = (
+const checkAggregate = (
   { keys, aggregates }: RelationOf<'aggregate'>,
   input: CheckedRelation,
   path: PlanPath,
@@ -192,6 +161,18 @@ export const checkAggregate = (
     return [aggregate.name, { ...result, perSubject: uniqueBy.length === 0 }] as const;
   });
   return { ...input, columns: named([...grouped, ...results], path), uniqueBy };
+};
+
+type Unary = RelationOf<'filter' | 'project' | 'aggregate'>;
+/** Checks the operators with one input that both slices and the joiner have. */
+export const checkUnary = (relation: Unary, input: CheckedRelation, path: PlanPath): CheckedRelation => {
+  if (relation.op === 'aggregate') return checkAggregate(relation, input, path);
+  if (relation.op === 'filter')
+    return { ...input, conditions: [...input.conditions, checkCondition(relation.where, input, [...path, 'where'])] };
+  const columns = relation.columns.map(
+    ({ name, value }, i) => [name, checkExpression(value, input, [...path, 'columns', i, 'value'])] as const,
+  );
+  return { ...input, columns: named(columns, path) };
 };
 
 const isSameAttribute = (a: Checked, b: Checked): boolean =>
@@ -212,16 +193,21 @@ export const checkJoinKey = (left: Checked, right: Checked, { size }: Scope, pat
   return derived('boolean', [left, right]);
 };
 
+export const pairsOn = (on: RelationOf<'product'>['on'], a: Scope, b: Scope, path: PlanPath): [Checked, Checked][] =>
+  on.map(({ left, right }, i) => [columnIn(a, left, [...path, 'on', i]), columnIn(b, right, [...path, 'on', i])]);
+
+export const checkWidth = (left: Scope, right: Scope, path: PlanPath): void => {
+  if (left.columns.size + right.columns.size >= MAX_JOINED_COLUMNS)
+    throw tooLarge(`the join has more than ${MAX_JOINED_COLUMNS} columns`, path);
+};
+
 export const checkJoin = (
   { on, matched }: RelationOf<'join'>,
   left: CheckedRelation,
   right: CheckedRelation,
   path: PlanPath,
 ): CheckedRelation => {
-  const pairs = on.map(
-    (pair, i) =>
-      [columnIn(left, pair.left, [...path, 'on', i]), columnIn(right, pair.right, [...path, 'on', i])] as const,
-  );
+  const pairs = pairsOn(on, left, right, path);
   if (!right.uniqueBy?.every((key) => pairs.some((pair) => pair[1] === key))) {
     const problem =
       'this join could multiply rows; group one side by subject and by exactly the columns that it is joined on';
@@ -231,8 +217,7 @@ export const checkJoin = (
     const problem = 'this join could multiply rows, as decimals saturate; round the decimal to an integer';
     throw new PlanError('WorkDependsOnData', problem, path);
   }
-  if (left.columns.size + right.columns.size >= MAX_JOINED_COLUMNS)
-    throw new PlanError('TooLarge', `the join has more than ${MAX_JOINED_COLUMNS} columns`, path);
+  checkWidth(left, right, path);
   const copy = originCopier({});
   const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, left, [...path, 'on', i]));
   const isTied = pairs.some(([, key]) => tiesRows(key));

@@ -11,7 +11,7 @@ import {
   type TextFunction,
 } from './free-text.ts';
 import type { Statement } from './plan.ts';
-import { PlanError, type PlanPath } from './problem.ts';
+import { malformed, PlanError, type PlanPath } from './problem.ts';
 import type { TableColumn } from './tables.ts';
 
 /** The part of a checked value that matters here. */
@@ -22,6 +22,12 @@ interface Text extends Traced {
 }
 
 const isOpen = ({ shows }: Text): boolean => [...shows].some(isFreeText);
+
+export const checkGroupable = (value: Text, path: PlanPath): void => {
+  const hidden = [...value.shows].find(({ groupable }) => !groupable);
+  if (hidden)
+    throw new PlanError('NotGroupable', `${hidden.name} can't be grouped by; use it in WHERE or FILTER`, path);
+};
 
 const isPattern = (text: string): boolean => {
   const parts = patternParts(text);
@@ -42,7 +48,7 @@ export const checkKeyBits = (
   path: PlanPath,
 ): void => {
   const refuse = (problem: string): never => {
-    throw new PlanError('Malformed', `a ${of.fn} ${problem}`, path);
+    throw malformed(`a ${of.fn} ${problem}`, path);
   };
   if (inJoiner || statement.kind !== 'sums' || statement.dimensions.length > 0)
     refuse('is a sum of one cell, and no part of a join');
@@ -50,9 +56,7 @@ export const checkKeyBits = (
   if (of.fn === 'spelling' && of.fingerprints.some((one, i) => one <= (of.fingerprints[i - 1] ?? -1)))
     refuse('takes fingerprints in ascending order');
   if (bitCount(of) === 0) refuse('has one byte at least');
-  const hidden = [...value.shows].find(({ groupable }) => !groupable);
-  if (hidden)
-    throw new PlanError('NotGroupable', `${hidden.name} can't be grouped by; use it in WHERE or FILTER`, path);
+  checkGroupable(value, path);
 };
 
 const takes = (op: TextFunction, parameters: readonly Traced[]): boolean => {
@@ -71,9 +75,8 @@ export const checkTextCall = <Checked extends Text>(
   path: PlanPath,
 ): Checked => {
   // A listed text may have a granularity, and only `in` and `lookup` tell how they cut it.
-  if (!text || !isOpen(text) || text.traces.length > 0)
-    throw new PlanError('Malformed', `${op} takes open text alone`, path);
-  if (!takes(op, parameters)) throw new PlanError('Malformed', `${op} does not take these constants`, path);
+  if (!text || !isOpen(text) || text.traces.length > 0) throw malformed(`${op} takes open text alone`, path);
+  if (!takes(op, parameters)) throw malformed(`${op} does not take these constants`, path);
   // A part of an attribute is an attribute too, as a period of a date is.
   return result.type === 'text' ? { ...result, shows: text.shows, isAttribute: text.isAttribute } : result;
 };

@@ -7,7 +7,6 @@ import {
   checkExpression,
   countSteps,
   derived,
-  malformed,
   refuseKeys,
   union,
   type Checked,
@@ -17,7 +16,7 @@ import { movingTo, type Origin } from './granularity.ts';
 import { comparisonCuts, obscured } from './lineage.ts';
 import type { Expression } from './plan-expressions.ts';
 import type { Relation, WindowFunction } from './plan.ts';
-import { PlanError, type PlanPath } from './problem.ts';
+import { malformed, tooLarge, type PlanPath } from './problem.ts';
 import { isNumber } from './types.ts';
 
 /** Moves cuts and traces to origins that stand for other rows of the same attributes. */
@@ -74,7 +73,7 @@ export const checkWindow = (
   path: PlanPath,
 ): CheckedRelation => {
   if (input.columns.size + functions.length > MAX_JOINED_COLUMNS)
-    throw new PlanError('TooLarge', `the window has more than ${MAX_JOINED_COLUMNS} columns`, path);
+    throw tooLarge(`the window has more than ${MAX_JOINED_COLUMNS} columns`, path);
   const keys = [
     ...partition.map((value, i) => checkSortKey(value, input, [...path, 'partition', i])),
     ...order.map(({ value }, i) => checkSortKey(value, input, [...path, 'order', i, 'value'])),

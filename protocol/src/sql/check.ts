@@ -9,28 +9,19 @@ import {
   checkExpression,
   countSteps,
   emptySize,
-  malformed,
   refuseKeys,
   union,
   type Checked,
   type Scope,
 } from './check-expression.ts';
 import { checkProduct } from './check-product.ts';
-import {
-  checkAggregate,
-  checkFilter,
-  checkGroupKey,
-  checkJoin,
-  checkProject,
-  checkScan,
-  cutsWhere,
-  type CheckedRelation,
-} from './check-relation.ts';
+import { checkGroupKey, checkJoin, checkScan, checkUnary, cutsWhere, type CheckedRelation } from './check-relation.ts';
 import { checkWindow } from './check-window.ts';
-import { checkKeyBits } from './check-text.ts';
+import { checkGroupable, checkKeyBits } from './check-text.ts';
 import { constantNumber, DECIMAL_ONE, parseDecimal } from './constants.ts';
 import { checkGaps } from './day-gaps.ts';
 import { checkCuts, checkSources, type Cut } from './granularity.ts';
+import type { JoinerRelation } from './join/plan.ts';
 import { isKeyBits } from './key-search.ts';
 import { binCount, cellCount, clippedCounts, MAX_SQL_OUTPUT_VALUES, outputSize, outputVectors } from './layout.ts';
 import { cutsOf, equalityTest } from './lineage.ts';
@@ -45,7 +36,7 @@ import {
   type Statement,
   type SumsStatement,
 } from './plan.ts';
-import { PlanError, type PlanPath } from './problem.ts';
+import { malformed, PlanError, tooLarge, type PlanPath } from './problem.ts';
 import { commonType, isNumber } from './types.ts';
 import type { RowsPlan } from './rows-plan.ts';
 
@@ -56,9 +47,8 @@ export const MAX_GROUPINGS = 192;
 const MIN_BOUND = DECIMAL_ONE / 1_000_000n;
 
 /** `readers` are the statements or carries that read the relations. `path` leads to their owner. */
-export const checkGraph = <Operator extends { readonly op: string }>(
-  relations: readonly Operator[],
-  inputsOfOne: (relation: Operator) => readonly number[],
+export const checkGraph = (
+  relations: readonly (Relation | JoinerRelation)[],
   readers: readonly { readonly input: number }[],
   path: PlanPath,
 ): void => {
@@ -66,31 +56,24 @@ export const checkGraph = <Operator extends { readonly op: string }>(
   // A relation that is read twice may be computed twice.
   const work: number[] = [];
   for (const [index, relation] of relations.entries()) {
-    const inputs = inputsOfOne(relation);
-    if (inputs.some((input) => input >= index))
-      throw malformed('a relation reads only earlier ones', [...path, 'relations', index]);
+    const inputs = inputsOf(relation);
+    const at = [...path, 'relations', index];
+    if (inputs.some((input) => input >= index)) throw malformed('a relation reads only earlier ones', at);
     depths.push(Math.max(0, ...inputs.map((input) => depths[input]! + 1)));
     const own = Number(['aggregate', 'join', 'window', 'product'].includes(relation.op));
     work.push(inputs.reduce((sum, input) => sum + work[input]!, own));
     if (depths[index]! > MAX_RELATION_DEPTH)
-      throw new PlanError('TooLarge', `the statement has more than ${MAX_RELATION_DEPTH} steps in a row`, [
-        ...path,
-        'relations',
-        index,
-      ]);
+      throw tooLarge(`the statement has more than ${MAX_RELATION_DEPTH} steps in a row`, at);
   }
   const stray = readers.findIndex(({ input }) => input >= relations.length);
   if (stray >= 0) throw malformed('there is no such relation', [...path, 'statements', stray, 'input']);
   const read = new Set(readers.map(({ input }) => input));
-  for (const index of read) for (const input of inputsOfOne(relations[index]!)) read.add(input);
+  for (const index of read) for (const input of inputsOf(relations[index]!)) read.add(input);
   const unused = relations.findIndex((_, index) => !read.has(index));
   if (unused >= 0) throw malformed('no statement reads this relation', [...path, 'relations', unused]);
   const groupings = readers.reduce((sum, { input }) => sum + 1 + work[input]!, 0);
   if (groupings > MAX_GROUPINGS)
-    throw new PlanError(
-      'TooLarge',
-      `the report has ${groupings} groupings and joins, above ${MAX_GROUPINGS}; split it`,
-    );
+    throw tooLarge(`the report has ${groupings} groupings and joins, above ${MAX_GROUPINGS}; split it`);
 };
 
 export const checkRelations = (
@@ -110,8 +93,7 @@ export const checkRelations = (
     if (relation.op === 'join') return checkJoin(relation, checked[relation.left]!, checked[relation.right]!, path);
     const input = checked[relation.input]!;
     if (relation.op === 'window') return checkWindow(relation, input, path);
-    if (relation.op === 'filter') return checkFilter(relation, input, path);
-    return relation.op === 'project' ? checkProject(relation, input, path) : checkAggregate(relation, input, path);
+    return checkUnary(relation, input, path);
   };
   for (const [index, relation] of relations.entries()) checked.push(check(relation, [...owner, 'relations', index]));
   return checked;
@@ -121,9 +103,7 @@ export const checkRelations = (
 const checkDimension = ({ value: expression, cells }: Dimension, input: CheckedRelation, path: PlanPath): Checked => {
   const value = checkExpression(expression, input, [...path, 'value']);
   refuseKeys([value], path);
-  const hidden = [...value.shows].find(({ groupable }) => !groupable);
-  if (hidden)
-    throw new PlanError('NotGroupable', `${hidden.name} can't be grouped by; use it in WHERE or FILTER`, path);
+  checkGroupable(value, path);
   const constants = cells.map((cell) => checkConstant(value.type, cell, [...path, 'cells']));
   const type = commonType([value.type])!;
   if (new Set(cells.map((cell) => (cell === null ? null : (constantNumber(type, cell) ?? cell)))).size < cells.length)
@@ -218,14 +198,11 @@ export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
     const size = Math.max(widest, outputSize({ statements: [statement] }));
     if (size <= MAX_SQL_OUTPUT_VALUES) continue;
     const problem = `${cells} cells need ${size} numbers, and a task has ${MAX_SQL_OUTPUT_VALUES}; use longer periods, fewer values or fewer aggregates`;
-    throw new PlanError('TooLarge', problem, ['statements', index]);
+    throw tooLarge(problem, ['statements', index]);
   }
   const size = outputSize(plan);
   if (size > MAX_SQL_OUTPUT_VALUES)
-    throw new PlanError(
-      'TooLarge',
-      `the report needs ${size} numbers, and a task has ${MAX_SQL_OUTPUT_VALUES}; split it`,
-    );
+    throw tooLarge(`the report needs ${size} numbers, and a task has ${MAX_SQL_OUTPUT_VALUES}; split it`);
 };
 
 /**
@@ -234,7 +211,7 @@ export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
  */
 export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
   const mayClip = plan.relations.some(({ op }) => op === 'product');
-  checkGraph(plan.relations, inputsOf, [...plan.statements, ...(mayClip ? clippedCounts(plan) : [])], []);
+  checkGraph(plan.relations, [...plan.statements, ...(mayClip ? clippedCounts(plan) : [])], []);
   checkSize(plan);
   const relations = checkRelations(plan, tables, emptySize([tables].flat(), version), []);
   for (const [index, statement] of plan.statements.entries()) {
@@ -247,7 +224,7 @@ export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_P
 
 /** The same for a plan of rows. A model combines the columns, so their cuts count together. */
 export const checkRowsPlan = (plan: RowsPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
-  checkGraph(plan.relations, inputsOf, [plan.rows], []);
+  checkGraph(plan.relations, [plan.rows], []);
   const input = checkRelations(plan, tables, emptySize([tables].flat(), version), [])[plan.rows.input]!;
   if (input.uniqueBy?.length !== 0)
     throw malformed('a person could have several rows; group them by subject alone', ['rows']);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { explain } from '../core/rejection.ts';
-import { resolveTerms } from '../rules/resolution/plan-of-terms.ts';
+import { resolveTerms } from '../rules/classes/task-classes.ts';
 import { aCatalogue, aGenesis, aPolicy } from '../testing/genesis.ts';
 import { call, column, date, DOMAIN, filter, integer, planOf, scan, sqlCatalogue } from '../testing/sql/sql.ts';
 import { aTask } from '../testing/task.ts';

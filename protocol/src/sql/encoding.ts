@@ -7,7 +7,7 @@ import { fromUtf8, utf8 } from '../core/encoding/bytes.ts';
 import { decodeCanonicalAs, encodeCanonical } from '../core/encoding/canonical.ts';
 import { JoinPlan } from './join/plan.ts';
 import { MAX_EXPRESSION_DEPTH, MAX_PLAN_BYTES, SqlPlan } from './plan.ts';
-import { PlanError } from './problem.ts';
+import { malformed, tooLarge } from './problem.ts';
 import { RowsPlan } from './rows-plan.ts';
 
 /** An expression's level is an object and a list, and the plan around it has a few more. */
@@ -40,14 +40,14 @@ export const NO_PLAN = 'it is not a plan in canonical JSON; let kubectl symphony
 const decodeAs = <Plan>(parse: (value: unknown) => Plan, text: string): Plan => {
   const bytes = utf8(text);
   if (bytes.length > MAX_PLAN_BYTES)
-    throw new PlanError('TooLarge', `the plan has ${bytes.length} bytes, above ${MAX_PLAN_BYTES}; split the report`);
+    throw tooLarge(`the plan has ${bytes.length} bytes, above ${MAX_PLAN_BYTES}; split the report`);
   if (nestingDepth(text) > MAX_JSON_DEPTH)
-    throw new PlanError('TooLarge', `an expression is nested more than ${MAX_EXPRESSION_DEPTH} levels deep`);
+    throw tooLarge(`an expression is nested more than ${MAX_EXPRESSION_DEPTH} levels deep`);
   try {
     return decodeCanonicalAs(parse, bytes);
   } catch (error) {
     if (error instanceof z.ZodError || error instanceof SyntaxError || error instanceof RangeError)
-      throw new PlanError('Malformed', NO_PLAN);
+      throw malformed(NO_PLAN);
     throw error;
   }
 };

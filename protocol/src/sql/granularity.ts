@@ -177,17 +177,11 @@ export const checkSources = (columns: Iterable<TableColumn>, path: PlanPath): vo
   // The tables of a join can have the same attribute.
   const distinct = new Map([...columns].map((column) => [fullName(column.attribute), column]));
   const grouping = [...distinct.values()].filter(({ type }) => !isNumber(type) && type !== 'key');
-  for (const [source, [first, second, ...rest]] of Map.groupBy(
-    grouping,
-    ({ attribute }) => attribute.derivation.from,
-  )) {
-    if (!first || !second) continue;
-    if (
-      [first, second, ...rest].some(
-        ({ attribute, minimumValues }) => ['values', 'text'].includes(attribute.derivation.kind) && minimumValues === 1,
-      )
-    )
-      continue;
+  const isFinest = ({ attribute, minimumValues }: TableColumn): boolean =>
+    ['values', 'text'].includes(attribute.derivation.kind) && minimumValues === 1;
+  for (const [source, ofSource] of Map.groupBy(grouping, ({ attribute }) => attribute.derivation.from)) {
+    const [first, second] = ofSource;
+    if (!first || !second || ofSource.some(isFinest)) continue;
     const problem = `${first.name} and ${second.name} both derive from ${source}, and together could be finer than allowed; use one of them`;
     throw new PlanError('TooFine', problem, path);
   }

@@ -18,7 +18,7 @@ export * from './free-text.ts';
 export * from './plan-expressions.ts';
 export * from './plan.ts';
 export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
-export * from './problem.ts';
+export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
 export { givesRows, MAX_ROW_COLUMNS, RowsPlan } from './rows-plan.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { linkedColumn, linkedField, linkedName, withLinkedColumns } from './linked-columns.ts';

@@ -44,12 +44,7 @@ export interface Traced {
 
 const UNITS: Readonly<Partial<Record<ValueType, bigint>>> = { decimal: DECIMAL_ONE, timestamp: DAY_MICROS };
 
-export const constantOf = (
-  type: ValueType,
-  value: Constant,
-  whole: bigint | undefined,
-): NonNullable<Traced['constant']> =>
-  whole === undefined ? { value } : { value, number: Number(whole) / Number(UNITS[type] ?? 1) };
+export const numberOf = (type: ValueType, whole: bigint): number => Number(whole) / Number(UNITS[type] ?? 1);
 
 const linearOf = ({ traces }: Traced): Linear | undefined =>
   traces.length === 1 && traces[0]!.form === 'linear' ? traces[0] : undefined;
@@ -272,13 +267,6 @@ export const comparisonRange = (name: FunctionName, a: Traced, b: Traced, path: 
   if (!trace || trace.orFixed || number === undefined || !MIRRORED[op]) return [];
   const day = daysAt(trace, number)[op === 'lt' || op === 'ge' ? 0 : 1];
   const keepsLater = (op === 'gt' || op === 'ge') === trace.sign > 0;
-  return [
-    {
-      origin: trace.origin,
-      path,
-      kind: 'range',
-      from: keepsLater ? day : -Infinity,
-      until: keepsLater ? Infinity : day,
-    },
-  ];
+  const days = keepsLater ? { from: day, until: Infinity } : { from: -Infinity, until: day };
+  return [{ origin: trace.origin, path, kind: 'range', ...days }];
 };

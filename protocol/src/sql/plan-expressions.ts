@@ -130,7 +130,7 @@ export const constants = z.array(Constant).max(MAX_LIST_LENGTH + 2);
 const valueType = z.enum(valueTypes);
 
 /**
- * Parse untrusted text with `decodeSqlPlan`, which bounds the depth before this schema recurses.
+ * Parse untrusted text with `decodeSignedPlan`, which bounds the depth before this schema recurses.
  */
 export const Expression: z.ZodType<Expression> = z.lazy(() =>
   z.discriminatedUnion('op', [

@@ -1,14 +1,13 @@
 /** The tables of a report, or of a join's side. All of them lie in the same Vault (ADR 0110). */
-import { malformed } from './check-expression.ts';
 import type { SqlPlan } from './plan.ts';
-import { PlanError, type PlanPath } from './problem.ts';
+import { malformed, type PlanPath } from './problem.ts';
 import type { Table } from './tables.ts';
 
 /** A snapshot of several tables has all their rows. This column names each row's table. */
 export const TABLE_COLUMN = 'record/table';
 
 export type Scanning = Pick<SqlPlan, 'domain' | 'tables' | 'relations'>;
-type Columns = Pick<Table, 'name' | 'columns'>;
+export type Columns = Pick<Table, 'name' | 'columns'>;
 /** A list has each table that the plan names, and may have others. */
 export type KnownTables = Columns | readonly Columns[];
 
@@ -19,7 +18,7 @@ export const tablesIn = ({ domain, tables = [] }: Pick<SqlPlan, 'domain' | 'tabl
 
 export const tableNamed = (known: KnownTables, name: string): Columns => {
   const table = 'columns' in known ? known : known.find((candidate) => candidate.name === name);
-  if (!table) throw new PlanError('Malformed', `it reads the table ${name}`);
+  if (!table) throw malformed(`it reads the table ${name}`);
   return table;
 };
 
@@ -43,7 +42,7 @@ const checkFetchedColumns = (part: Scanning, known: KnownTables, path: PlanPath)
     const own = read.find(({ attribute }) => attribute.derivation.from === from && !attribute.crossDomain);
     if (!own || own.table === fetched.table) continue;
     const problem = `${fetched.name} of ${fetched.table} derives from ${own.name} of ${own.table}; use only one of them`;
-    throw new PlanError('Malformed', problem, path);
+    throw malformed(problem, path);
   }
 };
 

@@ -74,7 +74,7 @@ const input = z.int().min(0).max(MAX_RELATIONS);
 
 const tableName = z.string().min(1).max(100);
 /** The tables that a Vault reads beside the `domain`, sorted by name (ADR 0110). */
-export const furtherTables = z
+const furtherTables = z
   .array(tableName)
   .min(1)
   .max(MAX_TABLES - 1)
@@ -154,7 +154,8 @@ export const Relation = z.discriminatedUnion('op', [
 ]);
 export type Relation = z.infer<typeof Relation>;
 
-export const inputsOf = (relation: Relation): readonly number[] => {
+type Operator = { readonly op: string } | { readonly input: number } | Readonly<Record<'left' | 'right', number>>;
+export const inputsOf = (relation: Operator): readonly number[] => {
   if ('left' in relation) return [relation.left, relation.right];
   return 'input' in relation ? [relation.input] : [];
 };

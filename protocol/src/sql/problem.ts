@@ -31,3 +31,6 @@ export class PlanError extends Error {
     this.path = path;
   }
 }
+
+export const malformed = (problem: string, path?: PlanPath): PlanError => new PlanError('Malformed', problem, path);
+export const tooLarge = (problem: string, path?: PlanPath): PlanError => new PlanError('TooLarge', problem, path);

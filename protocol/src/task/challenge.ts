@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { Attestation } from '../attestation/attestation.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest } from '../core/encoding/hash.ts';
+import { someOf } from '../core/lists.ts';
 import { SignedChips } from '../governance/membership.ts';
 import type { ChallengeSpec, ChallengeState, ChallengeStatus } from '../resources/challenge.ts';
 import { Address, DigestHex, PublicKey } from '../core/schemas.ts';
@@ -96,8 +97,7 @@ export const unansweredWarning = (reviews: readonly Review[] = []): string | und
   const hasLapsed = reviews.some(({ step, finding }) => step === JOIN && finding === 'ReviewLapsed');
   if (vaults.length === 0)
     return hasLapsed ? 'Unconfirmed: a challenge could not replay the join, so the result may be wrong.' : undefined;
-  const more = vaults.length > MAX_NAMED_VAULTS ? ` and ${vaults.length - MAX_NAMED_VAULTS} more` : '';
-  const named = vaults.slice(0, MAX_NAMED_VAULTS).join(', ') + more;
+  const named = someOf(vaults, MAX_NAMED_VAULTS);
   return `Unconfirmed: ${named} did not answer a challenge, so the result may be wrong. That share of the fee is not charged.`;
 };
 
@@ -107,15 +107,10 @@ export interface NamedChallenge {
   readonly spec: ChallengeSpec;
 }
 /** Returns the fields that the challenger signs. */
-export const challengeTerms = ({
-  namespace,
-  name,
-  spec: { signature: _signature, ...spec },
-}: NamedChallenge): NamedChallenge => ({
-  namespace,
-  name,
-  spec,
-});
+export const challengeTerms = ({ namespace, name, spec: signed }: NamedChallenge): NamedChallenge => {
+  const { signature: _, ...spec } = signed;
+  return { namespace, name, spec };
+};
 /** A challenge is identified by its signed fields, so submitting it again has no effect. */
 export const challengeId = (challenge: NamedChallenge): string =>
   digest('challenge', encodeCanonical(challengeTerms(challenge)));

@@ -1,5 +1,6 @@
 /** Which Vaults of a domain a result covers, and why the others are missing (rule M4). */
 import * as z from 'zod';
+import { someOf } from '../core/lists.ts';
 
 const REASONS = {
   NotOffered: 'does not offer this kind of task',
@@ -77,10 +78,8 @@ const REASON_TEXTS = new Map<string, string>(Object.entries(REASONS));
 
 /** Returns a list such as "cedar/shoppers (did not answer in time)". */
 export const missingText = (missing: Coverage['missing']): string => {
-  const named = missing
-    .slice(0, MAX_NAMED_VAULTS)
-    .map(({ vault, reason }) => `${vault} (${REASON_TEXTS.get(reason) ?? reason})`);
-  return named.join(', ') + (missing.length > named.length ? ` and ${missing.length - named.length} more` : '');
+  const named = missing.map(({ vault, reason }) => `${vault} (${REASON_TEXTS.get(reason) ?? reason})`);
+  return someOf(named, MAX_NAMED_VAULTS);
 };
 
 /** The sentence that every output of an incomplete result begins with. */

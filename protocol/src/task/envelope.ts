@@ -16,40 +16,15 @@ const Bytes = bcs
  * One Vault's answer to the task (B2, C3), in the order of the plan's Vaults. The commitments are
  * hiding.
  */
-export interface EnvelopeVault {
-  readonly vault: string;
-  readonly key: string;
-  readonly enterprise: string;
-  readonly snapshotCommitment: string;
-  readonly consentCommitment: string;
-  readonly reservedMicroRho: bigint;
-}
-export interface TaskEnvelope {
-  readonly protocolVersion: bigint;
-  readonly genesis: string;
-  readonly uid: string;
-  readonly namespace: string;
-  readonly name: string;
-  readonly class: TaskClass;
-  readonly usage: Usage;
-  readonly submitter: string;
-  /** Digest of the signed terms (N5) and the nonce that made them unique. */
-  readonly terms: string;
-  readonly nonce: string;
-  readonly policyVersion: bigint;
-  readonly semanticVersion: string;
-  readonly epoch: bigint;
-  /** The canonical bytes of the plan, in hex. */
-  readonly plan: string;
-  readonly resultKey: string;
-  readonly quote: bigint;
-  /** Log time in milliseconds. */
-  readonly deadline: bigint;
-  readonly quorum: bigint;
-  readonly vaults: readonly EnvelopeVault[];
-  /** Addresses of enterprises that may aggregate, in order (M4). */
-  readonly aggregators: readonly string[];
-}
+const VaultBcs = bcs.struct('EnvelopeVault', {
+  vault: bcs.string(),
+  key: Bytes32,
+  enterprise: Address,
+  snapshotCommitment: Bytes32,
+  consentCommitment: Bytes32,
+  reservedMicroRho: U64,
+});
+export type EnvelopeVault = Readonly<typeof VaultBcs.$inferType>;
 
 const EnvelopeBcs = bcs.struct('TaskEnvelope', {
   protocolVersion: U64,
@@ -60,28 +35,29 @@ const EnvelopeBcs = bcs.struct('TaskEnvelope', {
   class: bcs.string(),
   usage: bcs.string(),
   submitter: Address,
+  /** Digest of the signed terms (N5) and the nonce that made them unique. */
   terms: Bytes32,
   nonce: Bytes,
   policyVersion: U64,
   semanticVersion: Bytes32,
   epoch: U64,
+  /** The canonical bytes of the plan, in hex. */
   plan: Bytes,
   resultKey: Bytes32,
   quote: U64,
+  /** Log time in milliseconds. */
   deadline: U64,
   quorum: U64,
-  vaults: bcs.vector(
-    bcs.struct('EnvelopeVault', {
-      vault: bcs.string(),
-      key: Bytes32,
-      enterprise: Address,
-      snapshotCommitment: Bytes32,
-      consentCommitment: Bytes32,
-      reservedMicroRho: U64,
-    }),
-  ),
+  vaults: bcs.vector(VaultBcs),
+  /** Addresses of enterprises that may aggregate, in order (M4). */
   aggregators: bcs.vector(Address),
 });
+export interface TaskEnvelope extends Readonly<Omit<typeof EnvelopeBcs.$inferType, 'vaults' | 'aggregators'>> {
+  readonly class: TaskClass;
+  readonly usage: Usage;
+  readonly vaults: readonly EnvelopeVault[];
+  readonly aggregators: readonly string[];
+}
 
 export const encodeEnvelope = (envelope: TaskEnvelope): Uint8Array => EnvelopeBcs.serialize(envelope).toBytes();
 export const decodeEnvelope = (bytes: Uint8Array): TaskEnvelope => EnvelopeBcs.parse(bytes) as TaskEnvelope;

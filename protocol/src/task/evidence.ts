@@ -7,7 +7,7 @@ import { Attestation, enclaveRoles } from '../attestation/attestation.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { taggedHash, digest, type Digest } from '../core/encoding/hash.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
-import { Hex32 } from '../core/schemas.ts';
+import { Hex32, Signature } from '../core/schemas.ts';
 import { ModelState } from '../plan/models/state.ts';
 import { MAX_OUTPUT_VALUES } from '../plan/output-layout.ts';
 import { PlanVector } from '../plan/compute-plan.ts';
@@ -19,7 +19,6 @@ import { SumOpening } from './masked-sums/opening.ts';
 import { drawScalar } from './masked-sums/scalars.ts';
 import { SumProof } from './masked-sums/statements.ts';
 
-const signature = z.string().regex(/^[0-9a-f]{128}$/);
 const vaultName = z.string().min(3).max(128);
 
 /** The slice's sidecar signs this with the key that `attestation` binds. */
@@ -42,7 +41,7 @@ export const SliceEvidence = z.strictObject({
   audienceCommitment: Hex32.exactOptional(),
 });
 export type SliceEvidence = z.infer<typeof SliceEvidence>;
-export const SignedSliceEvidence = z.strictObject({ evidence: SliceEvidence, signature });
+export const SignedSliceEvidence = z.strictObject({ evidence: SliceEvidence, signature: Signature });
 export type SignedSliceEvidence = z.infer<typeof SignedSliceEvidence>;
 
 /**
@@ -83,7 +82,7 @@ export const AggregateEvidence = z.strictObject({
   joined: Hex32.exactOptional(),
 });
 export type AggregateEvidence = z.infer<typeof AggregateEvidence>;
-export const SignedAggregateEvidence = z.strictObject({ evidence: AggregateEvidence, signature });
+export const SignedAggregateEvidence = z.strictObject({ evidence: AggregateEvidence, signature: Signature });
 export type SignedAggregateEvidence = z.infer<typeof SignedAggregateEvidence>;
 
 /**
@@ -189,8 +188,8 @@ export const EnclaveReady = z.strictObject({
   role: z.enum(enclaveRoles),
   /** The Vault for a slice, or the enterprise's address for an aggregator. */
   subject: z.string().max(128),
-  signKey: z.string().regex(/^[0-9a-f]{64}$/),
-  sealKey: z.string().regex(/^[0-9a-f]{64}$/),
+  signKey: Hex32,
+  sealKey: Hex32,
   attestation: Attestation,
 });
 export type EnclaveReady = z.infer<typeof EnclaveReady>;

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { Attestation, type EnclaveIdentity } from '../attestation/attestation.ts';
+import { Hex32, Signature } from '../core/schemas.ts';
 import type { Policy } from '../governance/policy.ts';
 
 export { RECEIPT_DOMAIN } from '../catalogue/catalogue.ts';
@@ -15,14 +16,13 @@ export const dayOf = (time: number): number => Math.floor(time / 86_400_000);
 /** Returns the number of free parse tasks per Vault and epoch (K1). */
 export const parseQuota = (policy: Pick<Policy, 'parse'>): number => policy.parse?.tasksPerEpoch ?? 100_000;
 
-const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 const score = z.int().min(0).max(10_000);
 
 /** One enclave of a reader slice. `program` is the digest of the reader beside it. */
 export const ReaderEnclave = z.strictObject({
-  program: hex32,
-  signKey: hex32,
-  sealKey: hex32,
+  program: Hex32,
+  signKey: Hex32,
+  sealKey: Hex32,
   attestation: Attestation,
 });
 export type ReaderEnclave = z.infer<typeof ReaderEnclave>;
@@ -39,7 +39,7 @@ export const QualityClaim = z.strictObject({
   /** Keyed digest of the receipt: the same for two pictures of it, in every Vault. */
   mark: z.string().regex(/^[0-9a-f]{32}$/),
   /** SHA-256 of the key. */
-  key: hex32,
+  key: Hex32,
   /** The day on which it was read. */
   day: z.int().min(0),
   parsability: score,
@@ -50,9 +50,9 @@ export type QualityClaim = z.infer<typeof QualityClaim>;
 
 /** Signed by the enclave. `task` commits to the picture and to what was read, and hides both. */
 export const ParseEvidence = z.strictObject({
-  task: hex32,
+  task: Hex32,
   claim: QualityClaim.exactOptional(),
-  signature: z.string().regex(/^[0-9a-f]{128}$/),
+  signature: Signature,
 });
 export type ParseEvidence = z.infer<typeof ParseEvidence>;
 

@@ -20,7 +20,7 @@ import * as z from 'zod';
 import { concat, fromHex, hex, utf8 } from '../core/encoding/bytes.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, sha3, taggedHash, type Digest } from '../core/encoding/hash.ts';
-import { Hex32 } from '../core/schemas.ts';
+import { Hex, Hex32, Signature } from '../core/schemas.ts';
 import { commit, EnclaveReady, SignedSliceEvidence, SliceOutput, TaskResult } from './evidence.ts';
 import { MAX_KEPT_VALUES } from '../plan/compute-plan.ts';
 import { MAX_OUTPUT_VALUES } from '../plan/output-layout.ts';
@@ -65,10 +65,7 @@ const countable = {
   consent: z.strictObject({
     commitment: Hex32,
     nonce: Hex32,
-    receipt: z
-      .string()
-      .regex(/^([0-9a-f]{2})*$/)
-      .max(8192),
+    receipt: Hex(4096),
   }),
   fileBytes,
   modelKey,
@@ -129,7 +126,7 @@ export type RangeSumStatement = z.infer<typeof RangeSumStatement>;
 export const SignedRangeSum = z.strictObject({
   sum: RangeSumStatement,
   helper: HelperEnclave,
-  signature: z.string().regex(/^[0-9a-f]{128}$/),
+  signature: Signature,
 });
 export type SignedRangeSum = z.infer<typeof SignedRangeSum>;
 
@@ -138,10 +135,7 @@ export type SignedRangeSum = z.infer<typeof SignedRangeSum>;
  * i-th eligible subject in ascending order.
  */
 export const KeptAudience = z.strictObject({
-  bitmap: z
-    .string()
-    .regex(/^([0-9a-f]{2})*$/)
-    .max(8_000_000),
+  bitmap: Hex(4_000_000),
   /**
    * If the plan keeps features, one row of int32 per eligible subject, in base64. The bitmap then
    * marks who took part.

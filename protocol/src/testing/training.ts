@@ -3,10 +3,10 @@
  * aggregator take them.
  */
 import { createHash } from 'node:crypto';
+import { scorer } from '../plan/models/learners.ts';
 import { gaussianVariance } from '../privacy/gaussian.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
 import type { PlanFeature, LearnerTraining, FeatureRow } from '../plan/models/plan.ts';
-import { scorer } from '../plan/models/score.ts';
 import type { ModelState } from '../plan/models/state.ts';
 import { roundOf, roundRho, roundSums, trainingStep } from '../plan/models/training.ts';
 

@@ -35,11 +35,7 @@ export const counterAttestationFault = (
   genesis: Genesis,
   policy: Policy,
   period?: ValidityPeriod,
-): AttestationFault | undefined =>
-  claimFault(
-    attestation,
-    { expected: counterReportData(identity), period },
-    `master ${identity.master}`,
-    genesis,
-    policy,
-  );
+): AttestationFault | undefined => {
+  const expected = counterReportData(identity);
+  return claimFault({ attestation, expected, period, genesis, policy }, `master ${identity.master}`);
+};

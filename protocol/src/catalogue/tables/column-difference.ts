@@ -1,4 +1,5 @@
 /** Tells those who vote what columns make public, and what a repaired one does (rule G5). */
+import { someOf } from '../../core/lists.ts';
 import { groupNames, isServed, type DerivationRule, type QueryAttribute } from '../catalogue.ts';
 
 const MAX_NAMED_VALUES = 10;
@@ -18,10 +19,6 @@ const finestOf = ({ granularity: { minimumDays, minimumBuckets } }: QueryAttribu
 const valuesBeyond = (rule: DerivationRule | undefined, other: DerivationRule | undefined): readonly string[] => {
   const known = new Set(valuesOf(other));
   return valuesOf(rule).filter((value) => !known.has(value));
-};
-const someOf = (values: readonly string[]): string => {
-  const more = values.length - MAX_NAMED_VALUES;
-  return `${values.slice(0, MAX_NAMED_VALUES).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 };
 
 export const publishesValues = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
@@ -45,8 +42,8 @@ export const changesOfColumn = (column: QueryAttribute, before: QueryAttribute):
   const gained = valuesBeyond(now, old);
   const lost = valuesBeyond(old, now);
   return [
-    ...(gained.length > 0 ? [`also lists ${someOf(gained)}`] : []),
-    ...(lost.length > 0 ? [`no longer lists ${someOf(lost)}`] : []),
+    ...(gained.length > 0 ? [`also lists ${someOf(gained, MAX_NAMED_VALUES)}`] : []),
+    ...(lost.length > 0 ? [`no longer lists ${someOf(lost, MAX_NAMED_VALUES)}`] : []),
     ...(now.kind === 'text' && old.kind !== 'text' ? ['becomes open text, so a question may name any value'] : []),
     ...(rangeOf(now) === rangeOf(old) ? [] : [`range: ${rangeOf(old) ?? 'none'} -> ${rangeOf(now) ?? 'none'}`]),
     ...(finestOf(column) === finestOf(before) ? [] : [`finest: ${finestOf(before)} -> ${finestOf(column)}`]),

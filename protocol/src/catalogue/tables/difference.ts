@@ -41,9 +41,6 @@ const statementsOn = (catalogue: Catalogue, table: string, saysInherited: boolea
   ];
 };
 
-const listing = (sentence: string, objects: readonly { readonly name: string }[]): string[] =>
-  objects.length > 0 ? [`${sentence}: ${objects.map(({ name }) => name).join(', ')}`] : [];
-
 const attributeLines = (before: Catalogue, after: Catalogue, table: string): string[] => {
   const columnsIn = ({ queryAttributes }: Catalogue) =>
     new Map(queryAttributes.filter((one) => one.domain === table && isServed(one)).map((one) => [one.name, one]));
@@ -54,40 +51,27 @@ const attributeLines = (before: Catalogue, after: Catalogue, table: string): str
   const stored = new Map(before.canonicalAttributes.map((field) => [field.name, field]));
   const read = new Set(columns.map(({ derivation }) => derivation.from));
   const fields = after.canonicalAttributes.filter(({ domain, tables }) => domain === table && !tables);
+  const listing = <T extends { name: string }>(sentence: string, objects: T[], holds: (one: T) => boolean) => {
+    const names = objects.filter(holds).map(({ name }) => name);
+    return names.length > 0 ? [`${table} ${sentence}: ${names.join(', ')}`] : [];
+  };
   return [
-    ...listing(
-      `${table} gains columns`,
-      columns.filter(({ name }) => !old.has(name)),
-    ),
-    ...listing(
-      `${table} changes columns`,
-      kept.filter((column) => !isCanonicallyEqual(column, old.get(column.name))),
-    ),
+    ...listing('gains columns', columns, ({ name }) => !old.has(name)),
+    ...listing('changes columns', kept, (column) => !isCanonicallyEqual(column, old.get(column.name))),
     ...kept.flatMap((column) =>
       changesOfColumn(column, old.get(column.name) ?? column).map(
         (statement) => `${table}.${column.name} ${statement}`,
       ),
     ),
+    ...listing('makes public the listed values of', columns, (column) => publishesValues(column, old.get(column.name))),
+    ...listing('makes public the ranges of', columns, (column) => publishesRange(column, old.get(column.name))),
+    ...listing('loses columns', [...old.values()], ({ name }) => !now.has(name)),
     ...listing(
-      `${table} makes public the listed values of`,
-      columns.filter((column) => publishesValues(column, old.get(column.name))),
+      'stores these columns anew, so they are NULL until each Vault imports its records again',
+      kept,
+      ({ derivation }) => !stored.has(derivation.from),
     ),
-    ...listing(
-      `${table} makes public the ranges of`,
-      columns.filter((column) => publishesRange(column, old.get(column.name))),
-    ),
-    ...listing(
-      `${table} loses columns`,
-      [...old.values()].filter(({ name }) => !now.has(name)),
-    ),
-    ...listing(
-      `${table} stores these columns anew, so they are NULL until each Vault imports its records again`,
-      kept.filter(({ derivation }) => !stored.has(derivation.from)),
-    ),
-    ...listing(
-      `${table} gains fields that no column reads`,
-      fields.filter(({ name }) => !stored.has(name) && !read.has(name)),
-    ),
+    ...listing('gains fields that no column reads', fields, ({ name }) => !stored.has(name) && !read.has(name)),
   ];
 };
 

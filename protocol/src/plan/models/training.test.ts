@@ -5,9 +5,8 @@ import { expectSafeUnderForgedModels } from '../../testing/forged-models.ts';
 import { aFeature, aTraining, exactAuc, itemRows, labelledRows, trainOn } from '../../testing/training.ts';
 import { sigmoid, dot, log2, ONE, range, total } from './fixed-point.ts';
 import { itemWeights } from './items.ts';
-import { learners } from './learners.ts';
+import { learners, scoreOfProbability } from './learners.ts';
 import { columnsOf } from './plan.ts';
-import { scoreOfProbability } from './score.ts';
 import { ModelState } from './state.ts';
 import { roundOf, roundRho, roundSums, trainingStep } from './training.ts';
 

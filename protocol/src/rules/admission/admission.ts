@@ -4,8 +4,9 @@
  * reason.
  */
 import { parseEpsilon, parseSym } from '../../core/amounts.ts';
+import { firstFound } from '../../core/lists.ts';
 import { authorizationMessage } from '../../task/authorization.ts';
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import type { Actor } from '../../governance/genesis.ts';
 import { isListedUser } from '../../governance/membership.ts';
@@ -17,7 +18,7 @@ import { withoutNameSuffix } from '../../task/rounds.ts';
 import type { EscrowRecord, MetaRecord } from '../../log/state.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { awaitsReadmission, type ParentTask } from '../../task/task-stages.ts';
-import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyOf, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { addDue, slotTime } from '../common/due-index.ts';
 import { endTask } from '../execution/ending.ts';
@@ -32,7 +33,7 @@ import { specProblem } from './task-spec.ts';
 import { beginRound, nextRound, parentOf } from '../execution/training.ts';
 import { isPilot } from '../../governance/pilot.ts';
 
-type Admit = Extract<Command, { type: 'task.admit' }>;
+type Admit = CommandOf<'task.admit'>;
 /** The longest validity of an authorization, whose nonce is stored until it expires (rule N5). */
 export const MAX_AUTHORIZATION_MS = 30 * 86_400_000;
 /** The queue of tasks to resolve or dispatch in the next block. */
@@ -51,12 +52,9 @@ type AdmissionPolicy = (input: AdmissionInput) => Rejection | undefined;
 
 const classSupported: AdmissionPolicy = ({ task: { spec }, meta }) =>
   isServed(spec.class, meta.protocolVersion) ? undefined : { code: 'ClassNotSupported', class: spec.class };
-const specValid: AdmissionPolicy = ({ task: { spec }, policy, ctx }) => {
-  const problem = specProblem(spec, policy, { isFree: isPilot(ctx.genesis) });
-  return problem === undefined ? undefined : { code: 'SpecInvalid', problem };
-};
-const nameValid: AdmissionPolicy = ({ task: { spec, name } }) => {
-  const problem = rulesOfClass(spec.class)?.validateName?.(name);
+const specValid: AdmissionPolicy = ({ task: { spec, name }, policy, ctx }) => {
+  const problem =
+    specProblem(spec, policy, { isFree: isPilot(ctx.genesis) }) ?? rulesOfClass(spec.class)?.validateName?.(name);
   return problem === undefined ? undefined : { code: 'SpecInvalid', problem };
 };
 const actorMaySubmit = ({ task, actor }: Pick<AdmissionInput, 'task' | 'actor'>): Rejection | undefined => {
@@ -126,7 +124,6 @@ const escrowCoversMaxFee: AdmissionPolicy = ({ task, escrow, ctx }) => {
 const policies: readonly AdmissionPolicy[] = [
   classSupported,
   specValid,
-  nameValid,
   actorMaySubmit,
   presenterAllowed,
   signatureValid,
@@ -139,13 +136,8 @@ const policies: readonly AdmissionPolicy[] = [
 /** A task that has waited for owners presented its signature in time, and used its own nonce. */
 const readmissionPolicies = policies.filter((policy) => policy !== notExpired && policy !== nonceFresh);
 /** Returns the first reason to reject the task, or undefined if it is accepted. */
-export const admissionRejection = (input: AdmissionInput, checked = policies): Rejection | undefined => {
-  for (const policy of checked) {
-    const rejection = policy(input);
-    if (rejection) return rejection;
-  }
-  return undefined;
-};
+export const admissionRejection = (input: AdmissionInput, checked = policies): Rejection | undefined =>
+  firstFound(checked, (policy) => policy(input));
 
 const nonceName = (task: Admit): string => `${task.spec.submitter}/${task.spec.authorization?.nonce ?? ''}`;
 
@@ -185,7 +177,7 @@ const rememberNonce = (draft: Draft, task: Admit): void => {
  * submitted again once the cause is fixed. A task that has waited for owners is admitted a second
  * time, under the policy, the catalogue and the escrow of that day (ADR 0123).
  */
-export const admit = (draft: Draft, task: Admit, ctx: RuleContext): Fault | undefined => {
+export const admit: Rule<'task.admit'> = (draft, task, ctx) => {
   const known = draft.get('task', task.uid);
   if (known && !(awaitsReadmission(known) && isSameTask(known, task))) return admittedBefore(known, task);
   // A master of an earlier release can't read these fields, so not even a rejection may hold them.

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { usages } from '../../governance/policy.ts';
-import { hasConsented, consentStates, useRefusal, type ConsentEntry } from './consent.ts';
+import { hasConsented } from '../../testing/economy/consent.ts';
+import { consentStates, useRefusal, type ConsentEntry } from './consent.ts';
 
 const entry: fc.Arbitrary<ConsentEntry> = fc.record({
   subject: fc.constantFrom('ann', 'bob'),

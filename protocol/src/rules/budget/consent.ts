@@ -7,6 +7,7 @@ import type { ConsentKind } from '../../resources/matching.ts';
 import type { VaultSpec } from '../../resources/vault.ts';
 
 export const consentStates = ['granted', 'revoked'] as const;
+/** The latest entry of a subject and usage wins, and a revocation wins a tie (rule C4). */
 export interface ConsentEntry {
   readonly subject: string;
   readonly usage: ConsentKind;
@@ -14,19 +15,6 @@ export interface ConsentEntry {
   /** The time of the subject's decision, in milliseconds since 1970. */
   readonly time: number;
 }
-
-/**
- * The latest entry wins, and a revocation wins a tie (rule C4). The answer therefore does not
- * depend on the order of recording, and no entry is ever overwritten.
- */
-export const hasConsented = (history: readonly ConsentEntry[], subject: string, usage: ConsentKind): boolean => {
-  const latest = history
-    .filter((entry) => entry.subject === subject && entry.usage === usage)
-    .reduce<ConsentEntry | undefined>((last, entry) => (last && !isLater(entry, last) ? last : entry), undefined);
-  return latest?.state === 'granted';
-};
-const isLater = (a: ConsentEntry, b: ConsentEntry): boolean =>
-  a.time > b.time || (a.time === b.time && a.state === 'revoked');
 
 export interface RequestedUse {
   readonly submitter: string;

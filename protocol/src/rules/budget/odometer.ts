@@ -76,10 +76,10 @@ const plus = (amounts: Shares['byActor'], actor: string, more: bigint): Shares['
  * Brings a stored odometer up to date. A replenishment resets the spent amount and the actors'
  * shares (rules B2, B4).
  */
-const currentOf = (state: ReadableState, { usage, ...rest }: OdometerKey): OdometerRecord => {
-  const record = state.get('odometer', nameOf({ usage, ...rest })) ?? EMPTY;
-  const masters = replenishments(state, usage);
-  const own = ownReplenishments(masters, ownLimit(state, { usage, ...rest })?.replenishEvery);
+const currentOf = (state: ReadableState, key: OdometerKey): OdometerRecord => {
+  const record = state.get('odometer', nameOf(key)) ?? EMPTY;
+  const masters = replenishments(state, key.usage);
+  const own = ownReplenishments(masters, ownLimit(state, key)?.replenishEvery);
   const counted = record.replenished ?? 0;
   const { epoch } = state.must('meta');
   // A Vault that switches to fewer replenishments keeps those it has had. One that switches to more
@@ -106,15 +106,7 @@ export const lossSinceReplenishment = (state: ReadableState, key: OdometerKey): 
   return spentIn !== undefined && spentIn < replenishments(state, key.usage) ? reserved : reserved + spent;
 };
 
-const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, amount) => sum + amount, 0n);
-/** Lists the Vault's odometers for the usage that were ever charged, in any domain. */
-const chargedKeys = (
-  state: ReadableState,
-  { vault, usage }: Pick<OdometerKey, 'vault' | 'usage'>,
-): readonly OdometerKey[] =>
-  domainNames(state)
-    .map((domain) => ({ vault, usage, domain }))
-    .filter((key) => state.get('odometer', nameOf(key)) !== undefined);
+export const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, amount) => sum + amount, 0n);
 
 const sumByActor = (records: readonly OdometerRecord[]): OdometerRecord['byActor'] => {
   const sums: Record<string, bigint> = {};
@@ -125,7 +117,8 @@ const sumByActor = (records: readonly OdometerRecord[]): OdometerRecord['byActor
 /** Returns the amounts that count against the Vault's limit and against each actor's share. */
 const countedOf = (state: ReadableState, key: OdometerKey): Pick<OdometerRecord, 'reserved' | 'spent' | 'byActor'> => {
   if (!has(state, 'limitAcrossDomains')) return currentOf(state, key);
-  const records = chargedKeys(state, key).map((charged) => currentOf(state, charged));
+  const keys = domainNames(state).map((domain) => ({ ...key, domain }));
+  const records = keys.filter((one) => state.get('odometer', nameOf(one))).map((charged) => currentOf(state, charged));
   return {
     reserved: sumOf(records.map(({ reserved }) => reserved)),
     spent: sumOf(records.map(({ spent }) => spent)),
@@ -153,10 +146,9 @@ export const odometerOf = (
   const { reserved, spent, byActor } = countedOf(state, key);
   const { microRho, replenishEvery = 1 } = ownLimit(state, key) ?? {};
   const limit = microRho !== undefined && microRho < maxMicroRho ? microRho : maxMicroRho;
-  return { limit, reserved, spent, byActor, share: shareOf(limit, policy), replenishEvery };
+  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
+  return { limit, reserved, spent, byActor, share, replenishEvery };
 };
-const shareOf = (limit: bigint, policy: Policy): bigint =>
-  (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
 
 /**
  * An enterprise and its submitters have one share, or their keys could empty a Vault. An actor that
@@ -220,20 +212,16 @@ export const minHeadroom = (
     .map((key) => headroomFor(state, key, actor, limit, policy))
     .reduce((least, next) => (next.left < least.left ? next : least));
 export const reserveOdometers = (draft: Draft, use: OdometerUse, actor: string): void => {
-  for (const key of keysOf(use)) reserveOdometer(draft, key, actor, use.plan.microRho);
-};
-export const settleOdometers = (draft: Draft, use: OdometerUse, by: Settling): void => {
-  for (const key of keysOf(use)) settleOdometer(draft, key, by);
-};
-
-const reserveOdometer = (draft: Draft, key: OdometerKey, actor: string, microRho: bigint): void => {
-  const record = currentOf(draft, key);
-  draft.put('odometer', nameOf(key), {
-    ...record,
-    byActor: plus(record.byActor, actor, microRho),
-    ...(record.reservedBy && { reservedBy: plus(record.reservedBy, actor, microRho) }),
-    reserved: record.reserved + microRho,
-  });
+  const { microRho } = use.plan;
+  for (const key of keysOf(use)) {
+    const record = currentOf(draft, key);
+    draft.put('odometer', nameOf(key), {
+      ...record,
+      byActor: plus(record.byActor, actor, microRho),
+      ...(record.reservedBy && { reservedBy: plus(record.reservedBy, actor, microRho) }),
+      reserved: record.reserved + microRho,
+    });
+  }
 };
 
 /** The end of a reservation that was made in `epoch`. */
@@ -258,13 +246,15 @@ const settledShares = ({ byActor, reservedBy, epoch }: OdometerRecord, by: Settl
 };
 
 /** Commits `spent`, and returns the rest to the odometer and to the actor's share. */
-const settleOdometer = (draft: Draft, key: OdometerKey, by: Settling): void => {
-  const record = currentOf(draft, key);
-  draft.put('odometer', nameOf(key), {
-    ...record,
-    ...settledShares(record, by),
-    reserved: record.reserved - by.reserved,
-    spent: record.spent + by.spent,
-    ...(by.spent > 0n && has(draft, 'failedSlicesPay') && { spentIn: replenishments(draft, key.usage) }),
-  });
+export const settleOdometers = (draft: Draft, use: OdometerUse, by: Settling): void => {
+  for (const key of keysOf(use)) {
+    const record = currentOf(draft, key);
+    draft.put('odometer', nameOf(key), {
+      ...record,
+      ...settledShares(record, by),
+      reserved: record.reserved - by.reserved,
+      spent: record.spent + by.spent,
+      ...(by.spent > 0n && has(draft, 'failedSlicesPay') && { spentIn: replenishments(draft, key.usage) }),
+    });
+  }
 };

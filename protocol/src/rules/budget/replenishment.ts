@@ -5,15 +5,15 @@
  * `replenishment/<usage>` counts replenishments. An odometer catches up when it is next read, and a
  * Vault with its next task.
  */
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { usages, type Policy, type Usage } from '../../governance/policy.ts';
 import { nextBudgetTime, periodOf } from '../../governance/yearly-limit.ts';
 import type { EpochRecord, ReplenishmentRecord } from '../../log/state.ts';
 import { approvalFault } from '../common/approvals.ts';
-import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyInForce, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 
-type Replenish = Extract<Command, { type: 'budget.replenish' }>;
+type Replenish = CommandOf<'budget.replenish'>;
 
 const NEVER: ReplenishmentRecord = { count: 0, epoch: 0 };
 const recordOf = (state: ReadableState, usage: Usage): ReplenishmentRecord =>
@@ -25,7 +25,7 @@ export const replenishments = (state: ReadableState, usage: Usage): number => re
 export const ownReplenishments = (count: number, every = 1): number => Math.floor(count / every);
 
 /** Applies `budget.replenish`, which schedules a replenishment for the end of the current epoch. */
-export const approveReplenishment = (draft: Draft, command: Replenish, ctx: RuleContext): Fault | undefined =>
+export const approveReplenishment: Rule<'budget.replenish'> = (draft, command, ctx) =>
   approvalFault('budget.replenish', command, ctx) ?? stageReplenishment(draft, command.statement, policyInForce(ctx));
 
 export const stageReplenishment = (

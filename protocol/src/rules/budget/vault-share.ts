@@ -16,7 +16,7 @@ import { usages, type Policy, type Usage } from '../../governance/policy.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';
 import type { ReadableState } from '../common/draft.ts';
 import { domainNames, joinedIndex } from '../common/domain-index.ts';
-import { lossSinceReplenishment, vaultLimit } from './odometer.ts';
+import { lossSinceReplenishment, sumOf, vaultLimit } from './odometer.ts';
 import { hasSchedule, withOpenLimits } from './schedule.ts';
 import { has } from '../common/versions.ts';
 
@@ -40,8 +40,6 @@ const serves = (state: ReadableState, name: string, usage: Usage, policy: Policy
   const offers = vault.removedAt === undefined && vault.domains.some((domain) => domain.usages.includes(usage));
   return offers && isActiveEnterprise(state, vault.enterprise, policy);
 };
-
-const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, amount) => sum + amount, 0n);
 
 /** Returns each Vault's loss. It omits Vaults that serve no domain and have spent nothing. */
 const lossesOf = (state: ReadableState, usage: Usage): ReadonlyMap<string, bigint> => {

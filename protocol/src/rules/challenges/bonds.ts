@@ -4,10 +4,10 @@
  */
 import type { ChallengeRecord } from '../../task/challenge.ts';
 import { BATCH_LIMITS, type SettledTask } from '../../economy/settlement.ts';
-import { mostTransfers } from '../settlement/most-transfers.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { changeLock } from '../admission/escrow.ts';
 import { dequeue, enqueue, firstItems } from '../common/queue.ts';
+import { mostTransfers } from '../settlement/chain-leaves.ts';
 
 type Bond = NonNullable<ChallengeRecord['bond']>;
 const FORFEITS = 'forfeits';

@@ -10,20 +10,20 @@
  *
  * A master's equivocation needs no leaf, because its two votes go straight to the chain (rule G4).
  */
-import type { Command, OffenceProof } from '../../log/commands.ts';
+import type { Command, CommandOf, OffenceProof } from '../../log/commands.ts';
 import { encodeCanonical, isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import { encodeSlash, penaltyOf, type Slash } from '../../economy/staking.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
-import type { Draft, ReadableState } from '../common/draft.ts';
+import { fault, type Fault, type Rule, type RuleContext } from '../common/context.ts';
+import type { Draft } from '../common/draft.ts';
 import { decideLeaf } from '../settlement/chain-leaves.ts';
 import { addPoints } from '../../task/masked-sums/curve.ts';
 import { approvePenalty, beginChallenge, moveChallenge } from './lifecycle.ts';
 import { has } from '../common/versions.ts';
 
-type OffenceReportCommand = Extract<Command, { type: 'offence.report' }>;
+type OffenceReportCommand = CommandOf<'offence.report'>;
 /** The challenger's address when there is none, so that nobody gets a share of the penalty. */
 const NOBODY = `0x${'0'.repeat(64)}`;
 
@@ -72,13 +72,6 @@ const contradictingAggregate = (
   return { offender: enclave.subject, name: `${task.uid}/aggregate/${enclave.signKey}` };
 };
 
-const proven = (state: ReadableState, proof: OffenceProof, ctx: RuleContext): ProvenOffence | Fault => {
-  const uid = proof.kind === 'release' ? proof.receipt.task : proof.task;
-  const task = state.get('task', uid);
-  if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
-  return proof.kind === 'release' ? contradictingRelease(task, proof, ctx) : contradictingAggregate(task, proof, ctx);
-};
-
 export interface DecidedPenalty {
   /** The number of the leaf `slash/<n>`. */
   readonly number: bigint;
@@ -104,17 +97,20 @@ export const penalize = (draft: Draft, slash: Omit<Slash, 'number' | 'role'>): D
   };
 };
 
+const FAILED_CHECK = { reason: 'EvidenceInvalid', message: "Evidence failed the masters' check." };
+const CHECKING = { reason: 'CheckingProof', message: 'Each master checks the signed statement.' };
+
 /**
  * Records the masters' own challenge, which has no bond (rule T3). The evidence was refused, so the
  * task continues.
  */
 const challengeByMasters = (
   draft: Draft,
+  { uid, namespace, name }: TaskRecord,
   proof: OffenceProof,
   { number, text }: DecidedPenalty,
   ctx: RuleContext,
 ): void => {
-  const { uid, namespace, name } = draft.must('task', proof.kind === 'release' ? proof.receipt.task : proof.task);
   const doubted =
     proof.kind === 'release'
       ? ({
@@ -124,18 +120,8 @@ const challengeByMasters = (
         } as const)
       : ({ target: 'aggregation', reason: 'The aggregator signed other parts than the Vaults released.' } as const);
   const challenge = { namespace, name: `offence-${number}`, spec: { task: name, taskUid: uid, ...doubted } };
-  const id = beginChallenge(
-    draft,
-    challenge,
-    { state: 'opened', reason: 'EvidenceInvalid', message: "Evidence failed the masters' check." },
-    ctx,
-  );
-  moveChallenge(
-    draft,
-    id,
-    { state: 'reviewing', reason: 'CheckingProof', message: 'Each master checks the signed statement.' },
-    ctx,
-  );
+  const id = beginChallenge(draft, challenge, { state: 'opened', ...FAILED_CHECK }, ctx);
+  moveChallenge(draft, id, { state: 'reviewing', ...CHECKING }, ctx);
   moveChallenge(draft, id, { state: 'confirmed', reason: 'EvidenceContradicts', message: doubted.reason }, ctx);
   approvePenalty(draft, id, number, text, ctx);
 };
@@ -144,8 +130,12 @@ const challengeByMasters = (
  * Applies `offence.report`. Each case gets one `invalid_evidence` penalty, however often it is
  * reported.
  */
-export const reportOffence = (draft: Draft, { proof }: OffenceReportCommand, ctx: RuleContext): Fault | undefined => {
-  const found = proven(draft, proof, ctx);
+export const reportOffence: Rule<'offence.report'> = (draft, { proof }, ctx) => {
+  const uid = proof.kind === 'release' ? proof.receipt.task : proof.task;
+  const task = draft.get('task', uid);
+  if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
+  const found =
+    proof.kind === 'release' ? contradictingRelease(task, proof, ctx) : contradictingAggregate(task, proof, ctx);
   if ('code' in found) return found;
   const { offender, name } = found;
   if (draft.get('offence', name)) return fault('AlreadyDecided', `the penalty for ${name} is decided`);
@@ -157,7 +147,7 @@ export const reportOffence = (draft: Draft, { proof }: OffenceReportCommand, ctx
     share: 0n,
   });
   draft.put('offence', name, { offender, number: sentence.number });
-  if (has(draft, 'challenges')) challengeByMasters(draft, proof, sentence, ctx);
+  if (has(draft, 'challenges')) challengeByMasters(draft, task, proof, sentence, ctx);
   return undefined;
 };
 

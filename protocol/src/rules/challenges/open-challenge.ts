@@ -3,8 +3,8 @@
  * its bond locked, or `refused` with the reason and at no cost.
  */
 import { formatSym, parseSym } from '../../core/amounts.ts';
-import { AGGREGATION, challengeId, challengeTerms } from '../../task/challenge.ts';
-import type { Command } from '../../log/commands.ts';
+import { AGGREGATION, challengeId, challengeTerms, type ChallengeStep } from '../../task/challenge.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { ChallengeSpec } from '../../resources/challenge.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
@@ -12,7 +12,7 @@ import { aggregatorOf, isParent, survivingParts, wasDispatched, type DispatchedT
 import { beginChallenge } from './lifecycle.ts';
 import { challengePolicy } from '../../governance/policy.ts';
 import { sideOf } from '../../governance/side.ts';
-import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyOf, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { changeLock, freeBalanceOf } from '../admission/escrow.ts';
 import { isReplayable } from './review-inputs.ts';
@@ -21,11 +21,8 @@ import { joinStep } from '../joins/join-reviews.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 import { isPilot } from '../../governance/pilot.ts';
 
-type Open = Extract<Command, { type: 'challenge.open' }>;
-interface ChallengeRefusal {
-  readonly reason: string;
-  readonly message: string;
-}
+type Open = CommandOf<'challenge.open'>;
+type ChallengeRefusal = Omit<ChallengeStep, 'state'>;
 const no = (reason: string, message: string): ChallengeRefusal => ({ reason, message });
 
 /** Finds the challenged task. For a training, this is one of its rounds. */
@@ -196,7 +193,7 @@ const refuse = (
   return undefined;
 };
 
-export const openChallenge = (draft: Draft, command: Open, ctx: RuleContext): Fault | undefined => {
+export const openChallenge: Rule<'challenge.open'> = (draft, command, ctx) => {
   if (!has(draft, 'challenges')) return featureInactiveFault('a challenge', 'challenges');
   const { name, spec } = command;
   const { challenger, signature } = spec;

@@ -4,22 +4,14 @@
  * opens the disclosed result before it signs that block.
  */
 import { AGGREGATION, JOIN, runningReview } from '../../task/challenge.ts';
-import type { Command } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
-import type { Draft } from '../common/draft.ts';
+import { fault, type Rule } from '../common/context.ts';
 import { hasProgram } from './review-inputs.ts';
 import { endReview, saveReview } from './reviews.ts';
 import { joinFinding } from '../joins/join-reviews.ts';
 import { has } from '../common/versions.ts';
 
-type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
-
-export const sliceReplayed = (
-  draft: Draft,
-  { statement, signature }: CommandOf<'review.replayed'>,
-  ctx: RuleContext,
-): Fault | undefined => {
+export const sliceReplayed: Rule<'review.replayed'> = (draft, { statement, signature }, ctx) => {
   const { task: uid, vault, finding } = statement;
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
@@ -40,11 +32,7 @@ export const sliceReplayed = (
   return undefined;
 };
 
-export const sumChecked = (
-  draft: Draft,
-  { task: uid, finding }: CommandOf<'review.checked'>,
-  ctx: RuleContext,
-): Fault | undefined => {
+export const sumChecked: Rule<'review.checked'> = (draft, { task: uid, finding }, ctx) => {
   const task = draft.get('task', uid);
   if (!task || !runningReview(task, AGGREGATION)) return fault('TooLate', `no review of the sum of task ${uid} runs`);
   endReview(draft, task, AGGREGATION, finding, ctx);

@@ -79,18 +79,10 @@ const timeLeftMs = (task: TaskRecord, { stage, deadline, remainingMs }: Review, 
 const startReview = (draft: Draft, task: TaskRecord, step: string, ctx: RuleContext): void => {
   const review = reviewOf(task, step);
   runClock(draft, task, review, 2 * periodMs(task, ctx), ctx);
-  if (step === AGGREGATION)
-    markReviewing(draft, review.challenge, 'CheckingProof', 'Each master checks the proof of the sum.', ctx);
-  else if (step === JOIN)
-    markReviewing(draft, review.challenge, 'Replaying', 'Fresh enclaves run all slices and the join again.', ctx);
-  else
-    markReviewing(
-      draft,
-      review.challenge,
-      'Replaying',
-      'A fresh enclave beside each doubted Vault runs its slice again.',
-      ctx,
-    );
+  const mark = (reason: string, message: string): void => markReviewing(draft, review.challenge, reason, message, ctx);
+  if (step === AGGREGATION) mark('CheckingProof', 'Each master checks the proof of the sum.');
+  else if (step === JOIN) mark('Replaying', 'Fresh enclaves run all slices and the join again.');
+  else mark('Replaying', 'A fresh enclave beside each doubted Vault runs its slice again.');
 };
 
 /** Starts the first review in the Vault's queue, unless it is already running. */

@@ -1,4 +1,5 @@
 /** Applies the consequences of reviews' findings (rules H3, H4, H5, G3, T8). */
+import { someOf } from '../../core/lists.ts';
 import { isUnanswered, stepName, type ReviewFinding, type Review } from '../../task/challenge.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { TaskState } from '../../resources/task.ts';
@@ -54,8 +55,7 @@ const mostSevere = (reviews: readonly Review[]) => {
   )!;
   const [weight, sentence] = findings[reason];
   const steps = reviews.filter(({ finding }) => finding === reason).map(({ step }) => stepName(step));
-  const more = steps.length > MAX_NAMED ? ` and ${steps.length - MAX_NAMED} more` : '';
-  return { weight, reason, message: sentence(steps.slice(0, MAX_NAMED).join(', ') + more) };
+  return { weight, reason, message: sentence(someOf(steps, MAX_NAMED)) };
 };
 
 /**

@@ -4,10 +4,8 @@ import { termsOf } from '../../task/authorization.ts';
 import { epsilonPrice, fuelPrice, vaultsPrice } from '../admission/fees.ts';
 import { codeProblem } from '../admission/modules.ts';
 import { resolveAudience, resolveCompute } from '../resolution/compute-plan.ts';
-import { semanticsOf } from '../resolution/semantics.ts';
 import { audienceProblem, computeProblem } from './compute-spec.ts';
-import { predicatesProblem, submittedRoundProblem } from './shared-checks.ts';
-import type { TaskClassRules } from './task-class.ts';
+import { predicatesProblem, submittedRoundProblem, type TaskClassRules } from './task-class.ts';
 
 const conditionsProblem = (compute: Compute): string | undefined => {
   const features = compute.features ?? compute.score?.model.features ?? [];
@@ -24,11 +22,10 @@ export const computeClass: TaskClassRules = {
       : (computeProblem(spec.compute!, spec.usage) ?? conditionsProblem(spec.compute!))) ??
     submittedRoundProblem(spec) ??
     codeProblem(spec),
-  resolve: (spec, { catalogue, policy, epoch, own, version }) => {
+  resolve: (spec, semantics, policy) => {
     const terms = termsOf(spec);
-    const semantics = semanticsOf(catalogue, epoch, own);
     return terms.audience
-      ? resolveAudience(terms, terms.audience, { ...semantics, version }, policy)
+      ? resolveAudience(terms, terms.audience, semantics, policy)
       : resolveCompute(terms, terms.compute!, semantics, policy);
   },
   price: (policy, vaults, plan) => ({

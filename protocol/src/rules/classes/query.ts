@@ -6,11 +6,9 @@ import type { Measure, Query, TaskSpec } from '../../resources/task.ts';
 import { termsOf } from '../../task/authorization.ts';
 import { epsilonPrice, vaultsPrice } from '../admission/fees.ts';
 import { codeProblem } from '../admission/modules.ts';
-import { semanticsOf } from '../resolution/semantics.ts';
 import { resolveQuery } from '../spec-query/query-plan.ts';
 import { resolveSql } from '../resolution/sql-plan.ts';
-import { predicatesProblem, submittedRoundProblem } from './shared-checks.ts';
-import type { TaskClassRules } from './task-class.ts';
+import { predicatesProblem, submittedRoundProblem, type TaskClassRules } from './task-class.ts';
 
 const measureProblem = ({ kind, attribute, rank, clipAt }: Measure): string | undefined => {
   if (kind === 'quantile' && clipAt !== undefined)
@@ -39,10 +37,10 @@ export const queryClass: TaskClassRules = {
     codeProblem(spec) ??
     sqlProblem(spec) ??
     (spec.query && queryProblem(spec.query, spec)),
-  resolve: (spec, { catalogue, policy, epoch, own, version }) =>
+  resolve: (spec, semantics, policy) =>
     spec.sqlPlan === undefined
-      ? resolveQuery(termsOf(spec), catalogue, policy, epoch, own)
-      : resolveSql(termsOf(spec), spec.sqlPlan, { ...semanticsOf(catalogue, epoch, own), version }, policy),
+      ? resolveQuery(termsOf(spec), semantics.catalogue, policy, semantics.epoch, semantics.own)
+      : resolveSql(termsOf(spec), spec.sqlPlan, semantics, policy),
   price: (policy, vaults, plan) => ({
     result: policy.fees.query.base,
     work: vaultsPrice(policy, vaults, plan) + epsilonPrice(policy, plan.epsilon),

@@ -1,22 +1,11 @@
-/** The interface that each class of task implements (rule T1). `task-classes.ts` lists them. */
-import type { Catalogue } from '../../catalogue/catalogue.ts';
-import type { OwnAttributesOf } from '../../catalogue/own-attributes.ts';
+/** The interface of a class of task (rule T1), and the checks that several classes share. */
 import type { ProtocolFeature } from '../../core/protocol-version.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Predicate, TaskSpec } from '../../resources/task.ts';
 import type { Price, PricedPlan, PricedVault } from '../admission/fees.ts';
 import type { Resolved } from '../resolution/outcome.ts';
 import type { Resolution } from '../resolution/semantics.ts';
-
-export interface ResolutionInputs {
-  readonly catalogue: Catalogue;
-  readonly policy: Policy;
-  /** The epoch in which the task was admitted. */
-  readonly epoch: number;
-  readonly own: OwnAttributesOf;
-  /** The version of the protocol whose checks apply. */
-  readonly version: number;
-}
+import type { Checking } from '../resolution/sql-plan.ts';
 
 export interface TaskDescription {
   /** One word for what the task computes, such as "count" or "scoring". */
@@ -41,8 +30,20 @@ export interface TaskClassRules {
   /** Checks the Task's name, for a class that restricts it further than Kubernetes does. */
   validateName?(name: string): string | undefined;
   /** Builds the plan of a spec that has passed `validate`. */
-  resolve(spec: TaskSpec, inputs: ResolutionInputs): Resolved<Resolution>;
+  resolve(spec: TaskSpec, semantics: Checking, policy: Policy): Resolved<Resolution>;
   price(policy: Policy, vaults: readonly PricedVault[], plan: PricedPlan): Price;
   /** Summarizes a task for lists and bills. The spec may be that of a rejected task. */
   describe(spec: TaskSpec): TaskDescription;
 }
+
+const predicateProblem = ({ attribute, in: buckets, from, until }: Predicate): string | undefined => {
+  const isList = buckets !== undefined && from === undefined && until === undefined;
+  const isRange = buckets === undefined && from !== undefined && until !== undefined;
+  return isList || isRange ? undefined : `the predicate on ${attribute} needs either "in", or "from" and "until"`;
+};
+
+export const predicatesProblem = (predicates: readonly Predicate[]): string | undefined =>
+  predicates.map(predicateProblem).find((problem) => problem !== undefined);
+
+export const submittedRoundProblem = ({ round }: TaskSpec): string | undefined =>
+  round && 'spec.round is for the Tasks that masters create; leave it out';

@@ -2,11 +2,15 @@
  * The table of task classes (rule T1). A new class gets a file in this folder and a row here.
  * Masters, Vaults and the plugin all validate, resolve and price tasks through this table.
  */
-import { versionHas } from '../../core/protocol-version.ts';
-import type { TaskClass } from '../../governance/policy.ts';
+import type { Catalogue } from '../../catalogue/catalogue.ts';
+import type { OwnAttributesOf } from '../../catalogue/own-attributes.ts';
+import { NEWEST_PROTOCOL, versionHas } from '../../core/protocol-version.ts';
+import type { Policy, TaskClass } from '../../governance/policy.ts';
 import { trainingOf } from '../../plan/compute-plan.ts';
 import type { TaskSpec } from '../../resources/task.ts';
 import type { PricedPlan } from '../admission/fees.ts';
+import { refused, type Resolved } from '../resolution/outcome.ts';
+import { semanticsOf, type Resolution } from '../resolution/semantics.ts';
 import { computeClass } from './compute.ts';
 import { queryClass } from './query.ts';
 import type { TaskClassRules, TaskDescription } from './task-class.ts';
@@ -59,3 +63,22 @@ export const sectionProblem = (spec: TaskSpec): string | undefined => {
 
 export const describeTask = (spec: TaskSpec): TaskDescription =>
   rulesOfClass(spec.class)?.describe(spec) ?? { kind: spec.class, where: [] };
+
+/**
+ * Builds the plan of a spec that has passed `specProblem` (rule S6). `epoch` is the epoch of
+ * admission, and `own` returns the Vaults' own attributes.
+ */
+export const resolveTerms = (
+  spec: TaskSpec,
+  catalogue: Catalogue,
+  policy: Policy,
+  epoch: number,
+  own: OwnAttributesOf = () => undefined,
+  version = NEWEST_PROTOCOL,
+): Resolved<Resolution> => {
+  const rules = rulesOfClass(spec.class);
+  if (!rules) return refused({ code: 'ClassNotSupported', class: spec.class });
+  const problem = sectionProblem(spec);
+  if (problem !== undefined) return refused({ code: 'SpecInvalid', problem });
+  return rules.resolve(spec, { ...semanticsOf(catalogue, epoch, own), version }, policy);
+};

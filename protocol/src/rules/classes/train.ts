@@ -7,11 +7,8 @@ import { termsOf } from '../../task/authorization.ts';
 import { MAX_PARENT_NAME } from '../../task/rounds.ts';
 import { ceilDiv, epsilonPrice, fuelPrice, totalOf, vaultsPrice } from '../admission/fees.ts';
 import { codeProblem } from '../admission/modules.ts';
-import { semanticsOf } from '../resolution/semantics.ts';
-import { roundPlans } from '../resolution/round-plans.ts';
-import { resolveTrain } from '../resolution/train-plan.ts';
-import { predicatesProblem, submittedRoundProblem } from './shared-checks.ts';
-import type { TaskClassRules } from './task-class.ts';
+import { resolveTrain, roundPlans } from '../resolution/train-plan.ts';
+import { predicatesProblem, submittedRoundProblem, type TaskClassRules } from './task-class.ts';
 
 const trainProblem = (train: Train, { usage }: TaskSpec): string | undefined => {
   if (usage !== 'training') return `a model is trained for usage training, not ${usage}`;
@@ -53,8 +50,7 @@ export const trainClass: TaskClassRules = {
     name.length > MAX_PARENT_NAME
       ? `the name of a training has ${MAX_PARENT_NAME} characters at most, as its rounds are named after it`
       : undefined,
-  resolve: (spec, { catalogue, policy, epoch, own, version }) =>
-    resolveTrain(termsOf(spec), { ...semanticsOf(catalogue, epoch, own), version }, policy, spec.round),
+  resolve: (spec, semantics, policy) => resolveTrain(termsOf(spec), semantics, policy, spec.round),
   price: (policy, vaults, plan) => {
     if (plan.compute?.round) return roundPrice(policy, vaults, plan);
     const total = roundPlans(plan, policy).reduce((sum, round) => sum + totalOf(roundPrice(policy, vaults, round)), 0n);

@@ -4,7 +4,8 @@
 import type { ErrorCode } from '../../core/gen/error-code.ts';
 import type { Genesis } from '../../governance/genesis.ts';
 import type { Policy } from '../../governance/policy.ts';
-import type { ReadableState } from './draft.ts';
+import type { CommandOf, CommandType } from '../../log/commands.ts';
+import type { Draft, ReadableState } from './draft.ts';
 
 export interface RuleContext {
   readonly genesis: Genesis;
@@ -26,6 +27,9 @@ export interface Fault {
   readonly message: string;
 }
 export const fault = (code: ErrorCode, message: string): Fault => ({ code, message });
+
+/** Applies a command to the draft, or returns why no block may hold it. */
+export type Rule<T extends CommandType> = (draft: Draft, command: CommandOf<T>, ctx: RuleContext) => Fault | undefined;
 
 export type GroupState = Pick<RuleContext, 'genesis' | 'state'>;
 /** Returns the policy with this version number (rule G1). Throws if there is none. */

@@ -34,7 +34,8 @@ const lists = (slot: number): readonly (readonly [name: string, member: number])
   ];
 };
 
-const insertNumber = (draft: Draft, name: string, member: number): void => {
+/** Adds a number to an index of ascending numbers. */
+export const insertNumber = (draft: Draft, name: string, member: number): void => {
   const list = draft.get('index', name) ?? [];
   if (list.includes(String(member))) return;
   draft.put(
@@ -44,7 +45,7 @@ const insertNumber = (draft: Draft, name: string, member: number): void => {
   );
 };
 /** Returns true if the list has become empty. */
-const removeNumber = (draft: Draft, name: string, member: number): boolean => {
+export const removeNumber = (draft: Draft, name: string, member: number): boolean => {
   const left = draft.must('index', name).filter((n) => n !== String(member));
   if (left.length === 0) draft.drop('index', name);
   else draft.put('index', name, left);

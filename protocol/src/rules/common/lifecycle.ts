@@ -8,7 +8,7 @@
  */
 import type { Policy } from '../../governance/policy.ts';
 import type { TaskState } from '../../resources/task.ts';
-import type { TaskRecord } from '../../task/task-record.ts';
+import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import type { TaskIn } from '../../task/task-stages.ts';
 import { policyOf, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
@@ -83,3 +83,8 @@ export const saveTask = (draft: Draft, task: TaskRecord): void => {
   draft.put('task', task.uid, task);
   if (!isTerminal(task.state) && before?.deadline !== task.deadline) addDue(draft, task.deadline, `task/${task.uid}`);
 };
+
+export const withPart = <Task extends TaskRecord>(task: Task, part: VaultPart, next: VaultPart): Task => ({
+  ...task,
+  parts: task.parts.map((p) => (p === part ? next : p)),
+});

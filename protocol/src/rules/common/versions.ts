@@ -5,15 +5,11 @@
  * by side. A build that does not support the active version accepts no further block.
  */
 import { MASTERS } from '../../core/certificate.ts';
-import type { Command } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import { INTRODUCED_IN, NEWEST_PROTOCOL, versionHas, type ProtocolFeature } from '../../core/protocol-version.ts';
 import { approvalFault } from './approvals.ts';
-import { fault, type Fault, type RuleContext } from './context.ts';
+import { fault, type Fault, type Rule, type RuleContext } from './context.ts';
 import type { Draft, ReadableState } from './draft.ts';
-
-type Announce = Extract<Command, { type: 'version.announce' }>;
-type Activate = Extract<Command, { type: 'version.activate' }>;
 
 /** Whether the version in force has the feature. */
 export const has = (state: ReadableState, feature: ProtocolFeature): boolean =>
@@ -42,25 +38,14 @@ export const versionFault = (
 /**
  * Applies `version.announce`. A lower version than the last means that the master was downgraded.
  */
-export const announceVersion = (
-  draft: Draft,
-  { statement, signature }: Announce,
-  ctx: RuleContext,
-): Fault | undefined => {
+export const announceVersion: Rule<'version.announce'> = (draft, { statement, signature }, ctx) => {
   const { master, newest, sequence } = statement;
   const last = draft.get('version', String(master));
   if (last?.newest === newest) return fault('AlreadyDecided', `master ${master} has announced version ${newest}`);
   if (sequence !== (last?.sequence ?? 0) + 1)
     return fault('Conflicts', `announcement ${(last?.sequence ?? 0) + 1} of master ${master} is next`);
-  if (
-    !verifyStatement(
-      ctx.genesis.masters[master]?.publicKey ?? '',
-      'version.announce',
-      ctx.genesisDigest,
-      statement,
-      signature,
-    )
-  )
+  const key = ctx.genesis.masters[master]?.publicKey ?? '';
+  if (!verifyStatement(key, 'version.announce', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `master ${master} did not sign this announcement`);
   draft.put('version', String(master), { newest, sequence });
   return undefined;
@@ -73,7 +58,7 @@ export const mastersLacking = (state: ReadableState, version: number): readonly 
   );
 
 /** Applies `version.activate`. Versions can't be skipped. */
-export const activateVersion = (draft: Draft, command: Activate, ctx: RuleContext): Fault | undefined =>
+export const activateVersion: Rule<'version.activate'> = (draft, command, ctx) =>
   approvalFault('version.activate', command, ctx) ?? stageVersion(draft, command.statement.version);
 
 export const stageVersion = (draft: Draft, version: number): Fault | undefined => {

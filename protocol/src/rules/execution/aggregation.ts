@@ -6,6 +6,7 @@
 import type { EnclaveIdentity } from '../../attestation/attestation.ts';
 import { attestationFault } from '../../attestation/verify-attestation.ts';
 import { encodeCanonical, isCanonicallyEqual } from '../../core/encoding/canonical.ts';
+import { firstFound } from '../../core/lists.ts';
 import {
   aggregatorOf,
   isIn,
@@ -15,7 +16,6 @@ import {
   wasDispatched,
   type DispatchedTask,
 } from '../../task/task-stages.ts';
-import type { Command } from '../../log/commands.ts';
 import { sliceEvidenceDigest, type SignedAggregateEvidence, type SignedSliceEvidence } from '../../task/evidence.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import { keepsInVault } from '../../plan/plan.ts';
@@ -23,19 +23,17 @@ import { evidenceDigest } from '../../economy/settlement-layout.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { attestedProgramDigest } from '../../task/join.ts';
 import { masksProblem, sumProblem } from '../../task/masked-sums/public-check.ts';
-import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
-import type { Draft } from '../common/draft.ts';
+import { priceOf } from '../admission/pricing.ts';
+import { fault, policyOf, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import { slotTime } from '../common/due-index.ts';
 import { transitioned, saveTask } from '../common/lifecycle.ts';
 import { otherSetFault } from './mask-set.ts';
-import { priceOf } from '../admission/pricing.ts';
 import { isAttestedBy } from '../common/enclave-record.ts';
 import { enqueue } from '../common/queue.ts';
 import { roundVerified } from './training.ts';
 import { keepModel, keepProgram } from '../challenges/review-inputs.ts';
 import { has } from '../common/versions.ts';
 
-type Aggregate = Extract<Command, { type: 'aggregate.evidence' }>;
 /** The queue of tasks with verified evidence, which the next tick processes. */
 export const VERIFIED = 'verified';
 
@@ -56,18 +54,13 @@ export const taskEvidenceDigest = (
 const invalid = (problem: string): Fault => fault('EvidenceInvalid', problem);
 
 const attested = (
-  evidence: SignedSliceEvidence['evidence'] | SignedAggregateEvidence['evidence'],
-  identity: EnclaveIdentity,
+  { attestation, signKey, sealKey }: SignedSliceEvidence['evidence'] | SignedAggregateEvidence['evidence'],
+  enclave: Pick<EnclaveIdentity, 'role' | 'subject' | 'signedChips'>,
   task: TaskRecord,
   ctx: RuleContext,
 ): Fault | undefined => {
-  const bad = attestationFault(
-    evidence.attestation,
-    identity,
-    ctx.genesis,
-    policyOf(ctx, task.policyVersion),
-    periodOf(task),
-  );
+  const identity = { ...enclave, genesis: ctx.genesisDigest, task: task.uid, signKey, sealKey };
+  const bad = attestationFault(attestation, identity, ctx.genesis, policyOf(ctx, task.policyVersion), periodOf(task));
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 
@@ -95,17 +88,7 @@ export const sliceFault = (
     return invalid(`evidence of ${part.vault} has not the audience of the plan`);
   if (!verifyStatement(evidence.signKey, 'slice.evidence', ctx.genesisDigest, evidence, signature))
     return invalid(`evidence of ${part.vault} is not signed by its enclave`);
-  const { signKey, sealKey } = evidence;
-  const identity = {
-    genesis: ctx.genesisDigest,
-    task: task.uid,
-    role: 'slice',
-    subject: part.vault,
-    signedChips: part.enclave?.signedChips,
-    signKey,
-    sealKey,
-  } as const;
-  return attested(evidence, identity, task, ctx);
+  return attested(evidence, { role: 'slice', subject: part.vault, signedChips: part.enclave?.signedChips }, task, ctx);
 };
 
 export const aggregateFault = (
@@ -131,16 +114,7 @@ export const aggregateFault = (
     return invalid("the aggregate's inputs are not the survivors' released outputs");
   if (!verifyStatement(signKey, 'aggregate.evidence', ctx.genesisDigest, evidence, signature))
     return invalid('the aggregate is not signed by its enclave');
-  const identity = {
-    genesis: ctx.genesisDigest,
-    task: task.uid,
-    role: 'aggregator',
-    subject: enterprise,
-    signedChips: enclave.signedChips,
-    signKey,
-    sealKey,
-  } as const;
-  return attested(evidence, identity, task, ctx);
+  return attested(evidence, { role: 'aggregator', subject: enterprise, signedChips: enclave.signedChips }, task, ctx);
 };
 
 /** Explains why a task that is not waiting for an aggregate refuses one. */
@@ -163,11 +137,7 @@ const slicesFault = (
   const parts = survivingParts(task);
   if (slices.length !== parts.length) return invalid(`${slices.length} slices' evidence for ${parts.length} survivors`);
   const keeps = has(ctx.state, 'keptFeatureEvidence') ? keepsInVault(task.plan) : task.plan.audience !== undefined;
-  for (const [i, part] of parts.entries()) {
-    const found = sliceFault(task, part, slices[i], ctx, keeps);
-    if (found) return found;
-  }
-  return undefined;
+  return firstFound(parts, (part, i) => sliceFault(task, part, slices[i], ctx, keeps));
 };
 
 /**
@@ -189,7 +159,7 @@ const sumFault = (
 };
 
 /** Fixes the charge. The sealed result can then be delivered as provisional (rule T8). */
-export const aggregateEvidence = (draft: Draft, command: Aggregate, ctx: RuleContext): Fault | undefined => {
+export const aggregateEvidence: Rule<'aggregate.evidence'> = (draft, command, ctx) => {
   const { task: uid, aggregate, slices } = command;
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);

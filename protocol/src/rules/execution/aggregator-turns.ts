@@ -30,23 +30,17 @@ export const turnEnd = (task: TaskRecord, ctx: RuleContext): number => {
 /**
  * Returns the index of the first enterprise in `order` that is up, or of the first if all are down.
  */
-const firstUp = (
-  task: TaskRecord,
-  aggregators: readonly string[],
-  order: readonly string[],
-  ctx: RuleContext,
-): number => {
+export const firstAggregator = (task: TaskRecord, all: readonly string[], ctx: RuleContext, order = all): number => {
   const down = enterprisesDown(task, order, ctx);
-  return aggregators.indexOf(order.find((enterprise) => !down.includes(enterprise)) ?? order[0]!);
+  return all.indexOf(order.find((enterprise) => !down.includes(enterprise)) ?? order[0]!);
 };
-export const firstAggregator = (task: TaskRecord, aggregators: readonly string[], ctx: RuleContext): number =>
-  firstUp(task, aggregators, aggregators, ctx);
 
 /** Passes the turn on, to the first again after the last. The task must have another aggregator. */
 const passTurn = (task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   const { aggregatorEnclave, aggregatorRestarts: _, ...rest } = task;
   const { aggregators, aggregator: index, standbyAggregators = [] } = task;
-  const aggregator = firstUp(task, aggregators, [...aggregators.slice(index + 1), ...aggregators.slice(0, index)], ctx);
+  const following = [...aggregators.slice(index + 1), ...aggregators.slice(0, index)];
+  const aggregator = firstAggregator(task, aggregators, ctx, following);
   const standby = [...standbyAggregators, aggregatorOf(task)].filter(
     (enterprise) => enterprise !== aggregators[aggregator],
   );

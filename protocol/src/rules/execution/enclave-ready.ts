@@ -7,15 +7,15 @@ import type { EnclaveIdentity } from '../../attestation/attestation.ts';
 import { attestationFault } from '../../attestation/verify-attestation.ts';
 import { isCanonicallyEqual } from '../../core/encoding/canonical.ts';
 import { aggregatorOf, isIn, mayAggregate, periodOf, type DispatchedTask } from '../../task/task-stages.ts';
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import type { EnclaveReady } from '../../task/evidence.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { EnclaveRecord, TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { takeTurn } from './aggregator-turns.ts';
-import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyOf, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { withRetiredEnclave } from '../common/enclave-record.ts';
-import { saveTask } from '../common/lifecycle.ts';
+import { saveTask, withPart } from '../common/lifecycle.ts';
 import { enterpriseOf } from '../common/members.ts';
 import { isClosed, withNewSet } from './mask-set.ts';
 import { recordRunningPod } from '../challenges/outages.ts';
@@ -23,7 +23,7 @@ import { reviewAt } from '../../task/challenge.ts';
 import { saveReview } from '../challenges/reviews.ts';
 import { withFreshWindow } from './slice-window.ts';
 
-type Ready = Extract<Command, { type: 'enclave.ready' }>;
+type Ready = CommandOf<'enclave.ready'>;
 /**
  * The maximum restarts of one slice, or of an aggregator in one turn. It bounds the record's size.
  */
@@ -70,14 +70,8 @@ const proofFault = (
     return fault('SignatureInvalid', `the enclave of ${statement.subject} did not sign its keys`);
   const policy = policyOf(ctx, task.policyVersion);
   const member = enterpriseOf(ctx.state, statement.subject);
-  const bad = attestationFault(
-    statement.attestation,
-    identityOf(statement, ctx.genesisDigest),
-    ctx.genesis,
-    policy,
-    period,
-    member,
-  );
+  const identity = identityOf(statement, ctx.genesisDigest);
+  const bad = attestationFault(statement.attestation, identity, ctx.genesis, policy, period, member);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 
@@ -101,10 +95,7 @@ const sliceReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx: Rul
     formerEnclaves: withRetiredEnclave(former, part.enclave),
   };
   recordRunningPod(draft, 'slice', part.enterprise);
-  const next = {
-    ...(part.enclave ? task : withFreshWindow(task, ctx)),
-    parts: task.parts.map((p) => (p === part ? ready : p)),
-  };
+  const next = withPart(part.enclave ? task : withFreshWindow(task, ctx), part, ready);
   saveTask(draft, isClosed(task) ? next : withNewSet(next, ctx));
   return undefined;
 };
@@ -155,7 +146,7 @@ const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: Rule
   return undefined;
 };
 
-export const enclaveReady = (draft: Draft, command: Ready, ctx: RuleContext): Fault | undefined => {
+export const enclaveReady: Rule<'enclave.ready'> = (draft, command, ctx) => {
   const { task: uid, role } = command.statement;
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);

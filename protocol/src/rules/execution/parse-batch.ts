@@ -3,7 +3,7 @@
  * once, count them against the Vault's quota, and score those that claim a reward. Nobody pays.
  */
 import { attestationFault } from '../../attestation/verify-attestation.ts';
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { economyOf } from '../../economy/parameters.ts';
 import { utf8 } from '../../core/encoding/bytes.ts';
 import { digest } from '../../core/encoding/hash.ts';
@@ -20,13 +20,13 @@ import {
 import { usages } from '../../governance/policy.ts';
 import { MAX_SCORE, recordScore } from '../../economy/quality.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';
-import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyInForce, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import { addPoints } from '../settlement/dividend-pots.ts';
 import type { Draft } from '../common/draft.ts';
 import { enterpriseOf } from '../common/members.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
-type Batch = Extract<Command, { type: 'parse.batch' }>;
+type Batch = CommandOf<'parse.batch'>;
 /** The maximum difference, in days, between a claim's day and the log's. */
 const CLAIM_DAYS = 2;
 /**
@@ -73,14 +73,9 @@ const senderFault = (draft: Draft, { statement, signature }: Batch, ctx: RuleCon
 
 const evidenceFault = ({ vault, enclave, tasks }: Batch['statement'], ctx: RuleContext): Fault | undefined => {
   const period = { from: ctx.time - CLAIM_DAYS * 86_400_000, until: ctx.time };
-  const bad = attestationFault(
-    enclave.attestation,
-    readerIdentity(enclave, vault, ctx.genesisDigest),
-    ctx.genesis,
-    policyInForce(ctx),
-    period,
-    enterpriseOf(ctx.state, vault),
-  );
+  const identity = readerIdentity(enclave, vault, ctx.genesisDigest);
+  const member = enterpriseOf(ctx.state, vault);
+  const bad = attestationFault(enclave.attestation, identity, ctx.genesis, policyInForce(ctx), period, member);
   if (bad) return fault(bad.code, bad.problem);
   const forged = tasks.find(
     ({ signature, ...said }) => !verifyStatement(enclave.signKey, 'parse.evidence', ctx.genesisDigest, said, signature),
@@ -90,7 +85,7 @@ const evidenceFault = ({ vault, enclave, tasks }: Batch['statement'], ctx: RuleC
   );
 };
 
-export const takeParseBatch = (draft: Draft, command: Batch, ctx: RuleContext): Fault | undefined => {
+export const takeParseBatch: Rule<'parse.batch'> = (draft, command, ctx) => {
   if (!has(draft, 'allTaskClasses')) return featureInactiveFault('parse.batch', 'allTaskClasses');
   const stranger = senderFault(draft, command, ctx);
   if (stranger) return stranger;

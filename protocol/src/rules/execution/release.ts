@@ -3,7 +3,7 @@
  * committed, the budget is spent and the output may leave. No release is accepted after a cancel,
  * after a timeout, or once the survivors are fixed.
  */
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { type ReleaseStatement } from '../../task/evidence.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
@@ -17,16 +17,16 @@ import {
 } from '../../task/task-stages.ts';
 import { sliceFault } from './aggregation.ts';
 import { turnEnd } from './aggregator-turns.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { withoutReservation } from './ending.ts';
 import { journalFault, recordJournalHead } from './journal.ts';
-import { saveTask } from '../common/lifecycle.ts';
+import { saveTask, withPart } from '../common/lifecycle.ts';
 import { withNewSet } from './mask-set.ts';
 import { settleOdometers, useOf } from '../budget/odometer.ts';
 import { withTimeToAggregate } from './slice-window.ts';
 
-type ReleaseCommand = Extract<Command, { type: 'slice.release' }>;
+type ReleaseCommand = CommandOf<'slice.release'>;
 
 /** Rebuilds the statement that `part.release.signature` covers, if the part was released. */
 export const releaseStatementOf = (task: TaskRecord, part: VaultPart): ReleaseStatement | undefined => {
@@ -85,7 +85,7 @@ export const fixSurvivors = (draft: Draft, task: DispatchedTask, ctx: RuleContex
   return withNewSet(fixed, ctx);
 };
 
-export const releaseSlice = (draft: Draft, command: ReleaseCommand, ctx: RuleContext): Fault | undefined => {
+export const releaseSlice: Rule<'slice.release'> = (draft, command, ctx) => {
   const { receipt, signature } = command;
   const task = draft.get('task', receipt.task);
   if (!task) return fault('TaskUnknown', `there is no task ${receipt.task}`);
@@ -109,10 +109,8 @@ export const releaseSlice = (draft: Draft, command: ReleaseCommand, ctx: RuleCon
     reserved: part.reservedMicroRho,
     spent: receipt.committedMicroRho,
   });
-  const released = { ...task, parts: task.parts.map((p) => (p === part ? next : p)) };
-  saveTask(
-    draft,
-    released.parts.some(isUnreleased) ? withTimeToAggregate(released, ctx) : fixSurvivors(draft, released, ctx),
-  );
+  const released = withPart(task, part, next);
+  if (released.parts.some(isUnreleased)) saveTask(draft, withTimeToAggregate(released, ctx));
+  else saveTask(draft, fixSurvivors(draft, released, ctx));
   return undefined;
 };

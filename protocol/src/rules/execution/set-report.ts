@@ -3,12 +3,11 @@
  * (rules M3, M4, K10). Masters can't read what members sent, so a report rests on the aggregator's
  * attestation alone. A named Vault therefore loses its pay for the task, but no stake.
  */
-import type { Command } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { VaultPart } from '../../task/task-record.ts';
 import type { DropCode, MaskSet, SetReport } from '../../task/masked-sums/statements.ts';
 import { isIn, type DispatchedTask } from '../../task/task-stages.ts';
-import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyOf, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { endTask } from './ending.ts';
 import { saveTask } from '../common/lifecycle.ts';
@@ -16,7 +15,6 @@ import { canSpare, maskingMs, otherSetFault, withNewSet } from './mask-set.ts';
 import { listedFor } from '../resolution/width.ts';
 import { fixSurvivors } from './release.ts';
 
-type SetReportCommand = Extract<Command, { type: 'set.report' }>;
 type Finding = SetReport['finding'];
 type Drop = Extract<Finding, { kind: 'drop' }>;
 
@@ -59,11 +57,7 @@ const drop = (draft: Draft, task: DispatchedTask, { code, vaults }: Drop, ctx: R
   return endTask(draft, { ...task, parts }, 'rejected', { code: 'EvidenceInvalid', problem }, ctx);
 };
 
-export const reportOnSet = (
-  draft: Draft,
-  { statement, signature }: SetReportCommand,
-  ctx: RuleContext,
-): Fault | undefined => {
+export const reportOnSet: Rule<'set.report'> = (draft, { statement, signature }, ctx) => {
   const task = draft.get('task', statement.task);
   if (!task) return fault('TaskUnknown', `there is no task ${statement.task}`);
   const { maskSet: set, aggregatorEnclave: enclave } = task;

@@ -91,12 +91,8 @@ const saveOrComplete = (draft: Draft, parent: TaskRecord, ctx: RuleContext): voi
   saveTask(draft, isSettled ? movedParent(parent, 'completed', ctx) : parent);
 };
 const stop = (draft: Draft, parent: ParentTask, stoppedBy: StopRule, ctx: RuleContext): void => {
-  const verifying = movedParent(
-    withTraining(closed(draft, parent), { stoppedBy }),
-    'verifying',
-    ctx,
-    `StoppedBy${stoppedBy}`,
-  );
+  const stopped = withTraining(closed(draft, parent), { stoppedBy });
+  const verifying = movedParent(stopped, 'verifying', ctx, `StoppedBy${stoppedBy}`);
   saveOrComplete(draft, movedParent(verifying, 'awaiting_settlement', ctx), ctx);
 };
 const fail = (draft: Draft, parent: ParentTask, rejection: Rejection, ctx: RuleContext): void => {
@@ -173,6 +169,12 @@ const lackedBudget = ({ parts, envelope }: TaskRecord, { code }: Rejection): boo
   return lackedQuorum && parts.some(({ refusal }) => refusal?.code === 'BudgetExhausted');
 };
 
+/** The parent's rejection names the round before, whose model is kept. */
+const roundRejection = ({ training }: ParentTask, index: number, cause: Rejection): Rejection => {
+  const before = training.rounds[index - 1];
+  return { code: 'RoundFailed', round: index + 1, cause, ...(before && { kept: before.name }) };
+};
+
 /** A round without a result fails its parent, unless a stop rule caused it and a model exists. */
 export const roundFailed = (draft: Draft, round: TaskRecord, rejection: Rejection, ctx: RuleContext): void => {
   const parent = afterRound(draft, round);
@@ -180,14 +182,7 @@ export const roundFailed = (draft: Draft, round: TaskRecord, rejection: Rejectio
   if (parent.cancelRequested) return fail(draft, parent, { code: 'Cancelled' }, ctx);
   if (hasModel(parent) && ctx.time >= parent.finalDeadline) return stop(draft, parent, 'Deadline', ctx);
   if (hasModel(parent) && lackedBudget(round, rejection)) return stop(draft, parent, 'Budget', ctx);
-  const { rounds } = parent.training;
-  const before = rounds.at(-2);
-  return fail(
-    draft,
-    parent,
-    { code: 'RoundFailed', round: rounds.length, cause: rejection, ...(before && { kept: before.name }) },
-    ctx,
-  );
+  return fail(draft, parent, roundRejection(parent, parent.training.rounds.length - 1, rejection), ctx);
 };
 
 /**
@@ -204,8 +199,7 @@ export const roundInvalid = (
   if (!parent) return undefined;
   const { rounds } = parent.training;
   const index = rounds.findIndex(({ uid }) => uid === round.uid);
-  const before = rounds[index - 1];
-  const rejection: Rejection = { code: 'RoundFailed', round: index + 1, cause, ...(before && { kept: before.name }) };
+  const rejection = roundRejection(parent, index, cause);
   const refunded = withTraining(closed(draft, parent), {
     rounds: rounds.with(index, { uid: round.uid, name: round.name, charge: 0n }),
   });

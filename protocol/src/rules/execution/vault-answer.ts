@@ -3,24 +3,24 @@
  * C5, M4). The Vault signs with the key that it had when it was asked. The task continues when all
  * have answered, and ends as soon as its quorum is out of reach.
  */
-import type { Command, VaultAnswer } from '../../log/commands.ts';
+import type { CommandOf, VaultAnswer } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { isHeld, isReserved, wasResolved, type ResolvedTask } from '../../task/task-stages.ts';
 import { NEXT_BLOCK_QUEUE } from '../admission/admission.ts';
 import { isReturning, recordVaultPresent, waitsForAnswers } from './absent-vaults.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { endTask, withoutReservation } from './ending.ts';
 import { withGrace } from './grace.ts';
 import { answerHeldTask } from '../permissions/hold.ts';
 import { listedFor } from '../resolution/width.ts';
 import { journalFault, recordJournalHead } from './journal.ts';
-import { saveTask } from '../common/lifecycle.ts';
+import { saveTask, withPart } from '../common/lifecycle.ts';
 import { enqueue } from '../common/queue.ts';
 
-type Answer = Extract<Command, { type: 'vault.answer' }>;
+type Answer = CommandOf<'vault.answer'>;
 type Given = Extract<VaultAnswer['answer'], { kind: 'reserved' | 'refused' }>;
 
 const sameAnswer = (part: VaultPart, answer: Given): boolean =>
@@ -42,12 +42,9 @@ const signatureFault = (part: VaultPart, { statement, signature }: Answer, ctx: 
 const answerFault = (task: ResolvedTask, part: VaultPart, answer: Given): Fault | undefined => {
   if (part.state !== 'asked') return answeredBefore(part, answer);
   if (task.state !== 'resolving') return fault('TooLate', `task ${task.uid} is ${task.state}`);
-  return answer.kind === 'reserved' && answer.microRho !== task.plan.microRho
-    ? fault(
-        'ReservationMismatch',
-        `the plan costs ${task.plan.microRho} micro-rho, ${part.vault} reserved ${answer.microRho}`,
-      )
-    : undefined;
+  if (answer.kind === 'refused' || answer.microRho === task.plan.microRho) return undefined;
+  const problem = `the plan costs ${task.plan.microRho} micro-rho, ${part.vault} reserved ${answer.microRho}`;
+  return fault('ReservationMismatch', problem);
 };
 
 const answeredPart = (draft: Draft, task: ResolvedTask, part: VaultPart, answer: Given): VaultPart => {
@@ -85,7 +82,7 @@ export const afterAnswer = (draft: Draft, task: TaskRecord, ctx: RuleContext): v
   if (!waitsForAnswers(draft, task)) enqueue(draft, NEXT_BLOCK_QUEUE, ['dispatch', task.uid]);
 };
 
-export const applyVaultAnswer = (draft: Draft, command: Answer, ctx: RuleContext): Fault | undefined => {
+export const applyVaultAnswer: Rule<'vault.answer'> = (draft, command, ctx) => {
   const { task: uid, vault, answer } = command.statement;
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
@@ -105,7 +102,6 @@ export const applyVaultAnswer = (draft: Draft, command: Answer, ctx: RuleContext
   if (journal) recordJournalHead(draft, vault, journal);
   recordVaultPresent(draft, vault, ctx);
   if (isBack) return undefined;
-  const answered = answeredPart(draft, task, part, answer);
-  afterAnswer(draft, { ...task, parts: task.parts.map((p) => (p === part ? answered : p)) }, ctx);
+  afterAnswer(draft, withPart(task, part, answeredPart(draft, task, part, answer)), ctx);
   return undefined;
 };

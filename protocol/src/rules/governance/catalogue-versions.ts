@@ -7,16 +7,16 @@
 import { fullName, semanticVersion, sortedCatalogue, type Catalogue } from '../../catalogue/catalogue.ts';
 import { applyCatalogueChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
 import { changeNeedsLinks, changeNeedsNotNull, changeNeedsTables } from '../../catalogue/tables/version.ts';
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { State, VaultRecord } from '../../log/state.ts';
 import { approvalFault } from '../common/approvals.ts';
-import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
-import type { Draft, ReadableState } from '../common/draft.ts';
+import { fault, policyInForce, type Fault, type Rule, type RuleContext } from '../common/context.ts';
+import { Draft, type ReadableState } from '../common/draft.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 import { offeringIndex } from '../common/domain-index.ts';
 
-type Change = Extract<Command, { type: 'catalogue.change' }>;
+type Change = CommandOf<'catalogue.change'>;
 type Promotion = Extract<CatalogueChange, { kind: 'promote' }>;
 
 /**
@@ -33,14 +33,14 @@ export const catalogueOf = (state: ReadableState, version: string): Catalogue =>
 export const catalogueInForce = (state: ReadableState): Catalogue =>
   catalogueOf(state, state.must('meta').semanticVersion);
 
-type Objects = Pick<Draft, 'put' | 'get'>;
+/** A change builds on the staged catalogue, if there is one. */
+export const latestCatalogueVersion = (state: ReadableState): string =>
+  state.must('semantics').staged ?? state.must('meta').semanticVersion;
+
 const sameJson = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 /** Writes only new or changed objects, so that only those are projected. */
-const putObjects = (
-  draft: Objects,
-  { domains, canonicalAttributes, queryAttributes }: Catalogue,
-  before: Catalogue | undefined,
-): void => {
+const putObjects = (draft: Draft, catalogue: Catalogue, before?: Catalogue): void => {
+  const { domains, canonicalAttributes, queryAttributes } = catalogue;
   const isNew = <T extends { readonly name: string }>(known: readonly T[] = []) => {
     const byName = new Map(known.map((object) => [fullName(object), object]));
     return (object: T) => !sameJson(byName.get(fullName(object)), object);
@@ -55,15 +55,11 @@ const putObjects = (
 /** Adds the genesis catalogue to the state at height 0. */
 export const withCatalogue = (state: State, catalogue: Catalogue): State => {
   const sorted = sortedCatalogue(catalogue);
-  let next = state
-    .put('catalogue', semanticVersion(sorted), sorted)
-    .put('semantics', '', { first: semanticVersion(sorted), changes: 0 });
-  const writer = {
-    get: next.get.bind(next),
-    put: (...args: Parameters<State['put']>) => void (next = next.put(...args)),
-  } as Objects;
-  putObjects(writer, sorted, undefined);
-  return next;
+  const draft = new Draft(state);
+  draft.put('catalogue', semanticVersion(sorted), sorted);
+  draft.put('semantics', '', { first: semanticVersion(sorted), changes: 0 });
+  putObjects(draft, sorted);
+  return draft.state;
 };
 
 /** Enough enterprises must report the attribute with this name and type in the domain (rule S3). */
@@ -87,7 +83,7 @@ const promotionFault = (draft: Draft, { local, attribute }: Promotion, ctx: Rule
  * Applies `catalogue.change`, which is staged for the end of the epoch. Changes in one epoch build
  * on each other.
  */
-export const changeCatalogue = (draft: Draft, command: Change, ctx: RuleContext): Fault | undefined =>
+export const changeCatalogue: Rule<'catalogue.change'> = (draft, command, ctx) =>
   approvalFault('catalogue.change', command, ctx) ?? stageCatalogue(draft, command.statement, ctx);
 
 const needsSql = (change: CatalogueChange): boolean =>
@@ -115,10 +111,10 @@ export const stageCatalogue = (
   if (changes.some(needsSql) && !has(draft, 'sqlReports'))
     return featureInactiveFault('an attribute with a unit, or of kind values or key,', 'sqlReports');
   if (changes.some(needsJoins) && !has(draft, 'joins')) return featureInactiveFault('an identifier', 'joins');
-  const { first, changes: decided, staged } = draft.must('semantics');
+  const { first, changes: decided } = draft.must('semantics');
   if (number !== decided + 1)
     return fault(number <= decided ? 'AlreadyDecided' : 'Conflicts', `change ${decided + 1} of the catalogue is next`);
-  const present = staged ?? draft.must('meta').semanticVersion;
+  const present = latestCatalogueVersion(draft);
   if (base !== present)
     return fault('Conflicts', `the change is of version ${base}; the next one builds on ${present}`);
   for (const change of changes) {

@@ -16,7 +16,7 @@ import { policyKind } from './policy-versions.ts';
 import type { ProposalKindRules } from './proposal-kind.ts';
 import { stageSeat } from '../members/replace-master.ts';
 import { stageReplenishment } from '../budget/replenishment.ts';
-import { catalogueOf, stageCatalogue } from './catalogue-versions.ts';
+import { catalogueOf, latestCatalogueVersion, stageCatalogue } from './catalogue-versions.ts';
 import { policyInForce } from '../common/context.ts';
 import type { ReadableState } from '../common/draft.ts';
 import { has, stageVersion } from '../common/versions.ts';
@@ -48,7 +48,7 @@ const catalogueLine = (change: Exclude<CatalogueChange, { kind: 'setTable' }>, {
 };
 
 const catalogueLines = (state: ReadableState, changes: readonly CatalogueChange[], policy: Policy): string[] => {
-  const before = catalogueOf(state, state.must('semantics').staged ?? state.must('meta').semanticVersion);
+  const before = catalogueOf(state, latestCatalogueVersion(state));
   const after = has(state, 'tables') ? tryChanges(before, changes).catalogue : before;
   return [
     ...connectionDifference(before, after),
@@ -115,12 +115,8 @@ const kinds: { readonly [K in Change['kind']]: ProposalKindRules<ChangeOf<K>> } 
         return 'why' in change ? [`whether ${change.name} may cross domains`] : [];
       }),
     enact: (draft, { changes }, ctx) => {
-      const { changes: decided, staged } = draft.must('semantics');
-      return stageCatalogue(
-        draft,
-        { number: decided + 1, base: staged ?? draft.must('meta').semanticVersion, changes },
-        ctx,
-      )?.message;
+      const number = draft.must('semantics').changes + 1;
+      return stageCatalogue(draft, { number, base: latestCatalogueVersion(draft), changes }, ctx)?.message;
     },
     difference: (state, { changes }, ctx) => catalogueLines(state, changes, policyInForce(ctx)),
   }),

@@ -8,17 +8,15 @@
  * Proposals of one epoch apply in the order in which they were accepted.
  */
 import { encodeCanonical, isCanonicallyEqual } from '../../core/encoding/canonical.ts';
-import type { Command } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { Proposal, ProposalRecord, ProposalVote } from '../../governance/proposal.ts';
 import type { State } from '../../log/state.ts';
 import { committeeOf } from '../../log/succession.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import { Draft, type ReadableState } from '../common/draft.ts';
 import { kindOf } from './proposal-kinds.ts';
 import { buildsProblem } from '../legacy/proposal-support.ts';
 
-type Cast = Extract<Command, { type: 'proposal.vote' }>;
 type Context = Omit<RuleContext, 'state'>;
 
 const MAJORITY = 2;
@@ -42,12 +40,9 @@ const save = (draft: Draft, record: ProposalRecord): void => {
   draft.put('proposal', name, record);
   for (const of of pendingStates) {
     const names = proposalNames(draft, of);
+    const others = names.filter((other) => other !== name);
     if (names.includes(name) !== (record.state === of))
-      draft.put(
-        'index',
-        `proposals/${of}`,
-        record.state === of ? [...names, name] : names.filter((other) => other !== name),
-      );
+      draft.put('index', `proposals/${of}`, record.state === of ? [...others, name] : others);
   }
 };
 const newRecord = (proposal: Proposal, { time }: Context): ProposalRecord => ({
@@ -135,7 +130,7 @@ const tallied = (record: ProposalRecord, ctx: Context): ProposalRecord => {
  * Applies `proposal.vote`. A yes can be changed to a no until the epoch ends. A no is final, so an
  * old ballot can't undo a newer one.
  */
-export const castVote = (draft: Draft, { statement, signature }: Cast, ctx: RuleContext): Fault | undefined => {
+export const castVote: Rule<'proposal.vote'> = (draft, { statement, signature }, ctx) => {
   const { proposal, key, approve, expiry } = statement;
   const stranger = voterProblem(ctx, key);
   if (stranger) return fault('SignatureInvalid', stranger);

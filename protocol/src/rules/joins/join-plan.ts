@@ -1,7 +1,7 @@
 /** Checks the Vaults that a task names against the sides of its join (rules J1, S4). */
 import type { Catalogue } from '../../catalogue/catalogue.ts';
 import { identifiersOf } from '../../catalogue/identifiers.ts';
-import { unapprovedSides } from '../../catalogue/joined-sides.ts';
+import { unapprovedSides } from '../../catalogue/joined-tables.ts';
 import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { JoinedVault } from '../../plan/join.ts';
 import type { Plan } from '../../plan/plan.ts';

@@ -16,7 +16,7 @@ import { budgetShareOfVault } from '../budget/vault-share.ts';
 import type { ReadableState } from '../common/draft.ts';
 import { AGGREGATORS } from '../common/members.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';
-import type { VaultSelectionResult } from '../resolution/vault-selection.ts';
+import { budgetExhausted, type VaultSelectionResult } from '../resolution/vault-selection.ts';
 
 type JoinPlan = Plan & { readonly join: PlanJoin };
 type Asking = Pick<TaskRecord, 'spec' | 'affiliation' | 'joinHosts'>;
@@ -85,10 +85,8 @@ export const selectJoinedVaults = (
   const bounds = tables.map((domain) => state.must('domain', domain).overlapBound);
   const part = budgetShareOfVault(state, plan.usage, Math.max(plan.overlapBound, ...bounds), policy);
   for (const { vault } of vaults) {
-    const { limit, left } = minHeadroom(state, { vault, plan }, task.spec.submitter, part, policy);
-    const asked = plan.microRho;
-    if (left < asked)
-      return no({ code: 'BudgetExhausted', vault, usage: plan.usage, limit, asked, left: left > 0n ? left : 0n });
+    const room = minHeadroom(state, { vault, plan }, task.spec.submitter, part, policy);
+    if (room.left < plan.microRho) return budgetExhausted(vault, room, plan);
   }
   return { ok: true, vaults, leftOut: [], part, joinHosts };
 };

@@ -7,7 +7,7 @@ import { attestData } from '../../attestation/simulated-enclave.ts';
 import { chipOf, MEASUREMENT } from '../../testing/genesis.ts';
 import { digestOf, masterKey } from '../../testing/keys.ts';
 import { World } from '../../testing/world.ts';
-import { COUNTER_WINDOW, counterIdentityOf } from './admit-counter.ts';
+import { COUNTER_WINDOW } from './admit-counter.ts';
 
 const key = digestOf('counter');
 const claim = (
@@ -18,7 +18,7 @@ const claim = (
 ) => {
   const { height, block } = world.state.must('meta');
   const plain = { master: 1, key, sequence: 1, height, block, ...change };
-  const data = counterReportData(counterIdentityOf({ ...plain, ...bound } as CounterStatement, world.genesisDigest));
+  const data = counterReportData({ ...({ ...plain, ...bound } as CounterStatement), genesis: world.genesisDigest });
   const statement = { ...plain, attestation: attestData(chipOf('alder'), data, MEASUREMENT), ...change };
   return {
     type: 'counter.admit' as const,
@@ -56,7 +56,7 @@ describe('N8: a counter is admitted', () => {
     expect(world.faultOf(claim(world, { height: world.height + 1n }))).toBe('Conflicts');
     const attestation = attestData(
       chipOf('alder'),
-      counterReportData(counterIdentityOf(claim(world).statement, world.genesisDigest)),
+      counterReportData({ ...claim(world).statement, genesis: world.genesisDigest }),
       '00'.repeat(48),
     );
     expect(world.faultOf(claim(world, { attestation }))).toBe('AttestationInvalid');

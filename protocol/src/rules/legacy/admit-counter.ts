@@ -4,33 +4,17 @@
  * vote for it, but the records that it wrote are part of the certified state, so a replay must
  * write them too.
  */
-import { counterAttestationFault, type CounterIdentity } from '../../attestation/legacy/counter.ts';
-import type { Command } from '../../log/commands.ts';
-import type { CounterStatement } from '../../log/legacy/counter.ts';
+import { counterAttestationFault } from '../../attestation/legacy/counter.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import { versionHas } from '../../core/protocol-version.ts';
-import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
-import type { Draft } from '../common/draft.ts';
-
-type Admit = Extract<Command, { type: 'counter.admit' }>;
+import { fault, policyOf, type Rule } from '../common/context.ts';
 
 /** The number of heights for which a master's previous counter stayed valid after an admission. */
 export const COUNTER_WINDOW = 8;
 /** A master's next admission had to wait until its previous one had taken effect. */
 const ADMISSION_EVERY = BigInt(COUNTER_WINDOW) + 1n;
 
-export const counterIdentityOf = (
-  { master, key, height, block }: CounterStatement,
-  genesis: string,
-): CounterIdentity => ({
-  genesis,
-  master,
-  key,
-  height,
-  block,
-});
-
-export const admitCounter = (draft: Draft, { statement, signature }: Admit, ctx: RuleContext): Fault | undefined => {
+export const admitCounter: Rule<'counter.admit'> = (draft, { statement, signature }, ctx) => {
   const { master, key, sequence, height } = statement;
   const meta = draft.must('meta');
   const last = draft.get('counter', String(master));
@@ -48,13 +32,8 @@ export const admitCounter = (draft: Draft, { statement, signature }: Admit, ctx:
     return fault('SignatureInvalid', `master ${master} did not sign for this counter`);
   const policy = policyOf(ctx, meta.policyVersion);
   const now = versionHas(meta.protocolVersion, 'moreHardware') ? { from: ctx.time, until: ctx.time } : undefined;
-  const bad = counterAttestationFault(
-    statement.attestation,
-    counterIdentityOf(statement, ctx.genesisDigest),
-    ctx.genesis,
-    policy,
-    now,
-  );
+  const identity = { ...statement, genesis: ctx.genesisDigest };
+  const bad = counterAttestationFault(statement.attestation, identity, ctx.genesis, policy, now);
   if (bad)
     return fault(
       'AttestationInvalid',

@@ -5,7 +5,7 @@
 import type { Rejection } from '../../core/rejection.ts';
 import { decodeReportPlan, NO_PLAN } from '../../sql/encoding.ts';
 import { isJoin } from '../../sql/join/plan.ts';
-import { PlanError } from '../../sql/problem.ts';
+import { malformed, PlanError } from '../../sql/problem.ts';
 import { NEWEST_PROTOCOL, versionHas } from '../../core/protocol-version.ts';
 
 const FUNCTIONS = `and or not isNull eq ne lt le gt ge same add subtract multiply divide modulo negate abs toDecimal
@@ -58,8 +58,7 @@ const isKnown = (part: unknown): boolean => {
 
 /** Release 5's schema lacks the functions of `textEdits`. Canonical JSON spells each in one way. */
 export const checkTextEdits = (sqlPlan: string, version = NEWEST_PROTOCOL): void => {
-  if (!versionHas(version, 'textEdits') && /"op":"(splitPart|replace)"/.test(sqlPlan))
-    throw new PlanError('Malformed', NO_PLAN);
+  if (!versionHas(version, 'textEdits') && /"op":"(splitPart|replace)"/.test(sqlPlan)) throw malformed(NO_PLAN);
 };
 
 /** Undefined also for a text that is no plan at all, which the resolution rejects by itself. */

@@ -3,15 +3,12 @@
  * N3, C5; ADR 0032). The enterprise's own key controls its funds and can thus stay outside the
  * cluster. Appointments are numbered, and each permanently replaces the previous one.
  */
-import type { Command } from '../../log/commands.ts';
 import { verifyStatement, type StatementKind } from '../../core/statements.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
-import type { Draft, ReadableState } from '../common/draft.ts';
+import { fault, type Rule, type RuleContext } from '../common/context.ts';
+import type { ReadableState } from '../common/draft.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
-type Appoint = Extract<Command, { type: 'agent.appoint' }>;
-
-export const appointAgent = (draft: Draft, { statement, signature }: Appoint, ctx: RuleContext): Fault | undefined => {
+export const appointAgent: Rule<'agent.appoint'> = (draft, { statement, signature }, ctx) => {
   if (!has(draft, 'agentKeys')) return featureInactiveFault('agent.appoint', 'agentKeys');
   const { enterprise, key, number } = statement;
   const actor = draft.get('actor', enterprise);

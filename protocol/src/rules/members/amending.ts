@@ -1,19 +1,15 @@
 /** An actor amends its Kubernetes users by its signature, and its chips by vote (rules N5, A2). */
 import { verifyStatement } from '../../core/statements.ts';
 import { areChipsSignedBy, type ChipsChange } from '../../governance/membership.ts';
-import type { Command } from '../../log/commands.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
-import type { Draft } from '../common/draft.ts';
+import { fault, type Rule } from '../common/context.ts';
 import { featureInactiveFault, has } from '../common/versions.ts';
 import type { ProposalKindRules } from '../governance/proposal-kind.ts';
 import { numberFault, sharedChipLines } from './joining.ts';
 
-type Amend = Extract<Command, { type: 'actor.amend' }>;
-
 /** A refused Registration is tried again when a master restarts, so it must not stay valid. */
 const MAX_VALIDITY_MS = 3_600_000;
 
-export const amendUsers = (draft: Draft, { statement, signature }: Amend, ctx: RuleContext): Fault | undefined => {
+export const amendUsers: Rule<'actor.amend'> = (draft, { statement, signature }, ctx) => {
   if (!has(draft, 'amendments')) return featureInactiveFault('actor.amend', 'amendments');
   const { number, expiry, kubernetesUsers } = statement;
   const actor = draft.get('actor', statement.actor);

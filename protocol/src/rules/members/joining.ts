@@ -4,7 +4,7 @@
  * new name escapes none of them.
  */
 import { formatSym } from '../../core/amounts.ts';
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { economyOf } from '../../economy/parameters.ts';
 import { equalBytes } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
@@ -13,14 +13,14 @@ import { MAX_ACTORS } from '../../governance/genesis.ts';
 import { addressOf } from '../../core/keys.ts';
 import type { Admission, Registration } from '../../governance/membership.ts';
 import type { Records } from '../../log/state.ts';
-import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyInForce, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { bondedBy } from '../settlement/chain-leaves.ts';
 import { ADMITTED, AGGREGATORS, enterprisesIn, REGISTERED } from '../common/members.ts';
 import { enqueue, queueLength } from '../common/queue.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
-type Register = Extract<Command, { type: 'actor.register' }>;
+type Register = CommandOf<'actor.register'>;
 type Actor = Records['actor'];
 type Group = Pick<RuleContext, 'genesis'>;
 
@@ -133,7 +133,7 @@ const enrol = (draft: Draft, { address: account, role }: Actor): void => {
     draft.put('escrow', account, { account, balance: 0n, withdrawing: 0n, locked: 0n, ledgerVersion: 0n });
 };
 
-export const registerActor = (draft: Draft, command: Register, ctx: RuleContext): Fault | undefined => {
+export const registerActor: Rule<'actor.register'> = (draft, command, ctx) => {
   if (!has(draft, 'membership')) return featureInactiveFault('actor.register', 'membership');
   const { statement, signature } = command;
   if (!verifyStatement(statement.publicKey, 'actor.register', ctx.genesisDigest, statement, signature))

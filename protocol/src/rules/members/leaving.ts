@@ -3,12 +3,11 @@
  * 0046). A `leaving` enterprise finishes its tasks and gets no new ones. It becomes `left` at the
  * end of the first epoch in which no task needs it. Its records and its Vaults' odometers are kept.
  */
-import type { Command } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { Dismissal } from '../../governance/membership.ts';
 import type { Records, VaultRecord } from '../../log/state.ts';
 import { isActiveEnterprise } from './active-enterprise.ts';
-import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyInForce, type Rule, type RuleContext } from '../common/context.ts';
 import { domainNames, offeringIndex } from '../common/domain-index.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
 import { dueBefore } from '../common/due-index.ts';
@@ -18,7 +17,6 @@ import { isTerminal } from '../common/lifecycle.ts';
 import { withdrawOffer } from './register-vault.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
-type Leave = Extract<Command, { type: 'enterprise.leave' }>;
 const LEAVING = 'leaving';
 
 /** An applicant leaves at once. A suspended enterprise stays suspended, but frees its slots. */
@@ -31,7 +29,7 @@ const beginToLeave = (draft: Draft, actor: Records['actor']): string | undefined
   return undefined;
 };
 
-export const leave = (draft: Draft, { statement, signature }: Leave, ctx: RuleContext): Fault | undefined => {
+export const leave: Rule<'enterprise.leave'> = (draft, { statement, signature }, ctx) => {
   if (!has(draft, 'membership')) return featureInactiveFault('enterprise.leave', 'membership');
   const { enterprise, number } = statement;
   const actor = draft.get('actor', enterprise);

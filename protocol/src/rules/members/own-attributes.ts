@@ -19,11 +19,6 @@ import type { OwnAttribute } from '../../catalogue/own-attribute-spec.ts';
 const MAX_OWN_ATTRIBUTES_EVER = 64;
 const MAX_BYTES = 64 * 1024;
 
-export type OwnAttributesUpdate =
-  | { readonly ok: true; readonly record: OwnAttributesRecord | undefined }
-  | { readonly ok: false; readonly problem: string };
-const no = (problem: string): OwnAttributesUpdate => ({ ok: false, problem });
-
 const stepOf = (state: OwnAttribute['state']): number => attributeStates.indexOf(state);
 const lastState = ({ life }: OwnAttributeRecord): OwnAttribute['state'] => life.at(-1)!.state;
 
@@ -82,30 +77,30 @@ const declarationProblem = ({ vault, domains, attributes = [] }: VaultOffer): st
 
 /**
  * Returns the record after an offer that takes effect in `epoch`. There is none until the Vault
- * declares an attribute.
+ * declares an attribute. A text says why the offer is invalid.
  */
 export const updateOwnAttributes = (
   known: OwnAttributesRecord | undefined,
   offer: VaultOffer,
   epoch: number,
-): OwnAttributesUpdate => {
+): OwnAttributesRecord | string | undefined => {
   const said = offer.attributes ?? [];
-  if (!known && said.length === 0) return { ok: true, record: undefined };
+  if (!known && said.length === 0) return undefined;
   const problem = declarationProblem(offer);
-  if (problem !== undefined) return no(problem);
+  if (problem !== undefined) return problem;
   const before = new Map(inEffect(known, epoch).map((record) => [record.definition.name, record]));
   const attributes: OwnAttributeRecord[] = [];
   for (const attribute of said) {
     const next = withNext(before.get(attribute.name), attribute, epoch);
-    if (typeof next === 'string') return no(next);
+    if (typeof next === 'string') return next;
     attributes.push(next);
     before.delete(attribute.name);
   }
   for (const record of before.values()) attributes.push(leftOut(record, epoch));
   if (attributes.length > MAX_OWN_ATTRIBUTES_EVER)
-    return no(`a Vault has at most ${MAX_OWN_ATTRIBUTES_EVER} attributes of its own, retired ones among them`);
+    return `a Vault has at most ${MAX_OWN_ATTRIBUTES_EVER} attributes of its own, retired ones among them`;
   const record = { attributes: attributes.toSorted((a, b) => (a.definition.name < b.definition.name ? -1 : 1)) };
   return encodeCanonical(record).length <= MAX_BYTES
-    ? { ok: true, record }
-    : no(`the Vault's own attributes take more than ${MAX_BYTES} bytes`);
+    ? record
+    : `the Vault's own attributes take more than ${MAX_BYTES} bytes`;
 };

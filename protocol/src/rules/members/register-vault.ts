@@ -3,14 +3,16 @@
  * C5). Revisions only increase, so an old offer can't be replayed. The enterprise and the noise
  * key's commitment never change.
  */
+import { firstFound } from '../../core/lists.ts';
+import { INTRODUCED_IN, type ProtocolFeature } from '../../core/protocol-version.ts';
 import { permanentSlotFault } from '../legacy/permanent-slots.ts';
-import { MAX_OFFERED_FIELDS, type Command, type VaultOffer } from '../../log/commands.ts';
+import { MAX_OFFERED_FIELDS, type CommandOf, type VaultOffer } from '../../log/commands.ts';
 import { equalBytes } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { VaultRecord } from '../../log/state.ts';
 import { isSignedByEnterprise } from './agents.ts';
-import { fault, policyInForce, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyInForce, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { journalFault, recordJournalHead } from '../execution/journal.ts';
 import { updateOwnAttributes } from './own-attributes.ts';
@@ -20,7 +22,7 @@ import { joinedIndex, offeringIndex } from '../common/domain-index.ts';
 import { endWithdrawnJoins } from '../joins/withdrawal.ts';
 import { has } from '../common/versions.ts';
 
-type Register = Extract<Command, { type: 'vault.register' }>;
+type Register = CommandOf<'vault.register'>;
 
 const enterpriseFault = (draft: Draft, { offer, signature }: Register, ctx: RuleContext): Fault | undefined => {
   const actor = draft.get('actor', offer.enterprise);
@@ -71,36 +73,28 @@ const domainFault = (draft: Draft, vault: string, name: string, policy: Policy):
 };
 const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | undefined => {
   const names = domainNames(offer);
-  if (new Set(names).size !== names.length) return fault('OfferInvalid', `${offer.vault} names a domain twice`);
-  if (offer.programs && !has(draft, 'offeredPrograms'))
-    return fault('OfferInvalid', `${offer.vault} names its programs, which takes version 4 of the protocol`);
-  if (offer.period && !has(draft, 'offeredPeriod'))
-    return fault('OfferInvalid', `${offer.vault} names its period, which takes version 4 of the protocol`);
-  if (offer.matching && !has(draft, 'joins'))
-    return fault('OfferInvalid', `${offer.vault} names partners for joins, which takes version 4 of the protocol`);
-  if (offer.matching?.neutralHost !== undefined && !has(draft, 'neutralHosts'))
-    return fault('OfferInvalid', `${offer.vault} asks for a neutral host, which takes version 6 of the protocol`);
-  if (offer.labels && !has(draft, 'chosenVaults'))
-    return fault('OfferInvalid', `${offer.vault} has labels, which takes version 4 of the protocol`);
-  if (offer.sharedNoise && !has(draft, 'sharedNoise'))
-    return fault('OfferInvalid', `${offer.vault} shares noise, which takes version 4 of the protocol`);
   const fields = offer.domains.flatMap((domain) => domain.fields ?? []);
-  if (fields.length > 0 && !has(draft, 'offeredFields'))
-    return fault('OfferInvalid', `${offer.vault} names its fields, which takes version 5 of the protocol`);
-  if (fields.length > MAX_OFFERED_FIELDS)
-    return fault('OfferInvalid', `${offer.vault} names more than ${MAX_OFFERED_FIELDS} fields`);
-  if (offer.rules && !has(draft, 'sealedRules'))
-    return fault('OfferInvalid', `${offer.vault} shows its rules, which takes version 5 of the protocol`);
   const limited = (offer.limits ?? []).map(({ usage }) => usage);
-  if (new Set(limited).size !== limited.length) return fault('OfferInvalid', `${offer.vault} limits a usage twice`);
+  const needs = (feature: ProtocolFeature, what: string): string | false =>
+    !has(draft, feature) && `${what}, which takes version ${INTRODUCED_IN[feature]} of the protocol`;
+  const problem = [
+    new Set(names).size !== names.length && 'names a domain twice',
+    offer.programs && needs('offeredPrograms', 'names its programs'),
+    offer.period && needs('offeredPeriod', 'names its period'),
+    offer.matching && needs('joins', 'names partners for joins'),
+    offer.matching?.neutralHost !== undefined && needs('neutralHosts', 'asks for a neutral host'),
+    offer.labels && needs('chosenVaults', 'has labels'),
+    offer.sharedNoise && needs('sharedNoise', 'shares noise'),
+    fields.length > 0 && needs('offeredFields', 'names its fields'),
+    fields.length > MAX_OFFERED_FIELDS && `names more than ${MAX_OFFERED_FIELDS} fields`,
+    offer.rules && needs('sealedRules', 'shows its rules'),
+    new Set(limited).size !== limited.length && 'limits a usage twice',
+  ].find(Boolean);
+  if (problem) return fault('OfferInvalid', `${offer.vault} ${problem}`);
   const policy = policyInForce(ctx);
   if (offer.sizeBand >= policy.fees.query.perSizeBand.length)
     return fault('OfferInvalid', `size band ${offer.sizeBand} has no price`);
-  for (const name of names) {
-    const found = domainFault(draft, offer.vault, name, policy);
-    if (found) return found;
-  }
-  return undefined;
+  return firstFound(names, (name) => domainFault(draft, offer.vault, name, policy));
 };
 
 const indexed = (list: readonly string[], name: string): readonly string[] =>
@@ -126,7 +120,7 @@ export const withdrawOffer = (draft: Draft, offer: VaultOffer): void =>
 const domainNames = (offer: VaultOffer | undefined): readonly string[] =>
   (offer?.domains ?? []).map(({ name }) => name);
 
-export const registerVault = (draft: Draft, command: Register, ctx: RuleContext): Fault | undefined => {
+export const registerVault: Rule<'vault.register'> = (draft, command, ctx) => {
   const { offer } = command;
   const known = draft.get('vault', offer.vault);
   const found =
@@ -136,8 +130,8 @@ export const registerVault = (draft: Draft, command: Register, ctx: RuleContext)
     journalFault(draft, offer.vault, offer.journal);
   if (found) return found;
   const own = updateOwnAttributes(draft.get('own', offer.vault), offer, draft.must('meta').epoch + 1);
-  if (!own.ok) return fault('OfferInvalid', own.problem);
-  if (own.record) draft.put('own', offer.vault, own.record);
+  if (typeof own === 'string') return fault('OfferInvalid', own);
+  if (own) draft.put('own', offer.vault, own);
   changeIndex(draft, offer.vault, known?.removedAt === undefined ? domainNames(known) : [], domainNames(offer));
   draft.put('vault', offer.vault, { ...offer, registeredAt: ctx.height });
   recordJournalHead(draft, offer.vault, offer.journal);

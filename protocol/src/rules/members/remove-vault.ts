@@ -3,27 +3,20 @@
  * ADR 0029). No new task selects it, and running tasks continue without it at once. Its record and
  * odometers are kept, and apply again if it is registered again.
  */
-import type { Command } from '../../log/commands.ts';
-import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
+import type { VaultPart } from '../../task/task-record.ts';
 import { isIn, isReleased, isUnreleased, type DispatchedTask, type ResolvedTask } from '../../task/task-stages.ts';
 import { isSignedByEnterprise } from './agents.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { tasksUnderWay } from '../common/under-way.ts';
 import { endTask, withoutReservation } from '../execution/ending.ts';
-import { saveTask } from '../common/lifecycle.ts';
+import { saveTask, withPart } from '../common/lifecycle.ts';
 import { withdrawOffer } from './register-vault.ts';
 import { fixSurvivors } from '../execution/release.ts';
 import { afterAnswer } from '../execution/vault-answer.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
-type Remove = Extract<Command, { type: 'vault.remove' }>;
 const REFUSAL = { code: 'VaultRemoved', message: 'its enterprise removed this Vault' };
-
-const withPart = <Task extends TaskRecord>(task: Task, part: VaultPart, next: VaultPart): Task => ({
-  ...task,
-  parts: task.parts.map((p) => (p === part ? next : p)),
-});
 
 /** Treats the Vault as having refused, whatever it answered. */
 const dropBeforeDispatch = (draft: Draft, task: ResolvedTask, part: VaultPart, ctx: RuleContext): void => {
@@ -49,7 +42,7 @@ const goOnWithout = (draft: Draft, vault: string, uid: string, ctx: RuleContext)
   if (isIn(task, 'dispatched') && !task.survivors && isUnreleased(part)) dropAfterDispatch(draft, task, part, ctx);
 };
 
-export const removeVault = (draft: Draft, { statement, signature }: Remove, ctx: RuleContext): Fault | undefined => {
+export const removeVault: Rule<'vault.remove'> = (draft, { statement, signature }, ctx) => {
   if (!has(draft, 'vaultRemoval')) return featureInactiveFault('vault.remove', 'vaultRemoval');
   const { vault, revision } = statement;
   const known = draft.get('vault', vault);

@@ -7,17 +7,17 @@
  * enough to prove the handover (succession.ts).
  */
 import type { Block } from '../../log/block.ts';
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import type { Genesis } from '../../governance/genesis.ts';
 import { committeeKey, encodeCommittee } from '../../economy/settlement-layout.ts';
 import type { State } from '../../log/state.ts';
 import { committeeOf } from '../../log/succession.ts';
 import { approvalFault } from '../common/approvals.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 
-type Replace = Extract<Command, { type: 'master.replace' }>;
+type Replace = CommandOf<'master.replace'>;
 
 /** A current or former master's key, or a recovery key, can't become a new master's key. */
 const isUsed = (genesis: Genesis, key: string): boolean => {
@@ -28,7 +28,7 @@ const isUsed = (genesis: Genesis, key: string): boolean => {
 /**
  * Applies `master.replace`, which takes effect at the end of the epoch. Only one can be pending.
  */
-export const replaceMaster = (draft: Draft, command: Replace, ctx: RuleContext): Fault | undefined =>
+export const replaceMaster: Rule<'master.replace'> = (draft, command, ctx) =>
   approvalFault('master.replace', command, ctx) ?? stageSeat(draft, command.statement, ctx);
 
 export const stageSeat = (
@@ -59,11 +59,7 @@ export const stageSeat = (
  * Applies `replacement.withdraw`. It names the exact pending replacement, so its approvals can't
  * undo a later one.
  */
-export const withdrawReplacement = (
-  draft: Draft,
-  command: Extract<Command, { type: 'replacement.withdraw' }>,
-  ctx: RuleContext,
-): Fault | undefined => {
+export const withdrawReplacement: Rule<'replacement.withdraw'> = (draft, command, ctx) => {
   const unapproved = approvalFault('replacement.withdraw', command, ctx);
   if (unapproved) return unapproved;
   const { master, publicKey } = command.statement.terms;

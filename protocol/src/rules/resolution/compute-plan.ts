@@ -4,11 +4,11 @@
  */
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
+import { scoreOfProbability } from '../../plan/models/learners.ts';
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { epsilonShare } from '../../plan/output-noise.ts';
 import type { PlanFeature } from '../../plan/models/plan.ts';
-import { resolveFeatures, resolveModel } from './model-plan.ts';
-import { scoreOfProbability } from '../../plan/models/score.ts';
+import { resolveFeatures, resolveModel, type Using } from './model-plan.ts';
 import {
   keptColumn,
   type PlanCompute,
@@ -34,10 +34,6 @@ import {
 } from './semantics.ts';
 import { resolveRows, type Checking } from './sql-plan.ts';
 
-interface Using<T> {
-  readonly value: T;
-  readonly used: readonly Derived[];
-}
 /** The records that a task reads. */
 export interface RecordSelection {
   readonly semantics: Semantics;
@@ -221,17 +217,12 @@ export const resolveCompute = (
     output: outputOf(asked.output, program.value.value, rhoOfEpsilon(share)),
     ...(asked.kept && { kept: { submitter: terms.submitter, ...asked.kept } }),
   };
-  return computePlan(
-    terms,
-    policy,
-    records.value,
-    { value, used: program.value.used },
-    {
-      epsilon,
-      microRho: (vector ? 2n : 1n) * rhoOfEpsilon(share),
-      ...(audience && { audience: { expiresSeconds: audience.expiresSeconds } }),
-    },
-  );
+  const rest = {
+    epsilon,
+    microRho: (vector ? 2n : 1n) * rhoOfEpsilon(share),
+    ...(audience && { audience: { expiresSeconds: audience.expiresSeconds } }),
+  };
+  return computePlan(terms, policy, records.value, { value, used: program.value.used }, rest);
 };
 
 /** The row's one column is the score by which the best are chosen. Without `best`, 1 selects. */

@@ -17,8 +17,8 @@ import { World } from '../../testing/world.ts';
 import { dayNumber } from '../../core/dates.ts';
 import { moduleBytes, moduleDigest } from '../admission/modules.ts';
 import { failedPrice, priceOf } from '../admission/pricing.ts';
+import { resolveTerms } from '../classes/task-classes.ts';
 import { encodeLogged, replayNext, replayStart } from '../replay.ts';
-import { resolveTerms } from './plan-of-terms.ts';
 
 const genesis = aGenesis({ catalogue: aCatalogueOfNumbers() });
 const aWorld = (sizeBand?: number): World => offerCompute(World.ready(genesis), sizeBand);

@@ -5,6 +5,7 @@
  */
 import {
   canBeGroupable,
+  groupNames,
   type CanonicalAttribute,
   type DerivationRule,
   type QueryAttribute,
@@ -22,8 +23,10 @@ type ListedRule = RuleOf<'bucket' | 'boolean' | 'values' | 'listedNumbers' | 'nu
 export type HashKeyOf = (attribute: string) => string;
 
 const sortedUnique = (values: readonly string[]): string[] => [...new Set(values)].toSorted();
-const invalid = (attribute: string, problem: string): Resolved<Alternatives> =>
+const invalid = (attribute: string, problem: string): Resolved<never> =>
   refused({ code: 'PredicateInvalid', attribute, problem });
+const tooFine = (attribute: string, asked: number, finest: number, unit: string): Resolved<never> =>
+  refused({ code: 'GranularityExceeded', attribute, asked: `${asked} ${unit}(s)`, finest: `${finest} ${unit}s` });
 
 /** Returns the distinct requested groups. Rejects unknown groups and too fine a selection. */
 const groupsAsked = (
@@ -31,20 +34,13 @@ const groupsAsked = (
   known: readonly string[],
   predicate: Predicate,
 ): Resolved<readonly string[]> => {
-  if (!predicate.in)
-    return refused({ code: 'PredicateInvalid', attribute: name, problem: 'it has buckets; name some in "in"' });
+  if (!predicate.in) return invalid(name, 'it has buckets; name some in "in"');
   const asked = sortedUnique(predicate.in);
   const unknown = asked.find((group) => !known.includes(group));
   if (unknown !== undefined)
     return refused({ code: 'UnknownBucket', attribute: name, bucket: unknown, known: known.slice(0, MAX_CELLS) });
   const finest = granularity.minimumBuckets ?? 1;
-  if (asked.length >= finest) return resolved(asked);
-  return refused({
-    code: 'GranularityExceeded',
-    attribute: name,
-    asked: `${asked.length} bucket(s)`,
-    finest: `${finest} buckets`,
-  });
+  return asked.length >= finest ? resolved(asked) : tooFine(name, asked.length, finest, 'bucket');
 };
 
 /**
@@ -54,30 +50,19 @@ const groupsAsked = (
 const asBuckets = (rule: ListedRule): RuleOf<'bucket'> => {
   if (rule.kind === 'bucket') return rule;
   const { from } = rule;
+  const single = (name: string, value = name) => ({ name, values: [value] });
   if (rule.kind === 'nullableBoolean')
-    return {
-      kind: 'bucket',
-      from,
-      buckets: [
-        { name: 'true', values: ['1'] },
-        { name: 'false', values: ['0'] },
-      ],
-    };
+    return { kind: 'bucket', from, buckets: [single('true', '1'), single('false', '0')] };
   const { values } = rule;
   if (rule.kind === 'listedNumbers')
-    return {
-      kind: 'bucket',
-      from,
-      buckets: values.map((name) => ({ name, values: [String(scaledNumber(name, rule.places))] })),
-    };
+    return { kind: 'bucket', from, buckets: values.map((name) => single(name, `${scaledNumber(name, rule.places)}`)) };
   if (rule.kind === 'boolean') return { kind: 'bucket', from, buckets: [{ name: 'true', values }], otherwise: 'false' };
-  const buckets = values.filter((value) => value !== rule.otherwise).map((value) => ({ name: value, values: [value] }));
+  const buckets = values.filter((value) => value !== rule.otherwise).map((value) => single(value));
   return { kind: 'bucket', from, buckets, otherwise: rule.otherwise };
 };
 
 const inBuckets = (attribute: QueryAttribute, rule: RuleOf<'bucket'>, predicate: Predicate): Resolved<Alternatives> => {
-  const rest = rule.otherwise === undefined ? [] : [rule.otherwise];
-  const found = groupsAsked(attribute, [...rule.buckets.map(({ name }) => name), ...rest], predicate);
+  const found = groupsAsked(attribute, groupNames(rule), predicate);
   if (!found.ok) return found;
   const asked = found.value;
   const column = rule.from;
@@ -98,7 +83,7 @@ const inBands = (
   rule: RuleOf<'threshold'>,
   predicate: Predicate,
 ): Resolved<Alternatives> => {
-  const names = [rule.below, ...rule.bands.map(({ name }) => name)];
+  const names = groupNames(rule);
   const found = groupsAsked(attribute, names, predicate);
   if (!found.ok) return found;
   const bounds = rule.bands.map(({ atLeast }) => atLeast);
@@ -124,35 +109,20 @@ const inHashGroups = (
   predicate: Predicate,
   keyOf: HashKeyOf,
 ): Resolved<Alternatives> => {
-  const known = Array.from({ length: groups }, (_, i) => `${i}`);
-  const found = groupsAsked(attribute, known, predicate);
+  const found = groupsAsked(attribute, groupNames(attribute.derivation), predicate);
   if (!found.ok) return found;
   const asked = found.value.map(Number).toSorted((a, b) => a - b);
   return resolved([{ op: 'hash', column: from, key: keyOf(attribute.name), groups, in: asked }]);
 };
 
-const inDays = (
-  {
-    name,
-    derivation,
-    granularity,
-  }: Pick<QueryAttribute, 'name' | 'granularity'> & { readonly derivation: { readonly from: string } },
-  { from, until }: Predicate,
-): Resolved<Alternatives> => {
+const inDays = (name: string, column: string, finest: number, { from, until }: Predicate): Resolved<Alternatives> => {
   if (from === undefined || until === undefined) return invalid(name, 'it is a date; give "from" and "until"');
   const [first, end] = [dayNumber(from), dayNumber(until)];
   if (first === undefined || end === undefined)
     return invalid(name, `${first === undefined ? from : until} is no day of the calendar`);
   if (first >= end) return invalid(name, '"from" must be before "until"');
-  const finest = granularity.minimumDays ?? 1;
-  if (end - first < finest)
-    return refused({
-      code: 'GranularityExceeded',
-      attribute: name,
-      asked: `${end - first} day(s)`,
-      finest: `${finest} days`,
-    });
-  return resolved([{ op: 'days', column: derivation.from, from, until }]);
+  if (end - first < finest) return tooFine(name, end - first, finest, 'day');
+  return resolved([{ op: 'days', column, from, until }]);
 };
 
 /** Translates a predicate into canonical alternatives, of which at least one must hold. */
@@ -181,7 +151,7 @@ export const predicateOf = (
       return invalid(name, `only SQL compares a ${derivation.kind} without a list`);
     case 'aggregate':
       return derivation.unit === 'day'
-        ? inDays({ ...attribute, derivation }, predicate)
+        ? inDays(name, derivation.from, attribute.granularity.minimumDays ?? 1, predicate)
         : invalid(name, 'it is a number: it can be measured, not compared');
   }
 };
@@ -191,7 +161,7 @@ export const predicateOf = (
  * (rule S1). Numbers can only be queried through bands (kind `threshold`).
  */
 export const directPredicateOf = ({ name, type }: CanonicalAttribute, predicate: Predicate): Resolved<Alternatives> => {
-  if (type === 'date') return inDays({ name, granularity: {}, derivation: { from: name } }, predicate);
+  if (type === 'date') return inDays(name, name, 1, predicate);
   if (type === 'integer') return invalid(name, 'it is a number; ask a query attribute with bands instead');
   if (!predicate.in) return invalid(name, 'give its values in "in"');
   return resolved([{ op: 'in', column: name, values: sortedUnique(predicate.in) }]);

@@ -10,8 +10,8 @@ import { call, column, constant, planOf, project, scan, sqlCatalogue, sum } from
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { vaultsPrice } from '../admission/fees.ts';
+import { resolveTerms } from '../classes/task-classes.ts';
 import { asCertified } from './compute-load.ts';
-import { resolveTerms } from './plan-of-terms.ts';
 
 const catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };
 

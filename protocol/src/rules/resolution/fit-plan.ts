@@ -16,7 +16,7 @@ import {
 } from '../../plan/fits/spec.ts';
 import type { PlanFeature, PlanTraining } from '../../plan/models/plan.ts';
 import { MAX_FEATURES, MAX_ROUNDS } from '../../plan/models/spec.ts';
-import { refused, resolved, type Resolved } from './outcome.ts';
+import { invalid, resolved, type Resolved } from './outcome.ts';
 
 type Option = Exclude<keyof FitSpec, 'kind' | 'columns'>;
 interface KindRules {
@@ -69,8 +69,6 @@ const featuresOf = (kind: FitSpec['kind'], inputs: readonly FitColumn[]): PlanFe
   const [time] = survivalFeatures(inputs.slice(-1));
   return time && inputs.length > 1 ? [...inputs.slice(0, -1).flatMap(termsOf), time] : [];
 };
-
-const invalid = (problem: string): Resolved<PlanTraining> => refused({ code: 'SpecInvalid', problem });
 
 export const fitTraining = (fit: FitSpec): Resolved<PlanTraining> => {
   const problem = fitOptionsProblem(fit, 'spec.fit.');

@@ -19,7 +19,8 @@ export interface FeatureResolver {
   ) => Resolved<{ readonly where: PlanWhere; readonly used: readonly Derived[] }>;
   readonly derive: (attribute: string) => Resolved<Derived>;
 }
-type Found<T> = Resolved<{ readonly value: T; readonly used: readonly Derived[] }>;
+export type Using<T> = { readonly value: T; readonly used: readonly Derived[] };
+type Found<T> = Resolved<Using<T>>;
 
 const text = (value: unknown): string => hex(encodeCanonical(value));
 const daysOf = (where: PlanWhere): Extract<PlanPredicate, { op: 'days' }>[] =>

@@ -28,7 +28,7 @@ import { domainNamed, isWithoutPeople } from '../../catalogue/links.ts';
 import { semanticHashKey } from '../../catalogue/semantic-hash.ts';
 import { directPredicateOf, predicateOf, type HashKeyOf } from './derivation.ts';
 import { nearestName } from '../../core/nearest-name.ts';
-import { all, refused, resolved, type ColumnRead, type Derived, type Resolved } from './outcome.ts';
+import { all, invalid, refused, resolved, type ColumnRead, type Derived, type Resolved } from './outcome.ts';
 
 /** The definitions against which a task is resolved (rule S6). */
 export interface Semantics {
@@ -54,13 +54,18 @@ const stateRejection = (
   if (state !== 'retired' && state !== 'superseded') return undefined;
   return { code: 'AttributeRetired', attribute: named, ...(successor === undefined ? {} : { successor }) };
 };
+const hint = (wanted: string, known: readonly { readonly name: string }[]): { readonly nearest?: string } => {
+  const names = known.map(({ name }) => name);
+  const nearest = nearestName(wanted, names);
+  return nearest === undefined ? {} : { nearest };
+};
+
 const unknownAttribute = (catalogue: Catalogue, attribute: string): Rejection => {
   const served = catalogue.queryAttributes.filter(({ state }) => state === 'active' || state === 'deprecated');
   const direct = catalogue.canonicalAttributes.filter(
     ({ state, directlyQueryable }) => directlyQueryable && state === 'active',
   );
-  const nearest = nearestName(attribute, [...served.map(({ name }) => name), ...direct.map(({ name }) => name)]);
-  return { code: 'UnknownAttribute', attribute, ...(nearest === undefined ? {} : { nearest }) };
+  return { code: 'UnknownAttribute', attribute, ...hint(attribute, [...served, ...direct]) };
 };
 
 /**
@@ -99,11 +104,9 @@ const deriveOwn = (
   const state = found && stateIn(found, epoch);
   const derived = found && state && deriveOwnAttribute(vault, found.definition, state);
   if (derived === undefined || typeof derived === 'string') {
-    const nearest = nearestName(
-      name,
-      attributes.map(({ definition }) => ownName(vault, definition.name)).filter((known) => known !== name),
-    );
-    return refused({ code: 'UnknownAttribute', attribute: name, ...(nearest === undefined ? {} : { nearest }) });
+    const known = attributes.map(({ definition }) => ({ name: ownName(vault, definition.name) }));
+    const others = known.filter((other) => other.name !== name);
+    return refused({ code: 'UnknownAttribute', attribute: name, ...hint(name, others) });
   }
   const { attribute, canonical } = derived;
   const retired = stateRejection(name, attribute);
@@ -133,10 +136,6 @@ const nameOf = ({ attribute, canonical }: Derived): string => attribute?.name ??
 
 /** A list of alternatives, of which at least one must hold. */
 type Condition = readonly Predicate[];
-const conditionsOf = ({ where, anyOf = [] }: Pick<Query, 'where' | 'anyOf'>): readonly Condition[] => [
-  ...where.map((predicate) => [predicate]),
-  ...anyOf,
-];
 
 /**
  * Rejects two conditions on one source, whose intersection could be finer than allowed (rule S2).
@@ -199,13 +198,10 @@ export const resolveWhere = (
 ): Resolved<{ where: Plan['where']; used: readonly Derived[] }> => {
   const { catalogue } = semantics;
   const domain = domainNamed(catalogue, query.domain);
-  if (!domain) return refused(unknownDomain(catalogue, query.domain));
-  if (isWithoutPeople(domain))
-    return refused({
-      code: 'SpecInvalid',
-      problem: `${domain.name} has no people; join it to a table that links to it`,
-    });
-  const conditions = conditionsOf(query);
+  if (!domain)
+    return refused({ code: 'UnknownDomain', domain: query.domain, ...hint(query.domain, catalogue.domains) });
+  if (isWithoutPeople(domain)) return invalid(`${domain.name} has no people; join it to a table that links to it`);
+  const conditions = [...query.where.map((predicate) => [predicate]), ...(query.anyOf ?? [])];
   const used = all(
     conditions.map((condition) => all(condition.map(({ attribute }) => derive(semantics, query.domain, attribute)))),
   );
@@ -244,14 +240,6 @@ const readsOf = (used: readonly Derived[]): readonly ColumnRead[] => {
     ...(derived.crosses && { from: derived.canonical.domain }),
   }));
   return [...new Map(reads.map((read) => [`${read.table} ${read.column}`, read])).values()];
-};
-
-const unknownDomain = (catalogue: Catalogue, domain: string): Rejection => {
-  const nearest = nearestName(
-    domain,
-    catalogue.domains.map(({ name }) => name),
-  );
-  return { code: 'UnknownDomain', domain, ...(nearest === undefined ? {} : { nearest }) };
 };
 
 export const semanticsOf = (catalogue: Catalogue, epoch: number, own: OwnAttributesOf): Semantics => {

@@ -8,7 +8,7 @@ import { aCatalogue, aGenesis, aPolicy } from '../../testing/genesis.ts';
 import { call, column, date, planOf, project, scan, sqlCatalogue } from '../../testing/sql/sql.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
-import { resolveTerms } from './plan-of-terms.ts';
+import { resolveTerms } from '../classes/task-classes.ts';
 
 const VISIT = 'retail.visit';
 const oneTable: Catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };

@@ -21,7 +21,7 @@ import {
 import { aTask, type TaskBuilder } from '../../testing/task.ts';
 import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
-import { resolveTerms } from './plan-of-terms.ts';
+import { resolveTerms } from '../classes/task-classes.ts';
 
 const catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };
 const aWorld = (protocolVersion = 4): World => World.ready(aGenesis({ catalogue, protocolVersion }));

@@ -15,14 +15,14 @@ import { joinWork } from '../../sql/join/circuit.ts';
 import { isJoin, type JoinPlan, type ResolvedJoin } from '../../sql/join/plan.ts';
 import { MAX_SQL_OUTPUT_VALUES, outputSize } from '../../sql/layout.ts';
 import { isLinkedName, linkedColumn } from '../../sql/linked-columns.ts';
-import { scannedColumns, tablesIn, type Scanning } from '../../sql/plan-tables.ts';
+import { scannedColumns, tablesIn, type Columns, type Scanning } from '../../sql/plan-tables.ts';
 import type { SqlPlan } from '../../sql/plan.ts';
-import { PlanError } from '../../sql/problem.ts';
+import { malformed, PlanError, tooLarge } from '../../sql/problem.ts';
 import { givesRows } from '../../sql/rows-plan.ts';
 import { withSources, type ResolvedSql } from '../../sql/sources.ts';
-import { columnOf, tablesOf, type Table } from '../../sql/tables.ts';
+import { columnOf, tablesOf } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
-import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
+import { all, invalid, resolved, type Derived, type Resolved } from './outcome.ts';
 import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './semantics.ts';
 import { checkTextEdits } from '../legacy/plan-words.ts';
 
@@ -31,12 +31,14 @@ const MAX_RESULT_BYTES = 850 * 1024;
 const BYTES_PER_NUMBER = 72;
 /** A Vault joins each of them to all rows of the table before any slice runs. */
 const MAX_LINKED_COLUMNS = 64;
+/** SQL has conditions and cells of its own. */
+const ONE_CELL = { where: [], group: ALL, cellsPerSubject: 1 };
 
 const checkProofSize = (terms: object, plan: object, numbers: number): void => {
   const bytes = 2 * encodeCanonical([terms, plan]).length + BYTES_PER_NUMBER * numbers;
   if (bytes <= MAX_RESULT_BYTES) return;
   const problem = `the result and its proof could take ${bytes} bytes, above ${MAX_RESULT_BYTES}; split the report`;
-  throw new PlanError('TooLarge', problem);
+  throw tooLarge(problem);
 };
 
 /** The plugin calls it before it has all terms, so it takes any that encode. Throws PlanError. */
@@ -47,7 +49,6 @@ export interface Checking extends Semantics {
   /** The version of the protocol whose checks apply. */
   readonly version: number;
 }
-type Columns = Pick<Table, 'name' | 'columns'>;
 
 const checkedReport = (plan: SqlPlan, tables: readonly Columns[], { keyOf, version }: Checking): ResolvedSql => {
   checkPlan(plan, tables, version);
@@ -78,10 +79,7 @@ const resolveScans = (
     if (!known.ok) return known;
     const names = scannedColumns(part, domain);
     if (names.filter(isLinkedName).length > MAX_LINKED_COLUMNS && domainNamed(semantics.catalogue, domain)?.links)
-      throw new PlanError(
-        'TooLarge',
-        `it joins more than ${MAX_LINKED_COLUMNS} columns to ${domain}; split the report`,
-      );
+      throw tooLarge(`it joins more than ${MAX_LINKED_COLUMNS} columns to ${domain}; split the report`);
     const linkable = names.some(isLinkedName) ? tablesOf(semantics.catalogue) : [];
     const linked = names.flatMap((name) => linkedColumn(linkable, domain, name) ?? []);
     const own = names.filter((name) => !linked.some((column) => column.name === name));
@@ -98,7 +96,7 @@ const resolveScans = (
     tables.push({ name: domain, columns: [...columns, ...linked] });
   }
   const apart = parts.map((part) => unapprovedTables(semantics.catalogue, tablesIn(part))).find(Boolean);
-  if (apart) throw new PlanError('Malformed', `governance has not let ${apart.join(' and ')} go together`);
+  if (apart) throw malformed(`governance has not let ${apart.join(' and ')} go together`);
   return resolved({ used, tables });
 };
 
@@ -114,15 +112,8 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, pol
   const microRho = rhoOfEpsilon(epsilon);
   checkBudget(plan, microRho);
   checkResultSize(terms, sql);
-  const resolution = resolutionOf(terms, semantics, policy, used, {
-    domain: tables[0]!.name,
-    where: [],
-    group: ALL,
-    cellsPerSubject: 1,
-    sql,
-    epsilon,
-    microRho,
-  });
+  const asked = { domain: tables[0]!.name, ...ONE_CELL, sql, epsilon, microRho };
+  const resolution = resolutionOf(terms, semantics, policy, used, asked);
   const sides = isJoin(sql) ? { identifier: sql.identifier, tables: parts.map(tablesIn) } : undefined;
   const joined = withJoin(resolution, terms, sides, semantics.catalogue, policy);
   // The circuit has a size only once each side has its Vaults.
@@ -134,8 +125,7 @@ const orRefused = (resolve: () => Resolved<Resolution>): Resolved<Resolution> =>
   try {
     return resolve();
   } catch (error) {
-    if (error instanceof PlanError)
-      return refused({ code: 'SpecInvalid', problem: `spec.sqlPlan is refused: ${error.message}` });
+    if (error instanceof PlanError) return invalid(`spec.sqlPlan is refused: ${error.message}`);
     throw error;
   }
 };
@@ -158,11 +148,10 @@ export const resolveRows = (
   orRefused(() => {
     const plan = decodeSignedPlan(terms.sqlPlan ?? '');
     checkTextEdits(terms.sqlPlan ?? '', semantics.version);
-    if (!givesRows(plan)) throw new PlanError('Malformed', 'it is a report, and this task takes a row for each person');
+    if (!givesRows(plan)) throw malformed('it is a report, and this task takes a row for each person');
     const { length: given } = plan.rows.columns;
     const taken = compute.program.kind === 'module' ? 0 : featuresOf(compute.program).length;
-    if (given !== taken)
-      throw new PlanError('Malformed', `its rows have ${given} columns, and the task takes ${taken}`);
+    if (given !== taken) throw malformed(`its rows have ${given} columns, and the task takes ${taken}`);
     const scans = resolveScans([plan], semantics);
     if (!scans.ok) return scans;
     const { used, tables } = scans.value;
@@ -170,6 +159,6 @@ export const resolveRows = (
     const sql = withSources(plan, tables, semantics.keyOf);
     // The rounds of a training differ in length, and all of them must fit.
     checkProofSize(terms, { sql, compute }, compute.output.kind === 'vector' ? MAX_SQL_OUTPUT_VALUES : 1);
-    const asked = { domain: plan.domain, where: [], group: ALL, cellsPerSubject: 1, sql, compute, ...rest };
+    const asked = { domain: plan.domain, ...ONE_CELL, sql, compute, ...rest };
     return withJoin(resolutionOf(terms, semantics, policy, used, asked), terms, undefined, semantics.catalogue, policy);
   });

@@ -3,6 +3,10 @@
  * `spec.round` alone, so each Vault and `verify` can derive it independently.
  */
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
+import { trainingOf, type PlanCompute, type PlanVector } from '../../plan/compute-plan.ts';
+import type { PlanTraining } from '../../plan/models/plan.ts';
+import { roundOf, roundRho } from '../../plan/models/training.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { resolveTraining } from './model-plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { FitSpec } from '../../plan/fits/spec.ts';
@@ -12,7 +16,6 @@ import { computePlan, resolveModule, resolveRecords, featureResolverOf } from '.
 import { fitTraining } from './fit-plan.ts';
 import { invalid, resolved, type Resolved } from './outcome.ts';
 import type { Resolution, Semantics } from './semantics.ts';
-import { roundOutputs, roundPlans } from './round-plans.ts';
 import { resolveRows, type Checking } from './sql-plan.ts';
 
 const tooManyRounds = (rounds: number): Resolved<Resolution> =>
@@ -70,4 +73,30 @@ export const resolveTrain = (
   if ((from === undefined) !== (number === 1)) return invalid('every round but the first starts from a model');
   const compute = { ...plan.compute, round: { index: number - 1, ...(from !== undefined && { parameters: from }) } };
   return resolved({ ...whole.value, plan: { ...plan, compute } });
+};
+
+/** Divides a training's privacy cost among its rounds (rules I1, B4, B7). */
+const roundOutputs = (training: PlanTraining, epsilon: bigint): readonly PlanVector[] =>
+  Array.from({ length: training.rounds }, (_, index) => {
+    const { length, bound } = roundOf(training, index);
+    return { kind: 'vector', length, bound, microRho: roundRho(training, index, rhoOfEpsilon(epsilon)) };
+  });
+
+/**
+ * Returns the plans of a whole training's rounds, or none for any other plan. Each round keeps the
+ * training's epsilon and costs at least the policy's minimum per task.
+ */
+export const roundPlans = <P extends Pick<Plan, 'epsilon' | 'compute'>>(
+  whole: P,
+  { privacy }: Policy,
+): readonly (P & { readonly microRho: bigint; readonly compute: PlanCompute })[] => {
+  const { compute, epsilon } = whole;
+  const training = trainingOf(compute);
+  if (!compute || !training || compute.round) return [];
+  const least = privacy.leastMicroRhoPerTask ?? 0n;
+  return roundOutputs(training, epsilon).map((output, index) => ({
+    ...whole,
+    microRho: output.microRho > least ? output.microRho : least,
+    compute: { ...compute, output, round: { index } },
+  }));
 };

@@ -36,7 +36,6 @@ interface SelectionCriteria {
   readonly plan: Plan;
   readonly policy: Policy;
   readonly quorum: number;
-  readonly part: bigint;
 }
 
 /** A choice can name a thousand Vaults, and a message is short. */
@@ -59,11 +58,6 @@ const partFor = (state: ReadableState, plan: Plan, policy: Policy): bigint => {
   const bounds = domainsRead(plan).map((domain) => state.must('domain', domain).overlapBound);
   return budgetShareOfVault(state, plan.usage, Math.max(plan.overlapBound, ...bounds), policy);
 };
-const room = (
-  state: ReadableState,
-  { vault }: VaultRecord,
-  { task, plan, policy, part }: SelectionCriteria,
-): BudgetHeadroom => minHeadroom(state, { vault, plan }, task.spec.submitter, part, policy);
 
 /**
  * Names the first domain that no Vault offers for the usage. If each domain is offered, it reports
@@ -83,22 +77,11 @@ export const singleVaultMessage = (vault: string): string =>
   `the query uses attributes of Vault ${vault} alone; set spec.coordination.quorum to 1`;
 const tooFewVaultsMessage = ({ plan, task: { spec } }: SelectionCriteria): string =>
   `no more Vaults offer ${spec.class === 'query' ? '' : `class ${spec.class} for `}${plan.usage} on ${needed(plan).join(' and ')}`;
-const budgetExhausted = (
-  exhausted: readonly { vault: VaultRecord; room: BudgetHeadroom }[],
-  { plan }: SelectionCriteria,
-): Rejection => {
-  const fullest = exhausted.reduce((best, next) => (next.room.left > best.room.left ? next : best));
-  const { limit, left } = fullest.room;
-  const asked = plan.microRho;
-  return {
-    code: 'BudgetExhausted',
-    vault: fullest.vault.vault,
-    usage: plan.usage,
-    limit,
-    asked,
-    left: left > 0n ? left : 0n,
-  };
-};
+
+const no = (rejection: Rejection): VaultSelectionResult => ({ ok: false, rejection });
+
+export const budgetExhausted = (vault: string, { limit, left }: BudgetHeadroom, plan: Plan): VaultSelectionResult =>
+  no({ code: 'BudgetExhausted', vault, usage: plan.usage, limit, asked: plan.microRho, left: left > 0n ? left : 0n });
 
 const dropped = (
   before: readonly VaultRecord[],
@@ -108,8 +91,6 @@ const dropped = (
   const kept = new Set(after);
   return before.filter((vault) => !kept.has(vault)).map((vault) => ({ vault: vault.vault, reason: reasonOf(vault) }));
 };
-
-const no = (rejection: Rejection): VaultSelectionResult => ({ ok: false, rejection });
 
 /**
  * Returns the Vaults that a complete result covers. `before` are those of a training's last round,
@@ -145,10 +126,10 @@ export const selectVaults = (
 ): VaultSelectionResult => {
   const { quorum, vaults: choice } = task.spec.coordination;
   const part = partFor(state, plan, policy);
-  const wanted: SelectionCriteria = { task, plan, policy, quorum, part };
+  const wanted: SelectionCriteria = { task, plan, policy, quorum };
+  const tooFew = (possible: number, why: string) => no({ code: 'QuorumUnreachable', quorum, possible, why });
   // A query on a Vault's own attributes goes to that Vault alone (rule S3).
-  if (plan.vault !== undefined && quorum > 1)
-    return no({ code: 'QuorumUnreachable', quorum, possible: 1, why: singleVaultMessage(plan.vault) });
+  if (plan.vault !== undefined && quorum > 1) return tooFew(1, singleVaultMessage(plan.vault));
   const serving = vaultsOf(state, tablesRead(plan)).filter(
     ({ vault }) => plan.vault === undefined || vault === plan.vault,
   );
@@ -157,26 +138,15 @@ export const selectVaults = (
   const inDomain = chosenAmong(state, serving, wanted, before);
   if (choice && !before && inDomain.length < quorum) {
     const why = `no more Vaults of ${plan.domain} fit the choice "${vaultChoiceText(choice).slice(0, MAX_QUOTED)}"`;
-    return no({ code: 'QuorumUnreachable', quorum, possible: inDomain.length, why });
+    return tooFew(inDomain.length, why);
   }
   const offering = inDomain.filter((vault) => offers(vault, wanted) && (before?.includes(vault.vault) ?? true));
   if (before && offering.length < quorum) {
     const left = before.filter((name) => !offering.some(({ vault }) => vault === name));
-    return no({
-      code: 'QuorumUnreachable',
-      quorum,
-      possible: offering.length,
-      why: `${left.join(', ')} left the training`,
-    });
+    return tooFew(offering.length, `${left.join(', ')} left the training`);
   }
   if (offering.length === 0) return no(notOffered(inDomain, wanted));
-  if (offering.length < quorum)
-    return no({
-      code: 'QuorumUnreachable',
-      quorum,
-      possible: offering.length,
-      why: tooFewVaultsMessage(wanted),
-    });
+  if (offering.length < quorum) return tooFew(offering.length, tooFewVaultsMessage(wanted));
 
   const permitting = offering.filter(({ actors }) => actors.includes(task.spec.submitter));
   const denying = offering.filter((vault) => !permitting.includes(vault)).map(({ vault }) => vault);
@@ -187,15 +157,14 @@ export const selectVaults = (
   if (active.length < quorum)
     return no({ code: 'EnterpriseNotActive', vault: permitting.find((v) => !active.includes(v))!.vault });
 
-  const rooms = active.map((vault) => ({ vault, room: room(state, vault, wanted) }));
+  const roomIn = ({ vault }: VaultRecord) => minHeadroom(state, { vault, plan }, task.spec.submitter, part, policy);
+  const rooms = active.map((vault) => ({ vault, room: roomIn(vault) }));
   const roomy = rooms.filter((v) => v.room.left >= plan.microRho);
-  if (roomy.length < quorum)
-    return no(
-      budgetExhausted(
-        rooms.filter((v) => !roomy.includes(v)),
-        wanted,
-      ),
-    );
+  if (roomy.length < quorum) {
+    const exhausted = rooms.filter((v) => !roomy.includes(v));
+    const fullest = exhausted.reduce((best, next) => (next.room.left > best.room.left ? next : best));
+    return budgetExhausted(fullest.vault.vault, fullest.room, plan);
+  }
   const vaults = roomy.map(({ vault }) => vault);
   const known = new Set(serving.map(({ vault }) => vault));
   const leftOut = [

@@ -1,4 +1,5 @@
 /** The number of Vaults that a task may ask, and from which on it is wide (rule A5, ADR 0083). */
+import { someOf } from '../../core/lists.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { VaultRecord } from '../../log/state.ts';
 import { MAX_MEMBERS } from '../../task/masked-sums/masking.ts';
@@ -25,6 +26,4 @@ export const widthRejection = (
 
 /** Lists items in a rejection. Every Vault reads it, so that of a wide task has only the first. */
 export const listedFor = ({ wide }: TaskRecord, items: readonly string[], separator = ', '): string =>
-  wide && items.length > MAX_NARROW
-    ? `${items.slice(0, MAX_NARROW).join(separator)} and ${items.length - MAX_NARROW} more`
-    : items.join(separator);
+  someOf(items, wide ? MAX_NARROW : Infinity, separator);

@@ -5,14 +5,14 @@
  */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';
-import { MAX_ARCHIVE_BATCH_ITEMS, type Command } from '../../log/commands.ts';
+import { MAX_ARCHIVE_BATCH_ITEMS, type CommandOf } from '../../log/commands.ts';
 import type { ForgottenRecord } from '../../log/state.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, type Rule } from '../common/context.ts';
 import { Draft, type ReadableState } from '../common/draft.ts';
 import { featureInactiveFault, has } from '../common/versions.ts';
 import { entriesOfItem, isForgettable, type RetentionContext } from './finished.ts';
 
-type Forget = Extract<Command, { type: 'records.forget' }>;
+type Forget = CommandOf<'records.forget'>;
 /** An entry's key, and the hex SHA3-256 of its value. */
 export type EntryDigest = readonly [key: string, digest: string];
 
@@ -67,7 +67,7 @@ export const nextArchiveBatch = (candidates: Iterable<string>, ctx: RetentionCon
   return items.length > 0 ? { type: 'records.forget', items } : undefined;
 };
 
-export const forget = (draft: Draft, { items }: Forget, ctx: RuleContext): Fault | undefined => {
+export const forget: Rule<'records.forget'> = (draft, { items }, ctx) => {
   if (!has(draft, 'forgetting')) return featureInactiveFault('records.forget', 'forgetting');
   const taken = dropItems(draft, items, ctx);
   const kept = items.find((item, i) => item !== taken[i]);

@@ -4,12 +4,14 @@
  * landed when a reading of the chain says so. Masters never promise more than they have read to be
  * there.
  */
+import { MAX_TRANSFERS } from '../../economy/settlement.ts';
 import type { EconomyReading } from '../../log/commands.ts';
 import { decodeDividendRoot } from '../../economy/dividends.ts';
 import { leafKinds, type LeafKind } from '../../core/leaf-kinds.ts';
 import type { EconomyRecord, SettlementRecord } from '../../log/state.ts';
 import { fault, type Fault } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
+import { has } from '../common/versions.ts';
 
 const NOTHING: EconomyRecord = {
   minted: 0n,
@@ -99,3 +101,7 @@ export const readEconomy = (draft: Draft, { minted, unpromised, landed, bonds }:
   const earmarked = known.earmarked - taken(draft, known.landed.dividends + 1n, landed.dividends);
   draft.put('economy', '', { ...known, minted, mintedEpoch, unpromised, earmarked, landed });
 };
+
+/** Bounds one transaction (P1, ADR 0108). Before version 5, only the contract's bounds apply. */
+export const mostTransfers = (state: ReadableState): number =>
+  has(state, 'batchesFitAptos') ? MAX_TRANSFERS : Infinity;

@@ -3,11 +3,11 @@
  * finalized (rules K2, P2, P4). Readings never go backwards, and a large one arrives in parts. A
  * batch with another root than the log's can't come from this chain, and is refused.
  */
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';
 import type { EscrowRecord } from '../../log/state.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
-import { fault, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, type Fault, type Rule, type RuleContext } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { paidOf } from './credits.ts';
 import { bondedBy, economyFault, finalizeLeaves, readEconomy } from './chain-leaves.ts';
@@ -17,7 +17,7 @@ import { roundSettled } from '../execution/training.ts';
 import { unlockBond } from '../challenges/bonds.ts';
 import { recordPenalties } from '../challenges/lifecycle.ts';
 
-type Observed = Extract<Command, { type: 'chain.observed' }>;
+type Observed = CommandOf<'chain.observed'>;
 type Settled = Observed['settled'][number];
 
 const staleReadingFault = (draft: Draft, command: Observed): Fault | undefined => {
@@ -114,7 +114,7 @@ const finalize = (draft: Draft, settled: Settled, ctx: RuleContext): void => {
   }
 };
 
-export const chainObserved = (draft: Draft, command: Observed, ctx: RuleContext): Fault | undefined => {
+export const chainObserved: Rule<'chain.observed'> = (draft, command, ctx) => {
   const { economy } = command;
   const found =
     staleReadingFault(draft, command) ??

@@ -4,18 +4,18 @@
  * it. All amounts follow from charges, never from who or how many were in a result. Amounts that
  * roots don't pay out flow into later pots.
  */
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { encodeDividendRoot } from '../../economy/dividends.ts';
 import { economyOf, type Economy } from '../../economy/parameters.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import { qualityFunds } from '../../economy/quality.ts';
 import { distribute } from '../../economy/settlement.ts';
 import type { PotRecord } from '../../log/state.ts';
-import { fault, policyOf, type Fault, type RuleContext } from '../common/context.ts';
+import { fault, policyOf, type Fault, type Rule } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
 import { decideLeaf, economyIn } from './chain-leaves.ts';
 
-type Publish = Extract<Command, { type: 'vault.dividends' }>;
+type Publish = CommandOf<'vault.dividends'>;
 const potsIndex = (epoch: number): string => `pots/${epoch}`;
 export const potName = (epoch: number, vault: string): string => `${epoch}/${vault}`;
 
@@ -111,11 +111,7 @@ const publishedBefore = (pot: PotRecord, { vault, epoch, root }: Publish['statem
  * Applies `vault.dividends`. The root that a Vault signs for a closed epoch becomes the next leaf
  * `dividends/<n>`, with the pot as its total.
  */
-export const publishDividends = (
-  draft: Draft,
-  { statement, signature }: Publish,
-  ctx: RuleContext,
-): Fault | undefined => {
+export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, signature }, ctx) => {
   const { vault, epoch, root } = statement;
   const record = draft.get('vault', vault);
   if (!record) return fault('VaultUnknown', `there is no Vault ${vault}`);

@@ -8,11 +8,10 @@ import { U64_MAX } from '../../core/amounts.ts';
 import { economyOf } from '../../economy/parameters.ts';
 import { encodeNodeRewards } from '../../economy/inflation.ts';
 import { BATCH_LIMITS, distribute, mergeTransfers } from '../../economy/settlement.ts';
-import { mostTransfers } from './most-transfers.ts';
 import type { Transfer } from '../../economy/settlement-layout.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { policyInForce, type RuleContext } from '../common/context.ts';
-import { bondedBy, decideLeaf, economyIn } from './chain-leaves.ts';
+import { bondedBy, decideLeaf, economyIn, mostTransfers } from './chain-leaves.ts';
 import type { Draft } from '../common/draft.ts';
 import { contributorsOf } from './fee-split.ts';
 

@@ -26,9 +26,8 @@ import { fault, policyOf, type Fault, type RuleContext } from '../common/context
 import { applyCredits, creditsOfBatch, paidOf } from './credits.ts';
 import { fillPots, shareOfVault } from './dividend-pots.ts';
 import type { Draft } from '../common/draft.ts';
-import { pendingLeafState } from './chain-leaves.ts';
+import { mostTransfers, pendingLeafState } from './chain-leaves.ts';
 import { contributorsOf, feeSplitOf, hasForfeited } from './fee-split.ts';
-import { mostTransfers } from './most-transfers.ts';
 import { openNextBatch, nextPendingBatch, takeReady, waitingTasks } from './settlement-queue.ts';
 import { takeForfeits } from '../challenges/bonds.ts';
 import { has } from '../common/versions.ts';

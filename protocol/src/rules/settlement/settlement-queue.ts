@@ -8,6 +8,7 @@ import type { TaskRecord } from '../../task/task-record.ts';
 import type { ChargedTask } from '../../task/task-stages.ts';
 import type { RuleContext } from '../common/context.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
+import { insertNumber, removeNumber } from '../common/due-index.ts';
 import { dequeue, enqueue, firstItems, queueLength } from '../common/queue.ts';
 import { saveTask } from '../common/lifecycle.ts';
 import { forfeitedSince } from '../challenges/bonds.ts';
@@ -26,13 +27,7 @@ export const openNextBatch = (draft: Draft, epoch: number): void => {
 
 export const readyToSettle = (draft: Draft, task: ChargedTask, ctx: RuleContext): void => {
   const epoch = task.verifiedEpoch;
-  const epochs = draft.get('index', READY) ?? [];
-  if (!epochs.includes(String(epoch)))
-    draft.put(
-      'index',
-      READY,
-      [...epochs, String(epoch)].toSorted((a, b) => Number(a) - Number(b)),
-    );
+  insertNumber(draft, READY, epoch);
   enqueue(draft, queueOf(epoch), [task.uid, String(ctx.time)]);
   openNextBatch(draft, epoch);
   dropModel(draft, task);
@@ -69,8 +64,5 @@ export const waitingTasks = (state: ReadableState, epoch: number, limit: number)
 
 export const takeReady = (draft: Draft, epoch: number, count: number): void => {
   dequeue(draft, queueOf(epoch), count);
-  if (queueLength(draft, queueOf(epoch)) > 0) return;
-  const left = draft.must('index', READY).filter((e) => e !== String(epoch));
-  if (left.length > 0) draft.put('index', READY, left);
-  else draft.drop('index', READY);
+  if (queueLength(draft, queueOf(epoch)) === 0) removeNumber(draft, READY, epoch);
 };

@@ -2,7 +2,7 @@
 import { attributesOf, computing, costed, scanned, step, type Attributes, type Costed } from './expression-cost.ts';
 import type { Expression } from '../plan-expressions.ts';
 import type { Relation } from '../plan.ts';
-import { groupedTexts, TEXT_COSTS } from './text-cost.ts';
+import { TEXT_COSTS } from './text-cost.ts';
 import { numberingCost, windowCost } from './window-cost.ts';
 
 export const STANDARD_TABLE = { records: 1_000_000, subjects: 10_000 };
@@ -71,6 +71,14 @@ export const costOfTables = (needed: readonly Table[]): number => {
 
 /** The free texts of which an aggregate may keep the least or the greatest. */
 const extremesIn = ({ args }: Costed): readonly Costed[] => args.filter(({ type }) => type === 'open');
+
+/** The number of free texts by which rows are grouped to compute these values. */
+const groupedTexts = (values: readonly Costed[]): number => {
+  const steps = new Set(values);
+  // A loop over a Set also visits the steps that are added meanwhile.
+  for (const { args, attribute } of steps) if (!attribute) for (const arg of args) steps.add(arg);
+  return [...steps].filter(({ type }) => type === 'open').length;
+};
 
 /** Groups by subject and by the attributes of `keys`. The result has no columns yet. */
 export const grouped = (input: Frame, keys: readonly Costed[], aggregated: readonly Costed[]): Frame => {

@@ -53,17 +53,3 @@ export const keyBitsCost = (of: KeyBits): number => BITS.fingerprint + BITS.byte
 
 /** To turn the totals of each byte into those of its bits. */
 export const BIT_OUTPUT_COST = 5000;
-
-interface Step {
-  readonly type?: string | undefined;
-  readonly args: readonly Step[];
-  readonly attribute?: string;
-}
-
-/** The number of free texts by which rows are grouped to compute these values. */
-export const groupedTexts = (values: readonly Step[]): number => {
-  const steps = new Set(values);
-  // A loop over a Set also visits the steps that are added meanwhile.
-  for (const { args, attribute } of steps) if (!attribute) for (const arg of args) steps.add(arg);
-  return [...steps].filter(({ type }) => type === 'open').length;
-};

@@ -9,17 +9,14 @@ import {
   countSteps,
   derived,
   emptySize,
-  malformed,
   union,
   type Checked,
   type Scope,
 } from '../check-expression.ts';
 import {
-  checkAggregate,
-  checkFilter,
-  checkProject,
+  checkUnary,
+  checkWidth,
   cutsWhere,
-  MAX_JOINED_COLUMNS,
   named,
   originCopier,
   withoutRanges,
@@ -27,32 +24,20 @@ import {
 } from '../check-relation.ts';
 import { checkGraph, checkRelations, checkSize, checkStatement } from '../check.ts';
 import { checkCuts, type Cut } from '../granularity.ts';
-import { tablesIn } from '../plan-tables.ts';
+import { tablesIn, type Columns } from '../plan-tables.ts';
 import { isTextFunction } from '../free-text.ts';
 import { isRealFunction, type ValueType } from '../plan-expressions.ts';
-import { inputsOf } from '../plan.ts';
-import { PlanError, type PlanPath } from '../problem.ts';
+import { malformed, PlanError, tooLarge, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
-import type { Table } from '../tables.ts';
 import { nodesIn } from './parts.ts';
-import { joinerInputsOf, type JoinerRelation, type JoinPlan, type ResolvedJoin, type SidePlan } from './plan.ts';
+import type { JoinerRelation, JoinPlan, ResolvedJoin, SidePlan } from './plan.ts';
 import { MAX_ROW_FIELDS } from './row.ts';
 
-type Columns = Pick<Table, 'name' | 'columns'>;
+const HAS_FRACTIONS =
+  'across Vaults, a person has whole numbers only; divide after the aggregate, as in sum(spend) / 100.0, or compare products, as in sum(spend) > 500 * count(*)';
 
-const hasFractions = (path: PlanPath): PlanError =>
-  new PlanError(
-    'NotInJoins',
-    'across Vaults, a person has whole numbers only; divide after the aggregate, as in sum(spend) / 100.0, or compare products, as in sum(spend) > 500 * count(*)',
-    path,
-  );
-
-const hasTimes = (path: PlanPath): PlanError =>
-  new PlanError(
-    'NotInJoins',
-    'across Vaults, a person has whole days only; cast the timestamp, as in seen::date',
-    path,
-  );
+const HAS_TIMES = 'across Vaults, a person has whole days only; cast the timestamp, as in seen::date';
+const notInJoins = (problem: string, path: PlanPath): PlanError => new PlanError('NotInJoins', problem, path);
 
 const checkPartialAggregates = (
   { relations, carries }: SidePlan,
@@ -67,10 +52,10 @@ const checkPartialAggregates = (
     const key = [...columns.values()].find(({ type }) => type === 'key');
     if (key) {
       const problem = `${[...key.reads][0]!.name} is a key, which stays in its Vault; count it with count(DISTINCT ...) and GROUP BY the identifier before the join`;
-      throw new PlanError('NotInJoins', problem, at);
+      throw notInJoins(problem, at);
     }
-    if ([...columns.values()].some(({ type }) => type === 'decimal')) throw hasFractions(at);
-    if ([...columns.values()].some(({ type }) => type === 'timestamp')) throw hasTimes(at);
+    if ([...columns.values()].some(({ type }) => type === 'decimal')) throw notInJoins(HAS_FRACTIONS, at);
+    if ([...columns.values()].some(({ type }) => type === 'timestamp')) throw notInJoins(HAS_TIMES, at);
     const source = checked[relation.input]!.columns;
     for (const { fn, value } of relation.aggregates)
       if (fn === 'countDistinct' && (value?.op !== 'column' || source.get(value.name)!.type !== 'key'))
@@ -78,8 +63,7 @@ const checkPartialAggregates = (
     fields += 1 + limit * columns.size;
   }
   if (fields > MAX_ROW_FIELDS)
-    throw new PlanError(
-      'TooLarge',
+    throw tooLarge(
       `a person's row would have ${fields} numbers, above ${MAX_ROW_FIELDS}; ask for fewer events or columns, or split the report`,
       path,
     );
@@ -91,8 +75,7 @@ const checkPair = (
   right: CheckedRelation,
   path: PlanPath,
 ): CheckedRelation => {
-  if (left.columns.size + right.columns.size >= MAX_JOINED_COLUMNS)
-    throw new PlanError('TooLarge', `the join has more than ${MAX_JOINED_COLUMNS} columns`, path);
+  checkWidth(left, right, path);
   const originsOf = ({ columns }: Scope) =>
     [...nodesIn(on)]
       .flatMap(([node]) => (node.op === 'column' ? (columns.get(node.name)?.traces ?? []) : []))
@@ -151,9 +134,7 @@ const checkJoinerRelations = (
       const all = [...columns, ...added].map(([name, value]) => [name, { ...value, perSubject: false }] as const);
       return { columns: named(all, path), size, conditions, hasFixedWork: true };
     }
-    const input = checked[relation.input]!;
-    if (relation.op === 'filter') return checkFilter(relation, input, path);
-    return relation.op === 'project' ? checkProject(relation, input, path) : checkAggregate(relation, input, path);
+    return checkUnary(relation, checked[relation.input]!, path);
   };
   for (const [index, relation] of relations.entries()) checked.push(check(relation, ['relations', index]));
   return checked;
@@ -164,17 +145,16 @@ const checkShape = (plan: JoinPlan): void => {
   const tables = sides.flatMap(tablesIn);
   if (new Set(tables).size < tables.length) throw malformed('two sides have one domain', ['sides']);
   const counted = statements.flatMap((statement) => (statement.kind === 'sums' && statement.clipped) || []);
-  checkGraph(relations, joinerInputsOf, [...statements, ...counted], []);
-  for (const [index, side] of sides.entries()) checkGraph(side.relations, inputsOf, side.carries, ['sides', index]);
+  checkGraph(relations, [...statements, ...counted], []);
+  for (const [index, side] of sides.entries()) checkGraph(side.relations, side.carries, ['sides', index]);
   for (const [node, path] of nodesIn({ relations, statements })) {
     if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
-      throw hasFractions(path);
-    if (node.op === 'toTimestamp' || ('type' in node && node.type === 'timestamp')) throw hasTimes(path);
+      throw notInJoins(HAS_FRACTIONS, path);
+    if (node.op === 'toTimestamp' || ('type' in node && node.type === 'timestamp')) throw notInJoins(HAS_TIMES, path);
   }
   for (const [{ op }, path] of nodesIn({ relations, statements }))
     if (isTextFunction(op))
-      throw new PlanError(
-        'NotInJoins',
+      throw notInJoins(
         `open text stays in its Vault, so ${op} can't follow the join; use it in WHERE or FILTER of one table`,
         path,
       );

@@ -2,7 +2,7 @@
  * A circuit is a list of gates that runs from top to bottom, the same for every person. Each gate
  * gives a whole number, and means what its operation means for doubles in IEEE 754.
  */
-import { PlanError } from '../problem.ts';
+import { tooLarge, type PlanError } from '../problem.ts';
 
 export const MAX_GATES = 2 ** 17;
 /** Gates that fold away cost time too, and each master builds the circuit. */
@@ -45,10 +45,7 @@ const RANGES: Readonly<Record<Operation, (a: Range, b: Range) => Range>> = {
 const COMMUTATIVE = new Set<Operation>(['add', 'multiply', 'equal', 'min', 'max']);
 
 export const tooMuchWork = (): PlanError =>
-  new PlanError(
-    'TooLarge',
-    `the joiner would need more than ${MAX_GATES} steps for each person; ask for fewer cells, Vaults or events`,
-  );
+  tooLarge(`the joiner would need more than ${MAX_GATES} steps for each person; ask for fewer cells, Vaults or events`);
 
 /** Builds a circuit in which equal gates are shared, and those with a known value are constants. */
 export class Gates {

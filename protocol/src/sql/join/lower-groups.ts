@@ -39,9 +39,9 @@ export const bundlesOf = (g: Gates, keysOfSlots: readonly (readonly Wires[])[]):
 const agree = (g: Gates, a: Bundle, b: Bundle): number => g.and(...a.keys.map((key, i) => areSame(g, key, b.keys[i]!)));
 
 /** For each bundle, whether it is the first of its group to have a slot whose flag is 1. */
-const leaders = (g: Gates, bundles: readonly Bundle[], flags: readonly number[]): number[] => {
+const leaders = (g: Gates, bundles: readonly Bundle[], flagOf: (slot: number) => number): number[] => {
   g.spend(bundles.length ** 2 / 2);
-  const present = bundles.map(({ members }) => g.or(members.map((slot) => flags[slot]!)));
+  const present = bundles.map(({ members }) => g.or(members.map(flagOf)));
   return bundles.map((bundle, i) => {
     const earlier = bundles.slice(0, i).map((other, j) => g.and(present[j]!, agree(g, other, bundle)));
     return g.and(present[i]!, g.not(g.or(earlier)));
@@ -71,11 +71,7 @@ export const termsOf = (
     g,
     terms.map((term, slot) => [...keysOfSlots[slot]!, { ...term, known: g.one }]),
   );
-  const first = leaders(
-    g,
-    bundles,
-    terms.map(({ known }) => known),
-  );
+  const first = leaders(g, bundles, (slot) => terms[slot]!.known);
   const flags = new Map(bundles.map(({ members }, i) => [members[0], first[i]!]));
   return terms.map((term, slot) => ({ ...term, known: flags.get(slot) ?? g.zero }));
 };
@@ -107,11 +103,7 @@ export const lowerAggregate = (
       ),
     );
   });
-  const first = leaders(
-    g,
-    bundles,
-    slots.map(({ present }) => present),
-  );
+  const first = leaders(g, bundles, (slot) => slots[slot]!.present);
   return bundles.map((bundle, i) => {
     const shares = bundles.slice(i).map((other) => (other === bundle ? g.one : agree(g, bundle, other)));
     const results = aggregates.map(({ name, fn }, a): readonly [string, Wires] => {

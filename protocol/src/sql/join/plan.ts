@@ -12,15 +12,14 @@
  * 10^15. Its work is the same for each identifier, so it may group and pair by any expression.
  */
 import * as z from 'zod';
-import { Expression, valueTypes } from '../plan-expressions.ts';
-import { furtherTables, MAX_COLUMNS, MAX_RELATIONS, MAX_STATEMENTS, Relation, Statement } from '../plan.ts';
+import { Expression, name, valueTypes } from '../plan-expressions.ts';
+import { MAX_COLUMNS, MAX_RELATIONS, MAX_STATEMENTS, Relation, SqlPlan, Statement } from '../plan.ts';
 import { ColumnSource } from '../sources.ts';
 
 export const MAX_JOINED_VAULTS = 8;
 export const MAX_PARTIAL_AGGREGATES = 16;
 export const MAX_CARRIED_GROUPS = 128;
 
-const name = z.string().min(1).max(256);
 const index = z.int().min(0).max(MAX_RELATIONS);
 const [, filter, project, aggregate] = Relation.options;
 
@@ -43,10 +42,7 @@ export type PartialAggregate = z.infer<typeof PartialAggregate>;
  * One table, or several that lie in the same Vaults. Each Vault of the task belongs to one side,
  * and a side may have several Vaults.
  */
-export const SidePlan = z.strictObject({
-  domain: z.string().min(1).max(100),
-  tables: furtherTables,
-  relations: z.array(Relation).min(1).max(MAX_RELATIONS),
+export const SidePlan = SqlPlan.omit({ statements: true }).extend({
   carries: z.array(PartialAggregate).min(1).max(MAX_PARTIAL_AGGREGATES),
 });
 export type SidePlan = z.infer<typeof SidePlan>;
@@ -128,8 +124,3 @@ export interface JoinMember {
 }
 
 export const isJoin = <Plan extends object>(plan: Plan): plan is Extract<Plan, { sides: unknown }> => 'sides' in plan;
-
-export const joinerInputsOf = (relation: JoinerRelation): readonly number[] => {
-  if (relation.op === 'pair') return [relation.left, relation.right];
-  return 'input' in relation ? [relation.input] : [];
-};

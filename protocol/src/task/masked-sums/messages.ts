@@ -6,12 +6,12 @@
 import * as z from 'zod';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { digest } from '../../core/encoding/hash.ts';
-import { Hex32 } from '../../core/schemas.ts';
+import { Hex32, Signature } from '../../core/schemas.ts';
 import { joinSetOf } from '../join.ts';
 import { SlicePayload } from '../slice-messages.ts';
 import type { TaskRecord } from '../task-record.ts';
 import { Masked, MAX_MEMBERS } from './masking.ts';
-import { Signature, type SignedMasks } from './statements.ts';
+import type { SignedMasks } from './statements.ts';
 
 export const MaskedOutputMessage = z.strictObject({
   payload: SlicePayload.omit({ output: true }).extend({ masked: Masked }),

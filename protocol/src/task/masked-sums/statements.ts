@@ -1,11 +1,10 @@
 /** The public parts of a masked sum (rule M3): the set, the aggregator's reports, and the proof. */
 import * as z from 'zod';
-import { Hex32 } from '../../core/schemas.ts';
+import { Hex32, Signature } from '../../core/schemas.ts';
 import { MAX_MEMBERS } from './masking.ts';
 
 const vault = z.string().min(3).max(128);
 const setNumber = z.int().min(1);
-export const Signature = z.string().regex(/^[0-9a-f]{128}$/);
 
 /**
  * The enclaves that mask their outputs together. `rules/execution/mask-set.ts` explains the stages.

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { usages } from '@scs/protocol/governance';
-import { consentStates, hasConsented, type ConsentEntry } from '@scs/protocol/rules';
+import { consentStates, type ConsentEntry } from '@scs/protocol/rules';
 import {
   commitReservation,
   emptyLedger,
@@ -22,6 +22,7 @@ import { addConsents } from '../subjects/consents.ts';
 import { quoteLiteral } from '../database/database.ts';
 import { firstBrokenSequence } from '../journaling/table.ts';
 import type { VaultStore } from '../vault-store.ts';
+import { hasConsented } from '@scs/protocol/testing/economy/consent.ts';
 
 const LIMIT = 100n;
 let store: VaultStore;

@@ -1,6 +1,6 @@
 /**
  * Consents in SQL (rules C1, C4). This makes the same decision as
- * `protocol/src/rules/budget/consent.ts`, for all subjects at once.
+ * `protocol/src/testing/economy/consent.ts`, for all subjects at once.
  */
 import { guessSubjectKind, normalizeName, normalizeSubject } from '@scs/ingest';
 import { ConsentPacker, CONSENTS_PER_ENTRY, type PackedConsents } from '../../journal/packed-consents.ts';
