@@ -14,6 +14,7 @@ import {
   Network,
   type Client,
   type EntryFunctionArgumentTypes,
+  type InputGenerateTransactionOptions as GasOptions,
   type LedgerInfo,
   type SimpleEntryFunctionArgumentTypes,
   type SimpleTransaction,
@@ -105,7 +106,7 @@ const configOf = (fullnode: string, { signal, err, variable, clock = realClock }
 const NOT_FOUND = 404;
 const PRUNED = 410;
 
-const unless = <T>(status: number, asked: Promise<T>): Promise<T | undefined> =>
+const unlessStatus = <T>(status: number, asked: Promise<T>): Promise<T | undefined> =>
   asked.catch((cause: unknown) => {
     if (cause instanceof AptosApiError && cause.status === status) return undefined;
     throw cause;
@@ -169,7 +170,7 @@ export class Ledger {
       let pruned = -1n;
       const version = await firstVersion({
         happenedBy: async (at) => {
-          const next = await unless(PRUNED, this.#nextBatch(at));
+          const next = await unlessStatus(PRUNED, this.#nextBatch(at));
           if (next === undefined && at > pruned) pruned = at;
           return next !== undefined && next > number;
         },
@@ -177,7 +178,7 @@ export class Ledger {
         newest: parseChainInteger(info.ledger_version),
       });
       if (version === undefined || version - 1n <= pruned) return undefined;
-      const found = await unless(PRUNED, this.aptos.getTransactionByVersion({ ledgerVersion: version }));
+      const found = await unlessStatus(PRUNED, this.aptos.getTransactionByVersion({ ledgerVersion: version }));
       return found && isUserTransactionResponse(found) ? { hash: found.hash, version: found.version } : undefined;
     });
   }
@@ -188,14 +189,14 @@ export class Ledger {
       resourceType: `${this.#contract}::settlement::Settlements` as `${string}::${string}::${string}`,
       options: { ledgerVersion: at },
     });
-    const found = await unless(NOT_FOUND, asked);
+    const found = await unlessStatus(NOT_FOUND, asked);
     return found === undefined ? 0n : parseChainInteger(found.next);
   }
 
   /** Returns undefined if the node doesn't know the transaction or has not executed it. */
   transaction(hash: string): Promise<{ readonly success: boolean; readonly version: string } | undefined> {
     return this.#ask(`transaction ${hash}`, async () => {
-      const found = await unless(NOT_FOUND, this.aptos.getTransactionByHash({ transactionHash: hash }));
+      const found = await unlessStatus(NOT_FOUND, this.aptos.getTransactionByHash({ transactionHash: hash }));
       return found && isUserTransactionResponse(found) ? { success: found.success, version: found.version } : undefined;
     });
   }
@@ -271,9 +272,9 @@ export class Ledger {
       .data;
   }
 
-  #build({ accountAddress: sender }: Account, { name, args }: ContractCall, options = {}): Promise<SimpleTransaction> {
-    const data = { function: this.#function(name), functionArguments: [...args] };
-    return this.aptos.transaction.build.simple({ sender, data, options });
+  #build(account: Account, call: ContractCall, options: GasOptions = {}): Promise<SimpleTransaction> {
+    const data = { function: this.#function(call.name), functionArguments: [...call.args] };
+    return this.aptos.transaction.build.simple({ sender: account.accountAddress, data, options });
   }
 
   #receipt({ name }: ContractCall, hash: string | undefined, done: UserTransactionResponse): CallOutcome {

@@ -19,13 +19,20 @@ export interface OfferedTable {
   readonly vaults: readonly { readonly vault: string; readonly partners?: readonly string[] }[] | undefined;
 }
 
-type OfPurchases = 'day' | 'amount' | 'visit' | 'profile';
-type OfContacts = 'contacts' | 'contactDay' | 'campaign' | 'someCampaign' | 'arm' | 'heldOut';
-
 /** The names that a statement uses, as SQL writes them. */
-interface Names extends Readonly<Record<OfPurchases | OfContacts, string | undefined>> {
+interface Names {
   readonly id: string;
   readonly purchases: string;
+  readonly contacts: string | undefined;
+  readonly day: string | undefined;
+  readonly amount: string | undefined;
+  readonly visit: string | undefined;
+  readonly profile: string | undefined;
+  readonly contactDay: string | undefined;
+  readonly campaign: string | undefined;
+  readonly someCampaign: string | undefined;
+  readonly arm: string | undefined;
+  readonly heldOut: string | undefined;
   readonly retailers: readonly string[];
 }
 

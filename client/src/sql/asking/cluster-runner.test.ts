@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { ApiException } from '@kubernetes/client-node';
 import { afterAll, expect, test, vi } from 'vitest';
 import { generateSealKey } from '@scs/proto';
-import type { Task } from '@scs/protocol/resources';
-import { encodeSqlPlan, tablesOf, withSources } from '@scs/protocol/sql';
+import { API_VERSION, type Task } from '@scs/protocol/resources';
+import { tablesOf, withSources } from '@scs/protocol/sql';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { planOf, scan, sqlCatalogue } from '@scs/protocol/testing/sql/sql.ts';
+import { aTask } from '@scs/protocol/testing/task.ts';
 import { ScsError } from '../../errors.ts';
 import { toCliError } from '../../kube/api-errors.ts';
 import { MAX_TASKS, type KubeAccess } from '../../kube/client.ts';
@@ -28,25 +29,21 @@ const SERVING = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers'];
 const presentation = { statements: [], histogramLabels: [] };
 const request: TaskRequest = { purpose: 'answer', text: 'SELECT 1', plan, presentation, epsilon: 100_000n };
 
+const unexpected = () => Promise.reject(new Error('The runner has no use for this request.'));
+
 /** A cluster with one answered Task, which has no ConfigMap. It creates no other. */
 const aRunner = async (quorum?: number, current = catalogue, period?: { first: string; last: string }) => {
   const [keys, { publicKey, privateKey }] = [join(mkdtempSync(join(folder, 'k')), 'keys'), await generateSealKey()];
   await submitterFolder(keys, 'roastery', { publicKey, seed: privateKey });
-  const privacy = { epsilon: '0.1', minimumResultCardinality: 1 };
-  const { address: submitter } = actorKey('roastery');
-  const task = {
+  const result = { configMap: 'earlier-result', digest: '00'.repeat(32), provisional: false };
+  const task: Task = {
+    apiVersion: API_VERSION,
+    kind: 'Task',
     metadata: { name: 'earlier', uid: 'earlier' },
-    spec: {
-      submitter,
-      resultKey: publicKey,
-      usage: 'analytics',
-      privacy,
-      coordination: {},
-      sqlPlan: encodeSqlPlan(plan),
-    },
-    status: { state: 'completed', result: { configMap: 'earlier-result' } },
-  } as unknown as Task;
-  const kube = {
+    spec: aTask().sql(plan).usage('analytics').epsilon('0.1').minimum(1).with({ resultKey: publicKey }).spec(),
+    status: { state: 'completed', result },
+  };
+  const kube: KubeAccess = {
     namespace: 'roastery',
     vaultSlots: async () =>
       SERVING.map((vault) => ({ vault, state: 'Serving', sizeBand: 1, classes: ['query'], period })),
@@ -55,7 +52,13 @@ const aRunner = async (quorum?: number, current = catalogue, period?: { first: s
     task: async () => task,
     configMap: async () => undefined,
     createTask: () => Promise.reject(new ScsError('Paid', 'This would have paid.')),
-  } as unknown as KubeAccess;
+    deleteTask: unexpected,
+    secret: unexpected,
+    settlement: unexpected,
+    cancellation: unexpected,
+    getFromPod: unexpected,
+    events: unexpected,
+  };
   const quoteContext = await quoteContextOf(tablesOf(catalogue)[0]!, policy, termsOf({ quorum }), kube);
   const [opened, { signal }] = [new OpenedResults(), new AbortController()];
   const onCreate = vi.fn<(request: TaskRequest) => void>();
@@ -173,12 +176,19 @@ test('a result that the masters have yet to write again is not paid for again', 
 
 test('the waiting says why the masters have not decided', async () => {
   const why = 'spec.sql needs version 4 of the protocol';
-  const statuses = [{ conditions: [{ type: 'Accepted', message: why }] }, { state: 'completed', result: {} }];
-  const [metadata, said] = [{ name: 't' }, [] as unknown[]];
-  const kube = { task: () => Promise.resolve({ metadata, status: statuses.shift() }) } as unknown as KubeAccess;
+  const { kube, task } = await aRunner();
+  const accepted = {
+    type: 'Accepted',
+    status: 'Unknown',
+    reason: 'Waiting',
+    message: why,
+    lastTransitionTime: '',
+  } as const;
+  vi.spyOn(kube, 'task').mockResolvedValueOnce({ ...task, status: { conditions: [accepted] } });
+  const said: unknown[] = [];
   const waiting = { kube, signal: new AbortController().signal, now: () => new Date(0) };
-  await waitForResult({ metadata } as Task, { ...waiting, onProgress: (progress) => void said.push(progress) });
-  const progress = { task: 't', state: 'waiting for the masters', seconds: 0 };
+  await waitForResult({ ...task, status: {} }, { ...waiting, onProgress: (progress) => void said.push(progress) });
+  const progress = { task: 'earlier', state: 'waiting for the masters', seconds: 0 };
   expect(said).toEqual([progress, { ...progress, why }]);
 });
 
