@@ -28,7 +28,7 @@ import { openProof } from './result/open-proof.ts';
 import { decodeSavedResult, readProof, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
 import { keysIfGiven, keysOf, withTexts, type Settings } from './settings.ts';
-import { ask, findBounds, plannedRequests, type PostProcessor } from './sql/asking/ask.ts';
+import { ask, findBounds, type PostProcessor } from './sql/asking/ask.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import {
   clusterRunner,
@@ -42,6 +42,7 @@ import { domainObject } from './sql/asking/quote-context.ts';
 import { quoteOf, type Quote } from './sql/asking/quote.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
 import type { ReportAnswer } from './sql/asking/report-answer.ts';
+import { plannedRequests } from './sql/asking/tasks.ts';
 import { Turns } from './sql/asking/turns.ts';
 import { termsOf } from './sql/asking/budget-request.ts';
 import { lookupsOfObjects } from './sql/lookup-rows.ts';

@@ -8,8 +8,9 @@ import { plannedForApproval } from '@scs/client/internal/permissions/whole-plan.
 import { decodeSavedResult } from '@scs/client/internal/result/proof.ts';
 import { openProof } from '@scs/client/internal/result/open-proof.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
+import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { Presentation, presentationJson, PresentedStatement } from '@scs/client/internal/sql/presentation/format.ts';
-import { plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { releaseOf } from '@scs/client/internal/sql/asking/cluster-runner.ts';
 import { presentedStatement } from '@scs/client/internal/sql/asking/present.ts';
 import { replanAsRelease4 } from '@scs/client/internal/sql/legacy/release-4.ts';

@@ -1,10 +1,12 @@
 /** A submitter with a budget and many people, for the tests and the benchmark of ADR 0097. */
 import type { AskOptions } from '@scs/client';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
-import { plannedRequests, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { budgetRequestOf, termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
 import { costOf, obstacleTo, quoteContextOf } from '@scs/client/internal/sql/asking/quote-context.ts';
+import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import type { StoredTask, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
+import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import type { Report } from '@scs/client/internal/sql/planner/model.ts';
 import type { Policy } from '@scs/protocol/governance';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';

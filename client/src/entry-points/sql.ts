@@ -11,9 +11,9 @@ export {
   type ResultValue,
   type StatementResult,
 } from '../sql/answer/result.ts';
-export { ask, findBounds, plannedRequests, prepare, rhoFor, type PostProcessor } from '../sql/asking/ask.ts';
-export { epsilonFor } from '../sql/asking/request.ts';
-export { faintSums, requestFor } from '../sql/asking/tasks.ts';
+export { ask, findBounds, prepare, type PostProcessor } from '../sql/asking/ask.ts';
+export { epsilonFor, rhoFor } from '../sql/asking/request.ts';
+export { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 export { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 export {
   agreedChoice,
@@ -24,11 +24,10 @@ export {
   vaultsOption,
 } from '../sql/asking/budget-request.ts';
 export type { Setting } from '../sql/asking/bounds/sum-bound.ts';
-export { checkCost, checkVaults } from '../sql/asking/check-report.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
 export { forecastIn } from '../sql/asking/forecast.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
-export { accuracyRefusal } from '../sql/asking/budget/refusals.ts';
+export { accuracyRefusal } from '../sql/asking/budget/missed-target.ts';
 export { presentationOf } from '../sql/asking/present.ts';
 export {
   costOf,
@@ -41,7 +40,7 @@ export {
   type QuoteContext,
   type Terms,
 } from '../sql/asking/quote-context.ts';
-export { quoteOf, type Quote } from '../sql/asking/quote.ts';
+export { checkCost, checkVaults, quoteOf, type Quote } from '../sql/asking/quote.ts';
 export type { ReportAnswer } from '../sql/asking/report-answer.ts';
 export { histogramsByIndex } from '../sql/asking/stored/reuse.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';

@@ -19,8 +19,7 @@ import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { noisedVectors, type ResolvedSql } from '@scs/protocol/sql';
-import { rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
-import { epsilonFor } from '@scs/client/internal/sql/asking/request.ts';
+import { epsilonFor, rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import type { BenchReport } from '../report.ts';
 
 const QUESTIONS = 25n;

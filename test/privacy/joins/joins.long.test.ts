@@ -1,7 +1,8 @@
 /** A join reveals no more of a person than the Vaults that hold them charge (J5). */
 import { afterAll, expect, test } from 'vitest';
 import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
-import { plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { JoinPlan, type JoinerRelation, type NormsStatement, type SumsStatement } from '@scs/protocol/sql';
 import { attributionPlan, BRAND, CAMPAIGNS, EMAIL, joinCatalogue, sideOf } from '@scs/protocol/testing/sql/sql-join.ts';

@@ -151,7 +151,10 @@ test.each([...reports, WIDE_SUM, ...recipes().map(({ sql }) => ({ text: sql, cat
           .map((key) => [key, needsApproval ? int(1, 9999) / 7 : 500] as const);
         const known = { histograms: new Map(histograms), given: new Map(given) };
         const budgets = [
-          evenBudget(aggregate, 0.1, known, { draws: 3, threshold: 20, needsApproval, keepsRanges: !needsApproval }),
+          evenBudget(aggregate, 0.1, {
+            known,
+            setting: { draws: 3, threshold: 20, needsApproval, keepsRanges: !needsApproval },
+          }),
         ];
         const sized = sumKeys.filter((_, i) => isMeasured(aggregate, i) && block.measures.every(isOfPlainSums));
         const search = normsPlan(

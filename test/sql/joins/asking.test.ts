@@ -1,5 +1,6 @@
 /** From a join's text to its printed answer, through the real joiner and noise. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
@@ -13,7 +14,7 @@ import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { intervalAround } from '@scs/client/internal/sql/answer/intervals/simulation.ts';
 import { noisedSum } from '@scs/client/internal/sql/answer/clipping/restored-sum.ts';
 import { noisedValue } from '@scs/client/internal/sql/answer/estimate/statistics.ts';
-import { ask, plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
 import { reportQuoteContext } from '@scs/client/internal/sql/asking/join-quote-context.ts';
 import { leftOutWarnings, obstacleTo } from '@scs/client/internal/sql/asking/quote-context.ts';

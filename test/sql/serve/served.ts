@@ -4,6 +4,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import pg from 'pg';
+import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { parseSym } from '@scs/protocol/core';
@@ -16,7 +17,7 @@ import { DEFAULT_SETTINGS } from '@scs/cli/internal/serve/settings.ts';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import type { QuoteOptions, Question } from '@scs/client/internal/session.ts';
 import type { Quote } from '@scs/client/sql';
-import { ask, plannedRequests, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { spendingOn, Tally } from '@scs/client/internal/sql/asking/budget/cap.ts';
 import { reportQuoteContext } from '@scs/client/internal/sql/asking/join-quote-context.ts';
 import { costOf } from '@scs/client/internal/sql/asking/quote-context.ts';

@@ -1,7 +1,9 @@
 /** Keys that nobody listed are found by `ask`, over the real executor and noise (ADR 0115). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
+import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
-import { ask, plannedRequests, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { presentationOf } from '@scs/client/internal/sql/asking/present.ts';
 import { foundKeysIn } from '@scs/client/internal/sql/found-keys.ts';
 import { withKeysOf } from '@scs/client/internal/sql/planner/assemble/key-searches.ts';

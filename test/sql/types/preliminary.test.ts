@@ -1,7 +1,9 @@
 /** Statements that need preliminary Tasks, and distinct counts, asked with noise. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
+import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { formatOf } from '@scs/client/internal/sql/presentation/format.ts';
-import { ask, plannedRequests, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { withFinding } from '@scs/client/internal/sql/asking/preliminary.ts';
 import { findingsIn, textWithFinding } from '@scs/client/internal/sql/planner/parse/findings.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';

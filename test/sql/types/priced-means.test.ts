@@ -1,7 +1,8 @@
 /** A mean over a declared range is priced, stored and approved as any other mean (ADR 0114). */
 import { afterAll, expect, test } from 'vitest';
 import { wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
-import { ask, prepare, rhoFor } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { isCovered, partsOf } from '@scs/protocol/rules';

@@ -30,7 +30,7 @@ const ASSUMES =
 const peopleNeeded = ({ report, budgetRequest, known, setting }: Preparation): number => {
   const shares = sharesOf(report.statements);
   const [ofSums = 0, ofProducts = 0] = shares.map(({ aggregate, share }) => {
-    const { rho, sum } = evenBudget(aggregate, share * budgetRequest.rho, known, setting).sums.at(-1)!;
+    const { rho, sum } = evenBudget(aggregate, share * budgetRequest.rho, { known, setting }).sums.at(-1)!;
     return unitNoise(rho, setting.draws) * sum.sensitivity;
   });
   const terms = shares[0]!.aggregate.sums.length - 1;

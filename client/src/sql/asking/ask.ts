@@ -10,39 +10,34 @@
  * `prepare` is free. Each preliminary question is asked first, as a report of its own.
  */
 import { ScsError } from '../../errors.ts';
-import type { PrintableStatement } from '../presentation/printable.ts';
+import { printableStatement, type PrintableStatement } from '../presentation/printable.ts';
 import { statementResult, type StatementResult } from '../answer/result.ts';
-import { withKeys } from '../planner/assemble/key-searches.ts';
 import { preliminariesOf, type Report } from '../planner/model.ts';
 import { loadPostgres, type Postgres } from '../postgres.ts';
-import type { AnsweredStatement } from './answered-statement.ts';
 import type { Setting } from './bounds/sum-bound.ts';
-import { missedTarget } from './budget/missed-target.ts';
-import { accuracyRefusal } from './budget/refusals.ts';
+import { accuracyRefusal, missedTarget } from './budget/missed-target.ts';
 import { findKeys } from './keys/search.ts';
 import { findingOf, withFinding } from './preliminary.ts';
-import { prepareKeys, prepareSums, type BudgetRequest, type Preparation } from './preparation.ts';
-import { printableWith } from './present.ts';
+import {
+  prepareKeys,
+  prepareSums,
+  type BudgetRequest,
+  type Preparation,
+  type PreparedQuestion,
+} from './preparation.ts';
+import { presentedStatement } from './present.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
-import { rhoFor } from './request.ts';
 import type { ReleasedTask, TaskRequest, TaskRunner } from './runner.ts';
-import { answersIn, histogramsIn, type ReleasedAnswer } from './stored/reuse.ts';
+import { answerIn, histogramsIn, type AnsweredStatement, type ReleasedAnswer } from './stored/reuse.ts';
 import { plannedRequests, requestFor } from './tasks.ts';
 
-export { plannedRequests, rhoFor };
-
-/** Asks the first preliminary question, and prepares the report with its answer. */
-const afterFirstQuestion = async (
-  report: Report,
-  { questions, left }: NonNullable<Preparation['preliminary']>,
-  runner: TaskRunner,
-): Promise<{ next: Preparation; paid: ReleasedTask[] }> => {
-  const question = questions[0]!;
-  const { id, purpose, preparation } = question;
-  const run = async (request: TaskRequest) => ({ ...(await runner.run({ ...request, purpose })), purpose });
-  const { statements, paid } = await ask(preparation, { stored: () => runner.stored(), run }, await loadPostgres());
+/** Asks a preliminary question, and prepares the report with its answer. */
+const afterQuestion = async (report: Report, question: PreparedQuestion, runner: TaskRunner): Promise<Preparation> => {
+  const { id, purpose, preparation, left } = question;
+  const run = (request: TaskRequest) => runner.run({ ...request, purpose });
+  const { statements } = await ask(preparation, { stored: () => runner.stored(), run }, await loadPostgres());
   const answered = await withFinding(report, id, findingOf(question, statements[0]!.result));
-  return { next: await prepare(answered, left, preparation.setting, runner), paid: [...paid] };
+  return prepare(answered, left, preparation.setting, runner);
 };
 
 /** Throws ScsError. */
@@ -53,22 +48,39 @@ export const prepare = async (
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const fresh = budgetRequest.fresh && !budgetRequest.keepsBounds;
-  const questions = [];
+  const questions: PreparedQuestion[] = [];
   let left = budgetRequest;
-  let afterFirst: BudgetRequest | undefined;
   for (const question of preliminariesOf(report)) {
     // A stored answer takes its share too, so that the same question finds its stored result again.
     const rho = (left.rho * question.share) / report.statements.length;
-    const preparation = await prepareKeys(question.report, { rho, maxRho: rho, fresh }, setting, runner);
-    questions.push({ ...question, preparation });
+    const own = { report: question.report, budgetRequest: { rho, maxRho: rho, fresh }, setting };
+    const preparation = await prepareKeys(own, runner);
     left = { ...left, rho: left.rho - rho, maxRho: left.maxRho - rho };
-    afterFirst ??= left;
+    questions.push({ ...question, preparation, left });
     if (questions.length > 1 || plannedRequests(preparation).length > 0) continue;
     const free = { stored: () => runner.stored(), run: () => Promise.reject(new Error('A quote runs no Task.')) };
-    return (await afterFirstQuestion(report, { questions, left }, free)).next;
+    return afterQuestion(report, questions[0]!, free);
   }
-  if (!afterFirst) return prepareKeys(report, left, setting, runner);
-  return { ...(await prepareKeys(report, left, setting, runner)), preliminary: { questions, left: afterFirst } };
+  const preparation = await prepareKeys({ report, budgetRequest: left, setting }, runner);
+  return questions.length > 0 ? { ...preparation, preliminary: questions } : preparation;
+};
+
+const withBounds = async (preparation: Preparation, runner: TaskRunner): Promise<Preparation> => {
+  const { report, bounds, known, search, preliminary } = preparation;
+  const refusal = accuracyRefusal(preparation);
+  if (refusal) throw refusal;
+  if (preliminary) return withBounds(await afterQuestion(report, preliminary[0]!, runner), runner);
+  if (search) {
+    const keyed = { ...preparation, report: await findKeys(report, search, runner) };
+    return withBounds(await prepareSums(keyed, runner), runner);
+  }
+  if (!bounds) return preparation;
+  const release = await runner.run(bounds);
+  const histograms = new Map([...known.histograms, ...histogramsIn(release)]);
+  const bounded = { ...preparation, known: { ...known, histograms } };
+  const late = accuracyRefusal(bounded);
+  if (late) throw new ScsError(late.code, `${late.message} Only task/${release.task} was paid, which found that out.`);
+  return bounded;
 };
 
 /** Runs the Tasks that find the missing keys and bounds, if any is needed. Throws ScsError. */
@@ -76,26 +88,13 @@ export const findBounds = async (
   preparation: Preparation,
   runner: TaskRunner,
 ): Promise<{ bounded: Preparation; paid: ReleasedTask[] }> => {
-  const { report, budgetRequest, setting, bounds, known, search, preliminary } = preparation;
-  const refusal = accuracyRefusal(preparation);
-  if (refusal) throw refusal;
-  if (preliminary) {
-    const { next, paid } = await afterFirstQuestion(report, preliminary, runner);
-    const later = await findBounds(next, runner);
-    return { ...later, paid: [...paid, ...later.paid] };
-  }
-  if (search) {
-    const { keys, paid } = await findKeys(report, search, runner);
-    const next = await findBounds(await prepareSums(withKeys(report, keys), budgetRequest, setting, runner), runner);
-    return { ...next, paid: [...paid, ...next.paid] };
-  }
-  if (!bounds) return { bounded: preparation, paid: [] };
-  const release = await runner.run(bounds);
-  const histograms = new Map([...known.histograms, ...histogramsIn(release)]);
-  const bounded = { ...preparation, known: { ...known, histograms } };
-  const late = accuracyRefusal(bounded);
-  if (late) throw new ScsError(late.code, `${late.message} Only task/${release.task} was paid, which found that out.`);
-  return { bounded, paid: [release] };
+  const paid: ReleasedTask[] = [];
+  const run = async (request: TaskRequest): Promise<ReleasedTask> => {
+    const release = await runner.run(request);
+    paid.push({ ...release, purpose: request.purpose });
+    return release;
+  };
+  return { bounded: await withBounds(preparation, { stored: () => runner.stored(), run }), paid };
 };
 
 /** Runs a statement's post-processing elsewhere than in this thread's PostgreSQL. */
@@ -114,10 +113,11 @@ export const ask = async (
   const { report, reused } = bounded;
   const request = requestFor(bounded);
   const release = request && (await runner.run(request));
-  const released = new Map([...reused, ...(release ? answersIn(release) : [])]);
+  const answerTo = (key: string) => reused.get(key) ?? (release && answerIn(release, key));
   const answered = report.statements.map((planned) => {
-    const answers = planned.aggregates.flatMap(({ key }) => released.get(key) ?? []);
-    return { statement: printableWith(planned, answers), answers };
+    const answers = planned.aggregates.flatMap(({ key }) => answerTo(key) ?? []);
+    // A fresh answer is printed from the same form as one that is opened later.
+    return { statement: printableStatement(presentedStatement(planned), answers), answers };
   });
   const statements: AnsweredStatement[] = [];
   for (const [i, { statement, answers }] of answered.entries()) {

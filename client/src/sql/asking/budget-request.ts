@@ -103,10 +103,6 @@ export const budgetRequestOf = (options: AskOptions, quoteContext: QuoteContext)
     return { rho: Math.min(usual, maxRho), maxRho, within, fresh, bounds };
   }
   if (given !== undefined && within === undefined) return { rho: given, maxRho: given, fresh, bounds };
-  const targeted = withTargetError(
-    given ?? usual,
-    { within, questions: given === undefined ? questions : undefined },
-    quoteContext,
-  );
-  return { ...targeted, fresh, bounds };
+  const accuracy = { within, questions: given === undefined ? questions : undefined };
+  return { ...withTargetError(given ?? usual, accuracy, quoteContext), fresh, bounds };
 };

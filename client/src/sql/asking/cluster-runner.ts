@@ -200,24 +200,18 @@ const storedTasks = async (
     }
   };
   const admittedAt = ({ status }: Task): number => status?.history?.[0]?.height ?? Number.MAX_SAFE_INTEGER;
-  return tasks
-    .filter(isUsable)
-    .toSorted((a, b) => admittedAt(b) - admittedAt(a))
-    .flatMap((task) => {
-      try {
-        const { sqlPlan, privacy } = task.spec;
-        if (sqlPlan === undefined) return [];
-        return {
-          plan: decodeReportPlan(sqlPlan),
-          epsilon: parseEpsilon(privacy.epsilon),
-          isRunning: !task.status?.result,
-          open: once(() => open(task)),
-        };
-      } catch (error) {
-        if (error instanceof PlanError) return [];
-        throw error;
-      }
-    });
+  const newestFirst = tasks.filter(isUsable).toSorted((a, b) => admittedAt(b) - admittedAt(a));
+  return newestFirst.flatMap((task) => {
+    const { sqlPlan, privacy } = task.spec;
+    if (sqlPlan === undefined) return [];
+    try {
+      const request = { plan: decodeReportPlan(sqlPlan), epsilon: parseEpsilon(privacy.epsilon) };
+      return { ...request, isRunning: !task.status?.result, open: once(() => open(task)) };
+    } catch (error) {
+      if (error instanceof PlanError) return [];
+      throw error;
+    }
+  });
 };
 
 interface Submission extends Omit<CompletedSpec, 'spec'> {

@@ -10,13 +10,11 @@ import type { Report, ReportJoin } from '../planner/model.ts';
 import { onlyNames } from '../planner/parse/vault-choice.ts';
 import { quoteContextOf, slotsOf, type PublishedOffers, type QuoteContext, type Terms } from './quote-context.ts';
 
-interface ChosenTable {
+interface Offering {
   readonly table: Table;
   readonly further: readonly Table[];
   readonly choice: VaultChoice | undefined;
-}
 
-interface Offering extends ChosenTable {
   readonly slots: readonly PublishedSlot[];
   /** The slots of each table, if the side has several. */
   readonly ofTables: readonly (readonly PublishedSlot[])[];
@@ -25,16 +23,17 @@ interface Offering extends ChosenTable {
 const chooseAdvice = ({ name }: Table): string =>
   `Choose them in FROM, as in ${name}(vaults => 'alder/main, birch/main').`;
 
-const sidesOf = ({ sides }: ReportJoin, { vaults, joined }: Terms): ChosenTable[] => {
+const offeringsOf = ({ sides }: ReportJoin, { vaults, joined }: Terms, kube?: PublishedOffers): Promise<Offering>[] => {
   if (vaults && sides.length > 1)
     throw new UsageError(
       `Each table of a join has its own Vaults, so leave out --vaults. ${chooseAdvice(sides[0]!.table)}`,
     );
-  return sides.map(({ table, further, vaults: inText }) => {
+  return sides.map(async ({ table, further, vaults: inText }) => {
     const names = joined?.filter(({ domain }) => domain === table.name).map(({ vault }) => vault);
     if (names?.length === 0)
       throw new UsageError(`spec.join names no Vault for ${table.name}. Add one, or leave it out.`);
-    return { table, further, choice: names ? { names } : (inText ?? vaults) };
+    const [slots = [], ...ofTables] = await slotsOf([table, ...further], kube);
+    return { table, further, choice: names ? { names } : (inText ?? vaults), slots, ofTables };
   });
 };
 
@@ -68,12 +67,8 @@ const agreeingVaults = (identifier: string, sides: readonly Offering[], terms: T
     const partnered = own.filter((slot) => others.every((slots) => slots.some((other) => agree(slot, other))));
     // Where none has a partner, the refusal of one of them tells what is missing.
     const offering = own.filter((slot) => !refusalOf(slot, identifier, []));
-    return onlyNames(choice)
-      ? own
-      : largestVaults(
-          choice,
-          [partnered, offering, own].find(({ length }) => length > 0)!,
-        );
+    const candidates = [partnered, offering].find(({ length }) => length > 0) ?? own;
+    return onlyNames(choice) ? own : largestVaults(choice, candidates);
   });
   const all = chosen.flat();
   for (const slot of all) {
@@ -109,19 +104,15 @@ const checkMembers = (members: readonly JoinMember[], { sides, namedVaults }: Re
 
 const byVault = (a: { vault: string }, b: { vault: string }): number => (a.vault < b.vault ? -1 : 1);
 
-const joinQuoteContext = async (
-  join: ReportJoin,
-  joinedTables: Report['tables'],
+/** The report must read a table. Throws ScsError. */
+export const reportQuoteContext = async (
+  { tables, join }: Pick<Report, 'tables' | 'join'>,
   policy: Policy,
   terms: Terms,
   kube: PublishedOffers | undefined,
 ): Promise<QuoteContext> => {
-  const sides = await Promise.all(
-    sidesOf(join, terms).map(async (side) => {
-      const [slots = [], ...ofTables] = await slotsOf([side.table, ...side.further], kube);
-      return { ...side, slots, ofTables };
-    }),
-  );
+  if (!join) return quoteContextOf(tables[0]!, policy, terms, kube, tables.slice(1));
+  const sides = await Promise.all(offeringsOf(join, terms, kube));
   const unserved = sides.filter(({ slots }) => slots.every(({ sizeBand }) => sizeBand === undefined));
   if (unserved.length > 0 && unserved.length < sides.length)
     throw new ScsError('QuorumUnreachable', `No Vault serves ${unserved[0]!.table.name}. See kubectl symphony tables.`);
@@ -133,7 +124,7 @@ const joinQuoteContext = async (
     ? sides.flatMap(({ table }, i) => names[i]!.map((vault) => ({ vault, domain: table.name }))).toSorted(byVault)
     : undefined;
   if (joined) checkMembers(joined, join, terms);
-  const overlapBound = Math.max(...joinedTables.map((table) => table.overlapBound));
+  const overlapBound = Math.max(...tables.map((table) => table.overlapBound));
   const quoteContexts = await Promise.all(
     sides.map(({ table, further, choice }, i) => {
       const vaults = names[i] ? { names: [...names[i]] } : choice;
@@ -146,20 +137,16 @@ const joinQuoteContext = async (
     .toSorted(byVault)
     .slice(0, MAX_JOINED_VAULTS);
   const hindered = quoteContexts.flatMap(({ availability }) => availability?.hindered ?? []);
-  const unable = sides.flatMap(({ choice, slots }) =>
-    matchingVaults(choice, slots)
-      .filter(
-        ({ vault, sizeBand }) =>
-          sizeBand !== undefined && !choice?.largest && !joined?.some((one) => one.vault === vault),
-      )
-      .map(({ vault }) => ({ vault, reason: 'does not take part in this join' })),
-  );
+  const unable = sides
+    .flatMap(({ choice, slots }) => (choice?.largest ? [] : matchingVaults(choice, slots)))
+    .filter(({ vault, sizeBand }) => sizeBand !== undefined && !joined?.some((one) => one.vault === vault))
+    .map(({ vault }) => ({ vault, reason: 'does not take part in this join' }));
   return {
     ...first,
     terms: { ...first.terms, vaults: undefined, joined },
     availability: first.availability && { ...first.availability, able: vaults, asked: vaults, unable, hindered },
     period: undefined,
-    joinedTables,
+    joinedTables: tables,
     vaults,
     quorum: vaults.length,
     // Each Vault of a join adds its whole noise (rule J5).
@@ -168,14 +155,3 @@ const joinQuoteContext = async (
     leftRho: Math.min(...quoteContexts.map(({ leftRho }) => leftRho)),
   };
 };
-
-/** The report must read a table. Throws ScsError. */
-export const reportQuoteContext = (
-  { tables, join }: Pick<Report, 'tables' | 'join'>,
-  policy: Policy,
-  terms: Terms,
-  kube: PublishedOffers | undefined,
-): Promise<QuoteContext> =>
-  join
-    ? joinQuoteContext(join, tables, policy, terms, kube)
-    : quoteContextOf(tables[0]!, policy, terms, kube, tables.slice(1));

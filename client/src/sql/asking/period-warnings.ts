@@ -31,7 +31,7 @@ export const periodWarnings = ({ aggregates }: PlannedStatement, table: Table, p
   const first = parseDay(period.first) ?? -Infinity;
   const last = parseDay(period.last) ?? Infinity;
   const covered = `The Vaults say that they cover ${period.first} to ${period.last}`;
-  const warnings = aggregates
+  return aggregates
     .flatMap(({ relation }) => scansIn(relation, table))
     .flatMap((facts) => {
       const { low, high } = valuesOf(column(date.name), facts);
@@ -43,5 +43,4 @@ export const periodWarnings = ({ aggregates }: PlannedStatement, table: Table, p
       ];
       return outside.length > 0 ? [`${covered}, and this reads days ${outside.join(' ')}.`] : [];
     });
-  return [...new Set(warnings)];
 };

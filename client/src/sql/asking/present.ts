@@ -1,10 +1,8 @@
 /** Writes down what printing needs of planned statements, as the presentation of their Task. */
 import { searchesKeys, type ReportPlan } from '@scs/protocol/sql';
 import type { Presentation, PresentedStatement } from '../presentation/format.ts';
-import { printableStatement, type PrintableStatement } from '../presentation/printable.ts';
-import { statementKey } from '../planner/assemble/assemble.ts';
 import type { PlannedStatement } from '../planner/model.ts';
-import { histogramKeys, type ReleasedAnswer } from './stored/reuse.ts';
+import { aggregateKeys, histogramKeys } from './stored/reuse.ts';
 
 export const presentedStatement = (statement: PlannedStatement): PresentedStatement => {
   const { text, title, blocks, postProcessing, unlimitedPostProcessing, aggregatesChosenRows } = statement;
@@ -49,13 +47,9 @@ export const presentedStatement = (statement: PlannedStatement): PresentedStatem
   };
 };
 
-/** A fresh answer is printed from the same form as one that is opened later. */
-export const printableWith = (statement: PlannedStatement, answers: readonly ReleasedAnswer[]): PrintableStatement =>
-  printableStatement(presentedStatement(statement), answers);
-
 /** The plan must follow from the statements. */
 export const presentationOf = (statements: readonly PlannedStatement[], plan: ReportPlan): Presentation => {
-  const keys = plan.statements.map((planned) => (planned.kind === 'sums' ? statementKey(plan, planned) : undefined));
+  const keys = aggregateKeys(plan);
   const labels = new Map(
     statements
       .flatMap(({ aggregates }) => aggregates)

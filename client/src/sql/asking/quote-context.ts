@@ -117,39 +117,34 @@ export const quoteContextOf = async (
   kube: PublishedOffers | undefined,
   further: readonly Table[] = [],
 ): Promise<QuoteContext> => {
-  const { usage, submitter, vaults: choice } = terms;
+  const { usage, submitter, affiliation, vaults: choice } = terms;
   const tables = [table, ...further];
-  const places = Math.max(...tables.map((one) => one.overlapBound));
+  const overlaps = tables.map((one) => one.overlapBound);
+  const places = Math.max(...overlaps);
   // A Vault has one account for a usage, and each of its domains shows it.
   const [slots, odometers] = await Promise.all([slotsOf(tables, kube), kube?.odometers(domainObject(table))]);
-  const availability = availabilityOf(
-    { class: terms.class ?? 'query', usage, submitter, choice, vault: undefined, program: undefined },
-    slots,
-  );
+  const asking = {
+    class: terms.class ?? 'query',
+    usage,
+    submitter,
+    choice,
+    vault: undefined,
+    program: undefined,
+  } as const;
+  const availability = availabilityOf(asking, slots);
   const largest = { vault: '', sizeBand: policy.fees.query.perSizeBand.length - 1 };
-  const vaults =
-    availability?.able ??
-    Array.from({ length: mostVaults(choice, Math.min(...tables.map((one) => one.overlapBound))) }, () => largest);
+  const vaults = availability?.able ?? Array.from({ length: mostVaults(choice, Math.min(...overlaps)) }, () => largest);
   const quorum = terms.quorum ?? Math.max(1, vaults.length);
   const limit = vaultLimit(policy, usage, places);
   const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
-  const rooms = estimateBudget(
-    tightestOdometers([odometers ?? []], usage, { limit, share }, submitter),
-    { usage, microRho: 1n },
-    quorum,
-    submitter,
-  ).vaults;
+  const tightest = tightestOdometers([odometers ?? []], usage, { limit, share }, submitter);
+  const rooms = estimateBudget(tightest, { usage, microRho: 1n }, quorum, submitter).vaults;
   const left = vaults
     .map(({ vault }) => Number(rooms.find((room) => room.vault === vault)?.left ?? share))
     .toSorted((a, b) => b - a);
   const minimum = Math.max(terms.minimum, policy.privacy.minimumResultCardinality);
   const overlapBound = overlapOf(policy, places);
-  const noiseShares = expectedShares(
-    { overlapBound },
-    vaults,
-    { quorum, submitter, affiliation: terms.affiliation },
-    policy,
-  );
+  const noiseShares = expectedShares({ overlapBound }, vaults, { quorum, submitter, affiliation }, policy);
   return {
     policy,
     terms: { ...terms, minimum },
@@ -181,17 +176,14 @@ export const costOf = (
   { policy, vaults }: QuoteContext,
 ): Cost => {
   const { leastMicroRhoPerTask: least = 0n, deltaExponent, vaultsPerPerson: overlapBound } = policy.privacy;
-  const microRho = requests
-    .map(({ epsilon }) => rhoOfEpsilon(epsilon))
-    .reduce((sum, rho) => sum + (rho > least ? rho : least), 0n);
-  return {
-    price: requests.reduce(
-      (sum, { epsilon, plan }) => sum + priceOf(policy, vaults, { epsilon, priceFactor: priceFactorOf(plan) }),
-      0n,
-    ),
-    rho: Number(microRho) / MILLION,
-    privacyLoss: privacyLoss({ microRho, vaults: Math.max(1, vaults.length), overlapBound }, deltaExponent),
-  };
+  let price = 0n;
+  let microRho = 0n;
+  for (const { epsilon, plan } of requests) {
+    price += priceOf(policy, vaults, { epsilon, priceFactor: priceFactorOf(plan) });
+    microRho += rhoOfEpsilon(epsilon) > least ? rhoOfEpsilon(epsilon) : least;
+  }
+  const loss = privacyLoss({ microRho, vaults: Math.max(1, vaults.length), overlapBound }, deltaExponent);
+  return { price, rho: Number(microRho) / MILLION, privacyLoss: loss };
 };
 
 /** The people that the size bands allow. A Vault usually has more than the band below its own. */
@@ -214,7 +206,7 @@ export const leftOutWarnings = ({ terms, availability, ruleWarnings = [] }: Quot
 ];
 
 /** The joiner's work grows with the Vaults, which the planner did not know. */
-const joinerObstacle = ({ plan }: TaskRequest, { joinedTables = [], terms }: QuoteContext): ScsError | undefined => {
+const joinerProblem = ({ plan }: TaskRequest, { joinedTables = [], terms }: QuoteContext): string | undefined => {
   if (!terms.joined) return undefined;
   try {
     const resolved = resolvedPlan(plan, joinedTables);
@@ -222,10 +214,7 @@ const joinerObstacle = ({ plan }: TaskRequest, { joinedTables = [], terms }: Quo
     return undefined;
   } catch (error) {
     if (!(error instanceof PlanError)) throw error;
-    return new ScsError(
-      'SqlTooLarge',
-      `${sentencesOf(error, joinedTables)} This join has ${terms.joined.length} Vaults.`,
-    );
+    return `${sentencesOf(error, joinedTables)} This join has ${terms.joined.length} Vaults.`;
   }
 };
 
@@ -249,9 +238,9 @@ export const spendingObstacle = (
 ): ScsError | undefined => {
   const { availability, quorum, vaults, leftRho, terms } = quoteContext;
   const away = availability?.hindered ?? [];
-  if (availability && vaults.length - away.length < quorum) {
+  const answering = vaults.length - away.length;
+  if (availability && answering < quorum) {
     const missing = [...availability.unable, ...away];
-    const answering = vaults.length - away.length;
     const instead = quorumAdvice(answering, away, terms);
     return new ScsError(
       'QuorumUnreachable',
@@ -290,8 +279,8 @@ export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: Quote
     );
   const tooExpensive = requests.map(({ plan }) => costProblem(plan)).find(Boolean);
   if (tooExpensive) return new ScsError('SqlTooLarge', `${tooExpensive[0]!.toUpperCase()}${tooExpensive.slice(1)}.`);
-  const tooLarge = joinerObstacle(requests.at(-1)!, quoteContext);
-  if (tooLarge) return tooLarge;
+  const tooLarge = joinerProblem(requests.at(-1)!, quoteContext);
+  if (tooLarge) return new ScsError('SqlTooLarge', tooLarge);
   const tasks = requests.length > 1 ? ', with the Task that finds the bounds' : '';
   return spendingObstacle(costOf(requests, quoteContext), quoteContext, tasks);
 };

@@ -1,15 +1,22 @@
 /** The price of a report, its expected errors, and the reason why asking it would fail. */
+import type { Policy } from '@scs/protocol/governance';
+import { costProblem } from '@scs/protocol/sql';
+import { missingText } from '@scs/protocol/task';
 import type { AskOptions } from '../../api.ts';
-import type { ScsError } from '../../errors.ts';
+import { ScsError } from '../../errors.ts';
+import type { KubeAccess } from '../../kube/client.ts';
 import { boundText } from '../answer/clipping/histogram.ts';
+import { assemble } from '../planner/assemble/assemble.ts';
+import { distinctAggregates, overOf, sumsStatement } from '../planner/assemble/sums-statements.ts';
 import type { Report } from '../planner/model.ts';
 import { prepare } from './ask.ts';
 import { budgetRequestOf } from './budget-request.ts';
+import { accuracyRefusal } from './budget/missed-target.ts';
 import { paceWarning } from './budget/pace-warning.ts';
-import { accuracyRefusal } from './budget/refusals.ts';
 import { forecastIn, likelyRho } from './forecast.ts';
+import { reportQuoteContext } from './join-quote-context.ts';
 import type { Preparation } from './preparation.ts';
-import { costOf, leftOutWarnings, obstacleTo, type Cost, type QuoteContext } from './quote-context.ts';
+import { costOf, leftOutWarnings, obstacleTo, type Cost, type QuoteContext, type Terms } from './quote-context.ts';
 import type { TaskRunner } from './runner.ts';
 import { plannedRequests } from './tasks.ts';
 
@@ -59,4 +66,22 @@ export const quoteOf = async (
     paceWarning: pace,
     isStored: requests.length === 0,
   };
+};
+
+/** Throws ScsError if the masters would find the report too expensive. */
+export const checkCost = (report: Report): void => {
+  const drafts = distinctAggregates(report.statements).map((aggregate) => sumsStatement(aggregate));
+  const problem = drafts.length > 0 && costProblem(assemble(overOf(report), drafts));
+  if (problem) throw new ScsError('SqlTooLarge', `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`);
+};
+
+/** Throws ScsError if the cluster shows Vaults, and they can't answer the report together. */
+export const checkVaults = async (report: Report, policy: Policy, terms: Terms, kube: KubeAccess): Promise<void> => {
+  const { availability } = await reportQuoteContext(report, policy, terms, kube);
+  if (!availability || availability.able.length > 0) return;
+  const tables = report.tables.map(({ name }) => name).join(' and ');
+  throw new ScsError(
+    'QuorumUnreachable',
+    `No Vault offers ${tables} for ${terms.usage}: ${missingText(availability.unable)}. See kubectl symphony tables.`,
+  );
 };

@@ -7,9 +7,8 @@ import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/not
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
 import { intervalsCover } from '../output/sampling.ts';
 import { withoutFindings } from '../planner/parse/findings.ts';
-import type { AnsweredStatement } from './answered-statement.ts';
 import type { ReleasedTask } from './runner.ts';
-import type { ReleasedAnswer } from './stored/reuse.ts';
+import type { AnsweredStatement, ReleasedAnswer } from './stored/reuse.ts';
 
 export interface ReportAnswer extends PrintableAnswer {
   readonly statements: readonly AnsweredStatement[];

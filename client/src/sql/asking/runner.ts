@@ -21,7 +21,7 @@ export interface TaskRequest {
 
 /** The opened result of a Task. */
 export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms'> {
-  /** Set for a preliminary Task, whose plan looks like that of an answer. */
+  /** Set if it was just run before the answer. A preliminary Task's plan does not show that. */
   readonly purpose?: TaskRequest['purpose'];
   /** The names of a join's Vaults. */
   readonly joined?: readonly string[] | undefined;

@@ -14,13 +14,12 @@ import type { TaskRequest } from './runner.ts';
  * priced yet.
  */
 export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
-  const { budgetRequest, setting, budgets, known, pricing } = preparation;
+  const { budgets, pricing } = preparation;
+  const { within } = preparation.budgetRequest;
   if (pricing) return pricedBudgets(pricing, budgets, preparation);
-  return budgets.map((provisional) => {
-    const even = evenBudget(provisional.aggregate, rhoOf([provisional]), known, setting);
-    return budgetRequest.within === undefined || unknownSums(even).length > 0
-      ? even
-      : budgetForAccuracy(even, budgetRequest.within, known, setting);
+  return budgets.map(({ aggregate, rho }) => {
+    const even = evenBudget(aggregate, rho, preparation);
+    return within === undefined || unknownSums(even).length > 0 ? even : budgetForAccuracy(even, within, preparation);
   });
 };
 
@@ -29,31 +28,28 @@ export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
  * Throws ScsError.
  */
 export const requestFor = (preparation: Preparation): TaskRequest | undefined => {
-  const { report, budgetRequest, bounds } = preparation;
+  const { report, bounds } = preparation;
+  const { within, maxRho } = preparation.budgetRequest;
   const budgets = finalBudgets(preparation);
   if (budgets.length === 0) return undefined;
-  const [rho, available] = [rhoOf(budgets), budgetRequest.maxRho - (bounds ? rhoFor(bounds.epsilon) : 0)];
-  if (budgetRequest.within !== undefined && rho > available) {
-    const reachable = Number((budgetRequest.within * Math.sqrt(rho / available) * 1.06).toPrecision(2));
+  const rho = rhoOf(budgets);
+  const available = maxRho - (bounds ? rhoFor(bounds.epsilon) : 0);
+  if (within !== undefined && rho > available) {
+    const reachable = Number((within * Math.sqrt(rho / available) * 1.06).toPrecision(2));
     const advice =
       available > 0
         ? `About --within ${reachable} is in reach. Coarser cells or fewer sums need less.`
         : 'Wait until budget comes back.';
     throw new ScsError(
       'AccuracyUnreachable',
-      `An accuracy of ${budgetRequest.within} takes more budget than can be spent. ${advice}`,
+      `An accuracy of ${within} takes more budget than can be spent. ${advice}`,
     );
   }
   // The sampler needs a millionth of rho for each sum, however coarse the accuracy that is wanted.
   const parts = budgets.map(leastPart);
-  const factor =
-    budgetRequest.within === undefined ? 1 : Math.max(1 + 2 / MILLION / rho, 2 / MILLION / Math.min(...parts));
-  const request = requestOf(
-    'answer',
-    preparation,
-    sumsPlan(overOf(report), budgets),
-    Math.min(rho * factor, Math.max(rho, available)),
-  );
+  const factor = within === undefined ? 1 : Math.max(1 + 2 / MILLION / rho, 2 / MILLION / Math.min(...parts));
+  const spent = Math.min(rho * factor, Math.max(rho, available));
+  const request = requestOf('answer', preparation, sumsPlan(overOf(report), budgets), spent);
   const histograms = budgets.map(({ aggregate: { sumKeys }, sums }) =>
     sums.map(({ source }, i) => (source === 'found' ? preparation.known.histograms.get(sumKeys[i]!)! : null)),
   );
@@ -71,7 +67,7 @@ export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
   const answer = requestFor(bounds ? unpriced : preparation);
   const takesRest = search ?? preliminary ?? (bounds && within !== undefined);
   const rest = (within === undefined ? rho : maxRho) - (bounds ? rhoFor(bounds.epsilon) : 0);
-  const earlier = (preliminary?.questions ?? []).flatMap(({ purpose, preparation: own }) =>
+  const earlier = (preliminary ?? []).flatMap(({ purpose, preparation: own }) =>
     plannedRequests(own).map((request) => ({ ...request, purpose })),
   );
   return [
@@ -82,10 +78,7 @@ export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
   ].filter((request) => request !== undefined);
 };
 
-export const faintSums = (preparation: Preparation): string[] => [
-  ...new Set(
-    finalBudgets(preparation).flatMap(({ sums }) =>
-      sums.filter(({ choice }) => choice?.isFaint).map(({ sum }) => sum.label),
-    ),
-  ),
-];
+export const faintSums = (preparation: Preparation): string[] => {
+  const budgets = finalBudgets(preparation).flatMap(({ sums }) => sums);
+  return [...new Set(budgets.filter(({ choice }) => choice?.isFaint).map(({ sum }) => sum.label))];
+};

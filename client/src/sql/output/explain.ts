@@ -4,13 +4,12 @@ import { noiseSharesText } from '@scs/protocol/plan';
 import { personLossText } from '@scs/protocol/privacy';
 import type { ExpectedError, Explanation } from '../../api.ts';
 import { listed } from '../../task/vault-availability.ts';
-import { plannedRequests } from '../asking/ask.ts';
 import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
 import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
-import { expectedMiss } from '../asking/budget/missed-target.ts';
-import { accuracyRefusal } from '../asking/budget/refusals.ts';
+import { accuracyRefusal, expectedMiss } from '../asking/budget/missed-target.ts';
 import { costOf, leftOutWarnings, obstacleTo, percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
 import type { Quote } from '../asking/quote.ts';
+import { plannedRequests } from '../asking/tasks.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
 import { formatRoughly } from './values.ts';
@@ -53,9 +52,7 @@ const forecastLines = (preparation: Preparation, quoteContext: QuoteContext): st
 const tasksText = (preparation: Preparation): string => {
   const { bounds, budgets, search, preliminary } = preparation;
   if (preliminary) {
-    const aims = preliminary.questions.map(({ purpose }) =>
-      purpose === 'keys' ? 'find the cells' : 'answer a subquery',
-    );
+    const aims = preliminary.map(({ purpose }) => (purpose === 'keys' ? 'find the cells' : 'answer a subquery'));
     return `up to ${plannedRequests(preparation).length}: preliminary ones ${[...new Set(aims)].join(' and ')}, and the last answers`;
   }
   if (search) {

@@ -39,7 +39,9 @@ const signedPlanLines = (text: string, postgres: Postgres): string[] => {
   const report = planReport({ text, name: 'example' }, catalogue, postgres);
   const aggregate = report.statements[0]!.aggregates[0]!;
   const known = { histograms: new Map(), given: new Map(aggregate.sumKeys.map((key) => [key, BOUND])) };
-  return planLines(sumsPlan(overOf(report), [evenBudget(aggregate, 0.1, known, { draws: 1, threshold: 10 })]));
+  return planLines(
+    sumsPlan(overOf(report), [evenBudget(aggregate, 0.1, { known, setting: { draws: 1, threshold: 10 } })]),
+  );
 };
 
 const formsOf = (postgres: Postgres) => {

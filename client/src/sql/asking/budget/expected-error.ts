@@ -10,23 +10,14 @@ import { centringOf, momentsAt, type Moments } from '../../centring.ts';
 import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';
 import { CELL_SIZE, LOSS } from '../../tuning.ts';
 import { choiceNear, distanceFromMiddle } from '../bounds/choose-bound.ts';
-import {
-  cellsIn,
-  halfWidthAt,
-  unitNoise,
-  type KnownBounds,
-  type Setting,
-  type SumBudget,
-} from '../bounds/sum-bound.ts';
+import { cellsIn, halfWidthAt, unitNoise, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 import { typicalCell, type EarlierResult, type EarlierResults } from '../stored/earlier-results.ts';
 import type { ReleasedAnswer } from '../stored/reuse.ts';
-import { evenBudget } from './split.ts';
+import { evenBudget, type Basis } from './split.ts';
 
 /** All that is known before an answer is bought. */
-export interface Knowledge {
-  readonly known: KnownBounds;
+export interface Knowledge extends Basis {
   readonly earlier: EarlierResults;
-  readonly setting: Setting;
 }
 
 /** For each sum of an aggregate. Undefined where nothing is known. */
@@ -51,11 +42,7 @@ export const bestCaseFactor = (aggregate: PrivateAggregate, { earlier }: Knowled
     : Math.max(1, CELL_SIZE.bestAlignment * cellsIn(aggregate) ** (CELL_SIZE.spread - 0.5));
 
 /** An earlier result's answer shows how the amount falls on the cells, which no histogram does. */
-const cellSizeFrom = (
-  cells: number,
-  own: NormHistogram | undefined,
-  result: EarlierResult = {},
-): number | undefined => {
+const cellSizeFrom = (cells: number, own?: NormHistogram, result: EarlierResult = {}): number | undefined => {
   const now = own && visiblePart(own).amount;
   const before = result.histogram && visiblePart(result.histogram).amount;
   // Amounts under weights can't be compared.
@@ -65,46 +52,42 @@ const cellSizeFrom = (
   return amount === undefined ? undefined : amount / cells ** CELL_SIZE.spread;
 };
 
-export const expectedCellSize = (
-  aggregate: PrivateAggregate,
-  index: number,
-  { known, earlier }: Knowledge,
-): number | undefined => {
-  const key = aggregate.sumKeys[index]!;
-  return cellSizeFrom(cellsIn(aggregate), known.histograms.get(key), earlier.get(key));
-};
+/** The typical cell of each sum. Undefined where nothing is known. */
+export const expectedSizes = (aggregate: PrivateAggregate, { known, earlier }: Knowledge): (number | undefined)[] =>
+  aggregate.sumKeys.map((key) => cellSizeFrom(cellsIn(aggregate), known.histograms.get(key), earlier.get(key)));
+
+export const halfWidthOf = (budget: SumBudget, { draws }: Setting): number =>
+  halfWidthAt(budget, unitNoise(budget.rho, draws) * budget.sum.sensitivity);
 
 /** The size of a centred sum says nothing, so its error is held against the values' own sum. */
 const centredMeanAt = ({ block }: PrivateAggregate, index: number): Moments | undefined =>
   momentsAt(block.measures.filter(isOfPlainSums), index);
 
-/**
- * The errors of an answer of this rho. An earlier result's histogram stands in for a missing one.
- */
+/** By the key of a sum. An earlier result's histogram stands in for a missing one. */
+export const histogramsOf = (aggregate: PrivateAggregate, knowledge: Knowledge): Map<string, NormHistogram> => {
+  const histogramOf = (key: string) => knowledge.known.histograms.get(key) ?? knowledge.earlier.get(key)?.histogram;
+  return new Map(aggregate.sumKeys.filter(histogramOf).map((key) => [key, histogramOf(key)!]));
+};
+
+/** The errors of an answer of this rho. */
 export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowledge: Knowledge): SumErrors => {
-  const { known, earlier, setting } = knowledge;
-  const histograms = new Map(
-    aggregate.sumKeys.flatMap((key) => {
-      const histogram = known.histograms.get(key) ?? earlier.get(key)?.histogram;
-      return histogram ? [[key, histogram] as const] : [];
-    }),
-  );
-  const { sums } = evenBudget(aggregate, rho, { ...known, histograms }, setting);
-  const halfWidthOf = (budget: SumBudget): number =>
-    halfWidthAt(budget, unitNoise(budget.rho, setting.draws) * budget.sum.sensitivity);
+  const { known, setting } = knowledge;
+  const histograms = histogramsOf(aggregate, knowledge);
+  const { sums } = evenBudget(aggregate, rho, { known: { ...known, histograms }, setting });
+  const sizes = expectedSizes(aggregate, knowledge);
   return sums.map((budget, index) => {
     const { sum, source, choice } = budget;
     if (choice?.isFaint) return Infinity;
-    const size = expectedCellSize(aggregate, index, knowledge);
+    const size = sizes[index];
     if (size === undefined || source === 'unknown' || source === 'squared' || sum.of.fn === 'histogram')
       return undefined;
-    const halfWidth = halfWidthOf(budget);
+    const halfWidth = halfWidthOf(budget, setting);
     const mean = centredMeanAt(aggregate, index);
     if (mean) {
-      const people = expectedCellSize(aggregate, mean.count, knowledge);
+      const people = sizes[mean.count];
       if (people === undefined) return undefined;
       const distance = distanceFromMiddle(budget.range ?? mean.declared, size / Math.max(1, people));
-      return Math.hypot(halfWidth, distance * halfWidthOf(sums[mean.count]!)) / size;
+      return Math.hypot(halfWidth, distance * halfWidthOf(sums[mean.count]!, setting)) / size;
     }
     if (sum.isCentred) return undefined;
     // Sums that are scaled together, as those of a mean, may lose more than their histograms show.
@@ -115,7 +98,7 @@ export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowled
 };
 
 /** The cells of a sum that are shown. */
-export interface ShownCells {
+interface ShownCells {
   readonly values: readonly number[];
   readonly halfWidths: readonly number[];
 }
@@ -137,10 +120,12 @@ export const shownCells = (aggregate: PrivateAggregate, sums: readonly Estimated
   };
 };
 
+export const estimatesIn = (aggregate: PrivateAggregate, answer: ReleasedAnswer): EstimatedSum[] =>
+  estimatedSums({ ...aggregate, factors: answer.planned.sums.map(({ sharedFactor }) => sharedFactor) }, answer, 0);
+
 /** The typical cell and half width of a sum that is centred, or derived from a finer table. */
 const derivedSum = (aggregate: PrivateAggregate, index: number, answer: ReleasedAnswer) => {
-  const factors = answer.planned.sums.map(({ sharedFactor }) => sharedFactor);
-  const { values, halfWidths } = shownCells(aggregate, estimatedSums({ ...aggregate, factors }, answer, 0), index);
+  const { values, halfWidths } = shownCells(aggregate, estimatesIn(aggregate, answer), index);
   const typical = (numbers: readonly number[]): number => Math.hypot(...numbers) / Math.sqrt(numbers.length);
   return { size: typical(values), halfWidth: typical(halfWidths) };
 };

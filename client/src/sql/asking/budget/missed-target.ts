@@ -1,21 +1,37 @@
-/** Says by how much an answer misses its target error, and what would meet it. */
+/**
+ * Says by how much an answer misses its target error, and what would meet it. Refuses a question
+ * whose limit can't buy a useful answer, or the accuracy that it must have.
+ */
+import { ScsError } from '../../../errors.ts';
+import { populationOf } from '../../answer/clipping/tail.ts';
+import { Z95 } from '../../answer/gaussian.ts';
 import type { StatementResult } from '../../answer/result.ts';
 import { total } from '../../answer/clipping/histogram.ts';
+import { sizedAs } from '../../planner/assemble/sums-statements.ts';
 import type { PlannedStatement } from '../../planner/model.ts';
-import { BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
-import type { AnsweredStatement } from '../answered-statement.ts';
+import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
+import { cellsIn, unitNoise } from '../bounds/sum-bound.ts';
 import type { Preparation } from '../preparation.ts';
+import type { AnsweredStatement } from '../stored/reuse.ts';
 import { finalBudgets } from '../tasks.ts';
-import { errorAt, storedErrors, worstError } from './expected-error.ts';
-import { rhoOf, scaledSums, sharesOf, type AggregateBudget } from './split.ts';
-import type { Pricing } from './target-error.ts';
+import {
+  bestCaseFactor,
+  errorAt,
+  leastError,
+  rhoForError,
+  storedErrors,
+  worstError,
+  type Knowledge,
+} from './expected-error.ts';
+import { evenBudget, scaledSums, sharesOf, type AggregateBudget, type Basis } from './split.ts';
+import { isEarlierBlurred, type Pricing } from './target-error.ts';
 
 const roundedUp = (number: number): number => {
   const unit = 10 ** (Math.floor(Math.log10(number)) - 1);
   return Number((Math.ceil(number / unit - 1e-9) * unit).toPrecision(2));
 };
 
-export const percent = (share: number): string => `${roundedUp(100 * share)}%`;
+const percent = (share: number): string => `${roundedUp(100 * share)}%`;
 
 interface Miss {
   readonly error: number;
@@ -25,25 +41,9 @@ interface Miss {
   readonly lasting?: number;
 }
 
-/** Noise falls with the root of the budget, and relative to the answer with its people. */
-const shortfall = (
-  { error, lasting = error }: Miss,
-  budget: AggregateBudget,
-  { report }: Preparation,
-  pricing: Pricing,
-): string => {
-  const factor = Math.max(lasting / pricing.error, TARGET_ERROR.missed);
-  const { share } = sharesOf(report.statements).find(({ aggregate }) => aggregate.key === budget.aggregate.key)!;
-  const forAnswer = scaledSums(budget).length > 0 ? 1 - BOUND_SEARCH.share : 1;
-  const needed = roundedUp((factor ** 2 * rhoOf([budget])) / share / forAnswer / pricing.epochRho);
-  const people = `${roundedUp(factor)} times the people`;
-  const isInReach = needed <= Math.min(1, pricing.taskRho / pricing.epochRho);
-  return `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${lasting < error ? 'at least' : 'about'} ${isInReach ? `--budget ${percent(needed)}, or ${people}` : `${people}, as no budget is enough`}`;
-};
-
 /** `missOf` gives the error 0 where it is not known. */
 const worstMiss = (preparation: Preparation, missOf: (budget: AggregateBudget) => Miss): string | undefined => {
-  const { pricing } = preparation;
+  const { pricing, report } = preparation;
   if (!pricing) return undefined;
   const settledFor = pricing.error * (pricing.pacing && !pricing.isRequired ? PACING.stillUseful : 1);
   const [worst] = finalBudgets(preparation)
@@ -51,14 +51,22 @@ const worstMiss = (preparation: Preparation, missOf: (budget: AggregateBudget) =
     .map((budget) => ({ budget, ...missOf(budget) }))
     .filter(({ error }) => Number.isFinite(error) && error > TARGET_ERROR.missed * settledFor)
     .toSorted((a, b) => b.error - a.error);
-  return worst && shortfall(worst, worst.budget, preparation, pricing);
+  if (!worst) return undefined;
+  const { budget, error, lasting = error } = worst;
+  // Noise falls with the root of the budget, and relative to the answer with its people.
+  const factor = Math.max(lasting / pricing.error, TARGET_ERROR.missed);
+  const { share } = sharesOf(report.statements).find(({ aggregate }) => aggregate.key === budget.aggregate.key)!;
+  const forAnswer = scaledSums(budget).length > 0 ? 1 - BOUND_SEARCH.share : 1;
+  const needed = roundedUp((factor ** 2 * budget.rho) / share / forAnswer / pricing.epochRho);
+  const people = `${roundedUp(factor)} times the people`;
+  const isInReach = needed <= Math.min(1, pricing.taskRho / pricing.epochRho);
+  const remedy = isInReach ? `--budget ${percent(needed)}, or ${people}` : `${people}, as no budget is enough`;
+  return `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${lasting < error ? 'at least' : 'about'} ${remedy}`;
 };
 
 /** The warning for a quote, where earlier Tasks show that the limit is too low. */
 export const expectedMiss = (preparation: Preparation): string | undefined => {
-  const miss = worstMiss(preparation, (budget) => ({
-    error: errorAt(budget.aggregate, rhoOf([budget]), preparation) ?? 0,
-  }));
+  const miss = worstMiss(preparation, ({ aggregate, rho }) => ({ error: errorAt(aggregate, rho, preparation) ?? 0 }));
   return miss && `The error will be ${miss}.`;
 };
 
@@ -96,4 +104,95 @@ export const missedTarget = (
     return { error, lasting: scaledSums(budget).length > 0 ? worstPrinted(TARGET_ERROR.mostSkew) : error };
   });
   return miss && `The error is ${miss}.`;
+};
+
+const OTHER_WAYS = 'coarser cells or a longer period';
+
+/** The error above which it is refused. While a histogram is to come, that is a forecast. */
+const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowledge): number => {
+  const { error, toSize, isRequired } = pricing;
+  const toCome = [...limit.aggregate.sumKeys.entries()].filter(
+    ([i, key]) => (limit.sums[i]!.source === 'unknown' || toSize.has(key)) && !knowledge.known.histograms.has(key),
+  );
+  if (toCome.some(([i]) => isEarlierBlurred(limit, i, knowledge))) return Infinity;
+  if (isRequired) return error * (toCome.length > 0 ? TARGET_ERROR.refusalMargin : 1);
+  return error * (toCome.length > 0 ? PACING.useless.byForecast : PACING.useless.byHistogram);
+};
+
+const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): string => {
+  const { aggregate } = limit;
+  if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
+    return 'The Vaults hold too few people for it. It needs a larger --budget or coarser cells.';
+  const needed = rhoForError(aggregate, pricing.error, pricing.epochRho, preparation);
+  // The aggregate keeps its part of the report's budget, and new bounds may be due.
+  const budget = (preparation.budgetRequest.rho * needed) / limit.rho / (1 - BOUND_SEARCH.share) / pricing.epochRho;
+  return needed < pricing.epochRho && budget < 1
+    ? `About --budget ${percent(budget)} would give ±${percent(pricing.error)}. It needs less with ${OTHER_WAYS}.`
+    : `It needs a larger --budget, ${OTHER_WAYS}.`;
+};
+
+/**
+ * Whether a sum's histogram shows that even its largest cell would be mostly noise. The cells are
+ * taken to follow Zipf's law. Undefined without a histogram.
+ */
+const isNoise = ({ aggregate, sums }: AggregateBudget, index: number, basis: Basis): boolean | undefined => {
+  const { known, setting } = basis;
+  const histogram = known.histograms.get(aggregate.sumKeys[index]!);
+  if (!histogram) return undefined;
+  const { sum, rho, bound, source } = sums[index]!;
+  // A histogram that only sizes a sum is too cheap to show that nobody is there. It can only
+  // object.
+  if (source === 'statement') return histogram.values.every((people) => people! < Z95 * histogram.deviation);
+  const { smooth, oddsOfNobody = 0 } = populationOf(histogram, sizedAs(sum));
+  const largestCell = total(smooth.map(({ amount }) => amount)) / smooth.length / (1 + Math.log(cellsIn(aggregate)));
+  return oddsOfNobody > ALL_NOISE.odds || Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * bound > largestCell;
+};
+
+const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): boolean => {
+  const budget = evenBudget(aggregate, rho, knowledge);
+  const { measures } = aggregate.block;
+  const verdicts = measures.map(({ sums }) => sums.flatMap((index) => isNoise(budget, index, knowledge) ?? []));
+  return (
+    budget.sums.some(({ source }) => source === 'found') &&
+    verdicts.every((ofSums) => ofSums.length > 0 && ofSums.every(Boolean))
+  );
+};
+
+const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): string | undefined => {
+  const { budgets, reused, budgetRequest } = preparation;
+  if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
+  const limit = percent(budgetRequest.rho / epochRho);
+  const cells = budgets.some(({ aggregate }) => cellsIn(aggregate) > 1) ? ', ask for coarser cells,' : '';
+  return `Too few people add to this, so it would probably be all noise with ${limit} of your budget. Loosen its conditions${cells} or give a larger --budget. With --budget ${limit} it is asked anyway.`;
+};
+
+const refusalText = (preparation: Preparation): string | undefined => {
+  const { pricing, budgets, bounds, report, budgetRequest } = preparation;
+  if (!pricing || budgets.length === 0) return undefined;
+  if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);
+  const { pacing, epochRho } = pricing;
+  const charge = (bounds ? 2 : 1) * pricing.leastCharge;
+  if (pacing && charge > pacing.cap)
+    return `The policy charges this at least ${percent(charge / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower --questions, and ask several statements as one report.`;
+  for (const limit of budgets.filter((one) => pricing.priced.has(one.aggregate.key))) {
+    const { aggregate, rho } = limit;
+    const least = pricing.people ? leastError(aggregate, rho, pricing.people.most, preparation.setting) : 0;
+    const error = errorAt(aggregate, rho, preparation) ?? least;
+    const isKnown = errorAt(aggregate, 1, preparation) !== undefined;
+    const bestCase = isKnown && !pricing.isRequired ? bestCaseFactor(aggregate, preparation) : 1;
+    if (error <= bestCase * allowedError(limit, pricing, preparation)) continue;
+    const index = report.statements.findIndex(({ aggregates }) => aggregates.some(({ key }) => key === aggregate.key));
+    const subject = report.statements.length > 1 ? `Statement ${index + 1}` : 'This';
+    const atBest = isKnown ? '' : ' at best';
+    const outcome = error < 1 ? `have an error of ±${percent(error)}${atBest}` : 'be mostly noise';
+    const taker = pacing ? `one of ${pacing.questions} questions` : 'it';
+    return `${subject} would ${outcome} with the ${percent(budgetRequest.rho / epochRho)} of your budget that ${taker} may take. ${adviceFor(limit, pricing, preparation)}`;
+  }
+  return pricing.isRequired ? undefined : allNoiseRefusal(preparation, pricing);
+};
+
+/** Undefined if the question may be asked, as far as is known yet. */
+export const accuracyRefusal = (preparation: Preparation): ScsError | undefined => {
+  const text = refusalText({ ...preparation, earlier: new Map([...preparation.earlier, ...preparation.guesses]) });
+  return text === undefined ? undefined : new ScsError('AccuracyUnreachable', text);
 };

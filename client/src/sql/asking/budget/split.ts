@@ -12,8 +12,16 @@ import { boundOf, cellsIn, type KnownBounds, type Setting, type SumBudget } from
 /** From nine cells on, the bound 1 could count a person as a third or less. */
 const MANY_CELLS_NORM = 3;
 
+/** The bounds of a budget are chosen from these. */
+export interface Basis {
+  readonly known: KnownBounds;
+  readonly setting: Setting;
+}
+
 export interface AggregateBudget {
   readonly aggregate: PrivateAggregate;
+  /** The rho of its sums and counts together. */
+  readonly rho: number;
   readonly sums: readonly SumBudget[];
   /** The rho for counting who is clipped. Zero if nobody can be. */
   readonly scaledDown: number;
@@ -57,36 +65,24 @@ const suppressionShare = (aggregate: PrivateAggregate): number =>
     ? BUDGET_SPLIT.largeTable.suppression
     : BUDGET_SPLIT.suppression;
 
-/** `rhoOfSum` has the rho of each sum that the statement shows. The counts come on top. */
-const aggregateBudget = (
-  aggregate: PrivateAggregate,
-  rhoOfSum: (index: number) => number,
-  known: KnownBounds,
-  setting: Setting,
-): AggregateBudget => {
+/** `wanted` has the rho of each sum that the statement shows. The counts come on top. */
+const aggregateBudget = (aggregate: PrivateAggregate, wanted: readonly number[], basis: Basis): AggregateBudget => {
   const measured = (index: number): number => {
     const { squaresOf } = aggregate.sums[index]!;
-    return squaresOf === undefined ? rhoOfSum(index) : BUDGET_SPLIT.sampleSquares * rhoOfSum(squaresOf);
+    return squaresOf === undefined ? wanted[index]! : BUDGET_SPLIT.sampleSquares * wanted[squaresOf]!;
   };
   const shown = total([...aggregate.sums.keys()].filter((index) => isMeasured(aggregate, index)).map(measured));
   const rhoAt = (index: number): number =>
     isMeasured(aggregate, index) || shown === 0 ? measured(index) : shown * suppressionShare(aggregate);
   const rhos = [...aggregate.sums.keys()].map(rhoAt);
-  const sums = aggregate.sums.map((sum, i) => ({
-    sum,
-    rho: rhos[i]!,
-    ...boundOf({ aggregate, rhos, known, setting }, i),
-  }));
+  const sums = aggregate.sums.map((sum, i) => ({ sum, rho: rhos[i]!, ...boundOf({ ...basis, aggregate, rhos }, i) }));
   const hasSquares = aggregate.sums.some(
     (sum) => sum.scale === 'square' && (sum.squaresOf ?? sum.perRow) === undefined,
   );
   const scaledDownShare = hasSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
-  return {
-    aggregate,
-    sums,
-    scaledDown: scaledSums({ sums }).length > 0 ? shown * scaledDownShare : 0,
-    clipped: aggregate.clipped ? (shown || measured(0)) * BUDGET_SPLIT.clippedPeople : 0,
-  };
+  const scaledDown = scaledSums({ sums }).length > 0 ? shown * scaledDownShare : 0;
+  const clipped = aggregate.clipped ? (shown || measured(0)) * BUDGET_SPLIT.clippedPeople : 0;
+  return { aggregate, sums, scaledDown, clipped, rho: total([scaledDown, clipped, ...rhos]) };
 };
 
 /** Each statement gets an equal share of the budget, and within it each aggregate. */
@@ -101,14 +97,9 @@ export const sharesOf = (statements: readonly PlannedStatement[]): { aggregate: 
 };
 
 /** Splits `rho` equally among the sums that the statement shows. */
-export const evenBudget = (
-  aggregate: PrivateAggregate,
-  rho: number,
-  known: KnownBounds,
-  setting: Setting,
-): AggregateBudget => {
-  const atOne = rhoOf([aggregateBudget(aggregate, () => 1, known, setting)]);
-  return aggregateBudget(aggregate, () => rho / atOne, known, setting);
+export const evenBudget = (aggregate: PrivateAggregate, rho: number, basis: Basis): AggregateBudget => {
+  const each = (part: number): number[] => aggregate.sums.map(() => part);
+  return aggregateBudget(aggregate, each(rho / aggregateBudget(aggregate, each(1), basis).rho), basis);
 };
 
 /** Whether the statement shows the sum itself, so that an accuracy in its unit means something. */
@@ -123,24 +114,16 @@ export const inUnitOf = ({ divisor = 1 }: PrivateSum, within: number): number =>
  * those of a mean, keep their part of the even budget. The bounds stay as they were chosen for
  * that budget.
  */
-export const budgetForAccuracy = (
-  { aggregate, sums }: AggregateBudget,
-  within: number,
-  known: KnownBounds,
-  setting: Setting,
-): AggregateBudget => {
-  const needed = (index: number): number => {
-    const { rho, bound, sum, choice } = sums[index]!;
+export const budgetForAccuracy = (even: AggregateBudget, within: number, basis: Basis): AggregateBudget => {
+  const { aggregate } = even;
+  const needed = even.sums.map(({ rho, bound, sum, choice }, index) => {
+    if (!isShownDirectly(aggregate, index)) return rho;
     const restored = 1 + (choice?.addedShare ?? 0);
-    return isShownDirectly(aggregate, index)
-      ? (setting.draws * ((Z95 * bound * restored * sum.sensitivity) / inUnitOf(sum, within)) ** 2) / 2
-      : rho;
-  };
-  const budget = aggregateBudget(aggregate, needed, known, setting);
-  return {
-    ...budget,
-    sums: budget.sums.map((sum, i) => (isMeasured(aggregate, i) ? { ...sums[i]!, rho: sum.rho } : sum)),
-  };
+    return (basis.setting.draws * ((Z95 * bound * restored * sum.sensitivity) / inUnitOf(sum, within)) ** 2) / 2;
+  });
+  const budget = aggregateBudget(aggregate, needed, basis);
+  const sums = budget.sums.map((sum, i) => (isMeasured(aggregate, i) ? { ...even.sums[i]!, rho: sum.rho } : sum));
+  return { ...budget, sums };
 };
 
 export const sumsPlan = (over: Over, budgets: readonly AggregateBudget[]): ReportPlan => {

@@ -2,22 +2,20 @@
  * Lets a question spend what an error in percent takes, up to a limit. Each aggregate is
  * priced alone, within its share of the limit.
  *
- *   storedForTarget    finds the stored answers that are good enough
- *   pricingFor        decides what the first Task buys, from earlier results and size bands
+ *   storedForTarget  finds a stored answer that is good enough
+ *   pricingFor       decides what the first Task buys, from earlier results and size bands
  *   pricedBudgets    prices the answer, from all that is known by then
  */
 import { total } from '../../answer/clipping/histogram.ts';
-import { statementKey } from '../../planner/assemble/assemble.ts';
 import { isMeasured } from '../../planner/assemble/sums-statements.ts';
 import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';
 import { BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
 import { unitNoise } from '../bounds/sum-bound.ts';
-import type { StoredTask } from '../runner.ts';
 import { earlierResultsIn } from '../stored/earlier-results.ts';
-import { storedAnswers, type ReleasedAnswer } from '../stored/reuse.ts';
+import { aggregateKeys, storedAnswer, type History, type ReleasedAnswer } from '../stored/reuse.ts';
 import {
   errorAt,
-  expectedCellSize,
+  expectedSizes,
   leastError,
   rhoForError,
   storedErrors,
@@ -25,7 +23,7 @@ import {
   worstError,
   type Knowledge,
 } from './expected-error.ts';
-import { evenBudget, leastPart, rhoOf, type AggregateBudget } from './split.ts';
+import { evenBudget, leastPart, type AggregateBudget, type Basis } from './split.ts';
 
 export interface Target {
   /** The half width of the intervals, as a share of a typical cell. */
@@ -49,6 +47,9 @@ export interface Pricing extends Target {
   readonly toSize: ReadonlySet<string>;
 }
 
+/** The budgets that the aggregates may take at most. */
+type Limits = readonly AggregateBudget[];
+
 /** The sampler needs a millionth of rho for each vector, and weights are rounded. */
 const LEAST_PART = 1.5e-6;
 const LEAST_HISTOGRAM = 12e-6;
@@ -58,56 +59,45 @@ const LEAST_HISTOGRAM = 12e-6;
  * counts, sums and means are priced, and by default only where no column combines several of them.
  */
 export const pricedAmong = ({ statements }: Report, { isRequired }: Target): Set<string> => {
-  const judged = statements.flatMap(({ aggregates, columns }) =>
-    aggregates.map(({ key, block }) => {
-      const isCombined = columns.some(
-        ({ direct, measures }) => !direct && measures.length > 1 && measures.some((one) => one.block === block),
-      );
-      const isPlain = block.measures.every(isOfPlainSums);
-      return { key, isPriced: isPlain && block.measures.length > 0 && (isRequired || !isCombined) };
-    }),
-  );
-  const others = new Set(judged.filter(({ isPriced }) => !isPriced).map(({ key }) => key));
-  return new Set(judged.map(({ key }) => key).filter((key) => !others.has(key)));
-};
-
-const olderThanAnswerTo = ({ key }: PrivateAggregate, tasks: readonly StoredTask[]): readonly StoredTask[] =>
-  tasks.slice(tasks.findIndex(({ plan }) => plan.statements.some((one) => statementKey(plan, one) === key)) + 1);
-
-/** `limits` are the budgets that the aggregates may take at most. */
-export const storedForTarget = async (
-  target: Target,
-  report: Report,
-  tasks: readonly StoredTask[],
-  limits: readonly AggregateBudget[],
-  { known, setting }: Omit<Knowledge, 'earlier'>,
-): Promise<Map<string, ReleasedAnswer>> => {
-  const anyBudget = limits.map(({ aggregate }) => evenBudget(aggregate, 1e-12, known, setting));
-  const newest = await storedAnswers(tasks, anyBudget, setting.draws);
-  // The even share changes with every question, and must not make an answer cost again.
-  if (target.pacing && !target.isRequired) return newest;
-  const priced = pricedAmong(report, target);
-  const unmet = limits.filter(({ aggregate }) => !target.isRequired || !priced.has(aggregate.key));
-  const found = await storedAnswers(tasks, unmet, setting.draws);
-  const allowed = target.error * (target.isRequired ? TARGET_ERROR.stored.required : TARGET_ERROR.stored.byDefault);
-  for (const { aggregate } of limits) {
-    const answer = newest.get(aggregate.key);
-    if (!answer) continue;
-    const pricedBy = await earlierResultsIn(olderThanAnswerTo(aggregate, tasks), report, [aggregate]);
-    const isEnough = priced.has(aggregate.key)
-      ? worstError(aggregate, storedErrors(aggregate, answer, pricedBy))! <= allowed
-      : target.pacing !== undefined;
-    if (isEnough) found.set(aggregate.key, answer);
+  const priced = new Set(statements.flatMap(({ aggregates }) => aggregates.map(({ key }) => key)));
+  for (const { aggregates, columns } of statements) {
+    const combined = columns.flatMap(({ direct, measures }) => (!direct && measures.length > 1 ? measures : []));
+    for (const { key, block } of aggregates) {
+      const isPlain = block.measures.length > 0 && block.measures.every(isOfPlainSums);
+      if (!isPlain || (!isRequired && combined.some((one) => one.block === block))) priced.delete(key);
+    }
   }
-  return found;
+  return priced;
 };
 
-const leastRhoOf = (budget: AggregateBudget): number => (LEAST_PART * rhoOf([budget])) / leastPart(budget);
+/** `limit` is the budget that the aggregate may take at most. */
+export const storedForTarget = async (
+  { report, tasks }: History,
+  limit: AggregateBudget,
+  target: Target,
+  basis: Basis,
+): Promise<ReleasedAnswer | undefined> => {
+  const { aggregate } = limit;
+  const { error, isRequired, pacing } = target;
+  const asAccurateAs = (budget: AggregateBudget) => storedAnswer(tasks, budget, basis.setting.draws);
+  const newest = await asAccurateAs(evenBudget(aggregate, 1e-12, basis));
+  // The even share changes with every question, and must not make an answer cost again.
+  if (pacing && !isRequired) return newest;
+  if (!pricedAmong(report, target).has(aggregate.key)) return (pacing && newest) ?? asAccurateAs(limit);
+  if (newest) {
+    const older = tasks.slice(tasks.findIndex(({ plan }) => aggregateKeys(plan).includes(aggregate.key)) + 1);
+    const pricedBy = await earlierResultsIn({ report, tasks: older }, [limit]);
+    const allowed = error * (isRequired ? TARGET_ERROR.stored.required : TARGET_ERROR.stored.byDefault);
+    if (worstError(aggregate, storedErrors(aggregate, newest, pricedBy))! <= allowed) return newest;
+  }
+  return isRequired ? undefined : asAccurateAs(limit);
+};
+
+const leastRhoOf = (budget: AggregateBudget): number => (LEAST_PART * budget.rho) / leastPart(budget);
 
 /** Undefined if the aggregate is not priced, or nothing is known of its size. */
 const priceOf = (target: Pricing, limit: AggregateBudget, knowledge: Knowledge): number | undefined => {
-  const { aggregate } = limit;
-  const most = rhoOf([limit]);
+  const { aggregate, rho: most } = limit;
   if (!target.priced.has(aggregate.key) || errorAt(aggregate, most, knowledge) === undefined) return undefined;
   const needed = rhoForError(aggregate, target.error, most, knowledge);
   const spare = PACING.shares.target * evenShareOf(target, most);
@@ -120,44 +110,33 @@ const evenShareOf = ({ pacing }: Target, limit: number): number =>
   pacing ? limit * Math.min(1, pacing.evenShare / pacing.cap) : limit;
 
 /** Budgets of these `rhos`, but together of at least `least`, and none above its limit. */
-const budgetsOf = (
-  limits: readonly AggregateBudget[],
-  rhos: readonly number[],
-  least: number,
-  { known, setting }: Knowledge,
-): AggregateBudget[] => {
+const budgetsOf = (limits: Limits, rhos: readonly number[], least: number, basis: Basis): AggregateBudget[] => {
   const factor = Math.max(1, least / total(rhos));
-  return limits.map((limit, i) =>
-    evenBudget(limit.aggregate, Math.min(rhoOf([limit]), factor * rhos[i]!), known, setting),
-  );
+  return limits.map(({ aggregate, rho }, i) => evenBudget(aggregate, Math.min(rho, factor * rhos[i]!), basis));
 };
 
 /** Whether the limit would buy a far clearer histogram of this sum than its earlier result has. */
-export const isEarlierBlurred = (limit: AggregateBudget, index: number, knowledge: Knowledge): boolean => {
-  const { aggregate } = limit;
+export const isEarlierBlurred = ({ aggregate, rho }: AggregateBudget, index: number, knowledge: Knowledge): boolean => {
   const measured = aggregate.sums.filter((_, i) => isMeasured(aggregate, i));
-  const best = unitNoise((BOUND_SEARCH.share * rhoOf([limit])) / measured.length, knowledge.setting.draws);
-  const { histogram } = knowledge.earlier.get(aggregate.sumKeys[index]!) ?? {};
-  return (
-    histogram !== undefined &&
-    histogram.deviation > TARGET_ERROR.stillClear * best * aggregate.sums[index]!.sensitivity + 1
-  );
+  const best = unitNoise((BOUND_SEARCH.share * rho) / measured.length, knowledge.setting.draws);
+  const deviation = knowledge.earlier.get(aggregate.sumKeys[index]!)?.histogram?.deviation ?? 0;
+  return deviation > TARGET_ERROR.stillClear * best * aggregate.sums[index]!.sensitivity + 1;
 };
 
 /** The sums of known bound whose size is worth a first Task. */
 const sumsToSize = (target: Target, limit: AggregateBudget, knowledge: Knowledge): string[] => {
   const { aggregate, sums } = limit;
-  const errorOfAll = leastError(aggregate, rhoOf([limit]), target.people?.fewest ?? 0, knowledge.setting);
+  const errorOfAll = leastError(aggregate, limit.rho, target.people?.fewest ?? 0, knowledge.setting);
   const isWorthIt =
     target.isRequired ||
     sums.some(({ source }) => source === 'unknown') ||
     errorOfAll < target.error / TARGET_ERROR.worthSizing;
-  const isUnsized = (index: number): boolean => {
-    if (!isMeasured(aggregate, index) || sums[index]!.source === 'unknown') return false;
-    const size = expectedCellSize(aggregate, index, knowledge);
-    return size === undefined || (size === 0 && isEarlierBlurred(limit, index, knowledge));
-  };
-  return isWorthIt ? aggregate.sumKeys.filter((_, index) => isUnsized(index)) : [];
+  if (!isWorthIt) return [];
+  const sizes = expectedSizes(aggregate, knowledge);
+  return aggregate.sumKeys.filter((_, i) => {
+    if (!isMeasured(aggregate, i) || sums[i]!.source === 'unknown') return false;
+    return sizes[i] === undefined || (sizes[i] === 0 && isEarlierBlurred(limit, i, knowledge));
+  });
 };
 
 /** The budget whose `BOUND_SEARCH.share` shows the earlier results' people clearly. */
@@ -174,7 +153,7 @@ const rhoForHistograms = ({ sumKeys }: PrivateAggregate, { earlier, setting }: K
 export const pricingFor = (
   target: Target,
   report: Report,
-  limits: readonly AggregateBudget[],
+  limits: Limits,
   knowledge: Knowledge,
 ): { pricing: Pricing; likely: AggregateBudget[] } => {
   const priced = pricedAmong(report, target);
@@ -183,7 +162,7 @@ export const pricingFor = (
   );
   const pricing = { ...target, priced, toSize: new Set(toSize) };
   const rhos = limits.map((limit) => {
-    const most = rhoOf([limit]);
+    const most = limit.rho;
     const needsBounds = limit.sums.some(({ source }) => source === 'unknown');
     const price = priceOf(pricing, limit, knowledge);
     const guess = needsBounds ? PACING.shares.search * evenShareOf(target, most) : most / PACING.shares.most;
@@ -198,13 +177,9 @@ export const pricingFor = (
 };
 
 /** `limits` are what the first Task has left. The least charge is paid anyway, so it is used. */
-export const pricedBudgets = (
-  pricing: Pricing,
-  limits: readonly AggregateBudget[],
-  knowledge: Knowledge,
-): AggregateBudget[] => {
+export const pricedBudgets = (pricing: Pricing, limits: Limits, knowledge: Knowledge): AggregateBudget[] => {
   const rhos = limits.map(
-    (limit) => priceOf(pricing, limit, knowledge) ?? Math.max(evenShareOf(pricing, rhoOf([limit])), leastRhoOf(limit)),
+    (limit) => priceOf(pricing, limit, knowledge) ?? Math.max(evenShareOf(pricing, limit.rho), leastRhoOf(limit)),
   );
   return budgetsOf(limits, rhos, pricing.leastCharge, knowledge);
 };

@@ -16,14 +16,14 @@ import {
   searchesOf,
   searchKeyOf,
   searchStatement,
-  type KeysBySearch,
+  withKeys,
   type KeySearch,
 } from '../../planner/assemble/key-searches.ts';
 import { overOf } from '../../planner/assemble/sums-statements.ts';
 import type { Report } from '../../planner/model.ts';
 import { requestOf, rhoFor } from '../request.ts';
-import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from '../runner.ts';
-import { answersOf } from '../stored/reuse.ts';
+import type { ReleasedTask, TaskRequest, TaskRunner } from '../runner.ts';
+import { answersOf, type History } from '../stored/reuse.ts';
 import { commonFingerprints, spelledTexts } from './decode.ts';
 
 /** The parts of a search's budget. A text has more bits than its fingerprint. */
@@ -32,15 +32,17 @@ const SHARES = { sketch: 0.4, spelling: 0.6 };
 const STALE_BUDGET = 1 / 4;
 const MAX_SEARCHES = 8;
 
-/** All that is known of a report's keys. Both maps go by the key of a search. */
-export interface KeyFindings {
-  readonly keys: KeysBySearch;
-  readonly fingerprints: ReadonlyMap<string, readonly number[]>;
-  /** The searches whose keys are not known. */
-  readonly open: readonly KeySearch[];
-  /** The budget of one search, and that of all together. */
-  readonly rho: { readonly each: number; readonly all: number };
+interface Finding {
+  readonly key: string;
+  readonly fingerprints: readonly number[];
+  /** Undefined until the fingerprints are spelled. */
+  readonly keys: readonly string[] | undefined;
 }
+
+/** A search with its budget, and what it has found so far. */
+export type Search = KeySearch & { readonly rho: number; readonly found?: Finding | undefined };
+
+export const isOpen = ({ found }: Search): boolean => !found?.keys;
 
 const isPrime = (number: number): boolean =>
   Array.from({ length: number - 2 }, (_, i) => i + 2).every((divisor) => number % divisor !== 0);
@@ -77,46 +79,40 @@ const fitting = (fingerprints: readonly number[], bytes: number): number[] => {
   return kept.toSorted((a, b) => a - b);
 };
 
-const sketchRequest = (report: Report, { open, fingerprints, rho }: KeyFindings): TaskRequest | undefined => {
-  const searches = open.filter(({ key }) => !fingerprints.has(key));
+const sketchRequest = (report: Report, all: readonly Search[]): TaskRequest | undefined => {
+  const searches = all.filter(({ found }) => !found);
   if (searches.length === 0) return undefined;
-  return requestOf('keys', { report }, sketchPlan(report, searches), SHARES.sketch * rho.each * searches.length);
+  return requestOf('keys', { report }, sketchPlan(report, searches), SHARES.sketch * all[0]!.rho * searches.length);
 };
 
 /** A number below 256 is a fingerprint of that length. */
 const LONGEST_TEXT = 255;
 
-const spellingRequest = (report: Report, { open, fingerprints, rho }: KeyFindings): TaskRequest | undefined => {
+const spellingRequest = (report: Report, all: readonly Search[]): TaskRequest | undefined => {
+  const open = all.filter(isOpen);
   if (open.length === 0) return undefined;
   const bytes = bytesOfEach(open.length);
-  const drafts = open.map(({ key, relation, text: value }) => {
+  const drafts = open.map(({ found, relation, text: value }) => {
     // Until the fingerprints are known, the longest text stands in, since it costs a slice most.
-    const wanted = fitting(fingerprints.get(key) ?? [Math.min(LONGEST_TEXT, bytes)], bytes);
+    const wanted = fitting(found?.fingerprints ?? [Math.min(LONGEST_TEXT, bytes)], bytes);
     // A sum has a byte at least, also where only the empty text was found.
     const filler = wanted.some((one) => lengthInFingerprint(one) > 0) ? [] : [1];
     return searchStatement(relation, [{ fn: 'spelling', value, fingerprints: [...filler, ...wanted] }]);
   });
-  return requestOf('keys', { report }, assemble(overOf(report), drafts), SHARES.spelling * rho.each * open.length);
+  return requestOf('keys', { report }, assemble(overOf(report), drafts), SHARES.spelling * all[0]!.rho * open.length);
 };
 
 /**
  * The Tasks that would find the missing keys. The second is left out if the first finds nothing.
  */
-export const searchRequests = (report: Report, findings: KeyFindings): TaskRequest[] =>
-  [sketchRequest(report, findings), spellingRequest(report, findings)].filter((request) => request !== undefined);
+export const searchRequests = (report: Report, searches: readonly Search[]): TaskRequest[] =>
+  [sketchRequest(report, searches), spellingRequest(report, searches)].filter((request) => request !== undefined);
 
 const bitsIn = (plan: ReportPlan) =>
   plan.statements.map((statement) => ({
     key: searchKeyOf(plan, statement),
     sums: statement.kind === 'sums' ? statement.sums.map(({ of }) => of).filter(isKeyBits) : [],
   }));
-
-interface Finding {
-  readonly key: string;
-  readonly fingerprints: readonly number[];
-  /** Undefined until the fingerprints are spelled. */
-  readonly keys: readonly string[] | undefined;
-}
 
 /** For each search of a result, the fingerprints or the keys that it found. */
 export const findingsIn = (release: ReleasedTask): Finding[] => {
@@ -133,55 +129,42 @@ export const findingsIn = (release: ReleasedTask): Finding[] => {
   });
 };
 
-const withFindings = (findings: KeyFindings, news: readonly Finding[]): KeyFindings => {
-  const keys = new Map(findings.keys);
-  const fingerprints = new Map(findings.fingerprints);
-  for (const found of news) {
-    fingerprints.set(found.key, found.fingerprints);
-    if (found.keys) keys.set(found.key, found.keys);
-  }
-  return { ...findings, keys, fingerprints, open: findings.open.filter(({ key }) => !keys.has(key)) };
-};
+const withFindings = (searches: readonly Search[], news: readonly Finding[]): Search[] =>
+  searches.map((search) => ({ ...search, found: news.find(({ key }) => key === search.key) ?? search.found }));
+
+export const withFoundKeys = (report: Report, searches: readonly Search[]): Report =>
+  withKeys(report, new Map(searches.flatMap(({ key, found }) => (found?.keys ? [[key, found.keys]] : []))));
 
 /**
  * The keys that the newest of `tasks` found. Each search gets as much of `rho` as a statement does.
  * Throws ScsError.
  */
-export const storedKeys = async (report: Report, rho: number, tasks: readonly StoredTask[]): Promise<KeyFindings> => {
+export const storedKeys = async ({ report, tasks }: History, rho: number): Promise<Search[]> => {
   const open = searchesOf(report);
   if (open.length > MAX_SEARCHES)
     throw new ScsError('SqlTooLarge', `A report finds the keys of ${MAX_SEARCHES} free texts at most. Split it.`);
   const each = rho / (open.length + report.statements.filter(({ aggregates }) => aggregates.length > 0).length);
-  let findings: KeyFindings = {
-    keys: new Map(),
-    fingerprints: new Map(),
-    open,
-    rho: { each, all: each * open.length },
-  };
+  let searches = open.map((search): Search => ({ ...search, rho: each }));
   for (const { plan, epsilon, open: openTask } of tasks) {
-    if (findings.open.length === 0) break;
+    const missing = searches.filter(({ found }) => !found).map(({ key }) => key);
+    if (missing.length === 0) break;
     const spent = rhoFor(epsilon) / plan.statements.length;
-    const wanted = bitsIn(plan).flatMap(({ key = '', sums: [first] }) => {
-      const isMissing = findings.open.some((search) => search.key === key) && !findings.fingerprints.has(key);
-      return first && isMissing && spent >= STALE_BUDGET * SHARES[first.fn] * each ? [key] : [];
-    });
+    const wanted = bitsIn(plan).flatMap(({ key = '', sums: [first] }) =>
+      first && missing.includes(key) && spent >= STALE_BUDGET * SHARES[first.fn] * each ? [key] : [],
+    );
     const release = wanted.length > 0 ? await openTask() : undefined;
     const news = release ? findingsIn(release).filter(({ key }) => wanted.includes(key)) : [];
-    findings = withFindings(findings, news);
+    searches = withFindings(searches, news);
   }
-  return findings;
+  return searches;
 };
 
-/** Runs the Tasks that find the missing keys. Throws ScsError. */
-export const findKeys = async (report: Report, known: KeyFindings, runner: Pick<TaskRunner, 'run'>) => {
-  const paid: ReleasedTask[] = [];
-  let findings = known;
+/** Runs the Tasks that find the missing keys, and puts all into the report. Throws ScsError. */
+export const findKeys = async (report: Report, known: readonly Search[], runner: TaskRunner): Promise<Report> => {
+  let searches = known;
   for (const requestFor of [sketchRequest, spellingRequest]) {
-    const request = requestFor(report, findings);
-    if (!request) continue;
-    const release = await runner.run(request);
-    paid.push(release);
-    findings = withFindings(findings, findingsIn(release));
+    const request = requestFor(report, searches);
+    if (request) searches = withFindings(searches, findingsIn(await runner.run(request)));
   }
-  return { keys: findings.keys, paid };
+  return withFoundKeys(report, searches);
 };

@@ -5,13 +5,93 @@
  *   new       WHERE day in 2017 AND brand = 'Private' GROUP BY quarter
  *   members   [12, 13, 14], [15, 16, 17], [18, 19, 20], [21, 22, 23]
  */
-import { cellCount, type Dimension, type Expression } from '@scs/protocol/sql';
-import type { Facts } from '../../planner/algebra/facts.ts';
+import { cellCount, type Constant, type Dimension, type Expression } from '@scs/protocol/sql';
+import { valuesOf, type Facts } from '../../planner/algebra/facts.ts';
+import {
+  endOfPeriod,
+  pointsOf,
+  startOfPeriod,
+  toConstant,
+  toPoint,
+  type Point,
+} from '../../planner/algebra/value-set.ts';
 import { keyOf } from '../../planner/algebra/value.ts';
-import { Axis, type AxisPoint } from './axis.ts';
+
+/** Null stands for NULL. */
+type AxisPoint = Point | null;
+
+/** Ten years of days. */
+const MAX_POINTS = 3700;
+
+const ORDERS: Readonly<Record<string, (a: number, b: number) => boolean>> = {
+  lt: (a, b) => a < b,
+  le: (a, b) => a <= b,
+  gt: (a, b) => a > b,
+  ge: (a, b) => a >= b,
+};
+
+/** With the three-valued logic of SQL. Undefined for a function that is not computed here. */
+const applied = (op: string, args: readonly AxisPoint[]): AxisPoint | undefined => {
+  const [a, b] = args;
+  if (op === 'isNull') return a === null;
+  if (op === 'and' || op === 'or') {
+    const decisive = op === 'or';
+    if (args.includes(decisive)) return decisive;
+    return args.includes(null) ? null : !decisive;
+  }
+  const order = ORDERS[op];
+  if (!order && op !== 'not' && op !== 'eq' && op !== 'ne') return undefined;
+  if (args.includes(null)) return null;
+  if (order) return typeof a === 'number' && typeof b === 'number' ? order(a, b) : undefined;
+  return op === 'not' ? !a : (a === b) === (op === 'eq');
+};
+
+/**
+ * An axis is the value that one dimension of a stored table is cut from: `category` for
+ * `GROUP BY category`, and `day` for `GROUP BY date_trunc('month', day)`. Conditions and dimensions
+ * that read nothing but that value can be computed for each of its points, without any record.
+ * `facts` are what the new question says of its rows.
+ */
+const axisOf = (dimension: Dimension, facts: Facts) => {
+  const cut = dimension.value;
+  const whole = cut.op === 'dateTrunc' ? cut.value : cut;
+  const key = keyOf(whole);
+  const pointOf = (expression: Expression, constant: Constant): AxisPoint =>
+    constant === null ? null : toPoint(valuesOf(expression, facts).type, constant);
+
+  /** Undefined if the expression reads anything else, or has a function that is not computed. */
+  const valueAt = (expression: Expression, point: AxisPoint): AxisPoint | undefined => {
+    if (keyOf(expression) === key) return point;
+    if (expression.op === 'constant') return pointOf(expression, expression.value);
+    if ('args' in expression) {
+      const args = expression.args.map((argument) => valueAt(argument, point));
+      return args.every((argument) => argument !== undefined) ? applied(expression.op, args) : undefined;
+    }
+    if (expression.op !== 'in' && expression.op !== 'dateTrunc') return undefined;
+    const value = valueAt(expression.value, point);
+    if (value === undefined || value === null) return value;
+    if (expression.op === 'dateTrunc') return startOfPeriod(expression.period, Number(value));
+    return expression.list.includes(toConstant(valuesOf(expression.value, facts).type, value));
+  };
+
+  /** The index of the point's cell, or -1. Undefined if the dimension is not cut from this axis. */
+  const cellAt = ({ value, cells }: Dimension, point: AxisPoint): number | undefined => {
+    const found = valueAt(value, point);
+    if (found === undefined) return undefined;
+    return cells.indexOf(found === null ? null : toConstant(valuesOf(value, facts).type, found));
+  };
+
+  const pointsOfCells = dimension.cells.map((cell): AxisPoint[] => {
+    const first = pointOf(cut, cell);
+    if (cut.op !== 'dateTrunc' || typeof first !== 'number') return [first];
+    return Array.from({ length: endOfPeriod(cut.period, first) - first + 1 }, (_, i) => first + i);
+  });
+  return { dimension, valueAt, cellAt, pointsOfCells, possible: valuesOf(whole, facts) };
+};
+type Axis = ReturnType<typeof axisOf>;
 
 /** Two of these are over the same rows. */
-export interface Tabulation {
+interface Tabulation {
   readonly conditions: readonly Expression[];
   readonly dimensions: readonly Dimension[];
 }
@@ -25,12 +105,7 @@ const productOf = (dimensions: readonly Dimension[]): number => cellCount({ dime
  * For each cell of a stored dimension, its offset among the new cells, or `LEFT_OUT`. Undefined if
  * the new question cuts through a stored cell, or has rows that the stored table lacks.
  */
-const offsetsAlong = (
-  axis: Axis,
-  dimension: Dimension,
-  stored: Tabulation,
-  wanted: Tabulation,
-): number[] | undefined => {
+const offsetsAlong = (axis: Axis, stored: Tabulation, wanted: Tabulation): number[] | undefined => {
   const meets = ({ conditions }: Tabulation, point: AxisPoint): boolean =>
     conditions.every((condition) => [true, undefined].includes(axis.valueAt(condition, point) as boolean));
   const offsetAt = (point: AxisPoint): number => {
@@ -38,19 +113,20 @@ const offsetsAlong = (
     if (!meets(wanted, point) || cells.includes(-1)) return LEFT_OUT;
     return cells.reduce((offset, cell, i) => offset + cell * productOf(wanted.dimensions.slice(i + 1)), 0);
   };
-  const isStored = (point: AxisPoint): boolean => meets(stored, point) && axis.cellAt(dimension, point) !== -1;
-  const isCovered = axis.possiblePoints()?.every((point) => offsetAt(point) === LEFT_OUT || isStored(point));
-  if (!isCovered) return undefined;
-  const offsets = dimension.cells.map((cell) => [...new Set(axis.pointsIn(cell).filter(isStored).map(offsetAt))]);
+  const isStored = (point: AxisPoint): boolean => meets(stored, point) && axis.cellAt(axis.dimension, point) !== -1;
+  const isCovered = (point: AxisPoint): boolean => offsetAt(point) === LEFT_OUT || isStored(point);
+  if (!pointsOf(axis.possible, MAX_POINTS)?.every(isCovered)) return undefined;
+  if (axis.possible.nullable && !isCovered(null)) return undefined;
+  const offsets = axis.pointsOfCells.map((points) => [...new Set(points.filter(isStored).map(offsetAt))]);
   return offsets.every(({ length }) => length <= 1) ? offsets.map(([offset = LEFT_OUT]) => offset) : undefined;
 };
 
 /** For each cell of `wanted`, the stored cells. Undefined if it does not follow from `stored`. */
 export const cellMembers = (stored: Tabulation, wanted: Tabulation, facts: Facts): number[][] | undefined => {
-  const axes = stored.dimensions.map((dimension) => new Axis(dimension, facts));
+  const axes = stored.dimensions.map((dimension) => axisOf(dimension, facts));
   const axesOf = (expression: Expression): Axis[] =>
-    axes.filter((axis, i) =>
-      stored.dimensions[i]!.cells.every((cell) => axis.valueAt(expression, axis.pointsIn(cell)[0]!) !== undefined),
+    axes.filter(({ pointsOfCells, valueAt }) =>
+      pointsOfCells.every(([one]) => valueAt(expression, one!) !== undefined),
     );
   const otherConditions = ({ conditions }: Tabulation): string =>
     [...new Set(conditions.filter((condition) => axesOf(condition).length === 0).map(keyOf))].toSorted().join();
@@ -59,8 +135,8 @@ export const cellMembers = (stored: Tabulation, wanted: Tabulation, facts: Facts
 
   // The last dimension changes fastest, in both tables.
   let targets = [0];
-  for (const [i, axis] of axes.entries()) {
-    const offsets = offsetsAlong(axis, stored.dimensions[i]!, stored, wanted);
+  for (const axis of axes) {
+    const offsets = offsetsAlong(axis, stored, wanted);
     if (!offsets) return undefined;
     targets = targets.flatMap((target) =>
       offsets.map((offset) => (target === LEFT_OUT || offset === LEFT_OUT ? LEFT_OUT : target + offset)),

@@ -12,23 +12,21 @@ import {
   type SumsStatement,
 } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
-import { estimatedSums } from '../../answer/estimate/roll-up.ts';
 import { withoutWeights } from '../../cell-weights.ts';
 import { asDeclared } from '../../centring.ts';
 import { conjunctsOf } from '../../planner/algebra/product.ts';
 import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../../planner/algebra/relation.ts';
 import { columnsIn, keyOf } from '../../planner/algebra/value.ts';
 import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
-import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
-import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';
-import { shownCells, type ShownCells } from '../budget/expected-error.ts';
-import type { StoredTask } from '../runner.ts';
+import { isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
+import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';
+import { estimatesIn, shownCells } from '../budget/expected-error.ts';
 import { cellMembers } from './cell-mapping.ts';
 import { storedTables } from './earlier-results.ts';
-import type { ReleasedAnswer } from './reuse.ts';
+import type { History, ReleasedAnswer } from './reuse.ts';
 
 /** The half width that intervals may have: in the unit of each sum, or as a share of its cells. */
-export type Accuracy = { readonly within: number } | { readonly error: number };
+type Accuracy = { readonly within: number } | { readonly error: number };
 
 /** For each sum of the new question, the stored one, and for each of its cells, the stored ones. */
 interface Derivation {
@@ -63,36 +61,30 @@ const keepsFactors = (indices: readonly number[], { sums }: SumsStatement): bool
 const isAdditive = (wanted: PrivateAggregate, index: number): boolean =>
   ['count', 'sum'].includes(wanted.sums[index]!.of.fn) || hasOneRowPerSubject(wanted.relation as PersonRelation);
 
-/** A cheap first test. A condition on a column that no stored dimension reads must be in both. */
-const sharesOtherConditions = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): boolean => {
-  const grouped = stored.dimensions.flatMap(({ value }) => columnsIn(value));
-  const own = conditionsOf(wanted.relation.operator).map(keyOf);
-  return conditionsOf(plan.relations[stored.input]!).every(
-    (condition) => own.includes(keyOf(condition)) || columnsIn(condition).every((name) => grouped.includes(name)),
-  );
-};
-
 const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): Derivation | undefined => {
   const plain = stored.sums.map(({ of }) => withoutWeights(of, stored.dimensions).of);
   const sums = wanted.sums.map(({ of, hasWideRange }) =>
     plain.findIndex((one) => isDeepStrictEqual(hasWideRange ? asDeclared(one) : one, of)),
   );
   if (sums.includes(-1) || !keepsFactors(sums, stored)) return undefined;
-  if (!sharesOtherConditions(wanted, plan, stored) || !hasSameRows(wanted, plan, stored)) return undefined;
-  const members = cellMembers(
-    { conditions: conditionsOf(plan.relations[stored.input]!), dimensions: stored.dimensions },
-    { conditions: conditionsOf(wanted.relation.operator), dimensions: wanted.dimensions },
-    (wanted.relation as PersonRelation).facts,
-  );
+  const from = { conditions: conditionsOf(plan.relations[stored.input]!), dimensions: stored.dimensions };
+  const to = { conditions: conditionsOf(wanted.relation.operator), dimensions: wanted.dimensions };
+  // A cheap first test. A condition on a column that no stored dimension reads must be in both.
+  const grouped = stored.dimensions.flatMap(({ value }) => columnsIn(value));
+  const own = to.conditions.map(keyOf);
+  const filtered = from.conditions.filter((condition) => !own.includes(keyOf(condition))).flatMap(columnsIn);
+  if (!filtered.every((name) => grouped.includes(name)) || !hasSameRows(wanted, plan, stored)) return undefined;
+  const members = cellMembers(from, to, (wanted.relation as PersonRelation).facts);
   if (!members) return undefined;
   const addsCells = members.some(({ length }) => length > 1);
   const canAdd = wanted.sums.every((_, index) => !isMeasured(wanted, index) || isAdditive(wanted, index));
   return !addsCells || canAdd ? { sums, members } : undefined;
 };
 
-const derivedAnswer = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: Derivation): ReleasedAnswer => {
+const rolledUp = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: Derivation): ReleasedAnswer => {
   const taken = <Item>(items: readonly Item[]): Item[] => derivation.sums.map((index) => items[index]!);
   const { planned, release } = stored;
+  const hiddenPeople = release.threshold + Z95 * stored.sums[0]!.deviation;
   const isInManyCells = !hasOneRowPerSubject(wanted.relation as PersonRelation);
   const maxNorms = wanted.sums.map(({ of, maxNorm }) =>
     of.fn === 'people' && isInManyCells ? Math.sqrt(cellCount(planned)) : maxNorm,
@@ -104,65 +96,41 @@ const derivedAnswer = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivat
     weights: stored.weights && taken(stored.weights),
     bounds: taken(stored.bounds),
     histograms: stored.histograms && taken(stored.histograms),
-    rollUp: {
-      members: derivation.members,
-      maxNorms,
-      hiddenPeople: release.threshold + Z95 * stored.sums[0]!.deviation,
-    },
+    rollUp: { members: derivation.members, maxNorms, hiddenPeople },
   };
 };
 
-/** The sums that the question reads. Undefined if one covers noise only, or has no cell to show. */
-const derivedSums = (wanted: PrivateAggregate, answer: ReleasedAnswer): ShownCells[] | undefined => {
-  const factors = answer.planned.sums.map(({ sharedFactor }) => sharedFactor);
-  const estimated = estimatedSums({ ...wanted, factors }, answer, 0);
-  const read = estimated.filter((_, index) => isMeasured(wanted, index));
-  const isHidden = estimated[0]!.noised.values.every((people) => people === null);
-  if (isHidden || read.length === 0 || read.some(({ noEstimate }) => noEstimate)) return undefined;
-  return read.map((sum) => shownCells(wanted, estimated, estimated.indexOf(sum)));
+/** A sum falls short also if its interval covers noise only, or it has no cell to show. */
+const isAccurate = (wanted: PrivateAggregate, answer: ReleasedAnswer, accuracy: Accuracy): boolean => {
+  const estimated = estimatesIn(wanted, answer);
+  const read = [...estimated.keys()].filter((index) => isMeasured(wanted, index));
+  if (read.length === 0 || estimated[0]!.noised.values.every((people) => people === null)) return false;
+  return read.every((index) => {
+    if (estimated[index]!.noEstimate) return false;
+    const { values, halfWidths } = shownCells(wanted, estimated, index);
+    if ('within' in accuracy) return Math.max(...halfWidths) <= accuracy.within;
+    return Math.hypot(...halfWidths) <= accuracy.error * Math.hypot(...values);
+  });
 };
 
-const meets = ({ values, halfWidths }: ShownCells, accuracy: Accuracy): boolean =>
-  'within' in accuracy
-    ? Math.max(...halfWidths) <= accuracy.within
-    : Math.hypot(...halfWidths) <= accuracy.error * Math.hypot(...values);
-
-const canBeDerived = ({ isJoined, clipped, block }: PrivateAggregate): boolean =>
-  !isJoined && !clipped && block.measures.every(isOfPlainSums);
-
-const newestDerived = async (
-  tasks: readonly StoredTask[],
-  tables: Report['tables'],
+/** The answer from the newest stored table that gives it accurately enough. */
+export const derivedAnswer = async (
+  { report, tasks }: History,
   wanted: PrivateAggregate,
   accuracy: Accuracy,
 ): Promise<ReleasedAnswer | undefined> => {
+  if (wanted.isJoined || wanted.clipped || !wanted.block.measures.every(isOfPlainSums)) return undefined;
   for (const { plan, statement, open } of storedTables(tasks)) {
-    if (!tables.some(({ name }) => tablesIn(plan).includes(name))) continue;
+    if (!report.tables.some(({ name }) => tablesIn(plan).includes(name))) continue;
     const derivation = derivationOf(wanted, plan, statement);
     const stored = derivation && (await open());
     if (!stored) continue;
-    const answer = derivedAnswer(wanted, stored, derivation);
-    if (!derivedSums(wanted, answer)?.every((sum) => meets(sum, accuracy))) continue;
+    const answer = rolledUp(wanted, stored, derivation);
+    if (!isAccurate(wanted, answer, accuracy)) continue;
     // The count of people clipped has shown that the data did not outgrow their bounds. It
     // says no more if it also holds the people of sums that the question leaves out.
     if (answer.sums.length === stored.sums.length) return answer;
     return { ...answer, scaledDown: undefined, scaledDownUnderFound: undefined };
   }
   return undefined;
-};
-
-/** By their keys, the report's aggregates that follow from a stored table accurately enough. */
-export const derivedAnswers = async (
-  tasks: readonly StoredTask[],
-  { tables, statements }: Report,
-  stored: ReadonlyMap<string, ReleasedAnswer>,
-  accuracy: Accuracy,
-): Promise<Map<string, ReleasedAnswer>> => {
-  const found = new Map<string, ReleasedAnswer>();
-  const missing = distinctAggregates(statements).filter(({ key }) => !stored.has(key));
-  for (const wanted of missing.filter(canBeDerived)) {
-    const answer = await newestDerived(tasks, tables, wanted, accuracy);
-    if (answer) found.set(wanted.key, answer);
-  }
-  return found;
 };

@@ -12,13 +12,16 @@ import type { RelationTree } from '../../planner/algebra/relation.ts';
 import { operandsOf } from '../../planner/algebra/value.ts';
 import { checkAggregates } from '../../planner/assemble/check-plan.ts';
 import { distinctAggregates, overOf } from '../../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate, PrivateSum, Report } from '../../planner/model.ts';
+import type { PrivateAggregate, Report } from '../../planner/model.ts';
 import { Refusal } from '../../planner/refusal.ts';
 import { CELL_SIZE } from '../../tuning.ts';
+import { weighableSums } from '../bounds/search.ts';
 import { visiblePart } from '../budget/expected-error.ts';
+import type { AggregateBudget } from '../budget/split.ts';
 import type { StoredTask } from '../runner.ts';
 import { conditionsOf } from './derived-answers.ts';
-import { storedTables } from './earlier-results.ts';
+import { bySumKey, storedTables, type EarlierResults } from './earlier-results.ts';
+import type { History } from './reuse.ts';
 
 /** The records of a table that a statement reads. */
 interface Rows {
@@ -87,27 +90,15 @@ const newestBreakdown = async (
   return undefined;
 };
 
-/** Gathers what `learn` finds for each of the report's sums with these keys. */
-const bySumKey =
-  <Fact>(learn: (tasks: readonly StoredTask[], of: PrivateAggregate, sum: PrivateSum) => Promise<Fact | undefined>) =>
-  async (tasks: readonly StoredTask[], report: Report, keys: ReadonlySet<string>): Promise<Map<string, Fact>> => {
-    const found = new Map<string, Fact>();
-    for (const aggregate of distinctAggregates(report.statements))
-      for (const [index, key] of aggregate.sumKeys.entries()) {
-        const fact = keys.has(key) && (await learn(tasks, aggregate, aggregate.sums[index]!));
-        if (fact) found.set(key, fact);
-      }
-    return found;
-  };
-
 /** Whether the plan still passes the masters' limits. */
 const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): boolean => {
   const aggregates = distinctAggregates(report.statements).map((aggregate) => {
-    const { sums, sumKeys, dimensions } = aggregate;
-    return {
-      ...aggregate,
-      sums: sums.map((sum, i) => ({ ...sum, of: weighted(sum.of, dimensions, weights.get(sumKeys[i]!)) })),
-    };
+    const { sumKeys, dimensions } = aggregate;
+    const sums = aggregate.sums.map((sum, i) => ({
+      ...sum,
+      of: weighted(sum.of, dimensions, weights.get(sumKeys[i]!)),
+    }));
+    return { ...aggregate, sums };
   });
   try {
     checkAggregates(aggregates, overOf(report), report.tables, report.source.text);
@@ -118,22 +109,23 @@ const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): bo
   }
 };
 
-const wantedWeights = bySumKey(async (tasks, aggregate, { of }) => {
-  const { dimensions } = aggregate;
-  const { table, conditions } = wantedRows(aggregate) ?? {};
-  for (const [i, { value: by, cells }] of dimensions.entries()) {
-    if (!conditions || !isListed(dimensions[i]!)) continue;
-    const { parts = [] } = (await newestBreakdown(tasks, { table, conditions, of, by })) ?? {};
-    const byValue = new Map(factorsFor(parts)?.map((factor, part) => [parts[part]!.value, factor]));
-    const factors = cells.map((cell) => byValue.get(cell) ?? 1);
-    if (byValue.size > 0) return weightsAlong(dimensions, i, factors);
-  }
-  return undefined;
-});
-
-/** The weights of the sums with these keys, where a stored table shows a dominant cell. */
-export const weightsFrom: typeof wantedWeights = async (tasks, report, keys) => {
-  const found = await wantedWeights(tasks, report, keys);
+/** The weights of the sums of unknown bound, where a stored table shows a dominant cell. */
+export const weightsFrom = async (history: History, budgets: AggregateBudget[]): Promise<Map<string, CellWeights>> => {
+  const { report, tasks } = history;
+  const weighable = weighableSums(budgets);
+  const found = await bySumKey(budgets, async (aggregate, index, key) => {
+    const { dimensions, sums } = aggregate;
+    const { table, conditions } = wantedRows(aggregate) ?? {};
+    if (!conditions || !weighable.has(key)) return undefined;
+    for (const [i, { value: by, cells }] of dimensions.entries()) {
+      if (!isListed(dimensions[i]!)) continue;
+      const { parts = [] } = (await newestBreakdown(tasks, { table, conditions, of: sums[index]!.of, by })) ?? {};
+      const byValue = new Map(factorsFor(parts)?.map((factor, part) => [parts[part]!.value, factor]));
+      const factors = cells.map((cell) => byValue.get(cell) ?? 1);
+      if (byValue.size > 0) return weightsAlong(dimensions, i, factors);
+    }
+    return undefined;
+  });
   return found.size === 0 || fitsWith(report, found) ? found : new Map();
 };
 
@@ -158,18 +150,21 @@ const histogramOf = (picked: readonly Part[], growth: number, stored: Breakdown,
  * By the key of a sum, a guess of its histogram, where its question picks values of a column by
  * which a stored table is split. A guess can refuse a question for free, and never gives a bound.
  */
-export const guessedHistograms = bySumKey(async (tasks, aggregate, { of }): Promise<NormHistogram | undefined> => {
-  const { table, conditions = [], days } = wantedRows(aggregate) ?? {};
-  for (const condition of conditions) {
-    const { by, values = [] } = choiceIn(condition) ?? {};
-    const others = conditions.filter((other) => other !== condition);
-    const stored = by && (await newestBreakdown(tasks, { table, conditions: others, of, by }));
-    if (!stored?.histogram || (days === undefined) !== (stored.days === undefined)) continue;
-    const picked = stored.parts.filter(({ value }) => values.includes(value));
-    // A value that is suppressed or absent there may still have people in other days.
-    if (picked.length < values.length || picked.some(({ people }) => people === 0)) continue;
-    const growth = ((days ?? 1) / (stored.days ?? 1)) ** CELL_SIZE.newPeople;
-    return histogramOf(picked, growth, stored, stored.histogram);
-  }
-  return undefined;
-});
+export const guessedResults = (history: History, budgets: AggregateBudget[], keys: string[]): Promise<EarlierResults> =>
+  bySumKey(budgets, async (aggregate, index, key) => {
+    if (!keys.includes(key)) return undefined;
+    const { of } = aggregate.sums[index]!;
+    const { table, conditions = [], days } = wantedRows(aggregate) ?? {};
+    for (const condition of conditions) {
+      const { by, values = [] } = choiceIn(condition) ?? {};
+      const others = conditions.filter((other) => other !== condition);
+      const stored = by && (await newestBreakdown(history.tasks, { table, conditions: others, of, by }));
+      if (!stored?.histogram || (days === undefined) !== (stored.days === undefined)) continue;
+      const picked = stored.parts.filter(({ value }) => values.includes(value));
+      // A value that is suppressed or absent there may still have people in other days.
+      if (picked.length < values.length || picked.some(({ people }) => people === 0)) continue;
+      const growth = ((days ?? 1) / (stored.days ?? 1)) ** CELL_SIZE.newPeople;
+      return { histogram: histogramOf(picked, growth, stored, stored.histogram) };
+    }
+    return undefined;
+  });

@@ -2,15 +2,16 @@
  * Finds what earlier Tasks tell about the size of a sum (ADR 0097). An earlier result asked the
  * same sum with the same conditions and cells, perhaps for another period of the same length.
  */
-import { isJoin, parseDay, type ReportPlan } from '@scs/protocol/sql';
+import { encodeSqlPlan, isJoin, parseDay, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError } from '../../../errors.ts';
 import { total, type NormHistogram } from '../../answer/clipping/histogram.ts';
 import type { AggregateAnswer } from '../../answer/sums.ts';
 import { noiseKept, weightAt } from '../../cell-weights.ts';
 import { assemble, sumPlan } from '../../planner/assemble/assemble.ts';
-import { isMeasured, overOf, sizedAs } from '../../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate, Report } from '../../planner/model.ts';
-import { answersByIndex, histogramsByIndex } from './reuse.ts';
+import { isMeasured, overOf, sizedAs, sumsStatement } from '../../planner/assemble/sums-statements.ts';
+import type { PrivateAggregate } from '../../planner/model.ts';
+import type { AggregateBudget } from '../budget/split.ts';
+import { answersByIndex, histogramsByIndex, readOnce, type History } from './reuse.ts';
 import type { ReleasedTask, StoredTask } from '../runner.ts';
 
 export interface EarlierResult {
@@ -34,55 +35,33 @@ export const typicalCell = ({ sums, weights }: AggregateAnswer, index: number): 
 
 const DAY = /"(\d{4}-\d\d-\d\d)"/g;
 
-const withSortedKeys = (_: string, value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
-    : value;
-
 /** Days count in whole weeks from the plan's first, so that all months are equally long. */
 const shapeOf = (plan: ReportPlan): string => {
-  const text = JSON.stringify(plan, withSortedKeys);
+  const text = encodeSqlPlan(plan);
   const dayOf = (day = ''): number => parseDay(day) ?? 0;
   const first = Math.min(...text.matchAll(DAY).map(([, day]) => dayOf(day)));
   return text.replaceAll(DAY, (_, day: string) => `"week ${Math.round((dayOf(day) - first) / 7)}"`);
 };
 
-const knownShapes = new WeakMap<ReportPlan, string[][]>();
+/** The shape of each sum and histogram of the plan. */
+const shapesIn = readOnce((plan: ReportPlan): string[] =>
+  plan.statements.flatMap((one) =>
+    (one.kind === 'sums' ? one.sums : one.histograms).map(({ of }) => shapeOf(sumPlan(plan, one, of))),
+  ),
+);
 
-/** For each statement of the plan, the shape of each of its sums or histograms. */
-const shapesIn = (plan: ReportPlan): string[][] => {
-  const shapes =
-    knownShapes.get(plan) ??
-    plan.statements.map((statement) =>
-      (statement.kind === 'sums' ? statement.sums : statement.histograms).map(({ of }) =>
-        shapeOf(sumPlan(plan, statement, of)),
-      ),
-    );
-  knownShapes.set(plan, shapes);
-  return shapes;
-};
-
-const wantedShapes = (report: Report, aggregate: PrivateAggregate): { key: string; shape: string }[] => {
-  const { relation, dimensions, sums, sumKeys } = aggregate;
-  const histograms = sums.map((sum) => ({ of: sizedAs(sum).of, edges: [], weight: 1 }));
-  const statement = { kind: 'lengths' as const, dimensions: [...dimensions], histograms };
-  const [shapes = []] = shapesIn(assemble(overOf(report), [{ relation, statement }]));
-  return shapes.flatMap((shape, i) => (isMeasured(aggregate, i) ? [{ key: sumKeys[i]!, shape }] : []));
-};
-
-/** The earlier results in a result, in the order of `shapesIn(plan).flat()`. */
-const resultsOf = (release: ReleasedTask): EarlierResult[] => {
-  const histograms = histogramsByIndex(release);
-  const answers = answersByIndex(release);
-  return release.plan.statements.flatMap((statement, i): EarlierResult[] =>
-    statement.kind === 'lengths'
-      ? histograms.splice(0, statement.histograms.length).map((histogram) => ({ histogram }))
-      : answers[i]!.sums.map((_, j) => ({
-          cellSize: typicalCell(answers[i]!, j),
-          histogram: answers[i]!.histograms?.[j] ?? undefined,
-        })),
-  );
-};
+/** The earlier results in a result, in the order of its shapes. */
+const resultsOf = readOnce((release: ReleasedTask): EarlierResult[] => {
+  const histograms = histogramsByIndex(release).map((histogram) => ({ histogram }));
+  return release.plan.statements.flatMap((statement, place): EarlierResult[] => {
+    if (statement.kind === 'lengths') return histograms.splice(0, statement.histograms.length);
+    const answer = answersByIndex(release)[place]!;
+    return answer.sums.map((_, i) => ({
+      cellSize: typicalCell(answer, i),
+      histogram: answer.histograms?.[i] ?? undefined,
+    }));
+  });
+});
 
 /** Another question's Task only saves budget, so no question waits for one or fails by one. */
 const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
@@ -103,27 +82,33 @@ export const storedTables = (tasks: readonly StoredTask[]) =>
     }),
   );
 
-/** For each sum the newest answer among `tasks`, or else the newest histogram. */
-export const earlierResultsIn = async (
-  tasks: readonly StoredTask[],
-  report: Report,
-  aggregates: readonly PrivateAggregate[],
-): Promise<EarlierResults> => {
-  const wanted = tasks.length > 0 ? aggregates.flatMap((aggregate) => wantedShapes(report, aggregate)) : [];
-  const found = new Map<string, EarlierResult>();
-  const unanswered = new Set(wanted.map(({ shape }) => shape));
-  for (const task of tasks) {
-    if (unanswered.size === 0) break;
-    const shapes = shapesIn(task.plan).flat();
-    const isAnswer = task.plan.statements.some(({ kind }) => kind === 'sums');
-    const isNews = (shape: string): boolean => unanswered.has(shape) && (isAnswer || !found.has(shape));
-    const release = shapes.some(isNews) ? await openIfAtHand(task) : undefined;
-    for (const [i, result] of (release ? resultsOf(release) : []).entries()) {
-      const shape = shapes[i]!;
-      if (!isNews(shape)) continue;
-      found.set(shape, result);
-      if (result.cellSize !== undefined) unanswered.delete(shape);
+type Learning<Fact> = (aggregate: PrivateAggregate, index: number, key: string) => Promise<Fact | undefined>;
+
+/** Gathers what `learn` finds about each sum of the budgets. */
+export const bySumKey = async <Fact>(budgets: AggregateBudget[], learn: Learning<Fact>): Promise<Map<string, Fact>> => {
+  const found = new Map<string, Fact>();
+  for (const { aggregate } of budgets)
+    for (const [index, key] of aggregate.sumKeys.entries()) {
+      const fact = await learn(aggregate, index, key);
+      if (fact) found.set(key, fact);
     }
-  }
-  return new Map(wanted.flatMap(({ key, shape }) => (found.has(shape) ? [[key, found.get(shape)!] as const] : [])));
+  return found;
+};
+
+const isAnswer = ({ plan }: StoredTask): boolean => plan.statements.some(({ kind }) => kind === 'sums');
+
+/** For each shown sum of the budgets the newest answer, or else the newest histogram. */
+export const earlierResultsIn = ({ report, tasks }: History, budgets: AggregateBudget[]): Promise<EarlierResults> => {
+  const answersFirst = [...tasks.filter(isAnswer), ...tasks.filter((task) => !isAnswer(task))];
+  return bySumKey(budgets, async (aggregate, i) => {
+    if (tasks.length === 0 || !isMeasured(aggregate, i)) return undefined;
+    const plan = assemble(overOf(report), [sumsStatement(aggregate)]);
+    const shape = shapeOf(sumPlan(plan, plan.statements[0]!, sizedAs(aggregate.sums[i]!).of));
+    for (const task of answersFirst) {
+      const index = shapesIn(task.plan).indexOf(shape);
+      const release = index < 0 ? undefined : await openIfAtHand(task);
+      if (release) return resultsOf(release)[index];
+    }
+    return undefined;
+  });
 };

@@ -2,7 +2,9 @@
 import { noiseDraws } from '@scs/protocol/plan';
 import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
-import type { AggregateSource } from '../../presentation/printable.ts';
+import type { StatementResult } from '../../answer/result.ts';
+import type { Report } from '../../planner/model.ts';
+import type { AggregateSource, PrintableStatement } from '../../presentation/printable.ts';
 import type { DerivableAnswer } from '../../answer/estimate/roll-up.ts';
 import { boundText, type NormHistogram } from '../../answer/clipping/histogram.ts';
 import { withoutWeights } from '../../cell-weights.ts';
@@ -21,38 +23,60 @@ export interface ReleasedAnswer extends DerivableAnswer, AggregateSource {
   readonly bounds: readonly number[];
 }
 
+/** A statement with the noised cells that feed it, and the rows that follow from them. */
+export interface AnsweredStatement {
+  readonly statement: PrintableStatement;
+  /** One for each of its aggregates. */
+  readonly answers: readonly ReleasedAnswer[];
+  readonly result: StatementResult;
+  /** Set if it was paid for just now, and its error is above the target. */
+  readonly missedTarget?: string | undefined;
+}
+
+/** A report, and the earlier Tasks that may help to answer it. The newest comes first. */
+export interface History {
+  readonly report: Report;
+  readonly tasks: readonly StoredTask[];
+}
+
+/** Each aggregate looks through all stored Tasks, so what is read from one is kept with it. */
+export const readOnce = <Source extends object, Value>(read: (source: Source) => Value): typeof read => {
+  const known = new WeakMap<Source, Value>();
+  return (source) => known.get(source) ?? known.set(source, read(source)).get(source)!;
+};
+
+/** For each statement of a plan, the key of the aggregate that it answers. */
+export const aggregateKeys = readOnce((plan: ReportPlan) =>
+  plan.statements.map((statement) => (statement.kind === 'sums' ? statementKey(plan, statement) : undefined)),
+);
+
 export const answersOf = (release: ReleasedTask) =>
   readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
 
 /** The answer to each statement of a result's plan. One that finds bounds has none. */
-export const answersByIndex = (release: ReleasedTask): (ReleasedAnswer | undefined)[] => {
+export const answersByIndex = readOnce((release: ReleasedTask): readonly (ReleasedAnswer | undefined)[] => {
   const answers = answersOf(release);
-  const isJoined = isJoin(release.plan);
   return release.plan.statements.map((planned, i) => {
     if (planned.kind !== 'sums') return undefined;
     const { sums, scaledDown, clipped } = answers[i]!;
-    const bounds = planned.sums.map(({ length }) => Number(length));
     return {
       release,
       planned,
-      isJoined,
+      isJoined: isJoin(release.plan),
       sums,
       weights: planned.sums.map(({ of }) => withoutWeights(of, planned.dimensions).weights),
       scaledDown: scaledDown[0],
       scaledDownUnderFound: scaledDown[1],
       clipped,
       hasCappedPeople: hasCappedPeople(release),
-      bounds,
+      bounds: planned.sums.map(({ length }) => Number(length)),
       histograms: release.histograms?.[i],
     };
   });
-};
+});
 
-/** The answers of a result, by the keys of their aggregates. */
-export const answersIn = (release: ReleasedTask): Map<string, ReleasedAnswer> =>
-  new Map(
-    answersByIndex(release).flatMap((answer) => (answer ? [[statementKey(release.plan, answer.planned), answer]] : [])),
-  );
+export const answerIn = (release: ReleasedTask, key: string): ReleasedAnswer | undefined =>
+  answersByIndex(release)[aggregateKeys(release.plan).lastIndexOf(key)];
 
 export const histogramKeys = (plan: ReportPlan): string[] =>
   plan.statements.flatMap((statement) =>
@@ -90,56 +114,38 @@ export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> 
 /** The first answer spent a part of the same budget on bounds, and weights are rounded. */
 const SAME_BUDGET = 1 - BOUND_SEARCH.share - 0.01;
 
-const isAccurateEnough = (
-  stored: SumsStatement,
-  deviations: readonly number[],
+/** Whether the stored statement has the bounds that are fixed, and counts whom the others clip. */
+const hasFittingBounds = (stored: SumsStatement, wanted: AggregateBudget): boolean =>
+  wanted.sums.every(({ sum, bound, source }, i) => {
+    const { length } = stored.sums[i]!;
+    const isFixed = (source === 'given' || source === 'statement') && isMeasured(wanted.aggregate, i);
+    if (isFixed && length !== boundText(bound)) return false;
+    return !scaledSums(wanted).includes(i) || Number(length) >= sum.maxNorm || stored.scaledDown[0]?.sums.includes(i);
+  });
+
+/** The newest stored answer that is at least as accurate as one of this budget. */
+export const storedAnswer = async (
+  tasks: readonly StoredTask[],
   wanted: AggregateBudget,
   draws: number,
   within?: number,
-): boolean => {
+): Promise<ReleasedAnswer | undefined> => {
   const { aggregate, sums } = wanted;
-  const reportsScaling = scaledSums(wanted).every(
-    (index) =>
-      Number(stored.sums[index]!.length) >= sums[index]!.sum.maxNorm || stored.scaledDown[0]?.sums.includes(index),
-  );
-  const needsNoSum = aggregate.block.measures.length === 0;
-  return (
-    reportsScaling &&
-    sums.every(({ sum, rho, bound, source }, i) => {
-      if (!isMeasured(aggregate, i) && !needsNoSum) return true;
-      const isFixed = (source === 'given' || source === 'statement') && isMeasured(aggregate, i);
-      if (isFixed && stored.sums[i]!.length !== boundText(bound)) return false;
-      if (within !== undefined && isShownDirectly(aggregate, i))
-        return Z95 * deviations[i]! <= inUnitOf(aggregate.sums[i]!, within) * 1.001;
-      return deviations[i]! / Number(stored.sums[i]!.length) <= unitNoise(rho * SAME_BUDGET, draws) * sum.sensitivity;
-    })
-  );
-};
-
-/**
- * For each budget, by its aggregate's key, the newest stored answer that is at least as accurate.
- */
-export const storedAnswers = async (
-  tasks: readonly StoredTask[],
-  budgets: readonly AggregateBudget[],
-  draws: number,
-  within?: number,
-): Promise<Map<string, ReleasedAnswer>> => {
-  const found = new Map<string, ReleasedAnswer>();
   for (const { plan, epsilon, open } of tasks) {
-    if (found.size === budgets.length) break;
-    const fittingWith = (ofStored: number): string[] =>
-      plan.statements.flatMap((statement, i) => {
-        const key = statement.kind === 'sums' ? statementKey(plan, statement) : undefined;
-        const wanted = budgets.find(({ aggregate }) => aggregate.key === key && !found.has(key));
-        if (!wanted || statement.kind !== 'sums') return [];
-        const deviations = readAnswers(plan, { epsilon, vaults: ofStored })[i]!.sums.map(({ deviation }) => deviation);
-        return isAccurateEnough(statement, deviations, wanted, draws, within) ? [wanted.aggregate.key] : [];
+    const place = aggregateKeys(plan).lastIndexOf(aggregate.key);
+    const stored = plan.statements[place];
+    if (stored?.kind !== 'sums' || !hasFittingBounds(stored, wanted)) continue;
+    const isAccurateWith = (storedDraws: number): boolean =>
+      readAnswers(plan, { epsilon, vaults: storedDraws })[place]!.sums.every(({ deviation }, i) => {
+        const { sum, rho } = sums[i]!;
+        if (!isMeasured(aggregate, i) && aggregate.block.measures.length > 0) return true;
+        if (within !== undefined && isShownDirectly(aggregate, i))
+          return Z95 * deviation <= inUnitOf(sum, within) * 1.001;
+        return deviation / Number(stored.sums[i]!.length) <= unitNoise(rho * SAME_BUDGET, draws) * sum.sensitivity;
       });
-    const release = fittingWith(draws).length > 0 ? await open() : undefined;
+    const release = isAccurateWith(draws) ? await open() : undefined;
     // Only its result tells whether a Task shared its noise as well as a new one would.
-    const fitting = release ? fittingWith(Math.max(draws, noiseDraws(release))) : [];
-    for (const [key, answer] of release ? answersIn(release) : []) if (fitting.includes(key)) found.set(key, answer);
+    if (release && isAccurateWith(noiseDraws(release))) return answerIn(release, aggregate.key);
   }
-  return found;
+  return undefined;
 };
