@@ -125,6 +125,17 @@ test("a delivery replaces its own source's records of its months, and writes onl
   expect(await held()).toEqual(['ann:jam', 'ann:tea', 'dan:ale']);
 });
 
+test('one file replaces the records of one source after the other', async () => {
+  await bring('ann tea', {}, from('shop', 'all'));
+  await bring('bob jam', {}, from('web', 'all'));
+  const empty = (asSource: string) => bring('', {}, { replaces: parsePeriod('all'), asSource });
+  await empty('shop');
+  expect(await held()).toEqual(['bob:jam']);
+  await empty('web');
+  expect(await held()).toEqual([]);
+  expect(await empty('web')).toMatchObject({ fresh: false });
+});
+
 test('a day whose rows are all left out by where loses its records', async () => {
   const paid: Given = { replaces: { period: 'day' }, where: [{ column: 'op', isNot: ['void'] }] };
   await bring('ann tea - 03-01; bob jam - 03-02; cem gin - 03-03; dan rum - 03-04', paid);
