@@ -44,11 +44,27 @@ test('C4: /metrics does not tell how often subjects act, nor how many were activ
   }
 });
 
+const alerts = readFileSync(new URL('../../charts/scs-enterprise/templates/alerts.yaml', import.meta.url), 'utf8');
+
+/** Evaluates the PromQL of VaultDown for one pod: equalities that are joined by `and` and `or`. */
+const isVaultDown = (samples: readonly string[]): boolean => {
+  const expression = /alert: VaultDown\s+expr: (.*)/.exec(alerts)![1]!;
+  const holds = (equality: string): boolean => samples.includes(equality.replace(/\{.*\} ==/, ''));
+  return expression.split(' or ').some((term) => term.split(' and ').every(holds));
+};
+
+test.each([
+  ['serves', false, ['up 1', 'scs_vault_ready 1']],
+  ['is not ready', true, ['up 1', 'scs_vault_ready 0']],
+  ['does not answer', true, ['up 0']],
+])("for a Vault that %s, the chart's alert VaultDown fires: %s", (_, fires, samples) => {
+  expect(isVaultDown(samples)).toBe(fires);
+});
+
 test.each([
   ['VaultRequestWaiting', 2],
   ['VaultSubmitterSuspended', 3],
 ])("C5: the chart's alert %s reads a figure that the Vault tells", async (alert, value) => {
-  const alerts = readFileSync(new URL('../../charts/scs-enterprise/templates/alerts.yaml', import.meta.url), 'utf8');
   const figure = new RegExp(`alert: ${alert}\\s+expr: (\\w+)`).exec(alerts)?.[1];
   const probes = await startHealth({
     host: '127.0.0.1',

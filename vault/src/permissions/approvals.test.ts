@@ -5,7 +5,7 @@ import { encodeSqlPlan } from '@scs/protocol/sql';
 import { aJoin, ALDER, joiningWorld, matchingOf } from '@scs/protocol/testing/joins.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { BRAND } from '@scs/protocol/testing/sql/sql-join.ts';
-import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
+import { call, column, filter, planOf, scan, text } from '@scs/protocol/testing/sql/sql.ts';
 import { answerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { openRuleNote } from '@scs/proto';
@@ -96,6 +96,18 @@ describe('with approved statements only', () => {
     expect(await answerTo(coffee().usage('analytics'))).toMatch(/^ApprovalPending: /);
     await approvals.decide({ kind: 'decline', number: 1, reason: 'The contract has ended.' });
     expect(await answerTo(coffee())).toMatch(/^ApprovalDeclined: .*: The contract has ended\.$/);
+  });
+
+  test('approving again without parameters allows only the constants that were asked for', async () => {
+    const { approvals, answerTo } = await aVault({ statements: 'approved' });
+    const aged = (group: string) =>
+      coffee().sql(planOf([scan('age_group'), filter(0, call('eq', column('age_group'), text(group)))]));
+    await answerTo(aged('under_45'));
+    await approvals.decide({ kind: 'approve', number: 1, parameters: [{ column: 'age_group' }] });
+    expect(await answerTo(aged('45_and_over'))).toBe('reserved');
+    await approvals.decide({ kind: 'approve', number: 1, parameters: [] });
+    expect(await answerTo(aged('45_and_over'))).toMatch(/^ApprovalPending: /);
+    expect(await answerTo(aged('under_45'))).toBe('reserved');
   });
 
   test('a request outlasts a restart, is in the journal, and expires', async () => {

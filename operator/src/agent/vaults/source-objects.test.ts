@@ -11,16 +11,17 @@ const spec = {
   sources: [{ name: 'shop', domain: 'retail.purchase', postgres }],
 };
 
-test.each([
-  [{ 'scp.symphony.foundation/source': 'true' }, ['reader.username', 'reader.password'], undefined],
-  [{ 'scp.symphony.foundation/source': 'false' }, [], 'SecretMissing'],
-  [undefined, [], 'SecretMissing'],
-])('of a Secret with the labels %j, the agent copies %j', async (labels, entries, reason) => {
-  const secret = { metadata: { labels }, data: { username: 'YQ==', password: 'Yg==' } };
-  const copied: string[] = [];
+const optedIn = { 'scp.symphony.foundation/source': 'true' };
+const login = { username: 'YQ==', password: 'Yg==' };
+const copy = { 'reader.username': 'YQ==', 'reader.password': 'Yg==' };
+
+/** Returns what the agent writes and reports, given the owner's Secret and the copy so far. */
+const ensured = async (secret: object, found?: object) => {
+  const written: { created?: object; replaced?: object } = {};
   const cluster = {
-    get: ({ name }: { name: string }) => Promise.resolve(name === 'reader' ? secret : undefined),
-    create: ({ data }: { data: object }) => Promise.resolve(copied.push(...Object.keys(data))),
+    get: ({ name }: { name: string }) => Promise.resolve(name === 'reader' ? secret : found),
+    create: ({ data }: { data: object }) => Promise.resolve((written.created = data)),
+    replace: ({ data }: { data: object }) => Promise.resolve((written.replaced = data)),
   };
   const diagnosis = await ensureSourceSecret(
     cluster as unknown as Parameters<typeof ensureSourceSecret>[0],
@@ -28,7 +29,32 @@ test.each([
     { name: 'vault-orders-sources', namespace: 'alder' },
     new AbortController().signal,
   );
-  expect([copied, diagnosis?.reason]).toEqual([entries, reason]);
+  return { ...written, reason: diagnosis?.reason };
+};
+
+test.each([
+  [optedIn, copy, undefined],
+  [{ 'scp.symphony.foundation/source': 'false' }, {}, 'SecretMissing'],
+  [undefined, {}, 'SecretMissing'],
+])('of a Secret with the labels %j, the agent copies %j', async (labels, created, reason) => {
+  expect(await ensured({ metadata: { labels }, data: login })).toEqual({ created, reason });
+});
+
+test.each([
+  ['is unchanged', login, {}],
+  ['has a new password', { ...login, password: 'Yw==' }, { replaced: { ...copy, 'reader.password': 'Yw==' } }],
+  ['gains a certificate', { ...login, 'ca.crt': 'Yw==' }, { replaced: { ...copy, 'reader.ca.crt': 'Yw==' } }],
+  ['gains an entry that no source needs', { ...login, other: 'Yw==' }, {}],
+  ['has a token instead', { token: 'Yw==' }, { replaced: { 'reader.token': 'Yw==' } }],
+  ['loses its password', { username: 'YQ==' }, { replaced: { 'reader.username': 'YQ==' }, reason: 'SecretMissing' }],
+])("the Vault's copy follows a Secret that %s", async (_, data, outcome) => {
+  const found = { metadata: { labels: { 'app.kubernetes.io/managed-by': 'scs-agent' } }, data: copy };
+  expect(await ensured({ metadata: { labels: optedIn }, data }, found)).toEqual(outcome);
+});
+
+test("somebody else's Secret with the name of the copy is left alone", async () => {
+  const secret = { metadata: { labels: optedIn }, data: login };
+  expect(await ensured(secret, { metadata: {} })).toEqual({ reason: 'ObjectRefused' });
 });
 
 test('a Vault may reach the ports of a catalog and of the server that gives its token', () => {

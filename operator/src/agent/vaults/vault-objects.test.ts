@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { KubeObject } from '../../kube/objects.ts';
 import type { AgentConfig } from '../config.ts';
-import { withAllowedRights } from './rights-objects.ts';
+import { rightsParts, withAllowedRights } from './rights-objects.ts';
 import {
   rightsService,
   vaultConfigMap,
@@ -125,6 +125,22 @@ test('C4: subjects are let in on their port alone, with the certificate that the
   });
   // The API server refuses it there.
   expect(rightsService(vault, { rightsServiceType: 'ClusterIP' }).spec).not.toHaveProperty('externalTrafficPolicy');
+});
+
+test.each([
+  [{ jwks: '{}' }, undefined, []],
+  [{ jwks: '{}' }, 'client', [443]],
+  [{ jwksUrl: 'https://id.example/keys' }, 'client', [443]],
+  [{ jwksUrl: 'https://id.example:8444/keys' }, undefined, [8444]],
+  [{ jwksUrl: 'https://id.example:8444/keys' }, 'client', [8444, 443]],
+])('C4: with the keys %j and the client secret %s, a Vault may reach the issuer at %j', (keys, clientSecret, open) => {
+  const { issuer, audience } = rights.oidc;
+  const login = { clientId: 'v', clientSecret, authorizationEndpoint: issuer, tokenEndpoint: `${issuer}/token` };
+  const { spec } = vaultOf({ rights: { ...rights, oidc: { issuer, audience, login, ...keys } } });
+  const { egress, volumes } = rightsParts(VaultSpec.parse(spec));
+  // A rule without ports would open them all.
+  expect(egress).toMatchObject(open.length > 0 ? [{ ports: open.map((port) => ({ port })) }] : []);
+  expect(volumes.find(({ name }) => name === 'rights-client')?.secret.secretName).toBe(clientSecret);
 });
 
 test.each<[string, Vault]>([

@@ -89,6 +89,20 @@ describe('G5: votes', () => {
     });
   });
 
+  test.each([
+    [[0, 1], 'open'],
+    [[0, 1, 2], 'enacted'],
+  ])('accepted by %j, it is %s at the boundary if master 1 has another key by then', (voters, state) => {
+    const world = aWorld();
+    world.block(...voters.map((master) => aVote(world, cheaper, master)));
+    expect(recordOf(world).state).toBe('accepted');
+    const { genesis, genesisDigest, time } = world;
+    const masters = genesis.masters.with(1, { ...genesis.masters[1]!, publicKey: masterKey(7).publicKey });
+    const ctx = { genesis: { ...genesis, masters }, genesisDigest, time: time + HOUR, height: 99n };
+    const closed = apply(world.state, { type: 'tick' }, ctx);
+    expect(closed.ok && closed.state.must('proposal', 'cheaper').state).toBe(state);
+  });
+
   test("one master's open proposals take no room from another's", () => {
     const world = aWorld();
     for (let i = 0; i < 32; i++) world.block(aVote(world, aProposal({ kind: 'closeEpoch' }, `p${i}`), 0));

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import type { Constant } from '../../sql/plan-expressions.ts';
+import { allows, type Parameter } from './parameter.ts';
+
+const drinks = { values: ['tea', 'coffee'] };
+const adults = { from: '18', to: '100' };
+const march = { from: '2026-03-01', to: '2026-03-31' };
+
+test.each<[Partial<Parameter>, Constant[], boolean]>([
+  [{}, ['beer'], true],
+  [{}, [], false],
+  [{}, ['beer', null], false],
+  [{ column: 'another' }, ['beer'], false],
+  [drinks, ['coffee', 'tea'], true],
+  [drinks, ['tea', 'beer'], false],
+  [drinks, ['beer', 'tea'], false],
+  [adults, ['18', '99.5', '100'], true],
+  [adults, ['18', '9'], false],
+  [adults, ['18', '100.5'], false],
+  [adults, ['many'], false],
+  [{ from: '-2' }, ['-1', '1000'], true],
+  [{ to: '-2' }, ['-1'], false],
+  [march, ['2026-03-01', '2026-03-31 23:59:59'], true],
+  [march, ['2026-02-28 23:59:59'], false],
+  [march, ['2026-04-01'], false],
+])('C5: a parameter with the limits %j allows all of %j: %s', (limits, constants, isAllowed) => {
+  expect(allows({ column: 'asked', ...limits }, { column: 'asked', op: 'in', constants })).toBe(isAllowed);
+});
