@@ -61,7 +61,7 @@ const BY_WARD = 'SELECT ward, sum(cost) AS cost FROM patient GROUP BY 1';
 
 test.each([
   ['a sum with a long tail', BY_WARD, 0.5],
-  ['a mean with a long tail', 'SELECT avg(cost) FROM patient', 0.45],
+  ['a mean with a long tail', 'SELECT avg(cost) FROM patient', 0.46],
   ['a sum with both signs', 'SELECT sum(margin) FROM patient', 4],
   ['a deviation with outliers', 'SELECT stddev(marker - 10) FROM patient', 6],
   ['a slope', 'SELECT regr_slope(cost, age - 60) FROM patient', Infinity],

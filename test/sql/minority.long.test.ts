@@ -4,17 +4,26 @@ import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.t
 import { seededRandom } from './purchases.ts';
 import { askedOften, labCatalogue } from './types/lab-values.ts';
 
-type Minority = 'values' | 'rows' | 'rows with higher values' | 'of a power law' | 'none';
+/** One person in twenty has so many rows, each with so many times the usual value. */
+const MINORITIES = {
+  values: { count: 1, times: 30 },
+  rows: { count: 30, times: 1 },
+  'rows with higher values': { count: 30, times: 1.5 },
+  'rows with far higher values': { count: 30, times: 2.3 },
+  'rows with lower values': { count: 30, times: 0.2 },
+  'of both than any interval assumes': { count: 20, times: 10 },
+  none: { count: 1, times: 1 },
+};
+type Minority = keyof typeof MINORITIES;
 
-/** One person in twenty has 30 times the usual value, or as many rows. The law's index is 1.5. */
-const asked = async (column: string, people: number, minority: Minority, range: string, rows = 'many') => {
+/** A number for `shape` is the index of a power law. */
+const asked = async (column: string, people: number, shape: Minority | number, range: string, rows = 'many') => {
   const { int } = seededRandom(people);
   const records = Array.from({ length: people }, (_, subject) => {
-    const kind = subject % 20 === 0 ? minority : 'none';
-    const usual = minority === 'of a power law' ? 100 * (people / (subject + 0.5)) ** (1 / 1.5) : int(70, 130);
-    const times = kind === 'values' ? 30 : kind === 'rows with higher values' ? 1.5 : 1;
-    const record = { subject, 'lab.result.creatinine': Math.round(times * usual) };
-    return Array.from({ length: kind.startsWith('rows') ? 30 : 1 }, () => record);
+    const isPowerLaw = typeof shape === 'number';
+    const { count, times } = MINORITIES[isPowerLaw || subject % 20 > 0 ? 'none' : shape];
+    const usual = isPowerLaw ? 100 * (people / (subject + 0.5)) ** (1 / shape) : int(70, 130);
+    return Array.from({ length: count }, () => ({ subject, 'lab.result.creatinine': Math.round(times * usual) }));
   });
   using snapshot = await snapshotOfRows(labCatalogue(), records.flat());
   const catalogue = labCatalogue({ rows, range });
@@ -34,15 +43,21 @@ test.each<[string, number, Minority, string]>([
   ['count(*)', 1000, 'rows', ''],
   ['sum(creatinine)', 500, 'rows', '[0, 2]'],
   ['avg(creatinine)', 500, 'rows with higher values', '[0, 2]'],
+  ['sum(creatinine)', 500, 'rows with far higher values', '[0, 5]'],
+  ['avg(creatinine)', 500, 'rows with far higher values', '[0, 5]'],
+  ['avg(creatinine)', 500, 'rows with lower values', '[0, 2]'],
+  ['sum(creatinine)', 1500, 'of both than any interval assumes', ''],
 ])('the interval of %s of %i people holds a minority with more %s', { timeout: 120_000 }, async (...terms) => {
   expect((await asked(...terms)).coverage).toBeGreaterThanOrEqual(0.85);
 });
 
 test.each([
-  ['sum(creatinine)', '', 'many'],
-  ['avg(creatinine)', '[0, 1000]', 'one-per-subject'],
-])('the interval of %s holds a tail without a variance', { timeout: 120_000 }, async (column, range, rows) => {
-  expect((await asked(column, 3000, 'of a power law', range, rows)).coverage).toBeGreaterThanOrEqual(0.9);
+  ['sum(creatinine)', 1.5, '', 'many', 0.9],
+  ['sum(creatinine)', 1.2, '', 'many', 0.85],
+  ['avg(creatinine)', 1.5, '[0, 1000]', 'one-per-subject', 0.9],
+])('the interval of %s holds a power law of index %d', { timeout: 120_000 }, async (...terms) => {
+  const [column, index, range, rows, least] = terms;
+  expect((await asked(column, 3000, index, range, rows)).coverage).toBeGreaterThanOrEqual(least);
 });
 
 test.each([

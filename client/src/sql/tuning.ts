@@ -44,8 +44,6 @@ export const RANGE_CHOICE = {
    * With 1, CPS1988's deviation has a coverage of 75 % under the policy for a study.
    */
   outliersInSquares: 20,
-  /** In place of `FAR_MINORITY.deviations`. With 1, the made-up minority's mean holds in 70 %. */
-  minorityDeviations: 2,
 };
 
 /**
@@ -115,36 +113,33 @@ export const PACING = {
 };
 
 /**
- * The minority that an interval allows for, unless it lacks so many `deviations` in the histogram.
- * Evidence: test/sql/minority.long.test.ts, with nothing held out.
+ * The alternatives that an interval allows for. Evidence: test/sql/minority.long.test.ts, and
+ * sql-studies without its held-out half.
  */
-export const FAR_MINORITY = {
+export const HIDDEN_PEOPLE = {
+  /**
+   * An alternative is ruled out if so many deviations of its people are missing. A minority without
+   * a limit has many places to pass in. With 2.3 there, a sum of 1,000 people is ten times as wide.
+   */
+  ruledOut: { alone: 2.3, amongMany: 1.3 },
+  /** A minority has this share of the people, and up to so many times the mean value or rows. */
   share: 0.05,
   timesMean: 36,
-  deviations: 1.25,
-  /** It lies in so many adjoining bins. */
-  bins: 3,
-  /** It is in the draws above this z, which are a few more than an interval leaves out. */
-  drawsAbove: 1.75,
-};
-
-/**
- * The Pareto tails that an interval allows for, unless they lack so many `deviations` of people.
- * Evidence: the tuning half of sql-studies, and test/sql/minority.long.test.ts. With 1.5
- * deviations, flchain's sum(kappa * lambda) holds in about 70 %.
- */
-export const POWER_LAW = {
-  /** The heaviest need a closer fit, or most sums would be wide. */
-  tails: [
-    { index: 1.1, deviations: 0.5 },
-    { index: 1.2, deviations: 1 },
-    { index: 1.3, deviations: 1.5 },
-    ...[1.4, 1.5, 1.6, 1.8].map((index) => ({ index, deviations: 2.5 })),
-  ],
-  /** A tail starts at the last bin with so many deviations of people. */
+  /** If it has many rows, their values are up to so many times the others'. */
+  unlikeValues: 3,
+  /** It may lie further out if so many deviations of its people are seen. */
+  standsOut: { timesMean: 1000, deviations: 3 },
+  paretoIndices: Array.from({ length: 15 }, (_, i) => 1.1 + 0.05 * i),
+  /** A power law starts at the last bin with so many deviations of people. */
   clear: 6,
   /** It ends where a bin expects fewer people than this. */
-  fewest: 0.2,
+  fewest: 0.05,
+  /** This quantile of the fitted losses may be spread evenly over the cells. Set on CDNOW. */
+  evenLoss: 0.9,
+  /**
+   * The heaviest is in the draws above this z, which are a few more than an interval leaves out.
+   */
+  drawsAbove: 1.75,
 };
 
 /**

@@ -20,7 +20,8 @@ import { noisedCount, plusOrMinus } from './intervals/possible.ts';
 import { rankingOf, type Ranking } from './intervals/ranking.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../presentation/printable.ts';
 import type { DerivableAnswer } from './estimate/roll-up.ts';
-import { clippingReport, type EstimatedAggregate, type ClippingReport } from './clipping/report.ts';
+import { clippingReport, type ClippingReport } from './clipping/report.ts';
+import type { EstimatedAggregate } from './sums.ts';
 
 export interface ResultColumn {
   readonly name: string;

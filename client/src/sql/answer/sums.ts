@@ -2,7 +2,7 @@
 import type { Estimate, Statement, SumsStatement } from '@scs/protocol/sql';
 import type { CellWeights } from '../cell-weights.ts';
 import type { ValueRange } from '../centring.ts';
-import type { PrintableSum } from '../presentation/printable.ts';
+import type { PrintableAggregate, PrintableSum } from '../presentation/printable.ts';
 import type { NormHistogram } from './clipping/histogram.ts';
 import type { Loss } from './clipping/loss.ts';
 import type { TrueSum } from './clipping/restored-sum.ts';
@@ -42,16 +42,12 @@ export interface EstimatedSum extends TrueSum {
   readonly noised: Estimate;
   /** A cell's noise is the deviation of `noised` over its weight. */
   readonly weights?: CellWeights;
-  /** Set for centred values that were clipped: the range whose middle they are counted from. */
-  readonly range?: ValueRange;
-  /** Set with `range`. The losses are those of this sum. */
+  /** The losses are those of this sum. */
   readonly plain?: PlainSum | undefined;
   /** Set if people were clipped, or may have been. */
   readonly losses?: readonly Loss[];
-  /** Whether the losses allow for a minority far above the mean. */
-  readonly mayHideMinority?: boolean;
-  /** Whether the interval reaches out to one that lies beyond all of `losses`. */
-  readonly hasFarMinority?: boolean;
+  /** Whether the interval is notably wider for people whom noise may hide. */
+  readonly mayHideOutliers?: boolean;
   /** Set if the sum may be biased. */
   readonly noEstimate?: NoEstimate;
 }
@@ -61,6 +57,16 @@ export interface PlainSum {
   readonly sum: PrintableSum;
   readonly released: Estimate;
   readonly bound: number;
+  /** Set if the plan centred it, and clipped its values to this part of their declared range. */
+  readonly range?: ValueRange;
+}
+
+export interface EstimatedAggregate {
+  readonly aggregate: PrintableAggregate;
+  readonly answer: AggregateAnswer;
+  readonly sums: readonly EstimatedSum[];
+  /** The most people that its suppressed cells are likely to hold, on average. */
+  readonly hiddenPeople: number;
 }
 
 export const isScaledWith = (factors: readonly (number | undefined)[], index: number, other: number): boolean =>

@@ -1,6 +1,6 @@
 /** Gathers answered statements and their Tasks into the form that is printed. */
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
-import { clippedMomentsAt, plainSum } from '../answer/clipping/moments.ts';
+import { plainSum } from '../answer/clipping/plain-sum.ts';
 import type { PrintableAggregate } from '../presentation/printable.ts';
 import { cappedPeople } from '../output/capped.ts';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
@@ -46,9 +46,8 @@ const groupByOf = ({ statement: { aggregates } }: AnsweredStatement): GroupKey[]
 /** Clipped values are named as `--bound` takes them, and their squares follow from that. */
 const boundsOf = (aggregate: PrintableAggregate, answer: ReleasedAnswer): PrintableTable['bounds'] =>
   aggregate.sums.map(({ label }, index) => {
-    const moments = clippedMomentsAt(aggregate, answer, index);
-    const plain = moments?.values === index ? plainSum(aggregate, answer, index, moments) : undefined;
-    return { sum: plain?.sum.label ?? label, bound: plain?.bound ?? answer.bounds[index]! };
+    const { sum, bound } = plainSum(aggregate, answer, index);
+    return sum.squaresOf === undefined ? { sum: sum.label, bound } : { sum: label, bound: answer.bounds[index]! };
   });
 
 const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask[]): PrintableTable => {

@@ -1,19 +1,12 @@
 /** Sums up what clipping did to a statement, as far as that matters to its reader. */
-import type { Estimate } from '@scs/protocol/sql';
 import { NOTABLE } from '../../tuning.ts';
 import { Z95 } from '../gaussian.ts';
-import type { PrintableAggregate } from '../../presentation/printable.ts';
+import type { PrintableSum } from '../../presentation/printable.ts';
 import { total } from './histogram.ts';
 import { cancellation, estimateFraction, lostShares, quantilesOf } from './restored-sum.ts';
-import type { AggregateAnswer, EstimatedSum, NoEstimate } from '../sums.ts';
-
-export interface EstimatedAggregate {
-  readonly aggregate: PrintableAggregate;
-  readonly answer: AggregateAnswer;
-  readonly sums: readonly EstimatedSum[];
-  /** The most people that its suppressed cells are likely to hold, on average. */
-  readonly hiddenPeople: number;
-}
+import type { Loss } from './loss.ts';
+import type { Population } from './tail.ts';
+import type { AggregateAnswer, EstimatedAggregate, NoEstimate } from '../sums.ts';
 
 export interface AddedBack {
   /** The sum's label, such as "sum(spend)". */
@@ -41,38 +34,32 @@ export const isClipped = ({ clipped, sums }: AggregateAnswer): boolean => {
   if (!clipped) return false;
   const counted = clipped.values[0]!;
   const margin = Z95 * clipped.deviation;
-  return counted > margin || counted + margin > NOTABLE.clipped * totalOf(sums[0]!);
+  return counted > margin || counted + margin > NOTABLE.clipped * total(sums[0]!.values.map(Number));
 };
 
-const totalOf = ({ values }: Estimate): number => total(values.map((value) => value ?? 0));
+export const mayHideOutliers = (sum: PrintableSum, losses: readonly Loss[], population?: Population): boolean => {
+  const shareAt = lostShares(losses);
+  const share = shareAt(estimateFraction(losses));
+  if (sum.scale === 'square') return !sum.perRow && shareAt(0.975) - share > NOTABLE.outliers;
+  const ofSmooth = Math.max(share, ...losses.map(({ lost, kept, hasOutliers }) => (hasOutliers ? 0 : lost / kept)));
+  return Boolean(population?.withMinority.length) && shareAt(0.975) - ofSmooth > NOTABLE.minority;
+};
 
 export const clippingReport = (estimated: readonly EstimatedAggregate[]): ClippingReport => {
   // With ROLLUP a sum is in several aggregates. The first has the finest cells, and speaks for all.
   const all = estimated
     .filter(({ answer }) => answer.sums[0]!.values.some((people) => people !== null))
     // Losses are those of the released table, of which a derived answer may show a small part.
-    .flatMap(({ aggregate, answer, sums }) =>
-      sums.map((sum, i) => ({
-        ...(sum.plain?.sum ?? aggregate.sums[i]!),
-        ...sum,
-        released: sum.plain?.released ?? answer.sums[i]!,
-      })),
-    )
+    .flatMap(({ sums }) => sums.map((sum) => ({ ...sum, ...sum.plain!.sum, released: sum.plain!.released })))
     .filter(({ squaresOf }) => squaresOf === undefined);
   const once = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
     items.filter((item, i) => items.findIndex(({ label }) => label === item.label) === i);
-  const restored = all.flatMap(({ label, scale, perRow, of, released, losses, mayHideMinority, hasFarMinority }) => {
+  const restored = all.flatMap(({ label, of, released, losses, mayHideOutliers: hasOutliers }) => {
     if (!losses || of.fn === 'histogram') return [];
-    const shareAt = quantilesOf(lostShares(losses));
+    const shareAt = lostShares(losses);
     const share = shareAt(estimateFraction(losses));
-    const people = quantilesOf(losses.map((loss) => loss.people))(estimateFraction(losses));
-    const cancelled = cancellation(released, losses);
-    const ofSmooth = Math.max(share, ...lostShares(losses.filter((loss) => !loss.hasOutliers)));
-    const hasOutliers =
-      scale === 'square'
-        ? !perRow && shareAt(0.975) - share > NOTABLE.outliers
-        : mayHideMinority && shareAt(0.975) - ofSmooth > NOTABLE.minority;
-    return [{ label, hasOutliers: hasFarMinority ?? hasOutliers, share, shareAt, people, cancelled }];
+    const people = quantilesOf(losses, (loss) => loss.people)(estimateFraction(losses));
+    return [{ label, hasOutliers, share, shareAt, people, cancelled: cancellation(released, losses) }];
   });
   const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE.share && shareAt(0.1) >= NOTABLE.share / 2);
   const labelsOf = (sums: readonly { readonly label: string }[]): string[] => once(sums).map(({ label }) => label);

@@ -4,7 +4,8 @@
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { LOSS } from '../../tuning.ts';
-import { clamp, evenNormals, seededNormal, shuffled, Z95, type Interval } from '../gaussian.ts';
+import { clamp, evenNormals, seededNormal, shuffled, SIMULATIONS, Z95, type Interval } from '../gaussian.ts';
+import { remembered } from '../remembered.ts';
 import { total } from './histogram.ts';
 import type { Loss } from './loss.ts';
 
@@ -24,8 +25,11 @@ export interface Seeds {
 const seedOf = (seed: number, cell: number): number => Math.imul(seed, 0x2c1b3c6d) ^ Math.imul(cell + 1, 0x297a2d39);
 export const normalsOf = (seed: number, cell: number) => seededNormal(~seedOf(seed, cell));
 
-export const quantilesOf = (numbers: readonly number[]): ((fraction: number) => number) => {
-  const sorted = new Float64Array(numbers).sort();
+export const quantilesOf = <Item>(
+  items: readonly Item[],
+  read: (item: Item) => number,
+): ((fraction: number) => number) => {
+  const sorted = new Float64Array(items.map(read)).sort();
   return (fraction) => sorted[clamp(Math.round(fraction * (sorted.length + 1)), { low: 1, high: sorted.length }) - 1]!;
 };
 
@@ -36,13 +40,30 @@ export const noisedSum = ({ values, deviation }: Estimate, seed: number): TrueSu
   draws: (cell) => evenNormals(seedOf(seed, cell)).map((noise) => values[cell]! + deviation * noise),
 });
 
+/** Applies one formula to the values of some sums, to their intervals' ends and to their draws. */
+export const combined = (formula: (read: (sum: TrueSum) => number, cell: number) => number): TrueSum => ({
+  value: (cell) => formula((sum) => sum.value(cell), cell),
+  interval: (cell) => {
+    const intervalOf = remembered((sum: TrueSum) => sum.interval(cell));
+    const ends = (['low', 'high'] as const).map((end) => formula((sum) => intervalOf(sum)[end], cell));
+    return { low: Math.min(...ends), high: Math.max(...ends) };
+  },
+  draws: (cell) => {
+    const drawsOf = remembered((sum: TrueSum) => sum.draws(cell));
+    return Array.from({ length: SIMULATIONS }, (_, run) => formula((sum) => drawsOf(sum)[run]!, cell));
+  },
+});
+
+/** The size of all cells together. It is a divisor, so it is never zero. */
+export const amountOf = ({ values }: Estimate): number => total(values.map((value) => Math.abs(value ?? 0))) || 1;
+
 /**
  * From 0 to 1, how far people's amounts cancel each other. Where all have one sign, the cells add
  * up to at least the people's norms.
  */
 export const cancellation = ({ values, deviation }: Estimate, losses: readonly Loss[]): number => {
   const amount = total(values.map((value) => Math.abs(value ?? 0))) + 2 * deviation * Math.sqrt(values.length);
-  const kept = quantilesOf(losses.map((loss) => loss.kept))(0.1);
+  const kept = quantilesOf(losses, (loss) => loss.kept)(0.1);
   return Math.min(1, Math.max(0, 2 * (1 - amount / (LOSS.normTolerance * kept))));
 };
 
@@ -53,8 +74,8 @@ export const cancellation = ({ values, deviation }: Estimate, losses: readonly L
 export const estimateFraction = (losses: readonly Loss[]): number =>
   Math.max(0.1, losses.filter(({ hasOutliers }) => !hasOutliers).length / losses.length / 2);
 
-/** For each outcome, the loss as a share of what was kept. */
-export const lostShares = (losses: readonly Loss[]): number[] => losses.map(({ lost, kept }) => lost / kept);
+/** The quantiles of the loss as a share of what was kept. */
+export const lostShares = (losses: readonly Loss[]) => quantilesOf(losses, ({ lost, kept }) => lost / kept);
 
 /**
  * For each cell, its part of the loss if heavy people keep to the cells in which a person adds
@@ -74,8 +95,10 @@ const partsOfHeavyCells = ({ values }: Estimate, people: Estimate): number[] => 
  * loyal customers do over months. `spread` is the sum of the cells over that of the norms. It is 1
  * where each person is in one cell, and the root of the cells where each is in all.
  */
-const partOfEvenSpread = (spread: number, cells: number): number =>
-  Math.min(Math.sqrt(cells) / spread, spread ** 3) / cells;
+export const partOfEvenSpread = (noised: Estimate, losses: readonly Loss[]): number => {
+  const spread = amountOf(noised) / quantilesOf(losses, ({ kept }) => kept)(0.5);
+  return Math.min(Math.sqrt(noised.values.length) / spread, spread ** 3) / noised.values.length;
+};
 
 export interface ScaledSum {
   readonly noised: Estimate;
@@ -89,12 +112,12 @@ export interface ScaledSum {
 export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, seeds: Seeds): TrueSum => {
   const { values, deviation } = noised;
   const shown = values.filter((value) => value !== null);
-  const amount = total(shown.map(Math.abs)) || 1;
+  const amount = amountOf(noised);
   const rootMeanSquare = Math.sqrt(total(shown.map((value) => value ** 2)) / shown.length);
   const usualSign = total(shown) < 0 ? -1 : 1;
   const cancelled = cancellation(noised, losses);
   const heavyParts = partsOfHeavyCells(noised, people);
-  const evenPart = partOfEvenSpread(amount / quantilesOf(losses.map(({ kept }) => kept))(0.5), values.length);
+  const evenPart = partOfEvenSpread(noised, losses);
   const mismatch = normalsOf(seeds.sum, -2);
   // Losses come in order of size, but those of unrelated sums must not rise together.
   const outcomes = shuffled(losses, seeds.group).map(({ lost, kept, squares }) => ({
@@ -103,9 +126,9 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
     // Nobody knows the sign of this part, so it only widens the interval.
     unsigned: (cancelled * lost) / Math.sqrt(values.length),
   }));
-  const shareAt = quantilesOf(outcomes.map(({ share }) => share));
-  const squaresAt = quantilesOf(outcomes.map(({ squares }) => squares));
-  const unsignedAt = quantilesOf(outcomes.map(({ unsigned }) => unsigned));
+  const shareAt = quantilesOf(outcomes, ({ share }) => share);
+  const squaresAt = quantilesOf(outcomes, ({ squares }) => squares);
+  const unsignedAt = quantilesOf(outcomes, ({ unsigned }) => unsigned);
   const outcomeAt = (at: number) => ({ share: shareAt(at), squares: squaresAt(at), unsigned: unsignedAt(at) });
   const least = outcomeAt(0.025);
   const middle = outcomeAt(estimateFraction(losses));

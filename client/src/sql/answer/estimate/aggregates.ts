@@ -2,12 +2,11 @@
  * Estimates the aggregates of a statement beside those of its report (ADR 0098). Faint cells are
  * hidden, and tables of one Task that split the same total are made to add up.
  */
-import { withFarMinority } from '../intervals/minority.ts';
+import { withHiddenPeople } from '../intervals/hidden-people.ts';
 import type { PrintableAggregate, PrintableStatement } from '../../presentation/printable.ts';
 import { remembered } from '../remembered.ts';
 import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
-import type { EstimatedAggregate } from '../clipping/report.ts';
-import type { EstimatedSum } from '../sums.ts';
+import type { EstimatedAggregate, EstimatedSum } from '../sums.ts';
 import { trueSumsOf } from './true-sums.ts';
 import { afterSelection, hiddenPeople, levelsOf, withoutFaintCells, type Levels } from './suppression.ts';
 import { reconciledSums } from './reconciled-sums.ts';
@@ -102,7 +101,7 @@ export const estimateAggregates = (
     const widen = (sums: EstimatedSum[]): EstimatedSum[] => {
       if (!own.statement.allowsForSelection) return sums;
       const selected = sums.map((sum, index) => afterSelection(sum, index, released, levels));
-      return selected.map((_, index) => withFarMinority({ ...facts, sums: selected }, index));
+      return selected.map((_, index) => withHiddenPeople({ ...facts, sums: selected }, index));
     };
     const fitted = totals.map((name) => (name && families.has(name) ? reconciled(name).get(place) : undefined));
     if (!fitted.some(Boolean)) return { ...facts, sums: estimatedSums(aggregate, answer, i, widen) };

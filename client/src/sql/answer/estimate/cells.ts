@@ -9,7 +9,7 @@ import type {
   PrintableMeasure,
   PrintableStatement,
 } from '../../presentation/printable.ts';
-import type { EstimatedAggregate } from '../clipping/report.ts';
+import type { EstimatedAggregate } from '../sums.ts';
 import { total } from '../clipping/histogram.ts';
 import { isAdditive, noisedValue, rangeOf, type NoisedValue } from './statistics.ts';
 

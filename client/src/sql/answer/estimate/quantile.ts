@@ -9,6 +9,12 @@ import { total } from '../clipping/histogram.ts';
 
 type Quantile = Extract<Statistic, { kind: 'quantile' }>;
 
+interface NoisedBins {
+  readonly statistic: Quantile;
+  readonly counts: readonly number[];
+  readonly deviation: number;
+}
+
 /** The least and the greatest value in a bin. */
 const binRange = ({ edges, whole }: Quantile, bin: number): Interval => ({
   low: edges[bin]!,
@@ -20,13 +26,7 @@ const binRange = ({ edges, whole }: Quantile, bin: number): Interval => ({
  * sum of Gaussians, so each edge can be tested. The slack of one row covers interpolation.
  * In a sample, the count below the true percentile is binomial, which adds its variance.
  */
-const intervalAt = (
-  statistic: Quantile,
-  p: number,
-  counts: readonly number[],
-  deviation: number,
-  z: number,
-): Interval => {
+const intervalAt = ({ statistic, counts, deviation }: NoisedBins, p: number, z: number): Interval => {
   const all = total(counts);
   const sampling = statistic.sample ? Math.sqrt(Math.max(0, all) * p * (1 - p)) : 0;
   let below = 0;
@@ -48,36 +48,27 @@ const intervalAt = (
  * left. Their rows may lie mostly on one side, which moves the percentile to another fraction.
  * The interval reaches `z` standard errors to each side.
  */
-export const quantileInterval = (
-  statistic: Quantile,
-  counts: readonly number[],
-  deviation: number,
-  lostShare = 0,
-  z = Z95,
-): Interval => {
-  const p = statistic.fraction;
+export const quantileInterval = (bins: NoisedBins, lostShare: number, z = Z95): Interval => {
+  const p = bins.statistic.fraction;
   const intervalWith = (odds: number): Interval => {
     const lostBelow = (odds * p) / (odds * p + 1 - p);
-    return intervalAt(statistic, Math.min(1, Math.max(0, p + lostShare * (p - lostBelow))), counts, deviation, z);
+    return intervalAt(bins, Math.min(1, Math.max(0, p + lostShare * (p - lostBelow))), z);
   };
   return { low: intervalWith(LOSS.unlikeOdds).low, high: intervalWith(1 / LOSS.unlikeOdds).high };
 };
 
 /** Bins far from all rows hold noise alone. Leaving them out makes the estimate steadier. */
-const occupied = (counts: readonly number[], deviation: number): readonly [first: number, last: number] => {
-  const margin = deviation === 0 ? 0 : 4;
+const occupied = (counts: readonly number[], deviation: number): readonly [from: number, to: number] => {
+  const margin = deviation === 0 ? 0 : 8;
   const isClear = (count: number): boolean => count > 3.5 * deviation;
-  if (!counts.some(isClear)) return [0, counts.length - 1];
-  return [
-    Math.max(0, counts.findIndex(isClear) - 2 * margin),
-    Math.min(counts.length - 1, counts.findLastIndex(isClear) + 2 * margin),
-  ];
+  if (!counts.some(isClear)) return [0, counts.length];
+  return [Math.max(0, counts.findIndex(isClear) - margin), counts.findLastIndex(isClear) + margin + 1];
 };
 
 /** NaN if the histogram holds no rows. */
-export const quantileEstimate = (statistic: Quantile, counts: readonly number[], deviation: number): number => {
-  const [first, last] = occupied(counts, deviation);
-  const kept = counts.slice(first, last + 1);
+export const quantileEstimate = ({ statistic, counts, deviation }: NoisedBins): number => {
+  const [first, end] = occupied(counts, deviation);
+  const kept = counts.slice(first, end);
   const rank = statistic.fraction * total(kept);
   if (!(rank > 0)) return Number.NaN;
   let below = 0;

@@ -4,7 +4,7 @@ import type { PrintableMeasure, Statistic } from '../../presentation/printable.t
 import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from '../gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
 import { once } from '../remembered.ts';
-import { lostShares, normalsOf, quantilesOf } from '../clipping/restored-sum.ts';
+import { combined, lostShares, normalsOf, type TrueSum } from '../clipping/restored-sum.ts';
 import type { EstimatedSum } from '../sums.ts';
 
 /** A measure in a cell. NaN stands for NULL. */
@@ -56,10 +56,10 @@ const compute = (statistic: OfSums, [n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0
 };
 
 /** The sums with whole squares. They remain those of the distances from the middles. */
-const withSquares = (ranges: readonly Interval[], sums: readonly number[]): readonly number[] => {
+const withSquares = (ranges: readonly Interval[], sums: readonly TrueSum[]): TrueSum[] => {
   const [ofY = 0, ofX] = ranges.map((range) => centringOf(range).middleOfSquares);
   const offsets = ofX === undefined ? [0, 0, ofY] : [0, 0, 0, 0, ofX, ofY];
-  return sums.map((sum, i) => sum + (offsets[i] ?? 0) * sums[0]!);
+  return sums.map((sum, i) => (offsets[i] ? combined((read) => read(sum) + offsets[i]! * read(sums[0]!)) : sum));
 };
 
 /** Only a mean and an intercept depend on where the values are counted from. */
@@ -102,13 +102,13 @@ const quantileValue = (
   normal: Normal,
 ): NoisedValue => {
   const bins = statistic.edges.length - 1;
-  const counts = values.slice(cell * bins, (cell + 1) * bins).map(Number);
-  const lostShare = losses ? quantilesOf(lostShares(losses))(0.5) : 0;
-  const interval = quantileInterval(statistic, counts, deviation, lostShare);
-  const value = clamp(quantileEstimate(statistic, counts, deviation), interval);
+  const noised = { statistic, deviation, counts: values.slice(cell * bins, (cell + 1) * bins).map(Number) };
+  const lostShare = losses ? lostShares(losses)(0.5) : 0;
+  const interval = quantileInterval(noised, lostShare);
+  const value = clamp(quantileEstimate(noised), interval);
   // Nothing is known about the inside of a bin, so a draw is one of the two ends.
   const draw = (z: number): number => {
-    const ends = statistic.sample ? quantileInterval(statistic, counts, deviation, lostShare, Math.abs(z)) : interval;
+    const ends = statistic.sample ? quantileInterval(noised, lostShare, Math.abs(z)) : interval;
     return z < 0 ? ends.low : ends.high;
   };
   const draws = once(() => Array.from({ length: SIMULATIONS }, () => draw(normal())));
@@ -144,32 +144,24 @@ export const noisedValue = (
   seed: number,
 ): NoisedValue => {
   const inputs = indices.map((index) => sums[index]!);
-  const ranges = declared.map((range, i) => inputs[i + 1]!.range ?? range);
+  const ranges = declared.map((range, i) => inputs[i + 1]!.plain?.range ?? range);
   const normal = normalsOf(seed, cell);
   if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
   if (statistic.kind === 'distinct') return distinctValue(statistic, inputs, cell, normal);
-  const values = withSquares(
-    ranges,
-    inputs.map((input) => input.value(cell)),
-  );
+  const moments = withSquares(ranges, inputs);
+  const values = moments.map((moment) => moment.value(cell));
   const value = uncentred(statistic, ranges, compute(statistic, values), values) / divisor;
   const missing = possible || ranges.length > 0 ? missingSpread(statistic, values) : 0;
   const draws = once(() => {
-    const ofInputs = inputs.map((input) => input.draws(cell));
+    const ofInputs = moments.map((moment) => moment.draws(cell));
     return ofInputs[0]!.map((_, run) => {
-      const drawn = withSquares(
-        ranges,
-        ofInputs.map((ofInput, i) => ofInput[run]! + (i === 2 ? missing : 0)),
-      );
+      const drawn = ofInputs.map((ofInput, i) => ofInput[run]! + (i === 2 ? missing : 0));
       const chance = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
       return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor;
     });
   });
   const interval = (): Interval => {
-    if (inputs.length === 1) {
-      const { low, high } = inputs[0]!.interval(cell);
-      return { low: low / divisor, high: high / divisor };
-    }
+    if (inputs.length === 1) return combined((read) => read(inputs[0]!) / divisor).interval(cell);
     const { low, high } = intervalOfDraws(draws());
     return Number.isNaN(value) ? { low, high } : { low: Math.min(low, value), high: Math.max(high, value) };
   };

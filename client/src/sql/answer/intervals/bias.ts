@@ -4,7 +4,8 @@
  */
 import { UNBOUNDED } from '../gaussian.ts';
 import type { PrintableMeasure } from '../../presentation/printable.ts';
-import { isClipped, type EstimatedAggregate } from '../clipping/report.ts';
+import { isClipped } from '../clipping/report.ts';
+import type { EstimatedAggregate } from '../sums.ts';
 import { isAdditive, rangeOf } from '../estimate/statistics.ts';
 
 export const BOTH_SIDES = [-Infinity, Infinity];

@@ -34,14 +34,14 @@ const SPAN_60 = 1.68;
 
 const choiceAt = (population: Population, bound: number, cells: number, kept: number): BoundChoice => {
   const losses = roughLosses({ population, bound });
-  const middleOf = (read: (loss: Loss) => number): number => quantilesOf(losses.map(read))(0.5);
-  const shareAt = quantilesOf(lostShares(losses));
+  const middleOf = (read: (loss: Loss) => number): number => quantilesOf(losses, read)(0.5);
+  const shareAt = lostShares(losses);
   const addedShare = shareAt(0.5);
   const shareDoubt = (shareAt(0.8) - shareAt(0.2)) / SPAN_60;
   const keptSize = ((cells === 1 ? 1 : BOUND_CHOICE.alignment) * middleOf((loss) => loss.kept)) / Math.sqrt(cells);
   const uneven = (LOSS.uneven * addedShare * keptSize) ** 2 + middleOf(({ squares }) => squares) / cells;
   const farShareAt =
-    population.withMinority.length > 0 ? quantilesOf(lostShares(lossesWithMinority({ population, bound }))) : shareAt;
+    population.withMinority.length > 0 ? lostShares(lossesWithMinority({ population, bound })) : shareAt;
   return {
     bound,
     isFaint: population.isFaint === true,
@@ -128,7 +128,7 @@ export const chooseUpperLimit = (
   const end = Math.max(-declared.low, declared.high);
   const sum = { scale: 'decimal', rowLimit: end < Infinity ? end : undefined } as const;
   const { smooth } = populationOf(histogram, sum);
-  const mean = quantilesOf(smooth.map(({ amount, counts }) => amount / total(counts)))(0.5);
+  const mean = quantilesOf(smooth, ({ amount, counts }) => amount / total(counts))(0.5);
   const sizeAt = (limit: number): number => noiseScale(rangeWithin(declared, limit), mean, power);
   const [best] = boundChoices(histogram, sum, cells, power)
     .map((choice) => ({ ...choice, limit: Number((choice.bound ** (1 / power)).toPrecision(3)) }))

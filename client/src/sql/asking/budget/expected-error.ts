@@ -107,12 +107,12 @@ const halfOf = ({ low, high }: Interval): number => (high - low) / 2;
 
 /** A centred sum gives the sums of its values, with the count's part of their mean's error. */
 export const shownCells = (aggregate: PrivateAggregate, sums: readonly EstimatedSum[], index: number): ShownCells => {
-  const { noised, value, interval, range } = sums[index]!;
+  const { noised, value, interval, plain } = sums[index]!;
   const shown = [...noised.values.keys()].filter((cell) => noised.values[cell] !== null);
   const mean = centredMeanAt(aggregate, index);
   if (!mean) return { values: shown.map(value), halfWidths: shown.map(interval).map(halfOf) };
   const count = sums[mean.count]!;
-  const { middle, reach } = centringOf(range ?? mean.declared);
+  const { middle, reach } = centringOf(plain?.range ?? mean.declared);
   const distance = (cell: number): number => Math.min(reach, Math.abs(value(cell)) / Math.max(1, count.value(cell)));
   return {
     values: shown.map((cell) => value(cell) + middle * count.value(cell)),
