@@ -23,6 +23,12 @@ test.each<[Partial<Parameter>, Constant[], boolean]>([
   [march, ['2026-03-01', '2026-03-31 23:59:59'], true],
   [march, ['2026-02-28 23:59:59'], false],
   [march, ['2026-04-01'], false],
+  [{ from: 'E11', to: 'E14' }, ['E11', 'E14.9'], true],
+  [{ from: 'E10', to: 'E14' }, ['E1'], false],
+  [{ from: 'E11', to: 'E14' }, [''], false],
+  [{ from: '2026-03-01 12:00' }, ['2026-03-01'], false],
+  [{ from: '2026-03-01 00:00:00' }, ['2026-03-01'], true],
+  [{ from: '2026-03-01T00:00:00Z' }, ['2026-03-01'], true],
 ])('C5: a parameter with the limits %j allows all of %j: %s', (limits, constants, isAllowed) => {
   expect(allows({ column: 'asked', ...limits }, { column: 'asked', op: 'in', constants })).toBe(isAllowed);
 });
