@@ -130,7 +130,7 @@ test('a result of today prints the same, and needs no genesis', () => {
   expect(JSON.parse(later.get('result new.saved')!.out).statements).toMatchObject([
     { title: 'Households', rows: [{ households: { value: 412 }, quarter: { value: 97 } }] },
   ]);
-  expect(later.get('result without a genesis')!.out).toMatch(/^ *412 +±/m);
+  expect(later.get('result without a genesis')!.out).toMatch(/^ *412 +at least 402, may be biased/m);
 });
 
 const expectAllButTextChecked = (command: string, reason: string): void => {
@@ -158,6 +158,10 @@ test.each(ofRelease5)("release 5's %s prints the same, and verify checks all but
 });
 
 test('a Task that has lost its annotation opens and verifies while a planner still gives its plan', () => {
-  expect(today.get('result stripped.saved')).toEqual(today.get('result new.saved'));
+  // It can't be told from a Task of release 4, whose intervals are marked and stay closed.
+  const closed = JSON.parse(today.get('result new.saved')!.out, (_, value) =>
+    value?.unbiased ? { ...value, ...value.unbiased, unbiased: undefined } : value,
+  );
+  expect(JSON.parse(today.get('result stripped.saved')!.out)).toEqual(closed);
   expect(checksIn(today.get('verify stripped.saved')).find(isSql)).toEqual(SQL_HOLDS);
 });
