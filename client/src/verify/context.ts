@@ -12,6 +12,7 @@ import {
   type VaultPart,
 } from '@scs/protocol/task';
 import type { RuleContext } from '@scs/protocol/rules';
+import { once } from '../remembered.ts';
 import type { ProofBundle } from '../result/bundle.ts';
 import type { SettledBatch } from '../chain/ledger.ts';
 import { decodeTaskRecord } from './task-record.ts';
@@ -54,11 +55,6 @@ export interface VerifyContext extends VerifyInput {
   readonly envelope: () => TaskEnvelope;
   readonly batch: () => Batch | undefined;
 }
-
-const once = <T>(make: () => T): (() => T) => {
-  let made: { readonly value: T } | undefined;
-  return () => (made ??= { value: make() }).value;
-};
 
 /**
  * Builds the only state that the rules need here: the task's policy, if its certificate verifies.

@@ -29,7 +29,7 @@ import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-task.ts';
-import { once } from '../answer/remembered.ts';
+import { once } from '../../remembered.ts';
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';

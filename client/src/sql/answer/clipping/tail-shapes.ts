@@ -1,7 +1,7 @@
 /** The tails that a histogram of norms is taken to have, before any count is seen (ADR 0096). */
 import { TAIL } from '../../tuning.ts';
 import { seededUniform, type Uniform } from '../gaussian.ts';
-import { once } from '../remembered.ts';
+import { once } from '../../../remembered.ts';
 
 /** A tail begins this many bins before the last visible one, and has `HORIZON` bins. */
 export const FITTED_BINS = 4;

@@ -4,7 +4,7 @@
  */
 import { withHiddenPeople } from '../intervals/hidden-people.ts';
 import type { PrintableAggregate, PrintableStatement } from '../../presentation/printable.ts';
-import { remembered } from '../remembered.ts';
+import { remembered } from '../../../remembered.ts';
 import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
 import type { EstimatedAggregate, EstimatedSum } from '../sums.ts';
 import { trueSumsOf } from './true-sums.ts';

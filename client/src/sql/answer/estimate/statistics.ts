@@ -3,7 +3,7 @@ import { centringOf } from '../../centring.ts';
 import type { PrintableMeasure, Statistic } from '../../presentation/printable.ts';
 import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from '../gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
-import { once } from '../remembered.ts';
+import { once } from '../../../remembered.ts';
 import { combined, lostShares, normalsOf, type TrueSum } from '../clipping/restored-sum.ts';
 import type { EstimatedSum } from '../sums.ts';
 

@@ -7,7 +7,7 @@ import { OPEN_PERCENTILE } from '../../tuning.ts';
 import { cellNumber } from '../estimate/cells.ts';
 import { isMostlyNoise, UNBOUNDED, type Interval } from '../gaussian.ts';
 import type { PrintableColumn, PrintableMeasure } from '../../presentation/printable.ts';
-import { once, remembered } from '../remembered.ts';
+import { once, remembered } from '../../../remembered.ts';
 import { rangeOf } from '../estimate/statistics.ts';
 import { BOTH_SIDES } from './bias.ts';
 import { nearestPossible, NOT_NEGATIVE, widened } from './possible.ts';

@@ -1,6 +1,6 @@
 /** Keeps numbers among their possible values. This is the only rule for a negative count. */
 import { clamp, Z95, type Interval } from '../gaussian.ts';
-import { once, remembered } from '../remembered.ts';
+import { once, remembered } from '../../../remembered.ts';
 import { total } from '../clipping/histogram.ts';
 import type { NoisedValue } from '../estimate/statistics.ts';
 

@@ -1,4 +1,4 @@
-/** Draws are expensive, and most are never read. These compute a value at its first use. */
+/** Computes a costly value at its first use, because many are never read. */
 
 export const remembered = <Key, Value>(make: (key: Key) => Value): ((key: Key) => Value) => {
   const known = new Map<Key, Value>();
