@@ -308,7 +308,7 @@ S1:
     - protocol/src/catalogue/tables/change.ts#withTable
     - client/src/tables/table-file.ts#parseTableFile
     - protocol/src/catalogue/catalogue-change.ts#applyCatalogueChanges
-    - protocol/src/catalogue/catalogue-problem.ts#catalogueProblem
+    - protocol/src/catalogue/catalogue-problem.ts#catalogueFaults
     - protocol/src/rules/governance/catalogue-versions.ts#changeCatalogue
     - protocol/src/rules/resolution/derivation.ts#directPredicateOf
     - vault/src/tasks/catalogues.ts#Catalogues
