@@ -122,7 +122,7 @@ export const importRecords = (
     name,
     rules,
     readAs: version,
-    reading: hash('sha256', JSON.stringify([mapping, replaces && { ...replaces, asSource }, ...described])),
+    reading: hash('sha256', JSON.stringify([mapping, replaces, ...described])),
     corrects: hasOneRow || replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
     stage: (sql, table) => stage(sql, table, rules),
     load: (step) =>

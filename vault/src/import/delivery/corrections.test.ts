@@ -136,6 +136,26 @@ test('one file replaces the records of one source after the other', async () => 
   expect(await empty('web')).toMatchObject({ fresh: false });
 });
 
+test('a source does not load a file that was imported in its name and taken back', async () => {
+  await bring('ann tea', MONTHLY, from('shop', '1.csv'));
+  await bring('ann jam', MONTHLY, { asSource: 'shop' });
+  await undo(2);
+  expect(await bring('ann jam', MONTHLY, from('shop', '2.csv'))).toMatchObject({ takenBack: true });
+});
+
+test("a restore takes back no other source's import of the same file", async () => {
+  const vault = await aReceiver();
+  await vault.load('ann,tea,1', {}, from('shop', '1.csv'));
+  await vault.load('bob,jam,2', {}, from('web', '1.csv'));
+  const empty = (asSource: string) => vault.load('', {}, { replaces: parsePeriod('all'), asSource });
+  await empty('shop');
+  await vault.backUp();
+  await empty('web');
+  await undoImport(vault.store, 4n, quiet);
+  await vault.restore();
+  expect(await vault.held()).toEqual(['bob:jam']);
+});
+
 test('a day whose rows are all left out by where loses its records', async () => {
   const paid: Given = { replaces: { period: 'day' }, where: [{ column: 'op', isNot: ['void'] }] };
   await bring('ann tea - 03-01; bob jam - 03-02; cem gin - 03-03; dan rum - 03-04', paid);

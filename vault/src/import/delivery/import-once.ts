@@ -41,10 +41,9 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | '
   readonly file: ImportFile;
   readonly name: string;
   readonly origin?: Origin | undefined;
+  readonly asSource?: string | undefined;
   readonly rules: StagingRules;
-  /**
-   * Options that affect the file's meaning. Reading it with other options is a different import.
-   */
+  /** Options that affect the file's meaning. With other options, it is a different import. */
   readonly readAs?: string | undefined;
   /** The digest of a mapping of records. */
   readonly reading?: string;
@@ -87,13 +86,14 @@ const withMore = async function* (parts: Loaded['journaled'], seen: SeenFile): A
  * beside an equal one. A file that was only moved does not.
  */
 const isOvertaken = async (sql: Sql, request: ImportRequest, seen: SeenFile): Promise<boolean> => {
-  const { origin, name, reading = '', alongside = [] } = request;
+  const { origin, name, asSource, reading = '', alongside = [] } = request;
   const values = { ...seen, source: origin?.name ?? '', name, reading };
   const standing = 'import_reports WHERE domain = $domain AND taken_back IS NULL AND again IS NOT TRUE';
   const [last] = await sql.rows(
-    `SELECT digest, reading FROM ${standing} ${origin ? 'AND source = $source AND file = $name' : ''} ORDER BY id DESC LIMIT 1`,
+    `SELECT digest, reading, source FROM ${standing} ${origin ? 'AND source = $source AND file = $name' : ''} ORDER BY id DESC LIMIT 1`,
     values,
   );
+  if (asSource !== undefined && (last?.['source'] ?? asSource) !== asSource) return true;
   if (!origin) return last !== undefined && (last['digest'] !== seen.digest || last['reading'] !== reading);
   if (last) return last['digest'] !== seen.digest;
   const equal = await sql.rows(

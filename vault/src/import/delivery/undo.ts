@@ -50,14 +50,10 @@ const undo = async (
     );
   if (report['taken_back'] !== null) return [`done: import ${id} was taken back before, nothing changed`];
   const [domain, digest] = [String(report['domain']), (report['digest'] as string | null) ?? ''];
-  const entry: TakeBack = {
-    id,
-    domain,
-    digest,
-    reading: listed ? '' : ((report['reading'] as string | null) ?? ''),
-    time: BigInt(now),
-  };
-  const behind = await importsBehind(sql, entry);
+  const reading = listed ? '' : ((report['reading'] as string | null) ?? '');
+  const source = report['source'] as string | null;
+  const entry: TakeBack = { id, domain, digest, reading, ...(source !== null && { source }), time: BigInt(now) };
+  const behind = await importsBehind(sql, { id, domain, digest });
   if (report['again'] === true)
     throw refused(`import ${id} completed import ${behind[0]} for subjects who had returned; take that one back`);
   if (hasRemoved(report) && !areStillKept(report['time'] as bigint, now))
@@ -86,7 +82,7 @@ const undo = async (
     ...(repeating.length > 0 && removed > 0n
       ? [`note: rows that later imports (${numbers(repeating)}) left out as repeats of this one are gone with it`]
       : []),
-    ...(entry.reading === '' && !listed && digest !== ''
+    ...(reading === '' && !listed && digest !== ''
       ? ['note: a source that still has the file loads it again, unless its takenBack lists the file']
       : []),
     ...(isOfTable(report)
