@@ -71,3 +71,37 @@ test.each([
   const { halfWidth, truth } = await asked(column, people, 'none', range, rows);
   expect(halfWidth / truth).toBeLessThan(0.15);
 });
+
+/** Asks a statement of people whose rows are pairs of a value and an age. */
+const askedOf = async (text: string, people: number, rowsOf: (subject: number) => number[][]) => {
+  const records = Array.from({ length: people }, (_, subject) =>
+    rowsOf(subject).map(([value, age]) => ({ subject, 'lab.result.creatinine': value!, 'lab.result.age': age! })),
+  );
+  using snapshot = await snapshotOfRows(labCatalogue(), records.flat());
+  return await askedOften(text, snapshot, 40, labCatalogue({ rows: 'many', range: '' }));
+};
+
+test('a ratio per person keeps the allowance for a minority with many rows', { timeout: 120_000 }, async () => {
+  const { columns } = await askedOf(
+    'SELECT count(*), count(*)::numeric / count(DISTINCT subject) FROM result WHERE age IN (20, 21, 22) GROUP BY age ORDER BY age',
+    400,
+    (subject) => Array.from({ length: subject % 20 > 0 ? 1 : 30 }, () => [100, 20 + (subject % 3)]),
+  );
+  for (const { coverage } of columns) expect(coverage).toBeGreaterThanOrEqual(0.85);
+});
+
+test("a change of unit keeps a small cell's allowance for heavy people", { timeout: 120_000 }, async () => {
+  const { int } = seededRandom(1);
+  // All people are in the first cell, and those who return spread over the others.
+  const { answers } = await askedOf(
+    'SELECT sum(creatinine), sum(creatinine) / 100 FROM result WHERE age < 36 GROUP BY age ORDER BY age DESC',
+    20_000,
+    (subject) =>
+      Array.from({ length: Math.floor((20_000 / (subject + 20)) ** 0.7) || 1 }, (_, row) => [
+        Math.round(3000 / int(10, 100)),
+        row === 0 ? 18 : int(19, 35),
+      ]),
+  );
+  const ends = answers.map(({ result }) => result.rows[0]!.map(({ interval }) => interval!.high));
+  for (const [plain, divided] of ends) expect(100 * divided!).toBeGreaterThan(0.99 * plain!);
+});

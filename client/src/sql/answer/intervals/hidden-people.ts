@@ -88,7 +88,8 @@ const lostWithRows = (estimated: EstimatedAggregate, index: number): Interval =>
   const { aggregate, answer } = estimated;
   const { block, sums, factors } = aggregate;
   const { maxNorm, scale, rowLimit = Infinity } = sums[index]!;
-  const rows = sums.findIndex((sum, i) => isScaledWith(factors, index, i) && sum.scale === 'count');
+  const countsRows = sums.map((sum) => sum.scale === 'count' && sum.maxNorm === Infinity);
+  const rows = sums.findIndex((_, i) => countsRows[i] && isScaledWith(factors, index, i));
   const isTotal = block.measures.some((measure) => measure.sums[0] === index);
   if (maxNorm < Infinity || (rows < 0 && !isTotal)) return { low: 0, high: 0 };
   if (rows < 0) return { low: 0, high: hiddenLoss(estimated, index, timesMean * unlikeValues).share };
@@ -118,24 +119,24 @@ export const withHiddenPeople = (estimated: EstimatedAggregate, index: number): 
   // Heavy people may be in more cells than others, and a small cell then loses more than its part.
   const evenAmount = partOfEvenSpread(plain.released, losses) * amountOf(plain.released);
   const evenLoss = lostShares(losses)(HIDDEN_PEOPLE.evenLoss) * evenAmount;
+  const bySpread = (cell: number): number => {
+    const added = Math.abs(sum.value(cell) - sum.noised.values[cell]!);
+    return plain.range ? 0 : Math.sign(sum.value(cell)) * Math.max(0, evenLoss / weightAt(weights, cell) - added);
+  };
   const isFar = (z: number): boolean => z > HIDDEN_PEOPLE.drawsAbove;
   const hasValues = evenNormals(ofValues).map(isFar);
+  const isSpread = evenNormals(-2).map(isFar);
   const growth = evenNormals(-1).map((z) => 1 + (isFar(Math.abs(z)) ? withRows[z < 0 ? 'low' : 'high'] : 0));
   const interval = (cell: number): Interval => {
     const value = sum.value(cell);
     const { low, high } = sum.interval(cell);
     // The longer side holds a fitted tail's loss, which these replace.
     const noise = Math.min(value - low, high - value);
-    const added = Math.abs(value - sum.noised.values[cell]!);
-    const bySpread = plain.range ? 0 : Math.sign(value) * Math.max(0, evenLoss / weightAt(weights, cell) - added);
-    const shifts = [byValues(cell), withRows.high * value, bySpread];
+    const shifts = [byValues(cell), withRows.high * value, bySpread(cell)];
     const ends = shifts.map((lost) => value + Math.sign(lost) * Math.hypot(lost, noise));
     return { low: Math.min(low, ...ends), high: Math.max(high, ...ends) };
   };
-  return {
-    ...sum,
-    mayHideOutliers: share + withRows.high > 0 || sum.mayHideOutliers === true,
-    interval,
-    draws: (cell) => sum.draws(cell).map((draw, run) => (draw + (hasValues[run] ? byValues(cell) : 0)) * growth[run]!),
-  };
+  const shift = (cell: number, run: number) => (hasValues[run] ? byValues(cell) : isSpread[run] ? bySpread(cell) : 0);
+  const draws = (cell: number) => sum.draws(cell).map((draw, run) => (draw + shift(cell, run)) * growth[run]!);
+  return { ...sum, mayHideOutliers: share + withRows.high > 0 || sum.mayHideOutliers === true, interval, draws };
 };
