@@ -17,7 +17,7 @@ export const TakeBack = z.object({
   /** The mapping's digest. A source with this mapping does not load the file again. */
   reading: z.string(),
   /** One file may be imported for several sources. Entries of format 5 don't say for which. */
-  source: z.string().optional(),
+  source: z.string().exactOptional(),
   time: z.bigint(),
 });
 export type TakeBack = z.infer<typeof TakeBack>;
