@@ -1160,7 +1160,7 @@ topics:
         fix: Nothing.
       OOMKilled:
         cause: The Vault, or a slice, took more memory than its limit.
-        fix: For a Vault, raise `spec.resources.memoryMiB`.
+        fix: For a Vault, raise `spec.resources.memoryMiB`. For a slice, lower `spec.resources.rangeRecords`.
       VaultFailed:
         cause: The Vault stopped with an error that has no code.
         fix: |-
