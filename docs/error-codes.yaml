@@ -2152,8 +2152,8 @@ topics:
         fix: If it comes again, two processes share this master's key or volume. Stop one.
       MastersReadOnly:
         cause: |-
-          Commands wait, and nothing was decided for minutes. Two masters must be up, hear each other and reach the
-          chain.
+          Commands wait, and nothing was decided for minutes. Or no master reports metrics. Two masters must be up,
+          hear each other and reach the chain.
         fix: |-
           `kubectl symphony masters` names what hinders each.
       ArchiveIncomplete:

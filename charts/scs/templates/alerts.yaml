@@ -29,18 +29,18 @@ spec:
     - name: scs-masters
       rules:
         - alert: MastersReadOnly
-          expr: max(increase(scs_log_height[5m])) == 0 and max(scs_log_pending_commands) > 0
+          expr: max(increase(scs_log_height[5m])) == 0 and max(scs_log_pending_commands) > 0 or absent(scs_log_height)
           for: 2m
           labels: { severity: critical }
           annotations:
-            summary: Commands wait and nothing is decided. Two masters must be up, hear each other and reach the chain.
+            summary: Nothing is decided. Two masters must be up, hear each other and reach the chain.
             runbook_url: "{{ $runbook }}#mastersreadonly"
         - alert: MasterAway
           expr: count by (namespace) (scs_log_height) < 3 or absent(scs_log_height)
           for: 5m
           labels: { severity: warning }
           annotations:
-            summary: Fewer than three masters tell their figures. With one more lost, nothing is decided.
+            summary: Fewer than three masters report metrics. With one more lost, nothing is decided.
             runbook_url: "{{ $runbook }}#masteraway"
         - alert: MasterHalted
           expr: scs_log_halted == 1

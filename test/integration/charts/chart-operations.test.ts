@@ -101,6 +101,16 @@ test('each alert links to its heading, and alerts and dashboards ask for figures
   expect(asked.filter((name) => !told.includes(`'${name.replace(/_bucket$/, '')}'`))).toEqual([]);
 });
 
+test('a critical alert fires when no master is left to report metrics', () => {
+  const { groups } = theOne(objects, 'PrometheusRule', 'scs-masters').spec as { groups: [{ rules: object[] }] };
+  expect(groups[0].rules).toContainEqual(
+    expect.objectContaining({
+      expr: expect.stringMatching(/ or absent\(scs_log_height\)$/),
+      labels: { severity: 'critical' },
+    }),
+  );
+});
+
 test('Prometheus is let in to agent and Vaults, and alerts that it could not feed are refused', async () => {
   for (const name of ['scs-agent-metrics', 'scs-vault-metrics'])
     expect(theOne(objects, 'NetworkPolicy', name).spec).toMatchObject({
