@@ -143,15 +143,16 @@ test('a source does not load a file that was imported in its name and taken back
   expect(await bring('ann jam', MONTHLY, from('shop', '2.csv'))).toMatchObject({ takenBack: true });
 });
 
-test("a restore takes back no other source's import of the same file", async () => {
+test.each(['shop', 'web'])('a restore takes back no earlier import of a file that came again for %s', async (name) => {
   const vault = await aReceiver();
   await vault.load('ann,tea,1', {}, from('shop', '1.csv'));
   await vault.load('bob,jam,2', {}, from('web', '1.csv'));
   const empty = (asSource: string) => vault.load('', {}, { replaces: parsePeriod('all'), asSource });
   await empty('shop');
   await vault.backUp();
-  await empty('web');
-  await undoImport(vault.store, 4n, quiet);
+  await vault.load('cem,gin,3', {}, from(name, '2.csv'));
+  await empty(name);
+  await undoImport(vault.store, 5n, quiet);
   await vault.restore();
   expect(await vault.held()).toEqual(['bob:jam']);
 });

@@ -51,8 +51,11 @@ const undo = async (
   if (report['taken_back'] !== null) return [`done: import ${id} was taken back before, nothing changed`];
   const [domain, digest] = [String(report['domain']), (report['digest'] as string | null) ?? ''];
   const reading = listed ? '' : ((report['reading'] as string | null) ?? '');
-  const source = report['source'] as string | null;
-  const entry: TakeBack = { id, domain, digest, reading, ...(source !== null && { source }), time: BigInt(now) };
+  const earlier = await sql.rows(
+    'FROM import_reports WHERE id < $id::BIGINT AND domain = $domain AND digest = $digest AND taken_back IS NULL AND again IS NOT TRUE',
+    { id, domain, digest },
+  );
+  const entry: TakeBack = { id, domain, digest, reading, earlier: BigInt(earlier.length), time: BigInt(now) };
   const behind = await importsBehind(sql, { id, domain, digest });
   if (report['again'] === true)
     throw refused(`import ${id} completed import ${behind[0]} for subjects who had returned; take that one back`);

@@ -16,8 +16,8 @@ export const TakeBack = z.object({
   digest: z.string(),
   /** The mapping's digest. A source with this mapping does not load the file again. */
   reading: z.string(),
-  /** One file may be imported for several sources. Entries of format 5 don't say for which. */
-  source: z.string().exactOptional(),
+  /** So many earlier imports of the same file stay. A backup may hold only those. */
+  earlier: z.bigint().exactOptional(),
   time: z.bigint(),
 });
 export type TakeBack = z.infer<typeof TakeBack>;
@@ -28,14 +28,13 @@ export type TakeBack = z.infer<typeof TakeBack>;
  */
 export const importsBehind = async (
   sql: Sql,
-  { id, domain, digest, source }: Omit<TakeBack, 'reading' | 'time'>,
+  { id, domain, digest, earlier = 0n }: Omit<TakeBack, 'reading' | 'time'>,
 ): Promise<readonly bigint[]> => {
   const rows = await sql.rows(
     `WITH same AS (FROM import_reports WHERE domain = $domain AND coalesce(digest, '') = $digest AND taken_back IS NULL AND ($digest <> '' OR id = $id::BIGINT))
-     SELECT id, source FROM same WHERE id >= (SELECT max(id) FROM same WHERE again IS NOT TRUE) ORDER BY id`,
-    { id, domain, digest },
+     SELECT id FROM same WHERE id >= (SELECT max(id) FROM same WHERE again IS NOT TRUE HAVING count(*) > $earlier::BIGINT) ORDER BY id`,
+    { id, domain, digest, earlier },
   );
-  if (source !== undefined && (rows[0]?.['source'] ?? source) !== source) return [];
   return rows.map((row) => row['id'] as bigint);
 };
 
