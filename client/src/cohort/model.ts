@@ -1,0 +1,135 @@
+/** The two analyses of a cohort, a baseline table and a comparison: their specs and their results. */
+import type { ReportAnswer } from '../sql/asking/report-answer.ts';
+
+/** All names are columns of the cohort. */
+export interface BaselineSpec {
+  /** Without it, the table has one group. */
+  readonly by?: string | undefined;
+  /** The group that the others are compared with. The default is false, or the first value. */
+  readonly reference?: string | undefined;
+  /** The default is every other column. A number is shown by its median and its quartiles. */
+  readonly variables?: readonly string[] | undefined;
+  /** These numbers are shown by their mean and standard deviation instead. */
+  readonly means?: readonly string[] | undefined;
+}
+
+export interface ComparisonSpec {
+  /** A column with two values. */
+  readonly by: string;
+  readonly reference?: string | undefined;
+  /** A boolean gives risks, and a number gives means. */
+  readonly outcome: string;
+  /** Each person's time at risk. With it, the outcome counts events and gives rates. */
+  readonly time?: string | undefined;
+  /** A rate counts the events in so many units of time. The default is 1,000. */
+  readonly per?: number | undefined;
+}
+
+/** A number with its 95 % confidence interval. An end is infinite where nothing limits it. */
+export interface Figure {
+  readonly value: number;
+  readonly low: number;
+  readonly high: number;
+}
+
+export interface CohortGroup {
+  /** The value of `by`, such as "true" or "Male". It is "all" for a table without groups. */
+  readonly value: string;
+  /** A heading, such as "treated", "not treated" or "Male". */
+  readonly label: string;
+  /** Null if the group is too small to be shown. All its figures are then null too. */
+  readonly people: Figure | null;
+}
+
+/** One item for each group, in their order. It is null where too few people have a value. */
+export type ByGroup<Item> = readonly (Item | null)[];
+
+export interface Proportion {
+  readonly people: Figure;
+  /** From 0 to 1. */
+  readonly share: Figure;
+}
+
+export type VariableSummary =
+  | {
+      readonly kind: 'shares';
+      /** Shares are of the people with a value. A boolean has only the level "true". */
+      readonly levels: readonly { readonly value: string; readonly groups: ByGroup<Proportion> }[];
+    }
+  | { readonly kind: 'median'; readonly groups: ByGroup<Record<'median' | 'lowerQuartile' | 'upperQuartile', Figure>> }
+  | { readonly kind: 'mean'; readonly groups: ByGroup<Record<'mean' | 'deviation', Figure>> };
+
+export type BaselineVariable = VariableSummary & {
+  readonly name: string;
+  readonly unit: string | undefined;
+  /** The people without a value. Absent if the column can't be NULL. */
+  readonly missing?: ByGroup<Proportion> | undefined;
+  /** Whether the missing values stand out from the noise, so that a short table should show them. */
+  readonly hasMissing: boolean;
+  /** Each group's standardised difference from the first, whose own item is null. */
+  readonly differences: ByGroup<Figure>;
+};
+
+interface CohortResult {
+  readonly warnings: readonly string[];
+  /** Sentences for a paper's section on methods. They name the estimators. */
+  readonly methods: readonly string[];
+}
+
+/** It describes the cohort itself, so its intervals cover the noise and no sampling error. */
+export interface BaselineTable extends CohortResult {
+  readonly kind: 'baseline';
+  readonly by: string | undefined;
+  /** The reference comes first. */
+  readonly groups: readonly CohortGroup[];
+  readonly variables: readonly BaselineVariable[];
+}
+
+export interface ComparedGroup extends CohortGroup {
+  /** The risk from 0 to 1, the rate or the mean. */
+  readonly estimate: Figure | null;
+  /** Absent for means. */
+  readonly events?: Figure | null;
+  /** Present for rates. */
+  readonly time?: Figure | null;
+}
+
+/** The intervals of its estimates and its p-value cover both the noise and sampling error. */
+export interface Comparison extends CohortResult {
+  readonly kind: 'comparison';
+  readonly measure: 'risk' | 'rate' | 'mean';
+  readonly by: string;
+  readonly outcome: string;
+  /** Such as "mg/dL" for a mean, or "per 1,000 days" for a rate. */
+  readonly unit: string | undefined;
+  /** The reference comes first. They count the people whose outcome is known. */
+  readonly groups: readonly [ComparedGroup, ComparedGroup];
+  /** The second group minus the first. */
+  readonly difference: Figure | null;
+  /** The second group over the first. */
+  readonly ratio: Figure | null;
+  /** Two-sided, for the hypothesis that the groups are equal. It agrees with both intervals. */
+  readonly pValue: number | null;
+}
+
+/** The budget of an analysis, and the guessed size of its cohort. */
+export interface ExpectedSetting {
+  readonly rho: number;
+  /** The noise equals that of this many Vaults. */
+  readonly draws: number;
+  readonly people?: number | undefined;
+}
+
+/** It follows from the spec, the cohort and the catalogue alone, and never from the budget. */
+export interface CohortAnalysis<Result> {
+  /** An ordinary report, which one Task answers without any earlier one. */
+  readonly sql: string;
+  /** Its need for budget, where a comparison of risks has 1. */
+  readonly weight: number;
+  /** Says in plain words what is released. */
+  readonly outputs: readonly string[];
+  /** One line on the expected noise. */
+  readonly precision: (setting: ExpectedSetting) => string;
+  /** Reads the noised sums of the answer to `sql`. Sums without noise give the truth. */
+  readonly read: (answer: Pick<ReportAnswer, 'statements'>) => Result;
+}
