@@ -1,0 +1,3 @@
+/** Reading, planning, pricing and running a study's file. */
+export type { Conclusion, Flow, Repeats, StepAnswer, StepResult, StudyResult } from '../study/result.ts';
+export { StudySpec } from '../study/schema.ts';

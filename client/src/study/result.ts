@@ -1,0 +1,97 @@
+/** A finished study, as the terminal and the report get it. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { PrivacyLoss } from '@scs/protocol/privacy';
+import type { BaselineTable, Comparison, Figure } from '../cohort/model.ts';
+import type { FitAnswer } from '../fit/answer.ts';
+import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
+import type { StudySpec } from './schema.ts';
+
+export interface FlowStage {
+  readonly label: string;
+  readonly condition: string;
+  /** The people who meet all earlier criteria, but not this one. Null if they are too few. */
+  readonly excluded: Figure | null;
+  readonly remaining: Figure | null;
+}
+
+/** Its intervals cover the noise, and the people of suppressed counts. */
+export interface Flow {
+  readonly kind: 'flow';
+  /** The consenting people of the cohort's statement, before any criterion. */
+  readonly assessed: Figure | null;
+  readonly stages: readonly FlowStage[];
+  /** Null if they are too few. */
+  readonly included: Figure | null;
+  /** A noised count below this is suppressed. */
+  readonly threshold: number;
+  readonly warnings: readonly string[];
+  readonly methods: readonly string[];
+}
+
+/** Only a rehearsal has `truth`. The answers of SQL and of fits hold their own. */
+export type StepAnswer =
+  | { readonly kind: 'flow'; readonly answer: Flow; readonly truth?: Flow | undefined }
+  /** For `sites`, each group is a Vault, and all standardised differences are null. */
+  | { readonly kind: 'baseline' | 'sites'; readonly answer: BaselineTable; readonly truth?: BaselineTable | undefined }
+  | { readonly kind: 'comparison'; readonly answer: Comparison; readonly truth?: Comparison | undefined }
+  | { readonly kind: 'sql'; readonly answer: PrintableAnswer }
+  | { readonly kind: 'fit'; readonly answer: FitAnswer };
+
+export interface Spending {
+  /** In each Vault. */
+  readonly rho: number;
+  /** The same in percent of the submitter's budget. */
+  readonly percent: number;
+  /** For a person who is in all of the study's Vaults. */
+  readonly privacyLoss: PrivacyLoss;
+}
+
+export type StepResult = StepAnswer & {
+  /** It is safe as the name of a file. */
+  readonly name: string;
+  readonly title: string;
+  /** The condition of its subgroup. */
+  readonly where: string | undefined;
+  readonly sql: string;
+  readonly spent: Spending;
+  readonly tasks: readonly string[];
+  /** All that its reader must see, those of `answer` included. */
+  readonly warnings: readonly string[];
+};
+
+/** One Task that the study has paid for. */
+export interface PaidRun {
+  readonly step: string;
+  readonly task: string;
+  readonly rho: number;
+  readonly outcome: 'used' | 'failed' | 'replaced';
+}
+
+/** The side of "no effect" on which a 95 % interval lies. */
+export type Conclusion = 'higher' | 'lower' | 'inconclusive';
+
+/** Counts the runs whose conclusion is the one without noise. */
+export interface Repeats {
+  readonly runs: number;
+  readonly effects: readonly {
+    readonly step: string;
+    readonly of: string;
+    readonly conclusion: Conclusion;
+    readonly kept: number;
+  }[];
+  readonly allKept: number;
+}
+
+export interface StudyResult extends Pick<StudySpec, 'name' | 'title' | 'purpose' | 'usage' | 'cohort' | 'labels'> {
+  /** The study's file, with its SHA-256 in hex. */
+  readonly file: { readonly text: string; readonly digest: string };
+  readonly catalogue: Catalogue;
+  /** Set if local files gave the answer, which is then not private. */
+  readonly rehearsal?: { readonly repeats?: Repeats | undefined } | undefined;
+  readonly vaults: readonly string[];
+  /** These concern the whole study. */
+  readonly warnings: readonly string[];
+  readonly steps: readonly StepResult[];
+  /** It includes failed and replaced runs. A rehearsal has no runs, and gives a group's cost. */
+  readonly spent: Spending & { readonly runs: readonly PaidRun[] };
+}
