@@ -81,7 +81,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sums         ten outputs committed, masked, added and proven, beside Flower's SecAgg+
   noise        the error of a count over 3 to 1,000 Vaults, with whole and with shared noise, beside a trusted curator
   fits         coverage and width of regressions and survival curves, beside statsmodels and lifelines
-  adjusted     adjusted models of eleven public data sets in four families, their forecasts, and false effects
+  adjusted     adjusted models of fourteen public data sets in four families, their forecasts, and false effects
   flchain      a real study in three Vaults within one year's budget, and Cox models of other data, beside lifelines
   training     quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)
   receipts     fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER
@@ -181,8 +181,8 @@ const main = async (): Promise<void> => {
     compute: () => compute(values.quick),
     sums: () => sums(values.quick),
     noise: () => noise(values.quick),
-    fits: () => fits(values.quick ? 8 : 600),
-    adjusted: () => adjusted(values.quick ? 2 : 40),
+    fits: () => fits(values.quick ? 8 : 200),
+    adjusted: () => adjusted(values.quick ? 2 : 200),
     flchain: () => flchain(values.quick ? 3 : 100),
     training: () => training(values.quick),
     receipts: () => receipts(values.quick),

@@ -171,8 +171,9 @@ export const assumptionsOf = ({ columns, training }: FitDesign, expected: Expect
   const numbers = guessed.filter(({ values }) => !values).map(({ name }) => name);
   const lists = guessed.filter((column) => column.values && column !== label).map(({ name }) => name);
   const parts = [
-    'features are unrelated and explain little',
+    training.kind === 'ols' ? 'features are unrelated' : 'features are unrelated and explain little',
     ...Object.entries(expected).map(([name, value]) => `${name} is ${value}`),
+    ...(training.kind === 'ols' ? [`the deviation of ${label.name} is what the features leave unexplained`] : []),
     ...(label.values && guessed.includes(label) ? [`${label.name} is true of a fifth of the people`] : []),
     ...(numbers.length > 0 ? [`the deviation is a sixth of the range for ${numbers.join(', ')}`] : []),
     ...(lists.length > 0 ? [`values are equally common for ${lists.join(', ')}`] : []),

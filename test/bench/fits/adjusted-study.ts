@@ -1,6 +1,7 @@
 /** Fits resampled people of one data set, and compares each term with the peer's plain fit. */
 import { DuckDBInstance } from '@duckdb/node-api';
-import { range, type FitColumn, type FitSpec } from '@scs/protocol/plan';
+import { inner, range, type FitColumn, type FitSpec } from '@scs/protocol/plan';
+import type { Estimate } from '@scs/client';
 import { termName } from '@scs/client/fit';
 import { forecastOf } from '@scs/client/internal/fit/forecast.ts';
 import { designWith, fitRows, listed, numeric, type PlainRow } from '@scs/client/internal/fit/testing/studies.ts';
@@ -60,12 +61,21 @@ const readStudy = async ({ file, kind, select }: AdjustedStudy) => {
   return { design, rows, request: { kind: peerKind, rows: rows.map(withIndicators), times: [] } };
 };
 
+/** Each row ends with its label, and the coefficients begin with the intercept. */
+const residualDeviation = (rows: readonly PlainRow[], coefficients: readonly Estimate[]): number => {
+  const values = coefficients.map(({ value }) => value);
+  const residuals = rows.map((row) => row.at(-1)! - inner(values, [1, ...row]));
+  return Math.sqrt(inner(residuals, residuals) / rows.length);
+};
+
 export const loadStudies = async (studies: readonly AdjustedStudy[]) => {
   const read = await Promise.all(studies.map(readStudy));
   const peers = await peerFits(read.map(({ request }) => request));
-  return read.map(({ design, rows }, i) => ({
+  return read.map(({ design, rows, request }, i) => ({
     design,
     rows,
+    unexplained:
+      request.kind === 'ols' ? residualDeviation(request.rows, peers[i]!.numbers['coefficients']!) : undefined,
     plain: peers[i]!.numbers['coefficients']!.slice(design.training.kind === 'cox' ? 0 : 1),
   }));
 };
@@ -106,7 +116,7 @@ export const resampledFits = async ({ design, rows, plain }: LoadedStudy, runs: 
 };
 
 /** The exposure's forecast width over the peer's, given the true shares and deviations. */
-export const forecastWidth = async ({ design, rows, plain }: LoadedStudy): Promise<number> => {
+export const forecastWidth = async ({ design, rows, plain, unexplained }: LoadedStudy): Promise<number> => {
   const expected = design.columns.flatMap(({ name, values, step }, i): [string, string | number][] => {
     const meanOf = (measure: (cell: number) => number): number =>
       rows.reduce((sum, row) => sum + measure(row[i]!), 0) / rows.length;
@@ -116,7 +126,9 @@ export const forecastWidth = async ({ design, rows, plain }: LoadedStudy): Promi
         meanOf((cell) => Number(cell === place)),
       ]);
     const mean = meanOf(Number);
-    return step ? [] : [[name, `${mean}+-${Math.sqrt(meanOf((cell) => (cell - mean) ** 2))}`]];
+    const deviation = Math.sqrt(meanOf((cell) => (cell - mean) ** 2));
+    const isLabel = i === design.columns.length - 1;
+    return step ? [] : [[name, `${mean}+-${isLabel ? (unexplained ?? deviation) : deviation}`]];
   });
   const noise = { vaults: 3, microRho: BigInt(Math.round(1e6 * HALF_YEAR)), threshold: 60 };
   const { forecasts } = await forecastOf(design, noise, [rows.length], Object.fromEntries(expected));

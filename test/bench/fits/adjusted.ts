@@ -50,6 +50,14 @@ const HELD_OUT: readonly Listed[] = [
     'linear',
     "cut = 'Ideal' AS ideal, ln(carat) AS size, depth, ln(price) AS log_price",
   ],
+  ['carData/Arrests', 'released', 'logistic', 'colour, age, sex, employed, citizen, checks, released'],
+  [
+    'survival/nwtco',
+    'relapse',
+    'cox',
+    "histol = 2 AS unfavourable, 'stage ' || stage::int AS stage, age, edrel AS t, rel = 1 AS relapsed",
+  ],
+  ['carData/SLID', 'wage', 'linear', 'sex, education, age, language, wages'],
 ];
 
 const mean = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0) / values.length;
@@ -60,7 +68,7 @@ const meanAndWorst = (shares: readonly number[]): string => `${percent(mean(shar
 const MANY_PEOPLE = 20_000;
 
 const studyRow = async ([set, about, kind]: Listed, study: LoadedStudy, runs: number): Promise<string[]> => {
-  const { terms } = await resampledFits(study, study.rows.length > MANY_PEOPLE ? runs / 2 : runs);
+  const { fits, terms } = await resampledFits(study, study.rows.length > MANY_PEOPLE ? runs / 2 : runs);
   const exposure = terms[0]!;
   const shifted = terms.toSorted((a, b) => Math.abs(b.shift) - Math.abs(a.shift))[0]!;
   return [
@@ -70,6 +78,7 @@ const studyRow = async ([set, about, kind]: Listed, study: LoadedStudy, runs: nu
     ((await forecastWidth(study)) / exposure.width).toFixed(2),
     meanAndWorst(terms.map(({ coverage }) => coverage)),
     meanAndWorst(terms.map(({ weightedCoverage }) => weightedCoverage)),
+    percent(mean(fits.map(({ trusted, cautions = [] }) => Number(!trusted || cautions.length > 0)))),
     `${exposure.shift.toFixed(1)}; ${shifted.shift.toFixed(1)} (${shifted.term})`,
   ];
 };
@@ -101,11 +110,14 @@ export const adjusted = async (runs: number): Promise<BenchReport> => {
     const rows = [];
     for (const [i, study] of studies.entries())
       rows.push(await step(`${study[0]}, ${study[2]}`, () => studyRow(study, loaded[i]!, runs)));
-    tables.push({ head: [title, 'people', 'width', 'forecast', 'covers plain', 'covers weighted', 'shift'], rows });
+    tables.push({
+      head: [title, 'people', 'width', 'forecast', 'covers plain', 'covers weighted', 'warned', 'shift'],
+      rows,
+    });
   }
   const correct = [];
   for (const kind of ['linear', 'logistic', 'poisson', 'cox'] as const)
-    correct.push(await step(`a correct ${kind} model`, () => correctRow(kind, 5 * runs)));
+    correct.push(await step(`a correct ${kind} model`, () => correctRow(kind, runs)));
   return {
     name: 'adjusted',
     work: [

@@ -44,6 +44,22 @@ const encoderOf = ({ columns, training }: FitDesign): ((row: PlainRow) => Int32A
   return (row) => new Int32Array(encoders.map((encode) => encode(row)));
 };
 
+/** A resample holds the same row many times, and its vector is computed once. */
+const totalsOf = (design: FitDesign, rows: readonly PlainRow[]): ReturnType<typeof totalsOfRows> => {
+  const counts = new Map<PlainRow, number>();
+  for (const row of rows) counts.set(row, (counts.get(row) ?? 0) + 1);
+  const groups = [...Map.groupBy(counts.keys(), (row) => counts.get(row))].map(([count, own]) =>
+    totalsOfRows(design.training, own.map(encoderOf(design)), count),
+  );
+  return (round, parameters) =>
+    groups
+      .map((totals) => totals(round, parameters))
+      .reduce(
+        (all, own) => all.map((total, i) => total + own[i]!),
+        totalsOfRows(design.training, [])(round, parameters),
+      );
+};
+
 const VAULTS = 3;
 
 /** `rho` is the cost in each of three Vaults. Without it, there is no noise. */
@@ -54,7 +70,7 @@ export const fitRows = (
   seed = 0,
 ): Promise<ModelStatistics> => {
   const { training } = design;
-  const exact = totalsOfRows(training, rows.map(encoderOf(design)));
+  const exact = totalsOf(design, rows);
   const noise = { vaults: VAULTS, microRho: BigInt(Math.round(1e6 * (rho ?? 1))), threshold: 60 };
   if (rho === undefined) return fitInProcess(design, withoutNoise(noise), exact);
   const normal = seededNormal(-1 - seed);

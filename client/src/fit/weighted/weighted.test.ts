@@ -154,6 +154,14 @@ describe('with noise', { timeout: 300_000 }, () => {
     expect(holds(fit.coefficients[1]!, 620)).toBe(true);
   });
 
+  test('a skewed cost is warned of also where noise hides how many people were clipped', async () => {
+    const normal = seededNormal(1);
+    const rows = range(2000).map((i) => [i % 2, Math.min(500 * Math.exp(1.2 * normal()), 50_000)]);
+    const design = designOf('linear', listed('treated'), numeric('cost', 0, 50_000));
+    for (const seed of range(10))
+      expect((await fitRows(design, rows, HALF_YEAR, seed)).cautions!.join()).toContain('cost has a long tail');
+  });
+
   test('a hopeless fit stops with most of its budget left, and works with the budget that it names', async () => {
     const design = designOf('logistic', ...range(12).map((i) => listed(`x${i}`)), listed('died'));
     const uniform = seededUniform(1);

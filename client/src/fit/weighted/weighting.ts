@@ -62,6 +62,19 @@ const LEAST_SPREAD = 0.000_02;
 /** With more of the people clipped, the rounds have not found the size of the residuals. */
 const MOST_CLIPPED = 0.15;
 
+/** A label whose deviation is this part of its mean is about as skewed as an exponential one. */
+const SKEWED_SPREAD = 0.8;
+
+/** Where noise hides how many people were clipped, the label's own shape decides. */
+const hasLongTail = (outcome: FitOutcome, model: WeightedModel, residuals: Measured, people: number): boolean => {
+  const doubt = 2 * Math.SQRT2 * residuals.noise;
+  if (Math.abs(oneSided(residuals)) > Math.max(NOTABLE * people, doubt)) return true;
+  const mean = model.centres.at(-1)!;
+  const isRareCount = mean * outcome.training.label!.most < 1;
+  const isSkewed = !isRareCount && model.scales.at(-1)! > SKEWED_SPREAD * mean;
+  return isSkewed && limitOf(outcome, model) < 1 - mean && oneSided(residuals) + doubt > NOTABLE * people;
+};
+
 export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums) => {
   const { counts, residuals, tails } = sums;
   const { people } = fitSizeOf(counts!);
@@ -89,12 +102,12 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
   const problems: string[] = [];
   if (skewed.length > 0 && removed.value > NOTABLE / 5)
     cautions.push(
-      `Skewed: ${skewed.join(', ')}. Far values get less weight, so such a slope is that among usual values, and can differ from a plain fit's. A logarithm or bands would be safer.`,
+      `Skewed: ${skewed.join(', ')}. Far values get less weight, so such a slope is that among usual values. It can differ from a plain fit's, and so can the terms that it confounds. A logarithm or bands would be safer.`,
     );
   if (!residuals || !clipping) return { weighting, cautions, problems };
-  if (Math.abs(oneSided(residuals)) > Math.max(NOTABLE * people, 2 * Math.SQRT2 * residuals.noise))
+  if (hasLongTail(outcome, model, residuals, people))
     cautions.push(
-      `${label.column} has a long tail, and residuals were clipped at ${formatRoughly(clipping.limit)}. Effects on its mean can be larger than shown. ${outcome.training.kind === 'ols' ? 'fit poisson, or a logarithm of the label,' : 'A larger budget'} would be safer.`,
+      `${label.column} has a long tail, and residuals were clipped at ${formatRoughly(clipping.limit)}. The intervals are for the clipped label, and effects on its mean can lie outside them. ${outcome.training.kind === 'ols' ? 'fit poisson, or a logarithm of the label,' : 'A larger budget'} would be safer.`,
     );
   if (clipping.clipped.low > MOST_CLIPPED)
     problems.push(`Many residuals of ${label.column} were clipped. Give more --rounds, or fit its logarithm.`);
