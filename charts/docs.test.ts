@@ -20,7 +20,7 @@ const documents = [
 const values = ['scs', 'scs-enterprise'].flatMap((chart) =>
   valuesOf(read(`charts/${chart}/values.yaml`)).map(({ path }) => path),
 );
-const words = commands.map((command) => command.words.join(' '));
+const words = commands.map((command) => command.words.slice(0, 2).join(' '));
 
 describe.each(documents)('%s', (file) => {
   const text = read(file);

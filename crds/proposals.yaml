@@ -83,10 +83,11 @@ spec:
                       description: Kind of change, such as policy or catalogue.
                   required:
                     - kind
-                  description: The proposed change. kubectl symphony propose --help has the fields of each kind; the masters check them.
+                  description: The proposed change. kubectl symphony group propose --help has the fields of each kind; the masters check
+                    them.
                   x-kubernetes-preserve-unknown-fields: true
                 votes:
-                  description: Votes on their way to the log, as kubectl symphony vote adds them. Removing one takes nothing back.
+                  description: Votes on their way to the log, as kubectl symphony group vote adds them. Removing one takes nothing back.
                   maxItems: 8
                   type: array
                   items:

@@ -48,7 +48,7 @@ spec:
         openAPIV3Schema:
           type: object
           description: The statement that an actor signs to register, apply, amend its users or leave (N3, N4). kubectl symphony
-            register, join, amend and leave write it.
+            group register, join, amend and leave write it.
           required:
             - spec
           properties:

@@ -201,7 +201,7 @@ topics:
           The escrow has less free than `maxFee`: other tasks have locked it, or it is not there.
           A withdrawal of more than the escrow holds gets this code too.
         fix: |-
-          `kubectl symphony account` shows both. Pay in by `kubectl symphony deposit AMOUNT`, lower `maxFee`, or wait
+          `kubectl symphony account` shows both. Pay in by `kubectl symphony account deposit AMOUNT`, lower `maxFee`, or wait
           for other tasks to end.
       EscrowReadingStale:
         cause: The masters' last reading of the chain is too old to lock money by.
@@ -337,7 +337,7 @@ topics:
           paravisor, [allow it](operate/hardware.md#azure).
 
           After an upgrade of the sidecar image, see whether the policy lists its measurement
-          ([`propose --allow`](operate/upgrading.md#steps)). If a Vault refused, its `spec.measurements` is narrower
+          ([`group propose --allow`](operate/upgrading.md#steps)). If a Vault refused, its `spec.measurements` is narrower
           than the policy.
       EvidenceInvalid:
         cause: Signatures, commitments or digests of the evidence don't fit what was certified.
@@ -1671,7 +1671,7 @@ topics:
           registered.
         fix: |-
           Follow the message. A member
-          [changes its users and chips](operate/governance.md#change-a-members-users-or-chips) with `amend`.
+          [changes its users and chips](operate/governance.md#change-a-members-users-or-chips) with `group amend`.
       TooManyRegistrations:
         cause: The masters register 20 actors of a role at once, and then one a minute.
         fix: Run the command again later.
@@ -1680,7 +1680,7 @@ topics:
         fix: Ask the operator to send it again.
       InvitationUnusable:
         cause: |-
-          `invite` tried the API server as the member would. The certificate was not trusted, or the token was refused.
+          `group invite` tried the API server as the member would. The certificate was not trusted, or the token was refused.
         fix: See [A front end before the API server](operate/network.md#a-front-end-before-the-api-server).
       InvitationExpired:
         cause: The invitation has expired, or was used or withdrawn.
@@ -1689,7 +1689,7 @@ topics:
         cause: Another key has that member's name.
         fix: |-
           Choose another name. If the member is you, give your folder with `--out`. The operator replaces a member's
-          access with `invite --renew`.
+          access with `group invite --renew`.
       GroupInvalid:
         cause: The group's file is not valid.
         fix: Correct the field in the message.
@@ -1736,7 +1736,7 @@ topics:
         fix: Check the file, and ask for the approval again.
       ApprovalsMissing:
         cause: Two different masters must approve.
-        fix: Have another one run `kubectl symphony approve` on the file.
+        fix: Have another one run `kubectl symphony masters approve` on the file.
       Conflicts:
         cause: |-
           The statement contradicts one that is decided. For example, its number is not the next, or its name or key was
@@ -1763,7 +1763,7 @@ topics:
         cause: Two chain nodes show different generations or masters.
         fix: Wait until both are up to date, or ask a third.
       LogMissing:
-        cause: The path given to `replay` is not a file.
+        cause: The path given to `masters replay` is not a file.
         fix: Correct it.
       LogEmpty:
         cause: The log has no block.
@@ -1778,7 +1778,7 @@ topics:
         cause: A block of the log does not verify, or gives another state.
         fix: Check the genesis and the plugin's release. Then compare with another master's log.
       StateInvalid:
-        cause: The file from which `replay` should start is no certified state.
+        cause: The file from which `masters replay` should start is no certified state.
         fix: Replay from the genesis instead.
       StateNotSaved:
         cause: The replay succeeded, but its state could not be written.
@@ -1798,7 +1798,7 @@ topics:
       InitdataInvalid:
         cause: The initdata, or its agent policy, does not fit SCS's pods.
         fix: |-
-          [Make both again](operate/hardware.md), starting with `kubectl symphony attest prepare`.
+          [Make both again](operate/hardware.md), starting with `kubectl symphony group attest prepare`.
 
   - topic: Challenges
     about: |-
@@ -1939,22 +1939,22 @@ topics:
         fix: Ask for less. `kubectl symphony account` shows the stake.
       WithdrawalPending:
         cause: A withdrawal is under way.
-        fix: Collect it with `withdraw`, or end it with `--cancel`.
+        fix: Collect it with `account withdraw`, or end it with `--cancel`.
       WithdrawalNotRipe:
         cause: The withdrawal's delay is not over.
         fix: Wait until `ripensAt`, which `account` shows.
       NoWithdrawal:
         cause: No withdrawal was asked for, it has expired, or Tasks took all of it.
-        fix: Run `kubectl symphony withdraw AMOUNT`.
+        fix: Run `kubectl symphony account withdraw AMOUNT`.
       UnbondPending:
         cause: An unbonding is under way.
-        fix: Collect it with `unstake`, or end it with `--cancel`.
+        fix: Collect it with `account unstake`, or end it with `--cancel`.
       UnbondNotRipe:
         cause: The unbonding's delay is not over.
         fix: Wait until `ripensAt`, which `account` shows.
       NoUnbond:
         cause: Nothing is unbonding in this role.
-        fix: Run `kubectl symphony unstake AMOUNT`.
+        fix: Run `kubectl symphony account unstake AMOUNT`.
       RoleMissing:
         cause: The plugin can't tell in which role to stake.
         fix: Give `--role`.
@@ -1969,7 +1969,7 @@ topics:
         fix: Use that account.
       UnknownMaster:
         cause: The key or index is no master's in the current committee.
-        fix: Compare with `kubectl symphony genesis show`.
+        fix: Compare with `kubectl symphony group genesis show`.
       BadSignature:
         cause: A master's signature does not verify, on a stake, a block or a certificate.
         fix: Check the genesis file, and for a stake `--master-keys`.
@@ -1996,7 +1996,7 @@ topics:
         fix: Wait, or fetch the proofs again.
       AlreadyClaimed:
         cause: One of these dividends is claimed.
-        fix: See which with `kubectl symphony rewards --dividends FILE`.
+        fix: See which with `kubectl symphony account rewards --dividends FILE`.
       PathMismatch:
         cause: A Merkle proof does not lead to its root.
         fix: Fetch the proof again.
@@ -2055,7 +2055,7 @@ topics:
         cause: |-
           The contracts, a certificate, an invitation, a folder or the cluster belong to another genesis than the one in
           use.
-        fix: Compare the digests with `kubectl symphony genesis show`. Then choose the right genesis, cluster or chain.
+        fix: Compare the digests with `kubectl symphony group genesis show`. Then choose the right genesis, cluster or chain.
       ContractMissing:
         cause: The chain has no SCS contracts at the address in the genesis.
         fix: Correct `chain.url` or `--chain-url`, or publish the contracts.
@@ -2176,7 +2176,7 @@ topics:
         cause: |-
           Two blocks are certified at one height: two masters signed twice, or this master's program computes another
           state. This master has stopped.
-        fix: Keep all three volumes and don't restart. `kubectl symphony replay` over each log shows which block differs.
+        fix: Keep all three volumes and don't restart. `kubectl symphony masters replay` over each log shows which block differs.
       StateRootMismatch:
         cause: The others certified a block that gives another state here, so this master's program differs from theirs.
         fix: Run the same image everywhere. Then delete this master's volume, and it follows the others.
@@ -2252,7 +2252,7 @@ topics:
           [its archive](operate/operations.md#retention-and-the-archive) is gone or damaged; its log then names the file
           (`ArchiveMissing`, `ArchiveDamaged`). The master asks the other two in turns and checks the blocks by their
           certificates. So this ends by itself if one of them has the blocks, and `kubectl symphony masters` counts
-          down. No decision needs these files. `kubectl symphony replay` from this master needs the blocks, and a Vault
+          down. No decision needs these files. `kubectl symphony masters replay` from this master needs the blocks, and a Vault
           that was away needs the records from one of the masters.
         fix: |-
           If it stays, none of the three has the file. Put the file back from a copy of any master's volume or bucket

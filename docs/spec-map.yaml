@@ -1362,7 +1362,7 @@ G7:
 
 X1:
   says: >-
-    The same log gives the same state, byte for byte. `kubectl symphony replay` computes the state
+    The same log gives the same state, byte for byte. `kubectl symphony masters replay` computes the state
     again from the archive, beginning at the genesis or at a certified state, and compares it with
     the certified digests.
   code:

@@ -1,4 +1,4 @@
-# The genesis file as `kubectl symphony genesis build` wrote it. Required: --set-file genesis=genesis.bin
+# The genesis file as `kubectl symphony group genesis build` wrote it. Required: --set-file genesis=genesis.bin
 # @schema {type: string, maxLength: 700000}
 genesis: ""
 # Namespaces whose Tasks the masters serve, at least one. They must exist; masters have rights on Tasks and result ConfigMaps there, and nowhere else. An enterprise's namespace is refused.
@@ -59,15 +59,15 @@ image:
   registry: ""
   # Image of the masters, by digest in production.
   # @schema {minLength: 1}
-  master: scs-master:0.6.0
+  master: scs-master:0.7.0
   # Has no meaning: masters have no trusted counters. Accepted, so that values of an earlier version fit.
   counter: ""
   # Image of the embedded devnet; development only.
   # @schema {minLength: 1}
-  devnet: scs-devnet:0.6.0
+  devnet: scs-devnet:0.7.0
   # Image of the plugin, which only `helm test` runs.
   # @schema {minLength: 1}
-  plugin: scs-plugin:0.6.0
+  plugin: scs-plugin:0.7.0
   # When the kubelet fetches an image.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent

@@ -36,10 +36,10 @@ const Account = () => (
             pays for your tasks
           </Figure>
           <Figure name="Balance" value={sym(balance)}>
-            for <code>kubectl symphony deposit</code>
+            for <code>kubectl symphony account deposit</code>
           </Figure>
           <Figure name="Rewards" value={sym(claimable)}>
-            for <code>kubectl symphony claim</code>
+            for <code>kubectl symphony account claim</code>
           </Figure>
           {debt !== '0' && (
             <Figure name="Debt" value={sym(debt)}>

@@ -26,7 +26,7 @@ export const CheckList = (proof: ProofView) => {
       <p class={`verdict ${hasFailed(checks) ? 'bad' : simulated ? 'waiting' : 'good'}`} role="status">
         {verdictOf(proof, SIMULATED)}
       </p>
-      {!pinned && <p class="quiet">The genesis is believed as the cluster gives it. Pin it with --genesis FILE.</p>}
+      {!pinned && <p class="quiet">This trusts the cluster's genesis. Pin it with --genesis FILE.</p>}
       <ProblemNotice problem={problem} />
       {[...Map.groupBy(checks, ({ round }) => round)].map(([round, own]) => {
         const list = (

@@ -7,7 +7,7 @@
 export interface ConnectOptions {
   /** The submitter's key folder. The default is $SCS_KEYS. Without one, nothing can be asked. */
   readonly keys?: string | undefined;
-  /** The group's genesis file, or $SCS_GENESIS. Without one, the cluster's is believed. */
+  /** The group's genesis file, or $SCS_GENESIS. Without one, you trust the cluster's. */
   readonly genesis?: string | undefined;
   /** The default is that of kubectl. In a pod it is the pod's service account. */
   readonly kubeconfig?: string | undefined;

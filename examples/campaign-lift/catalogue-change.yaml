@@ -1,5 +1,5 @@
 # Adds a brand's campaigns to the demo's catalogue, and lets joins match its members with shoppers.
-#   kubectl symphony propose campaigns --reason "Measure campaigns" -f catalogue-change.yaml
+#   kubectl symphony group propose campaigns --reason "Measure campaigns" -f catalogue-change.yaml
 # The demo's catalogue has the identifier person.email already, in the domain global.
 kind: catalogue
 changes:

@@ -1,5 +1,5 @@
 # Adds a table to the demo's catalogue.
-#   kubectl symphony propose loyalty --reason "Ask about loyalty cards" -f add-domain.yaml --dry-run
+#   kubectl symphony group propose loyalty --reason "Ask about loyalty cards" -f add-domain.yaml --dry-run
 # lists every fault of this file. Without --dry-run, and with --keys, it opens the vote.
 table: retail.loyalty
 description: Visits with a loyalty card.

@@ -1,5 +1,5 @@
 # The policy "study": one team may spend a whole year's budget on analytics, at any time of that year.
-#   kubectl symphony propose study -f study.yaml --reason "One study" --keys keys/master-0
+#   kubectl symphony group propose study -f study.yaml --reason "One study" --keys keys/master-0
 # For a new group, write the same values under policy.privacy in its genesis.
 kind: policy
 set:

@@ -1,5 +1,6 @@
 /** The reference of the command line, made from the declarations of the commands. */
-import { spellingOf } from '../../cli/src/shell/command.ts';
+import { EXAMPLES } from '../../cli/src/commands/lists/examples.ts';
+import { meaningOf, spellingOf } from '../../cli/src/shell/command.ts';
 import type { LoadedCommand } from '../../cli/src/shell/listed-command.ts';
 import { wrapped } from '../../protocol/scripts/wrapped.ts';
 import { code, codeBlock, link, page, prose, table, withFullStop } from './markdown.ts';
@@ -13,7 +14,7 @@ type CommonFlags = ReadonlyMap<string, string>;
 const nameOf = (command: LoadedCommand): string => command.words.join(' ');
 
 const flagsOf = ({ options }: LoadedCommand): Flag[] =>
-  Object.entries(options).map(([name, option]) => [spellingOf(name, option), option.help]);
+  Object.entries(options).map(([name, option]) => [spellingOf(name, option), meaningOf(option)]);
 
 /** Returns the flags that many commands describe alike, each with its commonest text. */
 const commonFlagsOf = (commands: readonly LoadedCommand[]): CommonFlags => {
@@ -41,6 +42,7 @@ const commandSection = (command: LoadedCommand, common: CommonFlags): string[] =
   const own = flagsOf(command).filter(([flag, meaning]) => common.get(flag) !== meaning);
   const shared = flagsOf(command).filter(([flag, meaning]) => common.get(flag) === meaning);
   const names = shared.map(([flag]) => code(flag.replace(/^-\w, /, '').replace(/ .*/, '')));
+  const example = EXAMPLES[nameOf(command)];
   return [
     `## ${nameOf(command)}`,
     prose(summary),
@@ -48,6 +50,8 @@ const commandSection = (command: LoadedCommand, common: CommonFlags): string[] =
     ...textBlocks(command.about),
     ...(own.length > 0 ? [flagTable(own)] : []),
     ...textBlocks(command.footer),
+    ...(example ? ['For example:', codeBlock('sh', example)] : []),
+    ...(command.formerly ?? []).map((spelling) => `The older spelling ${code(spelling)} still works.`),
     ...(names.length > 0 ? [wrapped(`${link('Common flags', 'Common flags')}: ${names.join(', ')}.`)] : []),
   ];
 };

@@ -156,7 +156,7 @@ export const joinByVote = async (
   say(`$ kubectl symphony join, and beside it helm install scs-enterprise -n ${NEWCOMER}`);
   await Promise.all([apply(scenario).then(say), install(scenario, question)]);
 
-  say('\n$ kubectl symphony vote, by masters 0 and 2, while the roastery asks a question');
+  say('\n$ kubectl symphony group vote, by masters 0 and 2, while the roastery asks a question');
   await asMaster(scenario, 0, 'vote', `admit-${NEWCOMER}-1`, 'yes');
   await ask(scenario, 'during-the-vote', question);
   await followTo(scenario, 'during-the-vote', 'resolving', 60_000);
@@ -173,7 +173,7 @@ export const joinByVote = async (
 /** The enterprise leaves while `task` is unsettled. Resolves with that task once it has left. */
 export const leaveInOrder = async (scenario: JoiningScenario, task: Task, say: Say): Promise<Task> => {
   const { kubectl, group } = scenario;
-  say(`\n$ kubectl symphony leave\n${await asNewcomer(scenario, 'leave')}`);
+  say(`\n$ kubectl symphony group leave\n${await asNewcomer(scenario, 'leave')}`);
   const ended = await followToEnd(scenario, task.metadata.name, 300_000);
   await decide(scenario, `farewell-${NEWCOMER}`, 'Its tasks have ended.', '--close-epoch');
   const own = `--field-selector=spec.address=${group.addressOf(ENTERPRISE)}`;

@@ -1,5 +1,5 @@
 /**
- * G5, B2: `kubectl symphony approve` and `decide` with the keys that keygen made, over mutual TLS,
+ * G5, B2: `kubectl symphony masters approve` and `decide` with the keys that keygen made, over mutual TLS,
  * to masters that apply the rules.
  */
 import { execFile } from 'node:child_process';

@@ -198,7 +198,7 @@ test('N4: an analyst who has lost its key gets a new one, which an owner accepts
   await expect(accept('mill', 'mill', '--new-key')).rejects.toThrow('give --out with a new folder');
   await accept('mill', 'laptop', '--new-key');
   const named = `mill=${addressIn('laptop')}`;
-  expect(await accept('mill', 'laptop', '--new-key')).toContain(`kubectl symphony admit ${named}`);
+  expect(await accept('mill', 'laptop', '--new-key')).toContain(`kubectl symphony group admit ${named}`);
   await expect(owner('accept-key', 'main', named)).rejects.toThrow('must admit it first');
 
   await operator('admit', 'mill');

@@ -115,7 +115,7 @@ test.each([
 
 test('N3: the masters let an enterprise in once it is voted in, and after a restart', async () => {
   const said = await apply('alder');
-  expect(said).toContain('kubectl symphony vote admit-alder-1 yes');
+  expect(said).toContain('kubectl symphony group vote admit-alder-1 yes');
   expect(await apply('alder')).toBe(said);
   await accept('admit-alder-1');
   expect(await isLetIn('alder', 0)).toBe(false);

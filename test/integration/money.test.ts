@@ -214,7 +214,9 @@ describe('escrow', () => {
     expect(await refused(roastery('withdraw', '1'))).toMatch(
       /^A withdrawal is under way: .*--cancel.*\(WithdrawalPending\)$/,
     );
-    expect(await refused(roastery('withdraw'))).toMatch(/^The withdrawal is not ripe yet\. .*\(WithdrawalNotRipe\)$/);
+    expect(await refused(roastery('withdraw'))).toMatch(
+      /^The delay of the withdrawal has not ended\. .*\(WithdrawalNotRipe\)$/,
+    );
     await advanceTime(devnet.url, 4001);
     expect(await jsonOf(roastery('withdraw', '-o', 'json'))).toMatchObject({
       account: { balance: '9900', escrow: '100', withdrawing: '0' },

@@ -6,6 +6,7 @@ import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { EXAMPLES } from '@scs/cli/internal/commands/lists/examples.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { withTableFile } from '@scs/client/tables';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
@@ -27,6 +28,7 @@ import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
 import { ensureKubectl } from '../cluster/cluster.ts';
 import { serveEnterprise } from '../group/enterprise.ts';
 import { expectOwnDataPageWorks, PAGE } from '../group/own-data-page.ts';
+import { runBlock, shellBlocksOf } from '../group/shell-blocks.ts';
 import { InProcessGroup, until } from './masters/group.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -149,6 +151,33 @@ test('G5, C5: the commands of the page lead from a file to an answer', async () 
   const { spec, status } = (await vaultObject())!;
   expect(spec).toMatchObject((parse(shown) as Vault).spec);
   expect(status?.actors).toContainEqual({ name: 'roastery', address: actorKey('roastery').address });
+});
+
+/** What each example of the help prints, unless a tested page has it. */
+const PRINTED: Record<string, RegExp> = {
+  tables: /study\.patient/,
+  describe: /creatinine/,
+  sql: /\d ±\d/,
+  fit: /^sex\[/m,
+  console: /http:\/\/127\.0\.0\.1:/,
+  status: /men/,
+  verify: /signature/i,
+  'vault requests': /statement|request/i,
+  'vault log': /roastery/,
+  doctor: /genesis/i,
+};
+const SCRIPTS: Record<string, (example: string) => string> = {
+  console: (example) => `coproc { exec ${example} 2>&1; }; grep -m 1 http <&"\${COPROC[0]}"; kill $COPROC_PID`,
+  // No pod runs here, so it finds a problem.
+  doctor: (example) => `${example} || test $? = 1`,
+};
+
+test.each(Object.entries(EXAMPLES))('the example of %s --help works', async (name, example) => {
+  const pages = [PAGE, join(ROOT, 'docs/operate/install.md')];
+  const found = PRINTED[name]
+    ? await runBlock(SCRIPTS[name]?.(example) ?? example, { cwd: folder, env: environment })
+    : (await Promise.all(pages.map(shellBlocksOf))).join();
+  expect(found).toMatch(PRINTED[name] ?? example);
 });
 
 test('C5: describe leaves out the columns that the Vault does not name', async () => {

@@ -1,8 +1,8 @@
 {{/* The genesis, parsed; fails with advice when it is absent or asks for what the values forbid. */}}
 {{- define "scs.genesis" -}}
-{{- if not .Values.genesis }}{{ fail "genesis is required: --set-file genesis=genesis.bin (kubectl symphony genesis build)" }}{{ end -}}
+{{- if not .Values.genesis }}{{ fail "genesis is required: --set-file genesis=genesis.bin (kubectl symphony group genesis build)" }}{{ end -}}
 {{- $g := splitList "\n" .Values.genesis | first | fromJson -}}
-{{- if or (hasKey $g "Error") (not (dig "enclave" "kind" "" $g)) }}{{ fail "genesis is not a genesis file: give the bytes that kubectl symphony genesis build wrote" }}{{ end -}}
+{{- if or (hasKey $g "Error") (not (dig "enclave" "kind" "" $g)) }}{{ fail "genesis is not a genesis file: give the bytes that kubectl symphony group genesis build wrote" }}{{ end -}}
 {{- if and (eq $g.enclave.kind "simulated") (not $g.profile) (not .Values.simulation) }}{{ fail "the genesis says simulated enclaves, which protect nothing from whoever runs the machines. Set simulation=true to accept that, for development only" }}{{ end -}}
 {{- $nodes := or .Values.chain.urls .Values.chain.urlsSecret .Values.chain.url .Values.devnet.enabled -}}
 {{- if and (not $g.chain) (or $nodes .Values.chain.register .Values.chain.apiKeySecret) }}{{ fail "the genesis names no chain. Leave out the values chain and devnet" }}{{ end -}}

@@ -146,7 +146,7 @@ spec:
     - expression: >-
         (oldObject != null && object.spec == oldObject.spec) ||
         object.spec.?amend.?presenter.orValue(request.userInfo.username) == request.userInfo.username
-      messageExpression: "'spec.amend.presenter must be your own user name, ' + request.userInfo.username + '. kubectl symphony amend writes it.'"
+      messageExpression: "'spec.amend.presenter must be your own user name, ' + request.userInfo.username + '. kubectl symphony group amend writes it.'"
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

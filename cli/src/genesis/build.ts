@@ -108,11 +108,11 @@ const checkSources = (
     throw invalidGenesis(`policy.enclave.sources names a commit for ${stray}, which the policy does not allow.`);
   if (kind === 'simulated' && more.allowHostData)
     throw invalidGenesis(
-      '--allow names host data, which simulated enclaves lack. Run kubectl symphony measure without --policy.',
+      '--allow names host data, which simulated enclaves lack. Run kubectl symphony group measure without --policy.',
     );
   if (kind === 'hardware' && more.allow?.some(({ source }) => source))
     throw invalidGenesis(
-      'On hardware no measurement comes from the images. Run kubectl symphony measure with --policy or --initdata.',
+      'On hardware no measurement comes from the images. Run kubectl symphony group measure with --policy or --initdata.',
     );
 };
 

@@ -135,7 +135,7 @@ export const readChanges = (yaml: ParsedYaml): ParsedCatalogueChanges => {
 };
 
 export const CATALOGUE_OPTION = {
-  catalogue: { value: 'FILE', help: 'try a table file, a change as "propose -f" takes it, or a whole catalogue' },
+  catalogue: { value: 'FILE', help: 'try a table file, a change as "group propose -f" takes it, or a whole catalogue' },
 } satisfies Options;
 
 /**

@@ -88,7 +88,7 @@ export const commandOf = (file: ApprovalFile, genesis: Genesis): Approved => {
   if (file.approvals.length < 2)
     throw new ScsError(
       'ApprovalsMissing',
-      'Two different masters must approve. Have another one run kubectl symphony approve on this file.',
+      'Two different masters must approve. Have another one run kubectl symphony masters approve on this file.',
     );
   return Command.parse(file) as Approved;
 };

@@ -59,6 +59,9 @@ export const proposalLines = (object: ProposalObject): readonly string[] => {
       ...uncounted.map(({ key, message }) => `key ${key.slice(0, 8)} is not counted: ${message}`),
     ]),
     ...field('state', [status ? `${status.state}: ${status.message}` : 'the masters have not looked at it yet']),
-    ...field('to vote', digest ? [`kubectl symphony vote ${metadata.name} yes --keys FOLDER --digest ${digest}`] : []),
+    ...field(
+      'to vote',
+      digest ? [`kubectl symphony group vote ${metadata.name} yes --keys FOLDER --digest ${digest}`] : [],
+    ),
   ];
 };

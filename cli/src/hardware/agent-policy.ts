@@ -9,7 +9,8 @@ import { ScsError } from '@scs/client/core';
 import { GUEST_CONTAINERS, GUEST_USER, OPEN_VARIABLES, type ContainerName } from './guest-pod.ts';
 
 export const refusal = (message: string): ScsError => new ScsError('InitdataInvalid', message);
-const ADVICE = 'Run genpolicy in the folder that kubectl symphony attest prepare writes (docs/operate/hardware.md).';
+const ADVICE =
+  'Run genpolicy in the folder that kubectl symphony group attest prepare writes (docs/operate/hardware.md).';
 /** Kata's sample policies have these rules. Each lets the host run its own program in the guest. */
 const UNSAFE_RULE =
   /^\s*default\s+(AllowRequestsFailingPolicy|CreateContainerRequest|ExecProcessRequest|SetPolicyRequest)\s*:?=\s*true/m;

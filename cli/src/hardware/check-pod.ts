@@ -15,7 +15,7 @@ const checkForPeerPods = (text: string, path: string): void => {
   const lacking = ['aa.toml', ...annotations].find((name) => !text.includes(`"${name}"`));
   if (lacking)
     throw refusal(
-      `${path} lacks ${lacking}, which a peer pod needs. Make policy and initdata again, from kubectl symphony attest prepare on.`,
+      `${path} lacks ${lacking}, which a peer pod needs. Make policy and initdata again, from kubectl symphony group attest prepare on.`,
     );
 };
 

@@ -106,7 +106,9 @@ export const hostDataOf = async (path: string): Promise<string> => {
   const text = bytes.toString();
   const algorithm = /^\s*algorithm\s*=\s*["'](sha256|sha384|sha512)["']/m.exec(text.split(/^\s*\[/m)[0]!)?.[1];
   if (!algorithm)
-    throw refusal(`${path} is no initdata: it names no algorithm. Make it with kubectl symphony attest initdata.`);
+    throw refusal(
+      `${path} is no initdata: it names no algorithm. Make it with kubectl symphony group attest initdata.`,
+    );
   checkAnyPolicy(text, path);
   return hash(algorithm, bytes, 'hex').slice(0, 64);
 };

@@ -44,7 +44,7 @@ export const proposeNewKey = async (
     change,
   });
   invocation.out(`Proposal ${metadata.name} asks for the new key. First the operator, and then each owner of a Vault, runs:
-  kubectl symphony admit ${name}=${address}
+  kubectl symphony group admit ${name}=${address}
   ${acceptKeyCommand(name, address)}`);
 };
 

@@ -91,7 +91,7 @@ export const readAccount = async (ledger: Ledger, address: string): Promise<Acco
 const stakeText = ({ bonded, since, unbonding, ripensAt, offences, expelled }: StakeOutput): string =>
   [
     `${bonded} SYM bonded${since ? ` since ${since}` : ''}`,
-    ...(ripensAt ? [`${unbonding} SYM unbonding, ripe at ${ripensAt}`] : []),
+    ...(ripensAt ? [`${unbonding} SYM unbonding, to be collected from ${ripensAt}`] : []),
     ...(offences > 0 ? [`${offences} ${offences === 1 ? 'offence' : 'offences'}`] : []),
     ...(expelled ? ['expelled'] : []),
   ].join('; ');
@@ -104,7 +104,7 @@ export const accountLines = (view: AccountOutput, locked?: string): string[] =>
     ...(locked === undefined ? [] : [['locked', locked]]),
     [
       'withdrawing',
-      `${view.withdrawing} SYM${view.ripensAt ? `, ripe at ${view.ripensAt}, unless unused by ${view.expiresAt}` : ''}`,
+      `${view.withdrawing} SYM${view.ripensAt ? `, to be collected from ${view.ripensAt} until ${view.expiresAt}` : ''}`,
     ],
     ['debt', `${view.debt} SYM`],
     ['claimable', `${view.claimable} SYM`],

@@ -3,6 +3,7 @@ import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
 import type { AskOptions } from '@scs/client';
 import type { SettingName, Settings } from '@scs/client/core';
 import { UsageError } from '@scs/client/errors';
+import { groupedOptions } from './option-groups.ts';
 
 /** Yields the lines that the user types. `prompt` gives the text before each. */
 export type Terminal = (prompt: () => string) => AsyncIterable<string>;
@@ -58,6 +59,8 @@ export interface Option {
   /** The value's name in the help, such as FILE. An option without one is a flag. */
   readonly value?: string;
   readonly default?: string;
+  /** Its name in earlier releases, which keeps working. */
+  readonly formerly?: string;
   readonly help: string;
 }
 /** Options by their long names, in the order of the help. */
@@ -97,13 +100,17 @@ export const spellingOf = (name: string, { short, value }: Option): string =>
 
 const HELP_COLUMN = 24;
 
+export const meaningOf = ({ help, formerly }: Option): string =>
+  formerly ? `${help}\n(formerly --${formerly})` : help;
+
+const optionHelp = ([name, option]: readonly [string, Option]): string =>
+  `  ${spellingOf(name, option)} `.padEnd(HELP_COLUMN) +
+  meaningOf(option).replaceAll('\n', `\n${' '.repeat(HELP_COLUMN)}`);
+
 export const optionsHelp = (options: Options): string =>
-  Object.entries(options)
-    .map(([name, option]) => {
-      const spelling = `  ${spellingOf(name, option)} `.padEnd(HELP_COLUMN);
-      return spelling + option.help.replaceAll('\n', `\n${' '.repeat(HELP_COLUMN)}`);
-    })
-    .join('\n');
+  groupedOptions(Object.entries(options))
+    .map(({ heading, members }) => [...(heading ? [`${heading}:`] : []), ...members.map(optionHelp)].join('\n'))
+    .join('\n\n');
 
 export const withHelp = (command: Omit<CliCommand, 'help'>): CliCommand => {
   const { usage, about, options, footer } = command;
@@ -123,13 +130,11 @@ export const lacking = <Text extends string, Flag extends string, Absent extends
 
 const parserOptions = (options: Options): ParseArgsOptionsConfig => {
   const config: ParseArgsOptionsConfig = {};
-  for (const [name, { short, value, default: preset }] of Object.entries(options))
-    config[name] = {
-      type: value ? 'string' : 'boolean',
-      multiple: true,
-      ...(short && { short }),
-      ...(preset && { default: [preset] }),
-    };
+  for (const [name, { short, value, default: preset, formerly }] of Object.entries(options)) {
+    const kind = { type: value ? 'string' : 'boolean', multiple: true } as const;
+    config[name] = { ...kind, ...(short && { short }), ...(preset && { default: [preset] }) };
+    if (formerly) config[formerly] = kind;
+  }
   return config;
 };
 
@@ -141,7 +146,10 @@ export const invoke = async (command: NamedCommand, args: readonly string[], aro
   const { values, positionals } = await parse(command, args);
   const surplus = positionals[command.arguments ?? 0];
   if (surplus !== undefined) wrong(command, `Unexpected argument '${surplus}'.`);
-  const given = (name: string) => [values[name]].flat();
+  const given = (name: string) => {
+    const option = command.options[name];
+    return option ? [values[name], option.formerly && values[option.formerly]].flat() : [];
+  };
   const texts = (name: string): string[] => given(name).filter((value) => typeof value === 'string');
   const text = (name: string): string | undefined => texts(name).at(-1);
   const { environment, ...io } = around;

@@ -3,7 +3,7 @@
  * script, so pressing tab starts no Node. It prints one candidate per line, and finally `:4` for
  * "no files" or `:0` for "files".
  */
-import type { LoadedCommand } from './listed-command.ts';
+import { spellingsOf, type LoadedCommand } from './listed-command.ts';
 
 export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 const offer = (candidates: readonly string[]): string => `offer ${candidates.map(quoted).join(' ')}`;
@@ -15,7 +15,7 @@ const wordsAfter = (commands: readonly LoadedCommand[], start: readonly string[]
   );
   return [...Map.groupBy(below, ({ words }) => words[start.length]!)].map(([word, of]) => {
     const whole = of.find(({ words }) => words.length === start.length + 1);
-    return `${word}\t${whole?.summary ?? of.map(({ words }) => words.at(-1)).join(', ')}`;
+    return `${word}\t${whole?.summary ?? [...new Set(of.map(({ words }) => words[start.length + 1]))].join(', ')}`;
   });
 };
 
@@ -36,14 +36,16 @@ const caseOf = (commands: readonly LoadedCommand[], command: LoadedCommand): str
   const valued = options.flatMap(([name, { value, short }]) =>
     value ? [`--${name}`, ...(short ? [`-${short}`] : [])] : [],
   );
-  return `  '${command.words.join(' ')} '*)
+  const patterns = spellingsOf(command).map((words) => `'${words.join(' ')} '*`);
+  return `  ${patterns.join('|')})
     case $previous in ${['--', ...valued].join('|')}) files ;; esac
     case $current in -*) ${offer([...options.map(([name]) => `--${name}`), '--help'])} ;; esac
     ${argumentsOf(commands, command)} ;;`;
 };
 
 export const completer = (commands: readonly LoadedCommand[]): string => {
-  const groups = new Set(commands.flatMap(({ words }) => (words.length > 1 ? [words[0]!] : [])));
+  const nouns = new Set(commands.flatMap(({ words }) => (words.length > 1 ? [words.slice(0, -1).join(' ')] : [])));
+  for (const { words } of commands) nouns.delete(words.join(' '));
   const longestFirst = commands.toSorted((a, b) => b.words.length - a.words.length);
   return `#!/bin/sh
 # Written by kubectl symphony completion.
@@ -67,8 +69,8 @@ objects() {
 case $previous in -n|--namespace) objects namespaces ;; esac
 case $typed in
   ''|'help ') ${offer(wordsAfter(commands, []))} ;;
+${[...nouns].map((noun) => `  '${noun} ') ${offer(wordsAfter(commands, noun.split(' ')))} ;;`).join('\n')}
 ${longestFirst.map((command) => caseOf(commands, command)).join('\n')}
-${[...groups].map((word) => `  '${word} ') ${offer(wordsAfter(commands, [word]))} ;;`).join('\n')}
 esac
 offer`;
 };

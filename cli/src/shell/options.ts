@@ -18,7 +18,7 @@ export const VAULT_OPTIONS = {
 export const GENESIS_OPTIONS = {
   genesis: {
     value: 'FILE',
-    help: "genesis file (or $SCS_GENESIS). Without it the cluster's ConfigMap scs-genesis is believed.",
+    help: 'genesis file (or $SCS_GENESIS; default: the ConfigMap scs-genesis, which you must trust)',
   },
   'system-namespace': { value: 'NS', default: 'scs', help: 'namespace of the masters (default: scs)' },
 } satisfies Options;

@@ -1,29 +1,33 @@
 /** The help's lists of commands, by who needs them. */
-import { commandLists } from '../commands/index.ts';
+import { commandLists, commands } from '../commands/index.ts';
 import type { ListedCommand } from './listed-command.ts';
 
-const listed = (shows: (command: ListedCommand) => boolean, lastLine: string): string => {
-  const lists = commandLists
-    .map(({ heading, commands }) => ({ heading, commands: commands.filter(shows) }))
-    .filter(({ commands }) => commands.length > 0);
-  const width = Math.max(...lists.flatMap(({ commands }) => commands.map(({ words }) => words.join(' ').length)));
-  return [
-    "kubectl symphony: use each other's private data without seeing it.",
-    '',
-    ...lists.flatMap(({ heading, commands }) => [
-      `${heading}:`,
-      ...commands.map(({ words, summary }) => `  ${words.join(' ').padEnd(width)}  ${summary}`),
-    ]),
-    '',
-    lastLine,
-  ].join('\n');
+const TITLE = "kubectl symphony: use each other's private data without seeing it.";
+const MORE = 'kubectl symphony COMMAND --help says more of each.';
+
+const nameOf = ({ words }: ListedCommand): string => words.join(' ');
+
+const listsOf = (shown: readonly ListedCommand[]): string => {
+  const width = Math.max(...shown.map((command) => nameOf(command).length));
+  const lineOf = (command: ListedCommand): string => `  ${nameOf(command).padEnd(width)}  ${command.summary}`;
+  return commandLists
+    .flatMap((list) => {
+      const lines = list.commands.filter((command) => shown.includes(command)).map(lineOf);
+      return lines.length > 0 ? [`${list.heading}:`, ...lines] : [];
+    })
+    .join('\n');
 };
 
-export const commonOverview = (): string =>
-  listed(
-    ({ common }) => common === true,
-    'kubectl symphony help --all lists all commands, and COMMAND --help explains one.',
-  );
+export const commonOverview = (): string => `${TITLE}
+${listsOf(commands.filter(({ common }) => common))}
 
-export const overview = (commands: readonly ListedCommand[]): string =>
-  listed((command) => commands.includes(command), 'kubectl symphony COMMAND --help says more of each.');
+kubectl symphony help --all lists all commands, and COMMAND --help explains one.`;
+
+export const overview = (shown: readonly ListedCommand[]): string => `${listsOf(shown)}\n\n${MORE}`;
+
+export const fullOverview = (): string => {
+  const older = commands.flatMap((command) =>
+    (command.formerly ?? []).map((spelling) => `  ${spelling.padEnd(18)}is now ${nameOf(command)}`),
+  );
+  return [TITLE, listsOf(commands), ['Older spellings, which still work:', ...older].join('\n'), MORE].join('\n\n');
+};

@@ -14,7 +14,10 @@ describe('help', () => {
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
   });
   test.each(['help', '--help'])('%s --all names every command once', async (word) => {
-    const lines = (await symphony([word, '--all'])).out.split('\n').filter((line) => line.startsWith('  '));
+    const lines = (await symphony([word, '--all'])).out
+      .split('Older spellings')[0]!
+      .split('\n')
+      .filter((line) => line.startsWith('  '));
     const names = commands.map(({ words }) => words.join(' '));
     expect(lines.map((line) => line.trim().replace(/ +/g, ' '))).toEqual(
       commands.map(({ summary }, i) => `${names[i]} ${summary}`),
@@ -40,6 +43,26 @@ describe('help', () => {
       expect(command.help.trimEnd()).toBe(command.help);
     },
   );
+  test('every older spelling is listed, and leads to its command', async () => {
+    const { out } = await symphony(['help', '--all']);
+    const listed = [...out.matchAll(/^ {2}(.+?) +is now (.+)$/gm)];
+    expect(listed.map(([, older]) => older)).toEqual(commands.flatMap(({ formerly = [] }) => formerly));
+    for (const [, older, name] of listed)
+      expect((await symphony([...older!.split(' '), '--qqq'])).err).toContain(`See kubectl symphony ${name} --help`);
+  });
+  test('each common command shows an example', async () => {
+    for (const { words } of commands.filter(({ common }) => common))
+      expect((await symphony(['help', ...words])).out).toContain(`Example:\n  kubectl symphony ${words.join(' ')}`);
+  });
+  test.each([
+    ['sql --help', /^Options:\n {2}-f.*^Budget and precision:\n {2}--within.*^Group and cluster:$/ms],
+    ['account --help', /^kubectl symphony account \[ADDRESS].*^ {2}account deposit /ms],
+    ['masters recover --help', /^For operators of a group:\n {2}masters recover claim /],
+    ['masters recover', /^There is no command "masters recover".*masters recover claim/s],
+  ])('%s', async (typed, printed) => {
+    const { out, err } = await symphony(typed.split(' '));
+    expect(out + err).toMatch(printed);
+  });
   test('a group of commands by its first word', async () => {
     const { code, out } = await symphony(['genesis', '--help']);
     expect([code, out.includes('genesis build'), out.includes('genesis show'), out.includes('keygen')]).toEqual([
@@ -61,10 +84,13 @@ describe('wrong usage: exit code 2 and a way on', () => {
     [['genesis'], 'There is no command "genesis".'],
     [
       ['genesis', 'build', '--shape', 'x'],
-      "Unknown option '--shape'. See kubectl symphony genesis build --help. (Usage)",
+      "Unknown option '--shape'. See kubectl symphony group genesis build --help. (Usage)",
     ],
-    [['genesis', 'build', '--out'], 'argument missing. See kubectl symphony genesis build --help. (Usage)'],
-    [['genesis', 'build', '--out', 'x'], '--file is required. See kubectl symphony genesis build --help. (Usage)'],
+    [['genesis', 'build', '--out'], 'argument missing. See kubectl symphony group genesis build --help. (Usage)'],
+    [
+      ['genesis', 'build', '--out', 'x'],
+      '--file is required. See kubectl symphony group genesis build --help. (Usage)',
+    ],
     [['submit', 'task.yaml'], "Unexpected argument 'task.yaml'. See kubectl symphony submit --help. (Usage)"],
     [
       ['keygen'],
@@ -77,7 +103,7 @@ describe('wrong usage: exit code 2 and a way on', () => {
     [['result', 'task/'], 'Which task? Give task/NAME. (Usage)'],
     [['status', 'task/UPPER'], "UPPER is not a task's name. (Usage)"],
     [['verify', 'task/x', '-o', 'yaml'], '-o takes text, json, not yaml. (Usage)'],
-    [['fund'], 'How much? kubectl symphony fund AMOUNT, in SYM. (Usage)'],
+    [['fund'], 'How much? kubectl symphony account deposit AMOUNT, in SYM. (Usage)'],
     [['claim', '5'], "Unexpected argument '5'."],
     [['resolve', '-f', 'x', '--vaults', 'big'], '--vaults takes size bands, one a Vault, such as 1,1,2. (Usage)'],
     [['sign', '-f', 'x', '--keys', 'y', '--valid-for', '1.5'], '--valid-for takes 1 to 86400 seconds. (Usage)'],
@@ -115,7 +141,7 @@ describe('what the user can fix: exit code 1', () => {
 const options = {
   file: { short: 'f', value: 'FILE', help: 'a file, unlike\n--wrapped TEXT' },
   watch: { short: 'w', help: 'Flags take no value' },
-  days: { value: 'N', default: '7', help: 'a number' },
+  days: { value: 'N', default: '7', formerly: 'nights', help: 'a number' },
   output: outputOption('text or json'),
 };
 type Given = InvocationOf<typeof options>;
@@ -134,6 +160,7 @@ const around = (out: string[]) => ({
 });
 test.each([
   [[], [undefined, [], false, '7', 'text']],
+  [['--nights=3'], [undefined, [], false, '3', 'text']],
   [
     ['-wf', 'a', '--file=b', '--days=', '-o', 'json'],
     ['b', ['a', 'b'], true, '', 'json'],
@@ -163,6 +190,7 @@ test('the help follows from the declaration', () => {
                         --wrapped TEXT
   -w, --watch           Flags take no value
   --days N              a number
+                        (formerly --nights)
   -o, --output FORMAT   text or json`);
 });
 test('a command can call only code whose options it declares', () => {

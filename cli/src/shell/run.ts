@@ -4,9 +4,10 @@
  */
 import { ScsError, UsageError } from '@scs/client/errors';
 import { commands } from '../commands/index.ts';
+import { EXAMPLES } from '../commands/lists/examples.ts';
 import { invoke, printable, type ProcessIo } from './command.ts';
-import type { ListedCommand } from './listed-command.ts';
-import { commonOverview, overview } from './overview.ts';
+import { spellingsOf, type ListedCommand } from './listed-command.ts';
+import { commonOverview, fullOverview, overview } from './overview.ts';
 
 const HELP = new Set(['help', '--help', '-h']);
 const asksForHelp = (args: readonly string[]): boolean => {
@@ -15,9 +16,15 @@ const asksForHelp = (args: readonly string[]): boolean => {
 };
 const startsWith = (words: readonly string[], start: readonly string[]): boolean =>
   start.every((word, i) => words[i] === word);
+const spellings = commands.flatMap((listed) => spellingsOf(listed).map((words) => ({ words, listed })));
 /** Picks the longest match, so that `keygen secrets` does not run `keygen`. */
-const find = (args: readonly string[]): ListedCommand | undefined =>
-  commands.filter((c) => startsWith(args, c.words)).toSorted((a, b) => b.words.length - a.words.length)[0];
+const find = (args: readonly string[]): (typeof spellings)[number] | undefined =>
+  spellings.filter(({ words }) => startsWith(args, words)).toSorted((a, b) => b.words.length - a.words.length)[0];
+const commandsBelow = (start: readonly string[]): ListedCommand[] =>
+  spellings.filter(({ words }) => words.length > start.length && startsWith(words, start)).map(({ listed }) => listed);
+/** `masters recover` is such a noun, and no call of `masters` with an argument. */
+const isNoun = (args: readonly string[], length: number): boolean =>
+  args.length >= length && commandsBelow(args.slice(0, length)).length > 0;
 
 /**
  * Returns the exit code: 0 for success, 1 for a problem that the user can fix, 2 for wrong usage,
@@ -36,32 +43,46 @@ export const run = async (args: readonly string[], around: ProcessIo): Promise<n
 const dispatch = async (args: readonly string[], io: ProcessIo): Promise<number> => {
   const [first = 'help', ...others] = args;
   if (HELP.has(first)) return help(others, io);
-  const listed = find(first === '--version' ? ['version'] : args);
-  if (!listed) return asksForHelp(args) ? help(args, io) : unknown(args, io);
-  const rest = args.slice(listed.words.length);
+  const found = find(first === '--version' ? ['version'] : args);
+  if (!found || isNoun(args, found.words.length + 1)) return asksForHelp(args) ? help(args, io) : unknown(args, io);
+  const { listed } = found;
+  const rest = args.slice(found.words.length);
   if (asksForHelp(rest)) return help(listed.words, io);
   await invoke({ words: listed.words, ...(await listed.load()) }, rest, io);
   return 0;
 };
 
+const helpOf = async ({ words, load }: ListedCommand): Promise<string> => {
+  const example = EXAMPLES[words.join(' ')];
+  const { help: text } = await load();
+  return example ? `${text}\n\nExample:\n${example.replaceAll(/^/gm, '  ')}` : text;
+};
+
 const help = async (args: readonly string[], io: ProcessIo): Promise<number> => {
   const words = args.filter((arg) => !HELP.has(arg) && arg !== '--all');
-  const exact = find(words);
-  const group = commands.filter((c) => startsWith(c.words, words));
-  if (!exact && group.length === 0) return unknown(words, io);
-  if (exact) io.out((await exact.load()).help);
-  else io.out(words.length > 0 || args.includes('--all') ? overview(group) : commonOverview());
+  if (words.length === 0) {
+    io.out(args.includes('--all') ? fullOverview() : commonOverview());
+    return 0;
+  }
+  const found = find(words);
+  const below = commandsBelow(words);
+  const parts = [
+    ...(found && !isNoun(words, found.words.length + 1) ? [await helpOf(found.listed)] : []),
+    ...(below.length > 0 ? [overview(below)] : []),
+  ];
+  if (parts.length === 0) return unknown(words, io);
+  io.out(parts.join('\n\n'));
   return 0;
 };
 const unknown = async (args: readonly string[], { err }: ProcessIo): Promise<number> => {
   const { nearestCommand } = await import('./suggestion.ts');
-  const meant = nearestCommand(
-    args,
-    commands.map(({ words }) => words),
-  );
-  const group = commands.filter(({ words }) => words[0] === args[0]);
+  const nouns = [1, 2].filter((length) => isNoun(args, length)).length;
+  const known = spellings.map(({ words }) => words);
+  const near = nouns < 2 ? nearestCommand(args, known) : undefined;
+  const meant = spellings.find(({ words }) => words.join(' ') === near)?.listed.words.join(' ') ?? near;
+  const group = nouns > 0 ? commandsBelow(args.slice(0, nouns)) : [];
   const choices = group.length > 0 ? `\n\n${overview(group)}` : ' kubectl symphony help --all lists them all.';
-  const typed = args.slice(0, group.length > 0 ? 2 : 1).join(' ');
+  const typed = args.slice(0, nouns + 1).join(' ');
   err(`There is no command "${typed}".${meant ? ` Did you mean "kubectl symphony ${meant}"?` : choices}`);
   return 2;
 };

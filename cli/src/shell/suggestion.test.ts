@@ -4,6 +4,7 @@ import { symphony } from '../testing/cli.ts';
 test.each([
   ['stauts task/x', '"kubectl symphony status"'],
   ['results', '"kubectl symphony result"'],
+  ['depsoit 5', '"kubectl symphony account deposit"'],
   ['list', '"kubectl symphony status"'],
   ['valut imprts x', '"kubectl symphony vault imports"'],
   ['vault rotate x', '"kubectl symphony vault rotate-key"'],

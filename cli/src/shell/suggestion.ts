@@ -29,7 +29,7 @@ export const nearestCommand = (
   const withoutGroup = firsts.includes(first) ? undefined : commands.find((words) => words[1] === first);
   if (withoutGroup && !FOREIGN_COMMANDS.has(first)) return withoutGroup.join(' ');
   const group = FOREIGN_COMMANDS.get(first) ?? nearestWord(first, firsts);
-  const verbs = commands.flatMap((words) => (words[0] === group ? words.slice(1) : []));
+  const verbs = commands.flatMap((words) => (words[0] === group ? words.slice(1, 2) : []));
   const verb = nearestWord(second, verbs);
   if (verb !== undefined) return `${group} ${verb}`;
   return group === first ? undefined : group;

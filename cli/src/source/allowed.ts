@@ -9,7 +9,7 @@ export type AllowedBuilds = Pick<ChangeOf<'policy'>, 'allow' | 'allowHostData'>;
 export const ALLOW_OPTION = {
   allow: {
     value: 'HEX[=COMMIT]',
-    help: 'a measurement or host data with its commit, as kubectl symphony measure prints it; repeatable',
+    help: 'a measurement or host data with its commit, as kubectl symphony group measure prints it; repeatable',
   },
 } satisfies Options;
 export const COMMIT = /^(?:[0-9a-f]{40}|[0-9a-f]{64})$/;

@@ -20,7 +20,7 @@ const WORDS = {
   ],
   hostData: [
     'host data',
-    "The policy also needs the measurement of Kata's firmware and kernel, which kubectl symphony attest check prints.",
+    "The policy also needs the measurement of Kata's firmware and kernel, which kubectl symphony group attest check prints.",
   ],
 } as const;
 

@@ -89,7 +89,7 @@ export const percentOption = <Name extends string>(
 export const QUESTIONS_OPTION = {
   questions: {
     value: 'N',
-    help: 'how many questions the budget that is left must serve; one takes at most four even shares',
+    help: 'how many questions the budget that is left must serve; each spends at most 4/N of it',
   },
 } satisfies Options;
 export const MANIFEST_ACCURACY_OPTIONS = {

@@ -40,14 +40,14 @@ const sentences: Readonly<Record<string, (h: AccountEvent) => string>> = {
   Deposited: (h) =>
     `move ${h.amount} SYM into the escrow${h.repaid === '0' ? '' : `, of it ${h.repaid} to repay the debt`}`,
   WithdrawalRequested: (h) =>
-    `ask ${h.amount} SYM back from the escrow: ripe at ${h.ripensAt}, unless unused by ${h.expiresAt}`,
+    `ask ${h.amount} SYM back from the escrow: to be collected from ${h.ripensAt} until ${h.expiresAt}`,
   WithdrawalCancelled: () => 'end the withdrawal; its amount is lockable again',
   Withdrawn: (h) => `pay ${h.amount} SYM out of the escrow`,
   RewardClaimed: (h) => `pay ${h.amount} SYM of rewards`,
   DividendClaimed: (h) =>
     `pay ${h.amount} SYM of dividends${h.withheld === '0' ? '' : `; ${h.withheld} SYM go to the treasury, for want of a stake as producer`}`,
   Staked: (h) => `bond ${h.amount} SYM as ${h.role}`,
-  UnbondRequested: (h) => `unbond ${h.amount} SYM as ${h.role}: ripe at ${h.ripensAt}`,
+  UnbondRequested: (h) => `unbond ${h.amount} SYM as ${h.role}: to be collected from ${h.ripensAt}`,
   UnbondCancelled: (h) => `bond again what was unbonding as ${h.role}, counted as from now`,
   Unstaked: (h) => `pay out ${h.amount} SYM that were bonded as ${h.role}`,
 };

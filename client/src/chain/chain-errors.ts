@@ -18,13 +18,13 @@ export const abortAdvice: Readonly<Record<string, string>> = {
   'escrow::EscrowInsufficient':
     'The escrow holds less than that. See kubectl symphony account, and ask for at most what escrow says.',
   'escrow::WithdrawalPending':
-    'A withdrawal is under way: collect it when it is ripe (kubectl symphony withdraw), or end it with --cancel and ask again.',
+    'A withdrawal is under way: collect it after its delay (kubectl symphony account withdraw), or end it with --cancel and ask again.',
   'escrow::NoWithdrawal':
-    'No withdrawal is under way: none was asked for, it expired unused, or settled tasks took all of it. Ask with kubectl symphony withdraw AMOUNT.',
+    'No withdrawal is under way: none was asked for, it expired unused, or settled tasks took all of it. Ask with kubectl symphony account withdraw AMOUNT.',
   'escrow::WithdrawalNotRipe':
-    'The withdrawal is not ripe yet. kubectl symphony account shows ripensAt; collect it between that and expiresAt.',
+    'The delay of the withdrawal has not ended. kubectl symphony account shows ripensAt; collect it between that and expiresAt.',
   'rewards::NothingToClaim':
-    'There is nothing to claim. Rewards come with settled batches; see kubectl symphony rewards.',
+    'There is nothing to claim. Rewards come with settled batches; see kubectl symphony account rewards.',
   'rewards::NotFundedYet':
     'What you earned is owed but not funded yet. Try again after the next settlement, or when a debtor has paid in.',
   'staking::ZeroAmount': 'An amount of nothing moves nothing. Give an amount above 0.',
@@ -33,17 +33,17 @@ export const abortAdvice: Readonly<Record<string, string>> = {
   'staking::Expelled': 'This account lost stake and membership in this role, for good: it cannot bond again.',
   'staking::StakeInsufficient': 'Less is bonded in this role than that. See kubectl symphony account.',
   'staking::UnbondPending':
-    'An unbonding is under way: collect it when it is ripe (kubectl symphony unstake), or end it with --cancel and ask again.',
-  'staking::NoUnbond': 'Nothing is unbonding in this role. Ask with kubectl symphony unstake AMOUNT.',
-  'staking::UnbondNotRipe': 'What is unbonding is not ripe yet. kubectl symphony account shows when.',
+    'An unbonding is under way: collect it after its delay (kubectl symphony account unstake), or end it with --cancel and ask again.',
+  'staking::NoUnbond': 'Nothing is unbonding in this role. Ask with kubectl symphony account unstake AMOUNT.',
+  'staking::UnbondNotRipe': 'The delay of the unbonding has not ended. kubectl symphony account shows when.',
   'staking::BadSignature':
     "The master's key did not sign for this account, or the genesis is another group's. Give that master's --master-keys and the group's --genesis.",
-  'staking::UnknownMaster': 'That key is no master of the current committee. See kubectl symphony genesis show.',
+  'staking::UnknownMaster': 'That key is no master of the current committee. See kubectl symphony group genesis show.',
   'staking::MasterTaken': 'Another account bonds for this master already; it stays so for good.',
   'dividends::UnknownRoot':
     'No such root is published yet. Wait until the masters publish it, or fetch the proofs again from the Vault.',
   'dividends::AlreadyClaimed':
-    'One of these dividends is claimed already. kubectl symphony rewards --dividends FILE shows which.',
+    'One of these dividends is claimed already. kubectl symphony account rewards --dividends FILE shows which.',
   'dividends::PathMismatch':
     "A proof does not fit its root: it is another account's, or the file is not as the Vault wrote it. Fetch it again.",
   'dividends::AboveTotal':

@@ -205,7 +205,7 @@ export const signLink = (genesis: Genesis, link: RecoveryLink, seed: string): Re
   return { ...link, signatures: all.toSorted((a, b) => a.key - b.key) };
 };
 
-const UNSIGNED = 'Two of the three recovery keys must sign the claim first: kubectl symphony recover sign.';
+const UNSIGNED = 'Two of the three recovery keys must sign the claim first: kubectl symphony masters recover sign.';
 
 /** The call that opens the recovery. Throws ScsError unless two recovery keys signed. */
 export const openCall = (genesis: Genesis, { claim, signatures }: RecoveryLink): ContractCall => {
@@ -235,7 +235,7 @@ export const appendCompletedRecovery = (
   const { generation, keys } = link.claim;
   if (status.generation !== generation || keys.some((key, i) => key !== status.keys[i]))
     invalid(
-      `The chain is in generation ${status.generation}, not yet in this recovery's: kubectl symphony recover status says what it waits for.`,
+      `The chain is in generation ${status.generation}, not yet in this recovery's: kubectl symphony masters recover status says what it waits for.`,
     );
   // An earlier claim, since replaced or cancelled, may have named the same masters at another
   // height.

@@ -89,7 +89,7 @@ const awaitMessage = async <T>(
         return read(decodeCanonical(await open(keys.sealPrivateKey(), 'slice-output', unpackSealed(blob), aad)));
     } catch (error) {
       if (!signal.aborted)
-        log.warn({ code: errorCode(error), vault }, "a slice's letter could not be taken; asking again");
+        log.warn({ code: errorCode(error), vault }, "could not read a slice's message; asking again");
     }
     await backOff(failures, { clock, capMs: 500 }, signal);
   }

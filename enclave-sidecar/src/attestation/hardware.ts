@@ -95,7 +95,7 @@ export const THIS_GUEST: Pick<GuestMachine, 'openEntry' | 'agent'> = {
   agent: 'http://127.0.0.1:8006',
 };
 
-/** Returns the evidence as the guest gives it, for `kubectl symphony attest check`. */
+/** Returns the evidence as the guest gives it, for `kubectl symphony group attest check`. */
 export const rawEvidence = async (
   { openEntry, agent }: Pick<GuestMachine, 'openEntry' | 'agent'>,
   data: Uint8Array,

@@ -90,7 +90,7 @@ export const checkAgentKey = async (
   if (!(await masters.getLeaf('meta/', { signal }))) return { requeueAfterMs: SOON_MS };
   if ((await readRecord(masters, 'agent', address, { signal }))?.key !== key)
     warn(
-      `The masters refuse what this agent signs: its enterprise appointed another key than ${key}, or none. Run kubectl symphony agent appoint.`,
+      `The masters refuse what this agent signs: its enterprise appointed another key than ${key}, or none. Run kubectl symphony group appoint-agent.`,
     );
   return { requeueAfterMs: RECHECK_MS };
 };

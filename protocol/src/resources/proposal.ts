@@ -16,7 +16,7 @@ export const ProposalSpec = z.object({
   reason: z.string().min(1).max(500).describe('Why the group should make the change.'),
   change: z.object({ kind: z.string().max(40).describe('Kind of change, such as policy or catalogue.') }).meta({
     description:
-      'The proposed change. kubectl symphony propose --help has the fields of each kind; the masters check them.',
+      'The proposed change. kubectl symphony group propose --help has the fields of each kind; the masters check them.',
     'x-kubernetes-preserve-unknown-fields': true,
   }),
   votes: z
@@ -30,7 +30,9 @@ export const ProposalSpec = z.object({
     )
     .max(8)
     .optional()
-    .describe('Votes on their way to the log, as kubectl symphony vote adds them. Removing one takes nothing back.'),
+    .describe(
+      'Votes on their way to the log, as kubectl symphony group vote adds them. Removing one takes nothing back.',
+    ),
 });
 export type ProposalSpec = z.infer<typeof ProposalSpec>;
 

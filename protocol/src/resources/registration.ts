@@ -38,7 +38,7 @@ export const registrationDefinition: Definition = {
   shortNames: ['reg'],
   namespaced: false,
   description:
-    'The statement that an actor signs to register, apply, amend its users or leave (N3, N4). kubectl symphony register, join, amend and leave write it.',
+    'The statement that an actor signs to register, apply, amend its users or leave (N3, N4). kubectl symphony group register, join, amend and leave write it.',
   spec: RegistrationSpec,
   status: RegistrationStatus,
   columns: [

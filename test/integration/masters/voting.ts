@@ -87,7 +87,7 @@ export const votingScenario = (running: () => InProcessGroup): void =>
       await plugin('keygen', 'enterprise', 'elm', '--out', folder);
       await plugin('keygen', 'agent', '--enterprise', at('enterprise-elm'), '--out', folder);
       await expect(apply('roastery')).rejects.toThrow('the masters have rights in namespace roastery');
-      expect(await apply('elm')).toContain('kubectl symphony vote admit-elm-1 yes');
+      expect(await apply('elm')).toContain('kubectl symphony group vote admit-elm-1 yes');
       for (const master of [0, 2]) await vote('admit-elm-1', 'yes', master);
       expect(await isLetIn(0)).toBe(false);
       expect(await plugin('explain', 'policy', '--parameters')).toContain('fees.query.base=1');

@@ -69,25 +69,25 @@ export const tryPartners = async ({ operator, cedar }: Parties, internet: Intern
 kubectl config set-cluster "$(kubectl config get-clusters | tail -1)" --server https://${publicAddress}:6443`);
   await followPage({ operator, cedar }, { until: 'Found the group' });
   const chain = await found(operator);
-  await operator.run(`kubectl symphony invite cedar --chain-url ${chain}/v1 --days unlimited`);
+  await operator.run(`kubectl symphony group invite cedar --chain-url ${chain}/v1 --days unlimited`);
   handOverInvitations({ operator, cedar });
   await cedar.run(`
 kubectl symphony join --invitation cedar.invitation --registry $REGISTRY
 kubectl apply --server-side -f kit/crds -f cedar/secrets.yaml
 helm install scs-enterprise scs-enterprise-*.tgz -n cedar -f cedar/values.yaml --set simulation=true,slices.anyNode=true`);
-  await operator.run('kubectl symphony admit cedar');
+  await operator.run('kubectl symphony group admit cedar');
 
   const address = await addressOf(cedar, 'cedar/keys/enterprise-cedar');
   await openVault(operator, 'alder', 'cedar', await addressOf(operator, 'demo/keys/enterprise-alder'), 1);
   await openVault(cedar, 'cedar', 'alder', address, 101);
   await operator.run(`export SCS_KEYS=demo/keys/submitter-roastery
-kubectl symphony deposit 100 --chain-url ${chain}/v1`);
+kubectl symphony account deposit 100 --chain-url ${chain}/v1`);
   assertCountNear(await operator.run(`kubectl symphony sql -n roastery --epsilon 0.3 "${IN_BOTH}"`), 200, 60);
   await operator.run("kubectl -n roastery wait tasks --all --for='jsonpath={.status.state}=completed' --timeout=5m");
 
   await cedar.run(`
 curl --silent --fail --output /dev/null --json '${JSON.stringify({ address, amount: 1e9 })}' ${chain}/fund
-kubectl symphony claim`);
+kubectl symphony account claim`);
   const { balance } = await cedar.json<{ balance: string }>('kubectl symphony account -o json');
   assert.ok(Number(balance) > 0, 'cedar was not paid');
   await tryPoliciesWithoutProxy(operator, cedar, internet);

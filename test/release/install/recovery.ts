@@ -27,9 +27,9 @@ until [ "$(kubectl symphony masters | grep -c 'LogBehind$')" = 3 ]; do sleep 3; 
   const said = await operator.run(`kubectl -n scs delete rolebinding scs-master-register
 kubectl symphony masters
 kubectl exec -n scs scs-master-0-0 -- /usr/local/bin/node /app/main.mjs log > log
-kubectl symphony recover claim --log log --out recovery.json
-for i in 0 1; do kubectl symphony recover sign -f recovery.json --keys study/keys/recovery-$i --yes; done
-kubectl symphony recover finish -f recovery.json --out genesis-1.bin`);
+kubectl symphony masters recover claim --log log --out recovery.json
+for i in 0 1; do kubectl symphony masters recover sign -f recovery.json --keys study/keys/recovery-$i --yes; done
+kubectl symphony masters recover finish -f recovery.json --out genesis-1.bin`);
   const advice = said.match(/^ {2}(helm|kubectl) .*/gm) ?? [];
   await operator.run([...advice, AWAIT_MASTERS, 'kubectl symphony doctor -n scs'].join('\n'));
 

@@ -205,7 +205,7 @@ export const Earnings = z
         account: Address,
         claims: z.array(z.strictObject({ number: BaseUnits, index: z.int(), amount: BaseUnits, path: z.array(Hex32) })),
       })
-      .meta({ description: 'As a file, what kubectl symphony claim --dividends takes (K6).' }),
+      .meta({ description: 'As a file, what kubectl symphony account claim --dividends takes (K6).' }),
     receipts: z.array(
       z.strictObject({
         epoch: z.int(),

@@ -30,11 +30,11 @@ const revokedKeys = async (files: readonly string[], enterprise: string, newAgen
   return revoked;
 };
 
-export const agentAppoint = defineCommand({
-  usage: 'kubectl symphony agent appoint --keys keys/enterprise-acme --agent keys/agent-acme > agent.json',
+export const groupAppointAgent = defineCommand({
+  usage: 'kubectl symphony group appoint-agent --keys keys/enterprise-acme --agent keys/agent-acme > agent.json',
   about: `The enterprise's key signs which key its agent has. With --genesis this needs no network, so that the enterprise's
-key can stay offline. Anyone brings the statement to the masters (kubectl symphony decide -f agent.json); from then on they refuse
-the agent's key of before.`,
+key can stay offline. Anyone brings the statement to the masters, with kubectl symphony masters decide -f agent.json.
+From then on they refuse the agent's old key.`,
   options: {
     keys: { value: 'FOLDER', help: 'key folder of the enterprise' },
     agent: { value: 'FOLDER', help: 'key folder of the agent (keygen agent), or its public.json' },

@@ -104,9 +104,9 @@ const applicationOf = async (
 };
 
 export const admit = defineCommand({
-  usage: 'kubectl symphony admit NAME[=ADDRESS]...',
+  usage: 'kubectl symphony group admit NAME[=ADDRESS]...',
   about: `Votes for these enterprises with two masters' keys, and closes the epoch, so that they are members at once. Other accepted
-proposals then apply too. Where different people hold the masters' keys, each runs "vote" instead.
+proposals then apply too. Where different people hold the masters' keys, each runs "group vote" instead.
 
 Any invited member can apply under a name that is still free. At a terminal, you confirm the addresses. In a script, give them.
 A submitter's new key is admitted only with its address.`,
@@ -116,7 +116,7 @@ A submitter's new key is admitted only with its address.`,
     const { out, err } = invocation;
     const named = invocation.positionals.map((argument) => argument.split('='));
     if (named.length === 0)
-      throw new UsageError('Whom? Give the names; kubectl symphony proposals lists who has applied.');
+      throw new UsageError('Whom? Give the names; kubectl symphony group proposals lists who has applied.');
     const enact = await enactor(invocation);
     const found = await Promise.all(
       named.map(([name = '', address]) => applicationOf(invocation, name, address?.toLowerCase())),
@@ -170,10 +170,10 @@ const openDismissal = async (invocation: Invocation, { spec }: Actor): Promise<P
 };
 
 export const dismiss = defineCommand({
-  usage: 'kubectl symphony dismiss SUBMITTER [--yes]',
+  usage: 'kubectl symphony group dismiss SUBMITTER [--yes]',
   about: `Deletes the account of its invitation, votes with two masters' keys, and closes the epoch. Other accepted proposals then
 apply too. Its key never starts a Task again. For an enterprise, or where different people hold the masters' keys, use
-"propose --dismiss".`,
+"group propose --dismiss".`,
   options: { yes: { help: 'do not ask' }, ...OPERATOR_OPTIONS },
   arguments: 1,
   run: async (invocation) => {

@@ -70,7 +70,7 @@ const proposeChips = async (invocation: Invocation, { seed, genesis }: Signer, a
 };
 
 export const amend = defineCommand({
-  usage: 'kubectl symphony amend [--add-user NAME] [--remove-user NAME] [--add-chip ID] [--remove-chip ID]',
+  usage: 'kubectl symphony group amend [--add-user NAME] [--remove-user NAME] [--add-chip ID] [--remove-chip ID]',
   about: `Users change at once. Chips change at the end of the epoch in which two masters vote yes. Each of
 these flags repeats. Without them, the command shows today's users and chips.`,
   options: {

@@ -16,10 +16,10 @@ const readFile = async (invocation: Invocation<'file'>) => {
 };
 
 export const approve = defineCommand({
-  usage: 'kubectl symphony approve -f statement.yaml --keys FOLDER > approval.json',
+  usage: 'kubectl symphony masters approve -f statement.yaml --keys FOLDER > approval.json',
   about: `Signs the statement with the master's durable key and prints the file with all approvals so far; the next master runs it on that.
 Statements are budget.replenish, catalogue.change, version.activate, and master.replace and replacement.withdraw, which
-kubectl symphony replace propose and replace withdraw write:
+kubectl symphony masters replace propose and replace withdraw write:
 
   type: budget.replenish
   statement: { usage: marketing, epoch: 12 }      the epoch that is open; it takes effect at its end
@@ -44,7 +44,7 @@ kubectl symphony replace propose and replace withdraw write:
 });
 
 export const decide = defineCommand({
-  usage: 'kubectl symphony decide -f approval.json --keys FOLDER --masters A:7444,B:7444,C:7444',
+  usage: 'kubectl symphony masters decide -f approval.json --keys FOLDER --masters A:7444,B:7444,C:7444',
   options: {
     file: {
       short: 'f',

@@ -8,7 +8,7 @@ export const REGISTRY_OPTIONS = {
 } satisfies Options;
 
 export const attestPrepare = defineCommand({
-  usage: 'kubectl symphony attest prepare FOLDER --registry PREFIX --oci-version 1.3.0 --out policy',
+  usage: 'kubectl symphony group attest prepare FOLDER --registry PREFIX --oci-version 1.3.0 --out policy',
   about: `FOLDER is a release, such as dist. Writes the pod, the settings and the rules from which genpolicy makes one policy
 for slices, aggregators, joiners and readers, and prints the command to run. It uses no network.`,
   options: {
@@ -40,9 +40,10 @@ for slices, aggregators, joiners and readers, and prints the command to run. It 
 });
 
 export const attestPod = defineCommand({
-  usage: 'kubectl symphony attest pod --initdata initdata.toml --runtime-class kata-qemu-snp | kubectl create -f -',
+  usage:
+    'kubectl symphony group attest pod --initdata initdata.toml --runtime-class kata-qemu-snp | kubectl create -f -',
   about: `The pod scs-check has the containers, the size and the initdata of a slice. It needs no group, and serves its guest's
-evidence on port 8080, for kubectl symphony attest check.`,
+evidence on port 8080, for kubectl symphony group attest check.`,
   options: {
     initdata: { value: 'FILE', help: 'from measure or attest initdata' },
     'runtime-class': { value: 'NAME', help: "Kata's class for your confidential nodes" },
@@ -61,7 +62,7 @@ evidence on port 8080, for kubectl symphony attest check.`,
 });
 
 export const attestInitdata = defineCommand({
-  usage: 'kubectl symphony attest initdata --policy policy.rego --image IMAGE ... --out initdata.toml',
+  usage: 'kubectl symphony group attest initdata --policy policy.rego --image IMAGE ... --out initdata.toml',
   about: `Writes the document whose digest every enclave attests. The genesis (policy.enclave.initdata) and the enterprise's
 chart (hardware.initdata) take the same file.`,
   options: {
@@ -81,7 +82,7 @@ chart (hardware.initdata) take the same file.`,
 });
 
 export const attestCheck = defineCommand({
-  usage: 'kubectl symphony attest check FILE [--collateral FOLDER] [--genesis FILE] [--at TIME]',
+  usage: 'kubectl symphony group attest check FILE [--collateral FOLDER] [--genesis FILE] [--at TIME]',
   about: `FILE is a report or a quote, as bytes or as the JSON of a Kata guest's attestation agent, also on Azure. Prints the
 values that a genesis needs, the result of each check, and how to fetch missing collateral. It uses no network.`,
   options: {
@@ -91,7 +92,7 @@ values that a genesis needs, the result of each check, and how to fetch missing 
     },
     genesis: {
       value: 'FILE',
-      help: "check against its roots, first policy and chips. Without it the folder's roots are believed.",
+      help: "check against its roots, first policy and chips. Without it you must trust the folder's roots.",
     },
     at: { value: 'TIME', help: 'judge dates as of this time (default: now)' },
   },
@@ -99,7 +100,7 @@ values that a genesis needs, the result of each check, and how to fetch missing 
   run: async (invocation) => {
     const [file] = invocation.positionals;
     if (file === undefined)
-      throw new UsageError('Which report? Give its FILE. See kubectl symphony attest check --help.');
+      throw new UsageError('Which report? Give its FILE. See kubectl symphony group attest check --help.');
     const { checkMachine } = await import('../../hardware/check.ts');
     await checkMachine(file, invocation);
   },

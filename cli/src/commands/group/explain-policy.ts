@@ -1,4 +1,4 @@
-/** `explain policy` shows a policy version in plain words or as parameters (rule G1). */
+/** `group policy` shows a policy version in plain words or as parameters (rule G1). */
 import { explainPolicy, parameters, printedValue } from '@scs/protocol/governance';
 import { UsageError } from '@scs/client/core';
 import { certifiedPolicy, connect, findGenesis } from '@scs/client/cluster';
@@ -7,8 +7,8 @@ import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts'
 
 const ABOUT_MONEY = /^(fees|economy|settlement|challenges?)\./;
 
-const explainPolicyCommand = defineCommand({
-  usage: 'kubectl symphony explain policy [VERSION] [--parameters]',
+export const groupPolicy = defineCommand({
+  usage: 'kubectl symphony group policy [VERSION] [--parameters]',
   about: `Explains the policy in force, or that version of it, as two masters have certified it. For the policy in force, it
 also says what a person can have lost so far.`,
   options: {
@@ -37,4 +37,3 @@ also says what a person can have lost so far.`,
     else out(sections.map(({ heading, sentences }) => [heading, ...sentences].join('\n  ')).join('\n\n'));
   },
 });
-export { explainPolicyCommand as explainPolicy };

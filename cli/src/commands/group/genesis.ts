@@ -47,7 +47,7 @@ export const printGenesis = (genesis: Genesis, { out, err, now }: Invocation): v
 
 export const genesisBuild = defineCommand({
   usage:
-    'kubectl symphony genesis build -f genesis.yaml --out genesis.bin [--allow HEX=COMMIT ...] [--measurement HEX ...]',
+    'kubectl symphony group genesis build -f genesis.yaml --out genesis.bin [--allow HEX=COMMIT ...] [--measurement HEX ...]',
   about: `Collects the masters' and first actors' public keys, the policy, the catalogue and the chain into one file of canonical
 bytes. Its digest is in every certificate. Both charts take the file.`,
   options: {
@@ -72,7 +72,7 @@ bytes. Its digest is in every certificate. Both charts take the file.`,
 });
 
 export const genesisShow = defineCommand({
-  usage: 'kubectl symphony genesis show FILE [--catalogue FILE ...]',
+  usage: 'kubectl symphony group genesis show FILE [--catalogue FILE ...]',
   about: "FILE is a genesis file (default: $SCS_GENESIS, or the remembered group's).",
   options: {
     catalogue: {

@@ -35,7 +35,7 @@ const awaitMasters = async (invocation: Invocation, namespace: string): Promise<
   invocation.err('Waiting for the masters. If this takes minutes, kubectl symphony doctor says why ...');
   const pods = SEATS.map((seat) => `pod/scs-master-${seat}-0`);
   await kubectl(invocation, ['wait', ...pods, namespace, '--for=condition=Ready', '--timeout=10m']);
-  invocation.out('The masters are ready. Invite the members next: kubectl symphony invite NAME.');
+  invocation.out('The masters are ready. Invite the members next: kubectl symphony group invite NAME.');
 };
 
 const publish = async (

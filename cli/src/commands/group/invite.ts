@@ -35,7 +35,7 @@ const namespaceOf = async (invocation: Invocation<never, 'submitter'>, name: str
 };
 
 export const invite = defineCommand({
-  usage: 'kubectl symphony invite NAME [--submitter]',
+  usage: 'kubectl symphony group invite NAME [--submitter]',
   about: `Gives a new member an account in the masters' cluster, and writes the file for "join --invitation". The file is a secret,
 and works until the member joins, for at most three days. Another invitation of that name ends it.`,
   options: {

@@ -89,7 +89,7 @@ const ensureRegistered = async (invocation: Invocation, signer: Signer, terms: o
   if (standing?.state === 'active' || standing?.state === 'leaving')
     throw new ScsError(
       'RegistrationInvalid',
-      `This key is registered, and its actor is ${standing.state}. Change its users or chips with kubectl symphony amend.`,
+      `This key is registered, and its actor is ${standing.state}. Change its users or chips with kubectl symphony group amend.`,
     );
   return declareRegistration(invocation, address, signed((standing?.statements ?? 0) + 1));
 };
@@ -126,12 +126,12 @@ const registerKey = async (invocation: Invocation<'name' | 'user' | 'affiliation
   );
   if (signer.kind === 'submitter')
     invocation.out(
-      `Its tasks may come from ${kubernetesUsers.join(', ')}.${isPilot(signer.genesis) ? '' : ' Fill its escrow next: kubectl symphony deposit AMOUNT.'}`,
+      `Its tasks may come from ${kubernetesUsers.join(', ')}.${isPilot(signer.genesis) ? '' : ' Fill its escrow next: kubectl symphony account deposit AMOUNT.'}`,
     );
 };
 
 export const register = defineCommand({
-  usage: 'kubectl symphony register --keys keys/submitter-bakery',
+  usage: 'kubectl symphony group register --keys keys/submitter-bakery',
   about: 'The key signs its own registration. No vote is needed.',
   options: {
     keys: { value: 'FOLDER', help: 'key folder of a submitter or a producer (or $SCS_KEYS)' },
@@ -224,9 +224,9 @@ kubectl symphony join --keys keys/enterprise-acme --agent keys/agent-acme -n acm
 A second run does only what is missing.
 
 Once two masters have voted yes, an enterprise is a member from the end of the epoch on. Its
-namespace and --compute then hold for good, and "amend" changes its users and chips.`,
+namespace and --compute then hold for good, and "group amend" changes its users and chips.`,
   options: {
-    invitation: { value: 'FILE', help: 'what "invite" wrote for you, as an enterprise or a submitter' },
+    invitation: { value: 'FILE', help: 'what "group invite" wrote for you, as an enterprise or a submitter' },
     digest: { value: 'HEX', help: 'the digest that the operator told you: join only that group, and do not ask' },
     out: { value: 'FOLDER', help: 'where to write (default: your name in the invitation)' },
     ...REGISTRY_OPTIONS,
@@ -271,12 +271,12 @@ const unbondAll = async ({ out }: Invocation, ledger: Ledger, { address, seed }:
   const now = await bondOf(ledger, address);
   if (now.unbonding > 0n)
     out(
-      `Its stake of ${sym(now.unbonding)} unbonds. Collect it after ${formatChainTime(now.ripensAt)}: kubectl symphony unstake.`,
+      `Its stake of ${sym(now.unbonding)} unbonds. Collect it after ${formatChainTime(now.ripensAt)}: kubectl symphony account unstake.`,
     );
 };
 
 export const leave = defineCommand({
-  usage: 'kubectl symphony leave --keys keys/enterprise-acme',
+  usage: 'kubectl symphony group leave --keys keys/enterprise-acme',
   about: 'The enterprise gets no new task, and finishes those that it has. Coming back takes a new vote.',
   options: {
     keys: { value: 'FOLDER', help: 'key folder of the enterprise; $SCS_KEYS does not count here' },

@@ -4,9 +4,9 @@ import { defineCommand, outputOption } from '../../shell/command.ts';
 import { REGISTRY_OPTIONS } from './attest.ts';
 
 export const measure = defineCommand({
-  usage: `kubectl symphony measure FOLDER
-kubectl symphony measure FOLDER --policy policy.rego --registry PREFIX --out initdata.toml
-kubectl symphony measure FOLDER --initdata initdata.toml`,
+  usage: `kubectl symphony group measure FOLDER
+kubectl symphony group measure FOLDER --policy policy.rego --registry PREFIX --out initdata.toml
+kubectl symphony group measure FOLDER --initdata initdata.toml`,
   about: `FOLDER is a release, such as dist. The first form prints the measurement of a simulated enclave. The others print the
 host data for SEV-SNP and TDX, whose measurement does not depend on the images. It uses no network.`,
   options: {

@@ -57,11 +57,11 @@ export const voter = async (
 };
 
 export const propose = defineCommand({
-  usage: 'kubectl symphony propose NAME --reason TEXT CHANGE [--keys FOLDER]',
+  usage: 'kubectl symphony group propose NAME --reason TEXT CHANGE [--keys FOLDER]',
   about: `Makes a Proposal and prints what it would change, or why the masters refuse it. Once two masters
 have voted yes, it applies at the end of the epoch. For example:
 
-  kubectl symphony propose cheaper --reason "Small shops ask too little" --set fees.query.base=0.5`,
+  kubectl symphony group propose cheaper --reason "Small shops ask too little" --set fees.query.base=0.5`,
   options: {
     ...CHANGE_OPTIONS,
     reason: { value: 'TEXT', help: 'why the group should make the change' },
@@ -94,7 +94,7 @@ have voted yes, it applies at the end of the epoch. For example:
 });
 
 export const vote = defineCommand({
-  usage: 'kubectl symphony vote NAME yes|no --keys FOLDER [--digest HEX]',
+  usage: 'kubectl symphony group vote NAME yes|no --keys FOLDER [--digest HEX]',
   about: `Signs the vote, adds it to the Proposal and waits until the masters have counted it. Until the epoch
 ends, a yes can become a no. A no stands.`,
   options: {
@@ -107,7 +107,7 @@ ends, a yes can become a no. A no stands.`,
   run: async (invocation) => {
     const [name, verdict, digest] = [nameOf(invocation), invocation.positionals[1], invocation.text('digest')];
     if (verdict !== 'yes' && verdict !== 'no')
-      throw new UsageError(`Say yes or no: kubectl symphony vote ${name} yes.`);
+      throw new UsageError(`Say yes or no: kubectl symphony group vote ${name} yes.`);
     const cast = await voter(invocation);
     const found = await getProposal(invocation, name);
     const proposal = checked(proposalIn(found));
@@ -123,7 +123,7 @@ ends, a yes can become a no. A no stands.`,
 });
 
 export const proposals = defineCommand({
-  usage: 'kubectl symphony proposals [NAME]',
+  usage: 'kubectl symphony group proposals [NAME]',
   options: {
     output: outputOption('text or json'),
     ...KUBE_OPTIONS,
@@ -143,7 +143,9 @@ export const proposals = defineCommand({
     else if (one) show(invocation, one);
     else
       invocation.out(
-        all.length > 0 ? proposalTable(all).join('\n') : 'There are no proposals. kubectl symphony propose makes one.',
+        all.length > 0
+          ? proposalTable(all).join('\n')
+          : 'There are no proposals. kubectl symphony group propose makes one.',
       );
   },
 });

@@ -62,7 +62,7 @@ const lossAbove = (height: bigint): string => `If the masters had decided anythi
   - No Vault gets budget back. The masters may show more than is left, and Vaults refuse a question that exceeds it.`;
 
 export const recoverClaim = defineCommand({
-  usage: 'kubectl symphony recover claim --log LOG --out recovery.json [--replace INDEX=FOLDER ...]',
+  usage: 'kubectl symphony masters recover claim --log LOG --out recovery.json [--replace INDEX=FOLDER ...]',
   about: `The next generation of masters begins above the last certified block that anybody has: take the log of the master that is
 furthest.`,
   options: {
@@ -85,12 +85,13 @@ furthest.`,
     const { generation, height, keys } = link.claim;
     invocation.out(`${out}: generation ${generation} begins above height ${height}, with masters`);
     for (const key of keys) invocation.out(`  ${key}`);
-    if (!genesis.chain) invocation.out('Next, two recovery keys run "recover sign". Then run "recover finish".');
+    if (!genesis.chain)
+      invocation.out('Next, two recovery keys run "masters recover sign". Then run "masters recover finish".');
   },
 });
 
 export const recoverSign = defineCommand({
-  usage: 'kubectl symphony recover sign -f recovery.json --keys FOLDER [--yes]',
+  usage: 'kubectl symphony masters recover sign -f recovery.json --keys FOLDER [--yes]',
   about: `Says what would be signed; with --yes it signs. Compare each line with what you were told by another way, above
 all the masters. Offline: needs the genesis file and the key folder of keygen recovery, no chain and no cluster.
 Adds its signature to the file.`,
@@ -118,7 +119,7 @@ Adds its signature to the file.`,
 });
 
 export const recoverOpen = defineCommand({
-  usage: 'kubectl symphony recover open -f recovery.json --keys FOLDER',
+  usage: 'kubectl symphony masters recover open -f recovery.json --keys FOLDER',
   about: 'Whoever holds a certificate of a higher height may end it meanwhile. The account only pays gas.',
   options: {
     ...FILE_OPTION,
@@ -131,7 +132,7 @@ export const recoverOpen = defineCommand({
 });
 
 export const recoverCancel = defineCommand({
-  usage: 'kubectl symphony recover cancel --log LOG --keys FOLDER',
+  usage: 'kubectl symphony masters recover cancel --log LOG --keys FOLDER',
   about: `For a recovery that was opened from too low a height, or by stolen keys: while it is not completed, anyone with
 a certificate of a higher block ends it. The account only pays gas.`,
   options: {
@@ -150,7 +151,7 @@ a certificate of a higher block ends it. The account only pays gas.`,
 });
 
 export const recoverComplete = defineCommand({
-  usage: 'kubectl symphony recover complete --keys FOLDER',
+  usage: 'kubectl symphony masters recover complete --keys FOLDER',
   options: TRANSACTION_OPTIONS,
   run: (invocation) => transact(invocation, () => Promise.resolve([{ name: 'recovery::complete', args: [] }])),
 });
@@ -162,7 +163,8 @@ interface ShownStatus {
 }
 const statusLines = ({ generation, highest, pending }: ShownStatus): string[] => {
   const recovery =
-    pending && `to generation ${pending.generation} above height ${pending.height}, ripe at ${pending.ripensAt}`;
+    pending &&
+    `to generation ${pending.generation} above height ${pending.height}, can be completed from ${pending.ripensAt}`;
   return alignColumns([
     ['generation', generation],
     ['certified', `up to height ${highest}, as far as the chain was shown`],
@@ -170,7 +172,7 @@ const statusLines = ({ generation, highest, pending }: ShownStatus): string[] =>
   ]);
 };
 export const recoverStatus = defineCommand({
-  usage: 'kubectl symphony recover status',
+  usage: 'kubectl symphony masters recover status',
   options: CHAIN_OPTIONS,
   run: async (invocation) => {
     const print = printerOf(invocation, statusLines);
@@ -210,7 +212,7 @@ Keep ${file}, and give it to every later upgrade and recovery.`;
 
 export const recoverFinish = defineCommand({
   usage:
-    'kubectl symphony recover finish -f recovery.json --genesis genesis.bin --out genesis-1.bin [--second-url URL]',
+    'kubectl symphony masters recover finish -f recovery.json --genesis genesis.bin --out genesis-1.bin [--second-url URL]',
   about: `Run it once the chain has completed the recovery, or in a group without a chain once two recovery keys have signed.
 The group keeps its digest; give the new file to both charts (--set-file genesis=...).`,
   options: {
@@ -220,7 +222,7 @@ The group keeps its digest; give the new file to both charts (--set-file genesis
       value: 'URL',
       help: "another node's REST API, of somebody else: that the recovery is completed must be so at both",
     },
-    'one-node': { help: 'there is no other node (a devnet): believe the one' },
+    'one-node': { help: 'there is no other node (a devnet): trust this one' },
     ...CHAIN_OPTIONS,
   },
   run: async (invocation) => {

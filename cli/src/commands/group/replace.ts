@@ -16,9 +16,9 @@ import { readManifestFile } from '../../shell/manifest-file.ts';
 import { GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
 
 export const replacePropose = defineCommand({
-  usage: 'kubectl symphony replace propose --master 1 --keys new/master-1 > replace.json',
+  usage: 'kubectl symphony masters replace propose --master 1 --keys new/master-1 > replace.json',
   about: `The new master says with its own key which seat it takes. Two of the three masters then approve it
-(kubectl symphony approve), and anyone brings it to them (decide); it takes effect at the end of the epoch.`,
+(kubectl symphony masters approve), and anyone brings it to them (decide); it takes effect at the end of the epoch.`,
   options: {
     master: { value: 'INDEX', help: 'the seat, 0 to 2' },
     keys: { value: 'FOLDER', help: 'key folder of the new master (keygen master)' },
@@ -44,8 +44,8 @@ export const replacePropose = defineCommand({
 });
 
 export const replaceWithdraw = defineCommand({
-  usage: 'kubectl symphony replace withdraw -f replace.json > withdraw.json',
-  about: `The seat stays with the master who has it. Two of the three masters approve it (kubectl symphony approve), and
+  usage: 'kubectl symphony masters replace withdraw -f replace.json > withdraw.json',
+  about: `The seat stays with the master who has it. Two of the three masters approve it (kubectl symphony masters approve), and
 anyone brings it to them (decide), before the end of the epoch. The key that was to take the seat can't be proposed again.`,
   options: {
     file: {
@@ -65,7 +65,7 @@ anyone brings it to them (decide), before the end of the epoch. The key that was
 
 export const replaceFinish = defineCommand({
   usage:
-    'kubectl symphony replace finish --keys FOLDER --masters A:7444,B:7444,C:7444 --genesis genesis.bin --out genesis-1.bin',
+    'kubectl symphony masters replace finish --keys FOLDER --masters A:7444,B:7444,C:7444 --genesis genesis.bin --out genesis-1.bin',
   about: `Once the epoch has ended and masters say GenerationOver. Any one of them is enough: what it gives proves itself.
 The group keeps its digest; give the new file to both charts (--set-file genesis=...).`,
   options: {

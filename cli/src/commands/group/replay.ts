@@ -26,12 +26,12 @@ const PROGRESS_BLOCKS = 1000n;
 const PROGRESS_ENTRIES = 20_000;
 
 export const replay = defineCommand({
-  usage: 'kubectl symphony replay [-f LOG] [--from STATE] [--save STATE] [--genesis FILE]',
+  usage: 'kubectl symphony masters replay [-f LOG] [--from STATE] [--save STATE] [--genesis FILE]',
   about: `Reads the log of a master, applies every block again by the rules, and checks that each is certified by two masters and gives
 exactly the state that they certified. Exit code 1 at the first block that does not. Any master's log will do:
 
   kubectl exec -n scs scs-master-0-0 -- /usr/local/bin/node /app/main.mjs log > log
-  kubectl symphony replay -f log --genesis genesis.bin
+  kubectl symphony masters replay -f log --genesis genesis.bin
 
 A replay can begin at a certified state instead of the genesis. --save writes one, and so does "main.mjs state" in a master.
 "main.mjs log HEIGHT" prints the log from that height on.`,

@@ -1,5 +1,5 @@
 /** The commands for keys and money, which every role needs. */
-import { listed, type ListedCommand } from '../../shell/listed-command.ts';
+import { formerly, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
 
 const account = () => import('../money/account.ts');
 const amend = () => import('../group/amend.ts');
@@ -16,21 +16,27 @@ const version = () => import('../version.ts');
 export const forEveryone: readonly ListedCommand[] = [
   listed('keygen', keygen, 'make the keys of one identity, in a folder of its own'),
   listed('keygen secrets', secrets, 'print a key folder as Secret manifests'),
-  listed('register', joining, 'become a submitter or a producer of the group'),
-  listed('amend', amend, "add or remove an actor's Kubernetes users and chips"),
-  listed('account', account, 'show balance, escrow, debts, stakes and what can be claimed'),
-  listed('deposit', escrow, 'move SYM from the account into its escrow, for tasks'),
-  listed('fund', escrow, 'the same as deposit'),
-  listed('withdraw', escrow, 'ask for SYM back from escrow (AMOUNT), or collect what is ripe'),
-  listed('stake', stake, 'bond SYM as master, enterprise or producer'),
-  listed('unstake', stake, 'ask for bonded SYM back (AMOUNT), or collect what is ripe'),
-  listed('rewards', rewards, 'show what can be claimed, what is owed, and the next dividends'),
-  listed('claim', rewards, 'collect rewards, and dividends by a file of proofs'),
-  listed(
+  ...movedUnder('group', [
+    listed('register', joining, 'become a submitter or a producer of the group'),
+    listed('amend', amend, "add or remove an actor's Kubernetes users and chips"),
+  ]),
+  formerly(
     'explain policy',
-    explainPolicy,
-    'say what may be done with the data, by which programs, since when, and who voted for it',
+    listed(
+      'group policy',
+      explainPolicy,
+      'say what may be done with the data, by which programs, since when, and who voted for it',
+    ),
   ),
+  listed('account', account, 'show balance, escrow, debts, stakes and what can be claimed'),
+  ...movedUnder('account', [
+    formerly('fund', listed('deposit', escrow, 'move SYM from the account into its escrow, for tasks')),
+    listed('withdraw', escrow, 'ask for SYM back from escrow (AMOUNT), or collect it after its delay'),
+    listed('stake', stake, 'bond SYM as master, enterprise or producer'),
+    listed('unstake', stake, 'ask for bonded SYM back (AMOUNT), or collect it after its delay'),
+    listed('rewards', rewards, 'show what can be claimed, what is owed, and the next dividends'),
+    listed('claim', rewards, 'collect rewards, and dividends by a file of proofs'),
+  ]),
   listed('rpc', rpc, 'answer the calls of the Python package'),
   listed('version', version, 'show the version of the plugin'),
 ];

@@ -1,5 +1,5 @@
 /** The commands of an enterprise that keeps data in Vaults. */
-import { common, listed, type ListedCommand } from '../../shell/listed-command.ts';
+import { common, formerly, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
 
 const agent = () => import('../enterprise/agent.ts');
 const importCheck = () => import('../enterprise/import.ts');
@@ -45,6 +45,11 @@ export const forOwners: readonly ListedCommand[] = [
   listed('vault backups', vault, "list a Vault's backups"),
   listed('vault restore', vaultRestore, 'restore a Vault from a backup'),
   listed('vault rotate-key', vault, 'encrypt a Vault under a new data key'),
-  listed('agent appoint', agent, "write the statement that gives an enterprise's agent another key"),
-  listed('leave', joining, "end an enterprise's membership or application, and unbond its stake"),
+  formerly(
+    'agent appoint',
+    listed('group appoint-agent', agent, "write the statement that gives an enterprise's agent another key"),
+  ),
+  ...movedUnder('group', [
+    listed('leave', joining, "end an enterprise's membership or application, and unbond its stake"),
+  ]),
 ];

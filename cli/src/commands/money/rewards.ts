@@ -26,7 +26,7 @@ const claimableOf = (claims: readonly AssessedClaim[]) =>
   claims.filter(({ state }) => state === 'claimable').map(({ claim }) => claim);
 
 export const rewards = defineCommand({
-  usage: 'kubectl symphony rewards [--dividends FILE]',
+  usage: 'kubectl symphony account rewards [--dividends FILE]',
   options: {
     ...DIVIDENDS_OPTION,
     ...MONEY_OPTIONS,
@@ -65,13 +65,13 @@ const claimCalls = async (
   throw new ScsError(
     'NothingToClaim',
     claims
-      ? `${address} has nothing to claim: no rewards, and of ${claims.length} dividends in the file none is open (kubectl symphony rewards --dividends FILE shows why).`
+      ? `${address} has nothing to claim: no rewards, and of ${claims.length} dividends in the file none is open (kubectl symphony account rewards --dividends FILE shows why).`
       : `${address} has no rewards to claim. Dividends need their proofs: --dividends FILE, from your Vault.`,
   );
 };
 
 export const claim = defineCommand({
-  usage: 'kubectl symphony claim [--dividends FILE]',
+  usage: 'kubectl symphony account claim [--dividends FILE]',
   about: `Pays rewards, as far as they are funded, and every dividend of the file that is published and not claimed yet: 64 in one
 transaction. Everything is simulated before the first transaction is sent.`,
   options: {

@@ -36,7 +36,7 @@ const inCluster = async (
 };
 
 export const settlement = defineCommand({
-  usage: 'kubectl symphony settlement NUMBER',
+  usage: 'kubectl symphony group settlement NUMBER',
   about: `Asks the chain, if --chain-url names one, and the cluster: both sides side by side, exit code 1 if they differ. Names and states
 are shown of the tasks in the namespace (-n).`,
   options: {
@@ -46,7 +46,7 @@ are shown of the tasks in the namespace (-n).`,
   arguments: 1,
   run: async (invocation) => {
     const [word] = invocation.positionals;
-    if (!word) throw new UsageError('Which batch? kubectl symphony settlement NUMBER.');
+    if (!word) throw new UsageError('Which batch? kubectl symphony group settlement NUMBER.');
     const number = batchNumberOf(word);
     const print = printerOf(invocation, settlementLines);
     const genesis = invocation.flag('chain-only')

@@ -48,7 +48,7 @@ const masterCall = async (
 };
 
 export const stake = defineCommand({
-  usage: 'kubectl symphony stake AMOUNT [--role ROLE]',
+  usage: 'kubectl symphony account stake AMOUNT [--role ROLE]',
   about: "How much each role needs is policy's to say. What is bonded can be slashed for proven misbehaviour.",
   options: {
     ...ROLE_OPTION,
@@ -58,7 +58,7 @@ export const stake = defineCommand({
   arguments: 1,
   run: (invocation) => {
     const [text] = invocation.positionals;
-    if (!text) throw new UsageError('How much? kubectl symphony stake AMOUNT, in SYM.');
+    if (!text) throw new UsageError('How much? kubectl symphony account stake AMOUNT, in SYM.');
     const amount = parseAmountArgument(text);
     return transact(invocation, async ({ wallet, genesis }) => {
       const role = roleOf(invocation, wallet);
@@ -76,9 +76,9 @@ const unstakeCall = (invocation: Invocation<never, 'cancel'>, role: StakeRole): 
     : { name: 'staking::withdraw', args: [stakeRoles[role]] };
 };
 export const unstake = defineCommand({
-  usage: `kubectl symphony unstake AMOUNT     asks: AMOUNT no longer counts as bonded, and ripens after the delay
-kubectl symphony unstake            collects what is ripe, into the account
-kubectl symphony unstake --cancel   bonds it again, as from now`,
+  usage: `kubectl symphony account unstake AMOUNT     asks: AMOUNT no longer counts as bonded, and its delay begins
+kubectl symphony account unstake            collects a stake whose delay has ended
+kubectl symphony account unstake --cancel   bonds it again, as from now`,
   about: 'Until it is collected it can still be slashed. It never expires. No master is needed.',
   options: {
     cancel: { help: 'bond it again' },

@@ -6,7 +6,7 @@ import { readSupply, toSupplyOutput, supplyLines } from '../../money/supply-view
 import { printerOf } from '../../shell/output.ts';
 
 export const supply = defineCommand({
-  usage: 'kubectl symphony supply',
+  usage: 'kubectl symphony group supply',
   about: `Reads every part at one ledger version and checks rule K9. Exit code 1 if a line fails. Needs no key. With --contract in place
 of a genesis, the first supply is compared with nothing, and its line is left out.`,
   options: CHAIN_OPTIONS,

@@ -11,7 +11,7 @@ export const verify = defineCommand({
   usage: `kubectl symphony verify task/NAME [--keys FOLDER] [--chain-url URL] [--rebuild REPOSITORY]
 kubectl symphony verify -f FILE --genesis FILE`,
   about: `Checks everything here: signatures, certificates, Merkle paths, the plan, attestations, the sum, the fee, the settlement.
-Exit code 1 if a line fails. Masters are believed only where two of three signed.
+Exit code 1 if a line fails. It trusts only what two of the three masters signed.
 After a change of masters it follows their succession, so an older genesis file will do.
 The last line names the commit that the enclaves were built from.`,
   options: {

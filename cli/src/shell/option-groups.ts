@@ -1,0 +1,30 @@
+/** Sorts the options of a long help under headings. A name has the same heading in every command. */
+
+const HEADINGS: Readonly<Record<string, readonly string[]>> = {
+  'Budget and precision': ['within', 'questions', 'budget', 'epsilon', 'bound', 'minimum', 'usage', 'fresh'],
+  'Checks that spend nothing': ['explain', 'expect', 'check', 'dry-run'],
+  'A trial on this machine': ['data', 'policy', 'runs'],
+  'Reading files': ['subject', 'identifier', 'mapping', 'format', 'encoding', 'sheet', 'time-zone'],
+  'Vaults and price': ['vaults', 'quorum', 'max-fee'],
+  Output: ['output', 'out'],
+  Chain: ['wallet-secret', 'chain-url', 'contract'],
+  'Group and cluster': ['genesis', 'system-namespace', 'namespace', 'context', 'kubeconfig'],
+};
+
+/** A help with at most so many options needs no headings. */
+const FEW = 12;
+
+interface Group<Entry> {
+  readonly heading?: string;
+  readonly members: readonly Entry[];
+}
+
+/** The command's own options come first, with any that would stand alone under a heading. */
+export const groupedOptions = <Entry extends readonly [string, unknown]>(all: readonly Entry[]): Group<Entry>[] => {
+  if (all.length <= FEW) return [{ members: all }];
+  const groups = Object.entries(HEADINGS)
+    .map(([heading, names]) => ({ heading, members: all.filter(([name]) => names.includes(name)) }))
+    .filter(({ members }) => members.length > 1);
+  const own = all.filter((entry) => !groups.some(({ members }) => members.includes(entry)));
+  return [{ heading: 'Options', members: own }, ...groups];
+};
