@@ -17,6 +17,7 @@ export {
   limitFinding,
   NEGLIGIBLE,
   precisionFinding,
+  printable,
   type Finding,
   type Tally,
 } from './findings.ts';

@@ -18,7 +18,8 @@ import { planSnapshots } from '../links/snapshots.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../records.ts';
 import { describedFile, isUndescribed } from './described.ts';
 import { importFile, type MappedFile } from './import-file.ts';
-import { byTable, openData } from './layout.ts';
+import { byTable, openData, type OpenData } from './layout.ts';
+import { Mentions } from './mentions.ts';
 import { nearSubjectNotes } from './near-subjects.ts';
 import { Scratch } from './scratch.ts';
 import type { ReadOptions } from './settings.ts';
@@ -81,11 +82,13 @@ const withCatalogue = ({ tables: inferred, notes }: InferredDatabase): MappedFil
   };
 };
 
-const mappedFiles = async (scratch: Scratch, options: FileOptions): Promise<MappedFiles> => {
-  const { data, catalogue, identifier, statement } = options;
-  const { files: opened, subject } = withSubjectOfTable(await openData(scratch, data, options), options.subject);
+const mappedFiles = async (scratch: Scratch, data: OpenData, options: FileOptions): Promise<MappedFiles> => {
+  const { catalogue, identifier, statement } = options;
+  const { files: opened, subject } = withSubjectOfTable(data.files, options.subject);
   if (!catalogue)
-    return withCatalogue(await inferDatabase(scratch, byTable(opened, statement), { subject, identifier, statement }));
+    return withCatalogue(
+      await inferDatabase(scratch, byTable(opened, new Mentions(statement)), { subject, identifier, statement }),
+    );
   const files = [];
   const unread = opened.filter((file) => isUndescribed(catalogue, file, opened));
   for (const file of opened)
@@ -118,8 +121,9 @@ const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalog
 export const fileRecords = async (options: FileOptions): Promise<FileRecords> => {
   using closing = new DisposableStack();
   const scratch = closing.use(await Scratch.open(options.signal));
-  const { catalogue, files: mapped, notes: guesses } = await mappedFiles(scratch, options);
-  const notes = [...guesses];
+  const data = await openData(scratch, options.data, { ...options, mentions: new Mentions(options.statement) });
+  const { catalogue, files: mapped, notes: guesses } = await mappedFiles(scratch, data, options);
+  const notes = [...data.notes, ...guesses];
   const files: ReadFile[] = [];
   const vaults: TrialVault[] = [];
   const stored: StoredTable[] = [];

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { fileReadError } from '@scs/client/core';
 import { ScsError } from '@scs/client/errors';
-import { formatOfFile, ImportError, isEmptyFile } from '@scs/ingest';
+import { formatOfFile, ImportError, isEmptyFile, textRows, type FileColumn } from '@scs/ingest';
 import {
   openTable,
   sqlOn,
@@ -92,16 +92,26 @@ export class Scratch implements TableHost, Disposable {
     await this.sql.run(`SET memory_limit = '${memoryLimit(this.#widest)}'`);
   }
 
-  /** Opens a file of any format that a Vault reads. `inFile` explains what it throws. */
-  async read(path: string, request: Pick<TableRequest, 'rules' | 'onColumns'>): Promise<OpenTable> {
+  /**
+   * Opens a file of any format that a Vault reads. The folders in a part's `name` may add columns.
+   * `inFile` explains what it throws.
+   */
+  async read(path: string, request: Pick<TableRequest, 'rules' | 'onColumns'>, name = ''): Promise<OpenTable> {
     // A pipe could be read only once.
     if (!(await stat(path)).isFile()) throw new ScsError('FileUnreadable', `${path} is no plain file. Save it as one.`);
     if (await isEmptyFile(path))
       throw new ScsError('FormatInvalid', `${path} is empty. It needs a line of column names, and rows below it.`);
     const file = { path: resolve(path), format: await formatOfFile(path) };
-    const opened = await openTable(this, { ...request, file, name: '' }, () => undefined);
+    const opened = await openTable(this, { ...request, file, name }, () => undefined);
     await this.makeRoomFor(opened.table);
     return opened;
+  }
+
+  /** Reads no more of a file than its columns need. It throws as `read` does. */
+  async columnsOf(path: string, rules: Pick<TableRequest['rules'], 'csv' | 'sheet'>): Promise<readonly FileColumn[]> {
+    const format = (await stat(path)).isFile() ? await formatOfFile(path) : undefined;
+    if (format && format !== 'parquet') return (await textRows({ path, format }, [], rules)).columns;
+    return (await this.read(path, { rules })).table.columns;
   }
 
   [Symbol.dispose](): void {

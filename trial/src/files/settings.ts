@@ -1,5 +1,5 @@
 /** Opens files, each with the settings that the user's mappings have for it. */
-import { basename, dirname, resolve } from 'node:path';
+import { basename, join, resolve, sep } from 'node:path';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '@scs/client/errors';
 import {
@@ -9,10 +9,13 @@ import {
   lacksHeader,
   mergedSettings,
   secondHeaderProblem,
+  wordsOf,
   type FileColumn,
   type MappingPreset,
 } from '@scs/ingest';
 import { firstRows, keptRows, type OpenTable, type SourceFile } from '@scs/vault/staging';
+import type { TablePlace } from './discovery.ts';
+import { unitedParts, type OpenPart } from './parts.ts';
 import { inFile, type Scratch } from './scratch.ts';
 
 export interface FileMapping {
@@ -44,7 +47,36 @@ const refuseWide = ({ length }: readonly FileColumn[]): void => {
 };
 
 const isFor = ({ file }: FileMapping, path: string): boolean =>
-  file === undefined || file === basename(path) || [path, dirname(path)].some((own) => resolve(own) === resolve(file));
+  file === undefined || file === basename(path) || join(resolve(path), sep).startsWith(join(resolve(file), sep));
+
+/** Reads only the top of a file. Undefined if it has no headings that can be read. */
+export const headingsOf = async (
+  scratch: Scratch,
+  path: string,
+  { mappings = [] }: ReadOptions,
+): Promise<string[] | undefined> => {
+  const own = mappings.filter((mapping) => isFor(mapping, path)).map(({ settings }) => settings);
+  const { csv, sheet } = own.reduce(mergedSettings, {});
+  try {
+    const columns = await scratch.columnsOf(path, { csv, sheet });
+    return columns.map(({ name }) => name);
+  } catch (cause) {
+    if (cause instanceof ImportError || cause instanceof ScsError) return undefined;
+    throw cause;
+  }
+};
+
+/** Whether the user's settings name the table, or may name one of its columns. */
+export const isMapped = (
+  { path, headings = [] }: TablePlace,
+  { mappings = [] }: ReadOptions,
+  identifier = '',
+): boolean => {
+  const own = mappings.filter((mapping) => isFor(mapping, path) && !mapping.types);
+  const text = sqlWordsOf(JSON.stringify([identifier, own.map(({ settings }) => settings)]));
+  return own.some(({ file }) => file) || headings.some((heading) => text.includes(sqlWordsOf(heading)));
+};
+const sqlWordsOf = (text: string): string => ` ${wordsOf(text).join(' ')} `;
 
 /** One mapping may serve several tables, so each file takes the settings of its own columns. */
 const settingsFor = (
@@ -65,12 +97,17 @@ const openFile = async (
   scratch: Scratch,
   path: string,
   { mappings = [], catalogue }: ReadOptions,
+  part = '',
 ): Promise<OpenFile> => {
   const own = mappings.filter((mapping) => isFor(mapping, path)).map(({ settings }) => settings);
-  const opened = await scratch.read(path, {
-    rules: own.reduce(mergedSettings, {}),
-    ...(!catalogue && { onColumns: refuseWide }),
-  });
+  const opened = await scratch.read(
+    part ? join(path, part) : path,
+    {
+      rules: own.reduce(mergedSettings, {}),
+      ...(!catalogue && { onColumns: refuseWide }),
+    },
+    part,
+  );
   const { table } = opened;
   const settings = own.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, {});
   const types = mappings.find((mapping) => mapping.types && isFor(mapping, path))?.types;
@@ -90,6 +127,22 @@ const openFile = async (
   return { ...opened, path, settings };
 };
 
+/** A mapping for the table's folder applies to each part. */
+const openParts = async (
+  scratch: Scratch,
+  folder: string,
+  names: readonly string[],
+  options: ReadOptions,
+): Promise<OpenFile> => {
+  const parts: (OpenFile & OpenPart)[] = [];
+  for (const name of names) {
+    const path = join(folder, name);
+    parts.push({ ...(await openFile(scratch, folder, options, name).catch(inFile(path))), path, name });
+  }
+  const widest = parts.reduce((a, b) => (b.table.columns.length > a.table.columns.length ? b : a));
+  return { ...(await unitedParts(scratch, parts)), path: folder, settings: widest.settings };
+};
+
 const checkUsed = (mapping: FileMapping, files: readonly OpenFile[]): void => {
   const own = files.filter(({ path }) => isFor(mapping, path));
   const paths = (own.length > 0 ? own : files).map(({ path }) => path).join(', ');
@@ -106,11 +159,15 @@ const checkUsed = (mapping: FileMapping, files: readonly OpenFile[]): void => {
 /** Throws ScsError, also for a setting that applies to no file. */
 export const openFiles = async (
   scratch: Scratch,
-  paths: readonly string[],
+  places: readonly (string | Pick<TablePlace, 'path' | 'parts'>)[],
   options: ReadOptions,
 ): Promise<OpenFile[]> => {
   const files: OpenFile[] = [];
-  for (const path of paths) files.push(await openFile(scratch, path, options).catch(inFile(path)));
+  for (const place of places) {
+    const { path, parts } = typeof place === 'string' ? { path: place, parts: undefined } : place;
+    const opening = parts ? openParts(scratch, path, parts, options) : openFile(scratch, path, options);
+    files.push(await opening.catch(inFile(path)));
+  }
   for (const mapping of options.mappings ?? []) checkUsed(mapping, files);
   return files;
 };

@@ -3,6 +3,7 @@ import { withFormatErrors } from '@scs/vault/staging';
 import { byTable, openData } from '../files/layout.ts';
 import { inFile, Scratch } from '../files/scratch.ts';
 import { openFiles, type ReadOptions } from '../files/settings.ts';
+import { withNotes } from '../files/sites.ts';
 import { inferDatabase, type DatabaseOptions, type InferredDatabase } from '../links/index.ts';
 import { withSubjectOfTable } from '../links/person.ts';
 import { inferTables, type InferenceOptions, type InferredTable } from './index.ts';
@@ -33,8 +34,11 @@ export const inferFromFolders = async (
   options: DatabaseOptions & ReadOptions & { readonly withoutPeople: readonly string[]; readonly signal?: AbortSignal },
 ): Promise<InferredDatabase> => {
   using scratch = await Scratch.open(options.signal);
-  const { files, subject } = withSubjectOfTable(await openData(scratch, folders, options), options.subject);
-  const { tables, notes } = await inferDatabase(scratch, byTable(files), { ...options, subject });
+  const opened = await openData(scratch, folders, options);
+  const { files, subject } = withSubjectOfTable(opened.files, options.subject);
+  const { tables, notes } = await inferDatabase(scratch, byTable(files), { ...options, subject }).catch(
+    (cause: unknown) => Promise.reject(withNotes(cause, opened.notes)),
+  );
   const prefixed = (name: string): string => prefix + name;
   for (const { definition } of tables) {
     definition.name = prefixed(definition.name);
@@ -42,5 +46,5 @@ export const inferFromFolders = async (
     for (const one of [definition, ...(definition.identifiers ?? [])])
       if (one.joins) one.joins = one.joins.map(prefixed);
   }
-  return { tables, notes };
+  return { tables, notes: [...opened.notes, ...notes] };
 };

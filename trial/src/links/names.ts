@@ -19,10 +19,10 @@ const KEY_WORD = /^(id|fk)_|(^|_)(no|num|sk|fk|ref|cd)$|(uuid|guid|(?<!pa)id|key
 const ARTICLE_NUMBER = /(^|_)(sku|ean|upc|gtin|isbn)$/;
 /** Each table may have such a column, and none refers to another. */
 export const ROW_NUMBER = /^(id|uuid|guid|row_?(id|number)?|index|unnamed_0)$/;
-const singular = (word: string): string =>
+export const singular = (word: string): string =>
   word
-    .replace(/ies$/, 'y')
-    .replace(/(?<=s|x|ch|sh)es$|s?e$|s+$/, '')
+    .replace(/ies?$/, 'y')
+    .replace(/s?es?$/, '')
     .replace(/s+$/, '');
 
 export const namedColumns = <C extends { name: string; heading: string }>(

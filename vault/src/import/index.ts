@@ -11,6 +11,8 @@ export { repeatedKeys } from './delivery/keys.ts';
 export { dryRunConsents, dryRunRecords, recordsSql, type DryRun, type RecordCheck } from './preview/dry-run.ts';
 export { proposeMapping } from './preview/proposal.ts';
 export { Sample, withSettings, type Profiled, type SourceColumn, type SourceFile } from './preview/sample.ts';
+export { isLeftover, loggedTableIn, sortedFiles } from './readers/folder.ts';
+export { listFilesRecursively } from './readers/volume.ts';
 export { keptRows } from './cells/inputs.ts';
 export { stage, type StagedFile, type StagingRules } from './staging.ts';
 export {

@@ -1,7 +1,7 @@
 /** Selects a source's data files from a folder. */
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import { formatColumnNames, ImportError, type FileFormat } from '@scs/ingest';
+import { formatColumnNames, ImportError, printable, type FileFormat } from '@scs/ingest';
 import type { Progress } from '../import.ts';
 import { parseLog } from './log-text.ts';
 
@@ -11,11 +11,12 @@ const ENDINGS = {
   jsonl: ['.jsonl', '.ndjson', '.json', '.jsonl.gz', '.ndjson.gz', '.json.gz'],
   xlsx: ['.xlsx', '.xlsm'],
 } as const;
-/**
- * Matches the leftovers of operating systems, editors and unfinished jobs: `._a.csv`, `~$a.csv`,
- * `_temporary/`, `_SUCCESS`.
- */
+/** Matches hidden and temporary names: `._a.csv`, `~$a.csv`, `_temporary/`, `_SUCCESS`. */
 const NO_DATA = /(^|\/)(\.|~\$|_[^/=]*\/|_[^/.]*$|$)|_\$folder\$$/;
+/** Operating systems, editors, jobs and mounted volumes leave these, and none holds records. */
+const LEFTOVER =
+  /(^|\/)(\.[._~]|~\$|[._][^/.]*$|(_temporary|__MACOSX|__pycache__|\.git|\.ipynb_checkpoints|lost\+found)\/)|\.crc$|_\$folder\$$/;
+export const isLeftover = (name: string): boolean => LEFTOVER.test(name);
 /** Redshift and Athena list their parts in such files. */
 const MANIFEST = /manifest$|[0-9a-f]{12}-manifest\.csv$|(^|\/)_?manifest\.json$/;
 /**
@@ -64,21 +65,21 @@ const uncommittedParts = async (names: readonly string[], readText: (name: strin
   return new Set(names.filter((name) => removed.has(name) || isPending(name)));
 };
 
-/**
- * `names` are relative to the folder. Throws ImportError if the folder has no data or holds one of
- * those tables.
- */
-export const dataFiles = async (
+/** Finds a table that only its log makes readable. `folder` is the path to it. */
+export const loggedTableIn = (names: readonly string[]) =>
+  TABLES.flatMap(([sign, kind, advice]) => {
+    const name = names.find((one) => sign.test(one));
+    return name === undefined ? [] : { kind, advice, folder: name.slice(0, name.search(sign)) };
+  }).at(0);
+
+/** Sorts a folder's files into its data and those that are not read. Throws ImportError. */
+export const sortedFiles = async (
   names: readonly string[],
-  format: FileFormat,
+  hasEnding: (name: string) => boolean,
   readText: (name: string) => Promise<string>,
-  say: Progress,
-): Promise<readonly string[]> => {
-  const [, table, advice] = TABLES.find(([sign]) => names.some((name) => sign.test(name))) ?? [];
-  if (table !== undefined)
-    throw new ImportError('FormatInvalid', `the folder has ${table}, whose files hold deleted rows too; ${advice}`);
+) => {
   const candidates = names.filter((name) => !NO_DATA.test(name) && !MANIFEST.test(name)).toSorted();
-  const hasEnding = (name: string): boolean => ENDINGS[format].some((ending) => name.toLowerCase().endsWith(ending));
+  const hidden = names.filter((name) => NO_DATA.test(name) && /(^|\/)[._][^/=]*(\/|$)/.test(name) && !isLeftover(name));
   const isMixed = candidates.some(hasEnding);
   const isPart = (name: string): boolean => NUMBERED_PART.test(name) && (!isMixed || WAREHOUSE_PART.test(name));
   const uncommitted = await uncommittedParts(names, readText);
@@ -90,13 +91,40 @@ export const dataFiles = async (
     if (!hasEnding(name) && !isPart(basename(name))) return 'others';
     return uncommitted.has(name) ? 'pending' : 'data';
   });
+  return { data, pending, others, hidden };
+};
+
+const NAMES_PER_NOTE = 10;
+const sayUnread = (say: Progress, why: string, names: readonly string[]): void => {
+  for (let first = 0; first < names.length; first += NAMES_PER_NOTE)
+    say(printable(`note: not read, ${why}: ${names.slice(first, first + NAMES_PER_NOTE).join(', ')}`));
+};
+
+/**
+ * `names` are relative to the folder. Throws ImportError if the folder has no data or holds one of
+ * those tables.
+ */
+export const dataFiles = async (
+  names: readonly string[],
+  format: FileFormat,
+  readText: (name: string) => Promise<string>,
+  say: Progress,
+): Promise<readonly string[]> => {
+  const table = loggedTableIn(names);
+  if (table)
+    throw new ImportError(
+      'FormatInvalid',
+      `the folder has ${table.kind}, whose files hold deleted rows too; ${table.advice}`,
+    );
+  const hasEnding = (name: string): boolean => ENDINGS[format].some((ending) => name.toLowerCase().endsWith(ending));
+  const { data, pending, others, hidden } = await sortedFiles(names, hasEnding, readText);
   if (data.length + pending.length === 0)
     throw new ImportError(
       'NothingMapped',
       `no file was found that ends in ${ENDINGS[format].join(', ')}, or has a number and no ending; the folder ${others.length > 0 ? `has ${some(others)}` : 'is empty'}`,
     );
-  if (others.length > 0) say(`note: not read, for their endings: ${some(others)}`);
-  if (pending.length > 0)
-    say(`note: not read, because Databricks did not commit them or replaced them: ${some(pending)}`);
+  sayUnread(say, 'for their endings', others);
+  sayUnread(say, 'because their names mark them as hidden or temporary', hidden);
+  sayUnread(say, 'because Databricks did not commit them or replaced them', pending);
   return data;
 };

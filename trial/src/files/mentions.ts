@@ -1,0 +1,73 @@
+/**
+ * The names in a statement, as far as they decide how files are read. The planner can't supply
+ * them, because it needs the tables first.
+ */
+import { nearestName } from '@scs/protocol/core';
+
+const WORD = /[\p{L}\p{M}\d_]+/gu;
+/** A star that multiplies has an operand before it, and that of count(*) a bracket. */
+const ALL_COLUMNS = /(\b(select|distinct|all)|[.,])\s*\*|\*\s*(,|from\b)|\b(natural|table)\s/;
+const COMMENT = /--.*|\/\*[^]*?\*\//g;
+
+const wordingOf = (statement: string) => {
+  const text = statement.toLowerCase().replaceAll('"', '');
+  return {
+    // A literal may look like a comment, so both readings count.
+    text: `${text};${text.replaceAll(COMMENT, ' ')}`,
+    words: new Set(text.match(WORD)),
+    compared: [...text.matchAll(/(\w+)\s*=\s*\w+\.([a-z]\w*)/g)].map((pair) => pair.slice(1)),
+  };
+};
+type Wording = ReturnType<typeof wordingOf>;
+
+export class Mentions {
+  /** Whether the tables and columns that it does not need may stay unread. */
+  readonly isSelective: boolean;
+  readonly #wording: Wording;
+  readonly #answers = new Map<string, readonly [question: (wording: Wording) => boolean, answer: boolean]>();
+
+  constructor(statement = '', isSelective = false) {
+    this.#wording = wordingOf(statement);
+    this.isSelective = isSelective;
+  }
+
+  #ask(key: string, question: (wording: Wording) => boolean): boolean {
+    const asked = this.#answers.get(key) ?? [question, question(this.#wording)];
+    this.#answers.set(key, asked);
+    return asked[1];
+  }
+
+  names(name: string): boolean {
+    return this.#ask(`names ${name}`, ({ words }) => words.has(name.toLowerCase()));
+  }
+
+  /** Whether the name follows FROM or JOIN. */
+  reads(table: string): boolean {
+    return this.#ask(`reads ${table}`, ({ text }) => new RegExp(`\\b(from|join)\\s+${table}\\b`).test(text));
+  }
+
+  /** Whether one equality has these columns. */
+  compares(...columns: readonly string[]): boolean {
+    return this.#ask(`compares ${columns.join()}`, ({ compared }) =>
+      compared.some((pair) => columns.every((name) => pair.includes(name))),
+    );
+  }
+
+  /** Columns can be used unnamed: by a star, a natural join, or aliases as in `visit v(a, b)`. */
+  needsAllColumns(): boolean {
+    const aliases =
+      /(\bfrom|\bjoin|,)\s*[\w.]+(\s*\([^()]*=>[^()]*\))?\s+(as\s+)?(?!(using|in|on|as|where)\b)\w+\s*\([\w\s,]+\)/;
+    return !this.isSelective || this.#ask('all', ({ text }) => ALL_COLUMNS.test(text) || aliases.test(text));
+  }
+
+  /** The names that an unknown word may be a misspelling of. */
+  nearMisses(known: readonly string[]): string[] {
+    return [...this.#wording.words.difference(new Set(known))].flatMap((word) => nearestName(word, known) ?? []);
+  }
+
+  /** Whether the files would be read in the same way for another statement. */
+  holdFor(statement: string): boolean {
+    const other = wordingOf(statement);
+    return [...this.#answers.values()].every(([question, answer]) => question(other) === answer);
+  }
+}

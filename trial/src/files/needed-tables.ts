@@ -1,0 +1,49 @@
+/**
+ * Chooses by their headings the tables that are worth opening for a statement. Only values can
+ * confirm a link, so this errs towards more, and ../links/ drops the rest.
+ */
+import { isPersonHeading, sqlNameOf } from '@scs/ingest';
+import { kindOfTable } from '../links/kinds.ts';
+import { likeness, LIKENESS, namedColumns, thingOf, type NamedColumn, type NamedTable } from '../links/names.ts';
+import type { TablePlace } from './discovery.ts';
+import type { Mentions } from './mentions.ts';
+
+const refersTo = (column: NamedColumn, table: NamedTable): boolean =>
+  table.columns.some((key, i) => (i === 0 || key.isKeyLike) && likeness(column, table, key) > LIKENESS.none);
+
+/** `subject` is the option, and `isMapped` says whether a mapping concerns a table. */
+export const neededTables = (
+  places: readonly TablePlace[],
+  mentions: Mentions,
+  subject: string | undefined,
+  isMapped: (place: TablePlace) => boolean,
+): ReadonlySet<string> => {
+  const tables = [...Map.groupBy(places, ({ name }) => name)].map(([name, own]) => {
+    const headings = [...new Set(own.flatMap((place) => place.headings ?? []))];
+    const columns = namedColumns(headings.map((heading) => ({ name: sqlNameOf(heading), heading })));
+    return { name, columns, isMapped: own.some(isMapped) };
+  });
+  const needed = new Set(tables.filter(({ name }) => mentions.names(name)));
+  if (needed.size === 0) return new Set(tables.map(({ name }) => name));
+
+  const [column, home] = subject?.split('.').map(sqlNameOf).toReversed() ?? [];
+  const isChosen = ({ name }: NamedColumn): boolean =>
+    subject !== undefined && [column, sqlNameOf(subject)].includes(name);
+  const ofPeople = tables.filter((table) => table.name === home || kindOfTable(table));
+  const isPerson = (one: NamedColumn): boolean =>
+    subject === undefined
+      ? isPersonHeading(one.name) || one.name === 'subject'
+      : one.stem !== '' && (isChosen(one) || one.stem === thingOf({ name: home ?? '', columns: [] }));
+  const hasPerson = (table: NamedTable): boolean => table.name === home || table.columns.some(isPerson);
+  for (const table of needed) {
+    // A table that lacks the person may reach one by any link, or be a list that others refer to.
+    const links = table.columns.filter((one) => !hasPerson(table) || (!isPerson(one) && mentions.names(one.name)));
+    for (const other of tables) {
+      const isReferring = !hasPerson(table) && other.columns.some((one) => refersTo(one, table));
+      if (isReferring || links.some((one) => refersTo(one, other))) needed.add(other);
+    }
+  }
+  const kept = [...needed, ...ofPeople, ...tables.filter((table) => table.isMapped)];
+  const withPerson = [...kept, ...tables].find(({ columns }) => columns.some((one) => isPerson(one) || isChosen(one)));
+  return new Set([...kept, ...(withPerson ? [withPerson] : [])].map(({ name }) => name));
+};

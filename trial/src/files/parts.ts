@@ -1,0 +1,94 @@
+/** Opens the parts of a folder as one table. Their columns are matched by heading. */
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { formatColumnNames, ImportError, partitionsOf, problemOf, signedNameOf } from '@scs/ingest';
+import { asText, quoteLiteral, withFormatErrors, type FileTable, type OpenTable } from '@scs/vault/staging';
+import { inFile, type Scratch } from './scratch.ts';
+
+export interface OpenPart extends OpenTable {
+  readonly path: string;
+  /** Its path from the table's folder. */
+  readonly name: string;
+}
+type Column = FileTable['columns'][number];
+
+const contentOf = async ({ path, name }: OpenPart): Promise<string> => {
+  const digest = createHash('sha256').update(JSON.stringify(partitionsOf(name)));
+  for await (const chunk of createReadStream(path)) digest.update(chunk as Buffer);
+  return digest.digest('hex');
+};
+
+/** A Vault imports the same bytes only once. */
+const withoutCopies = async (parts: readonly OpenPart[]) => {
+  const originals = new Map<string, OpenPart>();
+  const notes: string[] = [];
+  for (const part of parts) {
+    const content = await contentOf(part);
+    const original = originals.get(content);
+    if (!original) originals.set(content, part);
+    else if (part.table.rows) notes.push(`left out ${part.name}, which is a copy of ${original.name}`);
+  }
+  return { parts: [...originals.values()], notes };
+};
+
+/** Each column as each part has it. Headings that differ only in their spelling are one. */
+const matchedColumns = (parts: readonly OpenPart[]): (Column | undefined)[][] => {
+  const keyed = parts.map(({ table }) => {
+    const alike = Map.groupBy(table.columns, ({ name }) => signedNameOf(name));
+    return new Map(
+      [...alike].flatMap(([key, own]) => own.map((column, i) => [own[1] ? `${column.name}/${i}` : key, column])),
+    );
+  });
+  return [...new Set(keyed.flatMap((own) => [...own.keys()]))].map((key) => keyed.map((own) => own.get(key)));
+};
+
+/** Parts that disagree about a column's type give it as text. */
+const unitedColumn = (inParts: readonly (Column | undefined)[], place: number): Column => {
+  const own = inParts.filter((column) => column !== undefined);
+  const first = own.find(problemOf) ?? own[0]!;
+  const isMixed = !problemOf(first) && own.some(({ type }) => type !== first.type);
+  return { ...(isMixed ? { name: first.name, type: 'VARCHAR' } : first), sql: `c${place}` };
+};
+
+const cellSql = (own: Column | undefined, united: Column): string => {
+  if (problemOf(united)) return 'NULL';
+  if (!own) return `NULL::${united.type}`;
+  return own.type === united.type ? own.sql : asText(own.sql, own.type);
+};
+
+/** The parts are copied one by one, so that their number costs no memory. Throws ScsError. */
+export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]): Promise<OpenTable> => {
+  const { parts, notes } = await withoutCopies(given);
+  const matched = matchedColumns(parts);
+  const columns = matched.map(unitedColumn);
+  const copies = parts.map(() => quoteLiteral(scratch.newPath('parquet')));
+  const starts = [0];
+  for (const [i, { table, path }] of parts.entries()) {
+    const cells = columns.map((column, place) => `${cellSql(matched[place]![i], column)} AS ${column.sql}`);
+    const copy = `COPY (SELECT ${cells.join()} FROM ${table.source}) TO ${copies[i]}`;
+    const [copied] = await withFormatErrors(table, () => scratch.sql.rows(copy)).catch(inFile(path));
+    starts.push(starts[i]! + Number(copied?.['Count']));
+  }
+  for (const { close } of given) await close();
+  for (const [place, { name }] of columns.entries()) {
+    const lacking = parts.filter((_, i) => !matched[place]![i] && starts[i] !== starts[i + 1]).map((part) => part.name);
+    if (lacking.length > 0) notes.push(`column ${name} is not in ${formatColumnNames(lacking)}, and is NULL there`);
+  }
+  const located = async (error: unknown): Promise<unknown> => {
+    const [place, row] = (error instanceof ImportError && /, row (\d+)(?=:)/.exec(error.message)) || [];
+    const i = starts.findLastIndex((start) => start < Number(row));
+    const part = parts[i];
+    if (!(error instanceof ImportError) || !place || !part) return error;
+    const message = error.message.replace(place, `, row ${Number(row) - starts[i]!}`);
+    return part.located(new ImportError(error.code, `${part.name}: ${message}`));
+  };
+  const table: FileTable = {
+    ...parts[0]!.table,
+    source: `read_parquet([${copies.join()}], hive_partitioning = false)`,
+    number: 'row_number() OVER ()',
+    rows: BigInt(starts.at(-1)!),
+    columns,
+    notes: [...new Set(parts.flatMap((part) => part.table.notes)), ...notes],
+  };
+  return { table, located, close: () => Promise.resolve() };
+};

@@ -1,0 +1,79 @@
+/** Lists what each `--data` holds, and accounts for all that is not read. */
+import { stat } from 'node:fs/promises';
+import { relative, sep } from 'node:path';
+import { ScsError } from '@scs/client/errors';
+import { printable } from '@scs/ingest';
+import { entriesIn, isPlace, overlapOf, type Entry, type Search, type TablePlace, type Unread } from './discovery.ts';
+import { tableNameOf, wordsOfPath } from './file-names.ts';
+import { inFile } from './scratch.ts';
+
+export interface Site {
+  /** The name of its enterprise. */
+  readonly owner: string;
+  readonly tables: readonly TablePlace[];
+  /** Whether its one table was given itself, and not in a folder. */
+  readonly isAlone: boolean;
+  readonly unread: readonly Unread[];
+}
+
+export const unreadNotes = (unread: readonly Unread[]): string[] =>
+  [...Map.groupBy(unread, ({ reason }) => reason)].flatMap(([reason, own]) => {
+    const paths = own.map(({ path }) => path).join(', ');
+    if (reason === undefined) return [];
+    return printable(
+      own.length > 1 ? `${paths} are not read. For each, ${reason}.` : `${paths} is not read: ${reason}.`,
+    );
+  });
+
+/** A refusal may be caused by what a note says, and nobody would see that note. */
+export const withNotes = (cause: unknown, notes: readonly string[]): unknown => {
+  if (cause instanceof ScsError) cause.message += notes.map((note) => `\nNote: ${note}`).join('');
+  return cause;
+};
+
+/** A copy of a table in a subfolder gives way to the one above it. Throws ScsError. */
+const withUniqueNames = (folder: string, entries: readonly Entry[]): Entry[] => {
+  const depthOf = ({ path, parts }: TablePlace): number => relative(folder, path).split(sep).length + (parts ? 1 : 0);
+  const namesakes = Map.groupBy(entries.filter(isPlace), ({ name }) => name);
+  return entries.map((entry) => {
+    if (!isPlace(entry)) return entry;
+    const { name, path } = entry;
+    const rival = namesakes.get(name)?.find((other) => other !== entry && depthOf(other) <= depthOf(entry));
+    if (!rival) return entry;
+    if (depthOf(entry) === 1)
+      throw new ScsError('TableUnclear', `${path} and ${rival.path} have the name of one table. Keep one of them.`);
+    const advice = `put the parts of one table into one subfolder ${name}, or give each site's folder on its own`;
+    return { path, reason: `${rival.path} is called ${name} too; ${advice}` };
+  });
+};
+
+/** Throws ScsError. */
+export const siteAt = async (given: string, search: Search): Promise<Site> => {
+  const owner = wordsOfPath(given).join('-');
+  if (!(await stat(given).catch(inFile(given))).isDirectory())
+    return { owner, tables: [{ name: tableNameOf(given), path: given }], isAlone: true, unread: [] };
+  const entries = withUniqueNames(given, await entriesIn(given, search).catch(inFile(given)));
+  const tables = entries.filter(isPlace);
+  const unread = entries.filter((entry) => !isPlace(entry));
+  if (tables.length > 0) return { owner, tables, isAlone: tables[0]?.path === given, unread };
+  const message = `${given} has no file of CSV, Parquet, JSON Lines or Excel to read. Put one there for each table.`;
+  throw withNotes(new ScsError('FileMissing', message), unreadNotes(unread));
+};
+
+/** Finds tables such as visits_2024 beside visits, whose rows an answer about the one lacks. */
+export const splitTableNotes = ({ tables }: Site, isUsed: (table: string) => boolean): string[] => {
+  const stemOf = ({ name }: TablePlace): string => name.replace(/_?(part_?)?\d[\d_]*$/, '');
+  const isPartOf = (table: TablePlace, other: TablePlace): boolean => {
+    const overlap = overlapOf(table.headings ?? [], other.headings ?? []);
+    if (stemOf(other) === table.name) return overlap > 0.5;
+    return overlap === 1 && `_${stemOf(other)}_`.includes(`_${stemOf(table)}_`);
+  };
+  const noted = new Set<TablePlace>();
+  return tables.flatMap((table) => {
+    if (noted.has(table) || !isUsed(table.name)) return [];
+    const others = tables.filter((other) => other !== table && isPartOf(table, other));
+    for (const other of others) noted.add(other);
+    if (others.length === 0) return [];
+    return `Table ${table.name} lacks the rows of ${others.map(({ path }) => path).join(', ')}, though the columns are alike. If they are parts of one table, move them all into a subfolder ${stemOf(table)}.`;
+  });
+};
