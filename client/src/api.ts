@@ -414,7 +414,11 @@ export interface SurvivalCurve {
   /** Over the first curve that has one, until noise hides those at risk in one of the two. */
   readonly hazardRatio?: Estimate & { readonly until: number };
   /** The share of people without the event. The curve ends where too few are at risk. */
-  readonly points: readonly (Estimate & { readonly time: number })[];
+  readonly points: readonly (Estimate & {
+    readonly time: number;
+    /** The people at risk in the step that ends at this time. Its interval covers noise alone. */
+    readonly atRisk: Estimate;
+  })[];
 }
 
 /** A linear discriminant across Vaults. Its intervals cover noise alone. */

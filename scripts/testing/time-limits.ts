@@ -17,7 +17,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['operator/src/master/projection/odometers.test.ts', 60],
   ['operator/src/master/{api,forgetting,log,settlement}/**', 60],
   [
-    'cli/{src/console/*,src/source/*,src/model/onnx,src/commands/tasks/sql,src/task/interval-coverage,src/format-[4-6],src/sql/manifest}.test.ts',
+    'cli/{src/console/*,src/study-report/*,src/source/*,src/model/onnx,src/commands/tasks/sql,src/task/interval-coverage,src/format-[4-6],src/sql/manifest}.test.ts',
     60,
   ],
   ['client/src/{*,fit/**/*,sql/**/*,verify/*}.test.ts', 60],

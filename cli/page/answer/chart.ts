@@ -1,21 +1,9 @@
 /** Draws a figure, on the page or as a PNG. Plot is large, so this module is loaded separately. */
-import { plot, type PlotOptions } from '@observablehq/plot';
-import type { FitView } from '../../src/console/api-fit.ts';
-import { curvesPlot } from '../fit/curves-plot.ts';
-import { effectsPlot } from '../fit/effects-plot.ts';
-import type { Figure } from './figure.ts';
-import { PLOTS } from './plots.ts';
-
-export type Drawing = Figure | NonNullable<FitView['figure']>;
-
-const optionsOf = (drawing: Drawing, width: number): PlotOptions => {
-  if ('effects' in drawing) return effectsPlot(drawing, width);
-  return 'curves' in drawing ? curvesPlot(drawing, width) : PLOTS[drawing.kind](drawing, width);
-};
+import { plot } from '@observablehq/plot';
+import { plotOptions, type Drawing } from './drawing.ts';
 
 export const draw = (figure: Drawing, width: number): Element => {
-  const scales = { color: { type: 'identity' }, opacity: { type: 'identity' } } as const;
-  const chart = plot({ width, ...scales, ...optionsOf(figure, width) });
+  const chart = plot(plotOptions(figure, width));
   chart.querySelector('style')?.remove(); // The CSP allows no inline style sheet.
   chart.setAttribute('font-size', '13');
   chart.setAttribute('aria-hidden', 'true');

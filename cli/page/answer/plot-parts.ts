@@ -25,7 +25,15 @@ interface Swatch {
   readonly label: string;
   readonly fill: string;
   readonly fillOpacity?: number;
+  /** Makes the swatch a line with this pattern. */
+  readonly dashes?: string;
 }
+const LINE: Plot.SymbolImplementation = {
+  draw: (pen: Record<'moveTo' | 'lineTo', (x: number, y: number) => void>) => {
+    pen.moveTo(-10, 0);
+    pen.lineTo(7, 0);
+  },
+};
 /** Plot's own legend needs inline styles, which the page's policy forbids and a PNG would lack. */
 export const legend = (title: string, swatches: readonly Swatch[], width: number, marginLeft: number) => {
   let [x, y] = [widthOf([title]) + 24, 0];
@@ -40,8 +48,16 @@ export const legend = (title: string, swatches: readonly Swatch[], width: number
     ({ frameAnchor: 'top-left', dx: left - marginLeft, dy: top + 10 - height }) as const;
   const word = (text: string, left: number, top: number, fontWeight = 400) =>
     Plot.text([text], { ...at(left, top), lineAnchor: 'middle', fontWeight });
-  const marks = placed.flatMap(({ label, x: left, y: top, ...paint }) => [
-    Plot.dot([0], { ...at(left + 6, top), ...paint, symbol: 'square', r: 6 }),
+  const marks = placed.flatMap(({ label, x: left, y: top, dashes, ...paint }) => [
+    dashes
+      ? Plot.dot([0], {
+          ...at(left + 6, top),
+          symbol: LINE,
+          stroke: paint.fill,
+          strokeWidth: 2.5,
+          strokeDasharray: dashes,
+        })
+      : Plot.dot([0], { ...at(left + 6, top), ...paint, symbol: 'square', r: 6 }),
     word(label, left + 17, top),
   ]);
   return { height, marks: [word(cut(title, width), 0, 0, 600), ...marks] };

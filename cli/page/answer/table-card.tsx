@@ -5,7 +5,7 @@ import { download } from '../download.ts';
 import { number } from '../format.ts';
 import { NOT_LOADED } from '../trouble.tsx';
 import { Card, Figure as BigNumber, Switch, usePagedItems } from '../parts.tsx';
-import type { Drawing } from './chart.ts';
+import type { Drawing } from './drawing.ts';
 import { figureOf, kindsOf, NOISE_NOTE, type ChartKind } from './figure.ts';
 import { headingOf, isMeasure, isNoised, keyWriter, numberWriter } from './values.ts';
 

@@ -29,6 +29,7 @@ export interface CurveView {
     readonly value: number;
     readonly low: number;
     readonly high: number;
+    readonly atRisk: { readonly value: number; readonly margin: number };
     /** The value with its interval, in the digits that are not noise. */
     readonly text: string;
   }[];

@@ -50,6 +50,7 @@ export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/
 export { answerJson } from '../sql/output/json.ts';
 export { guessedWarning, PROVISIONAL, taskNotes } from '../sql/output/notes.ts';
 export { describePlan } from '../sql/output/plan-text.ts';
+export { unsampledNote } from '../sql/output/sampling.ts';
 export type { PrintableAnswer, PrintableTable } from '../sql/output/printable-answer.ts';
 export {
   describeLines,

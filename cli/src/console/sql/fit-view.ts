@@ -12,7 +12,7 @@ import {
 } from '@scs/client/fit';
 import { printFit } from '../../model/print-fit.ts';
 import type { Invocation } from '../../shell/command.ts';
-import type { EffectsView, FitView, TextTable } from '../api-fit.ts';
+import type { CurveView, EffectsView, FitView, TextTable } from '../api-fit.ts';
 import type { AnswerView, SqlEstimate } from '../api-sql.ts';
 import { costView, originOf, withFieldNames } from './sql-view.ts';
 
@@ -50,14 +50,14 @@ const filesOf = (answer: FitAnswer, { now }: Pick<Invocation, 'now'>): FitView['
   });
 };
 
-const RATIOS: Partial<Record<string, EffectsView['measure']>> = {
+export const RATIOS: Partial<Record<string, EffectsView['measure']>> = {
   logistic: 'odds ratio',
   cox: 'hazard ratio',
   poisson: 'rate ratio',
 };
 
 /** An intercept is no effect, and would dwarf the others. */
-const effectsOf = ({ fit: { kind }, statistics }: FitAnswer): EffectsView | undefined => {
+export const effectsOf = ({ fit: { kind }, statistics }: FitAnswer): EffectsView | undefined => {
   const effects = statistics.coefficients.slice(kind === 'cox' ? 0 : 1).map((one) => {
     const ratio = one.hazardRatio ?? one.oddsRatio ?? one.rateRatio;
     const span = ratio ?? one;
@@ -67,12 +67,19 @@ const effectsOf = ({ fit: { kind }, statistics }: FitAnswer): EffectsView | unde
   return effects.some(({ span }) => span) ? { measure: RATIOS[kind] ?? 'coefficient', effects } : undefined;
 };
 
+export const curvesOf = ({ statistics }: FitAnswer): CurveView[] =>
+  statistics.curves.map(({ group, points }) => ({
+    group,
+    points: points.map(({ atRisk, ...point }) => ({
+      ...point,
+      atRisk: { value: atRisk.value, margin: atRisk.high - atRisk.value },
+      text: estimateText(point),
+    })),
+  }));
+
 export const fitAnswerView = (answer: FitAnswer, invocation: Pick<Invocation, 'now'>): AnswerView => {
   const { fit, statistics, notes, tasks } = answer;
-  const curves = statistics.curves.map(({ group, points }) => ({
-    group,
-    points: points.map((point) => ({ ...point, text: estimateText(point) })),
-  }));
+  const curves = curvesOf(answer);
   return {
     warnings: fitWarnings(answer).map(withFieldNames),
     tables: [],

@@ -86,7 +86,7 @@ const lookalikeTables = ({ fit: { label = '' }, statistics: { lookalike }, witho
   return [{ title: 'Features', columns, below: ['', `${label} is true of ${countText(labelled)} people.`] }];
 };
 
-const medianText = ({ value, low, high }: Estimate): string => {
+export const medianText = ({ value, low, high }: Estimate): string => {
   const interval =
     high < Infinity ? `${formatRoughly(low)} to ${formatRoughly(high)}` : `at least ${formatRoughly(low)}`;
   return `${value < Infinity ? formatRoughly(value) : 'not reached'} (${interval})`;

@@ -5,7 +5,7 @@
 import { atRiskOf, type LifeTable, type Vector } from '@scs/protocol/plan';
 import type { Estimate, SurvivalCurve } from '../../api.ts';
 import { Z95 } from '../../sql/answer/gaussian.ts';
-import { around, mapped, sum } from './estimates.ts';
+import { around, mapped, noisedCount, sum } from './estimates.ts';
 
 /** The count of people at risk adds up the noise of all later times. */
 const noiseAtRisk = ({ events }: LifeTable, noise: number, at: number): number =>
@@ -59,7 +59,11 @@ export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, leas
       .reduce((share, count, i) => (share * Math.max(0, survivors[i]! - fewer)) / (count - fewer), 1);
     const bend = Math.max(0, curve[at]! * (1 - fewer * greenwood[at]!) - withFewer);
     const bent = { ...estimate, low: estimate.low - bend };
-    return { time: times[at]!, ...mapped(bent, (share) => Math.min(Math.max(share, 0), 1)) };
+    return {
+      time: times[at]!,
+      ...mapped(bent, (share) => Math.min(Math.max(share, 0), 1)),
+      atRisk: noisedCount(atRisk[at]!, noiseAtRisk(table, noise, at)),
+    };
   });
 };
 
@@ -67,7 +71,7 @@ export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, leas
  * The interval has the times whose band holds one half (Brookmeyer and Crowley 1982). Its ends are
  * times of the curve, because nothing is known between them. `isExact` says that none lie between.
  */
-export const medianOf = (points: SurvivalCurve['points'], isExact: boolean): Estimate => {
+export const medianOf = (points: readonly (Estimate & { readonly time: number })[], isExact: boolean): Estimate => {
   const crossing = (key: 'value' | 'low' | 'high') => {
     const at = points.findIndex((point) => point[key] <= 0.5);
     return { before: at < 0 ? points.at(-1) : points[at - 1], after: points[at] };

@@ -1,0 +1,112 @@
+/** The table of characteristics, by group or by site. */
+import type { BaselineTable, BaselineVariable, Proportion } from '@scs/client/study';
+import { EMPTY, inPercent, marginCell, marginText, numberText, TOO_FEW } from './cells.ts';
+import { dataOf, longCsv, type Datum } from './csv.ts';
+import { groupLabel, rowsBesideTruth, type Cell, type Labeller, type Row, type Section } from './section.ts';
+
+const shareCell = (proportion: Proportion | null): Cell => {
+  if (!proportion) return TOO_FEW;
+  const percent = inPercent(proportion.share);
+  const text = `${numberText(proportion.people.value)} (${numberText(percent.value, 1)})`;
+  return { text, margin: marginText(percent, 1) };
+};
+
+/** All groups get the decimals that give the largest number three digits. */
+const centreCells = (variable: Exclude<BaselineVariable, { kind: 'shares' }>): Cell[] => {
+  const groups =
+    variable.kind === 'mean'
+      ? variable.groups.map((one) => one && { centre: one.mean, spread: [one.deviation] })
+      : variable.groups.map((one) => one && { centre: one.median, spread: [one.lowerQuartile, one.upperQuartile] });
+  const sizes = groups.flatMap((one) => (one ? [one.centre, ...one.spread] : [])).map(({ value }) => Math.abs(value));
+  const decimals = Math.min(9, Math.max(0, 2 - Math.floor(Math.log10(Math.max(0, ...sizes) || 1))));
+  return groups.map((one) => {
+    if (!one) return TOO_FEW;
+    const spread = one.spread.map(({ value }) => numberText(value, decimals)).join(' to ');
+    return { text: `${numberText(one.centre.value, decimals)} (${spread})`, margin: marginText(one.centre, decimals) };
+  });
+};
+
+const SUMMARIES = { shares: 'n (%)', median: 'median (IQR)', mean: 'mean (SD)' };
+
+const variableRows = (variable: BaselineVariable, name: string, differences: readonly Cell[]): Row[] => {
+  const hasOwnUnit = variable.unit === undefined || name.split(/[\s(),]/).includes(variable.unit);
+  const label = [name, ...(hasOwnUnit ? [] : [variable.unit]), SUMMARIES[variable.kind]].join(', ');
+  const first = (cells: readonly Cell[]): Row => ({ key: variable.name, label, cells: [...cells, ...differences] });
+  if (variable.kind !== 'shares') return [first(centreCells(variable))];
+  const levels = variable.levels.map(({ value, groups }) => ({
+    key: `${variable.name} = ${value}`,
+    label: value,
+    isIndented: true,
+    cells: groups.map(shareCell),
+  }));
+  const isBoolean = levels.length === 1 && levels[0]!.label === 'true';
+  return isBoolean ? [first(levels[0]!.cells)] : [first(variable.differences.map(() => EMPTY)), ...levels];
+};
+
+const missingRow = ({ name, missing = [] }: BaselineVariable): Row => ({
+  key: `${name} IS NULL`,
+  label: 'Missing, n (%)',
+  isIndented: true,
+  cells: missing.map(shareCell),
+});
+
+const variableData = (variable: BaselineVariable, group: string, i: number): Datum[] => {
+  const place = { variable: variable.name, group };
+  if (variable.kind === 'shares')
+    return variable.levels.flatMap(({ value: level, groups: { [i]: one } }) =>
+      dataOf({ ...place, level }, { people: one && one.people, share: one && one.share }),
+    );
+  if (variable.kind === 'mean') return dataOf(place, variable.groups[i] ?? { mean: null });
+  const one = variable.groups[i];
+  return dataOf(place, {
+    median: one && one.median,
+    lower_quartile: one?.lowerQuartile,
+    upper_quartile: one?.upperQuartile,
+  });
+};
+
+const baselineData = ({ groups, variables }: BaselineTable): Datum[] =>
+  groups.flatMap(({ value: group, people }, i) => [
+    ...dataOf({ group }, { people }),
+    ...variables.flatMap((variable) => {
+      const missing = variable.missing?.[i];
+      const others = {
+        missing: missing && missing.people,
+        missing_share: missing && missing.share,
+        standardised_difference: variable.differences[i] ?? undefined,
+      };
+      return [...variableData(variable, group, i), ...dataOf({ variable: variable.name, group }, others)];
+    }),
+  ]);
+
+export const baselineSection = (table: BaselineTable, truth: BaselineTable | undefined, labelOf: Labeller): Section => {
+  const { by, groups, variables } = table;
+  const names = groups.map(({ value, label }) => (by === undefined ? label : groupLabel(labelOf(by), value)));
+  const compared = [...groups.keys()].filter((i) => variables.some(({ differences }) => differences[i]));
+  const rowsOf = (from: BaselineTable): Row[] => [
+    { key: '', label: 'People, n', cells: from.groups.map(({ people }) => marginCell(people)) },
+    ...from.variables.flatMap((variable, at) => {
+      const differences = compared.map((i) =>
+        variable.differences[i] ? marginCell(variable.differences[i], 2) : EMPTY,
+      );
+      const missing = variables[at]?.hasMissing ? [missingRow(variable)] : [];
+      return [...variableRows(variable, labelOf(variable.name), differences), ...missing];
+    }),
+  ];
+  const notes = [
+    '± is the 95 % margin of the noise in the percentage, median, mean or single number before it. It leaves out sampling error.',
+    'Percentages are of the people with a value.',
+    variables.some(({ missing, hasMissing }) => missing && !hasMissing) &&
+      'Missing values are listed where they stand out from the noise, and the CSV file has them for all variables.',
+    variables.some(({ kind }) => kind === 'median') && 'IQR: interquartile range.',
+    variables.some(({ kind }) => kind === 'mean') && 'SD: standard deviation.',
+    compared.length > 0 && 'SMD: standardised difference from the first group.',
+  ];
+  const exhibit = {
+    caption: by === undefined ? 'Characteristics' : `Characteristics by ${labelOf(by)}`,
+    headings: ['Characteristic', ...names, ...compared.map((i) => (groups.length > 2 ? `SMD, ${names[i]}` : 'SMD'))],
+    rows: rowsBesideTruth(rowsOf, table, truth),
+    notes: notes.filter((note) => note !== false),
+  };
+  return { exhibits: [exhibit], findings: [], methods: table.methods, csv: longCsv(baselineData, table, truth) };
+};

@@ -1,0 +1,36 @@
+/** Writes numbers for a table. Margins and intervals are rounded outward. */
+import type { Estimate } from '@scs/client';
+import { estimateText, pText } from '@scs/client/fit';
+import { formatNumber } from '@scs/client/sql';
+import type { Cell } from './section.ts';
+
+export const EMPTY: Cell = { text: '' };
+export const TOO_FEW: Cell = { text: 'too few' };
+export const NOISE_AND_SAMPLING = 'Confidence intervals (CI) and p-values allow for both sampling error and noise.';
+export const MARGIN_NOTE = '± is the 95 % margin of the noise alone.';
+
+export const withMinus = (text: string): string => text.replaceAll('-', '−');
+
+export const numberText = (value: number, decimals = 0): string =>
+  Number.isFinite(value) ? withMinus(formatNumber(Number(value.toFixed(decimals)) + 0, decimals)) : 'unbounded';
+
+/** It reaches to the farther end of the interval. */
+export const marginText = ({ value, low, high }: Estimate, decimals = 0): string => {
+  const units = Math.max(value - low, high - value) * 10 ** decimals;
+  return `±${numberText(Math.ceil(units - 1e-9) / 10 ** decimals, decimals)}`;
+};
+
+export const inPercent = ({ value, low, high }: Estimate): Estimate => ({
+  value: 100 * value,
+  low: 100 * low,
+  high: 100 * high,
+});
+
+export const marginCell = (figure: Estimate | null | undefined, decimals = 0): Cell =>
+  figure ? { text: numberText(figure.value, decimals), margin: marginText(figure, decimals) } : TOO_FEW;
+
+export const intervalCell = (figure: Estimate | null | undefined, isRatio = false): Cell => ({
+  text: figure ? withMinus(estimateText(figure, isRatio)) : 'not estimable',
+});
+
+export const pCell = (p: number | null | undefined): Cell => (typeof p === 'number' ? { text: pText(p) } : EMPTY);

@@ -1,0 +1,50 @@
+/** A step's numbers as CSV, with one number in each row. */
+import type { Estimate } from '@scs/client';
+import { textField } from '@scs/client/sql';
+
+export interface Datum {
+  readonly variable?: string | undefined;
+  readonly level?: string | undefined;
+  readonly group?: string | null | undefined;
+  readonly statistic: string;
+  /** It is null if it is suppressed, and undefined if the step has no such number. */
+  readonly figure: Estimate | number | null | undefined;
+}
+
+/** Gives one datum for each statistic. */
+export const dataOf = (
+  place: Omit<Datum, 'statistic' | 'figure'>,
+  figures: Readonly<Record<string, Datum['figure']>>,
+): Datum[] => Object.entries(figures).map(([statistic, figure]) => ({ ...place, statistic, figure }));
+
+const keyOf = ({ variable, level, group, statistic }: Datum): string =>
+  [variable, level, group, statistic].map((text) => (text ? textField(text) : '')).join();
+
+const numbersOf = ({ figure }: Datum): string[] => {
+  const { value, low, high }: Partial<Estimate> = typeof figure === 'number' ? { value: figure } : (figure ?? {});
+  return [value, low, high].map((number) => (Number.isFinite(number) ? String(number) : ''));
+};
+
+export const longCsv = <Answer>(
+  read: (answer: Answer) => Datum[],
+  answer: Answer,
+  truth: Answer | undefined,
+): string => {
+  const exact = truth && new Map(read(truth).map((datum) => [keyOf(datum), numbersOf(datum)[0]]));
+  const rows = read(answer)
+    .filter(({ figure }) => figure !== undefined)
+    .map((datum) => [keyOf(datum), ...numbersOf(datum), ...(exact ? [exact.get(keyOf(datum))] : [])].join());
+  return [`variable,level,group,statistic,value,low,high${exact ? ',truth' : ''}`, ...rows].join('\n');
+};
+
+/** A line break within quotes ends no record. */
+const RECORD = /(?:"[^"]*"|[^"\n]+)+/g;
+
+/** Each row gets the warnings, so that they go wherever it goes. */
+export const withWarnings = (csv: string, warnings: readonly string[]): string => {
+  const [header = '', ...records] = csv.match(RECORD) ?? [];
+  const field = warnings.length > 0 ? textField(warnings.join(' ')) : '';
+  const blank = header.replaceAll(/"[^"]*"|[^,]/g, '');
+  const rows = records.length === 0 && field ? [blank] : records;
+  return [`${header},study_warnings`, ...rows.map((row) => `${row},${field}`), ''].join('\n');
+};

@@ -1,0 +1,138 @@
+import { parseHTML } from 'linkedom';
+import { beforeAll, describe, expect, test } from 'vitest';
+import type { StepResult, StudyResult } from '@scs/client/study';
+import { withWarnings } from './csv.ts';
+import { reportFiles } from './files.ts';
+import { aStudyResult } from './testing/a-study-result.ts';
+
+type Files = Record<string, string>;
+const filesOf = (study: StudyResult): Files =>
+  Object.fromEntries(reportFiles(study, new Date(0)).map(({ name, content }) => [name, content]));
+const selected = (source: string | undefined, selector: string) => [
+  ...parseHTML(source).document.querySelectorAll(selector),
+];
+const rowsOf = (files: Files, within: string): string[] =>
+  selected(files['report.html'], `${within} tr`).map((row) =>
+    [...row.children].map((cell) => cell.textContent).join('|'),
+  );
+
+let study: StudyResult;
+let files: Files;
+let rehearsed: Files;
+beforeAll(async () => {
+  study = await aStudyResult('M', false);
+  files = filesOf(study);
+  rehearsed = filesOf(await aStudyResult('M', true));
+});
+
+test('each step has its CSV and each figure its SVG, with the same bytes every time', () => {
+  expect(Object.keys(files).join(' ')).toBe(
+    'report.html flow.csv flow.svg baseline.csv crude.csv curves.csv curves.svg adjusted.csv adjusted.svg wards.csv wards.svg',
+  );
+  expect(filesOf(study)).toEqual(files);
+});
+
+test('a baseline table rounds margins up, and shows what is missing, suppressed or unbounded', () => {
+  expect(rowsOf(files, '#step-baseline')).toEqual([
+    'Characteristic|F|M|SMD',
+    'People, n|1,000 ±12|1,000 ±12|',
+    'Age, years, median (IQR)|64.0 (51.0 to 75.0) ±2.1|64.0 (51.0 to 75.0) ±2.1|−0.12 ±0.05',
+    'Constructor, n (%)|||−0.12 ±0.05',
+    'M|452 (45.2) ±2.1|too few|',
+    'Missing, n (%)|100 (10.0) ±2.1|150 (15.0) ±2.1|',
+    'M, mean (SD)|too few|1.10 (0.30) ±unbounded|−0.12 ±0.05',
+  ]);
+  expect(files['baseline.csv']).toContain('\nconstructor,M,M,people,,,,\n');
+});
+
+test('the summary has crude and adjusted estimates, with intervals rounded outward', () => {
+  expect(rowsOf(files, 'main > figure').slice(1, 8)).toEqual([
+    'crude M',
+    'Risk difference, percentage points (Sex: M vs F)|−6.0 (−10.3 to −1.7)|0.006',
+    'Risk ratio (Sex: M vs F)|0.80 (0.68 to 0.94)|',
+    'curves M, where M',
+    expect.stringMatching(/^Unadjusted hazard ratio \(Sex: M vs F\)\|(0\.9|1\.0).* until /),
+    'adjusted M (see the warnings)',
+    expect.stringMatching(/^Odds ratio \(Age\)\|1\.0[567].*\|<0\.001$/),
+  ]);
+});
+
+test('the flow chart counts each criterion in order', () => {
+  expect(
+    selected(files['report.html'], '#step-flow text')
+      .map((text) => text.textContent)
+      .join('|'),
+  ).toBe(
+    "Assessed for eligibility|n = 2,500 ±31|Excluded|n = 490 ±20|M|n = 2,010 ±25|Excluded|too few to show|Adults|(the study's cohort)|n = 2,000 ±20",
+  );
+});
+
+test('the numbers at risk are those at the start of each step', () => {
+  const [, value, low, high] = /^time,400,F,at_risk,(\d+),(\d+),(\d+)/m.exec(files['curves.csv']!)!.map(Number);
+  expect([low! <= 700, high! >= 700, high! - low! < 60]).toEqual([true, true, true]);
+  expect(files['curves.svg']).toContain(`>${value}<`);
+});
+
+test('the total privacy loss names failed and replaced runs', () => {
+  expect(files['report.html']).toContain(
+    'at most ε = 3.52, δ = 10⁻⁶ for a person in all 3 Vaults. This includes 1 failed run and 1 replaced run',
+  );
+  expect(rowsOf(files, 'main > figure').slice(-2)).toEqual([
+    'A replaced run of crude|5.0|0.010000|replaced',
+    'Total|40.0|0.080000|',
+  ]);
+});
+
+test("a step's warning is in each of its files", () => {
+  const warned = Object.keys(files).filter((name) => files[name]!.includes('M did not answer.'));
+  expect(warned).toEqual(['report.html', 'adjusted.csv', 'adjusted.svg']);
+});
+
+test('a fit that stopped has its warning, and no estimate', () => {
+  const statistics = { trusted: false, problems: [], people: null, incomplete: null, coefficients: [], curves: [] };
+  const steps = study.steps
+    .filter((step) => step.kind === 'fit')
+    .map((step): StepResult => ({ ...step, warnings: ['Too few.'], answer: { ...step.answer, statistics } }));
+  const page = filesOf({ ...study, steps })['report.html'];
+  expect(selected(page, 'section > :not(h3)').map((part) => part.textContent)).toEqual(
+    steps.flatMap(() => ['Too few.', 'This step gave no estimates.']),
+  );
+});
+
+describe('a rehearsal', () => {
+  test('is marked in every file, caption and row, and claims no privacy', () => {
+    const parts = [
+      ...Object.entries(rehearsed).flatMap(([name, text]) =>
+        name.endsWith('.csv') ? text.trim().split('\n').slice(1) : text,
+      ),
+      ...selected(rehearsed['report.html'], 'title, figcaption').map((part) => part.textContent),
+    ];
+    expect(parts.filter((part) => !part.includes('Rehearsal: not private'))).toEqual([]);
+    expect(rehearsed['report.html']).not.toContain('are differentially private');
+    expect(Object.values(files).join()).not.toMatch(/rehearsal|without noise/i);
+  });
+
+  test('is marked in a CSV without rows', () => {
+    expect(withWarnings('a,"b,c"', ['Marked.'])).toBe('a,"b,c",study_warnings\n,,Marked.\n');
+  });
+
+  test('has the truth beside its numbers', () => {
+    expect(rowsOf(rehearsed, '#step-baseline')[2]).toContain('|64.0 (51.0 to 75.0) 65.0 (51.0 to 75.0) ±2.1|');
+    expect(rehearsed['baseline.csv']).toContain('\nage,,F,median,64,63,66.01,65,');
+    expect(rehearsed['flow.svg']).toContain('2,517 without noise');
+  });
+});
+
+test.each(['</title><img id=x>', '" id="x', '&lt; & <!--', '=1+1', '@a,=1\n=2', '-1",+2'])(
+  "users' text stays text: %j",
+  async (text) => {
+    const written = filesOf(await aStudyResult(text, false));
+    expect(selected(written['report.html'], 'h1, pre').map((part) => part.textContent)).toEqual([text, text]);
+    const { csv = [], marked = [] } = Object.groupBy(Object.keys(written), (name) =>
+      name.endsWith('.csv') ? 'csv' : 'marked',
+    );
+    expect(marked.filter((name) => selected(written[name], '#x').length > 0)).toEqual([]);
+    const fields = csv.flatMap((name) => written[name]!.match(/(?:"[^"]*")+|[^,\n]+/g) ?? []);
+    expect(fields.filter((field) => /^"?[=+@-]/.test(field) && Number.isNaN(Number(field)))).toEqual([]);
+  },
+);

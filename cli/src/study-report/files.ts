@@ -1,0 +1,67 @@
+/** Turns a finished study into its report, and the CSV and SVG files that lie beside it. */
+import type { StepResult, StudyResult } from '@scs/client/study';
+import { baselineSection } from './baseline.ts';
+import { comparisonSection } from './comparison.ts';
+import { withWarnings } from './csv.ts';
+import { flowSection } from './flow.ts';
+import type { ReportedStep } from './overview.ts';
+import { reportPage } from './page.ts';
+import { regressionSection } from './regression.ts';
+import { labellerOf, REHEARSAL_MARK, type Section } from './section.ts';
+import { statementSection } from './statement.ts';
+import { survivalSection } from './survival.ts';
+import { svgFile } from './svg.ts';
+
+export interface ReportFile {
+  readonly name: string;
+  readonly content: string;
+}
+
+const sectionOf = (step: StepResult, study: StudyResult, now: Date): Section => {
+  const labelOf = labellerOf(study);
+  switch (step.kind) {
+    case 'flow':
+      return flowSection(step.answer, step.truth);
+    case 'baseline':
+    case 'sites':
+      return baselineSection(step.answer, step.truth, labelOf);
+    case 'comparison':
+      return comparisonSection(step.answer, step.truth, labelOf);
+    case 'sql':
+      return statementSection(step.answer, study.catalogue, now);
+    case 'fit':
+      return (step.answer.fit.kind === 'survival' ? survivalSection : regressionSection)(step.answer, labelOf);
+  }
+};
+
+const reported = (step: StepResult, study: StudyResult, now: Date): ReportedStep => {
+  const section = sectionOf(step, study, now);
+  const subgroup = step.where ? `, where ${step.where}` : '';
+  return {
+    ...section,
+    step,
+    exhibits: section.exhibits.map((exhibit) => ({ ...exhibit, caption: exhibit.caption + subgroup })),
+    warnings: step.warnings.filter((warning) => !study.warnings.includes(warning)),
+  };
+};
+
+const stepFiles = ({ step, exhibits, csv, warnings: own }: ReportedStep, study: StudyResult): ReportFile[] => {
+  const warnings = [...(study.rehearsal ? [`${REHEARSAL_MARK}.`] : []), ...study.warnings, ...own];
+  const pictures = exhibits
+    .filter((exhibit) => 'svg' in exhibit)
+    .map(({ svg, caption, notes }, i) => ({
+      // No step has a dot in its name, so these names can't collide.
+      name: `${step.name}${i > 0 ? `.${i + 1}` : ''}.svg`,
+      content: svgFile(svg, { title: caption, warnings, notes }),
+    }));
+  return [{ name: `${step.name}.csv`, content: withWarnings(csv, warnings) }, ...pictures];
+};
+
+/** The same arguments give the same bytes, which `verify` relies on. */
+export const reportFiles = (study: StudyResult, now: Date): ReportFile[] => {
+  const steps = study.steps.map((step) => reported(step, study, now));
+  return [
+    { name: 'report.html', content: reportPage(study, steps, now) },
+    ...steps.flatMap((step) => stepFiles(step, study)),
+  ];
+};

@@ -1,0 +1,74 @@
+/** The cohort's flow chart: those who remain run down the left, and the excluded branch off. */
+import type { Estimate } from '@scs/client';
+import type { Flow } from '@scs/client/study';
+import { MARGIN_NOTE, marginText, numberText } from './cells.ts';
+import { dataOf, longCsv, type Datum } from './csv.ts';
+import { markup, type Markup } from './markup.ts';
+import type { Section } from './section.ts';
+import { ACCENT, QUIET_INK, TINT, TRUTH_INK } from './style.ts';
+import { LINE_PX, textLines, wrapped, type Svg, type TextLine } from './svg.ts';
+
+const MAIN = { middle: 230, width: 340 };
+const SIDE = { middle: 560, width: 200 };
+const GAP_PX = 38;
+
+const heightOf = (lines: readonly TextLine[]): number => LINE_PX * lines.length + 16;
+
+const box = (lines: readonly TextLine[], { middle, width }: typeof MAIN, top: number, isCohort = false): Markup =>
+  markup`<rect x="${middle - width / 2}" y="${top}" width="${width}" height="${heightOf(lines)}" rx="4"
+fill="${isCohort ? TINT : 'white'}" stroke="${isCohort ? ACCENT : QUIET_INK}"/>${textLines(lines, middle, top + 8)}`;
+
+/** One arrow leads down from `top` to the next box, and one to the side. */
+const arrows = (top: number): Markup => {
+  const side = SIDE.middle - SIDE.width / 2;
+  const branch = top + GAP_PX / 2;
+  return markup`<path d="M${MAIN.middle},${top}v${GAP_PX}M${MAIN.middle},${branch}H${side}" stroke="${QUIET_INK}"/>
+<path d="M${MAIN.middle},${top + GAP_PX}l-4,-8h8zM${side},${branch}l-8,-4v8z" fill="${QUIET_INK}"/>`;
+};
+
+const flowChart = (flow: Flow, truth: Flow | undefined): Svg => {
+  const linesOf = (label: string, pick: (from: Flow) => Estimate | null | undefined): TextLine[] => {
+    const count = pick(flow);
+    const exact = truth && pick(truth);
+    return [
+      ...wrapped(label, MAIN.width - 16).map((text) => ({ text })),
+      { text: count ? `n = ${numberText(count.value)} ${marginText(count)}` : 'too few to show', isBold: true },
+      ...(exact ? [{ text: `${numberText(exact.value)} without noise`, ink: TRUTH_INK }] : []),
+    ];
+  };
+  const first = linesOf('Assessed for eligibility', ({ assessed }) => assessed);
+  const content = [box(first, MAIN, 1, flow.stages.length === 0)];
+  let bottom = 1 + heightOf(first);
+  for (const [i, { label }] of flow.stages.entries()) {
+    const isLast = i === flow.stages.length - 1;
+    const excluded = linesOf('Excluded', ({ stages }) => stages[i]?.excluded);
+    const remaining = linesOf(isLast ? `${label}\n(the study's cohort)` : label, ({ stages }) => stages[i]?.remaining);
+    content.push(
+      arrows(bottom),
+      box(excluded, SIDE, bottom + (GAP_PX - heightOf(excluded)) / 2),
+      box(remaining, MAIN, bottom + GAP_PX, isLast),
+    );
+    bottom += GAP_PX + heightOf(remaining);
+  }
+  return { height: bottom + 1, content };
+};
+
+const flowData = ({ assessed, stages, included }: Flow): Datum[] => [
+  ...dataOf({}, { assessed }),
+  ...stages.flatMap(({ label, excluded, remaining }) => dataOf({ variable: label }, { excluded, remaining })),
+  ...dataOf({}, { included }),
+];
+
+export const flowSection = (flow: Flow, truth: Flow | undefined): Section => {
+  const notes = [
+    'Each criterion applies to the people who met all earlier ones.',
+    MARGIN_NOTE.replace(' alone', ', and of any count that is not shown'),
+    `A noised count below ${flow.threshold} is not shown.`,
+  ];
+  return {
+    exhibits: [{ caption: 'Selection of the cohort', svg: flowChart(flow, truth), notes }],
+    findings: [],
+    methods: flow.methods,
+    csv: longCsv(flowData, flow, truth),
+  };
+};

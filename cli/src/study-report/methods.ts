@@ -1,0 +1,66 @@
+/** The paragraphs on methods, which an author can paste into a paper. */
+import { personText, type PrivacyLoss } from '@scs/protocol/privacy';
+import type { StudyResult } from '@scs/client/study';
+import manifest from '../../../package.json' with { type: 'json' };
+import { formatCount } from '../../page/format.ts';
+
+const LIST = new Intl.ListFormat('en-GB');
+const superscript = (digits: string): string => digits.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'.charAt(Number(digit)));
+
+export const lossText = ({ epsilon, delta }: PrivacyLoss): string =>
+  `ε = ${epsilon}, δ = ${delta === 0 ? 0 : `10⁻${superscript(String(Math.round(-Math.log10(delta))))}`}`;
+
+/** Rounds up to the unit in which a Vault counts. */
+export const rhoText = (rho: number): string => (Math.ceil(rho * 1e6 - 1e-6) / 1e6).toFixed(6);
+
+const setting = ({ vaults, usage, cohort, rehearsal }: StudyResult): string[] => {
+  const criteria = Object.keys(cohort.criteria);
+  return [
+    `We analysed the records of ${formatCount(vaults.length, 'site')} (${LIST.format(vaults)}) with SCS ${manifest.version}.`,
+    rehearsal
+      ? 'This rehearsal read their files on one machine.'
+      : `Each site kept its records in its own store, called a Vault. A person counted only with a consent or another legal basis for ${usage}, and with enough privacy budget left.`,
+    criteria.length > 0
+      ? `The criteria for the cohort were: ${criteria.join('; ')}.`
+      : 'The cohort had no further criteria.',
+    ...(vaults.length > 1 ? ['A person at two sites counted twice in the cohort.'] : []),
+    'The appendix defines the cohort and its variables.',
+  ];
+};
+
+const unusedRuns = ({ runs }: StudyResult['spent']): string => {
+  const counts = (['failed', 'replaced'] as const).flatMap((outcome) => {
+    const { length } = runs.filter((run) => run.outcome === outcome);
+    return length > 0 ? formatCount(length, `${outcome} run`) : [];
+  });
+  if (counts.length === 0) return 'No run failed or was replaced.';
+  return `This includes ${LIST.format(counts)}, whose results are not reported.`;
+};
+
+const privacy = ({ spent, vaults, rehearsal }: StudyResult): string[] => {
+  const loss = `at most ${lossText(spent.privacyLoss)} for ${personText(spent.privacyLoss, vaults.length)}`;
+  const rho = `ρ = ${rhoText(spent.rho)} at each site`;
+  if (rehearsal)
+    return [
+      'This rehearsal has no privacy guarantee, because it shows numbers without noise.',
+      `In a group, the study would spend ${rho}, which is ${loss}.`,
+    ];
+  return [
+    "The results are differentially private with respect to adding or removing all of one person's records.",
+    "Each site bounded each person's contribution, and added Gaussian noise to its sums.",
+    `In zero-concentrated differential privacy, the study spent ${rho}.`,
+    `Its total privacy loss is thus ${loss}.`,
+    unusedRuns(spent),
+    'Other studies of the same people add to this loss.',
+  ];
+};
+
+/** Gives each paragraph under its heading. `estimators` are the sentences of all steps. */
+export const methodsOf = (study: StudyResult, estimators: readonly string[]): [string, string][] => [
+  ['Setting and participants', setting(study).join(' ')],
+  [
+    'Statistical analysis',
+    [...new Set(estimators), 'No interval or p-value was adjusted for multiple comparisons.'].join(' '),
+  ],
+  ['Privacy', privacy(study).join(' ')],
+];

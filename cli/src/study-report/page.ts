@@ -1,0 +1,111 @@
+/** The report as one HTML file. It has no script, and loads nothing. */
+import type { StudyResult } from '@scs/client/study';
+import { EMPTY, marginCell } from './cells.ts';
+import { markup, type Content, type Markup } from './markup.ts';
+import { lossText, methodsOf } from './methods.ts';
+import { budgetTable, findingsTable, repeatsTable, type ReportedStep } from './overview.ts';
+import { REHEARSAL_MARK, type Cell, type Picture, type Row, type Table } from './section.ts';
+import { styleSheet } from './style.ts';
+import { svgElement } from './svg.ts';
+
+const POLICY = "default-src 'none'; style-src 'unsafe-inline'";
+const DAY = new Intl.DateTimeFormat('en-GB', { dateStyle: 'long', timeZone: 'UTC' });
+/** A longer table may break across pages. */
+const UNBROKEN_ROWS = 14;
+
+const BANNER = markup`<p class="banner"><b>${REHEARSAL_MARK}.</b> This report comes from local files, and shows
+<span class="truth">the numbers without noise in green italics</span>. Guard it as you guard those files.</p>`;
+
+const VERIFYING = markup`<p>Anybody can edit this file. <code>kubectl symphony verify -f FOLDER</code> checks the
+results in its folder, without a network.</p>`;
+
+const cellContent = ({ text, margin, truth }: Cell): Content => [
+  truth ? markup`<span class="number">${text} <span class="truth">${truth}</span></span>` : text,
+  margin && markup` <span class="margin">${margin}</span>`,
+];
+
+const rowElement = ({ label, isIndented, cells }: Row, columns: number): Markup => {
+  if (cells.length === 0) return markup`<tr><th colspan="${columns}"><b>${label}</b></th></tr>\n`;
+  const data = Array.from({ length: columns - 1 }, (_, i) => markup`<td>${cellContent(cells[i] ?? EMPTY)}</td>`);
+  return markup`<tr${isIndented && markup` class="indented"`}><th scope="row">${label}</th>${data}</tr>\n`;
+};
+
+const tableElement = ({ headings, rows }: Table): Markup => markup`<table>
+<thead><tr>${headings.map((heading) => markup`<th scope="col">${heading}</th>`)}</tr></thead>
+<tbody>${rows.map((row) => rowElement(row, headings.length))}</tbody></table>`;
+
+/** Without a title, a table or a figure gets no number. */
+const exhibitElement = (exhibit: Table | Picture, { rehearsal }: StudyResult, title?: string): Markup => {
+  const isLong = 'rows' in exhibit && exhibit.rows.length > UNBROKEN_ROWS;
+  const mark = rehearsal && markup`<span class="mark">${REHEARSAL_MARK}</span> `;
+  const caption = title ? markup`<b>${title}.</b> ${exhibit.caption}` : markup`<b>${exhibit.caption}</b>`;
+  return markup`<figure${isLong && markup` class="long"`}><figcaption>${mark}${caption}</figcaption>
+<div class="wide" tabindex="0">${'svg' in exhibit ? svgElement(exhibit.svg, exhibit.caption) : tableElement(exhibit)}</div>
+<p class="notes">${exhibit.notes.join(' ')}</p></figure>\n`;
+};
+
+const warningList = (warnings: readonly Content[]): Content =>
+  warnings.length > 0 && markup`<ul class="warnings">${warnings.map((one) => markup`<li>${one}</li>`)}</ul>\n`;
+
+const header = ({ title, purpose, vaults, steps, spent, rehearsal }: StudyResult, now: Date): Markup => {
+  const flow = steps.find((step) => step.kind === 'flow');
+  const fact = (name: string, value: Content): Markup => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`;
+  return markup`<header>${rehearsal && BANNER}
+<p class="kicker">Study report, ${DAY.format(now)}</p>
+<h1>${title}</h1>
+${purpose.split(/\n\s*\n/).map((paragraph) => markup`<p class="purpose">${paragraph}</p>`)}
+<dl>${fact('Sites', vaults.length)}${flow && fact('People in the cohort', cellContent(marginCell(flow.answer.included)))}
+${fact(rehearsal ? 'Privacy loss if a group ran it' : 'Total privacy loss', lossText(spent.privacyLoss))}</dl></header>`;
+};
+
+const results = (study: StudyResult, steps: readonly ReportedStep[]): Markup[] => {
+  const kindOf = (exhibit: Table | Picture): string => ('svg' in exhibit ? 'Figure' : 'Table');
+  const byKind = Map.groupBy(
+    steps.flatMap(({ exhibits }) => exhibits),
+    kindOf,
+  );
+  const numbered = (exhibit: Table | Picture): Markup =>
+    exhibitElement(exhibit, study, `${kindOf(exhibit)} ${byKind.get(kindOf(exhibit))!.indexOf(exhibit) + 1}`);
+  return steps.map(
+    ({ step, warnings, lead, exhibits }) => markup`<section id="step-${step.name}"><h3>${step.title}</h3>
+${warningList(warnings)}${lead && markup`<p>${lead}</p>`}
+${exhibits.length > 0 ? exhibits.map(numbered) : markup`<p>This step gave no estimates.</p>`}</section>\n`,
+  );
+};
+
+export const reportPage = (study: StudyResult, steps: readonly ReportedStep[], now: Date): string => {
+  const { title, rehearsal, file } = study;
+  const summary = [findingsTable(steps), ...(rehearsal?.repeats ? [repeatsTable(rehearsal.repeats)] : [])]
+    .filter(({ rows }) => rows.length > 0)
+    .map((table) => exhibitElement(table, study));
+  const warnings = [
+    ...study.warnings,
+    ...steps.flatMap(({ step, warnings: own }) =>
+      own.map((warning) => markup`<a href="#step-${step.name}"><b>${step.title}:</b></a> ${warning}`),
+    ),
+  ];
+  const methods = methodsOf(
+    study,
+    steps.flatMap((step) => step.methods),
+  );
+  return markup`<!doctype html>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="content-security-policy" content="${POLICY}">
+<title>${rehearsal && `${REHEARSAL_MARK}. `}${title}</title>
+<style>${styleSheet(rehearsal && REHEARSAL_MARK)}</style></head>
+<body><main>${header(study, now)}
+${warnings.length > 0 && markup`<h2>Warnings</h2>${warningList(warnings)}`}
+${summary.length > 0 && markup`<h2>Summary</h2>${summary}`}
+<h2>Methods</h2>
+${methods.map(([heading, text]) => markup`<p><b>${heading}.</b> ${text}</p>\n`)}
+<h2>Results</h2>
+${results(study, steps)}
+<h2>Appendix</h2>
+${exhibitElement(budgetTable(study), study)}
+${!rehearsal && VERIFYING}
+<h3>The study's file</h3>
+<p class="notes">SHA-256 <code>${file.digest}</code></p>
+<pre>${file.text}</pre>
+</main></body></html>
+`.source;
+};

@@ -1,0 +1,170 @@
+/** A regression: its forest plot, its table, and the sentences that name its estimator. */
+import type { Coefficient, Estimate, FitStatistics } from '@scs/client';
+import { summaryLines, termName, type FitAnswer } from '@scs/client/fit';
+import { effectsOf, RATIOS } from '../console/sql/fit-view.ts';
+import { capitalizeFirst } from '../console/titles.ts';
+import { EMPTY, inPercent, intervalCell, NOISE_AND_SAMPLING, pCell, withMinus } from './cells.ts';
+import { dataOf, longCsv, type Datum } from './csv.ts';
+import { rowsBesideTruth, type Labeller, type Picture, type Row, type Section, type Table } from './section.ts';
+import { drawn } from './svg.ts';
+
+type Fit = FitAnswer['fit'];
+interface Term {
+  readonly name: string;
+  readonly label: string;
+  /** An interaction has two. */
+  readonly columns: readonly string[];
+}
+
+const MODELS: Partial<Record<Fit['kind'], string>> = {
+  linear: 'linear regression',
+  logistic: 'logistic regression',
+  poisson: 'Poisson regression',
+  cox: 'proportional-hazards regression',
+};
+const WEIGHTED =
+  "Regressions were generalised M-estimators with Mallows' weights, which give people with unusual covariates less weight and never depend on the outcome. They were fitted by Newton's method over noised sums. Wald's intervals and tests combined the variance of the noise with that of sampling, which was the sandwich estimate as far as the noise let it be measured.";
+const UNWEIGHTED =
+  'Regressions were fitted to noised sums, and their intervals inverted a test that allows for the noise.';
+export const COMPLETE_CASES = 'Each model or curve left out the people with a missing value in any of its variables.';
+
+/** Lists all possible names. One can't be split at its colon, since a value may have a colon. */
+const termsOf = ({ columns = [] }: Fit, labelOf: Labeller): Map<string, Term> => {
+  const simple = columns.flatMap(({ name: column, values: [reference, ...others] = [] }): Term[] => {
+    const whole = { name: column, label: labelOf(column), columns: [column] };
+    const levels = others.map((value) => ({
+      ...whole,
+      name: termName({ column, value }),
+      label: value === 'true' ? whole.label : `${whole.label}: ${value} vs ${reference}`,
+    }));
+    return [whole, ...levels];
+  });
+  const products = simple.flatMap((a) =>
+    simple.map((b) => ({
+      name: `${a.name}:${b.name}`,
+      label: `${a.label} × ${b.label}`,
+      columns: [...a.columns, ...b.columns],
+    })),
+  );
+  return new Map([...products, ...simple].map((term) => [term.name, term]));
+};
+
+const ratioOf = (one: Coefficient): Estimate | undefined => one.hazardRatio ?? one.oddsRatio ?? one.rateRatio;
+
+const regressionData = ({
+  people,
+  events,
+  incomplete,
+  coefficients,
+  jointTests = [],
+  risks,
+}: FitStatistics): Datum[] => [
+  ...dataOf({}, { people, events, incomplete }),
+  ...coefficients.flatMap((one) =>
+    dataOf({ variable: one.term }, { coef: one, std_err: one.standardError, ratio: ratioOf(one), p: one.p }),
+  ),
+  ...jointTests.flatMap(({ of, chiSquare, degreesOfFreedom, p }) =>
+    dataOf({ variable: of }, { chi_square: chiSquare, df: degreesOfFreedom, joint_p: p }),
+  ),
+  ...dataOf(
+    { variable: risks?.of },
+    {
+      risk_unexposed: risks?.unexposed,
+      risk_exposed: risks?.exposed,
+      risk_difference: risks?.difference,
+      risk_ratio: risks?.ratio,
+      risk_p: risks?.p,
+    },
+  ),
+];
+
+const riskRows = ({ risks }: FitStatistics): Row[] => {
+  if (!risks) return [];
+  return [
+    { label: 'Risk if nobody is exposed, %', cells: [intervalCell(inPercent(risks.unexposed)), EMPTY] },
+    { label: 'Risk if everybody is exposed, %', cells: [intervalCell(inPercent(risks.exposed)), EMPTY] },
+    { label: 'Risk difference, percentage points', cells: [intervalCell(inPercent(risks.difference)), pCell(risks.p)] },
+    { label: 'Risk ratio', cells: [intervalCell(risks.ratio, true), EMPTY] },
+  ];
+};
+
+const methodsOf = ({ fit, statistics: { weighting, risks } }: FitAnswer): string[] => {
+  const sentences = [
+    `We fitted the ${MODELS[fit.kind]} “${fit.formula}”${fit.until ? `, censored at time ${fit.until}` : ''}.`,
+    fit.method === 'weighted' ? WEIGHTED : UNWEIGHTED,
+    weighting?.residuals && 'Large residuals of a numeric outcome were clipped, at the limit given below its table.',
+    fit.kind === 'cox' &&
+      'The hazards model was piecewise exponential, and censored people with a very high predicted risk early. Proportionality was assumed, and not tested.',
+    risks && 'Adjusted risks were standardised to the covariates of the people in the model.',
+    COMPLETE_CASES,
+  ];
+  return sentences.flatMap((sentence) => sentence || []);
+};
+
+const forestPlots = (answer: FitAnswer, caption: string, termLabel: Labeller): Picture[] => {
+  const view = effectsOf(answer);
+  if (!view) return [];
+  const effects = view.effects.map((one) => ({ ...one, term: termLabel(one.term), text: withMinus(one.text) }));
+  const notes = [
+    'Lines are 95 % confidence intervals for sampling error and noise. Each term is adjusted for all others.',
+  ];
+  return [{ caption, svg: drawn({ ...view, effects }), notes }];
+};
+
+export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section => {
+  const { fit, statistics, withoutNoise } = answer;
+  const terms = termsOf(fit, labelOf);
+  const termLabel = (name: string): string => terms.get(name)?.label ?? name;
+  const measure = capitalizeFirst(RATIOS[fit.kind] ?? 'coefficient');
+  const outcome = labelOf(fit.label ?? fit.event ?? '');
+  const termRows = ({ coefficients }: FitStatistics): Row[] =>
+    coefficients
+      .filter(({ term }) => fit.kind === 'linear' || terms.has(term))
+      .map((one) => ({
+        key: one.term,
+        label: termLabel(one.term),
+        cells: [intervalCell(ratioOf(one) ?? one, ratioOf(one) !== undefined), pCell(one.p)],
+      }));
+  const testRows = ({ jointTests = [] }: FitStatistics): Row[] =>
+    jointTests.map(({ of, degreesOfFreedom, p }) => ({
+      key: of,
+      label: `Joint test of ${termLabel(of)} (${degreesOfFreedom} df)`,
+      cells: [EMPTY, pCell(p)],
+    }));
+  const rows = rowsBesideTruth(termRows, statistics, withoutNoise);
+  const risks = rowsBesideTruth(riskRows, statistics, withoutNoise);
+  const exposed = termLabel(statistics.risks?.of ?? '');
+  const tables: Table[] = [
+    {
+      caption: `${capitalizeFirst(MODELS[fit.kind] ?? fit.kind)} of ${outcome}`,
+      headings: ['Term', `${measure} (95 % CI)`, 'p'],
+      rows: [...rows, ...rowsBesideTruth(testRows, statistics, withoutNoise)],
+      notes: ["A number's estimate is for one unit of it.", ...answer.notes],
+    },
+    {
+      caption: `Adjusted risks of ${outcome} (${exposed})`,
+      headings: ['Measure', 'Estimate (95 % CI)', 'p'],
+      rows: risks,
+      notes: [NOISE_AND_SAMPLING],
+    },
+  ];
+
+  // A formula names the exposure first. If that interacts, its own row holds at one value only.
+  const columnsOf = ({ key = '' }: Row): readonly string[] => terms.get(key)?.columns ?? [];
+  const [exposure = ''] = rows.flatMap(columnsOf);
+  const own = rows.filter((row) => columnsOf(row).includes(exposure));
+  const interactions = own.filter((row) => columnsOf(row).length > 1);
+  return {
+    lead: summaryLines(answer, 'The model was fitted').join(' '),
+    exhibits: [
+      ...forestPlots(answer, `${measure}s for ${outcome}`, termLabel),
+      ...tables.filter((table) => table.rows.length > 0),
+    ],
+    findings: [
+      ...(interactions.length > 0 ? interactions : own).map((row) => ({ ...row, label: `${measure} (${row.label})` })),
+      ...risks.slice(2).map((row) => ({ ...row, label: `${row.label} (${exposed})` })),
+    ],
+    methods: methodsOf(answer),
+    csv: longCsv<FitStatistics>(regressionData, statistics, withoutNoise),
+  };
+};

@@ -1,0 +1,73 @@
+/** The form that every kind of step takes, before it becomes HTML, SVG and CSV. */
+import type { StudyResult } from '@scs/client/study';
+import { capitalizeFirst, humanize } from '../console/titles.ts';
+import type { Svg } from './svg.ts';
+
+export const REHEARSAL_MARK = 'Rehearsal: not private';
+
+export interface Cell {
+  readonly text: string;
+  /** The reach of the noise, such as "±12". */
+  readonly margin?: string | undefined;
+  /** Only a rehearsal has it. */
+  readonly truth?: string | undefined;
+}
+
+export interface Row {
+  readonly label: string;
+  /** Finds the same row among those without noise, since labels may repeat. */
+  readonly key?: string;
+  readonly isIndented?: boolean;
+  readonly cells: readonly Cell[];
+}
+
+export interface Table {
+  readonly caption: string;
+  /** The first heading is that of the labels. */
+  readonly headings: readonly string[];
+  readonly rows: readonly Row[];
+  readonly notes: readonly string[];
+}
+
+export interface Picture {
+  readonly caption: string;
+  readonly svg: Svg;
+  readonly notes: readonly string[];
+}
+
+export interface Section {
+  readonly lead?: string;
+  readonly exhibits: readonly (Table | Picture)[];
+  /** Its rows of the first page's table. Each has an estimate and a p-value. */
+  readonly findings: readonly Row[];
+  readonly methods: readonly string[];
+  readonly csv: string;
+}
+
+/** Gives the report's name for a column. */
+export type Labeller = (column: string) => string;
+
+export const labellerOf = ({ labels }: Pick<StudyResult, 'labels'>): Labeller => {
+  const given = new Map(Object.entries(labels));
+  return (column) => given.get(column) ?? capitalizeFirst(humanize(column));
+};
+
+/** A group of a boolean is named after its column. */
+export const groupLabel = (columnLabel: string, value: string): string => {
+  if (value === 'true') return columnLabel;
+  return value === 'false' ? `${columnLabel}: no` : value;
+};
+
+/** Makes the rows of an answer, and puts those of the truth into their cells. */
+export const rowsBesideTruth = <Answer>(
+  rowsOf: (answer: Answer) => Row[],
+  answer: Answer,
+  truth: Answer | undefined,
+): Row[] => {
+  const keyOf = ({ key, label }: Row): string => key ?? label;
+  const exact = new Map((truth ? rowsOf(truth) : []).map((row) => [keyOf(row), row.cells]));
+  return rowsOf(answer).map((row) => ({
+    ...row,
+    cells: row.cells.map((cell, i) => ({ ...cell, truth: exact.get(keyOf(row))?.[i]?.text })),
+  }));
+};

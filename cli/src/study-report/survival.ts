@@ -1,0 +1,94 @@
+/** Kaplan-Meier curves, with their table. */
+import type { FitStatistics, SurvivalCurve } from '@scs/client';
+import { medianText, summaryLines, type FitAnswer } from '@scs/client/fit';
+import { formatRoughly } from '@scs/client/sql';
+import { curvesOf } from '../console/sql/fit-view.ts';
+import { EMPTY, inPercent, intervalCell, marginCell, pCell } from './cells.ts';
+import { dataOf, longCsv, type Datum } from './csv.ts';
+import { COMPLETE_CASES } from './regression.ts';
+import { groupLabel, rowsBesideTruth, type Cell, type Labeller, type Row, type Section } from './section.ts';
+import { drawn } from './svg.ts';
+
+const KAPLAN_MEIER =
+  "Survival was estimated by the Kaplan-Meier method, from noised counts of events and censorings in equal steps of time. People were censored at their last contact. The bands combine Greenwood's variance with that of the noise.";
+const LOG_RANK = 'Curves were compared by a log-rank test that allows for the noise.';
+const BANDS =
+  'Bands are pointwise 95 % confidence intervals for sampling error and noise. Numbers at risk are those of the step that ends at each time.';
+
+const survivalData = ({ people: all, incomplete, curves, logRank }: FitStatistics): Datum[] => [
+  ...dataOf({}, { people: all, incomplete, log_rank_p: logRank?.p }),
+  ...curves.flatMap(({ group, people, events, median, hazardRatio, points }) => [
+    ...dataOf({ group }, { people, events, median, hazard_ratio: hazardRatio, hazard_ratio_until: hazardRatio?.until }),
+    ...points.flatMap((point) =>
+      dataOf({ variable: 'time', level: String(point.time), group }, { survival: point, at_risk: point.atRisk }),
+    ),
+  ]),
+];
+
+const isReference = ({ hazardRatio }: SurvivalCurve): boolean =>
+  hazardRatio !== undefined && hazardRatio.low === hazardRatio.high;
+
+const ratioCell = (curve: SurvivalCurve): Cell => {
+  if (isReference(curve)) return { text: 'reference' };
+  const until = curve.hazardRatio ? ` until ${formatRoughly(curve.hazardRatio.until)}` : '';
+  return { text: intervalCell(curve.hazardRatio, true).text + until };
+};
+
+export const survivalSection = (answer: FitAnswer, labelOf: Labeller): Section => {
+  const { statistics, withoutNoise } = answer;
+  const { by = '', event = '', time = '' } = answer.fit;
+  const { curves } = statistics;
+  const nameOf = (group: string | null): string => (group === null ? 'All' : groupLabel(labelOf(by), group));
+  const last = Math.min(...curves.map(({ points }) => points.length)) - 1;
+  const rowsOf = (from: FitStatistics): Row[] => {
+    // The truth may have curves that the noise hides.
+    const same = curves.map(({ group }) => from.curves.find((one) => one.group === group));
+    const row = (label: string, cellOf: (curve: SurvivalCurve) => Cell): Row => ({
+      label,
+      cells: same.map((curve) => (curve ? cellOf(curve) : EMPTY)),
+    });
+    const compared = [
+      row('Unadjusted hazard ratio (95 % CI)', ratioCell),
+      row('Log-rank test of all curves, p', (curve) => (curve === same.at(-1) ? pCell(from.logRank?.p) : EMPTY)),
+    ];
+    return [
+      row('People', ({ people }) => marginCell(people)),
+      row('Events', ({ events }) => marginCell(events)),
+      row('Median time (95 % CI)', ({ median }) => ({ text: medianText(median) })),
+      row(`Without the event at ${formatRoughly(curves[0]!.points[last]!.time)}, % (95 % CI)`, ({ points }) =>
+        intervalCell(points[last] && inPercent(points[last])),
+      ),
+      ...(curves.length > 1 ? compared : []),
+    ];
+  };
+  const findingsOf = (from: FitStatistics): Row[] =>
+    from.curves
+      .filter((curve) => curve.hazardRatio && !isReference(curve))
+      .map((curve) => {
+        const versus = curve.group === 'true' ? '' : `: ${curve.group} vs ${from.curves.find(isReference)?.group}`;
+        return { label: `Unadjusted hazard ratio (${labelOf(by)}${versus})`, cells: [ratioCell(curve), EMPTY] };
+      });
+  const exhibitsOf = (): Section['exhibits'] => {
+    const named = curvesOf(answer).map((curve) => ({ ...curve, group: curve.group && nameOf(curve.group) }));
+    return [
+      {
+        caption: `Kaplan-Meier curves of ${labelOf(event)}`,
+        svg: drawn({ time: labelOf(time), curves: named }),
+        notes: [BANDS],
+      },
+      {
+        caption: `Events and survival over ${labelOf(time)}`,
+        headings: ['Measure', ...curves.map(({ group }) => nameOf(group))],
+        rows: rowsBesideTruth(rowsOf, statistics, withoutNoise),
+        notes: answer.notes,
+      },
+    ];
+  };
+  return {
+    lead: summaryLines(answer, 'Survival was estimated').join(' '),
+    exhibits: curves.length > 0 ? exhibitsOf() : [],
+    findings: rowsBesideTruth(findingsOf, statistics, withoutNoise),
+    methods: [KAPLAN_MEIER, ...(statistics.logRank ? [LOG_RANK] : []), COMPLETE_CASES],
+    csv: longCsv<FitStatistics>(survivalData, statistics, withoutNoise),
+  };
+};

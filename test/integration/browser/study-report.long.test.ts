@@ -1,0 +1,43 @@
+/** A study's report and figures, as a real browser reads them. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { Browser } from 'playwright-core';
+import { reportFiles, type ReportFile } from '@scs/cli/internal/study-report/files.ts';
+import { aStudyResult } from '@scs/cli/internal/study-report/testing/a-study-result.ts';
+import { accessibilityViolations } from './accessibility.ts';
+import { openBrowser } from './chromium.ts';
+
+const TEXT = '<img src=x>"&\u00A0\u0007]]>';
+let browser: Browser;
+let files: ReportFile[];
+beforeAll(async () => {
+  files = reportFiles(await aStudyResult(TEXT, true), new Date());
+  browser = await openBrowser();
+}, 600_000);
+afterAll(() => browser.close());
+
+test('the report loads nothing, suits a screen reader, and fits a phone and a sheet of A4', async () => {
+  const page = await browser.newPage({ offline: true, viewport: { width: 390, height: 800 } });
+  await page.setContent(files[0]!.content);
+  expect(await page.locator('[src], link, script, [href]:not([href^="#"])').count()).toBe(0);
+  expect(await accessibilityViolations(page)).toEqual([]);
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+  await page.emulateMedia({ media: 'print' });
+  await page.setViewportSize({ width: 657, height: 970 });
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(657);
+});
+
+test('each SVG file is well-formed, and has all its texts within its frame', async () => {
+  const page = await browser.newPage({ offline: true });
+  for (const { name, content } of files.filter((file) => file.name.endsWith('.svg'))) {
+    await page.goto(`data:image/svg+xml,${encodeURIComponent(content)}`);
+    const found = await page.evaluate(`({
+      errors: document.querySelectorAll('parsererror, img').length,
+      outside: [...document.querySelectorAll('text')].filter((text) => {
+        const own = text.getBoundingClientRect();
+        const frame = document.documentElement.getBoundingClientRect();
+        return own.left < 0 || own.right > frame.right || own.bottom > frame.bottom;
+      }).map((text) => text.textContent),
+    })`);
+    expect(found, name).toEqual({ errors: 0, outside: [] });
+  }
+});
