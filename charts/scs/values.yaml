@@ -126,7 +126,7 @@ masters:
     # @schema {type: array, maxItems: 256, items: {type: string}}
     sourceRanges: []
   archive:
-    # Bucket for old blocks, forgotten tasks and their results; empty keeps them on the volume. Each master's Secret scs-master-N-keys then needs access-key-id and secret-access-key, which may get, put, list and delete under <prefix>master-N/.
+    # Bucket for old blocks, forgotten tasks and their results; empty keeps them on the volume. Each master's Secret scs-master-N-keys then needs access-key-id and secret-access-key, which may get, put, list and delete under master-N/ after the prefix.
     # @schema {pattern: "^([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])?$"}
     bucket: ""
     # What the names of its objects begin with.
