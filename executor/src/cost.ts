@@ -10,6 +10,7 @@ import type { Program } from './kernel/program.ts';
 import { mostBatches, type RunCapacity } from './scan/capacity.ts';
 import { MAX_SEARCHED, RANKED_BYTES } from './scan/column-sql.ts';
 import type { RangeSizes } from './scan/files.ts';
+import { scannedColumns } from './scan/reader.ts';
 
 const NS = {
   step: 0.2,
@@ -101,7 +102,7 @@ const listedIn = (column: ScanColumn): number => {
 };
 
 const scanNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
-  const columns = Array.from(program.columns.values(), ({ column }) => column);
+  const columns = scannedColumns(program);
   const publicTexts = sumOf(program.publicColumns.values().map(({ region }) => region.length));
   const comparisons = Math.log2(capacity.recordsPerPerson * (1 + columns.length) * (1 + publicTexts));
   const tables = program.tables.map((_, index) =>

@@ -2,7 +2,7 @@
 import type { OnFailure, Plan } from '@scs/protocol/plan';
 import type { Program } from './kernel/program.ts';
 import type { LockedDatabase } from './locked-database.ts';
-import type { Input, RangeSizes } from './scan/files.ts';
+import type { Input, RangeFooters, RangeSizes } from './scan/files.ts';
 import type { Columns } from './statement.ts';
 
 /** The inputs that the sidecar provides with the plan. */
@@ -38,6 +38,7 @@ export interface ExecutionContext {
   readonly database: LockedDatabase;
   readonly plan: Plan;
   readonly files: PlanInputs;
+  readonly footers: RangeFooters;
   readonly columns: Columns;
   readonly memoryBytes: number;
   readonly timeoutMs: number;

@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
+import { segmentFormat } from '@scs/proto';
 import { reportOf, type Plan } from '@scs/protocol/plan';
 import { isJoin, TABLE_COLUMN, type ResolvedSql } from '@scs/protocol/sql';
 import type { PlanResult } from './execution-context.ts';
@@ -38,7 +39,7 @@ const writeRows = async (query: string, to: string, { memoryBytes }: Limits): Pr
   const instance = await DuckDBInstance.create(':memory:', { memory_limit: `${memoryBytes}B`, temp_directory: '' });
   try {
     const connection = await instance.connect();
-    await connection.run(`COPY (${query}) TO ${quoted(to)} (FORMAT parquet)`);
+    await connection.run(`COPY (${query}) TO ${quoted(to)} (${segmentFormat()})`);
     connection.closeSync();
     return to;
   } finally {

@@ -8,10 +8,13 @@ import { done, failed, type ExecutorOutcome } from './fault.ts';
 import { batchBytes } from './kernel/batch.ts';
 import { returnMemory, takeMemory } from './run-memory.ts';
 import { bytesOf, capacityOf, paddedSizes, type RunCapacity } from './scan/capacity.ts';
-import { sizesOf } from './scan/files.ts';
+import { bufferSizesOf } from './scan/direct/direct-reader.ts';
+import { canReadDirectly } from './scan/direct/sources.ts';
+import { columnsOf, footersOf, sizesOf } from './scan/files.ts';
+import { bufferBytes } from './scan/parquet/buffers.ts';
 import { Run } from './scan/run.ts';
 
-export type Given = Omit<ExecutionContext, 'columns' | 'sizes'>;
+export type Given = Omit<ExecutionContext, 'footers' | 'columns' | 'sizes'>;
 
 /** Disposing of it gives its memory to the next run. */
 export interface Prepared<Result> extends Disposable {
@@ -19,7 +22,7 @@ export interface Prepared<Result> extends Disposable {
   readonly job: Job<Result>;
   readonly capacity: RunCapacity;
   readonly run: Run;
-  /** Reads the records. Call it once. Throws DuckDB's errors. */
+  /** Reads the records. Call it once. Throws if a file is unreadable. */
   readonly finish: () => Promise<ExecutorOutcome<Result>>;
 }
 
@@ -66,30 +69,34 @@ const compiled = <Result>(plan: Plan, compile: (plan: Plan) => Job<Result>): Exe
   }
 };
 
-/** The database must be locked already. Throws DuckDB's errors. */
+/** The database must be locked already. Throws if a file is unreadable. */
 export const prepare = async <Result>(
   given: Given,
   compile: (plan: Plan) => Job<Result>,
 ): Promise<ExecutorOutcome<Prepared<Result>>> => {
   const { database, plan, files } = given;
-  const columns = await database.columns(files.snapshot);
-  const eligible = await database.columns(files.eligible);
+  const footers = footersOf(files);
+  const columns = await columnsOf(database, files.snapshot, footers.segments[0]!);
+  const eligible = await columnsOf(database, files.eligible, footers.eligible);
   // Both files must use the same type, because a conversion could merge two subjects.
   if (eligible.get('subject') !== columns.get('subject'))
     return failed('ColumnTypeUnfit', "The eligible subjects are not of the snapshot's type of subject.");
-  const execution = { ...given, columns, sizes: await sizesOf(database, files) };
+  const execution = { ...given, footers, columns, sizes: sizesOf(footers) };
   const built = unfitness(plan, columns) ?? programFault(execution) ?? compiled(plan, compile);
   if (!built.ok) return built;
 
   const job = built.value;
-  const capacity = roomFor(job, execution);
-  if (!capacity)
+  const room = roomFor(job, execution);
+  if (!room)
     return failed(
       'PlanUnfit',
       "One person's rows might not fit into a slice's memory. Sort, join or read fewer columns in one Task.",
     );
+  const capacity = { ...room, isDirect: canReadDirectly(job.program, execution) };
   const bytes = batchBytes(job.program, capacity);
-  const memory = await takeMemory(bytes, bytesOf(job.program, capacity) - bytes);
+  // The buffers take the part of the pod's memory that DuckDB would.
+  const buffers = capacity.isDirect ? bufferBytes(bufferSizesOf(job.program, execution)) : 0;
+  const memory = await takeMemory(bytes + buffers, bytesOf(job.program, capacity) - bytes);
   const run = await Run.prepare(execution, job.program, capacity, memory);
   const finish = async (): Promise<ExecutorOutcome<Result>> => {
     const { afterPerson, result } = job.collect(run.batch.memory, execution);

@@ -4,6 +4,10 @@ import { fromHex } from '@scs/protocol/core';
 import { SEGMENT_TAG_BYTES, type Segment } from '@scs/protocol/task';
 import { SealError } from './sealing.ts';
 
+/** DuckDB's options for a file whose pages an executor reads directly. */
+export const segmentFormat = (version: 'V1' | 'V2' = 'V2'): string =>
+  `FORMAT parquet, PARQUET_VERSION '${version}', COMPRESSION zstd, COMPRESSION_LEVEL 1, WRITE_BLOOM_FILTER false`;
+
 /** Each key encrypts a single file, so a fixed nonce is never reused under a key. */
 const NONCE = new Uint8Array(12);
 

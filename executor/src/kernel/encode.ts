@@ -10,8 +10,8 @@ import type { Register } from './words.ts';
 type Code = readonly number[];
 
 /**
- * A subroutine maps words to its `results`. Any other routine takes a person's number as an i32,
- * and returns as an f64 the steps that it took.
+ * A subroutine maps words to its `results`. Any other routine takes i32s, such as a person's
+ * number, and returns as an f64 the steps that it took.
  */
 export interface Finished {
   readonly routine: Routine;
@@ -97,7 +97,7 @@ const bodyOf = (finished: Finished): Code => {
 
 const signatureOf = ({ routine, results }: Finished): Code => [
   TYPE.function,
-  ...sized(results ? routine.parameters.map(() => TYPE.i64) : [TYPE.i32]),
+  ...sized(routine.parameters.map(() => (results ? TYPE.i64 : TYPE.i32))),
   ...sized(results ? results.map(() => TYPE.i64) : [TYPE.f64]),
 ];
 

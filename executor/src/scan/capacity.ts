@@ -26,10 +26,12 @@ const resultBytes = ({ columns }: Program, records: number): number =>
 export interface RunCapacity extends Capacity {
   /** Set if the records come as a stream, because a whole result of DuckDB has no room. */
   readonly isStreamed: boolean;
+  /** Set if the records come straight from their pages, and DuckDB reads none. */
+  readonly isDirect?: boolean;
 }
 
 export const bytesOf = (program: Program, capacity: RunCapacity): number =>
-  batchBytes(program, capacity) + (capacity.isStreamed ? rankingBytes : resultBytes)(program, capacity.records);
+  batchBytes(program, capacity) + (capacity.isStreamed || capacity.isDirect ? rankingBytes : resultBytes)(program, capacity.records);
 
 /**
  * The largest batches that fit, or undefined if even one person might not. Without a cap, all

@@ -1,6 +1,8 @@
 /** The files of one range of a snapshot. */
 import type { OpenedSegment } from '@scs/proto';
 import type { LockedDatabase } from '../locked-database.ts';
+import type { Columns } from '../statement.ts';
+import { readFooter, type Footer } from './parquet/footer.ts';
 
 export interface Input {
   /** The first segment, and those that follow it. */
@@ -21,11 +23,24 @@ export const segmentsOf = ({ snapshot, laterSegments = [] }: Input): readonly Op
 ];
 export const segmentPaths = (input: Input): readonly string[] => segmentsOf(input).map(({ path }) => path);
 
-export const sizesOf = async (database: LockedDatabase, input: Input): Promise<RangeSizes> => {
-  const rowsIn = async (values: readonly string[]): Promise<number> => {
-    const sql = 'SELECT sum(num_rows) FROM parquet_file_metadata($1)';
-    const [[count] = []] = await database.rows({ sql, parameters: [values] });
-    return Number(count);
-  };
-  return { records: await rowsIn(segmentPaths(input)), subjects: await rowsIn([input.eligible]) };
+export interface RangeFooters {
+  readonly segments: readonly (Footer & OpenedSegment)[];
+  readonly eligible: Footer;
+}
+
+/** Throws MalformedParquet. */
+export const footersOf = (input: Input): RangeFooters => ({
+  segments: segmentsOf(input).map((segment) => ({ ...segment, ...readFooter(segment.path) })),
+  eligible: readFooter(input.eligible),
+});
+
+export const sizesOf = ({ segments, eligible }: RangeFooters): RangeSizes => ({
+  records: segments.reduce((sum, { rows }) => sum + rows, 0),
+  subjects: eligible.rows,
+});
+
+/** DuckDB is asked only if the file has a type that no Vault stores. */
+export const columnsOf = async (database: LockedDatabase, path: string, { types }: Footer): Promise<Columns> => {
+  const known = new Map([...types].flatMap(([name, type]) => (type ? [[name, type] as const] : [])));
+  return known.size === types.size ? known : await database.columns(path);
 };

@@ -6,14 +6,8 @@ import { rangeRowsSql } from '@scs/proto';
 import type { ExecutionContext } from '../execution-context.ts';
 import type { SqlParameters } from '../statement.ts';
 import { segmentsOf } from './files.ts';
+import type { Places } from './reader.ts';
 import { numbersOf } from './vectors.ts';
-
-/** The places from `first` up to, but without, `end`, except those that are skipped. */
-export interface Places {
-  readonly first: number;
-  readonly end: number;
-  readonly skipped: readonly number[];
-}
 
 export interface People {
   /** A query of these subjects' records. Its column `NUMBER` leads to their place. */

@@ -1,15 +1,16 @@
 /** Decodes a range into batches of whole people, and runs a program for each person (rule B4). */
 import { setImmediate } from 'node:timers/promises';
 import { BLOB, type DuckDBVector } from '@duckdb/node-api';
-import { TABLE_COLUMN } from '@scs/protocol/sql';
 import type { Collector, ExecutionContext } from '../execution-context.ts';
 import { Batch, type BatchColumn, type Memory } from '../kernel/batch.ts';
 import { widthOf, type PublicColumn, type ScanColumn } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
-import { quote, SqlParameters } from '../statement.ts';
 import type { RunCapacity } from './capacity.ts';
 import { ColumnSql, saltOf, withSteps } from './column-sql.ts';
-import { NUMBER, peopleOf, type People, type Places } from './people.ts';
+import { bufferSizesOf, DirectReader } from './direct/direct-reader.ts';
+import { engineReader } from './engine-reader.ts';
+import { buffersIn, type Buffers } from './parquet/buffers.ts';
+import type { Places, RangeReader } from './reader.ts';
 import { isRanked, rankingBytes, TextRanks } from './text-ranks.ts';
 import { copyDigests, copyHalves, copyInline, copyKnown, numbersOf } from './vectors.ts';
 
@@ -20,16 +21,6 @@ const STEPS_PER_TURN = 100_000_000;
 
 type Target = Pick<BatchColumn, 'numbers' | 'known'> & { readonly column: ScanColumn | PublicColumn };
 
-const copyGroups = (
-  numbers: Int32Array,
-  places: Int32Array,
-  into: Int32Array,
-  tables: number,
-  offset: number,
-): void => {
-  for (let i = 0; i < numbers.length; i++) into[i] = places[numbers[i]!]! * tables + offset;
-};
-
 export class Run {
   readonly batch: Batch;
   /** The people so far who had more records than the cap. */
@@ -38,6 +29,7 @@ export class Run {
   readonly #program: Program;
   readonly #capacity: RunCapacity;
   readonly #ranks: TextRanks;
+  readonly #buffers: Buffers | undefined;
   readonly #salt: string;
 
   private constructor(execution: ExecutionContext, program: Program, capacity: RunCapacity, memory: Memory) {
@@ -46,6 +38,7 @@ export class Run {
     this.#capacity = capacity;
     this.#salt = saltOf(program);
     this.batch = new Batch(program, capacity, memory);
+    if (capacity.isDirect) this.#buffers = buffersIn(memory, bufferSizesOf(program, execution));
     this.#ranks = new TextRanks(rankingBytes(program, capacity.records));
   }
 
@@ -65,9 +58,13 @@ export class Run {
   async forEachPerson(afterPerson?: AfterPerson, ownSteps = 0): Promise<void> {
     const { database, sizes } = this.#execution;
     if (sizes.subjects === 0) return;
-    const people = await peopleOf(this.#execution);
-    for (const places of await this.#batchesOf(people)) {
-      await this.#decode(people, places);
+    const reader = this.#buffers
+      ? new DirectReader(this.#execution, this.#program, this.batch, this.#buffers)
+      : await engineReader(this.#execution, this.#program, this.batch, this.#capacity, this.#copy.bind(this));
+    for (const places of await this.#batchesOf(reader)) {
+      this.#ranks.forgetRecords();
+      const records = await reader.decode(places);
+      this.batch.arrange(records, places.end - places.first);
       for (let place = places.first; place < places.end;) {
         place = this.#runSome(places, place, afterPerson, ownSteps);
         await setImmediate();
@@ -95,18 +92,12 @@ export class Run {
   }
 
   /** Counts each person's records first, unless the whole range fits into one batch. */
-  async #batchesOf({ recordsSql, placeOfNumber }: People): Promise<readonly Places[]> {
-    const { database, sizes } = this.#execution;
+  async #batchesOf(reader: RangeReader): Promise<readonly Places[]> {
+    const { sizes } = this.#execution;
     const { records: room, recordsPerPerson } = this.#capacity;
-    const everybody = { first: 0, end: sizes.subjects, skipped: [] };
-    if (sizes.records <= room) return [everybody];
+    if (sizes.records <= room) return [{ first: 0, end: sizes.subjects, skipped: [] }];
 
-    const counts = new Int32Array(sizes.subjects);
-    const parameters = new SqlParameters();
-    const from = `(${recordsSql(everybody, parameters)}) r ${this.#ofTables(this.#program.tables, parameters)}`;
-    await database.stream({ selected: [NUMBER], from, parameters: parameters.list }, ([numbers]) => {
-      for (const number of numbersOf(numbers!, 1)) counts[placeOfNumber[number]!]!++;
-    });
+    const counts = await reader.count();
     const batches: { first: number; end: number; skipped: number[]; records: number }[] = [];
     counts.forEach((count, place) => {
       const records = count > recordsPerPerson ? 0 : count;
@@ -118,45 +109,6 @@ export class Run {
       if (records < count) last.skipped.push(place);
     });
     return batches;
-  }
-
-  #ofTables(names: readonly string[], parameters: SqlParameters): string {
-    if (!this.#execution.columns.has(TABLE_COLUMN)) return '';
-    return `WHERE r.${quote(TABLE_COLUMN)} IN (${names.map((value) => parameters.add(value)).join()})`;
-  }
-
-  async #decode({ recordsSql, placeOfNumber }: People, places: Places): Promise<void> {
-    const { database, columns: types } = this.#execution;
-    const { tables } = this.#program;
-    const { groups, columns } = this.batch;
-    const areKeysNumbers = columns.every(({ column }) => column.kind !== 'key' || types.get(column.from) === 'BIGINT');
-    let records = 0;
-    this.#ranks.forgetRecords();
-    for (const [table, name] of tables.entries()) {
-      const sql = new ColumnSql(this.#salt);
-      const own = columns.filter(({ column }) => column.table === table);
-      const expressions = own.map(({ column }) => sql.column(column, types, areKeysNumbers));
-      // Both parts of a text's identity come from one expression.
-      const selected = [NUMBER, ...new Set(expressions)];
-      const sources = expressions.map((expression) => selected.indexOf(expression));
-      const from = [
-        `(${recordsSql(places, sql.parameters)}) r`,
-        ...sql.joins,
-        this.#ofTables([name], sql.parameters),
-      ].join(' ');
-      await database[this.#capacity.isStreamed ? 'stream' : 'scan'](
-        { selected, from, parameters: sql.parameters.list },
-        (vectors) => {
-          const numbers = numbersOf(vectors[0]!, 1);
-          const at = records + 1;
-          records += numbers.length;
-          if (records > this.#capacity.records) throw new RangeError('the files have more records than they say');
-          copyGroups(numbers, placeOfNumber, groups.subarray(at), tables.length, table - places.first * tables.length);
-          for (const [i, target] of own.entries()) this.#copy(vectors[sources[i]!]!, target, at);
-        },
-      );
-    }
-    this.batch.arrange(records, places.end - places.first);
   }
 
   #copy(vector: DuckDBVector, target: Target, at: number): void {

@@ -72,19 +72,21 @@ const mixed = (number: number): number => {
 };
 
 /**
- * Folds each key into 64 bits, by a Feistel network. It resists no attack, and need not: a plan can
- * neither name a key nor compute one.
+ * Folds a key into 64 bits, by a Feistel network. It resists no attack, and need not: a plan can
+ * neither name a key nor compute one. The key is an inline BLOB: four numbers from `from` on.
  */
+export const foldKey = (numbers: Int32Array, from: number, into: Int32Array, to: number): void => {
+  let left = numbers[from + 1]!;
+  let right = numbers[from + 2]!;
+  right ^= mixed(left ^ 1);
+  left ^= mixed(right ^ 2);
+  right ^= mixed(left ^ 3);
+  left ^= mixed(right ^ 4);
+  into[to] = left ^ numbers[from]!;
+  into[to + 1] = right ^ numbers[from + 3]!;
+};
+
 export const copyDigests = (vector: DuckDBVector, into: Int32Array, at: number): void => {
   const numbers = numbersOf(vector, 4);
-  for (let from = 0, to = 2 * at; from < numbers.length; from += 4, to += 2) {
-    let left = numbers[from + 1]!;
-    let right = numbers[from + 2]!;
-    right ^= mixed(left ^ 1);
-    left ^= mixed(right ^ 2);
-    right ^= mixed(left ^ 3);
-    left ^= mixed(right ^ 4);
-    into[to] = left ^ numbers[from]!;
-    into[to + 1] = right ^ numbers[from + 3]!;
-  }
+  for (let from = 0, to = 2 * at; from < numbers.length; from += 4, to += 2) foldKey(numbers, from, into, to);
 };

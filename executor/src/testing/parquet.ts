@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BIGINT, DATE, DuckDBDateValue, DuckDBInstance, LIST, VARCHAR } from '@duckdb/node-api';
+import { segmentFormat } from '@scs/proto';
 
 /**
  * `undefined` is a missing value; dates are ISO texts in columns named in `dates`, whole numbers
@@ -60,17 +61,17 @@ export const writeParquet = async (
       );
   });
   await prepared.run();
-  await connection.run(`COPY t TO '${path}' (FORMAT parquet)`);
+  await connection.run(`COPY t TO '${path}' (${segmentFormat()})`);
   connection.closeSync();
   instance.closeSync();
   return path;
 };
 
 /** A Parquet file from a SELECT, for types that `writeParquet` does not make. */
-export const writeQuery = async (path: string, select: string): Promise<string> => {
+export const writeQuery = async (path: string, select: string, format = segmentFormat()): Promise<string> => {
   const instance = await DuckDBInstance.create(':memory:');
   const connection = await instance.connect();
-  await connection.run(`COPY (${select}) TO '${path}' (FORMAT parquet)`);
+  await connection.run(`COPY (${select}) TO '${path}' (${format})`);
   connection.closeSync();
   instance.closeSync();
   return path;

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { TABLE_COLUMN } from '@scs/protocol/sql';
+import { segmentFormat } from '@scs/proto';
 import { packSubjectIds } from '../../journal/subject-ids.ts';
 import { quoteIdentifier, quoteLiteral, StoreError, type Sql } from '../database/database.ts';
 import { lastAccount } from '../subjects/accounts.ts';
@@ -66,11 +67,11 @@ const writeParquet = async ({ sql, kept, hasTables }: CutContext, rows: string, 
   const bySubject = hasTables ? `${quoteIdentifier(TABLE_COLUMN)}, subject` : 'subject';
   // With kept features, sorting puts a subject's equal values side by side and fixes how the
   // records compress. Delta encoding would let those values take more than their padding.
-  const [order, version] = kept.length === 0 ? [bySubject, 'V2'] : ['ALL', 'V1'];
+  const order = kept.length === 0 ? bySubject : 'ALL';
+  const version = kept.length === 0 ? 'V2' : 'V1';
   try {
     const [copied] = await sql.rows(
-      `COPY (FROM (${rows}) ORDER BY ${order}) TO ${quoteLiteral(path)}
-         (FORMAT parquet, PARQUET_VERSION '${version}', COMPRESSION zstd, COMPRESSION_LEVEL 1, WRITE_BLOOM_FILTER false)`,
+      `COPY (FROM (${rows}) ORDER BY ${order}) TO ${quoteLiteral(path)} (${segmentFormat(version)})`,
     );
     const subjects = await sql.numbers(`SELECT DISTINCT subject::UINTEGER FROM ${quoteLiteral(path)} ORDER BY 1`);
     if (kept.length > 0) await padKeptFeatures(sql, path, kept, subjects.length);

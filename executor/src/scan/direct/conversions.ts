@@ -1,0 +1,76 @@
+/**
+ * Turns a page's values into the kernel's numbers (rules S1, X3). The numbers equal those that
+ * column-sql.ts gives, bit for bit, so a review may take either way.
+ */
+import { hash } from 'node:crypto';
+import type { Decoding } from '../../kernel/columns.ts';
+import type { Values } from '../parquet/pages.ts';
+import { foldKey, INLINE_BYTES } from '../vectors.ts';
+
+/** It writes one or two numbers for each value. */
+export type Conversion = (values: Values, into: Int32Array) => void;
+
+const wholeIntegers: Conversion = ({ pairs }, into) => into.set(pairs);
+
+const widenedIntegers: Conversion = ({ pairs }, into) => {
+  for (let at = 0; at < pairs.length; at += 2) {
+    into[at] = pairs[at]!;
+    into[at + 1] = pairs[at]! >> 31;
+  }
+};
+
+const days: Conversion = ({ count, pairs }, into) => {
+  for (let i = 0; i < count; i++) into[i] = pairs[2 * i]!;
+};
+
+const ones: Conversion = ({ count }, into) => void into.fill(1, 0, count);
+
+/** Parquet stores a UUID with its highest byte first. DuckDB flips the highest bit. */
+const identifierHalves =
+  (half: number): Conversion =>
+  ({ pairs, page: { view } }, into) => {
+    for (let at = 0; at < pairs.length; at += 2) {
+      const start = pairs[at + 1]! + 8 * (1 - half);
+      into[at] = view.getInt32(start + 4);
+      into[at + 1] = view.getInt32(start) ^ (half << 31);
+    }
+  };
+
+/** The first so many of four bytes, with zeros behind them. */
+const wordOf = (view: DataView, at: number, bytes: number): number => {
+  // One shift by 32 bits would shift by none.
+  const shift = 4 * Math.max(0, Math.min(bytes, 4));
+  return view.getInt32(at, true) & ~((-1 << shift) << shift);
+};
+
+const keyDigests: Conversion = ({ pairs, page }, into) => {
+  const inline = new Int32Array(4);
+  const inlineBytes = new Uint8Array(inline.buffer, 4);
+  for (let at = 0; at < pairs.length; at += 2) {
+    const length = pairs[at]!;
+    const start = pairs[at + 1]!;
+    inline[0] = Math.min(length, INLINE_BYTES);
+    if (length > INLINE_BYTES) {
+      const digest = hash('md5', page.bytes.subarray(start, start + length), 'binary');
+      for (let i = 0; i < INLINE_BYTES; i++) inlineBytes[i] = digest.charCodeAt(i);
+    } else for (let i = 0; i < 3; i++) inline[1 + i] = wordOf(page.view, start + 4 * i, length - 4 * i);
+    foldKey(inline, 0, into, at);
+  }
+};
+
+/** Returns undefined for a listed text, and for a column that needs DuckDB's functions. */
+export const conversionOf = (
+  column: Decoding,
+  type: string | undefined,
+  areKeysNumbers: boolean,
+): Conversion | undefined => {
+  if (column.kind === 'integer' && type === 'BIGINT') return wholeIntegers;
+  if (column.kind === 'integer' && type === 'INTEGER') return widenedIntegers;
+  if (column.kind === 'day' && type === 'DATE') return days;
+  if (column.kind === 'identifier' && type === 'UUID') return identifierHalves(column.word);
+  if (!('view' in column)) return undefined;
+  if (column.view.kind === 'isPresent') return ones;
+  if (column.kind !== 'key' || column.view.kind !== 'digest') return undefined;
+  if (areKeysNumbers) return wholeIntegers;
+  return type === 'VARCHAR' ? keyDigests : undefined;
+};

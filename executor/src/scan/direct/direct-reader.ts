@@ -1,0 +1,126 @@
+/**
+ * Copies records from the pages of their segments into a batch, without DuckDB. Only those of
+ * eligible subjects reach the batch (rule A2). The files may have any order.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { paddedCount } from '@scs/protocol/core';
+import { TABLE_COLUMN } from '@scs/protocol/sql';
+import type { ExecutionContext } from '../../execution-context.ts';
+import type { Batch } from '../../kernel/batch.ts';
+import type { Program } from '../../kernel/program.ts';
+import { paddedSizes } from '../capacity.ts';
+import { asBytes, type Buffers, type BufferSizes } from '../parquet/buffers.ts';
+import type { RowGroup } from '../parquet/footer.ts';
+import { areKeysNumbers, scannedColumns, scannedOfTable, type Places, type RangeReader } from '../reader.ts';
+import { ColumnCopier, type Source } from './column-copier.ts';
+import { Eligible } from './eligible.ts';
+import { listedSource, sourcesOf } from './sources.ts';
+
+const mostRows = (groups: readonly RowGroup[]): number => groups.reduce((most, { rows }) => Math.max(most, rows), 0);
+
+/** They are padded, so that the next range mostly fits into the same memory. */
+export const bufferSizesOf = (program: Program, { footers, sizes }: ExecutionContext): BufferSizes => ({
+  rows: paddedCount(mostRows([footers.eligible, ...footers.segments].flatMap(({ rowGroups }) => rowGroups)), 8_192),
+  subjects: paddedSizes(sizes).subjects,
+  texts: scannedColumns(program).reduce(
+    (sum, column) => sum + (column.kind === 'listed' ? column.texts.length : 0),
+    program.tables.length,
+  ),
+});
+
+export class DirectReader implements RangeReader {
+  readonly #execution: ExecutionContext;
+  readonly #batch: Batch;
+  readonly #buffers: Buffers;
+  readonly #copier: ColumnCopier;
+  readonly #sourcesByTable: readonly (readonly Source[])[];
+  /** They fill the buffers `people` and `tables`. */
+  readonly #subjects: Source;
+  readonly #tables: Source | undefined;
+
+  /** The batch and the buffers must lie in one memory. */
+  constructor(execution: ExecutionContext, program: Program, batch: Batch, buffers: Buffers) {
+    const { footers, columns: types } = execution;
+    this.#execution = execution;
+    this.#batch = batch;
+    this.#buffers = buffers;
+    this.#copier = new ColumnCopier(buffers);
+    this.#sourcesByTable = program.tables.map((_, table) =>
+      sourcesOf(scannedOfTable(program, batch, table), types, areKeysNumbers(program, types)),
+    );
+    const eligible = new Eligible(footers.eligible, buffers);
+    const known = asBytes(buffers.ignored);
+    this.#subjects = {
+      from: 'subject',
+      convert: (values, into) => eligible.find(values, into),
+      targets: [{ width: 4, numbers: buffers.people, known }],
+    };
+    const rows = mostRows(footers.segments.flatMap(({ rowGroups }) => rowGroups));
+    buffers.loops.ascend(rows, buffers.allRows.byteOffset, 0);
+    if (types.has(TABLE_COLUMN))
+      this.#tables = listedSource(TABLE_COLUMN, [{ width: 4, numbers: buffers.tables, known, texts: program.tables }]);
+    else buffers.tables.fill(1, 0, rows);
+  }
+
+  async count(): Promise<Int32Array> {
+    const { people } = this.#buffers;
+    const counts = new Int32Array(this.#execution.sizes.subjects);
+    await this.#forEachPart({ first: 0, end: counts.length, skipped: [] }, (rows) => {
+      for (let i = 0; i < rows.length; i++) counts[people[rows[i]!]! - 1]!++;
+    });
+    return counts;
+  }
+
+  async decode(places: Places): Promise<number> {
+    const { loops, people } = this.#buffers;
+    const { groups } = this.#batch;
+    const tables = this.#sourcesByTable.length;
+    let at = 1;
+    await this.#forEachPart(places, (rows, table, { chunks }) => {
+      if (at + rows.length > groups.length) throw new RangeError('the files have more records than they say');
+      const offset = table - (places.first + 1) * tables;
+      loops.scale(rows.length, rows.byteOffset, people.byteOffset, tables, offset, groups.byteOffset + 4 * at);
+      for (const source of this.#sourcesByTable[table]!) this.#copier.copy(chunks.get(source.from)!, source, rows, at);
+      at += rows.length;
+    });
+    return at - 1;
+  }
+
+  /** Visits these subjects' rows, for each row group and each table that has some. */
+  async #forEachPart(
+    { first, end, skipped }: Places,
+    visit: (rows: Int32Array, table: number, group: RowGroup) => void,
+  ): Promise<void> {
+    const { footers, database } = this.#execution;
+    const { people } = this.#buffers;
+    const isWanted = asBytes(this.#buffers.isWanted.fill(0)).fill(1, first + 1, end + 1);
+    for (const place of skipped) isWanted[place + 1] = 0;
+    // The newest segment comes first, so that a tombstone hides the segments before it.
+    for (const { rowGroups, removes } of footers.segments.toReversed())
+      for (const group of rowGroups) {
+        await setImmediate();
+        database.throwIfInterrupted();
+        this.#copyAll(group, this.#subjects);
+        if (removes) {
+          for (const person of people.subarray(0, group.rows)) isWanted[person] = 0;
+          continue;
+        }
+        if (this.#tables) this.#copyAll(group, this.#tables);
+        for (const table of this.#sourcesByTable.keys()) {
+          const rows = this.#wantedRows(group, table);
+          if (rows.length > 0) visit(rows, table, group);
+        }
+      }
+  }
+
+  #copyAll({ rows, chunks }: RowGroup, source: Source): void {
+    this.#copier.copy(chunks.get(source.from)!, source, this.#buffers.allRows.subarray(0, rows), 0);
+  }
+
+  #wantedRows({ rows }: RowGroup, table: number): Int32Array {
+    const { loops, people, isWanted, tables, chosenRows, results } = this.#buffers;
+    const wanted = [people.byteOffset, isWanted.byteOffset, tables.byteOffset, table + 1] as const;
+    loops.choose(rows, ...wanted, chosenRows.byteOffset, results.byteOffset);
+    return chosenRows.subarray(0, results[0]);
+  }
+}

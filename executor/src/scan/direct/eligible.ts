@@ -1,0 +1,78 @@
+/** The eligible subjects of a range (rule A2). A subject's place counts those before it. */
+import type { Buffers } from '../parquet/buffers.ts';
+import type { Footer } from '../parquet/footer.ts';
+import { PageReader, type Values } from '../parquet/pages.ts';
+
+const ascends = (halves: Int32Array): boolean => {
+  for (let at = 2; at < halves.length; at += 2) {
+    const rise = halves[at + 1]! - halves[at - 1]! || (halves[at]! >>> 0) - (halves[at - 2]! >>> 0);
+    if (rise <= 0) return false;
+  }
+  return true;
+};
+
+/** Copies the value of each code but NULL, and returns the end of those in `into`. */
+const copyPresent = (codes: Int32Array, pairs: Int32Array, into: Int32Array, start: number): number => {
+  let end = start;
+  for (let row = 0; row < codes.length; row++) {
+    if (codes[row] === 0) continue;
+    into[end++] = pairs[2 * codes[row]! - 2]!;
+    into[end++] = pairs[2 * codes[row]! - 1]!;
+  }
+  return end;
+};
+
+const distinctSubjects = ({ rows, rowGroups }: Footer, buffers: Buffers): Int32Array => {
+  const halves = new Int32Array(2 * rows);
+  const pages = new PageReader(buffers);
+  let end = 0;
+  for (const { chunks } of rowGroups)
+    pages.read(chunks.get('subject')!, {
+      values: () => undefined,
+      codes: (codes) => void (end = copyPresent(codes, buffers.pairs, halves, end)),
+    });
+  // A sidecar's list always ascends.
+  if (ascends(halves.subarray(0, end))) return halves.subarray(0, end);
+  const sorted = new BigInt64Array(halves.buffer, 0, end / 2).toSorted();
+  return new Int32Array(sorted.filter((subject, i) => subject !== sorted[i - 1]).buffer);
+};
+
+export class Eligible {
+  /** The lower and the upper half of the subject at each place. */
+  readonly #halves: Int32Array;
+  /** A hash table with chaining. Its entries are places plus 1, and 0 ends a chain. */
+  readonly #heads: Int32Array;
+  readonly #next: Int32Array;
+  readonly #bits: number;
+
+  constructor(file: Footer, buffers: Buffers) {
+    this.#halves = distinctSubjects(file, buffers);
+    const length = this.#halves.length / 2;
+    this.#bits = 33 - Math.clz32(length);
+    this.#heads = new Int32Array(2 ** this.#bits);
+    this.#next = new Int32Array(length + 1);
+    for (let place = 0; place < length; place++) {
+      const slot = this.#slotOf(this.#halves[2 * place]!, this.#halves[2 * place + 1]!);
+      this.#next[place + 1] = this.#heads[slot]!;
+      this.#heads[slot] = place + 1;
+    }
+  }
+
+  /** Writes each subject's place plus 1, or 0 if the subject is not eligible. */
+  find({ count, pairs }: Values, into: Int32Array): void {
+    const halves = this.#halves;
+    for (let i = 0; i < count; i++) {
+      const low = pairs[2 * i]!;
+      const high = pairs[2 * i + 1]!;
+      let entry = this.#heads[this.#slotOf(low, high)]!;
+      while (entry !== 0 && (halves[2 * entry - 2] !== low || halves[2 * entry - 1] !== high))
+        entry = this.#next[entry]!;
+      into[i] = entry;
+    }
+  }
+
+  /** A Vault numbers its subjects in turn, and neighbours get neighbouring slots. */
+  #slotOf(low: number, high: number): number {
+    return (low + Math.imul((low >> this.#bits) ^ high, 0x85ebca6b)) & (this.#heads.length - 1);
+  }
+}

@@ -1,0 +1,58 @@
+/** Decides whether a run reads its segments directly, and how each column is then filled. */
+import { TABLE_COLUMN } from '@scs/protocol/sql';
+import type { ExecutionContext } from '../../execution-context.ts';
+import type { BatchColumn } from '../../kernel/batch.ts';
+import type { Program } from '../../kernel/program.ts';
+import type { Columns } from '../../statement.ts';
+import type { Footer } from '../parquet/footer.ts';
+import { isReadable } from '../parquet/pages.ts';
+import { areKeysNumbers, scannedColumns } from '../reader.ts';
+import type { Source, Target } from './column-copier.ts';
+import { conversionOf } from './conversions.ts';
+import { TextIndex } from './text-index.ts';
+
+/** The answer follows from the plan, the columns' types and the writer's options (rule B4). */
+export const canReadDirectly = (program: Program, { columns: types, footers }: ExecutionContext): boolean => {
+  const columns = scannedColumns(program);
+  const asNumbers = areKeysNumbers(program, types);
+  const names = ['subject', ...(types.has(TABLE_COLUMN) ? [TABLE_COLUMN] : []), ...columns.map(({ from }) => from)];
+  const holds = (file: Footer, name: string): boolean =>
+    types.has(name) &&
+    file.types.get(name) === types.get(name) &&
+    file.rowGroups.every(({ chunks }) => isReadable(chunks.get(name)!));
+  return (
+    types.get('subject') === 'BIGINT' &&
+    (types.get(TABLE_COLUMN) ?? 'VARCHAR') === 'VARCHAR' &&
+    holds(footers.eligible, 'subject') &&
+    footers.segments.every((file) => (file.removes ? ['subject'] : names).every((name) => holds(file, name))) &&
+    columns.every((column) => {
+      const type = types.get(column.from);
+      return column.kind === 'listed' ? type === 'VARCHAR' : conversionOf(column, type, asNumbers) !== undefined;
+    })
+  );
+};
+
+/** A stored text is searched once, however many lists the plan has for its column. */
+export const listedSource = (from: string, lists: readonly (Target & { readonly texts: readonly string[] })[]): Source => {
+  const index = new TextIndex(lists.flatMap(({ texts }) => texts));
+  const targets = lists.map(({ texts, width, numbers, known }): Target => {
+    const translation = new Int32Array(index.places.size + 1);
+    for (const [i, text] of texts.entries()) translation[index.places.get(text)!] = i + 1;
+    return { width, numbers, known, translation };
+  });
+  return { from, convert: (values, into) => index.find(values, into), targets };
+};
+
+/** The columns must be those of one table, in a run that `canReadDirectly`. */
+export const sourcesOf = (columns: readonly BatchColumn[], types: Columns, asNumbers: boolean): Source[] => {
+  const lists = columns.flatMap(({ column, ...target }) => (column.kind === 'listed' ? [{ ...target, ...column }] : []));
+  const others = columns
+    .filter(({ column }) => column.kind !== 'listed')
+    .map(({ column, width, numbers, known }): Source => ({
+      from: column.from,
+      convert: conversionOf(column, types.get(column.from), asNumbers)!,
+      targets: [{ width, numbers, known, isAlwaysKnown: 'view' in column && column.view.kind === 'isPresent' }],
+    }));
+  const byColumn = Map.groupBy(lists, ({ from }) => from);
+  return [...Array.from(byColumn, ([from, own]) => listedSource(from, own)), ...others];
+};

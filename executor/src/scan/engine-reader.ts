@@ -1,0 +1,72 @@
+/** Decodes a range in DuckDB, for the plans that need its functions of texts. */
+import type { DuckDBVector } from '@duckdb/node-api';
+import { TABLE_COLUMN } from '@scs/protocol/sql';
+import type { ExecutionContext } from '../execution-context.ts';
+import type { Batch, BatchColumn } from '../kernel/batch.ts';
+import type { Program } from '../kernel/program.ts';
+import { quote, SqlParameters } from '../statement.ts';
+import type { RunCapacity } from './capacity.ts';
+import { ColumnSql, saltOf } from './column-sql.ts';
+import { NUMBER, peopleOf } from './people.ts';
+import { areKeysNumbers, scannedOfTable, type RangeReader } from './reader.ts';
+import { numbersOf } from './vectors.ts';
+
+const copyGroups = (
+  numbers: Int32Array,
+  places: Int32Array,
+  into: Int32Array,
+  tables: number,
+  offset: number,
+): void => {
+  for (let i = 0; i < numbers.length; i++) into[i] = places[numbers[i]!]! * tables + offset;
+};
+
+export const engineReader = async (
+  execution: ExecutionContext,
+  program: Program,
+  batch: Batch,
+  capacity: RunCapacity,
+  copy: (vector: DuckDBVector, target: BatchColumn, at: number) => void,
+): Promise<RangeReader> => {
+  const { database, sizes, columns: types } = execution;
+  const { tables } = program;
+  const { recordsSql, placeOfNumber } = await peopleOf(execution);
+  const salt = saltOf(program);
+  const asNumbers = areKeysNumbers(program, types);
+  const ofTables = (names: readonly string[], parameters: SqlParameters): string =>
+    types.has(TABLE_COLUMN) ? `WHERE r.${quote(TABLE_COLUMN)} IN (${names.map((name) => parameters.add(name)).join()})` : '';
+
+  const count: RangeReader['count'] = async () => {
+    const counts = new Int32Array(sizes.subjects);
+    const parameters = new SqlParameters();
+    const everybody = { first: 0, end: sizes.subjects, skipped: [] };
+    const from = `(${recordsSql(everybody, parameters)}) r ${ofTables(tables, parameters)}`;
+    await database.stream({ selected: [NUMBER], from, parameters: parameters.list }, ([numbers]) => {
+      for (const number of numbersOf(numbers!, 1)) counts[placeOfNumber[number]!]!++;
+    });
+    return counts;
+  };
+
+  const decode: RangeReader['decode'] = async (places) => {
+    let records = 0;
+    for (const [table, name] of tables.entries()) {
+      const sql = new ColumnSql(salt);
+      const own = scannedOfTable(program, batch, table);
+      const expressions = own.map(({ column }) => sql.column(column, types, asNumbers));
+      // Both parts of a text's identity come from one expression.
+      const selected = [NUMBER, ...new Set(expressions)];
+      const sources = expressions.map((expression) => selected.indexOf(expression));
+      const from = [`(${recordsSql(places, sql.parameters)}) r`, ...sql.joins, ofTables([name], sql.parameters)].join(' ');
+      await database[capacity.isStreamed ? 'stream' : 'scan']({ selected, from, parameters: sql.parameters.list }, (vectors) => {
+        const numbers = numbersOf(vectors[0]!, 1);
+        const at = records + 1;
+        records += numbers.length;
+        if (records > capacity.records) throw new RangeError('the files have more records than they say');
+        copyGroups(numbers, placeOfNumber, batch.groups.subarray(at), tables.length, table - places.first * tables.length);
+        for (const [i, target] of own.entries()) copy(vectors[sources[i]!]!, target, at);
+      });
+    }
+    return records;
+  };
+  return { count, decode };
+};

@@ -1,0 +1,57 @@
+/** The arrays in which one row group is decoded. They lie in the kernel's memory, at its end. */
+import type { Memory } from '../../kernel/batch.ts';
+import { loopsIn, type Loops } from './loops.ts';
+
+export interface BufferSizes {
+  /** The most rows of a row group. */
+  readonly rows: number;
+  readonly subjects: number;
+  /** The most texts that are listed for one column. */
+  readonly texts: number;
+}
+
+/** The arrays' lengths, in numbers of 32 bits. */
+const lengthsOf = ({ rows, subjects, texts }: BufferSizes) => ({
+  /** A loop's results, or an argument of 64 bits. */
+  results: 2,
+  /** Packed bits. A loop loads whole words, so it looks a little beyond them. */
+  packed: 2 * rows + 4,
+  levels: rows,
+  codes: rows,
+  /** A page's values, as encodings.ts describes them. */
+  pairs: 2 * rows,
+  /** The converted values by their codes. */
+  entries: 2 * (rows + 1),
+  translation: texts + 1,
+  /** Each row's place and table plus 1, or 0 if it has none. */
+  people: rows,
+  tables: rows,
+  /** A byte for each row, which nothing reads. */
+  ignored: rows / 4,
+  /** A byte for each entry of `people`. It is 1 if that subject's records count. */
+  isWanted: (subjects + 1) / 4,
+  allRows: rows,
+  chosenRows: rows,
+});
+type Arrays = Readonly<Record<keyof ReturnType<typeof lengthsOf>, Int32Array>>;
+export type Buffers = Arrays & { readonly loops: Loops; readonly packedBytes: Uint8Array };
+
+const aligned = (length: number): number => 2 * Math.ceil(length / 2);
+
+export const bufferBytes = (sizes: BufferSizes): number =>
+  Object.values(lengthsOf(sizes)).reduce((bytes, length) => bytes + 4 * aligned(length), 0);
+
+export const asBytes = ({ buffer, byteOffset, byteLength }: Int32Array): Uint8Array =>
+  new Uint8Array(buffer, byteOffset, byteLength);
+
+/** The arrays may hold anything. */
+export const buffersIn = (memory: Memory, sizes: BufferSizes): Buffers => {
+  let start = memory.buffer.byteLength;
+  const arrays = Object.fromEntries(
+    Object.entries(lengthsOf(sizes)).map(([name, length]): [string, Int32Array] => {
+      start -= 4 * aligned(length);
+      return [name, new Int32Array(memory.buffer, start, aligned(length))];
+    }),
+  ) as Arrays;
+  return { ...arrays, loops: loopsIn(memory), packedBytes: asBytes(arrays.packed) };
+};

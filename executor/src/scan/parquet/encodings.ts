@@ -1,0 +1,92 @@
+/**
+ * The encodings that DuckDB writes, as Encodings.md of apache/parquet-format defines them. Each
+ * function fills all of `into`. An integer takes two of its numbers, the lower half first. A text
+ * takes two as well: its length, and its offset in the page. `into` must be one of the buffers.
+ */
+import { asBytes, type Buffers } from './buffers.ts';
+import { check, type Cursor } from './cursor.ts';
+
+const MAX_CODE_BITS = 30;
+/** For fewer numbers, a loop takes less time than a call of `fill`. */
+const MIN_FILLED = 32;
+const MIN_MINIBLOCK = 32;
+
+/**
+ * Reads the hybrid of runs and packed bits. Each code must be below `limit`, and gets `offset`
+ * added. Returns the sum of the stored codes, modulo 2^32.
+ */
+export const readCodes = (
+  cursor: Cursor,
+  into: Int32Array,
+  { loops, packedBytes, results }: Buffers,
+  { bits, limit, offset }: Readonly<Record<'bits' | 'limit' | 'offset', number>>,
+): number => {
+  check(bits <= MAX_CODE_BITS, 'the codes are too wide');
+  let sum = 0;
+  let maximum = -1;
+  for (let at = 0; at < into.length;) {
+    const head = cursor.varint() | 0;
+    const isPacked = (head & 1) === 1;
+    const count = Math.min(into.length - at, (head >>> 1) * (isPacked ? 8 : 1));
+    if (isPacked) {
+      packedBytes.set(cursor.take((count * bits + 7) >> 3));
+      loops.unpack(count, packedBytes.byteOffset, bits, offset, into.byteOffset + 4 * at, results.byteOffset);
+      sum += results[0]!;
+      maximum = Math.max(maximum, results[1]!);
+    } else {
+      const code = cursor.view.getInt32(cursor.skip((bits + 7) >> 3), true) & ((1 << bits) - 1);
+      if (count >= MIN_FILLED) into.fill(code + offset, at, at + count);
+      else for (let i = 0; i < count; i++) into[at + i] = code + offset;
+      sum += code * count;
+      maximum = Math.max(maximum, code);
+    }
+    sum |= 0;
+    at += count;
+  }
+  check(maximum < limit, 'a code has no value');
+  return sum;
+};
+
+/** Reads DELTA_BINARY_PACKED. For integers of 32 bits, only the lower halves are right. */
+export const readDeltas = (cursor: Cursor, into: Int32Array, { loops, packedBytes, results }: Buffers): void => {
+  const blockSize = cursor.varint();
+  const miniblocks = cursor.varint();
+  const count = cursor.varint();
+  const size = blockSize / miniblocks;
+  check(size > 0 && size % MIN_MINIBLOCK === 0 && 2 * count === into.length, 'the deltas do not fit their page');
+  into.set(cursor.zigzag());
+  for (let done = 1; done < count;) {
+    results.set(cursor.zigzag());
+    for (const bits of cursor.take(miniblocks)) {
+      if (done >= count) break;
+      check(bits <= 64, 'the deltas are too wide');
+      const used = Math.min(size, count - done);
+      const start = cursor.skip((size / 8) * bits);
+      packedBytes.set(cursor.bytes.subarray(start, start + Math.ceil((used * bits) / 8)));
+      loops.addDeltas(used, packedBytes.byteOffset, bits, results.byteOffset, into.byteOffset + 8 * done);
+      done += used;
+    }
+  }
+};
+
+/** Reads DELTA_LENGTH_BYTE_ARRAY. */
+export const readDeltaTexts = (cursor: Cursor, into: Int32Array, buffers: Buffers): void => {
+  readDeltas(cursor, into, buffers);
+  for (let at = 0; at < into.length; at += 2) into[at + 1] = cursor.skip(into[at]!);
+};
+
+/** Without `length`, each text follows its own length. */
+export const readPlainTexts = (cursor: Cursor, into: Int32Array, length?: number): void => {
+  for (let at = 0; at < into.length; at += 2) {
+    into[at] = length ?? cursor.int32();
+    into[at + 1] = cursor.skip(into[at]!);
+  }
+};
+
+export const readPlainInt64 = (cursor: Cursor, into: Int32Array): void =>
+  asBytes(into).set(cursor.take(into.byteLength));
+
+/** It writes only the lower halves. */
+export const readPlainInt32 = (cursor: Cursor, into: Int32Array): void => {
+  for (let at = 0; at < into.length; at += 2) into[at] = cursor.int32();
+};

@@ -1,0 +1,134 @@
+/**
+ * The loops that run once for each record, in the kernel's branch-free instructions (rule B4). In
+ * JavaScript they would be slower, and V8 would compile them for the values that it has seen.
+ *
+ * Each takes a count first. Arrays are addresses, and the caller checks their lengths.
+ */
+import type { Memory } from '../../kernel/batch.ts';
+import { encodeModule } from '../../kernel/encode.ts';
+import { Addresses, type Width } from '../../kernel/memory.ts';
+import { Program } from '../../kernel/program.ts';
+import { Routine } from '../../kernel/routine.ts';
+import { Size } from '../../kernel/sizes.ts';
+import { add, and, greatest, isBelow, isEqual, multiply, or, select, shiftLeft, shiftRight, subtract, type Word } from '../../kernel/words.ts';
+
+const ABSOLUTE = new Addresses(() => 0);
+
+const builderOf = (routine: Routine) => {
+  const address = (array: Word, index: Word, width: Width): Word => add(array, multiply(index, width));
+  return {
+    each: (build: (index: Word) => void): void => routine.loop(new Size(routine.parameters[0]!, Number), build),
+    variable: (initial: Word) => routine.variable(initial),
+    get: (array: Word, index: Word, width: Width = 4): Word =>
+      routine.read(ABSOLUTE.load(address(array, index, width), width)),
+    set: (array: Word, index: Word, value: Word, width: Width = 4): void =>
+      routine.write(ABSOLUTE.store(address(array, index, width), width, value)),
+  };
+};
+type Builder = ReturnType<typeof builderOf>;
+
+/** `codes` has a code for each row, and `entries` a number for each code. Code 0 is NULL. */
+const gather =
+  (width: Width) =>
+  ({ each, get, set }: Builder, rows: Word, codes: Word, entries: Word, numbers: Word, known: Word): void =>
+    each((i) => {
+      const code = get(codes, get(rows, i));
+      set(numbers, i, get(entries, code, width), width);
+      set(known, i, isBelow(0, code), 1);
+    });
+
+const LOOPS = {
+  ascend: ({ each, set }: Builder, into: Word, first: Word): void => each((i) => set(into, i, add(first, i))),
+
+  /** It adds `offset` to each code. `results` gets the stored codes' sum and maximum. */
+  unpack: ({ each, get, set, variable }: Builder, packed: Word, bits: Word, offset: Word, into: Word, results: Word): void => {
+    const sum = variable(0);
+    const maximum = variable(0);
+    each((i) => {
+      const bit = multiply(i, bits);
+      const word = get(add(packed, shiftRight(bit, 3)), 0, 8);
+      const code = and(shiftRight(word, and(bit, 7)), subtract(shiftLeft(1, bits), 1));
+      sum.set(add(sum.get(), code));
+      maximum.set(greatest(maximum.get(), code));
+      set(into, i, add(code, offset));
+    });
+    set(results, 0, sum.get());
+    set(results, 1, maximum.get());
+  },
+
+  /** It goes on from the integer before `into`. `least` has a word to add to each delta. */
+  addDeltas: ({ each, get, set, variable }: Builder, packed: Word, bits: Word, least: Word, into: Word): void => {
+    const base = get(least, 0, 8);
+    const value = variable(get(into, -1, 8));
+    // One shift by 64 bits would shift by none.
+    const mask = select(isEqual(bits, 64), -1, subtract(shiftLeft(1, bits), 1));
+    each((i) => {
+      const bit = multiply(i, bits);
+      const start = add(packed, shiftRight(bit, 3));
+      const lower = shiftRight(get(start, 0, 8), and(bit, 7));
+      const upper = shiftLeft(shiftLeft(get(start, 8, 1), 1), subtract(63, and(bit, 7)));
+      value.set(add(value.get(), add(base, and(or(lower, upper), mask))));
+      set(into, i, value.get(), 8);
+    });
+  },
+
+  /** It replaces each level of 1 by the next code. */
+  spread: ({ each, get, set, variable }: Builder, codes: Word, levels: Word): void => {
+    const next = variable(0);
+    each((row) => {
+      const level = get(levels, row);
+      set(levels, row, multiply(get(codes, next.get()), level));
+      next.set(add(next.get(), level));
+    });
+  },
+
+  gatherNarrow: gather(4),
+  gatherWide: gather(8),
+
+  /** Like `gatherNarrow`, but each entry is looked up in `table`, where 0 is NULL. */
+  gatherThrough: ({ each, get, set }: Builder, rows: Word, codes: Word, entries: Word, numbers: Word, known: Word, table: Word): void =>
+    each((i) => {
+      const number = get(table, get(entries, get(codes, get(rows, i))));
+      set(numbers, i, number);
+      set(known, i, isBelow(0, number), 1);
+    }),
+
+  /** It lists the rows of `table` whose person is wanted. `results` gets their number. */
+  choose: ({ each, get, set, variable }: Builder, people: Word, isWanted: Word, tables: Word, table: Word, into: Word, results: Word): void => {
+    const count = variable(0);
+    each((row) => {
+      set(into, count.get(), row);
+      count.set(add(count.get(), and(get(isWanted, get(people, row), 1), isEqual(get(tables, row), table))));
+    });
+    set(results, 0, count.get());
+  },
+
+  /** It writes `factor` times each row's number, plus `offset`. */
+  scale: ({ each, get, set }: Builder, rows: Word, numbers: Word, factor: Word, offset: Word, into: Word): void =>
+    each((i) => set(into, i, add(multiply(get(numbers, get(rows, i)), factor), offset))),
+};
+
+type Compiled<Loop> = Loop extends (builder: Builder, ...args: infer Args) => void
+  ? (count: number, ...args: { [I in keyof Args]: number }) => void
+  : never;
+export type Loops = { readonly [Name in keyof typeof LOOPS]: Compiled<(typeof LOOPS)[Name]> };
+
+declare const WebAssembly: {
+  readonly Module: new (code: Uint8Array) => object;
+  readonly Instance: new (module: object, imports: object) => { readonly exports: Record<number, unknown> };
+};
+
+const routineOf = (build: (builder: Builder, ...args: Word[]) => void): { routine: Routine } => {
+  // The count takes the builder's place among the parameters.
+  const routine = new Routine(new Program([]), build.length);
+  build(builderOf(routine), ...routine.parameters.slice(1));
+  return { routine };
+};
+
+let compiled: object | undefined;
+
+export const loopsIn = (memory: Memory): Loops => {
+  compiled ??= new WebAssembly.Module(encodeModule(Object.values(LOOPS).map(routineOf)));
+  const { exports } = new WebAssembly.Instance(compiled, { kernel: { memory } });
+  return Object.fromEntries(Object.keys(LOOPS).map((name, i) => [name, exports[i]])) as Loops;
+};
