@@ -31,7 +31,8 @@ export interface RunCapacity extends Capacity {
 }
 
 export const bytesOf = (program: Program, capacity: RunCapacity): number =>
-  batchBytes(program, capacity) + (capacity.isStreamed || capacity.isDirect ? rankingBytes : resultBytes)(program, capacity.records);
+  batchBytes(program, capacity) +
+  (capacity.isStreamed || capacity.isDirect ? rankingBytes : resultBytes)(program, capacity.records);
 
 /**
  * The largest batches that fit, or undefined if even one person might not. Without a cap, all

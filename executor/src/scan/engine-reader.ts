@@ -34,7 +34,9 @@ export const engineReader = async (
   const salt = saltOf(program);
   const asNumbers = areKeysNumbers(program, types);
   const ofTables = (names: readonly string[], parameters: SqlParameters): string =>
-    types.has(TABLE_COLUMN) ? `WHERE r.${quote(TABLE_COLUMN)} IN (${names.map((name) => parameters.add(name)).join()})` : '';
+    types.has(TABLE_COLUMN)
+      ? `WHERE r.${quote(TABLE_COLUMN)} IN (${names.map((name) => parameters.add(name)).join()})`
+      : '';
 
   const count: RangeReader['count'] = async () => {
     const counts = new Int32Array(sizes.subjects);
@@ -56,15 +58,26 @@ export const engineReader = async (
       // Both parts of a text's identity come from one expression.
       const selected = [NUMBER, ...new Set(expressions)];
       const sources = expressions.map((expression) => selected.indexOf(expression));
-      const from = [`(${recordsSql(places, sql.parameters)}) r`, ...sql.joins, ofTables([name], sql.parameters)].join(' ');
-      await database[capacity.isStreamed ? 'stream' : 'scan']({ selected, from, parameters: sql.parameters.list }, (vectors) => {
-        const numbers = numbersOf(vectors[0]!, 1);
-        const at = records + 1;
-        records += numbers.length;
-        if (records > capacity.records) throw new RangeError('the files have more records than they say');
-        copyGroups(numbers, placeOfNumber, batch.groups.subarray(at), tables.length, table - places.first * tables.length);
-        for (const [i, target] of own.entries()) copy(vectors[sources[i]!]!, target, at);
-      });
+      const from = [`(${recordsSql(places, sql.parameters)}) r`, ...sql.joins, ofTables([name], sql.parameters)].join(
+        ' ',
+      );
+      await database[capacity.isStreamed ? 'stream' : 'scan'](
+        { selected, from, parameters: sql.parameters.list },
+        (vectors) => {
+          const numbers = numbersOf(vectors[0]!, 1);
+          const at = records + 1;
+          records += numbers.length;
+          if (records > capacity.records) throw new RangeError('the files have more records than they say');
+          copyGroups(
+            numbers,
+            placeOfNumber,
+            batch.groups.subarray(at),
+            tables.length,
+            table - places.first * tables.length,
+          );
+          for (const [i, target] of own.entries()) copy(vectors[sources[i]!]!, target, at);
+        },
+      );
     }
     return records;
   };

@@ -1,6 +1,6 @@
 /** Writes records as a Vault's snapshot has them, and opens it for the executor. */
 import { addAbortListener } from 'node:events';
-import { LocalSnapshot } from '@scs/executor';
+import { LocalSnapshot, segmentFormat } from '@scs/executor';
 import { ImportError } from '@scs/ingest';
 import type { StoredTable } from '@scs/protocol/catalogue';
 import { assertUniqueKey, quoteLiteral, withOwnersSql } from '@scs/vault/staging';
@@ -20,7 +20,7 @@ export const parquetSql = (path: string): string => `read_parquet(${quoteLiteral
 
 const write = async (scratch: Scratch, select: string): Promise<string> => {
   const path = scratch.newPath('parquet');
-  await scratch.sql.run(`COPY (${select}) TO ${quoteLiteral(path)} (FORMAT parquet)`);
+  await scratch.sql.run(`COPY (${select}) TO ${quoteLiteral(path)} (${segmentFormat()})`);
   return path;
 };
 

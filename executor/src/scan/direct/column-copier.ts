@@ -39,7 +39,12 @@ export class ColumnCopier {
       values: (values) => convert(values, converted),
       codes: (codes, first) => {
         const end = 1 + rows.findLastIndex((row) => row < first + codes.length);
-        const from = [end - done, rows.byteOffset + 4 * done, codes.byteOffset - 4 * first, entries.byteOffset] as const;
+        const from = [
+          end - done,
+          rows.byteOffset + 4 * done,
+          codes.byteOffset - 4 * first,
+          entries.byteOffset,
+        ] as const;
         for (const target of targets) {
           const { width, numbers, known } = target;
           const to = [numbers.byteOffset + width * (at + done), known.byteOffset + at + done] as const;

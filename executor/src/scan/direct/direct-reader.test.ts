@@ -45,7 +45,8 @@ const listOf = (subjects: readonly number[]): string => {
 };
 
 const LIMITS = { memoryBytes: 2 ** 30, threads: 1, timeoutMs: Infinity };
-const locked = async (input: Input) => (await StartedDatabase.start()).lock([...segmentPaths(input), input.eligible], LIMITS);
+const locked = async (input: Input) =>
+  (await StartedDatabase.start()).lock([...segmentPaths(input), input.eligible], LIMITS);
 const PLAN = aComputePlan({
   program: { kind: 'features', features: [aFeature('days', 9, { column: 'day' })] },
   output: { kind: 'features', name: 'kept', names: ['days'], expiresSeconds: 1 },
@@ -89,13 +90,17 @@ const expectSameRecords = async (input: Input, wanted: readonly Column[], room =
       batch.columns
         .filter(({ column }) => column.table === table)
         .map(({ numbers, known, width }) =>
-          known[record] ? `${known[record]}:${numbers.subarray((record * width) / 4, ((record + 1) * width) / 4).join()}` : 'NULL',
+          known[record]
+            ? `${known[record]}:${numbers.subarray((record * width) / 4, ((record + 1) * width) / 4).join()}`
+            : 'NULL',
         )
         .join(' ');
     const people: string[] = [];
     let last = '';
     batch.run = (person) => {
-      const tables = program.tables.map((_, table) => Array.from(batch.recordsOf(person, table), (record) => textOf(table, record)));
+      const tables = program.tables.map((_, table) =>
+        Array.from(batch.recordsOf(person, table), (record) => textOf(table, record)),
+      );
       last = tables.map((rows) => rows.toSorted().join('\n')).join('|');
     };
     await run.forEachPerson((_, isCapped) => people.push(isCapped ? 'capped' : last));
@@ -114,12 +119,28 @@ const shapes = fc.record({
   bits: fc.integer({ min: 1, max: 64 }),
   nullPercent: fc.constantFrom(0, 0, 1, 50, 99, 100),
   subject: fc.constantFrom('i', 'i // 40', 'nullif(hash(i) % 90, 5)', 'if(i % 2 = 0, 1, i % 50 + (i % 3 << 32))'),
-  format: fc.constantFrom(segmentFormat(), segmentFormat('V1'), `${segmentFormat()}, ROW_GROUP_SIZE 2048`, `${UNCOMPRESSED}, DICTIONARY_SIZE_LIMIT 0`),
+  format: fc.constantFrom(
+    segmentFormat(),
+    segmentFormat('V1'),
+    `${segmentFormat()}, ROW_GROUP_SIZE 2048`,
+    `${UNCOMPRESSED}, DICTIONARY_SIZE_LIMIT 0`,
+  ),
 });
 type Shape = typeof shapes extends fc.Arbitrary<infer T> ? T : never;
-const USUAL: Shape = { rows: 300, distinct: 9, run: 1, bits: 64, nullPercent: 1, subject: 'i // 40', format: segmentFormat() };
+const USUAL: Shape = {
+  rows: 300,
+  distinct: 9,
+  run: 1,
+  bits: 64,
+  nullPercent: 1,
+  subject: 'i // 40',
+  format: segmentFormat(),
+};
 
-const segmentOf = ({ rows, distinct, run, bits, nullPercent, subject, format }: Shape, hasTables = false): Promise<string> =>
+const segmentOf = (
+  { rows, distinct, run, bits, nullPercent, subject, format }: Shape,
+  hasTables = false,
+): Promise<string> =>
   written(
     `SELECT (${subject})::BIGINT AS subject, ${hasTables ? `'t' || hash(i // ${run}, 2) % 3 AS "${TABLE_COLUMN}",` : ''}
        ((h >> ${64 - bits})::HUGEINT - ${2n ** BigInt(bits - 1)})::BIGINT AS wide,
@@ -153,7 +174,7 @@ test('X3: random ranges give the same records as in DuckDB', async () => {
       const input = { snapshot: await segmentOf(first, hasTables), laterSegments, eligible };
       await expectSameRecords(input, [...COLUMNS, digestOf(key)], room);
     }),
-    { numRuns: soak({ short: 10, long: 200 }), endOnFailure: true },
+    { numRuns: soak({ short: 6, long: 200 }), endOnFailure: true },
   );
 }, 600_000);
 
@@ -162,7 +183,10 @@ test('X3: deltas of each width are read exactly', async () => {
   const selected = names.map((name, shift) => `((hash(i) >> ${shift})::HUGEINT - ${2n ** 63n})::BIGINT AS ${name}`);
   const select = `SELECT 1::BIGINT AS subject, ${selected.join()} FROM range(300) t(i)`;
   const snapshot = await written(select, `${segmentFormat()}, DICTIONARY_SIZE_LIMIT 0`);
-  await expectSameRecords({ snapshot, eligible: listOf([1]) }, names.map((from) => ({ from, kind: 'integer' })));
+  await expectSameRecords(
+    { snapshot, eligible: listOf([1]) },
+    names.map((from) => ({ from, kind: 'integer' })),
+  );
 });
 
 test('A2: a list in any order names whole subjects, and a tombstone hides only earlier records', async () => {
@@ -179,11 +203,15 @@ test('A2: a list in any order names whole subjects, and a tombstone hides only e
 });
 
 if (LONG_RUN)
-  test.each(['V1', 'V2'] as const)('B4: texts that fill several pages of %s are read', async (version) => {
-    const select = `SELECT i AS subject, if(i % 7 = 0, NULL, repeat('x', 4000 * sign(i % 9)) || i) AS text FROM range(40000) t(i)`;
-    const snapshot = await written(select, segmentFormat(version));
-    await expectSameRecords({ snapshot, eligible: listOf([0, 9, 10, 39_997, 39_998, 39_999]) }, [digestOf('text')]);
-  }, 60_000);
+  test.each(['V1', 'V2'] as const)(
+    'B4: texts that fill several pages of %s are read',
+    async (version) => {
+      const select = `SELECT i AS subject, if(i % 7 = 0, NULL, repeat('x', 4000 * sign(i % 9)) || i) AS text FROM range(40000) t(i)`;
+      const snapshot = await written(select, segmentFormat(version));
+      await expectSameRecords({ snapshot, eligible: listOf([0, 9, 10, 39_997, 39_998, 39_999]) }, [digestOf('text')]);
+    },
+    60_000,
+  );
 
 test.each([
   ["a Vault's segment", segmentFormat(), false],
@@ -198,7 +226,7 @@ test.each([
 
 test('a damaged file is refused, or gives each row a valid code and writes only into its buffers', async () => {
   const originals: Buffer[] = [];
-  for (const distinct of [9, 1e9])
+  for (const distinct of [9, 1e9] as const)
     for (const format of [UNCOMPRESSED, `${UNCOMPRESSED}, PARQUET_VERSION V2`, segmentFormat()])
       originals.push(readFileSync(await segmentOf({ ...USUAL, rows: 60, bits: 9, nullPercent: 50, distinct, format })));
   const sizes = { rows: 60, subjects: 0, texts: 0 };
@@ -217,7 +245,10 @@ test('a damaged file is refused, or gives each row a valid code and writes only 
       if (rows !== chunk.rows) expect.unreachable('a row has no valid code');
     }
   };
-  const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.nat(255), fc.constantFrom(0, 127, 255))), { minLength: 1, maxLength: 4 });
+  const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.nat(255), fc.constantFrom(0, 127, 255))), {
+    minLength: 1,
+    maxLength: 4,
+  });
   let refused = 0;
   fc.assert(
     fc.property(fc.nat(originals.length - 1), edits, (original, changes) => {

@@ -33,7 +33,10 @@ export const canReadDirectly = (program: Program, { columns: types, footers }: E
 };
 
 /** A stored text is searched once, however many lists the plan has for its column. */
-export const listedSource = (from: string, lists: readonly (Target & { readonly texts: readonly string[] })[]): Source => {
+export const listedSource = (
+  from: string,
+  lists: readonly (Target & { readonly texts: readonly string[] })[],
+): Source => {
   const index = new TextIndex(lists.flatMap(({ texts }) => texts));
   const targets = lists.map(({ texts, width, numbers, known }): Target => {
     const translation = new Int32Array(index.places.size + 1);
@@ -45,7 +48,9 @@ export const listedSource = (from: string, lists: readonly (Target & { readonly 
 
 /** The columns must be those of one table, in a run that `canReadDirectly`. */
 export const sourcesOf = (columns: readonly BatchColumn[], types: Columns, asNumbers: boolean): Source[] => {
-  const lists = columns.flatMap(({ column, ...target }) => (column.kind === 'listed' ? [{ ...target, ...column }] : []));
+  const lists = columns.flatMap(({ column, ...target }) =>
+    column.kind === 'listed' ? [{ ...target, ...column }] : [],
+  );
   const others = columns
     .filter(({ column }) => column.kind !== 'listed')
     .map(({ column, width, numbers, known }): Source => ({

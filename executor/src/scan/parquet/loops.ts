@@ -10,7 +10,20 @@ import { Addresses, type Width } from '../../kernel/memory.ts';
 import { Program } from '../../kernel/program.ts';
 import { Routine } from '../../kernel/routine.ts';
 import { Size } from '../../kernel/sizes.ts';
-import { add, and, greatest, isBelow, isEqual, multiply, or, select, shiftLeft, shiftRight, subtract, type Word } from '../../kernel/words.ts';
+import {
+  add,
+  and,
+  greatest,
+  isBelow,
+  isEqual,
+  multiply,
+  or,
+  select,
+  shiftLeft,
+  shiftRight,
+  subtract,
+  type Word,
+} from '../../kernel/words.ts';
 
 const ABSOLUTE = new Addresses(() => 0);
 
@@ -41,7 +54,14 @@ const LOOPS = {
   ascend: ({ each, set }: Builder, into: Word, first: Word): void => each((i) => set(into, i, add(first, i))),
 
   /** It adds `offset` to each code. `results` gets the stored codes' sum and maximum. */
-  unpack: ({ each, get, set, variable }: Builder, packed: Word, bits: Word, offset: Word, into: Word, results: Word): void => {
+  unpack: (
+    { each, get, set, variable }: Builder,
+    packed: Word,
+    bits: Word,
+    offset: Word,
+    into: Word,
+    results: Word,
+  ): void => {
     const sum = variable(0);
     const maximum = variable(0);
     each((i) => {
@@ -86,7 +106,15 @@ const LOOPS = {
   gatherWide: gather(8),
 
   /** Like `gatherNarrow`, but each entry is looked up in `table`, where 0 is NULL. */
-  gatherThrough: ({ each, get, set }: Builder, rows: Word, codes: Word, entries: Word, numbers: Word, known: Word, table: Word): void =>
+  gatherThrough: (
+    { each, get, set }: Builder,
+    rows: Word,
+    codes: Word,
+    entries: Word,
+    numbers: Word,
+    known: Word,
+    table: Word,
+  ): void =>
     each((i) => {
       const number = get(table, get(entries, get(codes, get(rows, i))));
       set(numbers, i, number);
@@ -94,7 +122,15 @@ const LOOPS = {
     }),
 
   /** It lists the rows of `table` whose person is wanted. `results` gets their number. */
-  choose: ({ each, get, set, variable }: Builder, people: Word, isWanted: Word, tables: Word, table: Word, into: Word, results: Word): void => {
+  choose: (
+    { each, get, set, variable }: Builder,
+    people: Word,
+    isWanted: Word,
+    tables: Word,
+    table: Word,
+    into: Word,
+    results: Word,
+  ): void => {
     const count = variable(0);
     each((row) => {
       set(into, count.get(), row);

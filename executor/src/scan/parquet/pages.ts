@@ -95,7 +95,8 @@ export class PageReader {
           visitor.values(this.#values(chunk, page, encoding, present));
           dictionarySize = 0;
           buffers.loops.ascend(present, codes.byteOffset, 1);
-        } else if (present > 0) readCodes(page, codes, buffers, { bits: page.byte(), limit: dictionarySize, offset: 1 });
+        } else if (present > 0)
+          readCodes(page, codes, buffers, { bits: page.byte(), limit: dictionarySize, offset: 1 });
         const levels = buffers.levels.subarray(0, count);
         if (present < count) buffers.loops.spread(count, codes.byteOffset, levels.byteOffset);
         visitor.codes(present < count ? levels : codes, first);
