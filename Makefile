@@ -69,6 +69,14 @@ unit contracts integration e2e: ## One kind of test
 	@$(call prepare,all,$(FOR_TESTS) $(FOR_$@))
 	@node scripts/test.ts $@
 
+.PHONY: coverage mutate
+coverage: ## Branch coverage of the unit tests by folder, or of a part: ONLY=vault/src/tasks
+	@$(call prepare,all,$(FOR_TESTS))
+	@node scripts/strength/coverage.ts $(ONLY)
+mutate: ## Mutation tests of the guards, or of a part or a sample: ONLY=budget SAMPLE=200 SEED=2
+	@$(call prepare,all,$(FOR_TESTS))
+	@node scripts/strength/mutate.ts $(ONLY) $(if $(SAMPLE),--sample $(SAMPLE)) $(if $(SEED),--seed $(SEED))
+
 SEEDS ?= 1000
 START ?= 1
 .PHONY: simulate

@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { allFiles } from '../testing/repository.ts';
+import { byFolder } from './by-folder.ts';
+import { sampleOf } from './sample.ts';
+import { filesOf, GUARDS } from './targets.ts';
+
+test('every path of a guard exists', () => {
+  const files = allFiles();
+  const starts = Object.values(GUARDS).flatMap(({ sources, tests }) => [...sources, ...tests]);
+  expect(starts.filter((start) => !files.some((file) => file.startsWith(start)))).toEqual([]);
+});
+
+test.each(['a/src/b', 'a/src/b/', 'a/src/b/c.ts'])('%s is measured by the short tests of its folder', (name) => {
+  const files = ['b/c.ts', 'b/c.test.ts', 'b/c.long.test.ts', 'b/testing/d.ts', 'bb/e.ts'].map((end) => `a/src/${end}`);
+  expect(filesOf([name], files)).toEqual({ sources: ['a/src/b/c.ts'], tests: ['a/src/b/c.test.ts'] });
+});
+
+test('a sample follows from its seed alone', () => {
+  const ids = Array.from({ length: 100 }, (_, i) => `${i}`);
+  expect(sampleOf(ids, 5, '1')).toHaveLength(5);
+  expect(sampleOf(ids, 5, '1')).toEqual(sampleOf(ids.toReversed(), 5, '1'));
+  expect(sampleOf(ids, 5, '1')).not.toEqual(sampleOf(ids, 5, '2'));
+});
+
+test('shares are summed by folder, and rounded down', () => {
+  const scores = [
+    { file: 'b/x.ts', passed: 1, total: 1 },
+    { file: 'a/x.ts', passed: 2, total: 2 },
+    { file: 'a/y.ts', passed: 0, total: 1 },
+  ];
+  expect(byFolder(scores).replaceAll(/\s+/g, ' ')).toBe(' 66 % 2 of 3 a 100 % 1 of 1 b 75 % 3 of 4 all');
+});
