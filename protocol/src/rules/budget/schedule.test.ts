@@ -58,34 +58,87 @@ const spendAll = (world: World): number => {
 };
 const quartersSpent = (world: World): number => Number(((4 * spendAll(world)) / YEAR).toFixed(2));
 
-/** A number spends all, which must be so many quarters. `>` begins a quarter, and a word votes. */
-test.each<[Schedule, string]>([
-  ['none', '> > 1 0 > 1 > 1'],
-  ['carryOver', '1 0 > > 2 > > 1'],
-  ['atOnce', '4 > 0 > > 0 > 4'],
-  ['none', '1 > 1 atOnce 2 > > 0 > 4'],
-  ['none', '> > carryOver 1 atOnce 1 > 0 > carryOver 1'],
-  ['atOnce', '4 carryOver > > > 0 none 0 > 1 > 1'],
-])('B2: from %s, %s', (schedule, steps) => {
+/** A step waits so many quarters, then takes any vote, and then spends all that it can. */
+interface Step {
+  readonly wait?: number;
+  readonly vote?: Schedule;
+  readonly quartersSpent: number;
+}
+
+// Each group is founded in February.
+test.each<[string, Schedule, Step[]]>([
+  [
+    'without a schedule, unspent quarters lapse',
+    'none',
+    [{ wait: 2, quartersSpent: 1 }, { quartersSpent: 0 }, { wait: 1, quartersSpent: 1 }, { wait: 1, quartersSpent: 1 }],
+  ],
+  [
+    'quarters carry over within the year',
+    'carryOver',
+    [{ quartersSpent: 1 }, { quartersSpent: 0 }, { wait: 2, quartersSpent: 2 }, { wait: 2, quartersSpent: 1 }],
+  ],
+  [
+    'a year at once comes back in January',
+    'atOnce',
+    [{ quartersSpent: 4 }, { wait: 1, quartersSpent: 0 }, { wait: 2, quartersSpent: 0 }, { wait: 1, quartersSpent: 4 }],
+  ],
+  [
+    'a new schedule opens only the rest of the year',
+    'none',
+    [
+      { quartersSpent: 1 },
+      { wait: 1, quartersSpent: 1 },
+      { vote: 'atOnce', quartersSpent: 2 },
+      { wait: 2, quartersSpent: 0 },
+      { wait: 1, quartersSpent: 4 },
+    ],
+  ],
+  [
+    'lapsed quarters stay lost after a second vote',
+    'none',
+    [
+      { wait: 2, vote: 'carryOver', quartersSpent: 1 },
+      { vote: 'atOnce', quartersSpent: 1 },
+      { wait: 1, quartersSpent: 0 },
+      { wait: 1, vote: 'carryOver', quartersSpent: 1 },
+    ],
+  ],
+  [
+    'a vote in mid-year keeps the quarters that were saved',
+    'carryOver',
+    [{ wait: 2, vote: 'atOnce', quartersSpent: 4 }],
+  ],
+  [
+    'removing a schedule hands out nothing twice',
+    'atOnce',
+    [
+      { quartersSpent: 4 },
+      { vote: 'carryOver', quartersSpent: 0 },
+      { wait: 3, quartersSpent: 0 },
+      { vote: 'none', quartersSpent: 0 },
+      { wait: 1, quartersSpent: 1 },
+      { wait: 1, quartersSpent: 1 },
+    ],
+  ],
+])('B2: %s', (_, schedule, steps) => {
   const world = World.ready(genesisOf(schedule));
-  const done = steps.split(' ').map((step) => {
-    if (/\d/.test(step)) return quartersSpent(world);
-    if (step === '>') nextQuarter(world);
-    else enact(world, setting(step));
-    return step;
+  const done = steps.map((step) => {
+    for (let i = 0; i < (step.wait ?? 0); i++) nextQuarter(world);
+    if (step.vote) enact(world, setting(step.vote));
+    return { ...step, quartersSpent: quartersSpent(world) };
   });
-  expect(done.join(' ')).toBe(steps);
+  expect(done).toEqual(steps);
 });
 
 test('B1: no order of votes lets a year cost more than its limit, or all years more than their total', () => {
-  const steps = fc.array(fc.constantFrom('>', '>', ...SCHEDULES), { minLength: 12, maxLength: 12 });
+  const steps = fc.array(fc.constantFrom('wait', 'wait', ...SCHEDULES), { minLength: 12, maxLength: 12 });
   const property = fc.property(fc.constantFrom(...SCHEDULES), steps, (first, later) => {
     const world = World.ready(genesisOf(first));
     const spent = new Map<number, number>();
     for (const step of later) {
       spent.set(yearOf(world.time), (spent.get(yearOf(world.time)) ?? 0) + spendAll(world));
       try {
-        if (step === '>') nextQuarter(world);
+        if (step === 'wait') nextQuarter(world);
         else enact(world, setting(step));
       } catch (error) {
         if (!/changes nothing|only from October/.test(String(error))) throw error;

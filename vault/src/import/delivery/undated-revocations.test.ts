@@ -1,7 +1,6 @@
 /** A revocation without a time counts once, and a second one is not taken for it (rule C4). */
 import { expect, test } from 'vitest';
 import { ConsentMapping } from '@scs/protocol/resources';
-import { soak } from '@scs/protocol/testing/long-run.ts';
 import { CONSENTING } from '../../store/subjects/consents.ts';
 import { storeForFiles } from '../../testing/files-for-test.ts';
 import { importConsents, type ConsentOptions } from '../import.ts';
@@ -43,29 +42,26 @@ const CASES: [string, Step[], boolean][] = [
   ['both are dated the day of their import', [file('a', 'today'), elsewhere, file('a', 'today')], false],
 ];
 
-test.each(soak({ short: CASES.filter((_, i) => i % 3 === 0), long: CASES }))(
-  'C4: %s',
-  async (_, steps, stillConsents) => {
-    const subject = `c${++subjects}`;
-    let notes: readonly string[] = [];
-    for (const [i, [said, delivery]] of steps.entries()) {
-      const day = `2026-06-0${i + 1}`;
-      const cells: Record<string, string> = { '': ';', no: 'no;', yes: `yes;${day}`, today: `no;${day}` };
-      const lines = ['who;said;when', ...said.split(' ').map((word) => `${subject};${cells[word]}`), `other${i};;`];
-      const path = await put('c.csv', lines.join('\n'));
-      const options = { mapping, name: day, origin: { name: subject }, ...delivery };
-      ({ notes } = await importConsents(
-        store,
-        { path, format: 'csv' },
-        Date.parse(`${day}T12:00Z`),
-        () => undefined,
-        options,
-      ));
-    }
-    const found = await store.database.read((sql) =>
-      sql.rows(`FROM subjects JOIN ${CONSENTING} USING (id) WHERE subject = $subject`, { usage: 'marketing', subject }),
-    );
-    expect(found.length > 0).toBe(stillConsents);
-    expect(notes.some((note) => note.includes('they have no time and came before'))).toBe(stillConsents);
-  },
-);
+test.each(CASES)('C4: %s', async (_, steps, stillConsents) => {
+  const subject = `c${++subjects}`;
+  let notes: readonly string[] = [];
+  for (const [i, [said, delivery]] of steps.entries()) {
+    const day = `2026-06-0${i + 1}`;
+    const cells: Record<string, string> = { '': ';', no: 'no;', yes: `yes;${day}`, today: `no;${day}` };
+    const lines = ['who;said;when', ...said.split(' ').map((word) => `${subject};${cells[word]}`), `other${i};;`];
+    const path = await put('c.csv', lines.join('\n'));
+    const options = { mapping, name: day, origin: { name: subject }, ...delivery };
+    ({ notes } = await importConsents(
+      store,
+      { path, format: 'csv' },
+      Date.parse(`${day}T12:00Z`),
+      () => undefined,
+      options,
+    ));
+  }
+  const found = await store.database.read((sql) =>
+    sql.rows(`FROM subjects JOIN ${CONSENTING} USING (id) WHERE subject = $subject`, { usage: 'marketing', subject }),
+  );
+  expect(found.length > 0).toBe(stillConsents);
+  expect(notes.some((note) => note.includes('they have no time and came before'))).toBe(stillConsents);
+});

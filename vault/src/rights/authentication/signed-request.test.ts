@@ -32,6 +32,17 @@ test('C4: a signed request names its signer', () => {
   });
 });
 
+test.each([
+  ['/v1/uses', '/v1/uses', '?'],
+  ['/v1/uses?after=3&note=a?b', '/v1/uses', '?after=3&note=a?b'],
+])('C4: the signature base of %s is that of RFC 9421', (target, path, query) => {
+  expect(signatureBase({ method: 'GET', target, contentDigest: 'sha-256=:AA==:' }, '();created=1')).toBe(`"@method": GET
+"@path": ${path}
+"@query": ${query}
+"content-digest": sha-256=:AA==:
+"@signature-params": ();created=1`);
+});
+
 test.each`
   wrong                       | more                                                                     | signing
   ${'another method'}         | ${{ method: 'GET' }}                                                     | ${{}}
