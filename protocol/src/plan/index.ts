@@ -121,7 +121,7 @@ export {
 } from './shared-noise.ts';
 export { spendingOf } from './spending.ts';
 export { basisColumns, denoisedPairs, stepOfMove } from './fits/weighted/basis.ts';
-export { clarityOf } from './fits/weighted/bounds.ts';
+export { clarityOf, fitsEverybody } from './fits/weighted/bounds.ts';
 export { factorsOfTerms, jumpsOfTerms } from './fits/weighted/design.ts';
 export { decodeModel, type WeightedModel } from './fits/weighted/model.ts';
 export { SPARE_EVENTS } from './fits/weighted/people.ts';

@@ -124,6 +124,17 @@ describe('with noise', { timeout: 300_000 }, () => {
     expect(ample.weighting!.removed.high).toBeLessThan(0.001);
   });
 
+  test('with many people, a skewed label within a narrow range gives the plain fit', async () => {
+    const uniform = seededUniform(1);
+    const rows = range(500).map((i) => [i % 2, Math.min(-Math.log(uniform()) * (1 + (i % 2)), 10)]);
+    const meanOf = (group: number): number => sum(rows.map(([own, stay]) => (own === group ? stay! : 0))) / 250;
+    const many = range(200).flatMap(() => rows);
+    const fit = await fitRows(designOf('linear', listed('treated'), numeric('stay', 0, 10)), many, HALF_YEAR);
+    const { value, standardError } = fit.coefficients[1]!;
+    expect(Math.abs(value - meanOf(1) + meanOf(0))).toBeLessThan(standardError);
+    expect(fit.weighting!.removed.high).toBe(0);
+  });
+
   test('a rare category loses its own interval, and no other', async () => {
     const { design, sample } = mortality;
     const rows = sample(5000, 1);

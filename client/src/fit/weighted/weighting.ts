@@ -1,5 +1,12 @@
 /** Says how far a weighted fit departs from the plain one: by its weights, and by its limits. */
-import { fitSizeOf, SPARE_EVENTS, type Measured, type WeightedModel, type WeightedSums } from '@scs/protocol/plan';
+import {
+  fitsEverybody,
+  fitSizeOf,
+  SPARE_EVENTS,
+  type Measured,
+  type WeightedModel,
+  type WeightedSums,
+} from '@scs/protocol/plan';
 import type { Estimate, Weighting } from '../../api.ts';
 import { formatRoughly } from '../../sql/output/values.ts';
 import type { ModelTerm } from '../model-file.ts';
@@ -84,7 +91,9 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
   });
   const inputs = outcome.columns.flatMap(termsOfColumn);
   const label = inputs.at(-1)!;
-  const removed = shareOf(sums.removed!.values[0]!, sums.removed!.noise);
+  const removed = fitsEverybody(outcome.training, model)
+    ? shareOf(0, 0)
+    : shareOf(sums.removed!.values[0]!, sums.removed!.noise);
   const skewed = tails!.values.flatMap((count, i) =>
     'range' in inputs[i]! && Math.abs(count) > SKEWED * people + 2 * tails!.noise ? inputs[i].column : [],
   );
@@ -100,7 +109,8 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
   };
   const cautions: string[] = [];
   const problems: string[] = [];
-  if (skewed.length > 0 && removed.value > NOTABLE / 5)
+  // A few far people can carry a plain slope, however many others there are.
+  if (skewed.length > 0 && removed.high * people > 1)
     cautions.push(
       `Skewed: ${skewed.join(', ')}. Far values get less weight, so such a slope is that among usual values. It can differ from a plain fit's, and so can the terms that it confounds. A logarithm or bands would be safer.`,
     );

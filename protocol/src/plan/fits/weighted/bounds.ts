@@ -1,6 +1,7 @@
 /**
  * Chooses the bounds of a weighted fit. Where noise is as large as the error of sampling, they just
- * fit a usual person. They widen as people or budget grow, so that noise and weights both fade.
+ * fit a usual person. As people or budget grow, they widen until they fit everybody within the
+ * ranges. So the weights fade first, and then the noise.
  */
 import type { PlanTraining } from '../../models/plan.ts';
 import { clamp, type Measured } from '../estimator.ts';
@@ -27,13 +28,15 @@ const informationOf = (training: PlanTraining, { centres }: ColumnScales, people
   return people / Math.max(LEAST_DEVIATIONS * LEAST_DEVIATIONS, ofRareEvents);
 };
 
-/** The bounds begin to widen where the noise has less than this part of the sampling variance. */
-const TIGHT_UNTIL = 0.4;
+/** The bounds widen until the noise has this part of the sampling variance. */
+const NOISE_SHARE = 0.4;
 
 /** The factor by which the bounds are wider than a usual person needs. */
 export const slackOf = (training: PlanTraining, scales: ColumnScales, { people, noise }: FitSize): number => {
   const ofNoise = (noise * noise * coefficientCount(training)) / informationOf(training, scales, people);
-  const slack = Math.max(1, Math.sqrt(Math.sqrt(TIGHT_UNTIL / ofNoise)));
+  const affordable = Math.max(1, Math.sqrt(NOISE_SHARE / ofNoise));
+  // No bound fits everybody's expected events, so there the noise must fade along with the weights.
+  const slack = training.kind === 'cox' || training.kind === 'poisson' ? Math.sqrt(affordable) : affordable;
   // The weights and the limit of the residuals share it.
   return hasNumericLabel(training) ? Math.sqrt(slack) : slack;
 };
@@ -83,6 +86,25 @@ const farthestSquare = (training: PlanTraining, { centres, scales, basis }: Weig
   return whiten(Float64Array.from(basis, Math.abs), reaches, new Float64Array(reaches.length));
 };
 
+/** The bounds are kept as 32-bit floats, and must not round down. */
+const ROUNDING_MARGIN = 1.001;
+
+/** Nobody's gradient or Hessian is greater. Expected events have no limit from the ranges. */
+const greatestNorms = (training: PlanTraining, model: WeightedModel) => {
+  const square = ROUNDING_MARGIN * farthestSquare(training, model);
+  if (training.kind === 'logit') return { gradient: Math.sqrt(square), hessian: square / 4 };
+  if (training.kind === 'ols') return { gradient: model.residualLimit * Math.sqrt(square), hessian: square };
+  return { gradient: Infinity, hessian: Infinity };
+};
+
+/** Whether everybody within the ranges has the weight 1. */
+export const fitsEverybody = (training: PlanTraining, model: WeightedModel): boolean => {
+  const { gradient, hessian } = greatestNorms(training, model);
+  const ofGradient = gradient / model.gradientBound;
+  const ofHessian = hessian / model.hessianBound;
+  return ofGradient * ofGradient + ofHessian * ofHessian <= ROUNDING_MARGIN;
+};
+
 /** Beyond this, rounding a person's vector to integers would show in the answer. */
 const MAX_SLACK = 400;
 
@@ -99,20 +121,18 @@ export const withBounds = (
 ): WeightedModel => {
   const count = coefficientCount(training);
   const { residual, curvature } = usualPerson(training, model);
-  // Expected events have no limit that the ranges would give.
-  const hasRates = training.kind === 'cox' || training.kind === 'poisson';
-  const useful = hasRates ? MAX_SLACK : Math.min(MAX_SLACK, (8 * farthestSquare(training, model)) / count);
-  const slack = clamp(slackOf(training, model, size), 1, Math.max(useful, 1));
+  const slack = Math.min(slackOf(training, model, size), MAX_SLACK);
   // The gradient's noise stays in the answer, so the Hessian gets only the share that it needs.
   const noise = slack / clarityOf(training, model, size);
   const leastPart = (LEAST_SIGNAL * noise * (count + 1)) / count;
   const needed = Math.max(HESSIAN_NEED * Math.sqrt(count) * noise, leastPart * leastPart);
   const ofHessian = clamp(roundsLeft > 1 ? 2 * needed : needed, 0.05, 0.5);
   const square = count + 1;
+  const greatest = greatestNorms(training, model);
   return {
     ...model,
-    gradientBound: slack * residual * Math.sqrt(square / (1 - ofHessian)),
-    hessianBound: (slack * curvature * square) / Math.sqrt(ofHessian),
+    gradientBound: Math.min(slack * residual * Math.sqrt(square), greatest.gradient) / Math.sqrt(1 - ofHessian),
+    hessianBound: Math.min(slack * curvature * square, greatest.hessian) / Math.sqrt(ofHessian),
   };
 };
 
