@@ -12,7 +12,7 @@ const ROW_PX = 20;
 /** Curves of a rare event would coincide on an axis from zero. */
 const axisStart = (curves: readonly CurveView[]): number => {
   const lowest = Math.min(...curves.flatMap(({ points }) => points.map(({ low }) => low)));
-  return [0.95, 0.9, 0.75].find((start) => lowest >= start) ?? 0;
+  return [0.95, 0.9, 0.75, 0.5].find((start) => lowest >= start) ?? 0;
 };
 
 /** Ticks lie on steps of the curves, because the numbers at risk are known only there. */
@@ -74,7 +74,7 @@ export const curvesPlot = ({ time, curves }: CurvesView, width: number): Plot.Pl
     marks: [
       ...key.marks,
       Plot.ruleY([start]),
-      Plot.areaY(points, { ...steps, y1: 'low', y2: 'high', fill: 'colour', fillOpacity: 0.2 }),
+      Plot.areaY(points, { ...steps, z: 'colour', y1: 'low', y2: 'high', fill: 'colour', fillOpacity: 0.2 }),
       ...curves.map((curve, i) =>
         Plot.line(curve.points, {
           ...steps,

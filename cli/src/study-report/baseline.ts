@@ -94,16 +94,17 @@ export const baselineSection = (table: BaselineTable, truth: BaselineTable | und
     }),
   ];
   const notes = [
-    '± is the 95 % margin of the noise in the percentage, median, mean or single number before it. It leaves out sampling error.',
+    '± is the 95 % margin of the noise in the percentage, median, mean or single number before it. It leaves out sampling error. The CSV file has the intervals of all numbers.',
     'Percentages are of the people with a value.',
     variables.some(({ missing, hasMissing }) => missing && !hasMissing) &&
       'Missing values are listed where they stand out from the noise, and the CSV file has them for all variables.',
-    variables.some(({ kind }) => kind === 'median') && 'IQR: interquartile range.',
+    variables.some(({ kind }) => kind === 'median') &&
+      `IQR: interquartile range. Medians and quartiles are interpolated within bins${truth ? ', also without noise' : ''}, and a median's ± allows for that.`,
     variables.some(({ kind }) => kind === 'mean') && 'SD: standard deviation.',
     compared.length > 0 && 'SMD: standardised difference from the first group.',
   ];
   const exhibit = {
-    caption: by === undefined ? 'Characteristics' : `Characteristics by ${labelOf(by)}`,
+    caption: by === undefined ? 'Characteristics' : `Characteristics by group (${labelOf(by)})`,
     headings: ['Characteristic', ...names, ...compared.map((i) => (groups.length > 2 ? `SMD, ${names[i]}` : 'SMD'))],
     rows: rowsBesideTruth(rowsOf, table, truth),
     notes: notes.filter((note) => note !== false),

@@ -44,7 +44,7 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
   const [reference, other] = answer.groups;
   const exposure = other.value === 'true' ? labelOf(by) : `${labelOf(by)}: ${other.value} vs ${reference.value}`;
   const exhibit = {
-    caption: `${labelOf(outcome)} by ${labelOf(by)}, unadjusted`,
+    caption: `${labelOf(outcome)}: unadjusted ${measure}s by group (${labelOf(by)})`,
     headings: ['Group', ...counted.map(([, heading]) => heading), `${withUnit(names.estimate)} (95 % CI)`, 'p'],
     rows: [
       ...rowsBesideTruth(groupRows, answer, truth),
@@ -54,6 +54,7 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
   };
   return {
     exhibits: [exhibit],
+    outcome: labelOf(outcome),
     findings: contrasts.map((row) => ({ ...row, label: `${row.label} (${exposure})` })),
     methods: answer.methods,
     csv: longCsv(comparisonData, answer, truth),

@@ -20,9 +20,12 @@ export const dataOf = (
 const keyOf = ({ variable, level, group, statistic }: Datum): string =>
   [variable, level, group, statistic].map((text) => (text ? textField(text) : '')).join();
 
+/** R and pandas read Inf as a number. */
+const numberField = (number = NaN): string => (Number.isNaN(number) ? '' : String(number).replace('Infinity', 'Inf'));
+
 const numbersOf = ({ figure }: Datum): string[] => {
   const { value, low, high }: Partial<Estimate> = typeof figure === 'number' ? { value: figure } : (figure ?? {});
-  return [value, low, high].map((number) => (Number.isFinite(number) ? String(number) : ''));
+  return [value, low, high].map(numberField);
 };
 
 export const longCsv = <Answer>(

@@ -47,12 +47,12 @@ test('a baseline table rounds margins up, and shows what is missing, suppressed 
 
 test('the summary has crude and adjusted estimates, with intervals rounded outward', () => {
   expect(rowsOf(files, 'main > figure').slice(1, 8)).toEqual([
-    'crude M',
+    'crude M: Died',
     'Risk difference, percentage points (Sex: M vs F)|−6.0 (−10.3 to −1.7)|0.006',
     'Risk ratio (Sex: M vs F)|0.80 (0.68 to 0.94)|',
-    'curves M, where M',
+    'curves M: Died, where M',
     expect.stringMatching(/^Unadjusted hazard ratio \(Sex: M vs F\)\|(0\.9|1\.0).* until /),
-    'adjusted M (see the warnings)',
+    'adjusted M: Died (see the warnings)',
     expect.stringMatching(/^Odds ratio \(Age\)\|1\.0[567].*\|<0\.001$/),
   ]);
 });
@@ -65,6 +65,12 @@ test('the flow chart counts each criterion in order', () => {
   ).toBe(
     "Assessed for eligibility|n = 2,500 ±31|Excluded|n = 490 ±20|M|n = 2,010 ±25|Excluded|too few to show|Adults|(the study's cohort)|n = 2,000 ±20",
   );
+});
+
+test("a curve's band never runs on to the next curve", () => {
+  const bands = selected(files['curves.svg'], '[fill-opacity="0.2"] path');
+  const [first, second] = bands.map((band) => band.getAttribute('d')!.split('L').length);
+  expect([bands.length, first]).toEqual([2, second]);
 });
 
 test('the numbers at risk are those at the start of each step', () => {
@@ -133,6 +139,8 @@ test.each(['</title><img id=x>', '" id="x', '&lt; & <!--', '=1+1', '@a,=1\n=2', 
     );
     expect(marked.filter((name) => selected(written[name], '#x').length > 0)).toEqual([]);
     const fields = csv.flatMap((name) => written[name]!.match(/(?:"[^"]*")+|[^,\n]+/g) ?? []);
-    expect(fields.filter((field) => /^"?[=+@-]/.test(field) && Number.isNaN(Number(field)))).toEqual([]);
+    expect(
+      fields.filter((field) => /^"?[=+@-]/.test(field) && field !== '-Inf' && Number.isNaN(Number(field))),
+    ).toEqual([]);
   },
 );

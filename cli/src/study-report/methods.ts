@@ -1,8 +1,9 @@
 /** The paragraphs on methods, which an author can paste into a paper. */
 import { personText, type PrivacyLoss } from '@scs/protocol/privacy';
-import type { StudyResult } from '@scs/client/study';
+import type { StepResult, StudyResult } from '@scs/client/study';
 import manifest from '../../../package.json' with { type: 'json' };
 import { formatCount } from '../../page/format.ts';
+import type { ReportedStep } from './section.ts';
 
 const LIST = new Intl.ListFormat('en-GB');
 const superscript = (digits: string): string => digits.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'.charAt(Number(digit)));
@@ -55,12 +56,27 @@ const privacy = ({ spent, vaults, rehearsal }: StudyResult): string[] => {
   ];
 };
 
-/** Gives each paragraph under its heading. `estimators` are the sentences of all steps. */
-export const methodsOf = (study: StudyResult, estimators: readonly string[]): [string, string][] => [
-  ['Setting and participants', setting(study).join(' ')],
-  [
-    'Statistical analysis',
-    [...new Set(estimators), 'No interval or p-value was adjusted for multiple comparisons.'].join(' '),
-  ],
-  ['Privacy', privacy(study).join(' ')],
-];
+const TOPICS = {
+  flow: 'Setting and participants',
+  baseline: 'Descriptive statistics',
+  sites: 'Descriptive statistics',
+  comparison: 'Unadjusted comparisons',
+  fit: 'Regression models',
+  sql: 'Other statistics',
+};
+
+const topicOf = (step: StepResult): string =>
+  step.kind === 'fit' && step.answer.fit.kind === 'survival' ? 'Survival' : TOPICS[step.kind];
+
+/** Gives each paragraph under its heading. A sentence that several steps share stands once. */
+export const methodsOf = (study: StudyResult, steps: readonly ReportedStep[]): [string, string][] => {
+  const parts = [
+    { topic: TOPICS.flow, methods: setting(study) },
+    ...steps.map(({ step, methods }) => ({ topic: topicOf(step), methods })),
+    { topic: 'Privacy', methods: privacy(study) },
+  ];
+  return [...Map.groupBy(parts, ({ topic }) => topic)].map(([topic, own]) => [
+    topic,
+    [...new Set(own.flatMap(({ methods }) => methods))].join(' '),
+  ]);
+};

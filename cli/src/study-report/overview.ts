@@ -1,21 +1,17 @@
 /** The tables that span all steps: main estimates, repeated rehearsals, and the budget. */
-import type { Repeats, StepResult, StudyResult } from '@scs/client/study';
+import type { Repeats, StudyResult } from '@scs/client/study';
 import { NOISE_AND_SAMPLING, numberText } from './cells.ts';
 import { rhoText } from './methods.ts';
-import type { Row, Section, Table } from './section.ts';
-
-export interface ReportedStep extends Section {
-  readonly step: StepResult;
-  /** Those of the whole study are not repeated here. */
-  readonly warnings: readonly string[];
-}
+import type { ReportedStep, Row, Table } from './section.ts';
 
 const rowOf = (label: string, ...texts: readonly string[]): Row => ({ label, cells: texts.map((text) => ({ text })) });
 
-const headingOf = ({ step, warnings }: ReportedStep): Row => {
+const headingOf = ({ step, outcome, warnings }: ReportedStep): Row => {
   const isUntrusted = step.kind === 'fit' && !step.answer.statistics.trusted;
   const caveat = isUntrusted ? ' (do not trust: see the warnings)' : ' (see the warnings)';
-  return rowOf(`${step.title}${step.where ? `, where ${step.where}` : ''}${warnings.length > 0 ? caveat : ''}`);
+  return rowOf(
+    `${step.title}: ${outcome}${step.where ? `, where ${step.where}` : ''}${warnings.length > 0 ? caveat : ''}`,
+  );
 };
 
 export const findingsTable = (steps: readonly ReportedStep[]): Table => ({
@@ -24,7 +20,11 @@ export const findingsTable = (steps: readonly ReportedStep[]): Table => ({
   rows: steps
     .filter(({ findings }) => findings.length > 0)
     .flatMap((one) => [headingOf(one), ...one.findings.map((row) => ({ ...row, isIndented: true }))]),
-  notes: [NOISE_AND_SAMPLING, 'A regression is shown by its first variable, adjusted for its others.'],
+  notes: [
+    NOISE_AND_SAMPLING,
+    'A regression is shown by its first variable, adjusted for its others.',
+    'Nothing is adjusted for multiple comparisons.',
+  ],
 });
 
 export const repeatsTable = ({ runs, effects, allKept }: Repeats): Table => ({

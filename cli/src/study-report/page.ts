@@ -3,8 +3,8 @@ import type { StudyResult } from '@scs/client/study';
 import { EMPTY, marginCell } from './cells.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { lossText, methodsOf } from './methods.ts';
-import { budgetTable, findingsTable, repeatsTable, type ReportedStep } from './overview.ts';
-import { REHEARSAL_MARK, type Cell, type Picture, type Row, type Table } from './section.ts';
+import { budgetTable, findingsTable, repeatsTable } from './overview.ts';
+import { REHEARSAL_MARK, type Cell, type Picture, type ReportedStep, type Row, type Table } from './section.ts';
 import { styleSheet } from './style.ts';
 import { svgElement } from './svg.ts';
 
@@ -24,15 +24,19 @@ const cellContent = ({ text, margin, truth }: Cell): Content => [
   margin && markup` <span class="margin">${margin}</span>`,
 ];
 
-const rowElement = ({ label, isIndented, cells }: Row, columns: number): Markup => {
-  if (cells.length === 0) return markup`<tr><th colspan="${columns}"><b>${label}</b></th></tr>\n`;
-  const data = Array.from({ length: columns - 1 }, (_, i) => markup`<td>${cellContent(cells[i] ?? EMPTY)}</td>`);
-  return markup`<tr${isIndented && markup` class="indented"`}><th scope="row">${label}</th>${data}</tr>\n`;
+const tableElement = ({ headings: [first, ...headings], rows }: Table): Markup => {
+  const hasMargins = headings.map((_, i) => rows.some(({ cells }) => cells[i]?.margin));
+  // A text without a margin ends where its column's numbers do.
+  const spacing = (i: number, cell?: Cell): Content => hasMargins[i] && !cell?.margin && markup` class="spaced"`;
+  const rowElement = ({ label, isIndented, cells }: Row): Markup => {
+    if (cells.length === 0) return markup`<tr><th colspan="${headings.length + 1}"><b>${label}</b></th></tr>\n`;
+    const data = headings.map((_, i) => markup`<td${spacing(i, cells[i])}>${cellContent(cells[i] ?? EMPTY)}</td>`);
+    return markup`<tr${isIndented && markup` class="indented"`}><th scope="row">${label}</th>${data}</tr>\n`;
+  };
+  const heads = headings.map((heading, i) => markup`<th scope="col"${spacing(i)}>${heading}</th>`);
+  return markup`<table><thead><tr><th scope="col">${first}</th>${heads}</tr></thead>
+<tbody>${rows.map(rowElement)}</tbody></table>`;
 };
-
-const tableElement = ({ headings, rows }: Table): Markup => markup`<table>
-<thead><tr>${headings.map((heading) => markup`<th scope="col">${heading}</th>`)}</tr></thead>
-<tbody>${rows.map((row) => rowElement(row, headings.length))}</tbody></table>`;
 
 /** Without a title, a table or a figure gets no number. */
 const exhibitElement = (exhibit: Table | Picture, { rehearsal }: StudyResult, title?: string): Markup => {
@@ -84,10 +88,6 @@ export const reportPage = (study: StudyResult, steps: readonly ReportedStep[], n
       own.map((warning) => markup`<a href="#step-${step.name}"><b>${step.title}:</b></a> ${warning}`),
     ),
   ];
-  const methods = methodsOf(
-    study,
-    steps.flatMap((step) => step.methods),
-  );
   return markup`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="content-security-policy" content="${POLICY}">
@@ -97,7 +97,7 @@ export const reportPage = (study: StudyResult, steps: readonly ReportedStep[], n
 ${warnings.length > 0 && markup`<h2>Warnings</h2>${warningList(warnings)}`}
 ${summary.length > 0 && markup`<h2>Summary</h2>${summary}`}
 <h2>Methods</h2>
-${methods.map(([heading, text]) => markup`<p><b>${heading}.</b> ${text}</p>\n`)}
+${methodsOf(study, steps).map(([heading, text]) => markup`<p><b>${heading}.</b> ${text}</p>\n`)}
 <h2>Results</h2>
 ${results(study, steps)}
 <h2>Appendix</h2>

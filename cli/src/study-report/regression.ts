@@ -26,7 +26,7 @@ const WEIGHTED =
   "Regressions were generalised M-estimators with Mallows' weights, which give people with unusual covariates less weight and never depend on the outcome. They were fitted by Newton's method over noised sums. Wald's intervals and tests combined the variance of the noise with that of sampling, which was the sandwich estimate as far as the noise let it be measured.";
 const UNWEIGHTED =
   'Regressions were fitted to noised sums, and their intervals inverted a test that allows for the noise.';
-export const COMPLETE_CASES = 'Each model or curve left out the people with a missing value in any of its variables.';
+export const COMPLETE_CASES = 'People with a missing value in any variable of an analysis were left out of it.';
 
 /** Lists all possible names. One can't be split at its colon, since a value may have a colon. */
 const termsOf = ({ columns = [] }: Fit, labelOf: Labeller): Map<string, Term> => {
@@ -49,17 +49,21 @@ const termsOf = ({ columns = [] }: Fit, labelOf: Labeller): Map<string, Term> =>
   return new Map([...products, ...simple].map((term) => [term.name, term]));
 };
 
+export const leadOf = (answer: FitAnswer, opening: string): string =>
+  summaryLines(answer, opening).join(' ').replace('a NULL', 'a missing value');
+
 const ratioOf = (one: Coefficient): Estimate | undefined => one.hazardRatio ?? one.oddsRatio ?? one.rateRatio;
 
 const regressionData = ({
   people,
   events,
   incomplete,
+  auc,
   coefficients,
   jointTests = [],
   risks,
 }: FitStatistics): Datum[] => [
-  ...dataOf({}, { people, events, incomplete }),
+  ...dataOf({}, { people, events, incomplete, auc }),
   ...coefficients.flatMap((one) =>
     dataOf({ variable: one.term }, { coef: one, std_err: one.standardError, ratio: ratioOf(one), p: one.p }),
   ),
@@ -136,13 +140,13 @@ export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section
   const exposed = termLabel(statistics.risks?.of ?? '');
   const tables: Table[] = [
     {
-      caption: `${capitalizeFirst(MODELS[fit.kind] ?? fit.kind)} of ${outcome}`,
+      caption: `${outcome}: ${MODELS[fit.kind]}`,
       headings: ['Term', `${measure} (95 % CI)`, 'p'],
       rows: [...rows, ...rowsBesideTruth(testRows, statistics, withoutNoise)],
       notes: ["A number's estimate is for one unit of it.", ...answer.notes],
     },
     {
-      caption: `Adjusted risks of ${outcome} (${exposed})`,
+      caption: `${outcome}: adjusted risks (${exposed})`,
       headings: ['Measure', 'Estimate (95 % CI)', 'p'],
       rows: risks,
       notes: [NOISE_AND_SAMPLING],
@@ -155,11 +159,12 @@ export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section
   const own = rows.filter((row) => columnsOf(row).includes(exposure));
   const interactions = own.filter((row) => columnsOf(row).length > 1);
   return {
-    lead: summaryLines(answer, 'The model was fitted').join(' '),
+    lead: leadOf(answer, 'The model was fitted'),
     exhibits: [
-      ...forestPlots(answer, `${measure}s for ${outcome}`, termLabel),
+      ...forestPlots(answer, `${outcome}: ${measure.toLowerCase()}s`, termLabel),
       ...tables.filter((table) => table.rows.length > 0),
     ],
+    outcome,
     findings: [
       ...(interactions.length > 0 ? interactions : own).map((row) => ({ ...row, label: `${measure} (${row.label})` })),
       ...risks.slice(2).map((row) => ({ ...row, label: `${row.label} (${exposed})` })),

@@ -1,5 +1,5 @@
 /** The form that every kind of step takes, before it becomes HTML, SVG and CSV. */
-import type { StudyResult } from '@scs/client/study';
+import type { StepResult, StudyResult } from '@scs/client/study';
 import { capitalizeFirst, humanize } from '../console/titles.ts';
 import type { Svg } from './svg.ts';
 
@@ -38,23 +38,30 @@ export interface Picture {
 export interface Section {
   readonly lead?: string;
   readonly exhibits: readonly (Table | Picture)[];
+  readonly outcome?: string;
   /** Its rows of the first page's table. Each has an estimate and a p-value. */
   readonly findings: readonly Row[];
   readonly methods: readonly string[];
   readonly csv: string;
 }
 
+export interface ReportedStep extends Section {
+  readonly step: StepResult;
+  /** Those of the whole study are not repeated here. */
+  readonly warnings: readonly string[];
+}
+
 /** Gives the report's name for a column. */
 export type Labeller = (column: string) => string;
 
 export const labellerOf = ({ labels }: Pick<StudyResult, 'labels'>): Labeller => {
-  const given = new Map(Object.entries(labels));
+  const given = new Map(Object.entries({ vault: 'Site', ...labels }));
   return (column) => given.get(column) ?? capitalizeFirst(humanize(column));
 };
 
 /** A group of a boolean is named after its column. */
 export const groupLabel = (columnLabel: string, value: string): string => {
-  if (value === 'true') return columnLabel;
+  if (value === 'true') return `${columnLabel}: yes`;
   return value === 'false' ? `${columnLabel}: no` : value;
 };
 

@@ -12,7 +12,7 @@ import { drawn } from './svg.ts';
 
 const MAX_ROWS = 200;
 const METHOD =
-  'Other statistics were computed from noised sums, and the notes below each table say what its intervals cover.';
+  'Statistics in SQL were computed from noised sums, and the notes below each table say what its intervals cover.';
 
 const cellWriter = (table: AnswerTable, index: number): ((row: AnswerRow) => Cell) => {
   const write = numberWriter(table, index);

@@ -15,7 +15,7 @@ html { background: #ececf1; color: ${INK}; font: 17px/1.5 Charter, Georgia, 'Tim
 body { margin: 0; }
 main { max-width: 860px; margin: 32px auto; padding: 60px 70px; background: white; box-shadow: 0 1px 6px #0002;
   overflow-wrap: break-word; }
-h1 { margin: 0.25em 0 0.4em; font-size: 2.05rem; line-height: 1.15; }
+h1 { margin: 0.25em 0 0.4em; font-size: 2.05rem; line-height: 1.15; text-wrap: balance; }
 h2, h3, table, figcaption, dl, .notes, .kicker, .warnings, .banner { font-family: ${SANS}; }
 h2 { margin: 2.4em 0 0.9em; padding-bottom: 0.35em; border-bottom: 1px solid #d5d5df; color: ${ACCENT};
   font-size: 0.82rem; letter-spacing: 0.09em; text-transform: uppercase; }
@@ -48,7 +48,9 @@ tbody th { font-weight: 400; }
 tbody tr:not(.indented) { border-top: 1px solid #e6e6ed; }
 .indented th:first-child { padding-left: 1.2em; }
 .margin { color: ${QUIET_INK}; font-size: 0.85em; font-weight: 400; }
-td .margin { display: inline-block; min-width: 3.3em; padding-left: 0.15em; text-align: left; }
+table .margin { display: inline-block; min-width: 3.5em; padding-left: 0.15em; text-align: left; }
+tr > .spaced { padding-right: 3.85em; }
+tr > .spaced:last-child { padding-right: 3.25em; }
 .truth { color: ${TRUTH_INK}; font-style: italic; }
 .number { display: inline-block; vertical-align: top; }
 .number .truth { display: block; font-size: 0.88em; }
@@ -64,9 +66,9 @@ pre { padding: 12px 14px; background: #f6f6f9; white-space: pre-wrap; }
   html { background: none; font-size: 11pt; print-color-adjust: exact; }
   main { max-width: none; margin: 0; padding: 0; box-shadow: none; }
   a { text-decoration: none; }
-  h2, h3, figcaption, section > p, section > .warnings, tr:has(th[colspan]) { break-after: avoid; }
-  figure:not(.long), tr, dl, li, .notes { break-inside: avoid; }
-  .notes { break-before: avoid; }
+  h2, h3, figcaption, h3 + p, section > p, section > .warnings, tr:has(th[colspan]) { break-after: avoid; }
+  figure:not(.long), tr, dl, li, .notes, section > p, section > .warnings, pre { break-inside: avoid; }
+  figure .notes { break-before: avoid; }
   .wide { overflow: visible; }
   svg { max-height: 200mm; }
 }

@@ -1,11 +1,11 @@
 /** Kaplan-Meier curves, with their table. */
 import type { FitStatistics, SurvivalCurve } from '@scs/client';
-import { medianText, summaryLines, type FitAnswer } from '@scs/client/fit';
+import { medianText, type FitAnswer } from '@scs/client/fit';
 import { formatRoughly } from '@scs/client/sql';
 import { curvesOf } from '../console/sql/fit-view.ts';
 import { EMPTY, inPercent, intervalCell, marginCell, pCell } from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
-import { COMPLETE_CASES } from './regression.ts';
+import { COMPLETE_CASES, leadOf } from './regression.ts';
 import { groupLabel, rowsBesideTruth, type Cell, type Labeller, type Row, type Section } from './section.ts';
 import { drawn } from './svg.ts';
 
@@ -30,7 +30,7 @@ const isReference = ({ hazardRatio }: SurvivalCurve): boolean =>
 
 const ratioCell = (curve: SurvivalCurve): Cell => {
   if (isReference(curve)) return { text: 'reference' };
-  const until = curve.hazardRatio ? ` until ${formatRoughly(curve.hazardRatio.until)}` : '';
+  const until = curve.hazardRatio ? ` until time ${formatRoughly(curve.hazardRatio.until)}` : '';
   return { text: intervalCell(curve.hazardRatio, true).text + until };
 };
 
@@ -55,7 +55,7 @@ export const survivalSection = (answer: FitAnswer, labelOf: Labeller): Section =
       row('People', ({ people }) => marginCell(people)),
       row('Events', ({ events }) => marginCell(events)),
       row('Median time (95 % CI)', ({ median }) => ({ text: medianText(median) })),
-      row(`Without the event at ${formatRoughly(curves[0]!.points[last]!.time)}, % (95 % CI)`, ({ points }) =>
+      row(`Without the event at time ${formatRoughly(curves[0]!.points[last]!.time)}, % (95 % CI)`, ({ points }) =>
         intervalCell(points[last] && inPercent(points[last])),
       ),
       ...(curves.length > 1 ? compared : []),
@@ -72,21 +72,22 @@ export const survivalSection = (answer: FitAnswer, labelOf: Labeller): Section =
     const named = curvesOf(answer).map((curve) => ({ ...curve, group: curve.group && nameOf(curve.group) }));
     return [
       {
-        caption: `Kaplan-Meier curves of ${labelOf(event)}`,
+        caption: `${labelOf(event)}: Kaplan-Meier curves${by && ` by group (${labelOf(by)})`}`,
         svg: drawn({ time: labelOf(time), curves: named }),
         notes: [BANDS],
       },
       {
-        caption: `Events and survival over ${labelOf(time)}`,
+        caption: `${labelOf(event)}: events and survival`,
         headings: ['Measure', ...curves.map(({ group }) => nameOf(group))],
         rows: rowsBesideTruth(rowsOf, statistics, withoutNoise),
-        notes: answer.notes,
+        notes: [`Time: ${labelOf(time)}.`, ...answer.notes],
       },
     ];
   };
   return {
-    lead: summaryLines(answer, 'Survival was estimated').join(' '),
+    lead: leadOf(answer, 'Survival was estimated'),
     exhibits: curves.length > 0 ? exhibitsOf() : [],
+    outcome: labelOf(event),
     findings: rowsBesideTruth(findingsOf, statistics, withoutNoise),
     methods: [KAPLAN_MEIER, ...(statistics.logRank ? [LOG_RANK] : []), COMPLETE_CASES],
     csv: longCsv<FitStatistics>(survivalData, statistics, withoutNoise),

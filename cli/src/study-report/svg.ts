@@ -1,4 +1,5 @@
 /** Draws the console's figures without a browser, and frames a figure as a file. */
+import { hash } from 'node:crypto';
 import { plot, type PlotOptions } from '@observablehq/plot';
 import { parseHTML } from 'linkedom';
 import { plotOptions, type Drawing } from '../../page/answer/drawing.ts';
@@ -18,14 +19,16 @@ export interface Svg {
 
 /** Plot numbers its markers across all figures, but one study must always give the same bytes. */
 const withStableIds = (source: string): string => {
-  const pattern = /(?<=<[^<>]*)plot-marker-\d+/g;
+  const pattern = /plot-marker-\d+(?=[^<>]*>)/g;
   const ids = [...new Set(source.match(pattern))];
-  return source.replaceAll(pattern, (id) => `marker-${ids.indexOf(id)}`);
+  const figure = hash('sha256', source.replaceAll(pattern, '')).slice(0, 8);
+  return source.replaceAll(pattern, (id) => `marker-${figure}-${ids.indexOf(id)}`);
 };
 
 export const plotted = (options: PlotOptions): Svg => {
   const chart = plot({ ...options, document: parseHTML('<html></html>').document });
   for (const part of chart.querySelectorAll('style, [aria-label=tip]')) part.remove();
+  for (const part of chart.querySelectorAll('[aria-label]')) part.removeAttribute('aria-label');
   const source = printable(withStableIds(chart.innerHTML));
   return { height: Number(chart.getAttribute('height')), content: { source } };
 };
