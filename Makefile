@@ -95,6 +95,11 @@ plugin: ## The kubectl plugin as one file, and the TypeScript library, in cli/bu
 	@$(if $(wildcard node_modules),$(call prepare,demo),$(call needs))
 	@node release/light-build.mjs
 
+.PHONY: docs
+docs: ## The manual as a site with navigation and search, in build/site
+	@$(call prepare,demo,python)
+	@node scripts/site/build.ts
+
 DIST ?= dist
 .PHONY: release images release-test
 release: ## Plugin, wheels, charts, images, bill of materials and provenance, into dist (docs/operate/releases.md)
