@@ -65,8 +65,8 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   size         a Vault that grows: CPU time and memory of its imports and of a question, beside bare DuckDB
   question     one question over 100 M records that skip the import, beside bare DuckDB
   sql-accuracy the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP
-  sql-coverage how often intervals hold the truth, on three public data sets, beside release 4
-  sql-studies  nine questions on each of eight public data sets, under two policies, beside release 5; RELEASE_5=CHECKOUT measures that again
+  sql-coverage how often intervals hold the truth, on three public data sets
+  sql-studies  nine questions on each of eight public data sets, under two policies
   sql-breakdowns whether the top three departments of each age are found or called uncertain
   sql-keys     how many of the ten commonest values of a free text are found
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question

@@ -1,11 +1,9 @@
-/** How often the intervals of SQL hold the true value, beside those of release 4 (ADR 0096). */
+/** How often the intervals of SQL hold the true value (ADR 0096). */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import type { ReportAnswer } from '@scs/client/internal/sql/asking/report-answer.ts';
-import type { TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
 import { step } from '../../../../scripts/host/progress.ts';
@@ -14,7 +12,6 @@ import { compared, coverageOf, type Compared } from '../../../sql/coverage.ts';
 import { median } from '../../figures.ts';
 import type { BenchReport } from '../../report.ts';
 import { dominantCell } from './dominant-cell.ts';
-import { askingAsRelease4 } from './release-4.ts';
 import { demoTables, healthTables, joinedTables, musicTables, type MeasuredTable } from './tables.ts';
 
 /** The cost of one statement in each Vault. The demo's statements take the last. */
@@ -28,16 +25,13 @@ interface Score {
   readonly noiseOnly: number;
 }
 
-interface Row {
+interface Row extends Score {
   readonly name: string;
   readonly rho: number;
-  readonly now: Score;
-  readonly release4: Score;
 }
 
 interface Effort {
   readonly draws: number;
-  readonly ofRelease4: number;
   readonly noise: true | 'normal';
 }
 
@@ -54,10 +48,7 @@ const scoreOf = (numbers: readonly Compared[]): Score => {
 };
 
 /** One row for each statement and rho. The group keeps the exact sums of each bound. */
-const measure = async (
-  { name, sql, catalogue, open }: MeasuredTable,
-  { draws, ofRelease4, noise }: Effort,
-): Promise<Row[]> => {
+const measure = async ({ name, sql, catalogue, open }: MeasuredTable, { draws, noise }: Effort): Promise<Row[]> => {
   const postgres = await loadPostgres();
   await using ending = new AsyncDisposableStack();
   const group = await open(ending);
@@ -66,21 +57,16 @@ const measure = async (
   const truths = await group.truth(report, postgres);
   const rows: Row[] = [];
   for (const rho of RHOS) {
-    const scores = async (times: number, asking: (runner: TaskRunner) => Promise<ReportAnswer>): Promise<Score[]> => {
-      const numbers = truths.map((): Compared[] => []);
-      for (let draw = 0; draw < times; draw++) {
-        const { statements } = await asking(group.runner({ seed: `${name} ${rho} ${draw}`, noise }));
-        for (const [i, { result }] of statements.entries()) numbers[i]!.push(...compared(result, truths[i]!));
-      }
-      // Release 4's bounds are given by hand here, and an open interval would always hold.
-      return numbers.map((own) => scoreOf(own.map((one) => ({ ...one, ...one.unbiased }))));
-    };
     const budget = rho * truths.length;
     const preparation = await prepare(report, { rho: budget, maxRho: budget, fresh: true }, setting, group.runner());
-    const now = await scores(draws, (runner) => ask(preparation, runner, postgres));
-    const release4 = await scores(ofRelease4, await askingAsRelease4(report, budget, setting, postgres));
+    const numbers = truths.map((): Compared[] => []);
+    for (let draw = 0; draw < draws; draw++) {
+      const { statements } = await ask(preparation, group.runner({ seed: `${name} ${rho} ${draw}`, noise }), postgres);
+      for (const [i, { result }] of statements.entries()) numbers[i]!.push(...compared(result, truths[i]!));
+    }
+    // An open interval would always hold, so the closed one counts.
     for (const [i, { title = name }] of report.statements.entries())
-      rows.push({ name: title, rho, now: now[i]!, release4: release4[i]! });
+      rows.push({ name: title, rho, ...scoreOf(numbers[i]!.map((one) => ({ ...one, ...one.unbiased }))) });
   }
   return rows;
 };
@@ -88,24 +74,20 @@ const measure = async (
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 const rough = (share: number): string => (Number.isFinite(share) ? percent(share) : 'unbounded');
 
-const summaryRow = (set: string, rows: readonly Row[]): string[] => {
-  const coverage = (of: 'now' | 'release4'): string => percent(mean(rows.map((row) => row[of].coverage)));
-  // Two unbounded intervals count as equally wide.
-  const ratio = (of: 'error' | 'width'): string =>
-    median(rows.map(({ now, release4 }) => (now[of] === release4[of] ? 1 : now[of] / release4[of]))).toFixed(2);
-  const noiseOnly = percent(mean(rows.map(({ now }) => now.noiseOnly)));
-  return [set, coverage('now'), coverage('release4'), ratio('error'), ratio('width'), noiseOnly];
-};
+const summaryRow = (set: string, rows: readonly Row[]): string[] => [
+  set,
+  percent(mean(rows.map(({ coverage }) => coverage))),
+  percent(median(rows.map(({ error }) => error))),
+  rough(median(rows.map(({ width }) => width))),
+  percent(mean(rows.map(({ noiseOnly }) => noiseOnly))),
+];
 
 const worstRow = (set: string, rows: readonly Row[]): string[] => {
-  const { name, rho, now, release4 } = rows.toSorted((a, b) => a.now.coverage - b.now.coverage)[0]!;
-  return [set, name, String(rho), percent(now.coverage), percent(release4.coverage)];
+  const { name, rho, coverage } = rows.toSorted((a, b) => a.coverage - b.coverage)[0]!;
+  return [set, name, String(rho), percent(coverage)];
 };
 
-const detailRow = ({ name, now, release4 }: Row): string[] => [
-  name,
-  ...(['coverage', 'error', 'width'] as const).flatMap((of) => [rough(now[of]), rough(release4[of])]),
-];
+const detailRow = ({ name, coverage, error, width }: Row): string[] => [name, ...[coverage, error, width].map(rough)];
 
 export const sqlCoverage = async (categories: number, draws: number): Promise<BenchReport> => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-coverage-'));
@@ -119,12 +101,12 @@ export const sqlCoverage = async (categories: number, draws: number): Promise<Be
   );
   const fewer = Math.ceil(draws / 4);
   const measureAll = async (tables: readonly MeasuredTable[], given: Partial<Effort> = {}) => {
-    const effort: Effort = { draws, ofRelease4: fewer, noise: 'normal', ...given };
+    const effort: Effort = { draws, noise: 'normal', ...given };
     const rows: Row[] = [];
     for (const table of tables) rows.push(...(await step(table.name, () => measure(table, effort))));
     return rows;
   };
-  const ofDemo = await measureAll([report], { ofRelease4: draws, noise: true });
+  const ofDemo = await measureAll([report], { noise: true });
   const ofMusic = await measureAll(music);
   // Its statistics have many bounds, so most draws run the executor again.
   const ofHealth = await measureAll(health, { draws: fewer });
@@ -143,20 +125,20 @@ export const sqlCoverage = async (categories: number, draws: number): Promise<Be
   return {
     name: 'sql-coverage',
     work: [
-      `Each statement is asked ${draws} times at each rho of ${RHOS.join(', ')} in each of three Vaults. Those on flchain and on departments are asked ${fewer} times, and so is release 4 on all but the demo's. ` +
-        'Coverage is the mean over tables and budgets. The error is the root mean square, and the width is the median. Their ratios to release 4 are medians over tables and budgets.',
+      `Each statement is asked ${draws} times at each rho of ${RHOS.join(', ')} in each of three Vaults. Those on flchain and on departments are asked ${fewer} times. ` +
+        'Coverage is the mean over tables and budgets. A table has the root mean square of its errors and the median of its widths. A set of tables has the medians of both.',
     ],
     tables: [
       {
-        head: ['tables', 'coverage', 'in release 4', 'error ratio', 'width ratio', 'marked noise only'],
+        head: ['tables', 'coverage', 'median error', 'median width', 'may be biased'],
         rows: sets.map(([set, rows]) => summaryRow(set, rows)),
       },
       {
-        head: ['worst of', 'table', 'rho', 'its coverage', 'in release 4'],
+        head: ['worst of', 'table', 'rho', 'its coverage'],
         rows: sets.map(([set, rows]) => worstRow(set, rows)),
       },
       {
-        head: [`at rho ${RHOS.at(-1)}`, 'coverage', 'in release 4', 'error', 'in release 4', 'width', 'in release 4'],
+        head: [`at rho ${RHOS.at(-1)}`, 'coverage', 'error', 'width'],
         rows: [...ofDemo, ...ofMusic, ...ofHealth, ...ofJoins].filter(isAsInDemo).map(detailRow),
       },
       await step(departments.name, () => dominantCell(departments, RHOS.slice(1), fewer)),

@@ -1,15 +1,13 @@
-/** Measures default answers on a few thousand people: the method's gain, and the policy's. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+/** Measures default answers on a few thousand people, under two policies. */
 import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
+import { productionPolicy, studyPolicy } from '@scs/trial';
 import { step } from '../../../../scripts/host/progress.ts';
 import { digits, median } from '../../figures.ts';
 import type { BenchReport, BenchTable } from '../../report.ts';
 import { HELD_OUT, MADE_UP, TUNING, type DataSet, type PublicDataSet } from './data-sets.ts';
-import { measure, releaseIn, type Score, type Setup } from './measure.ts';
+import { measure, type Score, type Setup } from './measure.ts';
 
-const BASELINE = join(import.meta.dirname, 'release-5.jsonl');
-const COLUMNS = ['release 5', 'production', 'study'];
+const COLUMNS = ['production', 'study'];
 const USEFUL = 0.1;
 
 const measureAll = async (setup: Setup): Promise<Score[]> => {
@@ -19,17 +17,6 @@ const measureAll = async (setup: Setup): Promise<Score[]> => {
     scores.push(...(await step(set.name, () => measure(set, { ...setup, ...own }))));
   }
   return scores;
-};
-
-/** A checkout of release 5 renews the recorded scores. JSON writes an infinite number as null. */
-const baseline = async (runs: number, checkout = process.env['RELEASE_5']): Promise<Score[]> => {
-  if (checkout) {
-    const release = await releaseIn(resolve(checkout));
-    const scores = await measureAll({ release, policy: release.productionPolicy(), runs });
-    writeFileSync(BASELINE, scores.map((score) => `${JSON.stringify(score)}\n`).join(''));
-  }
-  const lines = readFileSync(BASELINE, 'utf8').trim().split('\n');
-  return lines.map((line) => JSON.parse(line, (_, value: unknown) => value ?? Infinity) as Score);
 };
 
 type Figure = (scores: readonly Score[]) => string;
@@ -66,11 +53,9 @@ const credits = (sets: readonly PublicDataSet[]): string =>
   sets.map(({ name, credit }) => `${name} (${credit})`).join(', ');
 
 export const sqlStudies = async (runs: number): Promise<BenchReport> => {
-  const release = await releaseIn(join(import.meta.dirname, '../../../..'));
   const columns = [
-    await baseline(runs),
-    await measureAll({ release, policy: release.productionPolicy(), runs }),
-    await measureAll({ release, policy: release.studyPolicy(), runs }),
+    await measureAll({ policy: productionPolicy(), runs }),
+    await measureAll({ policy: studyPolicy(), runs }),
   ];
   const row = (
     label: string,
@@ -107,7 +92,7 @@ export const sqlStudies = async (runs: number): Promise<BenchReport> => {
     name: 'sql-studies',
     work: [
       `Each table lies in two Vaults, with the ranges that \`try\` infers. Each question is asked ${runs} times with the defaults, and a made-up one twice as often. None takes more than a tenth, so nine share one budget. DuckDB gives the truth, and a number that is not shown counts as a miss. An empty cell that noise lifts into view counts as shown, so that share can pass 100 %.`,
-      'Release 5 ran under the policy for production. So the second column shows the gain of the method, and the third that of the policy. The best fixed bound knows the data, and pays for no search.',
+      'The best fixed bound knows the data, and pays for no search.',
       `The data come from Rdatasets. Held out: ${credits(HELD_OUT)}. For tuning: ${credits(TUNING)}.`,
     ],
     tables: [

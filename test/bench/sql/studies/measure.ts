@@ -7,21 +7,13 @@ import type { DuckDBConnection } from '@duckdb/node-api';
 import type { AskOptions } from '@scs/client';
 import { evenNormals } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
-import type * as Postgres from '@scs/client/postgres';
-import type * as Sql from '@scs/client/sql';
+import { loadPostgres } from '@scs/client/postgres';
+import { ask, type StatementResult } from '@scs/client/sql';
 import type { Policy } from '@scs/protocol/governance';
-import type * as Trial from '@scs/trial';
+import { fileRecords, LocalGroup, Trial, type FileRecords } from '@scs/trial';
 import { withDuckDb } from '../../../demo/data.ts';
 import { median } from '../../figures.ts';
 import type { DataSet } from './data-sets.ts';
-
-export type Release = typeof Trial & typeof Sql & typeof Postgres;
-
-export const releaseIn = async (checkout: string): Promise<Release> => ({
-  ...((await import(join(checkout, 'trial/src/index.ts'))) as typeof Trial),
-  ...((await import(join(checkout, 'client/src/entry-points/sql.ts'))) as typeof Sql),
-  ...((await import(join(checkout, 'client/src/sql/postgres.ts'))) as typeof Postgres),
-});
 
 /** One question over all runs. Error and width are medians, as shares of the true number. */
 export interface Score {
@@ -58,7 +50,7 @@ const bestFixedError = async (db: DuckDBConnection, column: string, rho: number)
 };
 
 /** Undefined for a run that was refused. */
-type Rows = Sql.StatementResult['rows'] | undefined;
+type Rows = StatementResult['rows'] | undefined;
 
 const scoreOf = async (db: DuckDBConnection, text: string, runs: readonly Rows[]) => {
   const exact = (await db.runAndReadAll(text)).getRows();
@@ -96,7 +88,6 @@ const noRowsIfWithheld = (error: unknown): Rows => {
 };
 
 export interface Setup {
-  readonly release: Release;
   readonly policy: Policy;
   readonly runs: number;
   /** The columns whose totals are held against the best fixed bound. */
@@ -104,24 +95,19 @@ export interface Setup {
 }
 
 /** The group keeps the exact sums of each bound, so most runs only draw noise. */
-const askedOften = async (
-  records: Trial.FileRecords,
-  text: string,
-  options: AskOptions,
-  { release, policy, runs }: Setup,
-) => {
-  const postgres = await release.loadPostgres();
-  const { preparation } = await new release.Trial(records, policy).quote({ text, name: 'question' }, options);
+const askedOften = async (records: FileRecords, text: string, options: AskOptions, { policy, runs }: Setup) => {
+  const postgres = await loadPostgres();
+  const { preparation } = await new Trial(records, policy).quote({ text, name: 'question' }, options);
   return records.withSnapshots(preparation.report, async (snapshots) => {
     const vaults = records
       .vaults()
       .map(({ vault, tables }) => ({ vault, domain: tables[0]!, snapshot: snapshots.get(vault) }));
-    const group = new release.LocalGroup({ catalogue: records.catalogue, policy, vaults });
+    const group = new LocalGroup({ catalogue: records.catalogue, policy, vaults });
     const answers: Rows[] = [];
     for (let run = 0; run < runs; run++) {
       const runner = group.runner({ seed: `${records.vaults()[0]!.people} ${text} ${run}`, noise: 'normal' });
       answers.push(
-        await release.ask(preparation, runner, postgres).then(({ tables }) => tables[0]!.result.rows, noRowsIfWithheld),
+        await ask(preparation, runner, postgres).then(({ tables }) => tables[0]!.result.rows, noRowsIfWithheld),
       );
     }
     return { answers, rho: preparation.budgetRequest.rho };
@@ -137,7 +123,7 @@ export const measure = ({ name: set, rows, questions }: DataSet, setup: Setup): 
       mkdirSync(path);
       await db.run(`COPY (FROM t WHERE id % ${data.length} = ${i}) TO '${path}/t.csv'`);
     }
-    using records = await setup.release.fileRecords({ data, subject: 'id' });
+    using records = await fileRecords({ data, subject: 'id' });
     const scores: Score[] = [];
     for (const [question, text] of Object.entries(questions)) {
       const { answers } = await askedOften(records, text, {}, setup);
