@@ -127,12 +127,12 @@ test('new cohort writes a table of the columns that fit, which can be asked as i
 
 test('new cohort tells apart long values that begin alike', async () => {
   const start = "I've been told by a doctor that my blood pressure is";
-  const columns = { arm: ['a', 'b'], hypertension_history: [`${start} high`, `${start} low`] };
+  const columns = { arm: ['a', 'b'], hypertension_history: [`${start} high`, `${start} low`, 'never'] };
   const file = JSON.stringify({ table: 'study.survey', rows: 'one-per-subject', columns });
   const survey = withTableFile(file, 'survey.yaml', 'Usage');
   const text = cohortStarter(tablesOf(survey), undefined, await nameQuoter());
   const [statement] = planReport({ text, name: 'report' }, survey, await loadPostgres()).statements;
-  expect(statement!.blocks[0]!.measures).toHaveLength(3);
+  expect(statement!.blocks[0]!.measures).toHaveLength(4);
   expect(text).toContain("pressure is low %'");
 });
 

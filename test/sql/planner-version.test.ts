@@ -31,7 +31,7 @@ const DIGESTS: Readonly<Record<number, string>> = {
   2: '219e743ec4c96f1f',
   3: '2b0b2af9b37e5612',
   4: 'dc53159735142047',
-  5: '68adc83bfbbbcdc9',
+  5: '43581995bf9dac56',
 };
 
 /** The same for fits, audiences and lookalikes. */

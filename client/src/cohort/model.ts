@@ -1,4 +1,4 @@
-/** The two analyses of a cohort, a baseline table and a comparison: their specs and their results. */
+/** The specs and the results of a cohort's two analyses: a baseline table and a comparison. */
 import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 
 /** All names are columns of the cohort. */
@@ -64,7 +64,7 @@ export type BaselineVariable = VariableSummary & {
   readonly unit: string | undefined;
   /** The people without a value. Absent if the column can't be NULL. */
   readonly missing?: ByGroup<Proportion> | undefined;
-  /** Whether the missing values stand out from the noise, so that a short table should show them. */
+  /** Whether the missing values stand out from the noise, so that a table should show them. */
   readonly hasMissing: boolean;
   /** Each group's standardised difference from the first, whose own item is null. */
   readonly differences: ByGroup<Figure>;
@@ -128,8 +128,10 @@ export interface CohortAnalysis<Result> {
   readonly weight: number;
   /** Says in plain words what is released. */
   readonly outputs: readonly string[];
+  /** These are known before asking. The result repeats them. */
+  readonly warnings?: readonly string[];
   /** One line on the expected noise. */
   readonly precision: (setting: ExpectedSetting) => string;
-  /** Reads the noised sums of the answer to `sql`. Sums without noise give the truth. */
+  /** Reads the answer to `sql`. Without noise, a median is still interpolated. */
   readonly read: (answer: Pick<ReportAnswer, 'statements'>) => Result;
 }

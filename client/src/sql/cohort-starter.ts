@@ -18,25 +18,38 @@ type Quoter = (name: string) => string;
 const MAX_LISTED_VALUES = 6;
 const PEOPLE: Characteristic = { label: 'people', aggregate: 'count(*)', sums: 1, isCompared: false };
 
-const percentage = (label: string, condition: string): Characteristic => ({
-  label: `${label} %`,
-  aggregate: `100 * sample_avg(${condition}::int)`,
-  sums: 2,
-  isCompared: true,
-});
+const sharesOf = ({ name, type, values, nullable }: TableColumn, column: string): Characteristic[] => {
+  // The share of one of two values follows from the other's.
+  const levels = values?.slice(Number(values.length === 2)) ?? [];
+  const conditions =
+    type === 'boolean'
+      ? [[name, column]]
+      : levels.map((value) => [`${name} ${value}`, `(${column} = ${quoteLiteral(value)})`]);
+  return conditions.map(([label, condition]) => ({
+    label: `${label} %`,
+    aggregate: `100 * sample_avg(${condition}::int)`,
+    sums: nullable ? 2 : 1,
+    isCompared: true,
+  }));
+};
 
-const characteristicsOf = ({ name, type, values, range }: TableColumn, quoted: Quoter): Characteristic[] => {
+const characteristicsOf = (described: TableColumn, quoted: Quoter, hasMeans: boolean): Characteristic[] => {
+  const { name, type, values, range } = described;
   const column = quoted(name);
-  if (type === 'boolean') return [percentage(name, column)];
-  if (type === 'text' && values && values.length <= MAX_LISTED_VALUES)
-    return values.map((value) => percentage(`${name} ${value}`, `(${column} = ${quoteLiteral(value)})`));
+  if (type === 'boolean' || (type === 'text' && values && values.length <= MAX_LISTED_VALUES))
+    return sharesOf(described, column);
   if ((type !== 'integer' && type !== 'decimal') || !(range ?? values)) return [];
+  const median = { label: `${name} median`, aggregate: `sample_median(binned(${column}))`, sums: 1, isCompared: true };
+  if (!hasMeans) return [median];
   return [
     { label: `${name} mean`, aggregate: `sample_avg(${column})`, sums: 3, isCompared: true },
     { label: `${name} SD`, aggregate: `stddev(${column})`, sums: 0, isCompared: false },
-    { label: `${name} median`, aggregate: `sample_median(${column})`, sums: 1, isCompared: true },
+    median,
   ];
 };
+
+const fitOneStatement = (rows: readonly Characteristic[]): boolean =>
+  rows.reduce((sum, row) => sum + row.sums, 0) <= MAX_SUMS;
 
 const hasTwoValues = ({ type, values }: TableColumn): boolean =>
   type === 'boolean' || (type === 'text' && values?.length === 2);
@@ -72,16 +85,19 @@ export const cohortStarter = (tables: readonly Table[], domain: string | undefin
     );
   const rows = [PEOPLE];
   const leftOut: string[] = [];
-  for (const column of table.columns.filter((one) => one !== by)) {
-    const own = characteristicsOf(column, quoted);
-    const sums = [...rows, ...own].reduce((sum, row) => sum + row.sums, 0);
-    if (own.length > 0 && sums <= MAX_SUMS) rows.push(...own);
+  const columns = table.columns.filter((one) => one !== by);
+  // A mean takes the room of three medians, so means give way before any column does.
+  const hasMeans = fitOneStatement([PEOPLE, ...columns.flatMap((column) => characteristicsOf(column, quoted, true))]);
+  for (const column of columns) {
+    const own = characteristicsOf(column, quoted, hasMeans);
+    if (own.length > 0 && fitOneStatement([...rows, ...own])) rows.push(...own);
     else leftOut.push(column.name);
   }
   const { condition, headings } = groupsBy(by, quoted);
   const omissions = leftOut.length > 0 ? `-- These columns are left out: ${leftOut.join(', ')}.\n` : '';
   return `${omissions}-- For other groups, change is_second, its WHERE and the headings at the end.
 -- Each aggregate that you delete leaves less noise in the others.
+-- binned() suits a few thousand people. With far more, a median is more precise without it.
 -- The cohort by ${by.name}
 WITH cohort AS (
   SELECT ${condition} AS is_second,

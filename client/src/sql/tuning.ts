@@ -249,3 +249,13 @@ export const NOTABLE = {
   /** With this share of the draws on one side of the answer, chance is no explanation. */
   biasedDraws: 0.65,
 };
+
+/** The weights of a percentile's bins. Evidence: ten columns of RHC; sql-studies is held out. */
+export const BIN_DAMPING = {
+  /** A bin is judged with so many neighbours on each side, but with no more than a part of all. */
+  reach: { near: 2, wide: 8, partOfBins: 0.1 },
+  /** Bins are dropped if they lie far outside of all that stand out by so many deviations. */
+  clear: 4,
+  /** A bin that stands out by so many deviations counts half. */
+  halved: 2,
+};

@@ -33,6 +33,11 @@ const plainAggregate = (node: Node): Node | undefined => {
   return { FuncCall: { ...call, ...order, funcname: nameNodes('percentile_cont'), args: [HALF] } };
 };
 
+const withoutBins = (node: Node): Node | undefined => {
+  const call = as('FuncCall', node);
+  return call && functionName(call) === 'binned' ? call.args?.[0] : undefined;
+};
+
 const quoted = (node: Node): Node => {
   const { ival, fval } = as('A_Const', node) ?? {};
   return (ival ?? fval) ? { A_Const: { sval: { sval: fval?.fval ?? String(ival?.ival ?? 0) } } } : node;
@@ -65,7 +70,7 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
   const given = as('SelectStmt', postgres.parse(text)[0]?.stmt)!;
   const { tree, choices } = takeChoices(given);
   const reads = new Map<string, TableRead>();
-  const renamed = rewrite(rewrite(tree, plainAggregate), (node) => {
+  const renamed = rewrite(rewrite(rewrite(tree, withoutBins), plainAggregate), (node) => {
     const range = as('RangeVar', node);
     const table = range && findTable(tableName(range), tables);
     if (!range || typeof table !== 'object') return undefined;
@@ -93,6 +98,7 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
         'the column vault',
       names.has('sample_avg') && 'sample_avg, whose truth is that of avg',
       names.has('sample_median') && 'sample_median, whose truth is that of percentile_cont(0.5)',
+      findAll('FuncCall', given).some((call) => functionName(call) === 'binned') && 'binned, whose truth has no bins',
       options.has('vaults') && 'vaults =>, whose truth is that of the chosen Vaults',
       options.has('events') && 'events =>, which does not limit the truth',
     ].filter((word) => word !== false),

@@ -60,7 +60,7 @@ export const carriedText = ({ aggregates }: PrintableStatement): string | undefi
   return parts.size > 0 ? `the latest ${[...parts].join(' and ')}` : undefined;
 };
 
-const clippingNote = ({ statement, answers, result: { clipped, scaling } }: AnsweredStatement): string[] => {
+export const clippingNote = ({ statement, answers, result: { clipped, scaling } }: AnsweredStatement): string[] => {
   if (!clipped || !scaling?.isClipped) return [];
   const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
   const more =

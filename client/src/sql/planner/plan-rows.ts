@@ -17,7 +17,7 @@ import type { Postgres } from '../postgres.ts';
 import { targetsOf } from '../syntax-tree.ts';
 import { valuesOf } from './algebra/facts.ts';
 import { hasOneRowEach, isGroupedBySubject } from './algebra/one-row.ts';
-import { aggregate, filter, project, type PersonRelation } from './algebra/relation.ts';
+import { aggregate, filter, isPerPerson, project, type PersonRelation } from './algebra/relation.ts';
 import { withColumnsLinkedIn } from './algebra/tables-read.ts';
 import { overflowsIn } from './algebra/product.ts';
 import type { ValueSet } from './algebra/value-set.ts';
@@ -50,6 +50,8 @@ export interface PlannedRows extends Pick<SignedText, 'source' | 'today'> {
   readonly warnings: readonly string[];
   /** The name under which the statement selects the person. */
   readonly subject: string;
+  /** Whether a report over these rows knows that a person has one, without grouping them. */
+  readonly isPerPerson: boolean;
   /** The select list without `subject`. */
   readonly columns: readonly RowColumn[];
   /** Makes an error that points at the statement. */
@@ -165,6 +167,7 @@ export const planRows = (
       vaults: matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start }]),
       warnings: [...new Set([...context.warnings, ...limitWarnings(relation)])],
       subject: columns.find(({ value }) => value.type === 'subject')!.name,
+      isPerPerson: isPerPerson(relation),
       columns: columns.flatMap(({ name, value }, i) => {
         // A star stands for several columns.
         const at = targets.length === columns.length ? targets[i]! : targets;

@@ -36,6 +36,8 @@ export const Statistic = z.discriminatedUnion('kind', [
     whole: z.boolean(),
     /** Set if its interval also holds the error of sampling. */
     sample: z.literal(true).optional(),
+    /** Set if its estimate damps the bins that hold little but noise, as release 6's did not. */
+    damped: z.literal(true).optional(),
   }),
 ]);
 export type Statistic = z.infer<typeof Statistic>;

@@ -6,6 +6,7 @@ import { LOSS } from '../../tuning.ts';
 import type { Statistic } from '../../presentation/printable.ts';
 import { Z95, type Interval } from '../gaussian.ts';
 import { total } from '../clipping/histogram.ts';
+import { binWeights } from './damped-bins.ts';
 
 type Quantile = Extract<Statistic, { kind: 'quantile' }>;
 
@@ -57,7 +58,7 @@ export const quantileInterval = (bins: NoisedBins, lostShare: number, z = Z95): 
   return { low: intervalWith(LOSS.unlikeOdds).low, high: intervalWith(1 / LOSS.unlikeOdds).high };
 };
 
-/** Bins far from all rows hold noise alone. Leaving them out makes the estimate steadier. */
+/** Bins far from all rows hold noise alone. Results up to release 6 leave them out. */
 const occupied = (counts: readonly number[], deviation: number): readonly [from: number, to: number] => {
   const margin = deviation === 0 ? 0 : 8;
   const isClear = (count: number): boolean => count > 3.5 * deviation;
@@ -65,10 +66,18 @@ const occupied = (counts: readonly number[], deviation: number): readonly [from:
   return [Math.max(0, counts.findIndex(isClear) - margin), counts.findLastIndex(isClear) + margin + 1];
 };
 
-/** NaN if the histogram holds no rows. */
-export const quantileEstimate = ({ statistic, counts, deviation }: NoisedBins): number => {
+/** The bins that an estimate is read from, and the index of their first. */
+const keptBins = ({ statistic, counts, deviation }: NoisedBins): { first: number; kept: readonly number[] } => {
+  if (statistic.damped)
+    return { first: 0, kept: binWeights(counts, deviation).map((weight, i) => weight * counts[i]!) };
   const [first, end] = occupied(counts, deviation);
-  const kept = counts.slice(first, end);
+  return { first, kept: counts.slice(first, end) };
+};
+
+/** NaN if the histogram holds no rows. */
+export const quantileEstimate = (bins: NoisedBins): number => {
+  const { statistic } = bins;
+  const { first, kept } = keptBins(bins);
   const rank = statistic.fraction * total(kept);
   if (!(rank > 0)) return Number.NaN;
   let below = 0;

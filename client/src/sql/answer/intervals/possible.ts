@@ -40,7 +40,7 @@ export const keptWithin = (noised: NoisedValue, range: Interval, whole?: NoisedV
 };
 
 /** The nearest numbers that have the same total and are not negative (Michelot 1986). */
-const ontoSimplex = (numbers: readonly number[]): readonly number[] => {
+export const ontoSimplex = (numbers: readonly number[]): readonly number[] => {
   const debt = total(numbers.filter((number) => number < 0));
   const payers = numbers.filter((number) => number > 0).length;
   return debt < 0 ? ontoSimplex(numbers.map((number) => (number > 0 ? number + debt / payers : 0))) : numbers;

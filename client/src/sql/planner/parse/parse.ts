@@ -66,8 +66,18 @@ const hasPeriodLast = (call: FuncCall): boolean => {
   return !as('A_Const', first) && /^(day|week|month|quarter|year)$/i.test(word);
 };
 
+/** The value whose percentile the call takes, if it takes one. */
+const rankedIn = (call: FuncCall) => {
+  if (functionName(call) === 'sample_median') return call.args?.[0];
+  return functionName(call).startsWith('percentile_') ? as('SortBy', call.agg_order?.[0])?.node : undefined;
+};
+const MISPLACED_BINS =
+  'binned() chooses the bins of a percentile, as in percentile_cont(0.5) WITHIN GROUP (ORDER BY binned(x)). To group by bands, write width_bucket.';
+
 const checkFunctions = (select: SelectStmt, { functions }: Postgres): void => {
-  for (const call of findAll('FuncCall', select)) {
+  const calls = findAll('FuncCall', select);
+  const ranked = new Set(calls.map((call) => as('FuncCall', rankedIn(call))));
+  for (const call of calls) {
     const name = functionName(call);
     if (CLOCK_FUNCTIONS.test(name)) throw new Refusal('SqlUnsupported', NO_CLOCK, call.location);
     if (functions.get(name) === 'volatile')
@@ -78,7 +88,8 @@ const checkFunctions = (select: SelectStmt, { functions }: Postgres): void => {
       );
     if (hasPeriodLast(call))
       throw new Refusal('SqlInvalid', "Name the period first and in quotes, as in date_trunc('week', day).", call);
-    if (functions.has(name)) continue;
+    if (name === 'binned' && !(call.args && ranked.has(call))) throw new Refusal('SqlInvalid', MISPLACED_BINS, call);
+    if (name === 'binned' || functions.has(name)) continue;
     const instead = equivalentOf(name) ?? nearestName(name, [...functions.keys()]);
     const hint = instead === undefined ? "Use PostgreSQL's functions." : `Write ${instead}.`;
     throw new Refusal('SqlUnknownName', `PostgreSQL has no function ${name}(). ${hint}`, call.location);

@@ -64,3 +64,34 @@ export const percentileGrid = (
   );
   return grids.find(({ length }) => length * cells <= MAX_HISTOGRAM_VALUES) ?? grids.at(-1)!;
 };
+
+const MAX_COARSE_STEPS = 12;
+/** Fewer possible values than this get a bin each. */
+const MAX_COARSE_POINTS = 20;
+/** A range from zero gets finer bins down to this part of its end. */
+const FINEST_PART = 0.01;
+/** A bin of this width holds one value of a decimal. */
+const LAST_DIGIT = 1e-6;
+
+/** Round numbers from `least` on, over three powers of ten. */
+const roundNumbers = (least: number, digits: readonly number[]): number[] =>
+  [0, 1, 2]
+    .flatMap((power) => digits.map((digit) => Number(`${digit}e${Math.floor(Math.log10(least)) + power}`)))
+    .filter((number) => number >= least);
+
+/**
+ * The inner edges of about 20 bins over a finite range. Every bin adds noise, so few people need
+ * few bins. Each end of the range has its own, because zeros and capped values pile up there.
+ */
+export const coarseEdges = (set: ValueSet): number[] => {
+  const { type, low, high } = set;
+  const points = low < high ? pointsOf(set, MAX_COARSE_POINTS) : [];
+  if (points) return points.slice(1).map(Number);
+  const step = roundNumbers((high - low) / MAX_COARSE_STEPS, [1, 1.5, 2, 2.5, 5])[0]!;
+  const ladder = low >= 0 ? roundNumbers(FINEST_PART * high, [1, 1.5, 2, 3, 5, 7]) : [];
+  const finer = ladder.filter((edge) => edge < 1.75 * step);
+  const even = Array.from({ length: MAX_COARSE_STEPS + 1 }, (_, i) => (Math.ceil(low / step) + i) * step);
+  const edges = [low + LAST_DIGIT, ...finer, ...even.filter((edge) => edge > (finer.at(-1) ?? low)), high];
+  const rounded = edges.map((edge) => (type === 'integer' ? Math.ceil(edge) : Number(decimalText(edge))));
+  return [...new Set(rounded)].filter((edge) => edge > low && edge <= high).toSorted((a, b) => a - b);
+};

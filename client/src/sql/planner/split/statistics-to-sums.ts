@@ -17,6 +17,7 @@ import {
   type CentredFactor,
   type Factor,
 } from '../algebra/declared-ranges.ts';
+import { binnedCall, binnedEdges } from './binned.ts';
 import { percentileGrid } from './percentile-grid.ts';
 import { Refusal } from '../refusal.ts';
 import { MAX_JOINED_PLACES, placesIn } from '../algebra/places.ts';
@@ -295,11 +296,14 @@ export class Measures {
     });
   }
 
-  #quantile(functionCall: FuncCall, argument: Node | undefined, which: { fraction: number; sample?: true }): Measure {
+  #quantile(functionCall: FuncCall, written: Node | undefined, which: { fraction: number; sample?: true }): Measure {
+    const binned = binnedCall(written);
+    const argument = binned?.args?.[0] ?? written;
     const input = aggregateInput(functionCall, argument, this.#scope);
     const value = this.#number(input, functionCall);
     const set = this.#values(value, input.filter);
-    const edges = percentileGrid(set, value.source?.grid, this.#cells, isDeclaredRange(set, this.#scope.relation));
+    const grid = binned ? binnedEdges(binned, set, this.#scope) : value.source?.grid;
+    const edges = percentileGrid(set, grid, this.#cells, isDeclaredRange(set, this.#scope.relation));
     const of: Contribution = {
       fn: 'histogram',
       value: value.expression,
@@ -309,7 +313,7 @@ export class Measures {
     const label = this.#label('histogram', this.#text(argument), functionCall);
     const isDiscrete = functionName(functionCall) === 'percentile_disc';
     return {
-      statistic: { kind: 'quantile', ...which, edges, whole: set.type === 'integer' },
+      statistic: { kind: 'quantile', ...which, edges, whole: set.type === 'integer', damped: true },
       sums: [this.#sum(of, { label, unit: 'rows', scale: 'count', maxNorm: this.#isPerPerson ? 1 : Infinity })],
       type: isDiscrete ? value.type : 'float8',
       unit: value.unit,

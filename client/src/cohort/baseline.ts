@@ -1,0 +1,156 @@
+/** A cohort's baseline table, as one report. docs/design/cohorts.md explains the estimators. */
+import { MAX_SUMS } from '@scs/protocol/sql';
+import { total } from '../sql/answer/clipping/histogram.ts';
+import { Z95 } from '../sql/answer/gaussian.ts';
+import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
+import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
+import { formatRoughly } from '../sql/output/values.ts';
+import { isNumber } from '../sql/planner/algebra/value.ts';
+import type { RowColumn } from '../sql/planner/plan-rows.ts';
+import {
+  columnNamed,
+  groupedSql,
+  groupsOf,
+  levelsOf,
+  rangedColumn,
+  rangeProblem,
+  SpecError,
+  type Cohort,
+  type Group,
+} from './columns.ts';
+import type { BaselineSpec, BaselineTable, CohortAnalysis } from './model.ts';
+import { computed, countOf, pooled } from './noised.ts';
+import { groupWarnings, sumsIn, type ReadSum } from './sums.ts';
+import { inEach, meanVariable, medianVariable, sharesVariable, type Variable } from './variables.ts';
+
+const MAX_GROUPS = 8;
+const MAX_LEVELS = 30;
+/** A number with more possible values is shown by its median. */
+const MAX_NUMBERED_LEVELS = 6;
+/** So many sums need as much budget as a comparison of risks. */
+const SUMS_PER_WEIGHT = 5;
+
+/** Gives the reason if the column can't be shown. */
+const variableOf = (column: RowColumn): Variable | string => {
+  if (column.type === 'boolean') return sharesVariable(column, ['false', 'true']);
+  const levels = levelsOf(column, isNumber(column.type) ? MAX_NUMBERED_LEVELS : MAX_LEVELS);
+  if (levels?.length) return sharesVariable(column, levels);
+  if (isNumber(column.type)) return rangeProblem(column) ?? medianVariable(column);
+  return `${column.name} is no number, and has no list of up to ${MAX_LEVELS} values. Group its values with CASE in the cohort.`;
+};
+
+const variablesOf = ({ by, variables: chosen, means = [] }: BaselineSpec, cohort: Cohort) => {
+  const averaged = means.map((name, i) => rangedColumn(cohort, name, ['means', i]));
+  const columns =
+    chosen?.map((name, i) => columnNamed(cohort, name, ['variables', i])) ??
+    cohort.columns.filter(({ name }) => name !== by);
+  const variables: Variable[] = [];
+  const omissions: string[] = [];
+  for (const column of new Set([...columns, ...averaged])) {
+    const variable = averaged.includes(column) ? meanVariable(column) : variableOf(column);
+    if (typeof variable !== 'string') variables.push(variable);
+    else if (chosen) throw new SpecError(['variables', chosen.indexOf(column.name)], variable);
+    else omissions.push(`The table leaves out a column: ${variable}`);
+  }
+  if (variables.length === 0) throw new SpecError([], ['The table has no variable.', ...omissions].join(' '));
+  return { variables, omissions };
+};
+
+/** Statements share the budget equally, so they get equally many sums. Each also counts people. */
+const inStatements = (aggregates: readonly string[]): string[][] => {
+  const count = Math.ceil(aggregates.length / (MAX_SUMS - 1));
+  return [...Map.groupBy(aggregates, (_, i) => Math.floor((i * count) / aggregates.length)).values()];
+};
+
+/** Null if any statement suppresses the group. */
+const readGroup = (statements: readonly AnsweredStatement[], group: Group) => {
+  const parts = statements.map((statement) => sumsIn(statement, group));
+  if (!parts.every((part) => part !== null)) return null;
+  const sums = parts.flatMap((part) => part.slice(1));
+  const ofEverybody = [...parts.map((part) => part[0]!), ...sums.filter(({ edges }) => edges.length > 0)];
+  const sizes = ofEverybody.map(({ numbers }) => computed(numbers, total));
+  return { sums, sizeWithout: (own?: ReadSum) => pooled(sizes.filter((_, i) => ofEverybody[i] !== own)) };
+};
+
+const METHODS: Readonly<Record<Variable['kind'], readonly [estimate: string, difference: string]>> = {
+  shares: [
+    'Percentages are of the people with a value, and come from noised counts that were fitted to the size of their group.',
+    'For more than two categories, it is the Mahalanobis distance, corrected for the noise.',
+  ],
+  median: [
+    'Medians and quartiles were interpolated in noised histograms of about 20 bins, and their intervals span whole bins.',
+    'Beside a median, it is computed from the ranks of the bins.',
+  ],
+  mean: [
+    'Means and standard deviations come from noised sums of the values and their squares, within stated limits.',
+    '',
+  ],
+};
+
+const methodsOf = (variables: readonly Variable[], by: string | undefined): string[] => {
+  const used = [...new Set(variables.map(({ kind }) => METHODS[kind]))];
+  const compared = [
+    `People without a value of ${by} were left out of the baseline table.`,
+    "A standardised difference is the difference of two groups' means over the root of their mean variance.",
+    ...used.map(([, difference]) => difference).filter(Boolean),
+  ];
+  return [
+    ...used.map(([estimate]) => estimate),
+    ...(by === undefined ? [] : compared),
+    'The intervals of these descriptive figures cover the noise, and no sampling error.',
+  ];
+};
+
+const coarseWarning = ({ kind, column: { name } }: Variable): string =>
+  kind === 'mean'
+    ? `The standard deviation of ${name} is mostly noise. Narrow its limits in the cohort, or show its median.`
+    : `Most values of ${name} lie in one bin, so its median and quartiles are rough. Narrow its limits in the cohort.`;
+
+/** Throws SpecError. */
+export const planBaseline = (spec: BaselineSpec, cohort: Cohort): CohortAnalysis<BaselineTable> => {
+  const by = spec.by === undefined ? undefined : columnNamed(cohort, spec.by, ['by']);
+  if (!by && spec.reference !== undefined) throw new SpecError(['reference'], 'A reference needs groups. Add by.');
+  const named = by ? groupsOf(by, spec.reference, MAX_GROUPS) : [{ value: 'all', label: 'all' }];
+  const { variables, omissions } = variablesOf(spec, cohort);
+  const all = variables.flatMap(({ aggregates }) => aggregates);
+  const parts = inStatements(all);
+  const optional = variables.map(({ column }) => column);
+  const sumCount = all.length + parts.length;
+  return {
+    sql: parts.map((aggregates) => groupedSql(cohort, { by, optional, aggregates })).join(';\n'),
+    weight: Math.max(1, sumCount / SUMS_PER_WEIGHT),
+    outputs: [
+      by
+        ? `the number of people for each value of ${by.name}, and all that follows for each too`
+        : 'the number of people',
+      ...variables.map(({ output }) => output),
+    ],
+    warnings: omissions,
+    precision: ({ rho, draws, people = 1000 * named.length }) => {
+      const noise = Z95 * unitNoise(rho / sumCount, draws);
+      const size = people / named.length;
+      return `counts ±${Math.ceil(noise)}, which is ±${formatRoughly((100 * noise) / size)} points in a group of ${formatRoughly(size)}`;
+    },
+    read: ({ statements }) => {
+      const read = named.map((group) => readGroup(statements, group));
+      const groups = named.map((group, i) => ({ ...group, people: read[i] ? countOf(read[i].sizeWithout()) : null }));
+      const rows = variables.map((variable) =>
+        variable.read(
+          inEach(read, ({ sums, sizeWithout }) => {
+            const own = variable.aggregates.map((aggregate) => sums[all.indexOf(aggregate)]!);
+            return { sums: own, size: sizeWithout(own[0]) };
+          }),
+        ),
+      );
+      const coarse = variables.filter((_, i) => rows[i]!.isCoarse);
+      return {
+        kind: 'baseline',
+        by: spec.by,
+        groups,
+        variables: rows.map(({ isCoarse: _isCoarse, ...row }) => row),
+        warnings: [...groupWarnings(statements, groups), ...omissions, ...coarse.map(coarseWarning)],
+        methods: methodsOf(variables, spec.by),
+      };
+    },
+  };
+};

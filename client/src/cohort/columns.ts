@@ -1,0 +1,109 @@
+/** Finds the columns that a spec names, and writes the statement that reads them by group. */
+import { ScsError } from '../errors.ts';
+import { quoteAlways, quoteLiteral } from '../sql/names.ts';
+import { pointsOf, toConstant } from '../sql/planner/algebra/value-set.ts';
+import { decimalText, isNumber } from '../sql/planner/algebra/value.ts';
+import type { PlannedRows, RowColumn } from '../sql/planner/plan-rows.ts';
+import type { CohortGroup } from './model.ts';
+
+export type Cohort = Pick<PlannedRows, 'source' | 'subject' | 'columns' | 'isPerPerson'>;
+export type SpecPath = readonly (string | number)[];
+
+/** `path` leads to the field of the spec that is at fault, such as ['variables', 3]. */
+export class SpecError extends ScsError {
+  readonly path: SpecPath;
+  constructor(path: SpecPath, message: string) {
+    super('Usage', message);
+    this.path = path;
+  }
+}
+
+export const columnNamed = ({ columns }: Cohort, name: string, path: SpecPath): RowColumn => {
+  const found = columns.find((column) => column.name === name);
+  if (found) return found;
+  throw new SpecError(path, `The cohort has no column ${name}. It has ${columns.map((one) => one.name).join(', ')}.`);
+};
+
+/** The column's values as a plan spells them, unless it may have more than `most`. */
+export const levelsOf = ({ values }: RowColumn, most: number): string[] | undefined =>
+  pointsOf(values, most)?.map((point) => String(toConstant(values.type, point)));
+
+export const levelSql = ({ type }: RowColumn, level: string): string =>
+  type === 'boolean' || isNumber(type) ? level : quoteLiteral(level);
+
+/** The square of half of it is the largest number of a plan. */
+const MAX_WIDTH = 2e9;
+
+/** Says why the column can't be added up or put into bins without an earlier Task. */
+export const rangeProblem = ({ name, type, values: { low, high } }: RowColumn): string | undefined => {
+  if (!isNumber(type) && type !== 'boolean')
+    return `${name} is no number. Select a number or a condition in its place.`;
+  if (!(low < high)) return `${name} can't vary in this cohort. Choose another column.`;
+  if (high - low <= MAX_WIDTH) return undefined;
+  return `${name} has no narrow range. State its limits in the cohort, as in CASE WHEN ${name} IS NOT NULL THEN least(greatest(${name}, 0), 100) END AS ${name}.`;
+};
+
+export const rangeText = ({ values }: RowColumn): string =>
+  `from ${decimalText(values.low)} to ${decimalText(values.high)}`;
+
+export const rangedColumn = (cohort: Cohort, name: string, path: SpecPath): RowColumn => {
+  const column = columnNamed(cohort, name, path);
+  const problem = rangeProblem(column);
+  if (problem) throw new SpecError(path, problem);
+  return column;
+};
+
+export type Group = Pick<CohortGroup, 'value' | 'label'>;
+
+const labelOf = ({ name, type }: RowColumn, value: string): string => {
+  if (type === 'boolean') return value === 'true' ? name : `not ${name}`;
+  return isNumber(type) ? `${name} ${value}` : value;
+};
+
+/** The reference comes first. */
+export const groupsOf = (by: RowColumn, reference: string | undefined, most: number): Group[] => {
+  const levels = levelsOf(by, most) ?? [];
+  if (levels.length < 2)
+    throw new SpecError(
+      ['by'],
+      `${by.name} must have ${most > 2 ? `2 to ${most}` : 'two'} possible values. Select a condition or a CASE in the cohort, or keep some values with IN (...).`,
+    );
+  const first = reference ?? levels[0]!;
+  if (!levels.includes(first))
+    throw new SpecError(['reference'], `${by.name} has no value ${first}. It has ${levels.join(', ')}.`);
+  return [...new Set([first, ...levels])].map((value) => ({ value, label: labelOf(by, value) }));
+};
+
+/** Only a statement that shows one row for each person has its bounds without an earlier Task. */
+const rowsSql = ({ source, subject, isPerPerson }: Cohort, read: readonly RowColumn[]): string => {
+  const rows = `(\n${source.text.trim().replace(/;$/, '')}\n) cohort`;
+  if (isPerPerson) return rows;
+  const merged = [...new Set(read)].map(
+    ({ name, type }) => `${type === 'boolean' ? 'bool_or' : 'max'}(${quoteAlways(name)}) AS ${quoteAlways(name)}`,
+  );
+  return `(SELECT ${[quoteAlways(subject), ...merged].join(', ')} FROM ${rows} GROUP BY 1) person`;
+};
+
+export const isKnownSql = ({ name }: RowColumn): string => `${quoteAlways(name)} IS NOT NULL`;
+
+interface GroupedSums {
+  readonly by: RowColumn | undefined;
+  /** A person counts only with a value in `by` and in each of these. */
+  readonly required?: readonly RowColumn[];
+  /** The other columns that the aggregates read. */
+  readonly optional?: readonly RowColumn[];
+  /** Each has one noised sum. */
+  readonly aggregates: readonly string[];
+}
+
+/** The statement shows the group, its people, and then the aggregates. */
+export const groupedSql = (cohort: Cohort, { by, required = [], optional = [], aggregates }: GroupedSums): string => {
+  const keys = by ? [by] : [];
+  const known = [...keys, ...required];
+  return [
+    `SELECT ${[...keys.map(({ name }) => quoteAlways(name)), 'count(*)', ...aggregates].join(',\n  ')}`,
+    `FROM ${rowsSql(cohort, [...known, ...optional])}`,
+    ...(known.length > 0 ? [`WHERE ${known.map(isKnownSql).join(' AND ')}`] : []),
+    ...(by ? ['GROUP BY 1'] : []),
+  ].join('\n');
+};

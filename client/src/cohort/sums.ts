@@ -1,0 +1,72 @@
+/** Writes the aggregates whose bounds are known beforehand, and reads their noised sums. */
+import { levelsOf, withoutFaintCells } from '../sql/answer/estimate/suppression.ts';
+import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
+import { centringOf } from '../sql/centring.ts';
+import { quoteAlways } from '../sql/names.ts';
+import { clippingNote } from '../sql/output/notes.ts';
+import { minusText } from '../sql/planner/algebra/declared-ranges.ts';
+import { decimalText } from '../sql/planner/algebra/value.ts';
+import type { RowColumn } from '../sql/planner/plan-rows.ts';
+import type { Group } from './columns.ts';
+import type { CohortGroup } from './model.ts';
+import type { Noised } from './noised.ts';
+
+/** A distance from the middle of the range needs half of the noise that the value would. */
+const distanceSql = ({ name, type, values }: RowColumn): string =>
+  minusText(`${quoteAlways(name)}${type === 'boolean' ? '::int' : ''}`, centringOf(values).middle);
+
+/** `least` cuts nothing here. It states the bound, which an earlier Task would otherwise seek. */
+const boundedSum = (value: string, bound: number): string => `sum(least(${value}, ${decimalText(bound)}))`;
+
+export const distancesSql = (column: RowColumn): string =>
+  boundedSum(distanceSql(column), centringOf(column.values).reach);
+
+export const squaresSql = (column: RowColumn): string => {
+  const { middleOfSquares } = centringOf(column.values);
+  const size = `abs(${distanceSql(column)})`;
+  return boundedSum(minusText(`${size} * ${size}`, middleOfSquares), middleOfSquares);
+};
+
+export const productsSql = (a: RowColumn, b: RowColumn): string =>
+  boundedSum(`(${distanceSql(a)}) * (${distanceSql(b)})`, centringOf(a.values).reach * centringOf(b.values).reach);
+
+/** The sum of the values themselves, from the people and the sum of `distancesSql`. */
+export const plainTotal = ({ values }: RowColumn, people: number, distances: number): number =>
+  distances + centringOf(values).middle * people;
+
+/** The sum of squared distances from the mean. Noise can make it negative. */
+export const scatterOf = ({ values }: RowColumn, people: number, distances: number, squares: number): number =>
+  squares + centringOf(values).middleOfSquares * people - distances ** 2 / people;
+
+/** One aggregate in one group. */
+export interface ReadSum {
+  /** A histogram has one for each bin. */
+  readonly numbers: readonly Noised[];
+  /** The boundaries of a histogram's bins, with both outer ends. */
+  readonly edges: readonly number[];
+}
+
+/** The people and the aggregates of a statement of `groupedSql`. Null for a suppressed group. */
+export const sumsIn = ({ statement, answers }: AnsweredStatement, group: Group): ReadSum[] | null => {
+  const { sums } = withoutFaintCells(answers[0]!, levelsOf(answers[0]!));
+  const cells = statement.aggregates[0]!.dimensions[0]?.cells.map(String) ?? [group.value];
+  const cell = cells.indexOf(group.value);
+  if (!sums[0]!.values[cell]) return null;
+  return statement.columns
+    .flatMap(({ measures }) => measures)
+    .map(({ measure: { statistic, sums: indices, divisor = 1 } }) => {
+      const { values, deviation } = sums[indices[0]!]!;
+      const size = values.length / cells.length;
+      const numbers = values
+        .slice(cell * size, (cell + 1) * size)
+        .map((value) => ({ value: value! / divisor, deviation: deviation / divisor }));
+      return { numbers, edges: statistic.kind === 'quantile' ? statistic.edges : [] };
+    });
+};
+
+export const groupWarnings = (statements: readonly AnsweredStatement[], groups: readonly CohortGroup[]): string[] => [
+  ...statements.flatMap(clippingNote).slice(0, 1),
+  ...groups
+    .filter(({ people }) => !people)
+    .map(({ label }) => `The group "${label}" is suppressed, because too few of its people stand out from the noise.`),
+];

@@ -1,0 +1,100 @@
+/** A baseline table or a comparison for the terminal. */
+import { countText, estimateText, pText } from '../fit/output/figures.ts';
+import { mapped } from '../fit/statistics/estimates.ts';
+import { tableLines } from '../sql/output/text.ts';
+import { formatNumber, formatRoughly } from '../sql/output/values.ts';
+import type { BaselineTable, BaselineVariable, ByGroup, Comparison, Figure, Proportion } from './model.ts';
+
+/** The first row has the headings, and the first cell of each row its label. */
+type Rows = readonly (readonly string[])[];
+
+const NONE = '-';
+const cellsOf = <Item>(groups: ByGroup<Item>, text: (item: Item) => string): string[] =>
+  groups.map((item) => (item === null ? NONE : text(item)));
+
+const marginText = ({ value, low, high }: Figure, format: (number: number) => string): string => {
+  const margin = Math.max(value - low, high - value);
+  if (margin === Infinity) return `${format(value)} (unbounded)`;
+  return margin > 0 ? `${format(value)} ±${format(margin)}` : format(value);
+};
+
+const shareText = ({ share }: Proportion): string => marginText(share, (part) => formatNumber(100 * part, 1));
+
+const summaryRows = (variable: BaselineVariable): Rows => {
+  const { name } = variable;
+  switch (variable.kind) {
+    case 'shares':
+      return variable.levels.map(({ value, groups }, _, { length }) => [
+        length === 1 && value === 'true' ? `${name}, %` : `${name} ${value}, %`,
+        ...cellsOf(groups, shareText),
+      ]);
+    case 'mean':
+      return [
+        [`${name}, mean`, ...cellsOf(variable.groups, ({ mean }) => marginText(mean, formatRoughly))],
+        ['  SD', ...cellsOf(variable.groups, ({ deviation }) => marginText(deviation, formatRoughly))],
+      ];
+    case 'median':
+      return [
+        [`${name}, median`, ...cellsOf(variable.groups, ({ median }) => marginText(median, formatRoughly))],
+        [
+          '  IQR',
+          ...cellsOf(variable.groups, (one) =>
+            [one.lowerQuartile, one.upperQuartile].map(({ value }) => formatRoughly(value)).join(' to '),
+          ),
+        ],
+      ];
+  }
+};
+
+/** `shown` decides the rows and columns, so that a table without noise gets the same. */
+const baselineRows = ({ groups, variables }: BaselineTable, shown: BaselineTable): Rows => {
+  const compared = shown.variables.some(({ differences }) => differences.some(Boolean)) ? groups.slice(1) : [];
+  const sizes = groups.map(({ people }) => people);
+  return [
+    [
+      '',
+      ...groups.map(({ label }) => label),
+      ...compared.map(({ label }) => (groups.length > 2 ? `SMD ${label}` : 'SMD')),
+    ],
+    ['people', ...cellsOf(sizes, countText)],
+    ...variables.flatMap((variable, i) => {
+      const [first = [], ...others] = summaryRows(variable);
+      const differences = cellsOf(variable.differences.slice(1), (one) =>
+        marginText(one, (size) => formatNumber(size, 2)),
+      );
+      const missing = shown.variables[i]!.hasMissing
+        ? [['  missing, %', ...cellsOf(variable.missing ?? [], shareText)]]
+        : [];
+      return [[...first, ...differences], ...others, ...missing];
+    }),
+  ];
+};
+
+const comparisonRows = ({ measure, outcome, unit, groups, difference, ratio, pValue }: Comparison): Rows => {
+  const scale = measure === 'risk' ? 100 : 1;
+  const text = (figure: Figure | null): string => (figure ? estimateText(mapped(figure, (one) => scale * one)) : NONE);
+  return [
+    [
+      [`${measure} of ${outcome}`, measure === 'risk' ? '%' : unit].filter(Boolean).join(', '),
+      'estimate (95 %)',
+      'people',
+    ],
+    ...groups.map(({ label, people, estimate }) => [label, text(estimate), people ? countText(people) : NONE]),
+    ['difference', text(difference)],
+    ['ratio', ratio ? estimateText(ratio, true) : NONE],
+    ['p', pValue === null ? NONE : pText(pValue)],
+  ];
+};
+
+const columnsOf = (rows: Rows) =>
+  rows[0]!.map((_, i) => ({ cells: rows.map((row) => row[i] ?? ''), alignRight: i > 0 }));
+
+/** The lines of the table, without its warnings. A rehearsal has the `exact` result beside it. */
+export const cohortText = (result: BaselineTable | Comparison, exact?: BaselineTable | Comparison): string[] => {
+  const rowsOf = (one: BaselineTable | Comparison): Rows =>
+    one.kind === 'comparison' ? comparisonRows(one) : baselineRows(one, result.kind === 'baseline' ? result : one);
+  const rows = rowsOf(result);
+  if (!exact) return tableLines(columnsOf(rows));
+  const beside = rowsOf(exact).map((row, i) => row.with(0, i === 0 ? '| without noise' : '|'));
+  return tableLines([...columnsOf(rows), ...columnsOf(beside)]);
+};

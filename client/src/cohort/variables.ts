@@ -1,0 +1,192 @@
+/** The three kinds of variable in a baseline table: the aggregates of each, and its estimates. */
+import { mapped } from '../fit/statistics/estimates.ts';
+import { total } from '../sql/answer/clipping/histogram.ts';
+import { binWeights } from '../sql/answer/estimate/damped-bins.ts';
+import { quantileEstimate, quantileInterval } from '../sql/answer/estimate/quantile.ts';
+import { clamp } from '../sql/answer/gaussian.ts';
+import { quoteAlways } from '../sql/names.ts';
+import { decimalText } from '../sql/planner/algebra/value.ts';
+import type { RowColumn } from '../sql/planner/plan-rows.ts';
+import { coarseEdges } from '../sql/planner/split/percentile-grid.ts';
+import { isKnownSql, levelSql, rangeText } from './columns.ts';
+import {
+  differenceOfLevels,
+  differenceOfMeans,
+  differenceOfShares,
+  rankMoments,
+  standardised,
+  type Moments,
+} from './differences.ts';
+import { Histogram, sharesOf } from './histogram.ts';
+import type { BaselineVariable, ByGroup, Figure, Proportion, VariableSummary } from './model.ts';
+import { computed, countOf, figureOf, figureOfTwo, SHARES, standsOut, valuesOf, type Noised } from './noised.ts';
+import { distancesSql, plainTotal, scatterOf, squaresSql, type ReadSum } from './sums.ts';
+
+/** A variable's aggregates in one group, and the group's size by all other sums. */
+export interface VariableSums {
+  readonly sums: readonly ReadSum[];
+  readonly size: Noised;
+}
+
+export interface Variable {
+  readonly kind: VariableSummary['kind'];
+  readonly column: RowColumn;
+  readonly aggregates: readonly string[];
+  /** Says in plain words what is released. */
+  readonly output: string;
+  readonly read: (groups: ByGroup<VariableSums>) => BaselineVariable & { readonly isCoarse?: boolean };
+}
+
+export const inEach = <Item, Result>(groups: ByGroup<Item>, read: (item: Item) => Result | null): ByGroup<Result> =>
+  groups.map((item) => (item === null ? null : read(item)));
+
+const fromFirst = <Item>([first, ...others]: ByGroup<Item>, difference: (a: Item, b: Item) => Figure | null) => [
+  null,
+  ...inEach(others, (other) => (first ? difference(first, other) : null)),
+];
+
+const describedBy = ({ name, unit, values }: RowColumn, missing: ByGroup<Record<keyof Proportion, Noised>>) => ({
+  name,
+  unit,
+  hasMissing: values.nullable && missing.some((one) => one && standsOut(one.people)),
+  ...(values.nullable && {
+    missing: inEach(missing, ({ people, share }) => ({ people: countOf(people), share: figureOf(share, SHARES) })),
+  }),
+});
+
+/** A percentile is the aggregate that releases a histogram, whatever its fraction. */
+const histogramSql = (value: string): string => `percentile_disc(0.5) WITHIN GROUP (ORDER BY ${value})`;
+
+const histogramsOf = (column: RowColumn, groups: ByGroup<VariableSums>, least: number) => {
+  const all = inEach(groups, ({ sums, size }) => new Histogram(sums[0]!, size, least));
+  const missing = inEach(all, (one) => one.missing());
+  const histograms = inEach(all, (one) => (standsOut(one.ofKnown(total)) ? one : null));
+  return { described: describedBy(column, missing), histograms };
+};
+
+const orNone = ({ values }: RowColumn): string => (values.nullable ? ', and without a value' : '');
+
+/** The levels are numbered from 1, and 0 stands for NULL. */
+export const sharesVariable = (column: RowColumn, levels: readonly string[]): Variable => {
+  const cases = levels.map((level, i) => `WHEN ${levelSql(column, level)} THEN ${i + 1}`).join(' ');
+  const sharesIn = (histogram: Histogram): Noised[] => levels.map((_, i) => histogram.shareAt(i + 1));
+  return {
+    kind: 'shares',
+    column,
+    aggregates: [
+      histogramSql(`CASE ${quoteAlways(column.name)} ${cases}${column.values.nullable ? ' ELSE 0' : ''} END`),
+    ],
+    output: `${column.name}: the number of people with each of its ${levels.length} values${orNone(column)}`,
+    read: (groups) => {
+      const { described, histograms } = histogramsOf(column, groups, 1);
+      const all = levels.map((value, i) => ({ value, groups: inEach(histograms, (one) => one.proportionAt(i + 1)) }));
+      return {
+        kind: 'shares',
+        ...described,
+        levels: column.type === 'boolean' ? all.slice(1) : all,
+        differences: fromFirst(inEach(histograms, sharesIn), (a, b) =>
+          levels.length === 2 ? differenceOfShares(a[1]!, b[1]!) : differenceOfLevels(a, b),
+        ),
+      };
+    },
+  };
+};
+
+const quartilesOf = ({ values: { type, points } }: RowColumn, histogram: Histogram) => {
+  const { numbers, edges } = histogram.released;
+  const damped = histogram.damped();
+  const listed = (number: number): number => Number(points?.findLast((point) => Number(point) <= number) ?? number);
+  const at = (fraction: number): Figure => {
+    const statistic = { kind: 'quantile', fraction, edges, whole: type === 'integer' } as const;
+    const interval = quantileInterval({ statistic, counts: valuesOf(numbers), deviation: numbers[0]!.deviation }, 0);
+    const value = quantileEstimate({ statistic, counts: damped, deviation: 0 });
+    return { value: clamp(listed(value), interval), ...interval };
+  };
+  return { median: at(0.5), lowerQuartile: at(0.25), upperQuartile: at(0.75) };
+};
+
+const differenceOfRanks = (first: Histogram, second: Histogram): Figure | null => {
+  const { length } = first.inputs;
+  // Both groups get the same weights, so that damping makes no difference of its own.
+  const both = first.released.numbers.map((count, i) => computed([count, second.released.numbers[i]!], total));
+  const weights = binWeights(valuesOf(both), both[0]!.deviation);
+  const moment = (name: keyof Moments): Noised =>
+    computed([...first.inputs, ...second.inputs], (values) => {
+      const a = sharesOf(first.weighted(weights, values.slice(0, length)));
+      const b = sharesOf(second.weighted(weights, values.slice(length)));
+      return rankMoments(a, b)[name];
+    });
+  return figureOfTwo(moment('mean'), moment('variance'), standardised);
+};
+
+/** Whether most people are in one bin of many values, so that their quartiles are a guess. */
+const isCoarse = ({ values: { type, points, low, high } }: RowColumn, histogram: Histogram): boolean => {
+  const { edges } = histogram.released;
+  const bin = sharesOf(histogram.damped()).findIndex((share) => share > 0.5);
+  const narrow = type === 'integer' ? 1 : (high - low) / 1000;
+  return bin >= 0 && edges.length <= (points?.length ?? Infinity) && edges[bin + 1]! - edges[bin]! > narrow;
+};
+
+/** A number below the range stands for NULL. */
+export const medianVariable = (column: RowColumn): Variable => {
+  const { low, nullable } = column.values;
+  const name = quoteAlways(column.name);
+  const edges = coarseEdges(column.values);
+  const value = nullable ? `coalesce(${name}, ${decimalText(low - 1)})` : name;
+  return {
+    kind: 'median',
+    column,
+    aggregates: [histogramSql(`binned(${value}, ${[low, ...edges].map(decimalText).join(', ')})`)],
+    output: `${column.name}: the number of people in each of ${edges.length + 1} bands ${rangeText(column)}${orNone(column)}`,
+    read: (groups) => {
+      const { described, histograms } = histogramsOf(column, groups, low - 0.5);
+      return {
+        kind: 'median',
+        ...described,
+        groups: inEach(histograms, (one) => quartilesOf(column, one)),
+        differences: fromFirst(histograms, differenceOfRanks),
+        isCoarse: histograms.some((one) => one && isCoarse(column, one)),
+      };
+    },
+  };
+};
+
+const knownPeople = ({ sums, size }: VariableSums): Noised => sums[2]?.numbers[0] ?? size;
+
+const momentsOf = (column: RowColumn, group: VariableSums): Moments | null => {
+  const people = knownPeople(group);
+  if (!standsOut(people) || people.value < 2) return null;
+  const inputs = [people, ...group.sums.slice(0, 2).flatMap(({ numbers }) => numbers)];
+  return {
+    mean: computed(inputs, ([n, distances]) => plainTotal(column, n!, distances!) / n!),
+    variance: computed(inputs, ([n, distances, squares]) => scatterOf(column, n!, distances!, squares!) / (n! - 1)),
+  };
+};
+
+export const meanVariable = (column: RowColumn): Variable => {
+  const { low, high, nullable } = column.values;
+  const sums = [distancesSql(column), squaresSql(column)];
+  return {
+    kind: 'mean',
+    column,
+    aggregates: nullable ? [...sums, 'count(*)'].map((sum) => `${sum} FILTER (WHERE ${isKnownSql(column)})`) : sums,
+    output: `${column.name}: the number of its values ${rangeText(column)}, their sum and the sum of their squares`,
+    read: (groups) => {
+      const moments = inEach(groups, (group) => momentsOf(column, group));
+      const missing = inEach(groups, (group) => ({
+        people: computed([group.size, knownPeople(group)], ([all, known]) => all! - known!),
+        share: computed([group.size, knownPeople(group)], ([all, known]) => 1 - known! / all!),
+      }));
+      return {
+        kind: 'mean',
+        ...describedBy(column, missing),
+        groups: inEach(moments, ({ mean, variance }) => ({
+          mean: figureOf(mean, { low, high }),
+          deviation: mapped(figureOf(variance, { low: 0, high: (high - low) ** 2 / 2 }), Math.sqrt),
+        })),
+        differences: fromFirst(moments, differenceOfMeans),
+        isCoarse: moments.some((one) => one && one.variance.value < 2 * one.variance.deviation),
+      };
+    },
+  };
+};
