@@ -7,8 +7,9 @@ import { floatingPlaces, patternParts, prefixOf } from '@scs/protocol/sql';
 import type { Job } from './execution-context.ts';
 import type { ScanColumn, TextStep, TextView } from './kernel/columns.ts';
 import type { Program } from './kernel/program.ts';
-import { mostBatches, type RunCapacity } from './scan/capacity.ts';
+import { mostBatches, ROW_GROUP, type RunCapacity } from './scan/capacity.ts';
 import { MAX_SEARCHED, RANKED_BYTES } from './scan/column-sql.ts';
+import { directScanNs } from './scan/direct/cost.ts';
 import type { RangeSizes } from './scan/files.ts';
 import { scannedColumns } from './scan/reader.ts';
 
@@ -56,7 +57,7 @@ const VIEW_NS: Readonly<Record<TextView['kind'], number>> = {
   like: 1_500,
   identity: 4_500,
   identityEnd: 0,
-  /** release-time.ts adds the time of each byte, for keys that are texts. */
+  /** scan/text-cost.ts adds the time of each byte, for keys that are texts. */
   digest: 20,
   hash: 2_000,
   fingerprint: 2_500,
@@ -67,9 +68,6 @@ const VIEW_NS: Readonly<Record<TextView['kind'], number>> = {
 const FLOATING_PLACE_NS = 1_000;
 /** To compare two texts, and for each of their bytes. */
 const COMPARISON_NS = { once: 60, byte: 0.5 };
-
-/** DuckDB skips whole row groups of so many records, so a batch reads up to two more. */
-const ROW_GROUP = 122_880;
 
 const sumOf = (numbers: Iterable<number>): number => [...numbers].reduce((sum, number) => sum + number, 0);
 
@@ -101,7 +99,7 @@ const listedIn = (column: ScanColumn): number => {
   return 'texts' in of ? of.texts.length : 0;
 };
 
-const scanNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
+const engineScanNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
   const columns = scannedColumns(program);
   const publicTexts = sumOf(program.publicColumns.values().map(({ region }) => region.length));
   const comparisons = Math.log2(capacity.recordsPerPerson * (1 + columns.length) * (1 + publicTexts));
@@ -114,6 +112,7 @@ const scanNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity
   const batches = mostBatches(records, capacity);
   const eachBatch =
     NS.query * tables.length + sumOf(columns.map((column) => NS.column + NS.listedText * listedIn(column)));
+  // DuckDB skips whole row groups, so a batch reads up to two more.
   const readAgain = Math.min(records, 2 * ROW_GROUP) * sumOf(columns.map(({ kind }) => COLUMN_NS[kind]));
   const splitting = batches === 1 ? 0 : records * NS.record + batches * readAgain;
   return (
@@ -157,8 +156,10 @@ export const worstCaseMs = (
         .workspaces(records)
         .map((bytes) => NS.routine + NS.wipedByte * bytes + NS.uncachedByte * Math.max(0, bytes - CACHE_BYTES)),
     );
-  const memoryNs =
-    NS.freshByte * Math.max(...program.workspaces(capacity.recordsPerPerson)) + NS.regionByte * program.regionBytes;
+  const scanNs = capacity.isDirect ? directScanNs : engineScanNs;
+  // A direct run touches its memory before the padded time begins.
+  const freshBytes = capacity.isDirect ? 0 : Math.max(0, ...program.workspaces(capacity.recordsPerPerson));
+  const memoryNs = NS.freshByte * freshBytes + NS.regionByte * program.regionBytes;
   return (
     (scanNs(program, sizes, capacity) + boundOverPeople(personNs, sizes, capacity.recordsPerPerson) + memoryNs) / 1e6
   );

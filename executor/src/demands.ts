@@ -1,6 +1,7 @@
 /**
  * The time and the memory that a plan needs for a range of some size (rule B4). A Vault asks before
- * it reserves budget, so a refusal is free. Nothing here reads a file.
+ * it reserves budget, so a refusal is free. Nothing here reads a file. It assumes that DuckDB
+ * decodes, as it does in an older slice.
  */
 import type { Plan } from '@scs/protocol/plan';
 import { worstCaseMs } from './cost.ts';

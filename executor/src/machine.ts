@@ -36,19 +36,17 @@ const cpuMs = (): number => {
   return (user + system) / 1_000;
 };
 
-const probeMs = async (database: LockedDatabase): Promise<number> => {
+const probeMs = async (database: LockedDatabase, maxLoad: number): Promise<number> => {
   const began = performance.now();
   const cpuBegan = cpuMs();
   await database.rows(PROBE);
-  return Math.min(performance.now() - began, MAX_LOAD * (cpuMs() - cpuBegan));
+  return Math.min(performance.now() - began, maxLoad * (cpuMs() - cpuBegan));
 };
 
-export const thisMachine: Machine = {
-  now: () => performance.now(),
-  cpuMs,
-  slowness: async (database) => {
-    let leastMs = Infinity;
-    for (let run = 0; run < PROBES; run++) leastMs = Math.min(leastMs, await probeMs(database));
-    return Math.min(SLOWEST, Math.max(FASTEST, leastMs / PROBE_MS));
-  },
+export const slownessOf = async (database: LockedDatabase, maxLoad = MAX_LOAD): Promise<number> => {
+  let leastMs = Infinity;
+  for (let run = 0; run < PROBES; run++) leastMs = Math.min(leastMs, await probeMs(database, maxLoad));
+  return Math.min(SLOWEST, Math.max(FASTEST, leastMs / PROBE_MS));
 };
+
+export const thisMachine: Machine = { now: () => performance.now(), cpuMs, slowness: slownessOf };

@@ -4,40 +4,18 @@
  */
 import { paddedCount } from '@scs/protocol/core';
 import { programMs, type Plan } from '@scs/protocol/plan';
-import { sourcesOf } from './column-checks.ts';
 import { worstCaseMs } from './cost.ts';
-import type { ExecutionContext, PlanInputs } from './execution-context.ts';
+import type { PlanInputs } from './execution-context.ts';
 import type { Machine } from './machine.ts';
 import type { Prepared } from './prepare.ts';
+import { touchPages } from './run-memory.ts';
 import { paddedSizes } from './scan/capacity.ts';
-import { segmentPaths } from './scan/files.ts';
+import { textsNs } from './scan/text-cost.ts';
 
 /** Opening the files and finding the eligible subjects, in a process that has not done so yet. */
 const OPENING_MS = 30;
 /** The time of one value of a hashed attribute, and the step to which their number is padded. */
 const [HASH_MS, HASH_STEP] = [0.012, 2_048];
-
-/** The time to read or digest a byte, and the bytes that count for a record at least. */
-const BYTE_MS = 4e-6;
-const LEAST_BYTES = 128;
-
-/**
- * A plan cuts each text and digests each key, but reads all of it. Up to an average that few tables
- * reach, no length changes this time. Beyond it, the time doubles when the bytes of all records
- * together do.
- */
-const readingTextsMs = async ({ database, plan, files, columns: types }: ExecutionContext, records: number) => {
-  const columns = sourcesOf(plan).flatMap(({ derivation: { kind, from } }) =>
-    kind === 'text' || (kind === 'key' && types.get(from) !== 'BIGINT') ? [from] : [],
-  );
-  if (columns.length === 0) return 0;
-  const sql = `SELECT CAST(coalesce(sum(total_uncompressed_size), 0) AS VARCHAR) FROM parquet_metadata($1)
-    WHERE list_contains($2, path_in_schema)`;
-  const parameters = [segmentPaths(files), columns];
-  const [[bytes] = ['0']] = await database.rows({ sql, parameters });
-  const least = LEAST_BYTES * records * columns.length;
-  return BYTE_MS * least * 2 ** Math.max(0, Math.ceil(Math.log2(Number(bytes) / least)));
-};
 
 /** A module's limits allow for slow machines already. */
 const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
@@ -77,13 +55,15 @@ export interface Hold extends Disposable {
 
 /** Call it before any record is read. `onOverrun` is called once at most. */
 export const beginHold = async (
-  { execution, job, capacity }: Prepared<unknown>,
+  { execution, job, capacity, run }: Prepared<unknown>,
   machine: Machine,
   onOverrun?: OnOverrun,
 ): Promise<Hold> => {
   const { database, plan, files, timeoutMs } = execution;
   const sizes = paddedSizes(execution.sizes);
-  const referenceMs = OPENING_MS + worstCaseMs(job, sizes, capacity) + (await readingTextsMs(execution, sizes.records));
+  const referenceMs = OPENING_MS + worstCaseMs(job, sizes, capacity) + textsNs(job.program, execution, capacity) / 1e6;
+  // Only a task's first range needs fresh pages, so the others should not be padded for them.
+  if (capacity.isDirect) touchPages(run.batch.memory);
   const slowness = await machine.slowness(database);
   const publicMs = slowness * referenceMs + moduleMs(plan, files);
   const began = machine.now();

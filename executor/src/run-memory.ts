@@ -38,3 +38,11 @@ export const returnMemory = (memory: Memory): void => {
   uncollectedBytes += spare?.buffer.byteLength ?? 0;
   spare = memory;
 };
+
+const SYSTEM_PAGE_BYTES = 4_096;
+
+/** Has the system provide all pages now, and changes no byte. Their number is public. */
+export const touchPages = (memory: ArrayBuffer): void => {
+  const bytes = new Uint8Array(memory);
+  for (let at = 0; at < bytes.length; at += SYSTEM_PAGE_BYTES) Atomics.or(bytes, at, 0);
+};

@@ -37,6 +37,7 @@ import { sqlYear } from './sql/year/benchmark.ts';
 import { sums } from './sums/benchmark.ts';
 import { noise } from './sums/noise.ts';
 import { timing } from './timing/benchmark.ts';
+import { decoding } from './timing/decoding.ts';
 import { training } from './training/benchmark.ts';
 import { trial } from './trial.ts';
 import { delivery, vault } from './vault/benchmark.ts';
@@ -56,6 +57,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   privacy      samplers beside OpenDP's; a million random steps of the budget ledger; 10,000 races of a revocation with a release;
                whole tasks on data sets that differ in one person
   timing       whether a clock tells neighbouring data apart under hostile statements; how long the recipes are held
+  decoding     the share of its padding that a scan uses, on the values that take longest
   vault        reservations, queries, import, 1 M to 10 M records, beside bare DuckDB
   sources      a million rows from PostgreSQL into a Vault, beside DuckDB's bare copy
   pods         one slice as one, two and eight pods: the wait, the CPU time and the bytes
@@ -70,7 +72,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-breakdowns whether the top three departments of each age are found or called uncertain
   sql-keys     how many of the ten commonest values of a free text are found
   sql-year     the useful answers that a year's budget gives, beside a tenth for each question
-  sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB
+  sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB and SmartNoise SQL
   key-join     10 M order lines and orders, joined within a Vault, beside bare DuckDB
   tpch         the error and time of TPC-H's queries over three Vaults, beside DuckDB
   sql-wait     the command sql from Enter to the answer, beside its Task (starts a new cluster)
@@ -136,6 +138,7 @@ const main = async (): Promise<void> => {
     'wide-group': () => wideGroup(values.quick ? 12 : 100),
     privacy: () => privacy(values.quick),
     timing: () => timing(values.quick),
+    decoding: () => (values.quick ? decoding(2 ** 16, 1) : decoding(2 ** 21, 3)),
     vault: () =>
       vault(values.quick, counts('--records', values.records ?? (values.quick ? '100000' : '1000000,10000000'), 9)),
     sources: () => sources(values.quick ? 100_000 : 1_000_000),

@@ -18,11 +18,12 @@ import { rhoOfEpsilon } from '@scs/protocol/core';
 import type { Plan } from '@scs/protocol/plan';
 import { isJoin } from '@scs/protocol/sql';
 import { say } from '../../../scripts/host/progress.ts';
-import { withDuckDb } from '../../demo/data.ts';
+import { run as runCommand } from '../../../scripts/host/run.ts';
 import { recipes } from '../../sql/recipes.ts';
 import { mebibytes, median, milliseconds, times } from '../figures.ts';
 import { processorMs } from '../machine.ts';
-import type { BenchReport } from '../report.ts';
+import { installPythonPackages } from '../python.ts';
+import type { BenchReport, BenchTable } from '../report.ts';
 import { createPurchaseView, purchases, type Purchases } from './data.ts';
 import { GROUPINGS, groupingSql } from './groupings.ts';
 
@@ -107,7 +108,7 @@ const rangesOf = async ({ snapshot, records, households }: Purchases, folder: st
   for (let first = 1; first <= households; first += width) {
     const rows = `FROM '${snapshot}' WHERE subject BETWEEN ${first} AND ${first + width - 1}`;
     const segment = join(folder, `segment-${first}.parquet`);
-    await withDuckDb((db) => db.run(`COPY (${rows}) TO '${segment}' (FORMAT parquet, COMPRESSION zstd)`));
+    await writeQuery(segment, rows);
     const eligible = join(folder, `eligible-${first}.parquet`);
     await writeQuery(eligible, `SELECT DISTINCT subject ${rows} ORDER BY 1`);
     ranges.push({ snapshot: segment, eligible });
@@ -157,6 +158,19 @@ const rowOf = ({ label, executor, grouped, plain }: Timing): string[] => [
   times(executor, plain),
 ];
 
+/** SmartNoise SQL is given its bounds, drops the other purchases early, and hides no timing. */
+const besideSmartNoise = async ({ label, executor }: Timing, data: Purchases, runs: number): Promise<BenchTable> => {
+  const pythonPath = await installPythonPackages('smartnoise-sql==1.0.10', 'duckdb==1.5.5');
+  const env = { ...process.env, PYTHONPATH: pythonPath, OPENBLAS_NUM_THREADS: '1' };
+  const script = join(import.meta.dirname, 'peer-speed.py');
+  const output = await runCommand('python3', [script, data.snapshot, String(runs)], { env, timeoutMs: 600_000 });
+  const peer = median(JSON.parse(output) as number[]);
+  return {
+    head: ['question', 'executor', 'SmartNoise SQL on DuckDB', 'times SmartNoise'],
+    rows: [[label, milliseconds(executor), milliseconds(peer), times(executor, peer)]],
+  };
+};
+
 export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Promise<BenchReport> => {
   if (recipes().length !== GROUPINGS.length) throw new Error('Each recipe needs a baseline in groupings.ts.');
   if (questions?.some((question) => question > GROUPINGS.length))
@@ -167,10 +181,12 @@ export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Prom
   const plans = await recipePlans(data.catalogue);
   compileAsASliceDoes();
   const timings: Timing[] = [];
+  const peers: BenchTable[] = [];
   for (const question of questions ?? GROUPINGS.map((_, i) => i + 1)) {
     const timing = await measure(question, plans[question - 1]!, runs, data, ranges);
     say(`    ${timing.label}: ${milliseconds(timing.executor)}, ${times(timing.executor, timing.grouped)}`);
     timings.push(timing);
+    if (question === 1) peers.push(await besideSmartNoise(timing, data, runs));
   }
   const total = (way: Exclude<keyof Timing, 'label'>): number => timings.reduce((sum, timing) => sum + timing[way], 0);
   const all = { label: 'all together', executor: total('executor'), grouped: total('grouped'), plain: total('plain') };
@@ -188,6 +204,7 @@ export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Prom
         head: ['question', 'executor', 'bare grouping', 'times the grouping', 'plain statement', 'times the statement'],
         rows: [...timings, all].map(rowOf),
       },
+      ...peers,
     ],
   };
 };

@@ -7,7 +7,8 @@ const FILE = { schema: 2, rows: 3, rowGroups: 4 };
 const ELEMENT = { type: 1, repetition: 3, name: 4, convertedType: 6, logicalType: 10 };
 const ROW_GROUP = { chunks: 1, rows: 3 };
 const CHUNK_METADATA = 3;
-const CHUNK = { codec: 4, plainBytes: 6, bytes: 7, dataOffset: 9, dictionaryOffset: 11 };
+const CHUNK = { codec: 4, plainBytes: 6, bytes: 7, dataOffset: 9, dictionaryOffset: 11, statistics: 12 };
+const NULL_COUNT = 3;
 const PHYSICAL = { int32: 1, int64: 2, bytes: 6, fixedBytes: 7 };
 const CONVERTED = { utf8: 0, date: 6, int32: 17, int64: 18 };
 const LOGICAL_UUID = 14;
@@ -26,6 +27,8 @@ export interface Chunk {
   readonly type: StoredType | undefined;
   readonly isNullable: boolean;
   readonly rows: number;
+  /** The rows that are not NULL, or all rows if the file does not say. */
+  readonly present: number;
   readonly codec: number;
   readonly offset: number;
   readonly bytes: number;
@@ -99,7 +102,10 @@ export const readFooter = (path: string): Footer => {
       const bytes = chunk.number(CHUNK.bytes);
       check(offset + bytes <= end, 'a column lies outside of the file');
       const codec = chunk.number(CHUNK.codec);
-      return [name, { path, type, isNullable, rows, codec, offset, bytes, plainBytes: chunk.number(CHUNK.plainBytes) }];
+      const statistics = chunk.has(CHUNK.statistics) ? chunk.struct(CHUNK.statistics) : undefined;
+      const present = rows - (statistics?.has(NULL_COUNT) ? statistics.number(NULL_COUNT) : 0);
+      const plainBytes = chunk.number(CHUNK.plainBytes);
+      return [name, { path, type, isNullable, rows, present, codec, offset, bytes, plainBytes }];
     });
     return { rows, chunks: new Map(chunks) };
   });

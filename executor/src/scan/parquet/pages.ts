@@ -34,6 +34,17 @@ const DECODERS: Readonly<Record<StoredType, Readonly<Record<number, Decode>>>> =
 export const isReadable = ({ codec, rows }: Chunk): boolean =>
   rows <= MAX_ROWS && (codec === CODEC.none || (codec === CODEC.zstd && 'zstdDecompressSync' in zlib));
 
+/** DuckDB's headers have about 25 bytes. */
+const MAX_HEADER_BYTES = 1_024;
+
+/** The size of a chunk's dictionary, or else of all its values. It reads none of them. */
+export const storedValuesOf = (chunk: Chunk): { readonly count: number; readonly bytes: number } => {
+  const header = new Struct(readAt(chunk.path, chunk.offset, new Uint8Array(Math.min(chunk.bytes, MAX_HEADER_BYTES))));
+  return header.has(HEADER.dictionary)
+    ? { count: header.struct(HEADER.dictionary).number(CONTENT.count), bytes: header.number(HEADER.plainBytes) }
+    : { count: chunk.present, bytes: chunk.plainBytes };
+};
+
 export interface Values {
   readonly count: number;
   /** Two numbers for each value, as encodings.ts describes them. */

@@ -89,12 +89,18 @@ export const snapshotOfRows = (catalogue: Catalogue, records: readonly TestRecor
     catalogue.canonicalAttributes.filter(({ type }) => type === wanted).map(({ name }) => name);
   const ofTables = records.some((record) => TABLE_COLUMN in record) ? [TABLE_COLUMN] : [];
   const columns = ['subject', ...ofTables, ...catalogue.canonicalAttributes.map(({ name }) => name)];
-  const rows = records.map((record) => Object.fromEntries(columns.map((name) => [name, record[name]?.toString()])));
+  // A Vault numbers its subjects, and only such files are read directly.
+  const subjects = [...new Set(records.flatMap(({ subject }) => subject?.toString() ?? []))].toSorted();
+  const numbers = new Map<string | undefined, string>(subjects.map((subject, i) => [subject, String(i)]));
+  const rows = records.map((record) => ({
+    ...Object.fromEntries(columns.map((name) => [name, record[name]?.toString()])),
+    subject: numbers.get(record['subject']?.toString()),
+  }));
   return openSnapshot(catalogue, (folder) =>
     writeParquet(join(folder, 'snapshot.parquet'), {
       columns,
       dates: named('date'),
-      integers: ['integer', 'decimal', 'boolean', 'timestamp'].flatMap(named),
+      integers: ['subject', ...['integer', 'decimal', 'boolean', 'timestamp'].flatMap(named)],
       identifiers: named('identifier'),
       rows,
     }),

@@ -1,0 +1,61 @@
+/**
+ * The longest that the direct reader takes on the reference machine, in nanoseconds (rule B4).
+ * The benchmark `decoding` checks each weight. text-cost.ts adds the time of the texts' bytes.
+ */
+import type { ScanColumn } from '../../kernel/columns.ts';
+import type { Program } from '../../kernel/program.ts';
+import { mostBatches, mostReadings, type RunCapacity } from '../capacity.ts';
+import type { RangeSizes } from '../files.ts';
+import { scannedColumns } from '../reader.ts';
+
+const NS = {
+  /** To find a record's person, and to list the record. */
+  record: 30,
+  /** For each record and each of several tables. */
+  table: 4,
+  /** To read and index an eligible subject. */
+  subject: 40,
+  /** To pass a NULL in a column of another table. */
+  otherColumn: 2,
+  /** For each record and each list of its column. */
+  list: 4,
+  /** Once for each column, and for each listed text. */
+  column: 2e6,
+  listedText: 2_500,
+};
+const VALUE_NS = { integer: 25, day: 20, identifier: 40, hashGroup: Infinity, listed: 15, text: 25, key: 25 };
+
+const sumOf = <T>(items: readonly T[], nsOf: (item: T) => number): number =>
+  items.reduce((sum, item) => sum + nsOf(item), 0);
+
+/** The lists of one column share its reading. Any other column is read for itself. */
+export const readingsOf = (columns: readonly ScanColumn[]): readonly ScanColumn[] => [
+  ...new Map(columns.map((one) => [one.kind === 'listed' ? `${one.table} ${one.from}` : one, one])).values(),
+];
+
+export const directScanNs = (program: Program, { records, subjects }: RangeSizes, capacity: RunCapacity): number => {
+  const { tables } = program;
+  const columns = scannedColumns(program);
+  const readings = readingsOf(columns);
+  // Tables can share a row group. Each then reads its columns in the rows of the others too.
+  const recordNs = tables.map((_, table) => {
+    const own = columns.filter((column) => column.table === table);
+    const stored = new Set(own.map(({ from }) => from));
+    return (
+      sumOf(readings, ({ from, kind }) => (stored.has(from) ? VALUE_NS[kind] : NS.otherColumn)) +
+      sumOf(own, ({ kind }) => (kind === 'listed' ? NS.list : 0))
+    );
+  });
+  const ownerNs = NS.record + (tables.length === 1 ? 0 : VALUE_NS.listed + NS.table * tables.length);
+  const batches = mostBatches(records, capacity);
+  // With several batches, a first pass counts each person's records.
+  const passes = batches === 1 ? 1 : batches + 1;
+  return (
+    records * (passes * ownerNs + mostReadings(program, records, capacity) * Math.max(...recordNs)) +
+    subjects * NS.subject +
+    sumOf(
+      columns,
+      (column) => batches * NS.column + (column.kind === 'listed' ? NS.listedText * column.texts.length : 0),
+    )
+  );
+};

@@ -1,0 +1,52 @@
+/**
+ * The time to read the stored texts of a range, on the reference machine (rule B4). A text can have
+ * thousands of bytes, and few do. So each kind of text has an allowance, within which no value
+ * changes this time. Beyond it, the time doubles when the texts of all records together do.
+ */
+import type { ExecutionContext } from '../execution-context.ts';
+import type { ScanColumn } from '../kernel/columns.ts';
+import type { Program } from '../kernel/program.ts';
+import { mostReadings, paddedSizes, type RunCapacity } from './capacity.ts';
+import { readingsOf } from './direct/cost.ts';
+import type { Chunk } from './parquet/footer.ts';
+import { storedValuesOf } from './parquet/pages.ts';
+import { scannedColumns } from './reader.ts';
+
+/** To read or digest a byte, to begin a key's digest, and to search a text in a list. */
+const NS = { byte: 4, digest: 450, search: 80 };
+/** The allowance for a free text or a key. */
+const BYTES_PER_RECORD = 128;
+/** The allowance for a column with a list. It covers 5,000 values of 24 bytes in each row group. */
+const LISTED_NS = { perRecord: 8, least: 10e6 };
+
+const doubledUpTo = (allowance: number, needed: number): number =>
+  allowance * 2 ** Math.max(0, Math.ceil(Math.log2(needed / allowance)));
+
+const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
+
+/** A record belongs to one table, so it has only that table's columns. */
+const mostOfOneTable = (columns: readonly ScanColumn[]): number =>
+  Math.max(0, ...Array.from(Map.groupBy(columns, ({ table }) => table).values(), ({ length }) => length));
+
+export const textsNs = (program: Program, execution: ExecutionContext, capacity: RunCapacity): number => {
+  const { footers, columns: types } = execution;
+  const { records } = paddedSizes(execution.sizes);
+  const rowGroups = footers.segments.flatMap((segment) => segment.rowGroups);
+  const chunksOf = ({ from }: ScanColumn): Chunk[] => rowGroups.flatMap(({ chunks }) => chunks.get(from) ?? []);
+  const columns = scannedColumns(program).filter(({ kind, from }) => kind === 'text' || types.get(from) !== 'BIGINT');
+
+  const listedNs = readingsOf(columns.filter(({ kind }) => kind === 'listed')).map((column) => {
+    const stored = chunksOf(column).map(storedValuesOf);
+    const ns = sumOf(stored.map(({ count, bytes }) => NS.search * count + NS.byte * bytes));
+    return doubledUpTo(Math.max(LISTED_NS.least, LISTED_NS.perRecord * records), ns);
+  });
+
+  const free = [
+    ...new Map(columns.filter((one) => 'view' in one).map((one) => [`${one.table} ${one.from}`, one])).values(),
+  ];
+  const bytes = sumOf(free.flatMap(chunksOf).map(({ plainBytes }) => plainBytes));
+  const bytesNs =
+    free.length === 0 ? 0 : NS.byte * doubledUpTo(BYTES_PER_RECORD * records * mostOfOneTable(free), bytes);
+  const digestsNs = NS.digest * records * mostOfOneTable(free.filter(({ kind }) => kind === 'key'));
+  return (capacity.isDirect ? mostReadings(program, records, capacity) : 1) * (sumOf(listedNs) + bytesNs + digestsNs);
+};

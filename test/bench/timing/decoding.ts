@@ -1,0 +1,142 @@
+/**
+ * The share of its padding that a scan uses, on the values that take longest to decode. The
+ * program has no routine, so no allowance for the kernel hides a weight that is too low.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
+import type { PlanInputs } from '@scs/executor';
+import type { Decoding } from '@scs/executor/internal/kernel/columns.ts';
+import { Program } from '@scs/executor/internal/kernel/program.ts';
+import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
+import { EXECUTOR_V8_FLAGS, slownessOf, thisMachine } from '@scs/executor/internal/machine.ts';
+import { prepare } from '@scs/executor/internal/prepare.ts';
+import { beginHold } from '@scs/executor/internal/release-time.ts';
+import { aComputePlan } from '@scs/executor/testing/compute-plans.ts';
+import { temporaryFolder, writeQuery } from '@scs/executor/testing/parquet.ts';
+import { subjectsParquet } from '@scs/proto';
+import { say } from '../../../scripts/host/progress.ts';
+import { digits, median } from '../figures.ts';
+import { processorMs } from '../machine.ts';
+import type { BenchReport } from '../report.ts';
+
+const LIMITS = { memoryBytes: 2 ** 29, threads: 1, timeoutMs: 600_000 };
+const PLAN = aComputePlan({
+  program: { kind: 'features', features: [] },
+  output: { kind: 'features', name: 'none', names: [], expiresSeconds: 1 },
+});
+/** A file has its column so many times, so that this column's weight decides the share. */
+const COPIES = 4;
+
+interface Case {
+  /** The SQL of row `i`. */
+  readonly value?: string;
+  readonly decodings?: readonly Decoding[];
+  /** Without it, each person has 100 records. */
+  readonly recordsEach?: number;
+  /** The share of the people who are eligible. Without it, all are. */
+  readonly eligible?: number;
+  /** A slow case has only this share of the records. */
+  readonly size?: number;
+}
+
+const hex = (length: number): string => `left(repeat(md5(i::VARCHAR), ${Math.ceil(length / 32)}), ${length})`;
+const INTEGER: readonly Decoding[] = [{ kind: 'integer' }];
+const LIST: readonly Decoding[] = [{ kind: 'listed', texts: Array.from({ length: 4_000 }, (_, i) => String(i)) }];
+const KEY: readonly Decoding[] = [{ kind: 'key', steps: [], view: { kind: 'digest' } }];
+
+const CASES: Readonly<Record<string, Case>> = {
+  'people of 100 records': {},
+  'people of one record': { recordsEach: 1 },
+  'people of one record, a tenth eligible': { recordsEach: 1, eligible: 0.1 },
+  'people of one record, few eligible': { recordsEach: 1, eligible: 0.001 },
+  'integers of 63 bits, some NULL': {
+    value: 'if(hash(i, 1) % 9 = 0, NULL, hash(i % 30000) >> 1)::BIGINT',
+    decodings: INTEGER,
+  },
+  'integers in a full dictionary': { value: '(hash(hash(i) % 24000) >> 9)::BIGINT', decodings: INTEGER },
+  'integers in runs of four': { value: 'if(i // 4 % 2 = 0, NULL, hash(i // 4) % 9999)::BIGINT', decodings: INTEGER },
+  'days that all differ': { value: "DATE '1900-01-01' + (hash(i) % 99999)::INTEGER", decodings: [{ kind: 'day' }] },
+  'days in runs of four': {
+    value: "DATE '1900-01-01' + if(i // 4 % 2 = 0, NULL, hash(i // 4) % 9999)::INTEGER",
+    decodings: [{ kind: 'day' }],
+  },
+  'listed texts in runs of four': { value: 'if(i // 4 % 2 = 0, NULL, hash(i // 4) % 8000)::VARCHAR', decodings: LIST },
+  identifiers: { value: 'md5(i::VARCHAR)::UUID', decodings: [{ kind: 'identifier', word: 1 }], size: 1 / 2 },
+  'short texts without a dictionary, most listed': {
+    value: `if(hash(i, 1) % 3 = 0, ${hex(4)}, (hash(i) % if(hash(i, 2) % 2 = 0, 100, 1500))::VARCHAR)`,
+    decodings: LIST,
+  },
+  'unlisted texts of 63 bytes': { value: hex(63), decodings: LIST, size: 1 / 4 },
+  'ten lists of one column': {
+    value: '(hash(i) % 20)::VARCHAR',
+    decodings: Array.from({ length: 10 }, (_, i) => ({ kind: 'listed', texts: [String(i)] })),
+    size: 1 / 2,
+  },
+  'keys of 13 bytes': { value: hex(13), decodings: KEY, size: 1 / 16 },
+  'keys of 127 bytes': { value: hex(127), decodings: KEY, size: 1 / 16 },
+  'keys of 1,020 bytes': { value: hex(1_020), decodings: KEY, size: 1 / 64 },
+};
+
+const NAMES = Array.from({ length: COPIES }, (_, i) => `c${i}`);
+
+const write = async (
+  folder: string,
+  records: number,
+  { value = '0', recordsEach = 100, eligible = 1 }: Case,
+): Promise<PlanInputs> => {
+  const rows = `SELECT i // ${recordsEach} AS subject, ${NAMES.map((name) => `value AS ${name}`).join()}
+    FROM (SELECT i, ${value} AS value FROM range(${records}) t(i))`;
+  const subjects = Uint32Array.from({ length: records / recordsEach }, (_, i) => i);
+  const list = join(folder, 'eligible.parquet');
+  writeFileSync(list, subjectsParquet(subjects.filter(() => Math.random() < eligible)));
+  return { snapshot: await writeQuery(join(folder, 'segment.parquet'), rows), eligible: list };
+};
+
+/** The padding is that of the reference machine. */
+const measure = async (files: PlanInputs, { decodings = [] }: Case) => {
+  const program = new Program([PLAN.domain]);
+  for (const from of NAMES) for (const decoding of decodings) program.placeOf({ ...decoding, from, table: 0 });
+  using database = await (await StartedDatabase.start()).lock([files.snapshot, files.eligible], LIMITS);
+  const job = { program, collect: () => ({ result: () => undefined }) };
+  const prepared = await prepare({ ...LIMITS, database, plan: PLAN, files }, () => job);
+  if (!prepared.ok) throw new Error(prepared.fault.message);
+  using ready = prepared.value;
+  // The work is measured in CPU time, so other load must not lengthen the padding either.
+  const slowness = await slownessOf(database, 1);
+  using hold = await beginHold(ready, { now: thisMachine.now, slowness: () => Promise.resolve(1) });
+  const began = processorMs();
+  await ready.finish();
+  return { workMs: processorMs() - began, paddingMs: hold.publicMs, slowness };
+};
+
+/** Throws if a scan takes longer than its padding. */
+export const decoding = async (records: number, runs: number): Promise<BenchReport> => {
+  setFlagsFromString(EXECUTOR_V8_FLAGS);
+  using folder = temporaryFolder();
+  const rows: string[][] = [];
+  const overruns: string[] = [];
+  for (const [label, values] of Object.entries(CASES)) {
+    const count = Math.ceil(records * (values.size ?? 1));
+    const files = await write(folder.path, count, values);
+    const samples: Awaited<ReturnType<typeof measure>>[] = [];
+    while (samples.length < runs) samples.push(await measure(files, values));
+    const workMs = median(samples.map((sample) => sample.workMs));
+    const slowness = median(samples.map((sample) => sample.slowness));
+    const paddingMs = slowness * samples[0]!.paddingMs;
+    const figures = [workMs, paddingMs].map((ms) => `${digits((1e6 * ms) / count)} ns`);
+    rows.push([label, ...figures, digits(slowness, 2), `${Math.round((100 * workMs) / paddingMs)} %`]);
+    say(`    ${rows.at(-1)!.join(' | ')}`);
+    if (workMs > paddingMs) overruns.push(label);
+  }
+  if (overruns.length > 0)
+    throw new Error(`The scan overran its padding: ${overruns.join('; ')}. Is the machine busy?`);
+  return {
+    name: 'decoding',
+    work: [
+      `Up to ${records.toLocaleString('en')} records with ${COPIES} equal columns are read directly. ` +
+        `Times are CPU times for one record, as the median of ${runs}. The padding includes the machine's slowness.`,
+    ],
+    tables: [{ head: ['values', 'work', 'padding', 'slowness', 'used'], rows }],
+  };
+};
