@@ -229,3 +229,20 @@ test("B4: a text's length changes no time, until the column's bytes double", asy
   expect(long).toBeGreaterThan(short);
   expect(await timeWith('longer', '4000')).toBe(long);
 });
+
+test('B4: unlisted texts change no time, until they exceed the allowance of their column', async () => {
+  const plan: Plan = { ...QUERY, where: [[{ op: 'in', column: 'purchase.store', values: ['1'] }]] };
+  const timeWith = async (text: string): Promise<number> => {
+    const query = `SELECT i // 10 AS subject, ${text} AS "purchase.store" FROM range(2000) t(i)`;
+    const snapshot = await writeQuery(join(folder.path, 'unlisted.parquet'), query);
+    const { atMs, code } = await released(plan, { ...plain, snapshot });
+    expect(code).toBe('done');
+    return atMs;
+  };
+  const usual = await timeWith("'1'");
+  for (const text of ['NULL::VARCHAR', "repeat('x', 4000) || i % 9", "repeat('x', 500) || i"])
+    expect(await timeWith(text)).toBe(usual);
+  const long = await timeWith("repeat('x', 3000) || i");
+  expect(long).toBeGreaterThan(usual);
+  expect(await timeWith("repeat('x', 4000) || i")).toBe(long);
+});

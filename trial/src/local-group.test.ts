@@ -96,7 +96,8 @@ test('the truth of an answer is not read again', async () => {
   using used = await LocalSnapshot.open(snapshot);
   const groupWith = (one: LocalSnapshot): LocalGroup => groupOf([{ vault: 'a/main', domain: DOMAIN, snapshot: one }]);
   const truthWith = async (one: LocalSnapshot) => (await groupWith(one).truth(reportOf(SALES), postgres)).map(textsOf);
-  const reads = vi.spyOn(used.database, 'columns');
+  // Each run asks this between its steps.
+  const reads = vi.spyOn(used.database, 'throwIfInterrupted');
 
   await asked(groupWith(used), SALES, { noise: false });
   expect(reads).toHaveBeenCalled();
