@@ -41,6 +41,11 @@ class Connection:
     def execute(self, sql):
         self.description = self.db.execute(sql).description
 
+    def commit(self):
+        """Each statement commits itself."""
+
+    rollback = commit
+
     def __iter__(self):
         return iter(self.db.fetchall())
 
