@@ -438,6 +438,9 @@ topics:
       ShareExhausted:
         cause: The submitter has taken the share of the budget that its rule gives it.
         fix: Ask with less budget, wait for the replenishment, or ask the owner.
+      StudyExhausted:
+        cause: The study's runs would exceed the total in its file, or the one that an owner approved.
+        fix: Give the open steps less budget. Or [raise the total](guides/study.md#after-an-edit), and have it approved.
       ApprovalPending:
         cause: The statement waits for the Vault's owners, at no cost.
         fix: If its Task [does not wait](guides/rules.md#a-task-that-waits), ask again after the approval.
@@ -626,6 +629,9 @@ topics:
           - `does not fit its plan`: another program signed it. Ask the same SQL again, which reuses the stored sums.
           - `changed after it was signed`: remove `spec.sqlPlan` from the edited manifest, and sign it again.
           - `A later release of the plugin wrote`: upgrade the plugin.
+      StudyInvalid:
+        cause: A study's file has a wrong field, or a step that can't be planned in advance.
+        fix: Correct the line that the message names. [The guide](guides/study.md#the-file) lists the fields.
       SavedResultInvalid:
         cause: The file is not a saved result, or it is damaged.
         fix: Save it again with `result --save`, or follow the message.

@@ -66,6 +66,8 @@ export interface SessionOptions {
   readonly offline?: boolean;
   /** Reads the rules in force. The plugin's own also heeds --catalogue. */
   readonly rules?: (settings: Settings, genesis: Genesis) => Promise<RulesInForce>;
+  /** Gives the access through which Tasks are created, and stored ones are found. */
+  readonly connect?: typeof connect;
 }
 
 export interface Rules extends RulesInForce {
@@ -100,6 +102,7 @@ const versionOf = ({ catalogue, policy }: Rules): string => `${semanticVersion(c
 export class Session {
   readonly #settings: Settings;
   readonly #options: SessionOptions;
+  readonly #connect: typeof connect;
   readonly #tally: Tally;
   readonly #opened = new OpenedResults();
   readonly #turns = new Turns();
@@ -112,6 +115,7 @@ export class Session {
       ? settings
       : withTexts(pinned(settings), { namespace: connect(settings).namespace });
     this.#options = options;
+    this.#connect = options.connect ?? connect;
     this.#tally = new Tally(options.cap ?? {});
   }
 
@@ -183,7 +187,7 @@ export class Session {
       kube,
       // A request that is cut off may still create the Task, and the next question would not see
       // it in time.
-      creator: connect(this.#settingsIn({ namespace: options.namespace })),
+      creator: this.#connect(this.#settingsIn({ namespace: options.namespace })),
       keys: keysOf(settings),
       opened: this.#opened,
       onProgress: options.onProgress,
@@ -200,7 +204,7 @@ export class Session {
     if (!report.table)
       throw new ScsError('SqlUnknownName', 'The statement reads no table. kubectl symphony tables lists them.');
     const settings = this.#settingsIn(options);
-    const [keys, kube] = [keysIfGiven(settings), this.#options.offline ? undefined : connect(settings)];
+    const [keys, kube] = [keysIfGiven(settings), this.#options.offline ? undefined : this.#connect(settings)];
     const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
     const terms = {
       ...termsOf(options, submitter, report),
@@ -283,7 +287,7 @@ export class Session {
     const [statement, , catalogue, postgres, today] = await this.#fitInputs(source, options);
     const rows = planRows(statement, catalogue, postgres, today);
     const rules = await this.rules();
-    const kube = this.#options.offline ? undefined : connect(settings);
+    const kube = this.#options.offline ? undefined : this.#connect(settings);
     const hasWeightedFits = await groupHas(kube && settings, rules.genesis, 'weightedFits');
     const quote = await quoteInGroup(
       rows,

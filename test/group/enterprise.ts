@@ -2,7 +2,7 @@
  * An enterprise with a real Vault, real sidecars and the real executor, in any test group. It
  * starts enclaves as its agent would.
  */
-import { taskOfLeaf, type VaultOffer } from '@scs/protocol/log';
+import { decodeRecord, taskOfLeaf, type VaultOffer } from '@scs/protocol/log';
 import type { SubmitterRule } from '@scs/protocol/resources';
 import { isSliceDue } from '@scs/protocol/rules';
 import { reviewAt } from '@scs/protocol/task';
@@ -16,14 +16,31 @@ import type { EnclaveSession } from '@scs/enclave-sidecar';
 import { startEnclave, type AggregatorOptions, type SliceOptions } from '@scs/enclave-sidecar/testing/enclave.ts';
 import { realExecutor } from '@scs/executor/testing/real-executor.ts';
 import { Approvals } from '@scs/vault/internal/permissions/approvals.ts';
+import { RuleNotes } from '@scs/vault/internal/permissions/rule-notes.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { Catalogues } from '@scs/vault/internal/tasks/catalogues.ts';
+import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/tasks/checks/rollback-check.ts';
 import { TaskFollower, type TaskFollowerOptions } from '@scs/vault/internal/tasks/follower.ts';
 import { UseLog } from '@scs/vault/internal/uses/use-log.ts';
 import { manifestOf } from '@scs/vault/testing/a-group.ts';
 import { serveVault } from '@scs/vault/testing/a-server.ts';
 
 export type VaultContext = TaskFollowerOptions & { readonly approvals: Approvals; readonly uses: UseLog };
+
+/** Registers the Vault's notes as its agent would, and returns the first one. */
+export const offerNotes = async (group: Group, context: VaultContext): Promise<string> => {
+  const { masters, store } = context;
+  const notes = new RuleNotes(context);
+  await notes.refresh();
+  await refreshedRollbackRefusal(context, 60_000);
+  const leaf = await masters.getLeaf(`vault/${store.vault}`);
+  const { registeredAt: _, ...offer } = decodeRecord('vault', leaf!.value);
+  const { rules } = notes.report!;
+  const next = { ...offer, rules, revision: offer.revision + 1, journal: await peekNextJournalHead(store) };
+  const reply = await masters.submit(registerCommand(group, next));
+  if (!reply.ok) throw new Error(`the masters refused the notes: ${reply.code}`);
+  return rules[0]!.sealed;
+};
 
 export interface ServingOptions
   extends Pick<VaultOffer, 'period' | 'matching' | 'labels' | 'sharedNoise'>, Pick<SliceOptions, 'measurement'> {

@@ -6,10 +6,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
-import { decodeRecord } from '@scs/protocol/log';
 import { API_VERSION, type SubmitterRule } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import { activationCommands } from '@scs/vault/internal/activation/commands.ts';
@@ -17,10 +15,8 @@ import { socketPath, startAdmin } from '@scs/vault/internal/admin/socket.ts';
 import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';
 import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
-import { RuleNotes } from '@scs/vault/internal/permissions/rule-notes.ts';
-import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/tasks/checks/rollback-check.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
-import type { VaultContext } from '../group/enterprise.ts';
+import { offerNotes, type VaultContext } from '../group/enterprise.ts';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
 
@@ -36,19 +32,6 @@ const ending = new AsyncDisposableStack();
 const contexts = new Map<string, VaultContext>();
 let system: ConsoleSystem;
 
-/** Registers the Vault's notes as its agent would. */
-const offerNotes = async (context: VaultContext): Promise<void> => {
-  const { masters, store } = context;
-  const notes = new RuleNotes(context);
-  await notes.refresh();
-  await refreshedRollbackRefusal(context, 60_000);
-  const leaf = await masters.getLeaf(`vault/${store.vault}`);
-  const { registeredAt: _, ...offer } = decodeRecord('vault', leaf!.value);
-  const { rules } = notes.report!;
-  const next = { ...offer, rules, revision: offer.revision + 1, journal: await peekNextJournalHead(store) };
-  expect(await masters.submit(registerCommand(system.group, next))).toMatchObject({ ok: true });
-};
-
 const serveOwner = async (name: string, context: VaultContext): Promise<void> => {
   const data = system.at(`${name}/data`);
   const common = { store: context.store, manifest: {}, log, now: Date.now };
@@ -57,7 +40,7 @@ const serveOwner = async (name: string, context: VaultContext): Promise<void> =>
   const activation = activationCommands({ ...common, keyFolder: undefined });
   const services = { store: context.store, approvals: context.approvals, upkeep, activation };
   ending.adopt(await startAdmin(services, socketPath(data), log), (admin) => admin.close());
-  await offerNotes(context);
+  await offerNotes(system.group, context);
 };
 
 const run = (args: readonly string[], input = '') =>
@@ -178,7 +161,7 @@ test('a fit keeps the legacy method where only that is approved', async () => {
   for (const name of OWNERS) await asOwner(name, 'approve', String((await waitingAt(name)).number));
   expect((await fitting).err).toMatch(/older method.* above your limit/);
   expect(await explained()).toMatch(/older method.* it is stored/);
-  for (const name of OWNERS) await offerNotes(contexts.get(`${name}/shoppers`)!);
+  for (const name of OWNERS) await offerNotes(system.group, contexts.get(`${name}/shoppers`)!);
   await expect.poll(() => explained('--fresh'), { timeout: 60_000 }).toMatch(/^rounds +3$[^]*approved only that/m);
 });
 

@@ -159,6 +159,7 @@ const PRINTED: Record<string, RegExp> = {
   describe: /creatinine/,
   sql: /\d ±\d/,
   fit: /^sex\[/m,
+  study: /^included /m,
   console: /http:\/\/127\.0\.0\.1:/,
   status: /men/,
   verify: /signature/i,

@@ -15,5 +15,6 @@ export { inferFromFiles, inferFromFolders } from './infer/from-files.ts';
 export type { InferredTable } from './infer/index.ts';
 export { Trial, type TrialOptions } from './trial.ts';
 export { privateFolder } from './files/private-folder.ts';
+export { Rehearsal } from './rehearsal.ts';
 export { trialFitter } from './fit.ts';
 export { clippedTruth } from './misses.ts';

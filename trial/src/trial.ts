@@ -5,6 +5,7 @@
  *   using records = await fileRecords({ data: ['north.csv', 'south.csv'] });
  *   const answer = await new Trial(records).ask({ text, name: 'The statement' });
  */
+import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { ignoring } from '@scs/client/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
@@ -189,6 +190,31 @@ export class Trial {
   /** Throws ScsError, or the reason of `options.signal`. */
   async ask(source: SqlSource, options: TrialOptions = {}): Promise<PrintableAnswer> {
     return this.#withGroup(source, options, (asked, quote) => this.#compared(asked, quote, options));
+  }
+
+  /** Lets `reader` read the noised sums of each run, and then the same sums without noise. */
+  read<T>(source: SqlSource, options: TrialOptions, reader: (answer: Pick<ReportAnswer, 'statements'>) => T) {
+    const { runs = 1, seed = randomUUID(), signal } = options;
+    return this.#withGroup(source, options, async ({ group }, { preparation }) => {
+      const postgres = await loadPostgres();
+      const draw = (run: number) => ask(preparation, group.runner({ seed: `${seed} ${run}` }), postgres);
+      const first = await draw(0);
+      const drawn = [reader(first)];
+      while (drawn.length < runs) {
+        await setImmediate(undefined, signal && { signal });
+        drawn.push(reader(await draw(drawn.length)));
+      }
+      const { plan, epsilon } = first.paid.at(-1)!;
+      const exact = await group.exactAnswers({ text: source.text, plan, epsilon });
+      const statements = first.statements.map((one) => ({
+        ...one,
+        answers: one.answers.map((answer) => ({
+          ...answer,
+          sums: exact[plan.statements.indexOf(answer.planned)]!.sums,
+        })),
+      }));
+      return { drawn, truth: reader({ statements }) };
+    });
   }
 
   findBounds(source: SqlSource, options: TrialOptions): ReturnType<typeof findBounds> {

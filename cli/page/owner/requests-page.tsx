@@ -7,17 +7,18 @@ import { Card, FactList, Heading, LoadedView } from '../parts.tsx';
 import { callApi, type Loaded } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { Badge } from './badge.tsx';
+import { StudyReview } from './study-review.tsx';
 
 interface Deciding {
   readonly request: RequestCard;
   readonly onDecided: () => void;
 }
 
-const Statement = ({ request: { statement, problem, plan, facts } }: Pick<Deciding, 'request'>) => (
+const Statement = ({ request: { statement, problem, plan, facts, isStudy } }: Pick<Deciding, 'request'>) => (
   <>
     {statement !== undefined && <pre class="statement">{statement}</pre>}
     {problem !== undefined && <p class="trouble">The submitter's text is not shown, because {problem}.</p>}
-    <details open={statement === undefined}>
+    <details open={statement === undefined && !isStudy}>
       <summary>The plan that would run</summary>
       <pre>{plan.join('\n')}</pre>
     </details>
@@ -155,5 +156,6 @@ export const RequestsPage = ({ requests, onDecided }: RequestsPageProps) => (
         );
       }}
     </LoadedView>
+    <StudyReview onDecided={onDecided} />
   </>
 );

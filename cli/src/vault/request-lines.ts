@@ -51,9 +51,16 @@ const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | und
   ];
 };
 
+export const spentOfStudy = ({ taken = '0', microRho }: NonNullable<ReviewedRequest['study']>): string =>
+  `${percentText(BigInt(taken), BigInt(microRho))} of its approved total`;
+
+export const factLines = (facts: readonly Fact[]): string[] => facts.flatMap(([name, lines]) => rows(name, lines));
+
 /** All that an owner is told beside the statement and its plan. The texts are not escaped yet. */
 export const requestFacts = (request: ReviewedRequest, policy: Policy | undefined): Fact[] => {
-  const { task, partners, parameters, reason } = request;
+  const { task, partners, parameters, reason, study } = request;
+  const reasons: Fact = ['reason', reason === undefined ? [] : [reason]];
+  if (study) return [...study.page, ['spent', study.taken === undefined ? [] : [spentOfStudy(study)]], reasons];
   const columns = request.tables.map((table) => {
     const read = request.reads.filter((one) => one.table === table).map(({ column }) => column);
     return `${table}: ${read.join(', ') || 'no column'}`;
@@ -66,7 +73,7 @@ export const requestFacts = (request: ReviewedRequest, policy: Policy | undefine
     ['partners', partners.length > 0 ? [partners.join(', ')] : []],
     ['asked by', task === undefined ? [] : [`task ${task}`]],
     ...costFacts(request, policy),
-    ['reason', reason === undefined ? [] : [reason]],
+    reasons,
   ];
 };
 
@@ -76,8 +83,8 @@ export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, sh
   return [
     inOneLine(`Request ${number} of ${nameOf(submitter)}, for ${usage}, ${stateText(request, now)}`),
     ...rows('statement', statement?.split('\n') ?? (problem ? [`not shown, because ${problem}`] : [])),
-    ...rows('runs', [summary, ...(showsPlan || !isAsWritten ? plan : [])]),
+    ...rows('runs', [summary, ...(showsPlan || !(request.study ?? isAsWritten) ? plan : [])]),
     ...rows('to approve', problem && request.state !== 'approved' ? [PLAN_ONLY] : []),
-    ...requestFacts(request, policy).flatMap(([name, lines]) => rows(name, lines)),
+    ...factLines(requestFacts(request, policy)),
   ];
 };

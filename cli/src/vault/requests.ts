@@ -1,5 +1,5 @@
 /** Reads and decides a Vault's requests for approval, with the user's own rights (ADR 0119). */
-import { isCovered, partsOf, StatementRequest, type Decision, type Parameter } from '@scs/protocol/rules';
+import { isCovered, patternsOf, StatementRequest, type Decision, type Parameter } from '@scs/protocol/rules';
 import type { ReviewedRequest } from '@scs/client/sql';
 import type { Invocation } from '../shell/command.ts';
 import { execInVault } from './exec.ts';
@@ -42,7 +42,10 @@ export const approveRequest = (
 export const stillAllowing = (declined: StatementRequest, requests: readonly StatementRequest[]): number[] => {
   const approvals = requests
     .filter(({ state, submitter }) => state === 'approved' && submitter === declined.submitter)
-    .map((request) => ({ ...request, parts: partsOf(request) }));
-  const alone = approvals.filter((approval) => isCovered(declined, [approval]));
-  return (alone.length === 0 && isCovered(declined, approvals) ? approvals : alone).map(({ number }) => number);
+    .flatMap(patternsOf);
+  const allowing = patternsOf(declined).flatMap((statement) => {
+    const alone = approvals.filter((approval) => isCovered(statement, [approval]));
+    return alone.length === 0 && isCovered(statement, approvals) ? approvals : alone;
+  });
+  return [...new Set(allowing.map(({ number }) => number))];
 };

@@ -20,7 +20,10 @@ const comparisonText = ({ column, op, constants }: Template['open'][number]): st
 const lineIf = (holds: boolean, line: string): string[] => (holds ? [line] : []);
 const releasesOf = ({ pieces }: Template) => pieces.flatMap(({ release }) => release ?? []);
 
-const releasedLines = (template: Template, { isTextChecked }: StatementRequest): string[] => {
+export const releasedLines = (
+  template: Template,
+  { isTextChecked }: Pick<StatementRequest, 'isTextChecked'>,
+): string[] => {
   const releases = releasesOf(template);
   const odd = releases.flatMap((release) => release.sums.flatMap((sum) => oddBounds(sum, release)));
   const searched = template.pieces.flatMap((piece) => piece.searched ?? []).flatMap(({ reads }) => reads);

@@ -66,7 +66,14 @@ export { answerLines, tableLines } from '../sql/output/text.ts';
 export { figuresOf, formatNumber, formatRoughly, isMarked, plainText, typeName } from '../sql/output/values.ts';
 export { cohortStarter } from '../sql/cohort-starter.ts';
 export { doubtsIn, JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
-export { answerOfProof, answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';
+export {
+  answerOfProof,
+  answerOfTask,
+  catalogueOf,
+  foundBoundsOnly,
+  presentationOfTask,
+  withPrinted,
+} from '../sql/task-answer.ts';
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';

@@ -42,5 +42,5 @@ export {
 export { failedChecks, passedChecks, type ProofCheck } from '../verify/check.ts';
 export { missingCommitProblem, SOURCE, type AttestedBuild } from '../verify/source.ts';
 export { tryDecodeTaskRecord } from '../verify/task-record.ts';
-export { verifyProof } from '../verify/verify-proof.ts';
+export { verifyProof, type VerifiedProof } from '../verify/verify-proof.ts';
 export { coverageOfRounds, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';

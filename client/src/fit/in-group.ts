@@ -27,7 +27,7 @@ interface Group extends Pick<RulesInForce, 'catalogue' | 'policy'>, Pick<Connect
 /** Says why the legacy method is used although the group has the weighted one, if it is. */
 const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): string | undefined => {
   if (legacy.storedIn !== undefined) return 'it is stored. --fresh fits again';
-  if (newest.quoteContext.lacksApproval && !legacy.quoteContext.lacksApproval)
+  if (newest.quoteContext.approvalWarnings?.length && !legacy.quoteContext.approvalWarnings?.length)
     return 'the owners have approved only that. With --formula, you ask them for the weighted one';
   const { maxFee } = newest.quoteContext.terms;
   const isCheapEnough = maxFee !== undefined && legacy.cost.price <= maxFee && maxFee < newest.cost.price;

@@ -31,7 +31,7 @@ export const readOf = ({ name: table, columns }: Table, column: string): ColumnR
 };
 
 /** Returns what the plan reads in a Vault. In a join, `domain` names that Vault's side. */
-const useIn = (plan: ReportPlan | RowsPlan, known: readonly Table[], domain: string | undefined) => {
+export const useIn = (plan: ReportPlan | RowsPlan, known: readonly Table[], domain: string | undefined) => {
   const parts = isJoin(plan) ? plan.sides.filter((side) => side.domain === domain) : [plan];
   const identifier = isJoin(plan) ? [identifierName(plan.identifier)] : [];
   const reads = parts.flatMap((part) =>
@@ -134,7 +134,7 @@ export const withRulesOn = async (
     leftRho: Math.min(context.leftRho, shares[spare] ?? Infinity),
     ruleObstacle: first && new ScsError(first.code, [...sentences, advice].join(' ')),
     ruleWarnings: first ? [] : [...sentences, ...approvals, ...lacking],
-    lacksApproval: approvals.length > 0,
+    approvalWarnings: approvals,
   };
 };
 

@@ -153,7 +153,11 @@ const checkedInTime = async (request: StatementRequest, text: string, catalogue:
 
 /** Plans a request's text here, because only its plan runs and a submitter can sign any text. */
 export const reviewRequest = async (request: StatementRequest, catalogue: Catalogue): Promise<ReviewedRequest> => {
-  const { sql = '', sqlPlan, terms = '' } = request;
+  const { sql = '', sqlPlan, terms = '', study } = request;
+  if (study) {
+    const plan = study.steps.flatMap((step) => [`step ${step.name}`, ...describePlan(step.sqlPlan).lines]);
+    return { ...request, summary: `the study ${study.name}`, plan };
+  }
   if (sqlPlan === undefined)
     return {
       ...request,

@@ -1,8 +1,8 @@
-/** The fields of a study's file. `make generate` writes its JSON Schema from this. */
+/** The fields of a study's file. */
 import * as z from 'zod';
 import { usages } from '@scs/protocol/governance';
+import { MAX_STUDY_STEPS } from '@scs/protocol/rules';
 
-export const MAX_STEPS = 32;
 const MAX_CRITERIA = 16;
 
 /** It becomes part of the names of Tasks and files. A round's Task has 63 characters at most. */
@@ -121,7 +121,9 @@ export const StudySpec = z.strictObject({
   steps: z
     .record(name, Step, withKeyMessage)
     .refine((all) => Object.keys(all).length > 0, 'Give at least one step')
-    .refine((all) => Object.keys(all).length <= MAX_STEPS, `Give at most ${MAX_STEPS} steps`)
+    .refine((all) => Object.keys(all).length <= MAX_STUDY_STEPS, `Give at most ${MAX_STUDY_STEPS} steps`)
     .describe('The analyses, each under its name.'),
 });
 export type StudySpec = z.infer<typeof StudySpec>;
+
+export const studyJsonSchema = (): object => z.toJSONSchema(StudySpec, { io: 'input', target: 'draft-7' });

@@ -96,6 +96,7 @@ export {
 export { withQuantileRanges } from './quantile-range.ts';
 export { READING_LIMITS, ReceiptReading, RELIABLE_CONFIDENCE, type ReadReceipt } from './receipt-reading.ts';
 export {
+  MAX_PARENT_NAME,
   chargeOfRounds,
   SealedModel,
   sealedModelDigest,

@@ -12,6 +12,7 @@ export const FILES = {
   tables: inExamples('hospitals/tables.yaml'),
   policy: inExamples('governance/study.yaml'),
   report: inExamples('hospitals/report.sql'),
+  study: inExamples('hospitals/study.yaml'),
   cohort: inExamples('hospitals/cohort.sql'),
   conditions: inExamples('hospitals/conditions.csv'),
 };

@@ -21,7 +21,22 @@ import { aReadersShell, closeVaults } from '../installation/reader.ts';
 import { scenario } from '../installation/scenario.ts';
 import { configure, PATIENCE_MS, system } from '../installation/system.ts';
 
-const STEPS = ['generate', 'try', 'vote', 'import', 'ask', 'fit'] as const;
+const STEPS = ['generate', 'rehearse', 'vote', 'import', 'study'] as const;
+
+/** The year's budget goes to single questions here. study.long.test.ts runs the study. */
+const TRY = `kubectl symphony try --table tables.yaml --data alder --data birch --data cedar --subject id \\
+  -f report.sql --lookup conditions=conditions.csv --policy study --budget 40%`;
+const ASK = `kubectl symphony sql --kubeconfig roastery.kubeconfig -n roastery --name study \\
+  -f report.sql --lookup conditions=conditions.csv --budget 40%
+kubectl symphony verify --kubeconfig roastery.kubeconfig -n roastery task/study`;
+const FIT = `export KUBECONFIG=roastery.kubeconfig
+kubectl symphony sql -n roastery -f cohort.sql --budget 10%
+kubectl symphony fit logistic -n roastery --name risk --label died \\
+  "SELECT subject, died, age, sex, creatinine FROM study.patient"
+kubectl symphony fit survival -n roastery --name survival \\
+  --time follow_up --event died --by sex --until 1800 "SELECT subject, follow_up, died, sex FROM study.patient"
+kubectl symphony fit cox -n roastery --name hazards \\
+  --time follow_up --event died "SELECT subject, follow_up, died, age, sex, creatinine FROM study.patient"`;
 
 /** The demo's budgets come back with each epoch, and this group's only by a vote. */
 const replenishWithTheEpoch = async (): Promise<void> => {
@@ -43,7 +58,8 @@ export const hospitals = scenario('three hospitals', () => {
   beforeAll(async () => {
     blocks = await shellBlocksOf(README);
     shell = await aReadersShell();
-    for (const file of Object.values(FILES)) await copyFile(file, join(shell.cwd, basename(file)));
+    for (const file of Object.values(FILES))
+      await copyFile(file, join(shell.cwd, file === FILES.policy ? 'limits.yaml' : basename(file)));
     await Promise.all([run('generate'), replenishWithTheEpoch(), configure({ values: COLD })]);
   });
   afterAll(async () => {
@@ -52,7 +68,11 @@ export const hospitals = scenario('three hospitals', () => {
   });
 
   test('a trial answers the report', async () => {
-    expect(await run('try')).toMatch(/^I10 [^]*A group would take 40% of your budget/m);
+    expect(await runBlock(TRY, shell)).toMatch(/^I10 [^]*A group would take 40% of your budget/m);
+  });
+
+  test('a rehearsal answers the study', async () => {
+    expect(await run('rehearse')).toMatch(/^sex\[M\] [^]*A group would take 56\.5% of your budget/m);
   });
 
   test('G5, C5: the masters vote for the limits and the tables, and each hospital imports its files', async () => {
@@ -61,8 +81,14 @@ export const hospitals = scenario('three hospitals', () => {
     await run('import');
   });
 
+  test('the study could run', async () => {
+    const explained = await runBlock(blocks.at(-1)!.split('\n')[0]!, shell);
+    expect(explained).toContain('56.5% to pay');
+    expect(explained).not.toContain("can't run");
+  });
+
   test('the report is near its truth, and its proof holds', async () => {
-    expect(await run('ask')).toMatch(/answered by 3 of 3 Vaults[^]*^ok +numbers /m);
+    expect(await runBlock(ASK, shell)).toMatch(/answered by 3 of 3 Vaults[^]*^ok +numbers /m);
     await expectStudyNearTruth(shell.cwd, await sqlAnswersOf(system, 'study'));
   });
 
@@ -86,7 +112,7 @@ export const hospitals = scenario('three hospitals', () => {
       return asAnalyst(`challenge task/${round} --vault cedar/hospital --reason Surprising`);
     };
     // The window is a few seconds here, so the challenge can't wait for the end of the fit.
-    const [printed, verdict] = await Promise.all([run('fit'), challenged('risk-round-04')]);
+    const [printed, verdict] = await Promise.all([runBlock(FIT, shell), challenged('risk-round-04')]);
     expect(printed).toMatch(/odds ratio[^]*● F +○ M[^]*^Log-rank test/m);
     expect(verdict).toMatch(/^not_confirmed .* byte for byte/m);
     expectFitsNearTruth(await settled('risk'), await settled('survival'), await settled('hazards'));

@@ -190,7 +190,7 @@ const answer = async (
       return done;
     }
     case 'POST /requests':
-      for (const known of approvals?.requests ?? []) say(JSON.stringify(known));
+      for (const known of (await approvals?.listed()) ?? []) say(JSON.stringify(known));
       return { ok: true };
     case 'POST /decide': {
       const decision = Decision.parse(await bodyOf(request, MAX_DECISION_BYTES));

@@ -184,3 +184,52 @@ test("an accepted key takes over the old one's requests", async () => {
   );
   expect([renewed.of(to).length, renewed.of(ROASTERY), renewed.unruled]).toEqual([1, [], []]);
 });
+
+describe('with an approved study', () => {
+  const planFor = (group: string) =>
+    planOf([scan('age_group'), filter(0, call('eq', column('age_group'), text(group)))]);
+  /** It costs 5,000 micro-rho. */
+  const asking = (group: string) => aTask().epsilon('0.1').sql(planFor(group));
+  const common = { submitter: ROASTERY, usage: 'marketing' } as const;
+  const aStudy = (name: string, microRho: number, ...groups: string[]) => {
+    const steps = groups.map((group) => ({ name: group, sqlPlan: encodeSqlPlan(planFor(group)) }));
+    return { ...common, kind: 'study' as const, study: { name, microRho: String(microRho), page: [], steps } };
+  };
+
+  test('its steps share one total, which only a released reservation or the owners raise', async () => {
+    const { store, approvals, answerTo, open } = await aVault({ statements: 'approved' });
+    await approvals.decide(aStudy('ages', 10_000, 'under_45', '45_and_over'));
+    const spent = asking('under_45');
+    const released = asking('45_and_over');
+    expect([await answerTo(spent), await answerTo(released)]).toEqual(['reserved', 'reserved']);
+    await store.commit(spent.uid, 5000n, undefined);
+    await store.replenish('marketing', 1);
+    expect(await answerTo(asking('under_45'))).toMatch(/^StudyExhausted: .*nothing is left/);
+    await store.release(released.uid);
+    expect(await answerTo(asking('under_45'))).toBe('reserved');
+
+    await approvals.decide({ kind: 'decline', number: 1, reason: 'The board objects.' });
+    expect(await answerTo(asking('under_45'))).toMatch(/^ApprovalDeclined: /);
+    await approvals.decide(aStudy('ages', 15_000, 'under_45'));
+    expect(await answerTo(asking('under_45'))).toBe('reserved');
+    expect(await answerTo(asking('under_45'))).toMatch(/^StudyExhausted: /);
+    expect(await (await open()).listed()).toMatchObject([{ number: 1, study: { taken: '15000' } }]);
+    expect(await answerTo(asking('45_and_over'))).toMatch(/^ApprovalPending: /);
+  });
+
+  test("a task's name chooses only among the studies that cover it, and a plain approval has no total", async () => {
+    const { approvals } = await aVault({ statements: 'approved' });
+    await approvals.decide(aStudy('first', 1, 'under_45'));
+    await approvals.decide(aStudy('second', 2, 'under_45'));
+    await approvals.decide(aStudy('other', 3, '45_and_over'));
+    const sqlPlan = encodeSqlPlan(planFor('under_45'));
+    const totalFor = (task: string) => approvals.totalFor(ROASTERY, { ...common, partners: [], sqlPlan }, task);
+    expect(['first-a', 'second-a', 'other-a'].map(totalFor)).toMatchObject([
+      { request: 1 },
+      { request: 2 },
+      { request: 2 },
+    ]);
+    await approvals.decide({ ...common, kind: 'add', parameters: [], planned: { sql: '', sqlPlan } });
+    expect(totalFor('first-a')).toBeUndefined();
+  });
+});

@@ -16,7 +16,8 @@ import {
 import {
   comparedColumns,
   hasSumsOf,
-  partsOf,
+  isCovered,
+  patternsOf,
   standingOf,
   stateAt,
   type Decision,
@@ -27,6 +28,7 @@ import {
 } from '@scs/protocol/rules';
 import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn, tablesOf } from '@scs/protocol/sql';
 import { CodedError, ConcurrencyLimiter } from '@scs/runtime';
+import { takenByStudy, type StudyTotal } from '../store/budget/study-totals.ts';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { refusal, type Refusal } from '../tasks/refusal.ts';
@@ -35,7 +37,7 @@ import { refusal, type Refusal } from '../tasks/refusal.ts';
 export class DecisionError extends CodedError<'RequestUnknown' | 'DecisionInvalid'> {}
 
 export type NewRequest = Omit<StatementRequest, 'number' | 'state' | 'time' | 'deadline' | 'parameters'>;
-type KnownRequest = StatementRequest & Pattern;
+type KnownRequest = StatementRequest & { readonly patterns: readonly Pattern[] };
 
 /** The refusal of a statement that the owners have not been asked for. */
 export const NOT_APPROVED = refusal(
@@ -51,17 +53,24 @@ const waitingUntil = (deadline: number): Refusal =>
     `the statement waits for the owners of this Vault until ${new Date(deadline).toISOString().slice(0, 16)}Z`,
   );
 
-const scannedBy = (sqlPlan: string, { domains }: VaultSpec): Pick<StatementRequest, 'tables' | 'reads'> => {
+type Scanned = Pick<StatementRequest, 'tables' | 'reads'>;
+
+const scannedHere = (sqlPlan: string, { domains }: VaultSpec): Scanned => {
   const plan = decodeSignedPlan(sqlPlan);
   const scanned = (isJoin(plan) ? plan.sides : [plan])
     .filter((part) => domains.some(({ name }) => name === part.domain))
     .flatMap((part) => tablesIn(part).map((table) => ({ table, columns: scannedColumns(part, table) })));
-  if (scanned.length === 0) throw new DecisionError('DecisionInvalid', 'the statement reads no table of this Vault');
   const identifier = isJoin(plan) ? [identifierName(plan.identifier)] : [];
   return {
     tables: scanned.map(({ table }) => table),
     reads: scanned.flatMap(({ table, columns }) => [...columns, ...identifier].map((column) => ({ table, column }))),
   };
+};
+
+const scannedBy = (sqlPlan: string, manifest: VaultSpec): Scanned => {
+  const scanned = scannedHere(sqlPlan, manifest);
+  if (scanned.tables.length > 0) return scanned;
+  throw new DecisionError('DecisionInvalid', 'the statement reads no table of this Vault');
 };
 
 const checkParameters = (request: StatementRequest): void => {
@@ -95,7 +104,19 @@ export class Approvals {
 
   /** All requests, the oldest first. */
   get requests(): StatementRequest[] {
-    return [...this.#requests.values()].map(({ parts: _parts, ...request }) => request);
+    return [...this.#requests.values()].map(({ patterns: _patterns, ...request }) => request);
+  }
+
+  /** The same, with the budget that each study has taken. Throws StoreError. */
+  listed(): Promise<StatementRequest[]> {
+    return this.#store.database.read(async (sql) => {
+      const listed: StatementRequest[] = [];
+      for (const request of this.requests) {
+        const study = request.study && { ...request.study, taken: String(await takenByStudy(sql, request.number)) };
+        listed.push(study ? { ...request, study } : request);
+      }
+      return listed;
+    });
   }
 
   get waiting(): number {
@@ -110,7 +131,28 @@ export class Approvals {
   }
 
   #standingOf(submitter: string, question: Question): Standing {
-    return standingOf(question, this.of(submitter), this.#now(), tablesOf(this.#store.catalogue));
+    const patterns = this.of(submitter).flatMap((request) => request.patterns);
+    return standingOf(question, patterns, this.#now(), tablesOf(this.#store.catalogue));
+  }
+
+  /**
+   * Returns the total that a task counts towards, or undefined if it needs no study's approval.
+   * Where two studies have the same step, the task's name says which of them it belongs to.
+   */
+  totalFor(submitter: string, question: Question, task: string): StudyTotal | Refusal | undefined {
+    const known = this.of(submitter);
+    if (ruleFor(this.#manifest, submitter)?.statements !== 'approved' || !known.some(({ study }) => study))
+      return undefined;
+    const approved = known.filter(({ state }) => state === 'approved');
+    const plain = approved.flatMap(({ study, patterns }) => (study ? [] : patterns));
+    const tables = tablesOf(this.#store.catalogue);
+    if (isCovered(question, plain, tables)) return undefined;
+    const likeness = ({ study }: KnownRequest): number =>
+      study && task.startsWith(`${study.name}-`) ? study.name.length : 0;
+    const covering = approved
+      .toSorted((a, b) => likeness(b) - likeness(a))
+      .find(({ study, patterns }) => study && isCovered(question, [...plain, ...patterns], tables));
+    return covering?.study ? { request: covering.number, microRho: BigInt(covering.study.microRho) } : NOT_APPROVED;
   }
 
   /** Returns undefined if the question is approved. */
@@ -174,16 +216,17 @@ export class Approvals {
 
   /** A request that other approvals cover expires, so that it lapses with them. */
   async #endNeedless(submitter: string): Promise<void> {
-    for (const { parts: _parts, ...request } of this.of(submitter))
+    for (const { patterns: _patterns, ...request } of this.of(submitter))
       if (request.state === 'waiting' && !this.refusalOf(submitter, request))
         await this.#save({ ...request, deadline: this.#now() });
   }
 
   #decided(decision: Decision): StatementRequest {
     if (decision.kind === 'add') return this.#added(decision);
+    if (decision.kind === 'study') return this.#approvedStudy(decision);
     const known = this.#requests.get(decision.number);
     if (!known) throw new DecisionError('RequestUnknown', `there is no request ${decision.number}`);
-    const { parts: _parts, reason: _reason, ...request } = known;
+    const { patterns: _patterns, reason: _reason, ...request } = known;
     if (decision.kind === 'decline') return { ...request, state: 'declined', reason: decision.reason };
     if (decision.kind === 'renew') {
       if (request.state !== 'approved' || !request.isTextChecked)
@@ -216,6 +259,30 @@ export class Approvals {
     };
   }
 
+  /** An edited study keeps its request, so all that it has spent counts towards its new total. */
+  #approvedStudy({ submitter, usage, study }: Extract<Decision, { kind: 'study' }>): StatementRequest {
+    this.#checkRule(submitter);
+    const scanned = study.steps.map(({ sqlPlan }) => scannedHere(sqlPlan, this.#manifest));
+    const tables = [...new Set(scanned.flatMap((one) => one.tables))];
+    if (tables.length === 0) throw new DecisionError('DecisionInvalid', 'the study reads no table of this Vault');
+    const reads = new Map(scanned.flatMap((one) => one.reads).map((read) => [JSON.stringify(read), read]));
+    const earlier = this.requests.find((one) => one.submitter === submitter && one.study?.name === study.name);
+    const { number, time } = earlier ?? this.#next();
+    return {
+      number,
+      time,
+      submitter,
+      state: 'approved',
+      class: 'query',
+      usage,
+      study,
+      tables,
+      reads: [...reads.values()],
+      parameters: [],
+      partners: [],
+    };
+  }
+
   #checkRule(submitter: string): void {
     if (ruleFor(this.#manifest, submitter)?.statements !== 'approved')
       throw new DecisionError(
@@ -229,14 +296,14 @@ export class Approvals {
   }
 
   async #save(request: StatementRequest): Promise<void> {
-    const parts = partsOf(request);
+    const patterns = patternsOf(request);
     await this.#store.saveRequest({ number: request.number, json: JSON.stringify(request) });
-    this.#remember(request, parts);
+    this.#remember(request, patterns);
   }
 
-  /** Parts are never stored, so a later release compares old plans in its own normal form. */
-  #remember(request: StatementRequest, parts = partsOf(request)): void {
+  /** Patterns are never stored, so a later release compares old plans in its own normal form. */
+  #remember(request: StatementRequest, patterns = patternsOf(request)): void {
     const submitter = currentAddress(request.submitter, this.#manifest.keyChanges);
-    this.#requests.set(request.number, { ...request, submitter, parts });
+    this.#requests.set(request.number, { ...request, submitter, patterns });
   }
 }

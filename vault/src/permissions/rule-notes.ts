@@ -1,7 +1,7 @@
 /** Tells each submitter its own rule and requests, through the Vault's offer (ADR 0119). */
 import type { RulesReport, SubmitterRule, VaultSpec } from '@scs/protocol/resources';
 import type { Genesis } from '@scs/protocol/governance';
-import type { RuleNote } from '@scs/protocol/rules';
+import type { RuleNote, StatementRequest } from '@scs/protocol/rules';
 import { sealRuleNote } from '@scs/proto';
 import { certifiedActor, type CertifiedLeafReader } from '../tasks/certified.ts';
 import type { Approvals } from './approvals.ts';
@@ -18,12 +18,17 @@ interface NoteContext {
 const PART_DIGITS = 10;
 const TITLE_LENGTH = 400;
 
+const titleOf = ({ state, study, isTextChecked, sql = '' }: StatementRequest): string | undefined => {
+  if (state !== 'approved') return undefined;
+  if (study) return `the study ${study.name}`;
+  if (!isTextChecked) return undefined;
+  return sql.length > TITLE_LENGTH ? `${sql.slice(0, TITLE_LENGTH)}...` : sql;
+};
+
 const noteOf = ({ actor, ...rule }: SubmitterRule, approvals: Approvals): RuleNote => ({
   rule,
-  statements: approvals.of(actor).map((request) => {
-    const { state, deadline, reason, usage, partners, parameters, parts, sql = '' } = request;
-    const title = sql.length > TITLE_LENGTH ? `${sql.slice(0, TITLE_LENGTH)}...` : sql;
-    return {
+  statements: approvals.of(actor).flatMap((request) =>
+    request.patterns.map(({ state, deadline, reason, usage, partners, parameters, parts, study }, i) => ({
       state,
       deadline,
       reason,
@@ -31,9 +36,10 @@ const noteOf = ({ actor, ...rule }: SubmitterRule, approvals: Approvals): RuleNo
       partners,
       parameters,
       parts: parts.map((part) => part.slice(0, PART_DIGITS)),
-      ...(state === 'approved' && request.isTextChecked && { title }),
-    };
-  }),
+      title: i === 0 ? titleOf(request) : undefined,
+      study: study && { name: study.name, microRho: study.microRho },
+    })),
+  ),
 });
 
 export class RuleNotes {

@@ -9,7 +9,7 @@ import { percentText } from '@scs/protocol/core';
 import { taskOfLeaf } from '@scs/protocol/log';
 import { ruleFor } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
-import { isTerminal, replenishmentText } from '@scs/protocol/rules';
+import { isTerminal, replenishmentText, questionOf } from '@scs/protocol/rules';
 import type { MastersPort } from '@scs/proto';
 import { errorCode, sleep, type Logger } from '@scs/runtime';
 import { isPilot } from '@scs/protocol/governance';
@@ -172,6 +172,12 @@ export class TaskFollower {
     const policy = taskPolicy(record, this.#options)!;
     const limit = vaultBudgetLimit(plan, { ...this.#options, policy }, record.vaultPart);
     const percent = ruleFor(manifest, record.spec.submitter)?.budgetPercent;
+    const study = this.#options.approvals?.totalFor(
+      record.spec.submitter,
+      questionOf(record.spec, store.vault),
+      record.name,
+    );
+    if (study && 'code' in study) return { kind: 'refused', ...study };
     const request: ReserveRequest = {
       task: record.uid,
       submitter: record.spec.submitter,
@@ -181,6 +187,7 @@ export class TaskFollower {
       usage: plan.usage,
       ask: plan.microRho,
       limit,
+      study,
       use,
       time: record.resumedAt ?? record.history[0]?.time ?? 0,
       ...(isPilot(genesis) && pilotTerms(genesis, manifest, policy, record.spec)),

@@ -7,13 +7,15 @@ import { readText, ScsError, UsageError } from '@scs/client/core';
 import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { inOneLine, plannedForApproval, reviewRequest, type ReviewedRequest } from '@scs/client/sql';
+import { isStudyText } from '@scs/client/study';
 import { membersOf } from '../../governance/members.ts';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { lookupsOption } from '../../sql/lookups.ts';
 import { TODAY_OPTION, todayOption } from '../../sql/options.ts';
+import { reviewStudy } from '../../study/review.ts';
 import { addressOf } from '../../vault/log/read-log.ts';
-import { requestLines } from '../../vault/request-lines.ts';
+import { factLines, requestLines } from '../../vault/request-lines.ts';
 import { approveRequest, decide, listRequests, stillAllowing } from '../../vault/requests.ts';
 import { vaultName } from '../../vault/verb.ts';
 
@@ -30,7 +32,7 @@ const groupOf = async (given: Invocation) => {
   };
   const linesOf = (request: ReviewedRequest, showsPlan = false): string =>
     requestLines(request, { now: invocation.now(), policy, nameOf, showsPlan }).join('\n');
-  return { catalogue, members: members.all, linesOf };
+  return { genesis, catalogue, policy, members: members.all, nameOf, linesOf };
 };
 type Group = Awaited<ReturnType<typeof groupOf>>;
 
@@ -66,16 +68,38 @@ const plannedText = async (
   return planned;
 };
 
+const textOf = (invocation: Invocation, file: string): Promise<string> =>
+  file === '-' ? invocation.input() : readText(file, 'SQL or a study');
+
+const showStudy = async (invocation: Invocation<'for'>, vault: string, file: string, format: string): Promise<void> => {
+  const group = await groupOf(invocation);
+  const submitter = addressOf(invocation.required('for'), group.members);
+  const source = { text: await textOf(invocation, file), name: file };
+  const { decision, facts } = await reviewStudy(invocation, source, { ...group, vault, submitter });
+  const heading = inOneLine(`The study ${decision.study.name} of ${group.nameOf(submitter)}, for Vault ${vault}`);
+  invocation.out(
+    format === 'json' ? JSON.stringify(Object.fromEntries(facts), null, 2) : [heading, ...factLines(facts)].join('\n'),
+  );
+  invocation.err('This has approved nothing. vault approve with the same options does.');
+};
+
 const approveFile = async (
   invocation: Invocation<'for' | 'usage' | 'parameter' | 'lookup' | 'today'>,
   vault: string,
   file: string,
-  { catalogue, members }: Group,
+  group: Group,
 ) => {
+  const { catalogue, members } = group;
   const submitter = addressOf(invocation.required('for'), members);
   const usage = usages.find((name) => name === (invocation.text('usage') ?? 'analytics'));
   if (!usage) throw new UsageError(`--usage takes ${usages.join(', ')}.`);
-  const text = file === '-' ? await invocation.input() : await readText(file, 'SQL');
+  const text = await textOf(invocation, file);
+  if (/\.(ya?ml|json)$/i.test(file) || isStudyText(text)) {
+    const idle = (['usage', 'parameter', 'lookup', 'today'] as const).find(invocation.text);
+    if (idle) throw new UsageError(`A study is approved as its file is. Leave out --${idle}.`);
+    const { decision } = await reviewStudy(invocation, { text, name: file }, { ...group, vault, submitter });
+    return decide(invocation, vault, decision);
+  }
   const source = { text, name: file, lookups: await lookupsOption(invocation) };
   const planned = await plannedText(source, {}, catalogue, todayOption(invocation));
   const parameters = invocation.texts('parameter').map(parseParameter);
@@ -104,11 +128,14 @@ const renewAll = async (invocation: Invocation, vault: string, { catalogue }: Gr
 };
 
 export const vaultRequests = defineCommand({
-  usage: 'kubectl symphony vault requests NAME [NUMBER] -n NAMESPACE [--all]',
+  usage: `kubectl symphony vault requests NAME [NUMBER] -n NAMESPACE [--all]
+kubectl symphony vault requests NAME -n NAMESPACE -f study.yaml --for SUBMITTER`,
   about: `Shows the statements that wait for approval: what they read, the partners, the privacy loss and the earnings.
 A text is shown only if this machine's planner finds that it is what would run. With NUMBER, the plan is shown too.`,
   options: {
     all: { help: 'also those that are approved, declined or expired' },
+    file: { short: 'f', value: 'FILE', help: 'show what an approval of this study would allow' },
+    for: { value: 'SUBMITTER', help: 'with -f: name or address of the submitter who would run it' },
     output: outputOption('text or json'),
     ...GENESIS_OPTIONS,
     ...VAULT_OPTIONS,
@@ -118,6 +145,9 @@ A text is shown only if this machine's planner finds that it is what would run. 
     const format = formatOf(invocation, ['text', 'json']);
     const [name, word] = invocation.positionals;
     const vault = vaultName(name);
+    const file = invocation.text('file');
+    if (file !== undefined) return showStudy(invocation, vault, file, format);
+    if (invocation.text('for') !== undefined) throw new UsageError('--for goes with -f.');
     const [requests, { catalogue, linesOf }] = await Promise.all([
       listRequests(invocation, vault),
       groupOf(invocation),
@@ -140,10 +170,16 @@ A text is shown only if this machine's planner finds that it is what would run. 
 export const vaultApprove = defineCommand({
   usage: `kubectl symphony vault approve NAME NUMBER -n NAMESPACE [--parameter COLUMN]
 kubectl symphony vault approve NAME -n NAMESPACE -f report.sql --for SUBMITTER [--parameter COLUMN]
+kubectl symphony vault approve NAME -n NAMESPACE -f study.yaml --for SUBMITTER
 kubectl symphony vault approve NAME -n NAMESPACE --renew`,
-  about: 'Lets a submitter whose rule says "statements: approved" ask a statement, as often as its budget allows.',
+  about: `Lets a submitter whose rule says "statements: approved" ask a statement, as often as its budget allows.
+A study is approved with all its steps, and the Vault holds them within the study's total budget.`,
   options: {
-    file: { short: 'f', value: 'FILE', help: 'approve these statements before they are asked; - reads standard input' },
+    file: {
+      short: 'f',
+      value: 'FILE',
+      help: 'approve these statements, or this study, in advance; - reads standard input',
+    },
     for: { value: 'SUBMITTER', help: 'name or address of the submitter who may ask them' },
     usage: { value: 'USAGE', help: 'the usage for which they may be asked (default analytics)' },
     lookup: { value: 'NAME=FILE', help: 'a CSV file that they read as the table NAME; repeatable' },

@@ -12,6 +12,7 @@ const serve = () => import('../tasks/serve.ts');
 const sql = () => import('../tasks/sql.ts');
 const starter = () => import('../tasks/new.ts');
 const status = () => import('../tasks/status.ts');
+const study = () => import('../tasks/study.ts');
 const submit = () => import('../tasks/submit.ts');
 const tables = () => import('../tasks/tables.ts');
 const trial = () => import('../tasks/try.ts');
@@ -23,6 +24,7 @@ export const forAnalysts: readonly ListedCommand[] = [
   common('describe', tables, "show a table's columns, their values and its Vaults"),
   common('sql', sql, 'ask in SQL, and get the answer with its intervals'),
   common('fit', fit, 'fit a regression, trees or survival curves to a statement'),
+  common('study', study, 'price, rehearse and run a whole study, and write its report'),
   common('console', consolePage, 'ask, watch and see results in your browser'),
   listed('audience', audience, 'select people in SQL, whom their Vaults keep for a message'),
   listed('serve', serve, "answer psql, pandas and dashboards, in PostgreSQL's protocol"),

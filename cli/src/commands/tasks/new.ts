@@ -1,6 +1,7 @@
-/** `new` prints a commented starter manifest, or the statements of a join or a cohort. */
+/** `new` prints a commented starter manifest or study, or the statements of a join or a cohort. */
 import { tablesOf } from '@scs/protocol/sql';
 import { cohortStarter, doubtsIn, JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '@scs/client/sql';
+import { studyJsonSchema, studyStarter } from '@scs/client/study';
 import { nameQuoter } from '@scs/client/postgres';
 import { ScsError, UsageError } from '@scs/client/core';
 import { rulesInForce, tryFindGenesis, withCatalogueHint } from '@scs/client/cluster';
@@ -36,6 +37,13 @@ const printStatements = async (
   );
 };
 
+const printStudy = async (invocation: Invocation<'domain' | 'catalogue'>): Promise<void> => {
+  if (invocation.positionals.length > 1)
+    throw new UsageError('Write new study > study.yaml, and name the study in that file.');
+  const { catalogue } = await catalogueInUse(invocation);
+  invocation.out(studyStarter(tablesOf(catalogue), invocation.text('domain'), await nameQuoter()));
+};
+
 const newTask = defineCommand({
   usage: `kubectl symphony new ${KINDS.join('|')} [NAME] > task.yaml`,
   about: `${Object.entries(starters)
@@ -51,6 +59,11 @@ ${Object.entries(JOIN_QUESTIONS)
   .join('\n')}
 
 These match people across Vaults by an identifier. kubectl symphony sql -f question.sql asks them.
+
+kubectl symphony new study > study.yaml
+
+  study                 a cohort with its flow chart, baseline table, comparison and adjusted model
+  study-schema          the JSON Schema of such a file, for editors
 
 kubectl symphony new cohort > cohort.sql
 
@@ -68,12 +81,16 @@ kubectl symphony new cohort > cohort.sql
   run: async (invocation) => {
     const { text, out, err } = invocation;
     const [kind = '', name = `my-${kind}`] = invocation.positionals;
+    if (kind === 'study') return printStudy(invocation);
+    if (kind === 'study-schema') return out(JSON.stringify(studyJsonSchema(), null, 2));
     if (kind === 'cohort' || isJoinKind(kind)) return printStatements(invocation, kind);
     if (['catalogue', 'table', 'domain'].includes(kind))
       throw new UsageError('To describe a table, run kubectl symphony table new NAME --from FILE.');
     if (kind === 'vault') throw new UsageError('For the manifest of a Vault, run kubectl symphony vault new.');
     if (!isKind(kind))
-      throw new UsageError(`What kind of task? Give one of ${[...KINDS, ...JOIN_STARTERS, 'cohort'].join(', ')}.`);
+      throw new UsageError(
+        `What kind of task? Give one of ${[...KINDS, ...JOIN_STARTERS, 'cohort', 'study'].join(', ')}.`,
+      );
     const genesis = await tryFindGenesis(invocation);
     const rules = genesis && (await rulesInForce(invocation, genesis));
     const base = async () => {

@@ -1,4 +1,5 @@
 /** `verify` checks a task's chain of proof on this machine. */
+import { existsSync, statSync } from 'node:fs';
 import { ScsError, UsageError } from '@scs/client/core';
 import { generationOf, type FoundGenesis } from '@scs/client/cluster';
 import { failedChecks, passedChecks, SOURCE, verifyProof, type ProofCheck } from '@scs/client/tasks';
@@ -9,11 +10,13 @@ import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts'
 
 export const verify = defineCommand({
   usage: `kubectl symphony verify task/NAME [--keys FOLDER] [--chain-url URL] [--rebuild REPOSITORY]
-kubectl symphony verify -f FILE --genesis FILE`,
+kubectl symphony verify -f FILE --genesis FILE
+kubectl symphony verify -f RESULTS_FOLDER --genesis FILE [--keys FOLDER]`,
   about: `Checks everything here: signatures, certificates, Merkle paths, the plan, attestations, the sum, the fee, the settlement.
 Exit code 1 if a line fails. It trusts only what two of the three masters signed.
 After a change of masters it follows their succession, so an older genesis file will do.
-The last line names the commit that the enclaves were built from.`,
+The last line names the commit that the enclaves were built from.
+In a study's folder it checks every step. With --keys it also computes the report again, and compares.`,
   options: {
     keys: { value: 'FOLDER', help: "the submitter's key folder, to check the opening too (or $SCS_KEYS)" },
     'chain-url': {
@@ -37,13 +40,19 @@ The last line names the commit that the enclaves were built from.`,
     const repository = invocation.text('rebuild');
     if (repository === '') throw new UsageError('--rebuild takes a git repository: a folder or a URL.');
     if (invocation.texts('initdata').length > 0 && !repository) throw new UsageError('--initdata goes with --rebuild.');
-    const { found, genesis, checks } = await verifyProof(
-      invocation,
-      find,
-      repository === undefined
-        ? undefined
-        : async (builds) => (await import('../../source/rebuild.ts')).rebuildProblem(builds, repository, invocation),
-    );
+    const path = invocation.text('file') ?? '';
+    const isFolder = existsSync(path) && statSync(path).isDirectory();
+    if (isFolder && repository) throw new UsageError(`--rebuild takes one result. Give a file of ${path}/tasks.`);
+    const { found, genesis, checks } = isFolder
+      ? await (await import('../../study/verify-folder.ts')).verifyFolder(invocation, path)
+      : await verifyProof(
+          invocation,
+          find,
+          repository === undefined
+            ? undefined
+            : async (builds) =>
+                (await import('../../source/rebuild.ts')).rebuildProblem(builds, repository, invocation),
+        );
     const [from, to] = [generationOf(found.genesis), generationOf(genesis)];
     const source =
       to > from ? `${found.source}, followed from generation ${from} to generation ${to} of the masters` : found.source;

@@ -14,10 +14,17 @@ export interface RequestCard {
   readonly statement: string | undefined;
   /** The reason why the text is not shown. */
   readonly problem: string | undefined;
+  readonly isStudy: boolean;
   readonly plan: readonly string[];
   readonly facts: readonly (readonly [name: string, value: string])[];
   /** The columns whose constants an approval can leave open. */
   readonly parameters: readonly string[];
+}
+
+export interface StudyPage extends Pick<RequestCard, 'facts'> {
+  /** An approval names it, and so is of exactly this page. */
+  readonly review: string;
+  readonly heading: string;
 }
 
 export interface UsageBudget {
@@ -69,6 +76,8 @@ export interface OwnerApi {
   'owner/submitters'(): readonly { readonly name: string; readonly address: string }[];
   'owner/requests'(): readonly RequestCard[];
   'owner/approve'(decision: { readonly number: number; readonly parameters: readonly string[] }): null;
+  'owner/review-study'(file: { readonly name: string; readonly text: string; readonly submitter: string }): StudyPage;
+  'owner/approve-study'(decision: Pick<StudyPage, 'review'>): null;
   'owner/decline'(decision: { readonly number: number; readonly reason: string }): null;
   'owner/log'(page: { readonly filter: LogFilter; readonly limit: number }): readonly ShownUse[];
   'owner/csv'(filter: LogFilter): string;

@@ -1,4 +1,5 @@
 /** The routes of the owners' console. Each reaches the Vault by `kubectl exec` (ADR 0120). */
+import { randomUUID } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { aborted } from 'node:util';
 import * as z from 'zod';
@@ -7,6 +8,7 @@ import { besideVault, ownKubeConfig } from '@scs/client/cluster';
 import { ScsError, withTexts } from '@scs/client/core';
 import { reviewRequest, type ReviewedRequest } from '@scs/client/sql';
 import { lacking, type Invocation } from '../../shell/command.ts';
+import { reviewStudy, type StudyReview } from '../../study/review.ts';
 import { backupStanding } from '../../vault/backup-standing.ts';
 import { vaultObjects } from '../../vault/objects.ts';
 import { execInVault } from '../../vault/exec.ts';
@@ -22,7 +24,7 @@ import { cachedFor, ConsoleSources } from '../sources.ts';
 import type { RoutesOf } from '../sql/sql-routes.ts';
 import type { OwnerApi } from './api.ts';
 import { budgetsOf, overviewOf } from './overview.ts';
-import { requestCard } from './request-card.ts';
+import { factRows, requestCard } from './request-card.ts';
 
 const DAY_MS = 86_400_000;
 const SHOWN_DECIDED = 50;
@@ -40,6 +42,8 @@ const Filter = z.object({
 const LogPage = z.object({ filter: Filter, limit: z.int().min(1).max(MAX_CSV_LINES) });
 const Approval = z.object({ number: z.int(), parameters: z.array(z.string().min(1).max(200)).max(16) });
 const Refusal = z.object({ number: z.int(), reason: z.string().trim().min(1).max(300) });
+const StudyToReview = z.object({ name: z.string().max(255), text: z.string(), submitter: z.string().max(66) });
+const StudyApproval = z.object({ review: z.string() });
 const OneUse = z.object({ uid: z.string().max(64) });
 
 const queryOf = ({ since, until, submitter, outcome, column }: z.infer<typeof Filter>): UseQuery => ({
@@ -75,6 +79,7 @@ const routesOf = (sources: ConsoleSources, vault: string): RoutesOf<OwnerApi> =>
     reviews.set(asked.number, { of, reviewed });
     return reviewed;
   };
+  const studies = new Map<string, StudyReview['decision']>();
   return {
     'owner/session': async () => ({
       vault: `${sources.kube.namespace}/${vault}`,
@@ -117,6 +122,21 @@ const routesOf = (sources: ConsoleSources, vault: string): RoutesOf<OwnerApi> =>
       if (!shown) throw new ScsError('RequestUnknown', `This page was not shown request ${number}. Reload it.`);
       const opened = parameters.map((column) => ({ column }));
       await approveRequest(invocation, vault, shown, opened);
+      return null;
+    },
+    'owner/review-study': async (input) => {
+      const { submitter, ...source } = request(StudyToReview, input);
+      const group = await view();
+      const { decision, facts } = await reviewStudy(invocation, source, { ...group, vault, submitter });
+      const id = randomUUID();
+      studies.set(id, decision);
+      const heading = `The study ${decision.study.name} of ${namesOf(group.members)(submitter)}, for ${sources.kube.namespace}/${vault}`;
+      return { review: id, heading, facts: factRows(facts) };
+    },
+    'owner/approve-study': async (input) => {
+      const decision = studies.get(request(StudyApproval, input).review);
+      if (!decision) throw new ScsError('RequestUnknown', 'This page was not shown that study. Open its file again.');
+      await decide(invocation, vault, decision);
       return null;
     },
     'owner/decline': async (input) => {

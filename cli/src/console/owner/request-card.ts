@@ -3,7 +3,11 @@ import type { Policy } from '@scs/protocol/governance';
 import { comparedColumns, stateAt } from '@scs/protocol/rules';
 import { inOneLine, type ReviewedRequest } from '@scs/client/sql';
 import { requestFacts } from '../../vault/request-lines.ts';
+import type { Fact } from '../../vault/template-facts.ts';
 import type { RequestCard } from './api.ts';
+
+export const factRows = (facts: readonly Fact[]): RequestCard['facts'] =>
+  facts.flatMap(([name, lines]) => lines.map((line, i) => [i === 0 ? name : '', inOneLine(line)] as const));
 
 export const requestCard = (request: ReviewedRequest, submitter: string, policy: Policy, now: number): RequestCard => {
   const { number, time, deadline = time, decidedAt = time, statement, problem, summary, plan } = request;
@@ -16,9 +20,8 @@ export const requestCard = (request: ReviewedRequest, submitter: string, policy:
     statement,
     problem,
     plan: [inOneLine(summary), ...plan],
-    facts: [['usage', [request.usage]] as const, ...requestFacts(request, policy)].flatMap(([name, lines]) =>
-      lines.map((line, i) => [i === 0 ? name : '', inOneLine(line)] as const),
-    ),
+    isStudy: request.study !== undefined,
+    facts: factRows([['usage', [request.usage]], ...requestFacts(request, policy)]),
     parameters: state === 'waiting' ? comparedColumns({ ...request, ...request.planned }) : [],
   };
 };

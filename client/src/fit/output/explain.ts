@@ -25,7 +25,7 @@ export const fitExplanationOf = (quote: FitQuote): FitExplanation => {
   };
 };
 
-const widthText = (halfWidth: number): string =>
+export const widthText = (halfWidth: number): string =>
   halfWidth < Infinity ? `±${halfWidth.toLocaleString('en-US', { maximumSignificantDigits: 2 })}` : 'unbounded';
 
 export const forecastColumns = ({ forecasts }: FitForecast): TextColumn[] => {

@@ -82,7 +82,8 @@ export interface QuoteContext {
   readonly ruleObstacle?: ScsError | undefined;
   /** These say whose approval is needed, and which Vaults will refuse or lack a column. */
   readonly ruleWarnings?: readonly string[];
-  readonly lacksApproval?: boolean;
+  /** Those of them that are about an approval. */
+  readonly approvalWarnings?: readonly string[];
 }
 
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */

@@ -15,7 +15,7 @@ import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
 import { formatRoughly } from './values.ts';
 
-const errorText = ({ halfWidth, timesBound, bound, unit, percent }: ExpectedError): string => {
+export const errorText = ({ halfWidth, timesBound, bound, unit, percent }: ExpectedError): string => {
   const share = percent === undefined ? '' : ` (about ${formatRoughly(percent)}% of a typical cell)`;
   if (halfWidth === undefined) return `±${formatRoughly(timesBound)} times the most that one person adds${share}`;
   const limit = bound === undefined ? '' : `, where one person adds at most ${formatRoughly(bound)}`;

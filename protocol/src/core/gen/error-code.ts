@@ -520,6 +520,8 @@ export type ErrorCode =
   | 'StoreBroken'
   | 'StoreFailed'
   | 'StoreLocked'
+  | 'StudyExhausted'
+  | 'StudyInvalid'
   | 'SubjectUnknown'
   | 'SubmitterSuspended'
   | 'SuccessionForked'

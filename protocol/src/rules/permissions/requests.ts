@@ -25,6 +25,23 @@ const sql = z.string().max(MAX_SQL_TEXT_LENGTH);
 const sqlPlan = z.string().max(MAX_PLAN_BYTES);
 const state = z.enum(['waiting', 'approved', 'declined']);
 
+export const MAX_STUDY_STEPS = 32;
+const microRho = z.string().regex(/^\d{1,18}$/);
+
+/** Several statements under one total. The owner's own planner made it from a study's file. */
+export const ApprovedStudy = z.object({
+  name: z.string().min(1).max(63),
+  /** The most that its Tasks may ever take from this Vault together. */
+  microRho,
+  /** The page that the owner approved, as headings with their lines. */
+  page: z.array(z.tuple([z.string(), z.array(z.string())])),
+  steps: z
+    .array(z.object({ name: z.string(), sqlPlan, terms: z.string().optional() }))
+    .min(1)
+    .max(MAX_STUDY_STEPS),
+});
+export type ApprovedStudy = z.infer<typeof ApprovedStudy>;
+
 /** Times are in milliseconds since 1970. */
 export const StatementRequest = z.object({
   number: z.int().min(1),
@@ -53,6 +70,8 @@ export const StatementRequest = z.object({
   cost: z.object({ epsilon: z.string(), microRho: z.string(), limit: z.string(), earnings: z.string() }).optional(),
   /** The micro-rho that all of the submitter's Tasks could take then, until budgets come back. */
   share: z.string().optional(),
+  /** A study has no text or plan of its own. The Vault adds `taken` when it lists its requests. */
+  study: ApprovedStudy.extend({ taken: microRho.optional() }).optional(),
 });
 export type StatementRequest = z.infer<typeof StatementRequest>;
 
@@ -63,6 +82,7 @@ export const Decision = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('decline'), number: z.int(), reason }),
   z.object({ kind: z.literal('add'), submitter: Address, usage: z.enum(usages), parameters, planned }),
   z.object({ kind: z.literal('renew'), number: z.int(), sqlPlan }),
+  z.object({ kind: z.literal('study'), submitter: Address, usage: z.enum(usages), study: ApprovedStudy }),
 ]);
 export type Decision = z.infer<typeof Decision>;
 
@@ -127,9 +147,18 @@ export const Pattern = StatementRequest.pick({
   usage: true,
   partners: true,
   parameters: true,
-}).extend({ parts: z.array(z.string()).readonly() });
+}).extend({
+  parts: z.array(z.string()).readonly(),
+  study: ApprovedStudy.pick({ name: true, microRho: true }).optional(),
+});
 /** A Vault has the plan too. A submitter has only the parts, which foretell the Vault's answer. */
 export type Pattern = z.infer<typeof Pattern> & Approved;
+
+/** A statement has one pattern, and a study one for each step. Throws PlanError. */
+export const patternsOf = (request: StatementRequest): (StatementRequest & Pattern)[] => {
+  const steps = request.study?.steps.map(({ name: _name, ...step }) => ({ ...request, ...step, isTextChecked: true }));
+  return (steps ?? [request]).map((statement) => ({ ...statement, parts: partsOf(statement) }));
+};
 
 /** One question under each list of parameters. A large plan takes long to reduce. */
 type KnownForms = Map<string, Template | undefined>;

@@ -441,6 +441,19 @@ test("C5: a restored Vault knows of a withdrawn approval, and of a submitter's u
   expect(await restored.reserve(ask('t3', { share: 15n }))).toMatchObject({ code: 'ShareExhausted' });
 });
 
+test("C5: a study's total holds for tasks that come together, and after a restore", async () => {
+  const study = { request: 1, microRho: 15n };
+  let store = await start('a');
+  await fill(store, people.map(bought), people.map(granted));
+  await copied(store, 'backup');
+  store = await start('a');
+  const together = await Promise.all(['t1', 't2'].map((task) => store.reserve(ask(task, { study }))));
+  expect(together.filter(({ ok }) => ok)).toHaveLength(1);
+  await stop(store);
+  const restored = await start('backup');
+  expect(await restored.reserve(ask('t3', { study }))).toMatchObject({ code: 'StudyExhausted' });
+});
+
 test('sets of numbers survive packing', () => {
   const many = Uint32Array.from({ length: 100_000 }, (_, i) => i * 3 + (i % 2));
   for (const numbers of [

@@ -29,6 +29,7 @@ import { AppendBuffer } from '../database/append-buffer.ts';
 import { idOfCommitment } from '../snapshots/segment-rows.ts';
 import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
 import { JoinBinding, recordBinding } from '../tasks/join-bindings.ts';
+import { recordStudyTask } from '../budget/study-totals.ts';
 import { recordRequest } from '../statement-requests.ts';
 import { recordIncidents } from '../suspensions.ts';
 import { replayUse, UseEntry } from '../uses/use-table.ts';
@@ -118,6 +119,8 @@ const Entry = z.discriminatedUnion('kind', [
     cohort: amount.optional(),
     subjects: z.string().default(''),
     join: JoinTerms.exactOptional(),
+    /** The number of the study's request, if the task counts towards its total. */
+    study: z.int().exactOptional(),
     opening,
     /** Entries of release 6 and earlier have no event. */
     event: TaskEvent.exactOptional(),
@@ -229,6 +232,7 @@ const replayCharge = async (sql: Sql, e: Of<'reserve' | 'cohort' | 'refresh'>): 
     const first = { attempt: 1n, ...(await attemptOf(sql, e.opening)) };
     out.add('reservations', reservationRow({ ...e, ...first, used: 0n, state: 'reserved', ended: false }));
     out.add('quota_uses', quotaUseRow({ ...e, time: Number(e.time ?? 0n) }));
+    if (e.study !== undefined) await recordStudyTask(sql, e.task, e.study);
     if (e.event) addEvent(out, e, e.event);
     const domain = e.cohort === undefined ? null : cohortDomainOf(e);
     const change = { joined: unpackSubjectIds(e.subjects), gone: new Uint32Array() };

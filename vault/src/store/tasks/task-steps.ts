@@ -36,6 +36,7 @@ import {
   type Reservation,
   type StoredOutput,
 } from '../budget/reservations.ts';
+import { recordStudyTask, studyProblem, type StudyTotal } from '../budget/study-totals.ts';
 import { shareProblem } from '../budget/submitter-share.ts';
 import { listKeptPart, storeKeptParts } from './kept-parts.ts';
 import type { DataSnapshot } from '../snapshots/segment-rows.ts';
@@ -66,6 +67,8 @@ export interface ReserveRequest {
   readonly quotas?: readonly Quota[];
   /** The part of `limit` that the submitter's rule gives it, in micro-rho (C5). */
   readonly share?: bigint;
+  /** Set if only a study's approval allows the task (C5). */
+  readonly study?: StudyTotal | undefined;
   readonly join?: JoinTerms;
   /** Says why a slice could not count a range of so many records in time, if it could not. */
   readonly timeProblem?: (records: number) => string | undefined;
@@ -73,8 +76,12 @@ export interface ReserveRequest {
 export type ReserveOutcome =
   | { readonly ok: true; readonly reservation: Reservation }
   | { readonly ok: false; readonly code: 'BudgetExhausted'; readonly left: bigint }
-  /** The request exceeds the manifest's quota or share for the actor (C5). */
-  | { readonly ok: false; readonly code: 'QuotaExceeded' | 'ShareExhausted'; readonly message: string }
+  /** The request exceeds the actor's quota or share, or its study's total (C5). */
+  | {
+      readonly ok: false;
+      readonly code: 'QuotaExceeded' | 'ShareExhausted' | 'StudyExhausted';
+      readonly message: string;
+    }
   | { readonly ok: false; readonly code: 'ReportTooSlow' | 'YearExhausted'; readonly message: string }
   | { readonly ok: false; readonly code: 'NonceReused' }
   | { readonly ok: false; readonly code: 'TaskChanged' };
@@ -124,6 +131,8 @@ const reservationRefusal = async (
       ? undefined
       : await shareProblem(await flushed(), counted, request.share, request.periodStart);
   if (beyondShare !== undefined) return { ok: false, code: 'ShareExhausted', message: beyondShare };
+  const beyondStudy = request.study && (await studyProblem(await flushed(), request.study, request.ask));
+  if (beyondStudy !== undefined) return { ok: false, code: 'StudyExhausted', message: beyondStudy };
   const beyondYear = request.yearLimits && (await yearRefusal(await flushed(), counted, request.yearLimits));
   if (beyondYear) return { ok: false, ...beyondYear };
   // A pilot's masters choose the limit. If it could leave out the people whom another table's tasks
@@ -176,6 +185,7 @@ export const reserveTask = async (step: TaskStepContext, request: ReserveRequest
   cache.reserve(reservation, time);
   buffer.add('reservations', reservationRow(reservation));
   buffer.add('quota_uses', quotaUseRow({ task, submitter, usage, ask, time }));
+  if (request.study) await recordStudyTask(step.sql, task, request.study.request);
   logAccess(step, 'reserved', reservation);
   const computation = use?.computation;
   const event: TaskEvent = { what: 'reserved', time: step.now(), ...(computation !== undefined && { computation }) };
@@ -185,6 +195,7 @@ export const reserveTask = async (step: TaskStepContext, request: ReserveRequest
     time: BigInt(time),
     cohort,
     event,
+    ...(request.study && { study: request.study.request }),
     ...journaledAttempt(reservation, current.snapshot.commitment),
   });
   if (use) await journalUse(step, { ...use, microRho: String(ask), difference: logged?.difference });

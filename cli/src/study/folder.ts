@@ -1,0 +1,146 @@
+/**
+ * The folder of a study's results:
+ *
+ *   report.html, STEP.csv, STEP.svg, results.json   the results in the clear
+ *   study.yaml                                      the file that was run
+ *   tasks/NAME.json                                 each answer with its proof, still sealed
+ *   record.json                                     the runs that were paid, and the list of files
+ */
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import * as z from 'zod';
+import { fileWriteError, parseYamlWithSchema, readText, ScsError } from '@scs/client/core';
+import { withPrinted } from '@scs/client/sql';
+import {
+  studyJson,
+  StudyRecord,
+  type FinishedStudy,
+  type SavedRuns,
+  type StudyFile,
+  type StudyResult,
+} from '@scs/client/study';
+import { decodeSavedResult, readSavedResult, saveResult, type TaskProof } from '@scs/client/tasks';
+import { VERSION } from '../commands/version.ts';
+
+export const STUDY_COPY = 'study.yaml';
+const RECORD = 'record.json';
+const TASKS = 'tasks';
+
+/** A stored format: later releases may only add optional fields. */
+const FolderRecord = z.object({
+  /** Only a rehearsal has it. */
+  notPrivate: z.literal(true).optional(),
+  name: z.string(),
+  /** The plugin's version, once it has written the files. */
+  release: z
+    .string()
+    .regex(/^[\w.+-]+$/)
+    .optional(),
+  files: z.array(z.string().regex(/^\w[\w.-]*$/)),
+  /** Absent until a group's study has finished. */
+  study: StudyRecord.optional(),
+});
+type FolderRecord = z.infer<typeof FolderRecord>;
+
+interface ResultFile {
+  readonly name: string;
+  readonly content: string;
+}
+
+/** The report's code is large, and only a folder needs it. */
+export const resultFiles = async (result: StudyResult, now: Date): Promise<ResultFile[]> => {
+  const { reportFiles } = await import('../study-report/files.ts');
+  return [...reportFiles(result, now), { name: 'results.json', content: `${studyJson(result, now)}\n` }];
+};
+
+/** Throws ScsError. */
+export const readRecord = async (folder: string): Promise<FolderRecord> => {
+  const path = join(folder, RECORD);
+  return parseYamlWithSchema(FolderRecord, await readText(path, "a study's record"), path, 'SavedResultInvalid');
+};
+
+const proofPath = (folder: string, task: string): string => join(folder, TASKS, `${task}.json`);
+
+/** Throws ScsError. */
+export const savedRunsIn = async (folder: string, runs: SavedRuns['runs'] = []): Promise<SavedRuns> => {
+  const proofs = new Map<string, TaskProof>();
+  for (const { task } of runs.filter((run) => existsSync(proofPath(folder, run.task))))
+    proofs.set(task, decodeSavedResult(await readSavedResult(proofPath(folder, task))));
+  return { runs, proofs };
+};
+
+const writing = <T>(path: string, work: Promise<T>): Promise<T> =>
+  work.catch((cause: unknown) => Promise.reject(fileWriteError(cause, path)));
+
+/** Its methods throw ScsError. */
+export class ResultsFolder {
+  readonly #path: string;
+  readonly #record: FolderRecord;
+
+  private constructor(path: string, record: FolderRecord) {
+    this.#path = path;
+    this.#record = record;
+  }
+
+  /** A rehearsal's truth must never lie among results that are passed on. Writes nothing. */
+  static async open(path: string, file: StudyFile, isRehearsal: boolean): Promise<ResultsFolder> {
+    const { name } = file.spec;
+    const taken = (holds: string) =>
+      new ScsError('FileExists', `${path} holds ${holds}. Choose another folder for --out.`);
+    const entries = existsSync(path) ? await writing(path, readdir(path)) : [];
+    if (entries.length === 0)
+      return new ResultsFolder(path, { ...(isRehearsal && { notPrivate: true }), name, files: [] });
+    if (!entries.includes(RECORD)) throw taken('other files');
+    const record = await readRecord(path);
+    if (record.notPrivate && !isRehearsal) throw taken('a rehearsal, which is not private');
+    if (!record.notPrivate && isRehearsal) throw taken("a group's results");
+    if (record.study && record.name !== name) throw taken(`the study ${record.name}`);
+    return new ResultsFolder(path, { ...record, name });
+  }
+
+  get report(): string {
+    return resolve(this.#path, 'report.html');
+  }
+
+  savedRuns(): Promise<SavedRuns> {
+    return savedRunsIn(this.#path, this.#record.study?.runs);
+  }
+
+  /** Shows before anything is paid that the folder can be written. */
+  async create(): Promise<void> {
+    await writing(this.#path, mkdir(this.#path, { recursive: true }));
+    await this.#putRecord(this.#record);
+  }
+
+  async writeRehearsal(result: StudyResult, now: Date): Promise<void> {
+    await this.create();
+    await this.#replace(await resultFiles(result, now));
+  }
+
+  /** The proofs of replaced steps stay, because nothing could bring them back. */
+  async write({ result, record, proofs }: FinishedStudy, keys: string): Promise<void> {
+    await writing(this.#path, mkdir(join(this.#path, TASKS), { recursive: true }));
+    for (const [task, proof] of proofs) await saveResult(proofPath(this.#path, task), await withPrinted(proof, keys));
+    const files = await resultFiles(result, new Date(record.time));
+    await this.#replace([...files, { name: STUDY_COPY, content: result.file.text }], record);
+  }
+
+  async #replace(files: readonly ResultFile[], study?: StudyRecord): Promise<void> {
+    const names = files.map(({ name }) => name);
+    for (const stale of this.#record.files.filter((name) => !names.includes(name)))
+      await writing(stale, rm(join(this.#path, stale), { force: true }));
+    await this.#putRecord({ ...this.#record, release: VERSION, files: names, study });
+    for (const file of files) await this.#put(file);
+  }
+
+  #putRecord(record: FolderRecord): Promise<void> {
+    return this.#put({ name: RECORD, content: `${JSON.stringify(record, null, 2)}\n` });
+  }
+
+  async #put({ name, content }: ResultFile): Promise<void> {
+    const path = join(this.#path, name);
+    await writing(path, writeFile(`${path}.part`, content));
+    await writing(path, rename(`${path}.part`, path));
+  }
+}

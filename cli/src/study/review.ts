@@ -1,0 +1,61 @@
+/** Plans a study's file on an owner's machine, for the page that the owner approves. */
+import { templateOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
+import { besideVault, connect, type RulesInForce } from '@scs/client/cluster';
+import { vaultNamesOf } from '@scs/client/fit';
+import type { SqlSource } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
+import { cohortContext, planCohort, planSteps, readStudy, studyToApprove } from '@scs/client/study';
+import { isPilot, type Genesis } from '@scs/protocol/governance';
+import type { Invocation } from '../shell/command.ts';
+import { listRequests } from '../vault/requests.ts';
+import { releasedLines, type Fact } from '../vault/template-facts.ts';
+import { spentOfStudy } from '../vault/request-lines.ts';
+
+export interface StudyReview {
+  readonly decision: Extract<Decision, { kind: 'study' }>;
+  readonly facts: readonly Fact[];
+}
+
+interface Reviewing extends Pick<RulesInForce, 'catalogue' | 'policy'> {
+  readonly genesis: Genesis;
+  readonly vault: string;
+  readonly submitter: string;
+}
+
+const IN_A_PILOT =
+  "in this pilot, other noised sums over a regression's rows, if the aggregator's host chooses a round's model";
+
+const replacedFacts = (earlier: StatementRequest | undefined): Fact[] =>
+  earlier?.study
+    ? [
+        [
+          'replaces',
+          [`request ${earlier.number}. Its spending counts towards the new total: ${spentOfStudy(earlier.study)}`],
+        ],
+      ]
+    : [];
+
+/** Approves nothing. Throws ScsError. */
+export const reviewStudy = async (
+  invocation: Invocation,
+  { text, name }: SqlSource,
+  reviewing: Reviewing,
+): Promise<StudyReview> => {
+  const { catalogue, policy, genesis, vault, submitter } = reviewing;
+  const file = readStudy(text, name);
+  const cohort = planCohort({ file, catalogue, postgres: await loadPostgres() });
+  const context = await cohortContext(cohort, policy, connect(besideVault(invocation)), submitter);
+  const planned = planSteps(cohort, vaultNamesOf(context));
+  const allows = planned.steps.flatMap(({ kind, question, spec }) => {
+    const approved = { ...question, parameters: [], isTextChecked: true };
+    if (kind !== 'fit') return releasedLines(templateOf(approved)!, approved);
+    return isPilot(genesis) && spec.kind !== 'survival' ? IN_A_PILOT : [];
+  });
+  const study = studyToApprove(planned, context, [...new Set(allows)]);
+  const requests = await listRequests(invocation, vault);
+  const earlier = requests.find((one) => one.submitter === submitter && one.study?.name === study.name);
+  return {
+    decision: { kind: 'study', submitter, usage: file.spec.usage, study },
+    facts: [...study.page, ...replacedFacts(earlier)],
+  };
+};

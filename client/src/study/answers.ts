@@ -1,0 +1,155 @@
+/**
+ * Computes a study's result from the proofs of its Tasks. It asks no cluster, so `verify` gets the
+ * same result from a folder.
+ */
+import * as z from 'zod';
+import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
+import { ScsError } from '../errors.ts';
+import { fitWarnings } from '../fit/answer.ts';
+import { fitOfProof } from '../fit/task-fit.ts';
+import { openProof } from '../result/open-proof.ts';
+import type { TaskProof } from '../result/proof.ts';
+import { releaseOf } from '../sql/asking/cluster-runner.ts';
+import { presentationOf } from '../sql/asking/present.ts';
+import type { ReportAnswer } from '../sql/asking/report-answer.ts';
+import { MILLION } from '../sql/asking/request.ts';
+import { PROVISIONAL } from '../sql/output/notes.ts';
+import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
+import type { Report } from '../sql/planner/model.ts';
+import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
+import { BudgetUnits, spendingOf } from './budget.ts';
+import { errorAt, percentOf, percentText } from './file.ts';
+import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
+import type { PaidRun, StepAnswer, StepResult, StudyResult } from './result.ts';
+import { answeringRun, microRhoOf, Run } from './runs.ts';
+import { sitesTable } from './sites.ts';
+
+/** All that a result needs beside the file and the proofs. It is a stored format. */
+export const StudyRecord = z.object({
+  name: z.string(),
+  time: z.iso.datetime(),
+  sites: z.array(z.string()),
+  units: BudgetUnits,
+  runs: z.array(Run),
+});
+export type StudyRecord = z.infer<typeof StudyRecord>;
+
+export interface Proofs {
+  /** The submitter's key folder. */
+  readonly keys: string;
+  readonly proofOf: (task: string) => Promise<TaskProof>;
+}
+
+/** Throws ScsError unless the step is answered. */
+export const runsAnswering = (study: PlannedStudy, step: PlannedStep, runs: readonly Run[]): Run[] =>
+  sitesAsked(study, step).map((site) => {
+    const run = answeringRun(study, step, site, runs);
+    if (run?.state === 'done') return run;
+    throw errorAt(
+      study.file,
+      ['steps', step.name],
+      new ScsError('NoResult', 'No finished Task answers this step. Run the study again.'),
+    );
+  });
+
+/** After an edit that needs no other sums, such as a new ORDER BY, the new text presents them. */
+const reportAnswerOf = async (
+  { catalogue }: PlannedStudy,
+  report: Report,
+  proof: TaskProof,
+  keys: string,
+): Promise<ReportAnswer> => {
+  const release = releaseOf(proof.task, await openProof(proof, keys));
+  const presentation =
+    proof.task.spec.sql === report.source.text
+      ? await presentationOfTask(proof.task, () => Promise.resolve(catalogue))
+      : presentationOf(report.statements, release.plan);
+  return answerOfTask(presentation, release);
+};
+
+type Opened = readonly [answer: StepAnswer, sources: readonly Pick<PrintableAnswer, 'warnings' | 'tasks'>[]];
+
+/** Throws ScsError. */
+export const openStep = async (
+  study: PlannedStudy,
+  step: PlannedStep,
+  runs: readonly Run[],
+  { keys, proofOf }: Proofs,
+): Promise<Opened> => {
+  const proofs = await Promise.all(runsAnswering(study, step, runs).map(({ task }) => proofOf(task)));
+  if (step.kind === 'fit') {
+    const answer = fitOfProof(proofs[0]!, await openProof(proofs[0]!, keys));
+    return [{ kind: step.kind, answer }, [answer]];
+  }
+  const answers = await Promise.all(proofs.map((proof) => reportAnswerOf(study, step.report, proof, keys)));
+  if (step.kind === 'sql') return [{ kind: step.kind, answer: answers[0]! }, answers];
+  if (step.kind === 'flow') return [{ kind: step.kind, answer: step.analysis.read(answers[0]!) }, answers];
+  if (step.kind === 'comparison') return [{ kind: step.kind, answer: step.analysis.read(answers[0]!) }, answers];
+  const tables = answers.map((answer) => step.analysis.read(answer));
+  return [{ kind: step.kind, answer: step.kind === 'sites' ? sitesTable(study.sites, tables) : tables[0]! }, answers];
+};
+
+export const stepResult = (
+  { name, title, where, source }: PlannedStep,
+  answered: StepAnswer,
+  { warnings, ...paid }: Pick<StepResult, 'spent' | 'tasks' | 'warnings'>,
+): StepResult => {
+  const own = answered.kind === 'fit' ? fitWarnings(answered.answer) : answered.answer.warnings;
+  return { name, title, where, sql: source.text, ...paid, warnings: [...new Set([...warnings, ...own])], ...answered };
+};
+
+export const studyResult = (
+  { file, catalogue, sites, rows }: PlannedStudy,
+  { warnings, ...outcome }: Pick<StudyResult, 'steps' | 'spent' | 'warnings' | 'rehearsal'>,
+): StudyResult => {
+  const { text, digest, spec } = file;
+  const { name, title, purpose, usage, cohort, labels } = spec;
+  const described = { name, title, purpose, usage, cohort, labels, file: { text, digest }, catalogue };
+  return { ...described, vaults: sites, warnings: [...warnings, ...rows.warnings], ...outcome };
+};
+
+const spendingWarnings = ({ file }: PlannedStudy, { runs, percent }: StudyResult['spent']): string[] => {
+  const replaced = [...new Set(runs.filter(({ outcome }) => outcome === 'replaced').map(({ step }) => step))];
+  const warnings = [
+    replaced.length > 0 &&
+      `These steps were changed or removed after they had run: ${replaced.join(', ')}. Intervals and p-values don't allow for a choice among answers.`,
+    percent > percentOf(file.spec.budget) &&
+      `The study has spent ${percentText(percent)}, which is more than its budget of ${file.spec.budget}.`,
+  ];
+  return warnings.flatMap((warning) => warning || []);
+};
+
+export const vaultsIn = (runs: readonly Run[]): string[] =>
+  runs.filter(({ microRho }) => microRho > 0).flatMap(({ sites, vaults }) => [...sites, ...vaults]);
+
+/** Throws ScsError. */
+export const resultOfRuns = async (
+  study: PlannedStudy,
+  { runs, units }: StudyRecord,
+  proofs: Proofs,
+): Promise<StudyResult> => {
+  const spentOn = (some: readonly Run[]) => spendingOf(microRhoOf(some), new Set(vaultsIn(some)).size, units);
+  const steps: StepResult[] = [];
+  const caveats = new Set<string>();
+  for (const step of study.steps) {
+    const [answer, sources] = await openStep(study, step, runs, proofs);
+    const answering = runsAnswering(study, step, runs);
+    const earlier = runs.filter(
+      (run) => !run.answers && run.state === 'done' && answering.some(({ attempt }) => attempt === run.attempt),
+    );
+    const used = [...earlier, ...answering];
+    const warnings = sources.flatMap((source) => source.warnings);
+    steps.push(stepResult(step, answer, { spent: spentOn(used), tasks: used.map(({ task }) => task), warnings }));
+    for (const task of sources.flatMap(({ tasks }) => tasks)) {
+      if (isPilot(task)) caveats.add(PILOT_CAVEAT);
+      if (task.provisional) caveats.add(PROVISIONAL);
+    }
+  }
+  const paidRun = ({ step, task, microRho, state }: Run): PaidRun => {
+    const user = steps.find(({ tasks }) => tasks.includes(task));
+    const unused = state === 'failed' ? 'failed' : 'replaced';
+    return { step: user?.name ?? step, task, rho: microRho / MILLION, outcome: user ? 'used' : unused };
+  };
+  const spent = { ...spentOn(runs), runs: runs.filter(({ microRho }) => microRho > 0).map(paidRun) };
+  return studyResult(study, { steps, spent, warnings: [...caveats, ...spendingWarnings(study, spent)] });
+};

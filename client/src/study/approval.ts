@@ -1,0 +1,63 @@
+/** Foretells whether the owners' approvals cover a study's open steps and its total. */
+import { standingOf } from '@scs/protocol/rules';
+import { ScsError } from '../errors.ts';
+import { inOneLine, ownRulesIn, type OwnRule } from '../permissions/own-rules.ts';
+import { inPercent, unitsOf } from './budget.ts';
+import { errorAt, percentText } from './file.ts';
+import { ordersOf, type StudyQuote } from './quote.ts';
+import { microRhoOf } from './runs.ts';
+
+const howToApprove = (vault: string): string => {
+  const [namespace, name] = vault.split('/');
+  return `Send the file to its owners, who run: kubectl symphony vault approve ${name} -n ${namespace} -f FILE --for SUBMITTER. An approval shows here within half a minute.`;
+};
+
+const obstacleIn = (quote: StudyQuote, { vault, statements }: OwnRule, now: number): ScsError | undefined => {
+  const { file } = quote.study;
+  const { name, usage } = file.spec;
+  const plain = statements.filter(({ study }) => !study);
+  const own = statements.filter(({ study }) => study?.name === name);
+  const asked = quote.steps.flatMap(({ step, orders }) =>
+    orders
+      .filter(({ context, obstacle }) => !obstacle && context.vaults.some((one) => one.vault === vault))
+      .map((order) => {
+        const partners = (order.context.terms.joined ?? []).map((one) => one.vault).filter((one) => one !== vault);
+        return { order, question: { ...step.question, usage, partners } };
+      }),
+  );
+  const lackingAmong = (patterns: OwnRule['statements']) =>
+    asked.filter(({ question }) => standingOf(question, patterns, now).state !== 'approved').map(({ order }) => order);
+  const counted = lackingAmong(plain);
+  if (counted.length === 0) return undefined;
+  const { state, reason = '', study } = own[0] ?? {};
+  if (state === 'declined')
+    return errorAt(
+      file,
+      ['name'],
+      new ScsError('ApprovalDeclined', `${vault} has withdrawn its approval: ${inOneLine(reason)}`),
+    );
+  const lacking = lackingAmong([...plain, ...own]).map(({ note }) => note.step);
+  if (!study || lacking.length > 0) {
+    const what = study ? `${lacking.join(', ')} in this form` : 'this study';
+    const refusal = new ScsError('StatementNotApproved', `${vault} has not approved ${what}. ${howToApprove(vault)}`);
+    return errorAt(file, study ? ['steps', lacking[0]!] : ['name'], refusal);
+  }
+  const needed = microRhoOf([...quote.runs.filter(({ site = vault }) => site === vault), ...counted]);
+  if (needed <= Number(study.microRho)) return undefined;
+  const shown = (microRho: number): string => percentText(inPercent(microRho, unitsOf(quote.context)));
+  const message = `${vault} has approved a total of ${shown(Number(study.microRho))}, and the study needs ${shown(needed)}. ${howToApprove(vault)}`;
+  return errorAt(file, ['budget'], new ScsError('StudyExhausted', message));
+};
+
+/** Goes by the notes that the Vaults have sealed to the submitter. Throws ScsError. */
+export const approvalObstacles = async (
+  quote: StudyQuote,
+  keys: string | undefined,
+  now: Date,
+): Promise<ScsError[]> => {
+  const vaults = new Map(ordersOf(quote).flatMap(({ context }) => context.vaults.map((one) => [one.vault, one])));
+  const rules = await ownRulesIn([...vaults.values()], keys);
+  return rules
+    .filter(({ rule }) => rule.statements === 'approved')
+    .flatMap((rule) => obstacleIn(quote, rule, now.getTime()) ?? []);
+};

@@ -1,0 +1,93 @@
+/** Prints a study's shares, precision and obstacles, before anything is paid. */
+import { formatSym } from '@scs/protocol/core';
+import { needsCoins } from '@scs/protocol/governance';
+import { personLossText } from '@scs/protocol/privacy';
+import { inOneLine } from '../permissions/own-rules.ts';
+import { percentOfEpoch } from '../sql/asking/quote-context.ts';
+import { line, vaultsLine } from '../sql/output/explain.ts';
+import { tableLines } from '../sql/output/text.ts';
+import { vaultsIn } from './answers.ts';
+import { inMicroRho, spendingOf, unitsOf } from './budget.ts';
+import { percentOf, percentText } from './file.ts';
+import { ordersOf, priceOf, type Order, type StudyQuote } from './quote.ts';
+import type { Spending } from './result.ts';
+import { microRhoOf } from './runs.ts';
+
+/** Where no cluster shows the Vaults, they have no names. */
+const vaultCountOf = (quote: StudyQuote): number => {
+  const asked = ordersOf(quote).map(({ context }) => context.vaults.map(({ vault }) => vault));
+  return Math.max(1, new Set([...asked.flat(), ...vaultsIn(quote.runs)]).size, ...asked.map(({ length }) => length));
+};
+
+export const costOfOrders = (quote: StudyQuote, orders: readonly Order[]): Spending =>
+  spendingOf(microRhoOf(orders), vaultCountOf(quote), unitsOf(quote.context));
+
+/** The fields of `kubectl symphony study --explain -o json`. */
+export const studyExplanation = (quote: StudyQuote) => {
+  const { study, context, runs, steps, obstacles } = quote;
+  const { name, title, budget } = study.file.spec;
+  const units = unitsOf(context);
+  return {
+    name,
+    title,
+    vaults: study.sites,
+    total: spendingOf(inMicroRho(percentOf(budget), units), vaultCountOf(quote), units),
+    spent: spendingOf(microRhoOf(runs), vaultCountOf(quote), units),
+    needed: costOfOrders(quote, ordersOf(quote)),
+    price: formatSym(priceOf(quote)),
+    steps: steps.map(({ step, state, percent, orders }) => ({
+      name: step.name,
+      kind: step.spec.kind,
+      state,
+      percent,
+      precision: orders[0]?.precision ?? [],
+      assumes: orders[0]?.assumes,
+      warnings: [...new Set(orders.flatMap(({ warnings }) => warnings))],
+    })),
+    obstacles: obstacles.map(({ message }) => message),
+  };
+};
+
+/** Each warning once, after the steps that it concerns. */
+export const quoteWarnings = (quote: StudyQuote): string[] => {
+  const all = studyExplanation(quote).steps.flatMap(({ name, warnings }) =>
+    warnings.map((warning) => ({ name, warning })),
+  );
+  return [...Map.groupBy(all, ({ warning }) => warning)].map(
+    ([warning, steps]) => `Warning for ${steps.map(({ name }) => name).join(', ')}: ${warning}`,
+  );
+};
+
+export const studyExplainLines = (quote: StudyQuote): string[] => {
+  const { context } = quote;
+  const { title, total, spent, needed, price, steps, obstacles, vaults } = studyExplanation(quote);
+  const heading = ['step', 'kind', 'state', 'budget', 'expected 95 % interval'];
+  const rows = steps.flatMap(({ name, kind, state, percent, precision: [first = '', ...more] }) => [
+    [name, kind, state, `${percent}%`, first],
+    ...more.map((text) => ['', '', '', '', text]),
+  ]);
+  const left = context.availability ? `; you have ${percentOfEpoch(context.leftRho, context)} left` : '';
+  const reserve = Math.max(0, total.percent - spent.percent - needed.percent);
+  const sections = [
+    [inOneLine(title)],
+    [
+      vaults.length > 0 ? line('Vaults', vaults.join(', ')) : vaultsLine(context),
+      line('total', `${percentText(total.percent)} of your budget${left}`),
+      line(
+        'of which',
+        `${percentText(spent.percent)} spent, ${percentText(needed.percent)} to pay, ${percentText(reserve)} in reserve`,
+      ),
+      ...(needsCoins(context.policy) ? [line('price', `at most ${price} SYM`)] : []),
+      line('privacy loss', personLossText(total.privacyLoss, vaultCountOf(quote))),
+    ],
+    tableLines(
+      heading.map((name, i) => ({ cells: [name, ...rows.map((row) => row[i]!)], alignRight: name === 'budget' })),
+    ),
+    steps.flatMap(({ name, assumes }) =>
+      assumes === undefined ? [] : `- The forecast of ${name} assumes that ${assumes}.`,
+    ),
+    quoteWarnings(quote),
+    obstacles.length > 0 ? ["The study can't run yet:", ...obstacles] : [],
+  ];
+  return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
+};

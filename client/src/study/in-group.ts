@@ -1,0 +1,217 @@
+/** Prices and runs a study in a group. Its methods throw ScsError. */
+import { randomBytes } from 'node:crypto';
+import { formatSym, parseSym } from '@scs/protocol/core';
+import { MAX_PARENT_NAME } from '@scs/protocol/task';
+import type { WaitOptions } from '../api.ts';
+import { ScsError } from '../errors.ts';
+import { vaultNamesOf } from '../fit/quote.ts';
+import { readPublicFile } from '../keys/key-folder.ts';
+import { connect, type KubeAccess } from '../kube/client.ts';
+import { pinned } from '../kube/pinned.ts';
+import { readProof, type TaskProof } from '../result/proof.ts';
+import { Session } from '../session.ts';
+import { keysIfGiven, keysOf, withTexts, type Settings } from '../settings.ts';
+import { waitForResult } from '../sql/asking/cluster-runner.ts';
+import { loadPostgres } from '../sql/postgres.ts';
+import { openStep, resultOfRuns, type Proofs, type StudyRecord } from './answers.ts';
+import { approvalObstacles } from './approval.ts';
+import { cohortContext, unitsOf } from './budget.ts';
+import { errorAt, type StudyFile } from './file.ts';
+import { planCohort, planSteps, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
+import {
+  checkRunnable,
+  ordersOf,
+  priceOf,
+  quoteStudy,
+  totalObstacle,
+  type Order,
+  type Standing,
+  type StepQuote,
+  type StudyQuote,
+} from './quote.ts';
+import type { StudyResult } from './result.ts';
+import { answeringRun, cohortKeyOf, forAttempt, runsIn, type Run, type RunNote } from './runs.ts';
+
+/** An earlier result's runs and proofs. They stand in for Tasks that were deleted since. */
+export interface SavedRuns {
+  readonly runs: readonly Run[];
+  readonly proofs: ReadonlyMap<string, TaskProof>;
+}
+
+interface StudyOptions extends Pick<WaitOptions, 'onProgress'> {
+  /** Asks no cluster, and can then only quote. */
+  readonly offline?: boolean;
+  /** In SYM, for all steps that are still to be paid. */
+  readonly maxFee?: string | undefined;
+  readonly saved?: SavedRuns | undefined;
+  /** `run` calls it before it pays. */
+  readonly onQuote?: (quote: StudyQuote) => Promise<void>;
+}
+
+export interface FinishedStudy extends Pick<SavedRuns, 'proofs'> {
+  readonly result: StudyResult;
+  readonly record: StudyRecord;
+}
+
+/**
+ * The flow chart comes first, because it shows an empty cohort cheaply. Fits come next, so that a
+ * round that an outage repeats still fits into the approved total.
+ */
+const turnOf = ({ step: { kind } }: StepQuote): number => (kind === 'flow' ? 0 : kind === 'fit' ? 1 : 2);
+
+const GOES_ON = 'Finished steps are kept, and the same command goes on from here.';
+
+export class GroupStudy {
+  readonly #file: StudyFile;
+  readonly #settings: Settings;
+  readonly #options: StudyOptions;
+  readonly #session: Session;
+  readonly #kube: KubeAccess | undefined;
+  readonly #proofs = new Map<string, TaskProof>();
+
+  constructor(file: StudyFile, settings: Settings, options: StudyOptions = {}) {
+    const { offline = false } = options;
+    this.#file = file;
+    this.#settings = offline ? settings : withTexts(pinned(settings), { namespace: connect(settings).namespace });
+    this.#options = options;
+    this.#session = new Session(this.#settings, { offline });
+    this.#kube = offline ? undefined : connect(this.#settings);
+  }
+
+  /** Pays nothing. */
+  async quote(): Promise<StudyQuote> {
+    return this.#quoted(await this.#standing());
+  }
+
+  /** Pays for the steps that have no answer yet, and only if all of them can run. */
+  async run(): Promise<FinishedStudy> {
+    const proofs = { keys: keysOf(this.#settings), proofOf: (task: string) => this.#proofOf(task) };
+    const standing = await this.#standing();
+    const { study, context } = standing;
+    const units = unitsOf(context);
+    await this.#awaitRunning(standing);
+    let runs = await this.#runs();
+    const quote = await this.#quoted({ ...standing, runs });
+    checkRunnable(quote);
+    await this.#options.onQuote?.(quote);
+    const open = new Set(ordersOf(quote));
+    for (const { step, orders } of quote.steps.toSorted((a, b) => turnOf(a) - turnOf(b))) {
+      for (const order of orders) {
+        const obstacle = totalObstacle(this.#file, runs, [...open], units);
+        if (obstacle) throw new ScsError(obstacle.code, `${obstacle.message} ${GOES_ON}`);
+        // An earlier step may have asked the same.
+        if (!answeringRun(study, step, order.site, runs)) await this.#pay(step, order);
+        open.delete(order);
+        runs = await this.#runs();
+      }
+      if (step.kind === 'flow' && open.size > 0) await this.#checkCohort(study, step, runs, proofs);
+    }
+    const time = this.#settings.now().toISOString();
+    const record = { name: this.#file.spec.name, time, sites: [...study.sites], units, runs };
+    return { result: await resultOfRuns(study, record, proofs), record, proofs: this.#proofs };
+  }
+
+  async #submitter(): Promise<string | undefined> {
+    const keys = keysIfGiven(this.#settings);
+    return keys === undefined ? undefined : (await readPublicFile(keys)).address;
+  }
+
+  async #runs(): Promise<Run[]> {
+    const { saved } = this.#options;
+    const [{ policy }, submitter] = await Promise.all([this.#session.rules(), this.#submitter()]);
+    const tasks = submitter === undefined ? [] : ((await this.#kube?.tasks(this.#kube.namespace, Infinity)) ?? []);
+    const own = tasks.filter(({ spec }) => spec.submitter === submitter);
+    const listed = runsIn(own, this.#file.spec.name, policy.privacy.leastMicroRhoPerTask ?? 0n);
+    const deleted = (saved?.runs ?? [])
+      .filter(({ task }) => listed.every((run) => run.task !== task))
+      .map((run): Run => (run.answers && !saved?.proofs.has(run.task) ? { ...run, isLost: true } : run));
+    return [...deleted, ...listed].toSorted((a, b) => Date.parse(a.created) - Date.parse(b.created));
+  }
+
+  async #standing(): Promise<Standing> {
+    const [{ catalogue, policy }, postgres] = await Promise.all([this.#session.rules(), loadPostgres()]);
+    const cohort = planCohort({ file: this.#file, catalogue, postgres });
+    const context = await cohortContext(cohort, policy, this.#kube, await this.#submitter());
+    const runs = await this.#runs();
+    const key = cohortKeyOf(cohort);
+    const begun = runs.findLast((run) => run.cohort === key && run.state !== 'failed');
+    return { study: planSteps(cohort, begun?.sites ?? vaultNamesOf(context)), context, runs };
+  }
+
+  #sessionFor(note: RunNote): Session {
+    return new Session(this.#settings, {
+      offline: !this.#kube,
+      connect: (settings) => forAttempt(connect(settings), this.#file.spec.name, note),
+    });
+  }
+
+  async #quoted(standing: Standing): Promise<StudyQuote> {
+    const quote = await quoteStudy(standing, (note) => this.#sessionFor(note));
+    const { maxFee } = this.#options;
+    const obstacles = [
+      ...quote.obstacles,
+      ...(await approvalObstacles(quote, keysIfGiven(this.#settings), this.#settings.now())),
+    ];
+    const unserved = this.#kube && ordersOf(quote).find(({ context }) => !context.availability);
+    if (unserved) {
+      const refusal = new ScsError('QuorumUnreachable', 'No Vault serves its tables. See kubectl symphony tables.');
+      obstacles.push(errorAt(this.#file, ['steps', unserved.note.step], refusal));
+    }
+    if (maxFee !== undefined && priceOf(quote) > parseSym(maxFee))
+      obstacles.push(
+        new ScsError('FeeAboveMaximum', `The steps cost ${formatSym(priceOf(quote))} SYM. Raise --max-fee.`),
+      );
+    return { ...quote, obstacles };
+  }
+
+  /** An earlier command may have left a Task behind. If that fails, its step is open again. */
+  async #awaitRunning({ study, runs }: Standing): Promise<void> {
+    const kube = connect(this.#settings);
+    const waiting = { ...this.#settings, kube, onProgress: this.#options.onProgress };
+    const answering = study.steps.flatMap((step) =>
+      sitesAsked(study, step).flatMap((site) => answeringRun(study, step, site, runs) ?? []),
+    );
+    for (const { task } of answering.filter(({ state }) => state === 'running'))
+      await waitForResult(await kube.task(task), waiting).catch(async (error: unknown) => {
+        const hasFailed =
+          !waiting.signal.aborted && (await this.#runs()).some((run) => run.task === task && run.state === 'failed');
+        if (!hasFailed) throw error;
+      });
+  }
+
+  async #pay(step: PlannedStep, { note, options }: Order): Promise<void> {
+    const session = this.#sessionFor(note);
+    const name = `${this.#file.spec.name}-${step.name}-${randomBytes(4).toString('hex')}`.slice(0, MAX_PARENT_NAME);
+    const asking = { ...options, name, waitForApproval: true, onProgress: this.#options.onProgress };
+    try {
+      await (step.kind === 'fit'
+        ? session.fit(step.source, { ...step.options, ...asking })
+        : session.ask(step.source, asking));
+    } catch (error) {
+      if (!(error instanceof ScsError)) throw error;
+      throw errorAt(this.#file, ['steps', step.name], new ScsError(error.code, `${error.message}\n${GOES_ON}`));
+    }
+  }
+
+  async #checkCohort(study: PlannedStudy, step: PlannedStep, runs: readonly Run[], proofs: Proofs): Promise<void> {
+    const [{ kind, answer }] = await openStep(study, step, runs, proofs);
+    if (kind !== 'flow' || answer.included) return;
+    const last = answer.stages.findLast(({ excluded }) => excluded);
+    const message = `Fewer than about ${answer.threshold} people remain here, so no further step was paid for.`;
+    throw errorAt(
+      this.#file,
+      last ? ['cohort', 'criteria', last.label] : ['cohort', 'sql'],
+      new ScsError('TooFewPeople', message),
+    );
+  }
+
+  async #proofOf(task: string): Promise<TaskProof> {
+    const proof = await readProof(connect(this.#settings), task, this.#settings.signal).catch((error: unknown) => {
+      const saved = this.#options.saved?.proofs.get(task);
+      if (saved && error instanceof ScsError && error.code === 'NotFound') return saved;
+      throw error;
+    });
+    this.#proofs.set(task, proof);
+    return proof;
+  }
+}

@@ -1,0 +1,98 @@
+/** Prints a finished study, as text or as JSON. */
+import { lossText } from '@scs/protocol/privacy';
+import type { Figure } from '../cohort/model.ts';
+import { cohortText } from '../cohort/text.ts';
+import { plainFit } from '../fit/answer.ts';
+import { fitLines } from '../fit/output/text.ts';
+import { inOneLine } from '../permissions/own-rules.ts';
+import { answerOf } from '../sql/output/json.ts';
+import { answerLines, tableLines } from '../sql/output/text.ts';
+import { formatNumber } from '../sql/output/values.ts';
+import { percentText } from './file.ts';
+import type { Flow, Repeats, StepResult, StudyResult } from './result.ts';
+
+const countsOf = ({ assessed, stages, included }: Flow): (Figure | null)[] => [
+  assessed,
+  ...stages.map(({ excluded }) => excluded),
+  included,
+];
+
+const flowLines = (flow: Flow, truth: Flow | undefined): string[] => {
+  const valuesOf = (heading: string, of: Flow) => ({
+    cells: [heading, ...countsOf(of).map((count) => (count ? formatNumber(count.value) : 'too few'))],
+    alignRight: true,
+  });
+  return tableLines([
+    { cells: ['', 'assessed', ...flow.stages.map(({ label }) => `  not met: ${inOneLine(label)}`), 'included'] },
+    valuesOf('people', flow),
+    {
+      cells: [
+        '95 %',
+        ...countsOf(flow).map((one) => (one ? `${formatNumber(one.low)} to ${formatNumber(one.high)}` : '')),
+      ],
+    },
+    ...(truth ? [valuesOf('truth', truth)] : []),
+  ]);
+};
+
+/** The study's own last line says what all steps cost. */
+const withoutCost = <Answer extends { readonly trial?: unknown }>({ trial: _trial, ...answer }: Answer) => ({
+  ...answer,
+  tasks: [],
+});
+
+const answerText = (step: StepResult, now: Date): string => {
+  const { warnings } = step;
+  if (step.kind === 'sql') return answerLines({ ...step.answer, tasks: [] }, now).join('\n');
+  if (step.kind === 'fit') return fitLines(withoutCost(step.answer), now).join('\n');
+  if (step.kind === 'flow') return [...warnings, ...flowLines(step.answer, step.truth)].join('\n');
+  return [...warnings, ...cohortText(step.answer, step.truth)].join('\n');
+};
+
+const stepText = (step: StepResult, now: Date): string => {
+  const { title, name, where, spent } = step;
+  const subgroup = where === undefined ? '' : `, where ${where}`;
+  return `${inOneLine(`## ${title}${subgroup} (${name}, ${percentText(spent.percent)})`)}\n${answerText(step, now)}`;
+};
+
+const repeatsText = ({ runs, effects, allKept }: Repeats): string =>
+  [
+    `## Conclusions in ${runs} rehearsals`,
+    ...tableLines([
+      { cells: ['step', ...effects.map(({ step }) => step), 'all together'] },
+      { cells: ['effect', ...effects.map(({ of }) => of), ''] },
+      { cells: ['without noise', ...effects.map(({ conclusion }) => conclusion), ''] },
+      { cells: ['the same in', ...effects.map(({ kept }) => String(kept)), String(allKept)], alignRight: true },
+    ]),
+  ].join('\n');
+
+const spentText = ({ rehearsal, spent: { percent, privacyLoss, runs } }: StudyResult): string => {
+  const unused = runs
+    .filter(({ outcome }) => outcome !== 'used')
+    .map(({ task, outcome }) => `task/${task} (${outcome})`);
+  const opening = rehearsal ? 'A group would take' : 'The study has spent';
+  const included = unused.length > 0 ? ` That includes ${unused.join(', ')}.` : '';
+  return `${opening} ${percentText(percent)} of your budget: at most ${lossText(privacyLoss)} for a person.${included}`;
+};
+
+export const studyText = (result: StudyResult, now: Date): string => {
+  const { title, warnings, steps, rehearsal } = result;
+  return [
+    [`# ${inOneLine(title)}`, ...warnings].join('\n'),
+    ...steps.map((step) => stepText(step, now)),
+    ...(rehearsal?.repeats ? [repeatsText(rehearsal.repeats)] : []),
+    spentText(result),
+  ].join('\n\n');
+};
+
+const plainStep = (step: StepResult, now: Date): object => {
+  if (step.kind === 'sql') return { ...step, answer: { trial: step.answer.trial, ...answerOf(step.answer, now) } };
+  return step.kind === 'fit' ? { ...step, answer: { trial: step.answer.trial, ...plainFit(step.answer, now) } } : step;
+};
+
+/** The open end of an interval is null. */
+export const studyJson = (result: StudyResult, now: Date): string => {
+  const { warnings, rehearsal, name, title, purpose, file, vaults, spent, steps } = result;
+  const plain = { warnings, rehearsal, name, title, purpose, digest: file.digest, vaults, spent };
+  return JSON.stringify({ ...plain, steps: steps.map((step) => plainStep(step, now)) }, null, 2);
+};

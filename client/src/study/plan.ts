@@ -1,0 +1,255 @@
+/**
+ * Turns a study's file into ordinary reports and fits. It needs only the catalogue and the names of
+ * the Vaults, so an analyst and an owner get the same plans.
+ */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { VaultChoice } from '@scs/protocol/resources';
+import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
+import type { FitOptions } from '../api.ts';
+import { planBaseline } from '../cohort/baseline.ts';
+import { planComparison } from '../cohort/comparison.ts';
+import type { BaselineTable, CohortAnalysis, Comparison } from '../cohort/model.ts';
+import { named } from '../fit/columns.ts';
+import { withNewestMethod } from '../fit/method.ts';
+import { fitOfRows } from '../fit/plan-fit.ts';
+import { useOfRows, wholePlan } from '../permissions/whole-plan.ts';
+import { agreedChoice, vaultsOption } from '../sql/asking/budget-request.ts';
+import { quoteAlways } from '../sql/names.ts';
+import { distinctAggregates } from '../sql/planner/assemble/sums-statements.ts';
+import { preliminariesOf, type Report } from '../sql/planner/model.ts';
+import { planReport } from '../sql/planner/plan-report.ts';
+import { planRows, type PlannedRows } from '../sql/planner/plan-rows.ts';
+import type { SqlSource } from '../sql/planner/refusal.ts';
+import type { Postgres } from '../sql/postgres.ts';
+import { atField, errorAt, invalid, type Path, type StudyFile } from './file.ts';
+import { planFlow, type Criterion } from './flow.ts';
+import type { Flow } from './result.ts';
+import type { StepSpec } from './schema.ts';
+import { filtered, pieceOf, readsCohort, withCohort } from './sql-text.ts';
+
+interface Planning {
+  readonly file: StudyFile;
+  readonly catalogue: Catalogue;
+  readonly postgres: Postgres;
+}
+
+export interface PlannedCohort extends Planning {
+  /** The statement without its criteria. */
+  readonly sql: string;
+  readonly criteria: readonly Criterion[];
+  readonly rows: PlannedRows;
+  readonly choice: VaultChoice | undefined;
+}
+
+interface Asked {
+  readonly source: SqlSource;
+  readonly tables: readonly Table[];
+  /** The Vaults that its text chooses. */
+  readonly vaults: VaultChoice | undefined;
+  /** The form in which a Vault compares it with its approvals. */
+  readonly question: { readonly sqlPlan: string; readonly terms?: string };
+  /** Its need for budget, where a comparison of risks has 1. */
+  readonly weight: number;
+  readonly outputs: readonly string[];
+  readonly isOnCohort: boolean;
+}
+
+interface Analysed<Kind, Result> {
+  readonly kind: Kind;
+  readonly report: Report;
+  readonly analysis: CohortAnalysis<Result>;
+}
+
+type Method =
+  | Analysed<'flow', Flow>
+  | Analysed<'baseline' | 'sites', BaselineTable>
+  | Analysed<'comparison', Comparison>
+  | { readonly kind: 'sql'; readonly report: Report }
+  | { readonly kind: 'fit'; readonly options: FitOptions };
+
+export type PlannedStep = Asked &
+  Method & {
+    readonly name: string;
+    readonly title: string;
+    readonly spec: StepSpec;
+    readonly where: string | undefined;
+  };
+
+export interface PlannedStudy extends PlannedCohort {
+  /** The Vaults of the cohort. Empty where no cluster shows them. */
+  readonly sites: readonly string[];
+  readonly steps: readonly PlannedStep[];
+}
+
+/** Without a day, the planner's advice would be to write current_date. */
+const ANY_DAY = '2000-01-01';
+const checkUndated = <Planned extends Pick<Report, 'today'>>(planned: Planned): Planned => {
+  if (planned.today === undefined) return planned;
+  throw invalid("A study must mean the same on every day. State the day, as in DATE '2027-01-31'.");
+};
+
+const rowsOf = ({ file, catalogue, postgres }: Planning, text: string): PlannedRows =>
+  checkUndated(planRows({ text, name: file.name }, catalogue, postgres, ANY_DAY));
+
+const LIMITS_TO_STATE = {
+  keys: "find its groups. State the limits of what it groups by, as in WHERE day BETWEEN '2026-01-01' AND '2026-12-31'",
+  subquery: 'answer its subquery across people. State a number or a list in the place of that subquery',
+};
+
+const reportOf = ({ file, catalogue, postgres }: Planning, text: string) => {
+  const report = checkUndated(planReport({ text, name: file.name }, catalogue, postgres, ANY_DAY));
+  const [earlier] = preliminariesOf(report);
+  if (earlier)
+    throw invalid(
+      `This step can't be priced or approved in advance, because an earlier Task would have to ${LIMITS_TO_STATE[earlier.purpose]}.`,
+    );
+  const plan = wholePlan(report);
+  if (!plan) throw invalid('The statement reads no table.');
+  const { source, tables, vaults } = report;
+  return { report, source, tables, vaults, question: { sqlPlan: encodeSqlPlan(plan) } };
+};
+
+/** Throws ScsError. */
+export const planCohort = (planning: Planning): PlannedCohort => {
+  const { file, postgres } = planning;
+  const { cohort, labels, vaults } = file.spec;
+  const written = () => pieceOf(rowsOf(planning, cohort.sql).source.text, postgres);
+  const sql = atField(file, ['cohort', 'sql'], written, (position) => cohort.sql.slice(0, position));
+  const criteria: Criterion[] = [];
+  let rows = rowsOf(planning, sql);
+  for (const [label, text] of Object.entries(cohort.criteria)) {
+    const path = ['cohort', 'criteria', label];
+    criteria.push({ label, condition: atField(file, path, () => pieceOf(text, postgres)) });
+    const conditions = criteria.map(({ condition }) => condition);
+    rows = atField(file, path, () => rowsOf(planning, filtered(sql, conditions)));
+  }
+  for (const column of Object.keys(labels)) atField(file, ['labels', column], () => named(rows, column));
+  const choice = atField(file, ['vaults'], () => agreedChoice(rows, vaultsOption(vaults), '--vaults'));
+  return { ...planning, sql, criteria, rows, choice };
+};
+
+const analysed = <Kind extends string, Result>(cohort: PlannedCohort, kind: Kind, analysis: CohortAnalysis<Result>) => {
+  const { sql, weight, outputs } = analysis;
+  return { ...reportOf(cohort, sql), kind, analysis, weight, outputs, isOnCohort: true };
+};
+
+/** An adjusted model of 17 terms needs about 14 times the budget of a crude comparison. */
+const WEIGHTS = { aggregate: 2, curves: 2, regression: 4, term: 0.6 };
+
+const planSql = (cohort: PlannedCohort, sql: string, path: Path): Asked & Method => {
+  const { file, postgres, rows } = cohort;
+  const isOnCohort = readsCohort(sql, postgres);
+  const whole = (text: string): string => (isOnCohort ? withCohort(text, rows.source.text, postgres) : text);
+  const piece = atField(file, path, () => pieceOf(sql, postgres));
+  const written = whole(sql);
+  const before = (position: number) => sql.slice(0, Math.max(0, position - written.length + sql.length));
+  // The text as written places a refusal. The one that is asked ignores edits of its layout.
+  atField(file, path, () => reportOf(cohort, written), before);
+  const planned = reportOf(cohort, whole(piece));
+  const { statements, join } = planned.report;
+  const weight = WEIGHTS.aggregate * distinctAggregates(statements).length;
+  return { ...planned, kind: 'sql', weight, outputs: [`the answer to ${piece}`], isOnCohort: isOnCohort && !join };
+};
+
+type FitStepSpec = Extract<StepSpec, { kind: FitOptions['kind'] }>;
+
+/** Curves take a statement with no other columns than theirs. */
+const rowsOfCurves = (
+  cohort: PlannedCohort,
+  spec: Extract<StepSpec, { kind: 'survival' }>,
+  path: Path,
+): PlannedRows => {
+  const { file, rows } = cohort;
+  const columns = (['time', 'event', 'by'] as const)
+    .filter((role) => spec[role] !== undefined)
+    .map((role) => atField(file, [...path, role], () => named(rows, spec[role]).name));
+  const selected = [...new Set([rows.subject, ...columns])].map(quoteAlways).join(', ');
+  return atField(file, path, () => rowsOf(cohort, `SELECT ${selected} FROM (${rows.source.text}) cohort`));
+};
+
+const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: readonly string[]): Asked & Method => {
+  const { title: _title, budget: _budget, where, expect, ...asked } = spec;
+  const { people } = cohort.file.spec.cohort;
+  const isCurves = spec.kind === 'survival';
+  const rows = isCurves ? rowsOfCurves(cohort, spec, path) : cohort.rows;
+  const planned = atField(cohort.file, isCurves ? path : [...path, 'formula'], () =>
+    fitOfRows(rows, withNewestMethod(asked), sites),
+  );
+  const { source, tables, vaults, fit, plan, training } = planned;
+  const terms = JSON.stringify({ fit });
+  return {
+    kind: 'fit',
+    options: { ...asked, expect: { ...(people !== undefined && where === undefined && { people }), ...expect } },
+    source,
+    tables,
+    vaults,
+    question: { sqlPlan: encodeSqlPlan(plan), terms },
+    weight: isCurves ? WEIGHTS.curves : WEIGHTS.regression + WEIGHTS.term * training.features.length,
+    outputs: [useOfRows(terms)],
+    isOnCohort: true,
+  };
+};
+
+const planMethod = (cohort: PlannedCohort, spec: StepSpec, path: Path, sites: readonly string[]): Asked & Method => {
+  const { file, rows } = cohort;
+  switch (spec.kind) {
+    case 'flow':
+      return atField(file, path, () =>
+        analysed(cohort, spec.kind, planFlow(cohort.sql, rows.subject, cohort.criteria)),
+      );
+    case 'baseline':
+    case 'sites':
+      return atField(file, path, () => analysed(cohort, spec.kind, planBaseline(spec, rows)));
+    case 'comparison':
+      return atField(file, path, () => analysed(cohort, spec.kind, planComparison(spec, rows)));
+    case 'sql':
+      return planSql(cohort, spec.sql, [...path, 'sql']);
+    default:
+      return planModel(cohort, spec, path, sites);
+  }
+};
+
+const TITLES: Readonly<Record<Exclude<StepSpec['kind'], 'sql'>, string>> = {
+  flow: 'Selection of the cohort',
+  baseline: 'Baseline characteristics',
+  sites: 'Characteristics by site',
+  comparison: 'Unadjusted comparison',
+  survival: 'Survival curves',
+  linear: 'Linear regression',
+  logistic: 'Logistic regression',
+  poisson: 'Poisson regression',
+  cox: 'Cox regression',
+};
+
+const subgroupOf = (cohort: PlannedCohort, text: string) => {
+  const where = pieceOf(text, cohort.postgres);
+  const conditions = [...cohort.criteria.map(({ condition }) => condition), where];
+  return { ...cohort, where, rows: rowsOf(cohort, filtered(cohort.sql, conditions)) };
+};
+
+const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: readonly string[]): PlannedStep => {
+  const { file } = cohort;
+  const path = ['steps', name];
+  if (spec.kind === 'sites' && cohort.rows.vaults)
+    throw errorAt(
+      file,
+      path,
+      invalid("This step chooses each Vault in turn. Move the cohort's choice into the field vaults."),
+    );
+  const condition = 'where' in spec ? spec.where : undefined;
+  const subgroup =
+    condition === undefined ? undefined : atField(file, [...path, 'where'], () => subgroupOf(cohort, condition));
+  const title = spec.title ?? (spec.kind === 'sql' ? name : TITLES[spec.kind]);
+  return { ...planMethod(subgroup ?? cohort, spec, path, sites), name, title, spec, where: subgroup?.where };
+};
+
+/** Throws ScsError. */
+export const planSteps = (cohort: PlannedCohort, sites: readonly string[]): PlannedStudy => ({
+  ...cohort,
+  sites,
+  steps: Object.entries(cohort.file.spec.steps).map(([name, spec]) => planStep(cohort, name, spec, sites)),
+});
+
+/** A step has one answer, or one from each site. */
+export const sitesAsked = ({ sites }: PlannedStudy, { kind }: PlannedStep): readonly (string | undefined)[] =>
+  kind === 'sites' && sites.length > 0 ? sites : [undefined];

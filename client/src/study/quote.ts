@@ -1,0 +1,216 @@
+/** Prices all steps of a study, and finds all that would stop one of them. It pays nothing. */
+import { formatEpsilon } from '@scs/protocol/core';
+import type { AskOptions, FitOptions } from '../api.ts';
+import { ScsError } from '../errors.ts';
+import { vaultNamesOf, type FitQuote } from '../fit/quote.ts';
+import { leftOutWarnings, type QuoteContext } from '../sql/asking/quote-context.ts';
+import type { Quote } from '../sql/asking/quote.ts';
+import { epsilonFor, MILLION } from '../sql/asking/request.ts';
+import type { SqlSource } from '../sql/planner/refusal.ts';
+import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
+import { errorAt, failingAt, percentOf, percentText, withFields, type StudyFile } from './file.ts';
+import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
+import { fitPrecision, sqlPrecision } from './precision.ts';
+import {
+  answeringRun,
+  cohortKeyOf,
+  digestOf,
+  digestsOf,
+  microRhoOf,
+  shareOf,
+  type Charge,
+  type Run,
+  type RunNote,
+} from './runs.ts';
+import { sharesOf, type Claim } from './shares.ts';
+
+/** A `Session` and a trial both have these. */
+export interface Quoter {
+  quote(source: SqlSource, options: AskOptions): Promise<Quote>;
+  quoteFit(source: SqlSource, options: FitOptions): Promise<FitQuote>;
+}
+
+/** An answer that is still to be paid for. */
+export interface Order extends Charge {
+  readonly note: RunNote;
+  readonly options: AskOptions;
+  readonly context: QuoteContext;
+  /** In base units of SYM. */
+  readonly price: bigint;
+  readonly precision: readonly string[];
+  /** The data that a fit's forecast assumes. */
+  readonly assumes?: string | undefined;
+  readonly warnings: readonly string[];
+  readonly obstacle: ScsError | undefined;
+}
+
+export interface StepQuote {
+  readonly step: PlannedStep;
+  readonly percent: number;
+  readonly state: 'new' | 'changed' | 'interrupted' | 'running' | 'done';
+  readonly orders: readonly Order[];
+}
+
+export interface Standing {
+  readonly study: PlannedStudy;
+  readonly context: QuoteContext;
+  /** The oldest comes first. */
+  readonly runs: readonly Run[];
+}
+
+export interface StudyQuote extends Standing {
+  readonly steps: readonly StepQuote[];
+  readonly obstacles: readonly ScsError[];
+}
+
+export const ordersOf = ({ steps }: Pick<StudyQuote, 'steps'>): Order[] => steps.flatMap(({ orders }) => orders);
+export const priceOf = (quote: StudyQuote): bigint => ordersOf(quote).reduce((sum, { price }) => sum + price, 0n);
+
+const attemptOf = (study: PlannedStudy, step: PlannedStep, site: string | undefined, percent: number): string =>
+  digestOf(digestsOf(step).text, site ?? study.sites, cohortKeyOf(study), percent);
+
+/** The bounds and keys that an interrupted step has found count towards its share. */
+const paidTowards = (attempt: string, runs: readonly Run[]): number =>
+  microRhoOf(runs.filter((run) => run.attempt === attempt && run.state !== 'failed' && !run.answers));
+
+const claimOf = ({ study, context, runs }: Standing, step: PlannedStep): Claim => {
+  const { weight, spec, name } = step;
+  const answers = sitesAsked(study, step).map((site) => answeringRun(study, step, site, runs));
+  if (answers.every((run) => run !== undefined)) return { weight, settled: shareOf(answers[0]!), paid: Infinity };
+  const earlier = new Map(runs.findLast(({ microRho }) => microRho > 0)?.shares);
+  const settled = spec.budget === undefined ? earlier.get(name) : percentOf(spec.budget);
+  const paid = paidTowards(attemptOf(study, step, undefined, settled ?? 0), runs);
+  return { weight, settled, paid: inPercent(paid, unitsOf(context)) };
+};
+
+/** All steps on the cohort ask the same Vaults, even if another one has joined since the first. */
+const vaultsFor = ({ study, context }: Standing, step: PlannedStep, site: string | undefined): AskOptions => {
+  const { sites, file } = study;
+  if (site !== undefined) return { vaults: site };
+  if (!step.isOnCohort || sites.length === 0) return { vaults: file.spec.vaults };
+  const hasNewcomer = vaultNamesOf(context).some((vault) => !sites.includes(vault));
+  return { vaults: hasNewcomer ? sites.join() : file.spec.vaults, quorum: sites.length };
+};
+
+type Forecast = Pick<Quote, 'cost' | 'quoteContext' | 'obstacle' | 'warnings'> & Pick<Order, 'precision' | 'assumes'>;
+
+const quotedStep = async (
+  { file, rows }: PlannedStudy,
+  step: PlannedStep,
+  options: AskOptions,
+  quoter: Quoter,
+): Promise<Forecast> => {
+  if (step.kind === 'fit') {
+    const quote = await quoter.quoteFit(step.source, { ...step.options, ...options });
+    return { ...quote, precision: fitPrecision(quote), assumes: quote.forecast.assumes };
+  }
+  const quote = await quoter.quote(step.source, options);
+  const { cost, quoteContext, warnings, paceWarning } = quote;
+  if (step.kind === 'sql')
+    return { ...quote, precision: sqlPrecision(quote), warnings: warnings.filter((one) => one !== paceWarning) };
+  const people = step.kind === 'sites' || step.where !== undefined ? undefined : file.spec.cohort.people;
+  const precision = [step.analysis.precision({ rho: cost.rho, draws: quoteContext.setting.draws, people })];
+  // The other warnings are about the sums of a statement that the analyst did not write.
+  return {
+    ...quote,
+    precision,
+    warnings: [...rows.warnings, ...(step.analysis.warnings ?? []), ...leftOutWarnings(quoteContext)],
+  };
+};
+
+const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, quoter: Quoter): Promise<Order> => {
+  const { study, context, runs } = standing;
+  const microRho = inMicroRho(shareOf(note), unitsOf(context)) - paidTowards(note.attempt, runs);
+  if (microRho < 1)
+    throw new ScsError(
+      'BudgetTooSmall',
+      "No budget is left for this step. Raise the study's budget, or lower the other shares.",
+    );
+  const options = {
+    usage: study.file.spec.usage,
+    epsilon: formatEpsilon(epsilonFor(microRho / MILLION)),
+    ...vaultsFor(standing, step, note.site),
+  };
+  const { cost, quoteContext, obstacle, precision, assumes, warnings } = await quotedStep(study, step, options, quoter);
+  return {
+    note,
+    site: note.site,
+    options,
+    context: quoteContext,
+    microRho: Math.round(cost.rho * MILLION),
+    price: cost.price,
+    precision,
+    assumes: assumes && withFields(assumes),
+    // The study as a whole is held against the approvals, and against the budget that is left.
+    warnings: warnings.filter((one) => !quoteContext.approvalWarnings?.includes(one)).map(withFields),
+    obstacle: obstacle?.code === 'BudgetExhausted' ? undefined : obstacle,
+  };
+};
+
+const stateOf = ({ study, runs }: Standing, step: PlannedStep, orders: readonly Order[]): StepQuote['state'] => {
+  if (sitesAsked(study, step).some((site) => answeringRun(study, step, site, runs)?.state === 'running'))
+    return 'running';
+  if (orders.length === 0) return 'done';
+  const last = runs.findLast((run) => run.step === step.name);
+  if (!last) return 'new';
+  return last.attempt === attemptOf(study, step, last.site, shareOf(orders[0]!.note)) ? 'interrupted' : 'changed';
+};
+
+/** Says why the orders don't fit into the study's total, if they don't. */
+export const totalObstacle = (
+  file: StudyFile,
+  runs: readonly Run[],
+  orders: readonly Order[],
+  units: BudgetUnits,
+): ScsError | undefined => {
+  const all = microRhoOf([...runs, ...orders]);
+  if (orders.length === 0 || all <= inMicroRho(percentOf(file.spec.budget), units)) return undefined;
+  const spent = inPercent(microRhoOf(runs), units);
+  const needed = inPercent(all, units);
+  const steps = [...new Set(orders.map(({ note }) => note.step))].join(', ');
+  const message = `The study has spent ${percentText(spent)}, and needs ${percentText(needed - spent)} more for ${steps}. Raise its budget to ${Math.ceil(needed)}%, or give those steps a smaller one.`;
+  return errorAt(file, ['budget'], new ScsError('StudyExhausted', message));
+};
+
+const leftObstacle = (file: StudyFile, orders: readonly Order[], units: BudgetUnits): ScsError | undefined => {
+  const left = Math.round(MILLION * Math.min(...orders.map(({ context }) => context.leftRho)));
+  const needed = microRhoOf(orders);
+  if (needed <= left) return undefined;
+  const message = `The steps need ${percentText(inPercent(needed, units))} of your budget, and ${Math.floor(10 * inPercent(left, units)) / 10}% is left. Ask for less, or wait until budget comes back.`;
+  return errorAt(file, ['budget'], new ScsError('BudgetExhausted', message));
+};
+
+/** Throws ScsError. */
+export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) => Quoter): Promise<StudyQuote> => {
+  const { study, context, runs } = standing;
+  const { file } = study;
+  const units = unitsOf(context);
+  const claims = study.steps.map((step) => claimOf(standing, step));
+  const percents = sharesOf(claims, percentOf(file.spec.budget), inPercent(microRhoOf(runs), units));
+  const shares = study.steps.map(({ name }, i): [string, number] => [name, percents[i]!]);
+  const common = { shares, cohort: cohortKeyOf(study), sites: [...study.sites] };
+  const steps: StepQuote[] = [];
+  for (const [i, step] of study.steps.entries()) {
+    const percent = percents[i]!;
+    const orders: Order[] = [];
+    for (const site of sitesAsked(study, step).filter((one) => !answeringRun(study, step, one, runs))) {
+      const note = { ...common, step: step.name, site, attempt: attemptOf(study, step, site, percent) };
+      orders.push(await orderFor(standing, step, note, quoterFor(note)).catch(failingAt(file, ['steps', step.name])));
+    }
+    steps.push({ step, percent, orders, state: stateOf(standing, step, orders) });
+  }
+  const orders = ordersOf({ steps });
+  const obstacles = [
+    ...orders.map(({ note, obstacle }) => obstacle && errorAt(file, ['steps', note.step], obstacle)),
+    totalObstacle(file, runs, orders, units),
+    leftObstacle(file, orders, units),
+  ];
+  return { ...standing, steps, obstacles: obstacles.filter((one) => one !== undefined) };
+};
+
+/** Throws all obstacles as one ScsError. */
+export const checkRunnable = ({ obstacles }: StudyQuote): void => {
+  const [first] = obstacles;
+  if (first)
+    throw new ScsError(first.code, [...obstacles.map(({ message }) => message), 'This has cost nothing.'].join('\n'));
+};

@@ -1,0 +1,185 @@
+/**
+ * A study's Tasks are its only state. Each has the study's name as a label, and a note on its step.
+ * This file reads from them what was paid, and which steps are answered.
+ */
+import { hash } from 'node:crypto';
+import * as z from 'zod';
+import { parseEpsilon, parseJsonAs, rhoOfEpsilon } from '@scs/protocol/core';
+import { FitSpec, roundRho, total } from '@scs/protocol/plan';
+import { GROUP, vaultChoiceText, type Task, type TaskSpec } from '@scs/protocol/resources';
+import { fitTraining, partsOf } from '@scs/protocol/rules';
+import { decodeReportPlan } from '@scs/protocol/sql';
+import type { KubeAccess } from '../kube/client.ts';
+import { vaultsOption } from '../sql/asking/budget-request.ts';
+import { aggregateKeys } from '../sql/asking/stored/reuse.ts';
+import { distinctAggregates } from '../sql/planner/assemble/sums-statements.ts';
+import { foundBoundsOnly } from '../sql/task-answer.ts';
+import { percentOf } from './file.ts';
+import type { PlannedCohort, PlannedStep, PlannedStudy } from './plan.ts';
+
+const STUDY_LABEL = `${GROUP}/study`;
+const NOTE_ANNOTATION = `${GROUP}/study-step`;
+
+const RunNote = z.object({
+  step: z.string(),
+  /** Set if the step asks each Vault alone. */
+  site: z.string().optional(),
+  /** The Tasks with the same value work towards one answer, as by finding its bounds. */
+  attempt: z.string(),
+  /** Every step's share at that time, in percent. */
+  shares: z.array(z.tuple([z.string(), z.number().positive()])),
+  /** The cohort's tables and choice of Vaults, and the Vaults that this gave. */
+  cohort: z.string(),
+  sites: z.array(z.string()),
+});
+export type RunNote = z.infer<typeof RunNote>;
+
+/** A stored format: later releases may only add optional fields. */
+export const Run = RunNote.extend({
+  task: z.string().regex(/^[a-z\d][a-z\d.-]*$/),
+  created: z.string(),
+  state: z.enum(['running', 'done', 'failed']),
+  /** Set if its Task was deleted, and no folder has its result. */
+  isLost: z.boolean().optional(),
+  /** The most that it took from each Vault's budget, or may still take. */
+  microRho: z.int().min(0),
+  vaults: z.array(z.string()),
+  /** Absent if it only found bounds or keys. */
+  answers: z.object({ text: z.string(), plan: z.string(), usage: z.string(), choice: z.string() }).optional(),
+});
+export type Run = z.infer<typeof Run>;
+
+export const digestOf = (...parts: readonly unknown[]): string => hash('sha256', JSON.stringify(parts)).slice(0, 32);
+
+const FitTerms = z.object({ fit: FitSpec });
+
+const digestsOfFit = (sql: string, sqlPlan: string, terms: unknown) => {
+  // Parsing puts the fields into one order, whichever the API server returns.
+  const parsed = FitTerms.parse(terms);
+  const parts = partsOf({ sqlPlan, terms: JSON.stringify(parsed), usage: 'analytics', partners: [], parameters: [] });
+  const { columns: _fromCatalogue, ...asked } = parsed.fit;
+  return { text: digestOf(sql, asked), plan: digestOf(parts, parsed) };
+};
+
+const digestsOfReport = (sql: string, keys: readonly (string | undefined)[]) => ({
+  text: digestOf(sql),
+  plan: digestOf(keys.filter((key) => key !== undefined).toSorted()),
+});
+
+/** The text's digest outlasts an upgrade of the planner, and the plan's an edit of no effect. */
+export const digestsOf = (step: PlannedStep): { readonly text: string; readonly plan: string } => {
+  const { source, question } = step;
+  if (step.kind === 'fit') return digestsOfFit(source.text, question.sqlPlan, JSON.parse(question.terms!));
+  return digestsOfReport(
+    source.text,
+    distinctAggregates(step.report.statements).map(({ key }) => key),
+  );
+};
+
+export const answeredBy = ({ sql = '', sqlPlan = '', fit, usage, coordination }: TaskSpec): Run['answers'] => {
+  const terms = { usage, choice: vaultChoiceText(coordination.vaults) };
+  if (fit) return { ...digestsOfFit(sql, sqlPlan, { fit }), ...terms };
+  const plan = decodeReportPlan(sqlPlan);
+  return foundBoundsOnly({ plan }) ? undefined : { ...digestsOfReport(sql, aggregateKeys(plan)), ...terms };
+};
+
+const stateOf = ({ status = {} }: Task): Run['state'] => {
+  const { state = '', result, training } = status;
+  const wasCutShort = ['Budget', 'Deadline'].includes(training?.stoppedBy ?? '');
+  if (['rejected', 'timed_out'].includes(state) || result?.invalid || wasCutShort) return 'failed';
+  return result ? 'done' : 'running';
+};
+
+/** A Vault may have opened its records to any Task that was dispatched. */
+const wasFree = (task: Task | undefined): boolean =>
+  task !== undefined && stateOf(task) === 'failed' && task.status?.envelopeDigest === undefined;
+
+/** `others` hold a fit's rounds. `least` is the policy's least charge for a Task. */
+export const chargeOf = (task: Task, others: readonly Task[], least: bigint): number => {
+  const { spec, status } = task;
+  const whole = rhoOfEpsilon(parseEpsilon(spec.privacy.epsilon));
+  const atLeast = (microRho: bigint): bigint => (microRho > least ? microRho : least);
+  const training = spec.fit && fitTraining(spec.fit);
+  if (!training?.ok) return wasFree(task) ? 0 : Number(atLeast(whole));
+  const { rounds = [], interrupted = [] } = status?.training ?? {};
+  const paid = rounds.filter((round) => !wasFree(others.find(({ metadata }) => metadata.name === round.task)));
+  const length = stateOf(task) === 'running' ? training.value.rounds : paid.length;
+  const repeated = interrupted.filter(({ spentBudget }) => spentBudget).map(({ round }) => round - 1);
+  const charged = [...Array.from({ length }, (_, index) => index), ...repeated];
+  return Number(total(charged.map((index) => atLeast(roundRho(training.value, index, whole)))));
+};
+
+const noteOn = ({ metadata, spec }: Task, study: string): RunNote | undefined => {
+  if (metadata.labels?.[STUDY_LABEL] !== study || spec.round) return undefined;
+  return parseJsonAs(RunNote, metadata.annotations?.[NOTE_ANNOTATION] ?? '');
+};
+
+/** `tasks` are those of one submitter. */
+export const runsIn = (tasks: readonly Task[], study: string, least: bigint): Run[] =>
+  tasks.flatMap((task) => {
+    const note = noteOn(task, study);
+    if (!note) return [];
+    const { metadata, spec, status } = task;
+    return {
+      ...note,
+      task: metadata.name,
+      created: status?.history?.[0]?.time ?? metadata.creationTimestamp ?? '',
+      state: stateOf(task),
+      microRho: chargeOf(task, tasks, least),
+      vaults: status?.vaults?.map(({ vault }) => vault) ?? [],
+      answers: answeredBy(spec),
+    };
+  });
+
+/** Marks the Tasks that it creates, and lists only those of the same attempt. */
+export const forAttempt = (kube: KubeAccess, study: string, note: RunNote): KubeAccess => ({
+  ...kube,
+  tasks: async (namespace, most) =>
+    (await kube.tasks(namespace, most)).filter((task) => noteOn(task, study)?.attempt === note.attempt),
+  createTask: ({ metadata, ...task }, dryRun) => {
+    const labels = { ...metadata.labels, [STUDY_LABEL]: study };
+    const annotations = { ...metadata.annotations, [NOTE_ANNOTATION]: JSON.stringify(note) };
+    return kube.createTask({ ...task, metadata: { ...metadata, labels, annotations } }, dryRun);
+  },
+});
+
+export type Charge = Pick<Run, 'site' | 'microRho'>;
+
+const sumOf = (charges: readonly Charge[]): number => charges.reduce((sum, { microRho }) => sum + microRho, 0);
+
+/** The charge to the Vault that pays most. A Vault pays nothing for a Task that asks another. */
+export const microRhoOf = (charges: readonly Charge[]): number => {
+  const chargedTo = (vault: string | undefined) => sumOf(charges.filter(({ site }) => (site ?? vault) === vault));
+  return Math.max(0, ...[...new Set(charges.map(({ site }) => site))].map(chargedTo));
+};
+
+export const cohortKeyOf = ({ rows, choice, file }: PlannedCohort): string =>
+  digestOf(rows.tables.map(({ name }) => name).toSorted(), vaultChoiceText(choice), file.spec.usage);
+
+export const shareOf = ({ shares, step }: RunNote): number => new Map(shares).get(step) ?? 0;
+
+/** A share that was copied from the rounded figure of --explain is no edit. */
+const SAME_SHARE = 0.99;
+
+/** Returns the newest run that answers the step, or will. `runs` begin with the oldest. */
+export const answeringRun = (
+  study: PlannedStudy,
+  step: PlannedStep,
+  site: string | undefined,
+  runs: readonly Run[],
+): Run | undefined => {
+  const { usage, vaults } = study.file.spec;
+  const digests = digestsOf(step);
+  const written = [step.vaults ?? vaultsOption(vaults), ...(step.isOnCohort ? [vaultsOption(study.sites.join())] : [])];
+  const choices = (site === undefined ? written : [vaultsOption(site)]).map(vaultChoiceText);
+  const least = SAME_SHARE * percentOf(step.spec.budget ?? '0%');
+  // A join's text chooses its Vaults, and its plan does not show them.
+  const isJoin = step.kind === 'sql' && step.report.join !== undefined;
+  return runs.findLast((run) => {
+    const { state, answers, sites } = run;
+    if (state === 'failed' || run.isLost || answers?.usage !== usage || shareOf(run) < least) return false;
+    if (isJoin) return answers.text === digests.text;
+    if (step.isOnCohort && site === undefined && sites.join() !== study.sites.join()) return false;
+    return choices.includes(answers.choice) && (answers.text === digests.text || answers.plan === digests.plan);
+  });
+};

@@ -1,0 +1,25 @@
+/** Proposes each step's share. All numbers are in percent of the submitter's budget. */
+
+/** The rest is kept for a round that an outage makes the Vaults repeat. */
+const PROPOSED_PART = 0.9;
+
+export interface Claim {
+  readonly weight: number;
+  /** The share that the file states, or that the step had in an earlier run. */
+  readonly settled: number | undefined;
+  /** The part of that share which is paid and still of use. */
+  readonly paid: number;
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
+const inHundredths = (percent: number): number => Math.max(0, Math.floor(100 * percent + 1e-6) / 100);
+
+/** A share is 0 if nothing is left for it. */
+export const sharesOf = (claims: readonly Claim[], total: number, spent: number): number[] => {
+  const promised = sum(claims.map(({ settled = 0, paid }) => Math.max(0, settled - paid)));
+  const openWeight = sum(claims.map(({ settled, weight }) => (settled === undefined ? weight : 0)));
+  const ofRest = (total - spent - promised) / openWeight;
+  // A small step that is added later must not take all that is left.
+  const perWeight = spent > 0 ? Math.min(ofRest, total / sum(claims.map(({ weight }) => weight))) : ofRest;
+  return claims.map(({ settled, weight }) => settled ?? inHundredths(PROPOSED_PART * perWeight * weight));
+};

@@ -1,0 +1,37 @@
+/** Sets the baseline tables of single Vaults side by side. */
+import type { BaselineTable, BaselineVariable, VariableSummary } from '../cohort/model.ts';
+
+/** All tables come from one statement, so a variable has the same form in each. */
+const summaryOf = (first: BaselineVariable, all: readonly BaselineVariable[]): VariableSummary => {
+  if (first.kind === 'median')
+    return { kind: first.kind, groups: all.flatMap((one) => (one.kind === 'median' ? one.groups : null)) };
+  if (first.kind === 'mean')
+    return { kind: first.kind, groups: all.flatMap((one) => (one.kind === 'mean' ? one.groups : null)) };
+  const levels = first.levels.map(({ value }, i) => ({
+    value,
+    groups: all.flatMap((one) => (one.kind === 'shares' ? one.levels[i]!.groups : null)),
+  }));
+  return { kind: first.kind, levels };
+};
+
+/** Each table has one group, and belongs to the Vault at its index. */
+export const sitesTable = (vaults: readonly string[], tables: readonly BaselineTable[]): BaselineTable => {
+  const { variables, methods } = tables[0]!;
+  return {
+    kind: 'baseline',
+    by: 'vault',
+    groups: vaults.map((vault, i) => ({ ...tables[i]!.groups[0]!, value: vault, label: vault })),
+    variables: variables.map((first, i) => {
+      const all = tables.map((table) => table.variables[i]!);
+      return {
+        ...first,
+        ...summaryOf(first, all),
+        missing: first.missing && all.flatMap(({ missing }) => missing ?? null),
+        hasMissing: all.some(({ hasMissing }) => hasMissing),
+        differences: all.map(() => null),
+      };
+    }),
+    warnings: tables.flatMap(({ warnings }, i) => warnings.map((warning) => `${vaults[i]}: ${warning}`)),
+    methods,
+  };
+};

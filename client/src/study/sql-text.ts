@@ -1,0 +1,62 @@
+/** Puts the pieces of SQL in a study's file together. */
+import { isComment } from '../sql/planner/parse/parse.ts';
+import { PostgresError, type Postgres } from '../sql/postgres.ts';
+import { findAll } from '../sql/syntax-tree.ts';
+import { invalid } from './file.ts';
+
+const COHORT = 'cohort';
+
+const tokensOf = (text: string, postgres: Postgres) => {
+  try {
+    return postgres.scan(text).filter((token) => !isComment(token));
+  } catch (error) {
+    throw error instanceof PostgresError ? invalid(`PostgreSQL refuses this: ${error.message}.`) : error;
+  }
+};
+
+/**
+ * The piece in one line, without comments and a final semicolon. It can't reach beyond the
+ * parentheses around it, so it means what an owner reads. Throws ScsError.
+ */
+export const pieceOf = (text: string, postgres: Postgres): string => {
+  const all = tokensOf(text, postgres);
+  const tokens = all.at(-1)?.text === ';' ? all.slice(0, -1) : all;
+  let depth = 0;
+  for (const token of tokens) {
+    if (token.text === ';') throw invalid('Write one statement. Each further one is a step of its own.');
+    depth += Number(token.text === '(') - Number(token.text === ')');
+    if (depth < 0) break;
+  }
+  if (depth !== 0) throw invalid('The parentheses do not match.');
+  const bytes = Buffer.from(text);
+  const words = tokens.map(({ start, end }, i) => {
+    const space = i > 0 && start > tokens[i - 1]!.end ? ' ' : '';
+    return space + bytes.toString('utf8', start, end);
+  });
+  return words.join('');
+};
+
+export const filtered = (rows: string, conditions: readonly string[]): string =>
+  conditions.length === 0
+    ? rows
+    : `SELECT * FROM (${rows}) people WHERE ${conditions.map((one) => `(${one})`).join(' AND ')}`;
+
+/** The planner says what is wrong with a text that does not parse. */
+export const readsCohort = (text: string, postgres: Postgres): boolean => {
+  try {
+    return findAll('RangeVar', postgres.parse(text)).some(
+      ({ schemaname, relname }) => !schemaname && relname === COHORT,
+    );
+  } catch (error) {
+    if (error instanceof PostgresError) return false;
+    throw error;
+  }
+};
+
+/** Defines the table `cohort` at the start of a statement. Throws ScsError. */
+export const withCohort = (text: string, rows: string, postgres: Postgres): string => {
+  const [first] = tokensOf(text, postgres);
+  const definition = `WITH ${COHORT} AS (${rows})`;
+  if (first?.text.toLowerCase() !== 'with') return `${definition}\n${text}`;
+  return `${definition},${Buffer.from(text).toString('utf8', first.end)}`;
+};

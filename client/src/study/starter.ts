@@ -1,0 +1,83 @@
+/** Writes a study's file that runs as it is, from a table with one row for each person. */
+import type { Table, TableColumn } from '@scs/protocol/sql';
+import { ScsError } from '../errors.ts';
+
+const SCHEMA_FILE = 'study.schema.json';
+
+const MAX_COLUMNS = 20;
+const MAX_LISTED_VALUES = 6;
+const MAX_CONFOUNDERS = 4;
+
+const isNumber = ({ type, range }: TableColumn): boolean =>
+  (type === 'integer' || type === 'decimal') && range !== undefined;
+const isListed = ({ type, values = [], groupable }: TableColumn): boolean =>
+  groupable && (type === 'boolean' || (type === 'text' && values.length > 1 && values.length <= MAX_LISTED_VALUES));
+const hasTwoValues = (column: TableColumn): boolean => isListed(column) && (column.values?.length ?? 2) === 2;
+
+/** YAML would read these words as something else than a text. */
+const inYaml = (name: string): string => (/^(true|false|null)$/i.test(name) ? `'${name}'` : name);
+
+const effectSteps = (exposure: TableColumn, others: readonly TableColumn[]): string => {
+  const outcome = others.findLast(({ type }) => type === 'boolean') ?? others.findLast(isNumber);
+  if (!outcome) return '';
+  const terms = [exposure, ...others.filter((one) => one !== outcome).slice(0, MAX_CONFOUNDERS)];
+  return `  crude: { kind: comparison, by: ${inYaml(exposure.name)}, outcome: ${inYaml(outcome.name)} }
+  adjusted:
+    kind: ${outcome.type === 'boolean' ? 'logistic' : 'linear'}
+    formula: ${outcome.name} ~ ${terms.map(({ name }) => name).join(' + ')}
+`;
+};
+
+/** Takes the first table that fits, unless `domain` names one. Throws ScsError. */
+export const studyStarter = (
+  tables: readonly Table[],
+  domain: string | undefined,
+  quoted: (name: string) => string,
+): string => {
+  const fitting = tables.filter(({ name, withoutPeople }) => name === (domain ?? name) && !withoutPeople);
+  const table = fitting.find(({ onePerSubject, columns }) => onePerSubject && columns.some(hasTwoValues)) ?? fitting[0];
+  if (!table)
+    throw new ScsError(
+      'SqlUnknownName',
+      `There is no table of people${domain ? ` called ${domain}` : ''}. See kubectl symphony tables.`,
+    );
+  const columns = table.onePerSubject
+    ? table.columns.filter((one) => isNumber(one) || isListed(one)).slice(0, MAX_COLUMNS)
+    : [];
+  const exposure = columns.find(hasTwoValues);
+  const leftOut = table.columns.filter((one) => !columns.includes(one)).map(({ name }) => name);
+  const selected = columns.map(({ name }) => quoted(name)).join(', ') || 'least(count(*), 100) AS records';
+  const known = exposure
+    ? `${exposure.name} is recorded: ${JSON.stringify(`${quoted(exposure.name)} IS NOT NULL`)}`
+    : 'Everybody: "true"';
+  return `# yaml-language-server: $schema=${SCHEMA_FILE}
+# For your editor:  kubectl symphony new study-schema > ${SCHEMA_FILE}
+# To see its cost:  kubectl symphony study -f study.yaml --explain
+name: my-study
+title: A study of ${table.name}
+purpose: Say what you want to learn, and why. The owners read this.
+budget: 20%
+
+cohort:
+  # One row for each person.${leftOut.length > 0 ? ` The table also has ${leftOut.join(', ')}.` : ''}
+  sql: |
+    SELECT subject, ${selected}
+    FROM ${quoted(table.name)}${columns.length > 0 ? '' : ' GROUP BY subject'}
+  criteria:
+    ${known}
+
+# The columns' roles are only examples. Choose your own exposure, outcome and confounders.
+steps:
+  flow: { kind: flow }
+  baseline: { kind: baseline${exposure ? `, by: ${inYaml(exposure.name)}` : ''} }
+${
+  exposure
+    ? effectSteps(
+        exposure,
+        columns.filter((one) => one !== exposure),
+      )
+    : ''
+}  # sites: { kind: sites }
+  # curves: { kind: survival, time: COLUMN, event: COLUMN, by: COLUMN }
+  # people: { kind: sql, sql: SELECT count(*) FROM cohort, budget: 1% }`;
+};

@@ -1,0 +1,204 @@
+/**
+ * The study of examples/hospitals on a pilot's pods. Two hospitals join by invitation, with 8,000
+ * patients each. Alder must approve, and birch goes down half-way.
+ */
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import type { Estimate, PlainFit } from '@scs/client';
+import type { Comparison, Flow, StudyResult } from '@scs/client/study';
+import type { Task } from '@scs/protocol/resources';
+import type { StatementRequest } from '@scs/protocol/rules';
+import { step } from '../../scripts/host/progress.ts';
+import { ensureHelm, ensureKubectl } from '../cluster/cluster.ts';
+import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
+import { buildImages, embeddedCluster, IMAGES } from '../demo/cluster-under-test.ts';
+import { withDuckDb } from '../demo/data.ts';
+import { repository } from '../demo/folders.ts';
+import { installPlugin, makeGroup, type DemoGroup } from '../demo/group.ts';
+import { mastersReady } from '../demo/scenario.ts';
+import { applySecrets, installMasters, SYSTEM, until } from '../demo/system.ts';
+import { runBlock } from '../group/shell-blocks.ts';
+import { FILES } from './examples/hospitals.ts';
+import { PATIENCE_MS } from './installation/system.ts';
+import { CLUSTER } from './names.ts';
+import { useOwnCluster } from './own-cluster.ts';
+
+const HOSPITALS = ['alder', 'birch'];
+const PATIENTS = 8000;
+/** The generator's log hazard ratios of sex, age and creatinine. */
+const PLANTED = [0.35, 0.06, 0.7];
+/** A short window for answers lets the masters give a site up soon. */
+const GROUP = `name: study
+profile: pilot
+catalogue: catalogue.yaml
+policy: { privacy: study, windows: { answer: 60s } }
+chain: none`;
+const RUN = 'kubectl symphony study -f study.yaml --out results -o json';
+
+interface Printed extends Pick<StudyResult, 'spent' | 'vaults'> {
+  readonly steps: [{ answer: Flow }, object, object, { answer: Comparison }, object, { answer: PlainFit }, object];
+}
+
+let group: DemoGroup;
+let kubectl: Kubectl;
+
+/** Each party has a home of its own. The analyst has only a member's rights in the cluster. */
+const as = async (party: string, script: string): Promise<string> => {
+  const programs = [await ensureKubectl(), await ensureHelm(), process.execPath].map((program) => dirname(program));
+  const env = {
+    HOME: join(group.folder, 'homes', party),
+    PATH: [group.bin, ...programs, '/usr/bin', '/bin'].join(':'),
+    ...(party !== 'institute' && { KUBECONFIG: kubectl.kubeconfig }),
+  };
+  return runBlock(script, { cwd: group.folder, env });
+};
+
+const tasks = async (): Promise<Task[]> =>
+  JSON.parse(await kubectl('get', 'tasks', '-n', 'analysts', '-o', 'json')).items;
+
+const foundGroup = async (): Promise<void> => {
+  const [cluster, { images, measurement }] = await Promise.all([
+    embeddedCluster(true, CLUSTER),
+    buildImages(['scs-reader', 'scs-devnet']),
+  ]);
+  kubectl = await kubectlOf(cluster.kubeconfig);
+  group = await makeGroup(CLUSTER, measurement, true, { group: GROUP, catalogue: FILES.tables });
+  await Promise.all([cluster.load(images), installPlugin(CLUSTER), applySecrets(kubectl, group, SYSTEM)]);
+  await installMasters(cluster.kubeconfig, group, IMAGES);
+  await copyFile(FILES.study, join(group.folder, 'study.yaml'));
+  await as('operator', `node ${FILES.generator} records && kubectl symphony group use .`);
+  await mastersReady({ kubectl });
+};
+
+const admitMembers = async (): Promise<void> => {
+  await as('operator', 'kubectl symphony group invite institute --submitter');
+  await as('institute', 'kubectl symphony join --invitation institute.invitation');
+  const images = (['agent', 'vault', 'sidecar', 'executor'] as const).map((name) => `image.${name}=${IMAGES[name]}`);
+  for (const name of HOSPITALS) {
+    await as('operator', `kubectl symphony group invite ${name}`);
+    await as(
+      name,
+      `kubectl symphony join --invitation ${name}.invitation ${name === 'alder' ? '--compute' : ''}
+      kubectl apply --server-side -f ${name}/secrets.yaml
+      helm install scs-enterprise ${repository}/charts/scs-enterprise -n ${name} -f ${name}/values.yaml \\
+        --set vaults.memoryRequestPercent=10,${images.join()}`,
+    );
+  }
+  await as('operator', `kubectl symphony group admit ${HOSPITALS.join(' ')}`);
+};
+
+const openVault = async (name: string): Promise<void> => {
+  const tables = ['study.patient', 'study.diagnosis'];
+  const offered = tables.map((table) => `--table ${table}`).join(' ');
+  const vault = parse(
+    await as(name, `kubectl symphony vault new hospital -n ${name} --people ${PATIENTS} --allow institute ${offered}`),
+  );
+  const ruled = name === 'alder' && { actors: [], rules: [{ actor: 'institute', statements: 'approved' }] };
+  await kubectl.applyText(stringify({ ...vault, spec: { ...vault.spec, ...ruled } }));
+  for (const table of tables) {
+    const file = join(group.folder, 'records', name, `${table}.csv`);
+    const [heading, ...lines] = (await readFile(file, 'utf8')).split('\n');
+    await writeFile(file, [heading, ...lines.filter((line) => Number(/\d+/.exec(line)?.[0]) <= PATIENTS)].join('\n'));
+    await as(
+      name,
+      `kubectl symphony vault import hospital -n ${name} -f ${file} --subject id --grant analytics --basis "Ethics vote 12"`,
+    );
+  }
+  await kubectl('wait', '-n', name, 'vault/hospital', '--for=condition=Ready', '--timeout=300s');
+};
+
+const untilExplained = (what: string, holds: (text: string) => boolean) => {
+  const explained = () => as('institute', 'kubectl symphony study -f study.yaml --explain 2>&1 || true');
+  return until(what, PATIENCE_MS, async () => holds(await explained()) || undefined, explained, 10_000);
+};
+
+/** The agent would bring the Vault back, so it goes first. */
+const scaleBirch = async (replicas: number): Promise<void> => {
+  await kubectl('scale', '-n', 'birch', 'deployment/scs-agent', `--replicas=${replicas}`);
+  if (replicas === 0)
+    await kubectl(
+      'wait',
+      '-n',
+      'birch',
+      'pod',
+      '-l',
+      'app.kubernetes.io/name=scs-agent',
+      '--for=delete',
+      '--timeout=120s',
+    );
+  await kubectl('scale', '-n', 'birch', 'statefulset/vault-hospital', `--replicas=${replicas}`);
+};
+
+const truth = () =>
+  withDuckDb(async (db) => {
+    const files = HOSPITALS.map((name) => `'${group.folder}/records/${name}/study.patient.csv'`);
+    const rate = (sex: string) => `(sum(died::int) FILTER (sex = '${sex}') / sum(follow_up) FILTER (sex = '${sex}'))`;
+    const read = await db.runAndReadAll(
+      `SELECT count(*), ${rate('M')} / ${rate('F')} FROM read_csv([${files.join()}]) WHERE age >= 40 AND creatinine < 2`,
+    );
+    return read.getRows()[0]!.map(Number);
+  });
+
+const expectNear = (estimate: Estimate | null | undefined, value: number): void => {
+  const width = estimate!.high - estimate!.low;
+  expect(width).toBeLessThan(2 * value);
+  expect(Math.abs(estimate!.value - value)).toBeLessThan(1.5 * width);
+};
+
+useOwnCluster(async () => {
+  await step('a pilot without a chain', foundGroup);
+  await step('an analyst and two hospitals join', admitMembers);
+  await step('their Vaults and records', () => Promise.all(HOSPITALS.map(openVault)));
+});
+
+test('C5: nothing runs before alder has approved the study', async () => {
+  await untilExplained('both Vaults and the rule', (text) => /birch\/hospital[^]*has not approved/.test(text));
+  expect(await as('institute', `! ${RUN} 2>&1`)).toContain('alder/hospital has not approved this study');
+  expect(await tasks()).toEqual([]);
+  const page = await as('alder', 'kubectl symphony vault approve hospital -n alder -f study.yaml --for institute');
+  expect(page).toMatch(/study\.diagnosis: code[^]*60% of the submitter's budget/);
+  await untilExplained('the approval', (text) => text.includes('in reserve') && !text.includes("can't run"));
+});
+
+test('I1: birch goes down during the fit, and the study ends within its total', async () => {
+  const untilFit = (what: string, holds: (status: NonNullable<Task['status']>) => boolean) =>
+    until(
+      what,
+      PATIENCE_MS,
+      async () =>
+        (await tasks()).find(({ spec, status }) => spec.fit?.kind === 'cox' && !spec.round && status && holds(status)),
+      undefined,
+      2000,
+    );
+  const outage = async (): Promise<void> => {
+    await untilFit('the second round', ({ training }) => (training?.rounds?.length ?? 0) >= 2);
+    await scaleBirch(0);
+    await untilFit('the fit to wait for birch', ({ reason }) => reason === 'WaitingForReturn');
+    await scaleBirch(1);
+  };
+  const [printed] = await Promise.all([as('institute', RUN), step('the outage', outage)]);
+  const { steps, spent, vaults }: Printed = JSON.parse(printed);
+  const [flow, , , crude, , adjusted] = steps;
+  const [included, rateRatio] = await truth();
+  expect(vaults).toEqual(['alder/hospital', 'birch/hospital']);
+  expectNear(flow.answer.included, included!);
+  expectNear(crude.answer.ratio, rateRatio!);
+  for (const [i, planted] of PLANTED.entries()) expectNear(adjusted.answer.coefficients[i], planted);
+  expect(await readFile(join(group.folder, 'results/report.html'), 'utf8')).toContain('An outage interrupted this fit');
+  expect(spent.percent).toBeLessThanOrEqual(60);
+  const requests: StatementRequest[] = JSON.parse(
+    await as('alder', 'kubectl symphony vault requests hospital -n alder --all -o json'),
+  );
+  expect(requests.map(({ study }) => Number(study?.taken))).toEqual([Math.round(1e6 * spent.rho)]);
+});
+
+test('a repeat is free, and the folder verifies without the cluster', async () => {
+  const before = (await tasks()).length;
+  await as('institute', RUN);
+  expect(await tasks()).toHaveLength(before);
+  const verify =
+    'KUBECONFIG=/dev/null kubectl symphony verify -f results --genesis genesis.bin --keys institute/keys/submitter-institute';
+  expect(await as('auditor', verify)).toMatch(/^ok +step adjusted [^]*^ok +files /m);
+});

@@ -1,0 +1,40 @@
+/**
+ * Holds the tasks of an approved study within its total (rule C5). The total is public (B4), and
+ * no replenishment brings it back.
+ */
+import { percentText, utf8 } from '@scs/protocol/core';
+import type { Sql } from '../database/database.ts';
+
+const PREFIX = 'study-task/';
+
+export interface StudyTotal {
+  /** The number of the request that approves the study. */
+  readonly request: number;
+  readonly microRho: bigint;
+}
+
+export const recordStudyTask = (sql: Sql, task: string, request: number): Promise<void> =>
+  sql.run('INSERT OR REPLACE INTO meta VALUES ($key, $value)', {
+    key: `${PREFIX}${task}`,
+    value: utf8(String(request)),
+  });
+
+/** The micro-rho that the study's tasks have spent or still hold. */
+export const takenByStudy = (sql: Sql, request: number): Promise<bigint> =>
+  sql.bigint(
+    `SELECT coalesce(sum(ask), 0)::BIGINT FROM reservations
+      WHERE state <> 'released' AND $prefix::VARCHAR || task IN (SELECT key FROM meta WHERE value = $request)`,
+    { prefix: PREFIX, request: utf8(String(request)) },
+  );
+
+/** Says why the task does not fit into the total, if it does not. */
+export const studyProblem = async (
+  sql: Sql,
+  { request, microRho }: StudyTotal,
+  ask: bigint,
+): Promise<string | undefined> => {
+  const left = microRho - (await takenByStudy(sql, request));
+  if (ask <= left) return undefined;
+  const rest = left > 0n ? `${percentText(left, microRho)} of it is left` : 'nothing is left';
+  return `the task exceeds the total that the owners approved for its study, and ${rest}: ask them to approve a larger budget`;
+};
