@@ -1344,6 +1344,29 @@ spec:
                             type: string
                             maxLength: 64
                             pattern: ^[A-Za-z][A-Za-z0-9/_+-]*$
+                          computed:
+                            description: Columns that are computed from each row. The other settings name them like the file's own.
+                            maxItems: 100
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                column:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 200
+                                  description: Name of the column. It replaces the file's column of that name.
+                                sql:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 2000
+                                  description: SQL expression over the file's cells of one row, such as hb / 0.6206.
+                              required:
+                                - column
+                                - sql
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - column
                           where:
                             description: Conditions that a row must all meet to be read.
                             maxItems: 8

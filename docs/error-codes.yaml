@@ -878,6 +878,10 @@ topics:
       TimeZoneUnknown:
         cause: There is no such time zone.
         fix: Write it like `--time-zone America/New_York` or `--time-zone=-05:00`.
+      SubjectExpressionChanged:
+        cause: |-
+          The mapping computes the subject, or a key that leads to it, otherwise than the table's earlier imports did.
+        fix: Keep the earlier expression. See [Subjects and keys](guides/harmonising.md#subjects-and-keys).
       SourceUnavailable:
         cause: |-
           The database or bucket does not answer, or went away.

@@ -20,6 +20,7 @@ const LATE_PACKAGES = [
   'hyparquet',
   'libpg-query',
   'libphonenumber-js/min',
+  'pg',
   'pgsql-deparser',
   'socks-proxy-agent',
 ];

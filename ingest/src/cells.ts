@@ -16,6 +16,7 @@ import {
   FLOAT_RELATIVE_TOLERANCE,
   FLOAT_ABSOLUTE_TOLERANCE,
   floatPattern,
+  formsOf,
   isAmount,
   ISO_DAY,
   NEGATIVE,
@@ -75,7 +76,8 @@ const dateReader = ({ dateFormat, latestYear }: CellReading, type: string): Cell
     const instantOf = (text: string): string | null => new Date((Number(text) - counted.zero) * counted.unit).toJSON();
     return (text) => (count.test(text) ? isoDay(instantOf(text)?.slice(0, 10) ?? '') : undefined);
   }
-  const read = dayReader(format, latestYear);
+  const readers = formsOf(format).map((form) => dayReader(form, latestYear));
+  const read: CellParser = (text) => readers.map((reader) => reader(text)).find(Boolean);
   return (text) => (format === COMPACT_DAY && text.length !== 8 ? undefined : read(text));
 };
 

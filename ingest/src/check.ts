@@ -2,7 +2,7 @@
  * Implements `import --check` for the Vault and the plugin. It takes or proposes a mapping, tries
  * it on the whole file, and stores nothing.
  */
-import type { Mapping } from '@scs/protocol/resources';
+import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { findingLine, printable, shownValue, type Finding } from './findings.ts';
 import { formatColumnNames, partitionsOf, unreadColumns, type UnmatchedReason } from './fields.ts';
@@ -19,6 +19,7 @@ import { readFileHead, readTextChunks, type FileFormat } from './text.ts';
 
 export const SAMPLE_ROWS = 1000;
 export const SHOWN_RECORDS = 5;
+const MAX_SOURCE_NAME = 63;
 /** The rows that do not map for one reason in one column. */
 export interface RejectedRows {
   readonly column: string;
@@ -55,6 +56,8 @@ export interface FileCheck {
   readonly name: string;
   readonly format: FileFormat;
   readonly encoding?: string | undefined;
+  /** Set if the file is a copy of this source's rows. */
+  readonly postgres?: PostgresSource | undefined;
   readonly domain: string;
   readonly attributes: readonly ImportAttribute[];
   readonly mapping: Mapping | undefined;
@@ -82,7 +85,10 @@ export const assertLossesAllowed = (
 };
 
 /** The file of a check, and how to read the first rows of Parquet, which takes a database. */
-export type SampledFile = Pick<FileCheck, 'path' | 'name' | 'format' | 'encoding' | 'preset' | 'sampleParquet'>;
+export type SampledFile = Pick<
+  FileCheck,
+  'path' | 'name' | 'format' | 'encoding' | 'preset' | 'sampleParquet' | 'postgres'
+>;
 const sampleText = async (
   { path, preset, encoding = preset?.csv?.encoding }: SampledFile,
   format: Exclude<FileFormat, 'parquet'>,
@@ -114,7 +120,7 @@ const sampleText = async (
  */
 export const sampleFile = async (file: SampledFile, say: Say) => {
   const { format, path } = file;
-  if (format === 'parquet') say((await inspectParquet(path)).description);
+  if (format === 'parquet' && !file.postgres) say((await inspectParquet(path)).description);
   const { csv, questions, columns, rows } =
     format === 'parquet'
       ? { ...(await file.sampleParquet()), csv: {}, questions: [] }
@@ -131,13 +137,15 @@ export const sampleFile = async (file: SampledFile, say: Say) => {
 export const section = (say: Say, title: string, lines: readonly string[]): void => {
   if (lines.length > 0) for (const line of ['', title, ...lines.map((text) => `  ${text}`)]) say(printable(line));
 };
-const sourceLines = (
-  { domain, format, name }: FileCheck,
+/** Writes an entry of a Vault's `spec.sources`. */
+export const sourceLines = (
+  { domain, format, name, postgres }: Pick<FileCheck, 'domain' | 'format' | 'name' | 'postgres'>,
   { subject, attributes, producerColumn, ...rest }: Mapping,
 ): readonly string[] => [
   `- domain: ${domain}`,
-  `  format: ${format}`,
-  `  path: ${toYamlFlow(name || 'FILE')}`,
+  ...(postgres
+    ? [`  name: ${toYamlFlow(domain.slice(-MAX_SOURCE_NAME))}`, `  postgres: ${toYamlFlow(postgres)}`]
+    : [`  format: ${format}`, `  path: ${toYamlFlow(name || 'FILE')}`]),
   '  mapping:',
   ...Object.entries({
     ...(subject !== 'subject' && { subject }),

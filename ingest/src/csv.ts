@@ -45,6 +45,16 @@ export const escapeForRegex = (text: string): string =>
 const linesIn = (text: string): number => text.match(LINE_END)?.length ?? 0;
 const isBlank = (cell: string): boolean => cell.trim() === '' || cell === END_OF_DOS;
 
+/** The clients sqlcmd, SQL*Plus and psql underline the header. */
+const isRuler = (cells: readonly string[]): boolean =>
+  cells.every((cell) => /^ *-[-+ ]*$/.test(cell)) && cells.some((cell) => cell.includes('--'));
+/** They also count the rows below them. */
+const FOOTER =
+  /^\((\d+) (?:rows?|row\(s\)|Zeilen?|lignes?|filas?)(?: \p{L}+)?\)$|^(\d+) (?:rows?|record\(s\)) selected\.$|^Completion time: \d{4}-/u;
+const footerIn = (cells: readonly string[]): RegExpExecArray | null =>
+  cells.every((cell, i) => i === 0 || isBlank(cell)) ? FOOTER.exec(cells[0]!.trim()) : null;
+const isRecord = (cells: readonly string[]): boolean => !cells.every(isBlank) && !isRuler(cells) && !footerIn(cells);
+
 interface Split {
   readonly cells: string[];
   readonly end: number;
@@ -72,7 +82,7 @@ const splitter = (delimiter: string): ((text: string, at: number) => Split | und
 const firstRows = (text: string, at: number, delimiter: string, max: number): readonly string[][] => {
   const [split, rows] = [splitter(delimiter), [] as string[][]];
   for (let next = split(text, at); next && rows.length < max; next = split(text, next.end))
-    if (!next.cells.every(isBlank)) rows.push(next.cells);
+    if (isRecord(next.cells)) rows.push(next.cells);
   return rows;
 };
 /**
@@ -145,7 +155,9 @@ export const csvLayout = async (
   if (!best) throw unreadableFileError('csv', 'it has no line of names');
   const { cells, delimiter, before, end, score } = best;
   if (columns) return { encoding, delimiter, names: columns, width: columns.length, lead: '', notes: [] };
-  const lead = text.slice(0, endOfHeaders(text, end, delimiter));
+  const below = splitter(delimiter)(text, end);
+  const ruler = below && isRuler(below.cells) ? below : undefined;
+  const lead = text.slice(0, ruler?.end ?? endOfHeaders(text, end, delimiter));
   if (lead.includes('\ufffd')) throw unreadableFileError('csv', wrongEncodingMessage(encoding), ', in its header');
   // Such a line may be somebody's record, so the message does not quote it.
   if (known.size > 0 && (score === 0 || (score === 1 && cells.some((cell) => /^\d|@/.test(cell)))))
@@ -157,7 +169,7 @@ export const csvLayout = async (
   const width = widthOf(names, firstRows(text, lead.length, delimiter, 20));
   const notes = [
     ...(before > 0 ? [`the header is line ${before + 1}; what stands above it is not read`] : []),
-    ...(lead.length > end ? ["Qualtrics' further header rows are not read"] : []),
+    ...(lead.length > end && !ruler ? ["Qualtrics' further header rows are not read"] : []),
     ...(names === cells ? [] : ["the first cell of each row has no heading, and is read as R's row.names"]),
     ...(width > names.length ? ['each row ends with a delimiter that the header lacks'] : []),
   ];
@@ -190,12 +202,21 @@ export const csvRows = async function* (
   const split = splitter(delimiter);
   let [text, at, row, line] = ['', lead.length, 1, linesIn(lead) + 1];
   const fault = (why: string): ImportError => unreadableFileError('csv', why, describeRowPosition({ row, line }));
+  let counted = 0;
+  const checkFooter = (cells: readonly string[]): void => {
+    const stated = footerIn(cells)?.slice(1).find(Boolean);
+    if (stated === undefined) return;
+    if (counted + Number(stated) !== row - 1)
+      throw fault('this line counts another number of rows than stand above it; export them again, or remove the line');
+    counted = row - 1;
+  };
   const take = (more: string): readonly CsvRow[] => {
     const rows: CsvRow[] = [];
     text += more;
     for (let next = split(text, at); next; next = split(text, at)) {
       const { cells, end } = next;
-      if (!cells.every(isBlank) && !names.every((name, i) => cells[i]?.trim() === name.trim())) {
+      if (!isRecord(cells)) checkFooter(cells);
+      else if (!names.every((name, i) => cells[i]?.trim() === name.trim())) {
         const count = cells.length;
         if (count !== width || !cells.splice(names.length).every(isBlank)) {
           const advice = count > names.length ? '; a value that has the delimiter in it needs quotes' : '';

@@ -24,6 +24,7 @@ export {
 export { zoneOffsets } from './times.ts';
 export { cellReader } from './cells.ts';
 export {
+  sourceLines,
   assertLossesAllowed,
   checkFile,
   describeLoss,
@@ -162,6 +163,7 @@ export {
   type WrittenColumn,
 } from './guess/readings.ts';
 export {
+  toYamlFlow,
   mergedSettings,
   settingText,
   type MappedAttribute,
@@ -170,6 +172,8 @@ export {
 } from './guess/settings.ts';
 export { currencyColumns, isCurrencyName, lacksDecimalMark, unmovedInstants, withDecimalMark } from './remarks.ts';
 export {
+  DOUBTFUL_MARKERS,
+  formsOf,
   ADDRESS,
   ambiguousPattern,
   amountPattern,
@@ -205,6 +209,7 @@ export {
   withoutOffset,
 } from './spelling.ts';
 export {
+  conversionAdvice,
   formatOfFile,
   isEmptyFile,
   MAX_FILE_BYTES,
@@ -215,3 +220,4 @@ export {
   type FileFormat,
 } from './text.ts';
 export { tableFieldsOf } from './table-fields.ts';
+export { withPathInCommand } from './formats/conversions.ts';

@@ -3,7 +3,7 @@
  * inference of a new table does, by the code in `guess/`. Anything ambiguous becomes a question.
  */
 import { domainNamed, identifierName, namesItsPerson, type Catalogue } from '@scs/protocol/catalogue';
-import type { Mapping } from '@scs/protocol/resources';
+import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { cellReader } from './cells.ts';
 import { columnFinder, foldColumnName, wordsOf } from './column-names.ts';
@@ -37,6 +37,8 @@ export interface ProposalTarget {
   readonly attributes: readonly ImportAttribute[];
   readonly catalogue: Catalogue;
   readonly domain: string;
+  /** Each read of such a source replaces all its records, so they need no key. */
+  readonly postgres?: PostgresSource | undefined;
 }
 export interface MappingProposal {
   readonly mapping: Mapping;
@@ -173,14 +175,14 @@ const proposeIdentifier = (
 
 export const propose = (
   { path, habits, columns }: FileEvidence,
-  { attributes, catalogue, domain }: ProposalTarget,
+  { attributes, catalogue, domain, postgres }: ProposalTarget,
   preset: MappingPreset,
 ): MappingProposal => {
   const all = columns.map((column): SampledColumn => ({ ...column, words: wordsOf(column.name) }));
   const free = new Set(all);
   const table = domainNamed(catalogue, domain);
   const hasSubject = !table || namesItsPerson(table);
-  const needsKey = table?.rows === undefined && !table?.key && preset.key === undefined;
+  const needsKey = !postgres && table?.rows === undefined && !table?.key && preset.key === undefined;
   const questions: string[] = [];
   const take = (accepts: (column: SampledColumn) => boolean): SampledColumn | undefined => {
     const length = ({ words }: SampledColumn): number => words.length - Number(words.includes('id'));

@@ -120,10 +120,19 @@ export const offsetPatterns = (format: string | undefined): { readonly utc?: str
     other: `${AFTER_TIME}[+-]((0[1-9]|1[0-9])(:?[0-9]{2})?|00:?[1-5][0-9])$`,
   };
 };
+/** Returns the part of a format before its time of day. */
+export const dayFormatOf = (format: string): string => format.replace(/[ ,:T-]+%-?[HI]([ :.,]|%[MSfgnp])*$/, '');
+/** Exports leave out a fraction of zero, and the time at midnight. A format reads these too. */
+export const formsOf = (format: string): readonly string[] =>
+  withoutOffset(format) === format
+    ? [...new Set([format, format.replace(/[.,]%[fgn]/, ''), dayFormatOf(format)])]
+    : [format];
 /** The days that databases and spreadsheets write where there is none: their limits and zeros. */
 export const PLACEHOLDER_DAYS = {
   upTo: '1901-01-01',
   from: '2099-01-01',
+  /** De-identified data such as MIMIC has real days up to here. */
+  shiftedUpTo: '2250-01-01',
   others: ['1904-01-01', '1969-12-31', '1970-01-01'],
 };
 /** A marker such as `1900-01-01` stands for that day in any format, and at any time. */

@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 import type { fileFormats } from '@scs/protocol/resources';
+import { CONVERSIONS, withPathInCommand } from './formats/conversions.ts';
 import { ImportError } from './import-error.ts';
 
 export const MAX_FILE_BYTES = 16 * 1024 ** 3;
@@ -30,11 +31,8 @@ const KINDS: readonly (readonly [begins: RegExp | string, what: string, format?:
     '\xd0\xcf\x11\xe0',
     'it is an Excel workbook that is encrypted, or of the old format .xls; save it as .xlsx without a password',
   ],
-  [/^(<stata_dta>|[n-s][^\t-\xff]{2}\0)/, "it is Stata's .dta; write CSV by export delimited"],
-  [/^\$FL[23]/, "it is SPSS's .sav; save it as CSV"],
-  [/^(\0{12}\xc2\xea\x81|HEADER RECORD\*{7})/, 'it is a data set of SAS; write CSV by PROC EXPORT'],
+  ...CONVERSIONS,
   [/^(RDX\d\n)?X\n\0/, "it is R's .rds or .RData; write CSV by write.csv"],
-  ['SQLite format 3', 'it is a database of SQLite; export each table as CSV'],
   ['```', 'it is in a code fence of Markdown; remove the lines with ```'],
   [/^%PDF/, 'it is a PDF'],
   ['Obj\x01', 'it is Avro; export it as Parquet'],
@@ -58,6 +56,12 @@ export const readFileStart = async (path: string): Promise<string> =>
 export const describeOtherFormat = (start: string, expected?: FileFormat): string | undefined => {
   const [, what, format] = kindOf(start) ?? [];
   return format !== undefined && format === expected ? undefined : what;
+};
+/** Says how to convert a file of SAS, SPSS, Stata or SQLite. It is undefined for any other. */
+export const conversionAdvice = async (path: string): Promise<string | undefined> => {
+  const start = await readFileStart(path);
+  const [, advice] = CONVERSIONS.find(([begins]) => begins.test(start)) ?? [];
+  return advice && withPathInCommand(advice, path);
 };
 export const unreadableFileError = (format: string, why: string, where = ''): ImportError =>
   new ImportError('FormatInvalid', `the file can't be read as ${format}${where}: ${why}`);

@@ -33,6 +33,7 @@ import { offersOf } from './offers.ts';
 import { productionPolicy } from './policy.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
+import { fitUnitNotes } from './units/fits.ts';
 
 type TrialFitQuote = TrainingQuote | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
 
@@ -146,7 +147,11 @@ const trialFit = async (
     statistics,
     withoutNoise: truth,
     ...(runs !== undefined && { runs: comparedRuns(drawn, truth) }),
-    notes: [...notesOn(planned.fit, statistics), ...plainNotes(truth)],
+    notes: [
+      ...notesOn(planned.fit, statistics),
+      ...plainNotes(truth),
+      ...(await fitUnitNotes(records, planned.source, vaults, signal)),
+    ],
     warnings: [TRIAL_WARNING],
     tasks: [],
     trial: {

@@ -18,3 +18,6 @@ export { privateFolder } from './files/private-folder.ts';
 export { Rehearsal } from './rehearsal.ts';
 export { trialFitter } from './fit.ts';
 export { clippedTruth } from './misses.ts';
+export { isDatabaseUrl } from './postgres/address.ts';
+export { checkDatabase } from './postgres/check.ts';
+export { sourceAdvice } from './postgres/sources.ts';

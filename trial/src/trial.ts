@@ -40,6 +40,7 @@ import { plainTruth, type Truth } from './plain/index.ts';
 import { productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialVault } from './records.ts';
 import { namedAsIn } from './table-names.ts';
+import { unitNotes } from './units/notes.ts';
 
 export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
   /** Answers so many times, for each number's typical error and coverage. */
@@ -61,6 +62,7 @@ interface Asked {
   readonly group: LocalGroup;
   readonly catalogue: Catalogue;
   readonly stored: readonly StoredTable[];
+  readonly isDummy: boolean;
 }
 
 const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): ScsError | undefined => {
@@ -88,7 +90,7 @@ const membersOf = ({ vaults, report }: Planned, { quoteContext }: Quote, snapsho
 const truthsOf = async (
   answer: ReportAnswer,
   report: Report,
-  { group, catalogue, stored }: Asked,
+  { group, catalogue, stored, isDummy }: Asked,
   signal?: AbortSignal,
 ) => {
   const postgres = await loadPostgres();
@@ -102,8 +104,11 @@ const truthsOf = async (
   const tables = tablesOf(catalogue).filter(({ name }) => stored.some(({ table }) => table === name));
   const sources = { scratch, postgres, stored, tables };
   const truths: Truth[] = [];
-  for (const [i, statement] of statements.entries())
-    truths.push(await plainTruth(statement, [own[i]!, own[statements.length + i]!], sources));
+  for (const [i, statement] of statements.entries()) {
+    const truth = await plainTruth(statement, [own[i]!, own[statements.length + i]!], sources);
+    const ofUnits = isDummy || statement.blocks.length === 0 ? [] : await unitNotes(statement.text, sources);
+    truths.push({ ...truth, notes: [...ofUnits, ...truth.notes] });
+  }
   return truths;
 };
 
@@ -239,7 +244,7 @@ export class Trial {
         .filter(({ vault, table }) =>
           vaults.some((one) => one.vault === vault && [one.domain, ...one.tables].includes(table)),
         );
-      return work({ group, catalogue: planned.catalogue, stored }, quote);
+      return work({ group, catalogue: planned.catalogue, stored, isDummy: this.#records.isDummy }, quote);
     });
   }
 

@@ -10,12 +10,18 @@ const proposalIn = (text: string): string =>
   /^Proposed for .*spec\.sources:\r?\n((?: .*(?:\r?\n|$))+)/m.exec(text)?.[1] ?? text;
 
 const Fields = z.record(z.string(), z.unknown());
-const Entry = z.looseObject({ domain: z.string().optional(), mapping: Fields.optional(), consents: Fields.optional() });
+const Entry = z.looseObject({
+  domain: z.string().optional(),
+  mapping: Fields.optional(),
+  consents: Fields.optional(),
+  postgres: z.object({ query: z.string() }).optional(),
+});
 export interface GivenMapping {
   /** The Vault checks the mapping, because it may know fields that this plugin doesn't. */
   readonly json: string;
   readonly domain: string | undefined;
   readonly isOfConsents: boolean;
+  readonly query: string | undefined;
 }
 
 /**
@@ -36,7 +42,7 @@ export const readMapping = async (given: string): Promise<GivenMapping> => {
   const { domain, mapping, consents } = entry;
   const isBare = !['domain', 'format', 'path'].some((field) => field in entry);
   const json = JSON.stringify(mapping ?? consents ?? (isBare ? entry : {}));
-  return { json, domain, isOfConsents: consents !== undefined };
+  return { json, domain, isOfConsents: consents !== undefined, query: entry.postgres?.query };
 };
 
 const checked = <S extends z.ZodType>(schema: S, { json }: GivenMapping, given: string): z.infer<S> => {
@@ -53,17 +59,19 @@ const checked = <S extends z.ZodType>(schema: S, { json }: GivenMapping, given: 
 
 export interface GivenSource {
   readonly domain?: string | undefined;
+  /** The query of a database's source. */
+  readonly query?: string | undefined;
   readonly mapping?: Mapping;
   readonly consents?: ConsentMapping;
 }
 /** Reads a whole mapping, which a Vault would take as it is. Throws ScsError. */
 export const readSource = async (given: string, isOfConsents: boolean): Promise<GivenSource> => {
   const read = await readMapping(given);
-  const { domain } = read;
-  if (read.json === '{}') return { domain };
+  const { domain, query } = read;
+  if (read.json === '{}') return { domain, query };
   if (read.isOfConsents || (isOfConsents && domain === undefined))
     return { domain, consents: checked(ConsentMapping, read, given) };
-  return { domain, mapping: checked(Mapping, read, given) };
+  return { domain, query, mapping: checked(Mapping, read, given) };
 };
 
 /** Reads the settings that replace a guess. A default is none. Throws ScsError. */

@@ -8,7 +8,7 @@ import { BOUND_OPTIONS, QUESTIONS_OPTION } from '../sql/options.ts';
 export const TRY_OPTIONS = {
   data: {
     value: 'PATH',
-    help: 'one Vault: a file of CSV, Parquet, JSON Lines or Excel, or a folder with one for each table; repeatable',
+    help: 'one Vault: a file of CSV, Parquet, JSON Lines or Excel, a folder with one for each table,\nor postgresql://USER@HOST/DATABASE; repeatable',
   },
   subject: { value: 'COLUMN', help: 'the column that names the person, also as TABLE.COLUMN (default: guessed)' },
   identifier: { value: 'COLUMN', help: 'the column by which a join finds a person in several Vaults, such as email' },

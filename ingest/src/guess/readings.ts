@@ -1,6 +1,6 @@
 /** Finds how one file spells a column's numbers or dates, by trying the import's own parser. */
 import { cellReader, fullMatchRegex, type CellParser } from '../cells.ts';
-import { AMBIGUOUS, DOUBTFUL_MARKERS, isAmount, MARKERS } from '../spelling.ts';
+import { AMBIGUOUS, dayFormatOf, DOUBTFUL_MARKERS, isAmount, MARKERS } from '../spelling.ts';
 import { isMarker, isPresent } from './profile.ts';
 import { settingText, type MappingPreset, type Spelling } from './settings.ts';
 
@@ -57,10 +57,29 @@ const DAYS = [
   '%d.%m.%y',
   '%m/%d/%y',
   '%d/%m/%y',
+  '%b %d %Y',
+  '%d %b %y',
+  '%d/%b/%Y',
+  '%Y-%b-%d',
 ];
 const TIMES = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p', ' %H:%M:%S.%f', ' %H:%M:%S %z', ':%H:%M:%S'];
+/** Oracle, SQL Server, Db2, SAS and browsers write these. */
+const PRODUCT_FORMATS = [
+  ...['%d-%b-%y', '%d-%b-%Y'].flatMap((day) =>
+    ['%I.%M.%S.%n %p', '%I.%M.%S.%n %p %z', '%H.%M.%S.%n', '%I:%M:%S.%n %p'].map((time) => `${day} ${time}`),
+  ),
+  ...['%d.%m.%y', '%d.%m.%Y', '%d/%m/%y', '%m/%d/%y'].map((day) => `${day} %H:%M:%S,%n`),
+  ...['%m/%d/%Y', '%d/%m/%Y', '%d.%m.%Y'].flatMap((day) =>
+    [', %I:%M:%S %p', ', %H:%M:%S', ' %I:%M:%S.%n %p', ' %I:%M%p'].map((time) => day + time),
+  ),
+  '%b %d %Y %I:%M%p',
+  '%b %d %Y %I:%M:%S:%g%p',
+  '%Y-%m-%d-%H.%M.%S.%f',
+  '%d%b%Y:%H:%M:%S.%f',
+];
 /** The common ways to write a date that is not in ISO's form, most likely first. */
-export const DATE_FORMATS = TIMES.flatMap((time) => DAYS.map((day) => day + time));
+export const DATE_FORMATS = [...TIMES.flatMap((time) => DAYS.map((day) => day + time)), ...PRODUCT_FORMATS];
+const CLOCK = /\d+:[\d:.]+|(?<=[ -])\d\d?\.\d\d\.[\d.]+/;
 export const MAX_PLACES = 6;
 const ambiguous = fullMatchRegex(AMBIGUOUS);
 const PLAIN_NUMBER = /^[+-]?\d*\.?\d+([eE][+-]?\d+)?$/;
@@ -128,7 +147,8 @@ const readingWith = (column: WrittenColumn, decimal: 'point' | 'comma'): NumberR
 export const numberReading = (column: WrittenColumn): NumberReading | undefined => {
   const { cells, type, given, habits } = column;
   if (given.dateFormat !== undefined) return undefined;
-  if (given.decimal || type !== 'VARCHAR') return readingWith(column, given.decimal ?? 'point');
+  if (type !== 'VARCHAR') return readingWith(column, 'point');
+  if (given.decimal) return readingWith(column, given.decimal);
   if (!isAmount(given) && cells.some((cell) => CODE.test(cell))) return undefined;
   const point = readingWith(column, 'point');
   const example = cells.find((cell) => ambiguous.test(cell));
@@ -160,7 +180,7 @@ const centuryReading = (column: WrittenColumn, dateFormat: string): Reading => {
 export const dateReading = (column: WrittenColumn): DateReading | undefined => {
   const cells = column.cells.filter(isPresent);
   const marked = markedReading(column);
-  const hasTime = cells.some((cell) => /[1-9]/.test(/\d+:[\d:.]+/.exec(cell)?.[0] ?? ''));
+  const hasTime = cells.some((cell) => /[1-9]/.test(CLOCK.exec(cell)?.[0] ?? ''));
   const { dateFormat: given } = column.given;
   if (given !== undefined && !DATE_FORMATS.includes(given))
     return {
@@ -168,9 +188,12 @@ export const dateReading = (column: WrittenColumn): DateReading | undefined => {
       hasTime: /%-?[HIT]|^unix-[sm]/.test(given) || (given === 'excel' && /\.0*[1-9]/.test(cells.join())),
     };
   if (given === undefined && !cells.every((cell) => /\d/.test(cell) && /\D/.test(cell))) return undefined;
-  if (given === undefined && cells.every(cellReader({ kind: 'date' }))) return { ...marked, hasTime };
+  // ISO's form would take PM for a time zone.
+  const isIso = cells.every(cellReader({ kind: 'date' })) && !cells.some((cell) => / [AP]M$/i.test(cell));
+  if (given === undefined && isIso) return { ...marked, hasTime };
   const parse = (dateFormat: string): CellParser => cellReader({ kind: 'date', dateFormat });
-  const fitting = given === undefined ? DATE_FORMATS.filter((format) => cells.every(parse(format))) : [given];
+  const readable = given === undefined ? DATE_FORMATS.filter((format) => cells.every(parse(format))) : [given];
+  const fitting = Array.from(Map.groupBy(readable, dayFormatOf).values(), ([simplest]) => simplest!);
   const dateFormat = fitting.find((format) => column.habits.isDayFirst && format.startsWith('%d')) ?? fitting[0];
   if (dateFormat === undefined) return undefined;
   const century = centuryReading(column, dateFormat);

@@ -9,11 +9,13 @@ export type Spelling = Partial<Omit<MappedAttribute, 'attribute' | 'column'>>;
 /** The later settings win. Conditions and the entries of different attributes add up. */
 export const mergedSettings = (earlier: MappingPreset, later: MappingPreset): MappingPreset => {
   const attributes = [earlier, later].flatMap((settings) => settings.attributes ?? []);
+  const computed = [earlier, later].flatMap((settings) => settings.computed ?? []);
   return {
     ...earlier,
     ...later,
     ...(earlier.csv && { csv: { ...earlier.csv, ...later.csv } }),
     ...(earlier.where && { where: [...earlier.where, ...(later.where ?? [])] }),
+    ...(earlier.computed && { computed: [...new Map(computed.map((one) => [one.column, one])).values()] }),
     ...(earlier.attributes && { attributes: [...new Map(attributes.map((one) => [one.attribute, one])).values()] }),
   };
 };

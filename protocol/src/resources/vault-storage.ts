@@ -197,6 +197,20 @@ export const Mapping = z.object({
   timeZone: TimeZone.optional().describe(
     'Where instants (timestamps and texts in UTC, Unix times) have their day and time, such as Europe/Berlin.',
   ),
+  computed: z
+    .array(
+      z.object({
+        column: column("Name of the column. It replaces the file's column of that name."),
+        sql: z
+          .string()
+          .min(1)
+          .max(2000)
+          .describe("SQL expression over the file's cells of one row, such as hb / 0.6206."),
+      }),
+    )
+    .max(100)
+    .optional()
+    .describe("Columns that are computed from each row. The other settings name them like the file's own."),
   where: z.array(RowFilter).max(8).optional().describe('Conditions that a row must all meet to be read.'),
   sheet: z
     .string()

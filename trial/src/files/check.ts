@@ -8,25 +8,28 @@ import { inFile, Scratch } from './scratch.ts';
 
 export interface LocalFile {
   readonly path: string;
+  /** The name in messages, if the file is a copy. */
+  readonly name?: string;
   readonly encoding: string | undefined;
   readonly say: DryRun['say'];
   readonly progress: DryRun['say'];
   readonly signal: AbortSignal;
 }
+export type LocalCheck = Pick<RecordCheck, 'domain' | 'mapping' | 'preset' | 'onResult' | 'postgres'>;
 
 const PROGRESS_MS = 10_000;
 
 const inScratch = async (
-  { path, encoding, say, progress, signal }: LocalFile,
+  { path, name = path, encoding, say, progress, signal }: LocalFile,
   check: (run: DryRun) => Promise<void>,
 ): Promise<void> => {
   using scratch = await Scratch.open(signal);
-  using _ = setInterval(() => progress(`Still checking ${path}.`), PROGRESS_MS);
+  using _ = setInterval(() => progress(`Still checking ${name}.`), PROGRESS_MS);
   try {
     await check({
       host: scratch,
       file: { path, format: await formatOfFile(path), encoding },
-      name: path,
+      name,
       say,
       connected: async (work, table) => {
         await scratch.makeRoomFor(table);
@@ -36,16 +39,12 @@ const inScratch = async (
       identify: (_, staged) => Promise.resolve({ staged, rows: stagedRowsSql(staged) }),
     });
   } catch (cause) {
-    inFile(path)(cause);
+    inFile(name)(cause);
   }
 };
 
 /** Throws ScsError with the code and the message with which a Vault would refuse the file. */
-export const checkRecordFile = (
-  file: LocalFile,
-  catalogue: Catalogue,
-  check: Pick<RecordCheck, 'domain' | 'mapping' | 'preset' | 'onResult'>,
-): Promise<void> =>
+export const checkRecordFile = (file: LocalFile, catalogue: Catalogue, check: LocalCheck): Promise<void> =>
   inScratch(file, (run) =>
     dryRunRecords(run, {
       ...check,

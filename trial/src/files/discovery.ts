@@ -1,8 +1,9 @@
 /** Finds the tables below a folder. Each other file is named, with the reason. */
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatColumnNames, formatOfFile, ImportError, isEmptyFile, sqlNameOf } from '@scs/ingest';
+import { conversionAdvice, formatColumnNames, ImportError, isEmptyFile, sqlNameOf } from '@scs/ingest';
 import { isLeftover, listFilesRecursively, loggedTableIn, sortedFiles } from '@scs/vault/staging';
+import type { DatabaseTable } from '../postgres/declarations.ts';
 import { hasTableEnding, isDocument, isPartName, tableNameOf, withoutEnding } from './file-names.ts';
 import type { Mentions } from './mentions.ts';
 
@@ -14,6 +15,8 @@ export interface TablePlace {
   readonly parts?: readonly string[];
   /** Undefined if they can't be read. Opening the table then says why. */
   readonly headings?: readonly string[] | undefined;
+  /** Set for a table of a database. Its `path` is only a name. */
+  readonly database?: DatabaseTable;
 }
 export interface Unread {
   readonly path: string;
@@ -43,12 +46,10 @@ export const overlapOf = (a: readonly string[], b: readonly string[]): number =>
 /** The refusal of a known format says how to convert it. */
 const otherFile = async (path: string): Promise<Unread> => {
   if (isDocument(path)) return { path };
-  try {
-    if ((await stat(path)).isFile()) await formatOfFile(path);
-    return { path, reason: NO_ENDING };
-  } catch (cause) {
-    return { path, reason: cause instanceof ImportError ? cause.message : NO_ENDING };
-  }
+  const advice = await stat(path)
+    .then((found) => (found.isFile() ? conversionAdvice(path) : undefined))
+    .catch(() => undefined);
+  return { path, reason: advice ?? NO_ENDING };
 };
 
 const isBlank = async (path: string): Promise<boolean> =>

@@ -54,6 +54,7 @@ export interface FileRecords extends TrialRecords {
   readonly notes: readonly string[];
   /** The snapshot of each Vault, by its name. It also runs plans other than SQL. */
   readonly snapshots: Snapshots;
+  readonly stored: readonly StoredTable[];
 }
 
 interface MappedFiles {
@@ -173,6 +174,7 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
     files,
     notes: [...new Set(notes)],
     snapshots,
+    stored,
     vaults: () => vaults,
     withSnapshots: (_, use) => use(snapshots, stored),
     [Symbol.dispose]: () => open.dispose(),

@@ -1,13 +1,16 @@
 /** Decides which files are one Vault, and which of them hold the same table. */
 import { sqlNameOf } from '@scs/ingest';
 import { withSettings } from '@scs/vault/staging';
+import { isDatabaseUrl } from '../postgres/address.ts';
+import { openDatabase } from '../postgres/database.ts';
+import type { TablePlace } from './discovery.ts';
 import { Mentions } from './mentions.ts';
 import { neededTables } from './needed-tables.ts';
 import type { Scratch } from './scratch.ts';
 import { headingsOf, isMapped, openFiles, type OpenFile, type ReadOptions } from './settings.ts';
 import { siteAt, splitTableNotes, unreadNotes, type Site } from './sites.ts';
 
-export interface DataFile extends OpenFile {
+export interface DataFile extends OpenFile, Pick<TablePlace, 'database'> {
   readonly vault: string;
   /** The file's name as SQL can write it. */
   readonly name: string;
@@ -28,12 +31,18 @@ interface DataOptions extends ReadOptions {
   readonly mentions?: Mentions;
 }
 
-/** Each path is one Vault: a file, or a folder with its tables. Throws ScsError. */
+/** Each path is one Vault: a file, a folder with its tables, or a database. Throws ScsError. */
 export const openData = async (scratch: Scratch, paths: readonly string[], options: DataOptions): Promise<OpenData> => {
   const { mentions = new Mentions(), catalogue, subject, identifier } = options;
   const sites = new Map<string, Site>();
+  using connections = new DisposableStack();
+  const isWanted = (view: string): boolean =>
+    catalogue?.domains.some(({ name }) => name.split('.').at(-1) === view) ?? mentions.names(view);
   for (const given of paths) {
-    const site = await siteAt(given, { mentions, headingsOf: (path) => headingsOf(scratch, path, options) });
+    const taken = Array.from(sites.values(), ({ owner }) => owner);
+    const site = isDatabaseUrl(given)
+      ? connections.use(await openDatabase(scratch, given, { isWanted, taken }))
+      : await siteAt(given, { mentions, headingsOf: (path) => headingsOf(scratch, path, options) });
     const vault = `${site.owner}/main`;
     sites.set(sites.has(vault) ? `${vault}-${sites.size + 1}` : vault, site);
   }

@@ -21,7 +21,8 @@ export const neededTables = (
   const tables = [...Map.groupBy(places, ({ name }) => name)].map(([name, own]) => {
     const headings = [...new Set(own.flatMap((place) => place.headings ?? []))];
     const columns = namedColumns(headings.map((heading) => ({ name: sqlNameOf(heading), heading })));
-    return { name, columns, isMapped: own.some(isMapped) };
+    const parents = own.flatMap(({ database }) => database?.foreignKeys ?? []).map(({ table }) => table);
+    return { name, columns, parents, isMapped: own.some(isMapped) };
   });
   const needed = new Set(tables.filter(({ name }) => mentions.names(name)));
   if (needed.size === 0) return new Set(tables.map(({ name }) => name));
@@ -40,7 +41,8 @@ export const neededTables = (
     const links = table.columns.filter((one) => !hasPerson(table) || (!isPerson(one) && mentions.names(one.name)));
     for (const other of tables) {
       const isReferring = !hasPerson(table) && other.columns.some((one) => refersTo(one, table));
-      if (isReferring || links.some((one) => refersTo(one, other))) needed.add(other);
+      if (isReferring || table.parents.includes(other.name) || links.some((one) => refersTo(one, other)))
+        needed.add(other);
     }
   }
   const kept = [...needed, ...ofPeople, ...tables.filter((table) => table.isMapped)];

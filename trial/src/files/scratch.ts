@@ -6,16 +6,8 @@ import { join, resolve } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { fileReadError } from '@scs/client/core';
 import { ScsError } from '@scs/client/errors';
-import { formatOfFile, ImportError, isEmptyFile, textRows, type FileColumn } from '@scs/ingest';
-import {
-  openTable,
-  sqlOn,
-  type FileTable,
-  type OpenTable,
-  type Sql,
-  type TableHost,
-  type TableRequest,
-} from '@scs/vault/staging';
+import { formatOfFile, ImportError, isEmptyFile, withPathInCommand, textRows, type FileColumn } from '@scs/ingest';
+import { openTable, sqlOn, type OpenTable, type Sql, type TableHost, type TableRequest } from '@scs/vault/staging';
 import { privateFolder, type PrivateFolder } from './private-folder.ts';
 
 /** Each thread needs memory of its own. With four, ten million rows take more than 1 GiB. */
@@ -27,7 +19,8 @@ const memoryLimit = (columns: number): string => `${128 + THREADS * (64 + 4 * co
 export const inFile =
   (path: string) =>
   (cause: unknown): never => {
-    if (cause instanceof ImportError) throw new ScsError(cause.code, `${path}: ${cause.message}.`);
+    if (cause instanceof ImportError)
+      throw new ScsError(cause.code, `${path}: ${withPathInCommand(cause.message, path)}.`);
     throw fileReadError(cause, path, 'a file of records');
   };
 
@@ -87,7 +80,7 @@ export class Scratch implements TableHost, Disposable {
     return join(this.#folder.path, `${++this.#files}.${ending}`);
   }
 
-  async makeRoomFor({ columns }: FileTable): Promise<void> {
+  async makeRoomFor({ columns }: { readonly columns: readonly unknown[] }): Promise<void> {
     this.#widest = Math.max(this.#widest, columns.length);
     await this.sql.run(`SET memory_limit = '${memoryLimit(this.#widest)}'`);
   }

@@ -13,7 +13,9 @@ import {
   type FileColumn,
   type MappingPreset,
 } from '@scs/ingest';
-import { firstRows, keptRows, type OpenTable, type SourceFile } from '@scs/vault/staging';
+import { firstRows, inputsOfComputed, keptRows, type OpenTable, type SourceFile } from '@scs/vault/staging';
+import type { DatabaseTable } from '../postgres/declarations.ts';
+import { assertComputes, withOwnComputed } from './computed.ts';
 import type { TablePlace } from './discovery.ts';
 import { unitedParts, type OpenPart } from './parts.ts';
 import { inFile, type Scratch } from './scratch.ts';
@@ -81,7 +83,7 @@ const sqlWordsOf = (text: string): string => ` ${wordsOf(text).join(' ')} `;
 /** One mapping may serve several tables, so each file takes the settings of its own columns. */
 const settingsFor = (
   columns: readonly FileColumn[],
-  { subject, where, attributes, ...rest }: MappingPreset,
+  { subject, where, attributes, computed: _computed, ...rest }: MappingPreset,
 ): MappingPreset => {
   const find = columnFinder(columns);
   const person = subject === undefined ? undefined : find(subject)?.columns[0];
@@ -103,7 +105,7 @@ const openFile = async (
   const opened = await scratch.read(
     part ? join(path, part) : path,
     {
-      rules: own.reduce(mergedSettings, {}),
+      rules: { ...own.reduce(mergedSettings, {}), computed: undefined },
       ...(!catalogue && { onColumns: refuseWide }),
     },
     part,
@@ -143,13 +145,49 @@ const openParts = async (
   return { ...(await unitedParts(scratch, parts)), path: folder, settings: widest.settings };
 };
 
-const checkUsed = (mapping: FileMapping, files: readonly OpenFile[]): void => {
+/** A database has declared its types, so none is looked for in a text. */
+const openCopy = async (
+  scratch: Scratch,
+  path: string,
+  { copy }: DatabaseTable,
+  { mappings = [], catalogue }: ReadOptions,
+): Promise<OpenFile> => {
+  const opened = await scratch.read(await copy(), { rules: {}, ...(!catalogue && { onColumns: refuseWide }) });
+  const columns = opened.table.columns.map((column) => ({ ...column, isText: column.type === 'VARCHAR' }));
+  const own = mappings.filter((mapping) => isFor(mapping, path)).map(({ settings }) => settingsFor(columns, settings));
+  return { ...opened, table: { ...opened.table, columns }, path, settings: own.reduce(mergedSettings, {}) };
+};
+
+/** The other settings may name a computed column, so they are chosen again. */
+const withComputedColumns = async (
+  { sql }: Scratch,
+  file: OpenFile,
+  { mappings = [] }: ReadOptions,
+): Promise<OpenFile> => {
+  const own = mappings.filter((mapping) => isFor(mapping, file.path)).map(({ settings }) => settings);
+  const { table, computed } = await withOwnComputed(sql, file.table, own.reduce(mergedSettings, {}));
+  if (computed.length === 0) return { ...file, table };
+  const settings = { ...own.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, {}), computed };
+  await assertComputes(sql, { ...file, table, settings });
+  return { ...file, table, settings };
+};
+
+const checkUsed = async ({ sql }: Scratch, mapping: FileMapping, files: readonly OpenFile[]): Promise<void> => {
   const own = files.filter(({ path }) => isFor(mapping, path));
   const paths = (own.length > 0 ? own : files).map(({ path }) => path).join(', ');
   if (own.length === 0)
     throw new ScsError('MappingInvalid', `A mapping is for ${mapping.file}, but the files are ${paths}.`);
   const find = columnFinder(own.flatMap(({ table }) => table.columns));
-  const { subject, where = [], attributes = [] } = mapping.settings;
+  const { subject, where = [], attributes = [], computed = [] } = mapping.settings;
+  const used = new Set(own.flatMap(({ settings }) => settings.computed ?? []).map(({ column }) => column));
+  const unused = computed.find(({ column }) => !used.has(column));
+  if (unused) {
+    const inputs = (await inputsOfComputed(sql, [unused])).join(' and ');
+    throw new ScsError(
+      'ColumnMissing',
+      `Computed column ${unused.column} needs a file with ${inputs}, unlike ${paths}.`,
+    );
+  }
   const unknown = [subject, ...[...where, ...attributes].map(({ column }) => column)].find(
     (name) => name && !find(name),
   );
@@ -159,15 +197,18 @@ const checkUsed = (mapping: FileMapping, files: readonly OpenFile[]): void => {
 /** Throws ScsError, also for a setting that applies to no file. */
 export const openFiles = async (
   scratch: Scratch,
-  places: readonly (string | Pick<TablePlace, 'path' | 'parts'>)[],
+  places: readonly (string | Pick<TablePlace, 'path' | 'parts' | 'database'>)[],
   options: ReadOptions,
 ): Promise<OpenFile[]> => {
   const files: OpenFile[] = [];
   for (const place of places) {
-    const { path, parts } = typeof place === 'string' ? { path: place, parts: undefined } : place;
-    const opening = parts ? openParts(scratch, path, parts, options) : openFile(scratch, path, options);
-    files.push(await opening.catch(inFile(path)));
+    const { path, parts, database }: Exclude<typeof place, string> =
+      typeof place === 'string' ? { path: place } : place;
+    const opening =
+      (database && openCopy(scratch, path, database, options)) ??
+      (parts ? openParts(scratch, path, parts, options) : openFile(scratch, path, options));
+    files.push(await opening.then((file) => withComputedColumns(scratch, file, options)).catch(inFile(path)));
   }
-  for (const mapping of options.mappings ?? []) checkUsed(mapping, files);
+  for (const mapping of options.mappings ?? []) await checkUsed(scratch, mapping, files);
   return files;
 };

@@ -80,7 +80,7 @@ export const inferColumn = (column: Evidence): InferredColumn => {
   const personal = personalByHeading(heading);
   // A column `email` of yes and no says whether somebody gets mail, and holds no address.
   if (personal && !present.every(isFlag)) return asPersonal(column, personal);
-  const isText = column.inFiles.some((own) => own?.isText);
+  const isText = column.inFiles.some((own) => own?.isText && !own.given?.dateFormat && !isAmount(own.given ?? {}));
   const typed = isText ? undefined : (asBoolean(column) ?? asDate(column));
   if (typed) return typed;
   if (isKey(column)) return { rule: { kind: 'key', from: name }, notes: ['is a key: no two people share a value'] };

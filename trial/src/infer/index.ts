@@ -97,7 +97,7 @@ const evidenceOf = (
       const { name: heading = column.heading, type = 'VARCHAR', given = {} } = column.inFiles[file] ?? {};
       return { path, name, heading, type, given, cells: examplesOf(profile, file), habits: habits[file]! };
     });
-    const isWanted = asked.has(name.toLowerCase()) || column.inFiles.some((own) => own?.given);
+    const isWanted = asked.has(name.toLowerCase()) || column.inFiles.some((own) => own?.given ?? own?.expression);
     return { ...column, ...profile, name, written, minimumPeople, isProposal, isWanted };
   });
 };

@@ -24,6 +24,7 @@ const MAX_LISTED_NUMBERS = 12;
 const MAX_DIGITS = 15;
 const MAX_STRETCH = 10;
 const CODE_WORD = /^(code|cd|icd\d*|dx\d*|diag(nosis)?\d*|sku|ean|upc|cpt|ndc|drg|version)$/;
+const CODED_WORD = /^(cause|condition|disease|proc(edure)?|section|item|question)\d*$/;
 /** If people share such a number, it may count a person's visits or an order's lines. */
 const ORDINAL_WORD = /^(no|nr|session|encounter|ref|reference)$/;
 const QUANTITY_WORD =
@@ -44,16 +45,16 @@ const numbersOf = ({ values }: Evidence, readings: readonly NumberReading[]): Co
     })
     .toSorted((a, b) => a.number - b.number);
 
-/** Finds two cells of one file that would become one number, as the diagnoses 250.1 and 250.10. */
-const mergedCodes = ({ written }: Evidence, numbers: readonly CountedNumber[]): readonly string[] | undefined =>
+/** Finds the cells of one file that would become one number, as the diagnoses 250.1 and 250.10. */
+const mergedCells = ({ written }: Evidence, numbers: readonly CountedNumber[]): string[][] =>
   written
     .flatMap((_, file) => {
       const plain = numbers.filter(({ value, rowsByFile }) => rowsByFile[file] && /^\+?\d*(\.\d{0,6})?$/.test(value));
       return [...Map.groupBy(plain, ({ number }) => number).values()];
     })
-    .find(({ length }) => length > 1)
-    ?.map(({ value }) => value)
-    .toSorted();
+    .filter(({ length }) => length > 1)
+    .map((cells) => cells.map(({ value }) => value).toSorted());
+const isWhole = ([cell]: readonly string[]): boolean => Number.isInteger(Number(cell));
 
 /** The first number by which at least so many people have been met. */
 const numberReaching = (numbers: readonly CountedNumber[], wanted: number): number | undefined => {
@@ -105,14 +106,20 @@ export const asNumber = (column: Evidence): InferredColumn | undefined => {
       column,
       `is text, because ${why}; for numbers, give the mapping ${settingText(name, heading, { decimal: 'point' })}`,
     );
-  const merged = isQuantity ? undefined : mergedCodes(column, numbers);
-  if (merged) return asCodes(`${merged.join(' and ')} would become one number`);
+  const merged = isQuantity ? [] : mergedCells(column, numbers);
+  const example = merged[0]?.join(' and ');
+  // Measurements are written as 4 and as 4.0. Only the codes of ICD-9 differ in that way.
+  const mayBeIcd = least >= 100 && most < 1000;
+  const isRespelled = mayBeIcd ? merged.every(isWhole) : merged.some(isWhole);
+  const namesCodes = isCode || words.some((word) => CODE_WORD.test(word) || CODED_WORD.test(word));
+  if (example && (namesCodes || !isRespelled)) return asCodes(`${example} would become one number`);
   if (isCode && places > 0) return asCodes('it seems to hold codes');
 
   const typed = { from: name, ...(places > 0 && { places }) };
   // One person may have two spellings of a number, so their people are not added.
   const common = new Set(numbers.filter(({ people }) => people >= minimumPeople).map(({ number }) => number));
   const notes = [
+    ...(example && mayBeIcd ? [`has ${example} as one number; if they are codes, make it text in a table file`] : []),
     ...(isCode ? [] : missingCodeNotes(column, numbers)),
     ...(readings.some(({ isRounded }) => isRounded) ? [`is rounded to ${MAX_PLACES} places`] : []),
   ];

@@ -1,11 +1,10 @@
 /** Finds where the files of a table disagree. Each note continues the sentence "column x ...". */
 import { foldValue, rowsOf, settingText, type CountedValue } from '@scs/ingest';
+import { haveOtherScales, pairsOf } from '../units/scales.ts';
 import type { Evidence } from './inferred-column.ts';
 
 /** A site that lacks a value with such a share of another site's rows has another word for it. */
 const TELLING_SHARE = 0.2;
-/** Pounds are 2.2 kilograms. */
-const TELLING_RATIO = 2;
 
 const sitesOf = <V extends CountedValue>({ written, minimumPeople }: Evidence, values: readonly V[]) =>
   written
@@ -14,8 +13,6 @@ const sitesOf = <V extends CountedValue>({ written, minimumPeople }: Evidence, v
       return { ...column, values: own, rows: rowsOf(own) };
     })
     .filter(({ rows }) => rows >= minimumPeople);
-const pairsOf = <T>(all: readonly T[]): (readonly [T, T])[] =>
-  all.flatMap((a, i) => all.slice(i + 1).map((b) => [a, b] as const));
 const shown = (values: readonly CountedValue[]): string =>
   values
     .slice(0, 3)
@@ -60,12 +57,10 @@ export const scaleNotes = (
       let below = 0;
       return values.find((one) => (below += one.rows) >= share * rows)?.number ?? 0;
     };
-    return { path, low: at(0.25), median: at(0.5), high: at(0.75) };
+    return { path, rows, low: at(0.25), median: at(0.5), high: at(0.75) };
   });
   const [small, large] =
-    pairsOf(sites.toSorted((a, b) => a.median - b.median)).find(
-      ([a, b]) => a.high < b.low && b.median > TELLING_RATIO * a.median,
-    ) ?? [];
+    pairsOf(sites.toSorted((a, b) => a.median - b.median)).find(([a, b]) => haveOtherScales(a, b)) ?? [];
   const typical = ({ path, median }: (typeof sites)[number]): string => `${Number(median.toPrecision(2))} in ${path}`;
   return small && large
     ? [

@@ -4,9 +4,10 @@ import { asText, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } fro
 import type { DataFile } from '../files/layout.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
 import { tableColumns, type TableColumn } from '../infer/headings.ts';
+import { withDeclarations, type DeclaredColumn } from './declared.ts';
 import { namedColumns, type NamedColumn } from './names.ts';
 
-export interface Candidate extends TableColumn, NamedColumn {
+export interface Candidate extends DeclaredColumn {
   /** The number of rows with a value. */
   readonly filled: number;
   readonly isInteger: boolean;
@@ -45,8 +46,9 @@ export const copyCandidates = async (
   isWanted: (column: TableColumn & NamedColumn) => boolean,
 ): Promise<CopiedTable> => {
   const chosen = namedColumns(tableColumns(files))
+    .map((column) => withDeclarations(files, column))
     .filter((column, i) => i === 0 || column.isKeyLike || isWanted(column))
-    .filter((column, i) => i < MAX_CANDIDATES || isWanted(column));
+    .filter((column, i) => i < MAX_CANDIDATES || column.origin !== undefined || isWanted(column));
   const paths = files.map(() => quoteLiteral(scratch.newPath('parquet')));
   for (const [i, file] of files.entries()) {
     const values = chosen.map((column) => `${numberSql(column, file, i)} AS ${quoteIdentifier(column.name)}`);

@@ -5,6 +5,7 @@ import { columnFinder, doubtAbout, formatColumnNames, isPersonHeading, isSubject
 import type { DataFile } from '../files/layout.ts';
 import { columnCalled } from '../infer/headings.ts';
 import type { Candidate, CopiedTable } from './candidates.ts';
+import { declaredLikeness } from './declared.ts';
 import { likeness, LIKENESS, thingOf } from './names.ts';
 
 /** Moves a `--subject TABLE.COLUMN` into the settings of that table's files. Throws ScsError. */
@@ -68,14 +69,16 @@ export const personColumns = (
   const numbersRows = tables.some((table) => {
     const id = table.columns.find(({ name }) => name === 'id');
     const others = tables.filter((other) => other !== table).flatMap(({ columns }) => columns);
-    return id && others.some((column) => likeness(column, table, id) === LIKENESS.thing);
+    return id && (id.origin !== undefined || others.some((column) => likeness(column, table, id) === LIKENESS.thing));
   });
   const roots = rootsOf(tables, option, numbersRows);
   const found = new Map(roots);
   const fit = (column: Candidate): number =>
     Math.max(
-      ...roots.map(([table, key]) =>
-        column.name === key.name && !numbersRows ? LIKENESS.name : likeness(column, table, key),
+      ...roots.map(
+        ([table, key]) =>
+          declaredLikeness(column, table, key) ??
+          (column.name === key.name && !numbersRows ? LIKENESS.name : likeness(column, table, key)),
       ),
     );
   for (const table of tables.filter((one) => !found.has(one))) {

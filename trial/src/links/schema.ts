@@ -4,6 +4,7 @@
 import { ScsError } from '@scs/client/errors';
 import type { Scratch } from '../files/scratch.ts';
 import { namesSql, repeatsOf, VAULT, type Candidate, type CopiedTable } from './candidates.ts';
+import { DECLARED, declaredLikeness, foreignKeysTo, keysToTry } from './declared.ts';
 import { isOwnName, likeness, LIKENESS, ROW_NUMBER, thingOf } from './names.ts';
 
 export interface FoundLink {
@@ -96,6 +97,24 @@ const likelyLinks = (table: FoundTable, target: FoundTable, isJoined: IsJoined):
     .filter((link) => link.likeness > LIKENESS.none);
 };
 
+/** The foreign keys to the target's key, and the guesses that no declaration contradicts. */
+const possibleLinks: typeof likelyLinks = (table, target, isJoined) => {
+  const declared = foreignKeysTo<Candidate>(table, target)
+    .filter(({ to }) => target.key.length > 0 && target.key.every((part) => to.includes(part)))
+    .map(({ columns, to }) => ({
+      columns: target.key.map((part) => columns[to.indexOf(part)]!),
+      target,
+      likeness: DECLARED,
+    }))
+    .filter(({ columns }) => columns.every((one, i) => (one === table.subject) === (target.key[i] === target.subject)));
+  const isOpen = (column: Candidate, i: number): boolean =>
+    declaredLikeness(column, target, target.key[i]!) !== LIKENESS.none;
+  const isBackwards = target !== table && foreignKeysTo(target, table).length > 0;
+  const guessed = isBackwards ? [] : likelyLinks(table, target, isJoined);
+  return [...declared, ...guessed.filter(({ columns }) => columns.every(isOpen))];
+};
+
+const isDeclared = (link: FoundLink): number => Number(link.likeness === DECLARED);
 const isHome = ({ target }: FoundLink): number => Number(isOwnName(target, target.key[0]!));
 
 const linksOf = async (
@@ -105,12 +124,12 @@ const linksOf = async (
   isJoined: IsJoined,
 ): Promise<FoundLink[]> => {
   const links: FoundLink[] = [];
-  for (const link of tables.flatMap((target) => likelyLinks(table, target, isJoined))) {
+  for (const link of tables.flatMap((target) => possibleLinks(table, target, isJoined))) {
     const matched = Number(await scratch.sql.countRows(`${table.rows} r SEMI ${linkSql(link)}`));
     if (matched > 0) links.push({ ...link, matched });
   }
   const rank = (link: FoundLink): number => Math.min(link.likeness, LIKENESS.thing) + isHome(link) / 2;
-  const best = links.toSorted((a, b) => rank(b) - rank(a) || b.matched - a.matched);
+  const best = links.toSorted((a, b) => isDeclared(b) - isDeclared(a) || rank(b) - rank(a) || b.matched - a.matched);
   return [...Map.groupBy(best, ({ columns }) => namesSql(columns).join()).values()].map(([first]) => first!);
 };
 
@@ -119,7 +138,9 @@ const followLinks = (tables: readonly FoundTable[]): void => {
   const reached = tables
     .filter(({ owned }) => !owned)
     .flatMap((table) => {
-      const [owner] = table.links.filter(({ target }) => target.owned).toSorted((a, b) => b.matched - a.matched);
+      const [owner] = table.links
+        .filter(({ target }) => target.owned)
+        .toSorted((a, b) => isDeclared(b) - isDeclared(a) || b.matched - a.matched);
       return owner ? { table, owner } : [];
     });
   for (const { table, owner } of reached) {
@@ -133,6 +154,16 @@ const followLinks = (tables: readonly FoundTable[]): void => {
 
 /** A link that fails must not turn people's rows into a table without people. */
 const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): void => {
+  const parent = tables.find(
+    (one) =>
+      one.owned &&
+      foreignKeysTo<Candidate>(table, one).some(({ columns }) => columns.every(({ filled }) => filled > 0)),
+  );
+  if (parent)
+    throw new ScsError(
+      'NoSubjectColumn',
+      `A foreign key leads from ${table.name} to the people of ${parent.name}, but it finds no row by the one key that ${parent.name} has here. Read a view of ${table.name} that has the person, or leave the table out by ?tables=A,B.`,
+    );
   for (const column of table.columns.filter((one) => one.isKeyLike && one.filled > 0 && !isOwnName(table, one))) {
     const target = tables.find((one) => one.owned && thingOf(one) === column.stem);
     if (!target) continue;
@@ -167,7 +198,8 @@ export const findSchema = async (
     const owned = subject && { owned: `(SELECT *, ${namesSql([subject]).join()} AS ${PERSON} FROM ${table.rows} r)` };
     return { ...table, key: [], repeats: 0, links: [], ...owned };
   });
-  for (const table of tables) await takeFirstUnique(scratch, table, likelyKeys(table, tables));
+  for (const table of tables)
+    await takeFirstUnique(scratch, table, keysToTry<Candidate>(table, table.subject, likelyKeys(table, tables)));
   for (const table of tables) table.links = await linksOf(scratch, table, tables, isJoined);
   followLinks(tables);
   for (const table of tables) {

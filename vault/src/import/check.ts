@@ -1,5 +1,6 @@
 /** Runs `import --check` in a Vault, without blocking its writer. */
 import type { VaultStore } from '../store/vault-store.ts';
+import { withSamePeople } from './computed/same-people.ts';
 import { identifyStaged, stagedRowsSql } from './delivery/staged-people.ts';
 import { attributesIn, rulesOf, type ConsentOptions, type Progress, type RecordOptions } from './import.ts';
 import { dryRunConsents, dryRunRecords, type DryRun } from './preview/dry-run.ts';
@@ -31,14 +32,20 @@ export const checkRecords = async (
 ): Promise<void> => {
   // Reject an invalid domain or mapping before reading the file.
   rulesOf(store, domain, mapping, preset);
-  await dryRunRecords(inVault(store, file, say, name), {
-    domain,
-    attributes: attributesIn(store, domain),
-    catalogue: store.catalogue,
-    mapping,
-    preset,
-    rulesOf: (chosen) => rulesOf(store, domain, chosen),
-  });
+  const run = inVault(store, file, say, name);
+  const identify: DryRun['identify'] = async (sql, staged) =>
+    run.identify(sql, await withSamePeople(sql, store.catalogue, domain, staged));
+  await dryRunRecords(
+    { ...run, identify },
+    {
+      domain,
+      attributes: attributesIn(store, domain),
+      catalogue: store.catalogue,
+      mapping,
+      preset,
+      rulesOf: (chosen) => rulesOf(store, domain, chosen),
+    },
+  );
 };
 
 /** Throws the ImportError with which an import would refuse the file. */

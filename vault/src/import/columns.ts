@@ -32,13 +32,11 @@ import {
   NOT_ROUNDED,
   notRoundedMessage,
   NUMERIC_DATE_FORMATS,
-  OFFSET_AT_END,
   offsetPatterns,
   ROUNDED,
   SHORTENED,
   shortYearMessage,
   TRUE_WORDS,
-  withoutOffset,
   type CellProblem,
   type ImportField,
   movesEveryOffset,
@@ -65,6 +63,11 @@ export interface ExpectedField extends ImportField {
 export const cellOf = (field: string): string => quoteIdentifier(`cell/${field}`);
 export const regexMatchSql = (text: string, pattern: string): string =>
   `regexp_full_match(${text}, ${quoteLiteral(pattern)})`;
+export const among = (text: string, texts: readonly string[] = []): string => {
+  if (texts.length === 0) return 'false';
+  const longest = Math.max(...texts.map((one) => Buffer.byteLength(one)));
+  return `(CASE WHEN strlen(${text}) <= ${longest} THEN list_contains([${texts.map(quoteLiteral).join(', ')}], ${text}) ELSE false END)`;
+};
 /** Builds the SQL that takes a timestamp without a zone for an instant in UTC. */
 export const inUtcSql = (time: string): string => `make_timestamptz(epoch_us(${time}))`;
 /** A code is the same whether a file stores it as 17 or, because the column has gaps, as 17.0. */
@@ -170,9 +173,7 @@ const dateOf = (field: ImportField, cell: string, type: string): ParsedSql => {
       `CASE WHEN ${day}::VARCHAR = ${text} AND strlen(${text}) = 10 THEN false ELSE NOT ${regexMatchSql(text, ISO_DAY)} END`,
     ];
   }
-  const bare = withoutOffset(format);
-  const local = bare === format ? text : `regexp_replace(${text}, ${quoteLiteral(OFFSET_AT_END)}, '')`;
-  const time = strptimeSql(local, bare, field.latestYear);
+  const time = strptimeSql(text, format, field.latestYear);
   return [moved(`${time}::DATE`, time), format === COMPACT_DAY ? `strlen(${text}) <> 8` : 'false'];
 };
 const textOf = ({ kind }: ImportField, cell: string, type: string): FieldReader => {

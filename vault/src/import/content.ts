@@ -4,16 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
-import {
-  foldColumnName,
-  ImportError,
-  MAX_FILE_BYTES,
-  partitionsOf,
-  readFileChunks,
-  type ImportField,
-} from '@scs/ingest';
+import { foldColumnName, ImportError, MAX_FILE_BYTES, partitionsOf, readFileChunks } from '@scs/ingest';
 import type { Sql } from '../store/database/database.ts';
 import { firstSeen, isAnyErased, type SeenFile } from '../store/subjects/erasures.ts';
+import { inputsOfComputed } from './computed/syntax.ts';
+import type { StagingRules } from './staging.ts';
 
 interface Content {
   /** The SHA-256 in hex. */
@@ -57,7 +52,7 @@ export const digestWithPartitions = async (
   sql: Sql,
   { domain, digest }: SeenFile,
   name: string,
-  fields: readonly ImportField[],
+  { expected, computed }: StagingRules,
 ): Promise<SeenFile> => {
   const partitions = partitionsOf(name).slice(-MAX_PARTITIONS);
   const under = (some: typeof partitions): SeenFile => ({
@@ -73,7 +68,6 @@ export const digestWithPartitions = async (
     if ((await wasImported(sql, 'records', seen)) || (erased && (await firstSeen(sql, seen)) !== undefined))
       return seen;
   }
-  return under(
-    partitions.filter(([column]) => fields.some(({ from }) => foldColumnName(from) === foldColumnName(column))),
-  );
+  const read = [...expected.map(({ from }) => from), ...(await inputsOfComputed(sql, computed))].map(foldColumnName);
+  return under(partitions.filter(([column]) => read.includes(foldColumnName(column))));
 };

@@ -13,6 +13,7 @@ import {
 } from '@scs/ingest';
 import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import { withSamePeople } from './computed/same-people.ts';
 import { consentStaging, type ConsentReading } from './delivery/consent-staging.ts';
 import { loadConsents } from './delivery/consents.ts';
 import { sourceNameOf, type Delivery, type ImportResult, type Origin, type Progress } from './delivery/delivery.ts';
@@ -65,6 +66,7 @@ export const rulesOf = (
   const producer = mapping?.producer ?? store.enterprise;
   const fields = tableFieldsOf(store.catalogue, domain, attributesIn(store, domain), withPreset(mapping, preset));
   return {
+    ...withPreset(mapping, preset),
     expected: fields.map((field) =>
       field.optional === 'default' && producer === undefined ? { ...field, optional: undefined } : field,
     ),
@@ -142,7 +144,7 @@ export const importRecords = (
     readAs: version,
     reading: hash('sha256', JSON.stringify([mapping, replaces, ...described])),
     corrects: hasOneRow || replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
-    stage: (sql, table) => stage(sql, table, rules),
+    stage: async (sql, table) => withSamePeople(sql, store.catalogue, domain, await stage(sql, table, rules)),
     shapeOf: (staged) => shapeOf(staged, file, origin?.name ?? asSource, isFull),
     load: (step) =>
       loadRecords(
@@ -180,7 +182,8 @@ export const grantForFile = (
     rules,
     // A file that is given again may have subjects whom the Vault did not know then.
     readAs: JSON.stringify(ground),
-    stage: (sql, table) => stage(sql, table, { ...rules, expected, others: 'ignore' }),
+    stage: async (sql, table) =>
+      withSamePeople(sql, store.catalogue, domain, await stage(sql, table, { ...rules, expected, others: 'ignore' })),
     load: (step) => loadGrants(step, ground),
   };
   return importOnce(store, request, () => undefined);

@@ -25,3 +25,5 @@ export {
   type TableRequest,
 } from './table.ts';
 export { rowLimitNotes } from './delivery/row-limit.ts';
+export { NOT_COMPUTED, withComputed } from './computed/columns.ts';
+export { inputsOfComputed } from './computed/syntax.ts';

@@ -1,8 +1,6 @@
 /**
  * Stages a file's rows and checks every cell before anything in the Vault changes. Parquet is
  * reread as needed, which is cheaper than holding its rows in memory. Text is parsed once and kept.
- * The first pass takes cells as they are, and only a file with an unnormalized or invalid cell gets
- * a second, normalizing pass.
  */
 import type { Mapping } from '@scs/protocol/resources';
 import {
@@ -15,23 +13,21 @@ import {
   ImportError,
   isDeletionName,
   matchColumns,
-  SAMPLE_ROWS,
   unreadColumns,
   type Finding,
   type RejectedRows,
 } from '@scs/ingest';
 import { quoteLiteral, type Sql } from '../store/database/database.ts';
-import { isBatched } from './cells/batches.ts';
-import { cellNotes } from './cells/cell-notes.ts';
 import { check } from './cells/checked.ts';
-import { hasValidMarkers, inputOf, isKeptSql, tidyCell, withMarksOfFile } from './cells/inputs.ts';
+import { inputOf, isKeptSql, tidyCell, withMarksOfFile } from './cells/inputs.ts';
 import type { ExpectedField } from './columns.ts';
+import type { Computing } from './computed/columns.ts';
 import { findingsOf } from './findings.ts';
 import { assertNoSharedIdentifier, digestReaders } from './identifiers.ts';
 import { countLocal, type LocalCount } from './local-attributes.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from './table.ts';
 
-export interface StagingRules {
+export interface StagingRules extends Computing {
   readonly expected: readonly ExpectedField[];
   /** The producer of all rows, if no column names one. */
   readonly producer?: string | undefined;
@@ -52,8 +48,10 @@ export interface StagedFile {
    * The fields that the file has. They are the columns of `staged`, along with `number` (from 1).
    */
   readonly fields: readonly ExpectedField[];
-  /** Whether cells were normalized. If so, `originalColumn` names the original subject and key. */
+  /** Whether a subject or key was normalized. If so, `originalColumn` names them as written. */
   readonly tidied: boolean;
+  /** The fields whose columns are computed, each with the mapping's expression. */
+  readonly computed: readonly { readonly field: string; readonly sql: string }[];
   readonly losses: readonly RejectedRows[];
   /** The rows that are left out, because their subject is a phone number that can't exist. */
   readonly impossible?: UnmatchedCount;
@@ -84,6 +82,8 @@ const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules
   return unread.length === 0 ? [] : [`columns that are not read: ${formatColumnNames(unread)}`];
 };
 
+const FILLS_NOTHING = "is not read; give it the name of one of the table's columns";
+
 const deletionNotes = (unread: readonly TableColumn[], expected: readonly ExpectedField[]): readonly string[] =>
   expected.some(({ of }) => of) && !expected.some(({ name }) => name === 'deleted')
     ? unread.filter(({ name }) => isDeletionName(name)).map(({ name }) => `column ${name} ${deletionNote(name)}`)
@@ -101,18 +101,23 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
     const all = await withMarksOfFile(sql, table, present);
     const producer = all.some(({ field }) => field.name === 'producer') ? undefined : rules.producer;
     const inputs = all.filter(({ field }) => !field.filter);
-    const [fields, unread] = [inputs.map(({ field }) => field), unreadColumns(table.columns, found)];
+    const fields = inputs.map(({ field }) => field);
+    const unread = unreadColumns(table.columns, found).filter(({ isInput }) => !isInput);
     const attributes = fields.flatMap(({ of }) => of ?? []);
     const isKept = isKeptSql(all.filter(({ field }) => field.filter));
     const identifiers = inputs.flatMap((input) =>
       input.field.identifier ? [{ ...input, cell: tidyCell(input) }] : [],
     );
     const digests = await digestReaders(sql, table.source, identifiers);
-    const pass = { expected, inputs, isKept, currencies: currencyColumns(fields, unread), digests };
+    const failures = expected.flatMap((field, i) => (found[i]?.failed ? { field, failed: found[i].failed } : []));
+    const pass = { expected, inputs, isKept, currencies: currencyColumns(fields, unread), digests, failures };
     const notes = [
       ...table.notes,
       ...absentNotes(expected, found),
       ...columnNotes(expected, found),
+      ...unread.flatMap(({ name, expression }) =>
+        expression && attributes.length > 0 ? `computed column ${name} ${FILLS_NOTHING}` : [],
+      ),
       ...deletionNotes(unread, expected),
       ...(others === 'note' ? unreadNotes(unread, rules) : []),
     ];
@@ -124,10 +129,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
         !expected.some(({ optional }, i) => optional !== 'local' && found[i] === column),
     );
 
-    // A short, wide file costs more to plan twice than to tidy.
-    const isShortAndWide = isBatched(inputs) && (table.rows ?? Infinity) <= SAMPLE_ROWS;
-    const first = await check(sql, table, pass, isShortAndWide || inputs.some(hasValidMarkers));
-    const checked = first.tidied || first.bad.length === 0 ? first : await check(sql, table, pass, true);
+    const checked = await check(sql, table, pass);
     const { tidied, faults, right, bad } = checked;
     await sql.run(
       `CREATE OR REPLACE TEMP VIEW staged AS SELECT * EXCLUDE (${checked.hidden.join(', ')}) ${producer === undefined ? '' : `, ${quoteLiteral(producer)} AS producer`}
@@ -139,6 +141,9 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       subjects: Math.max(1, Number(right?.['subjects'] ?? 1)),
       fields,
       tidied,
+      computed: expected.flatMap(({ name }, i) =>
+        found[i]?.expression ? { field: name, sql: found[i].expression } : [],
+      ),
       losses: bad.map((row): RejectedRows => {
         const { field, reason, says } = faults[Number(row['wrong'])]!;
         return {
@@ -151,7 +156,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       }),
       reread: [...digests].flatMap(([name, { former }]) => (former ? [name] : [])),
       unread: unread.map(({ name }) => name),
-      notes: [...notes, ...(tidied ? await cellNotes(sql, table, pass) : []), ...checked.notes],
+      notes: [...notes, ...checked.notes],
       findings: rules.skipsFindings ? [] : await findingsOf(sql, attributes, checked.tooPrecise),
       producer,
       local: others === 'report' ? await countLocal(sql, table.source, notCanonical) : [],

@@ -25,7 +25,12 @@ import {
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql } from '../store/database/database.ts';
 import { storageFullError } from '../store/database/disk-space.ts';
+import { withComputed, type Computing } from './computed/columns.ts';
+import { inputsOfComputed } from './computed/syntax.ts';
+import type { FileTable, TableColumn } from './file-table.ts';
 import { countStrictCsv, rewriteAsStrictCsv } from './plain-csv.ts';
+
+export type { FileTable, TableColumn };
 
 export interface ImportFile {
   readonly path: string;
@@ -33,24 +38,6 @@ export interface ImportFile {
   /** A text file's encoding, which overrides the mapping's. */
   readonly encoding?: string | undefined;
 }
-export interface TableColumn extends FileColumn {
-  readonly sql: string;
-}
-export interface FileTable {
-  readonly format: FileFormat;
-  /** The SQL expressions of the rows and of a row's number, counted from 1. */
-  readonly source: string;
-  readonly number: string;
-  /** The row count that the file's metadata states, or that was found in checking its layout. */
-  readonly rows?: bigint;
-  readonly columns: readonly TableColumn[];
-  /** A description of the file's layout, appended to messages about columns. */
-  readonly shape: string;
-  /** The delimiter of a CSV file. */
-  readonly delimiter?: string | undefined;
-  readonly notes: readonly string[];
-}
-
 /** The parts of a Vault's store that reading a file needs. A trial has its own. */
 export interface TableHost {
   readonly database: { read<T>(work: (sql: Sql) => Promise<T>): Promise<T> };
@@ -184,7 +171,7 @@ export interface TableRequest {
   /** Sees a file's columns before its rows are read, and may refuse it. */
   readonly onColumns?: (columns: readonly FileColumn[]) => void;
   /** Without `expected`, any column may be read. */
-  readonly rules: { readonly expected?: readonly ImportField[] } & Pick<Mapping, 'csv' | 'sheet'>;
+  readonly rules: { readonly expected?: readonly ImportField[] } & Pick<Mapping, 'csv' | 'sheet'> & Computing;
 }
 export interface OpenTable {
   readonly table: FileTable;
@@ -193,14 +180,14 @@ export interface OpenTable {
   readonly close: () => Promise<void>;
 }
 const CHUNKS_PER_PROGRESS_LINE = 400;
-/** Throws ImportError, or StoreError if there is no space to rewrite the file as CSV. */
-export const openTable = async (
+const openFile = async (
   store: TableHost,
   { file, name, rules, onColumns }: TableRequest,
+  inputs: readonly string[],
   progress: (line: string) => void,
 ): Promise<OpenTable> => {
   const { path, format, encoding = rules.csv?.encoding } = file;
-  const wanted = rules.expected && wantedColumns(rules.expected);
+  const wanted = rules.expected && [...new Set([...wantedColumns(rules.expected), ...inputs])];
   if (format === 'parquet') {
     const table = partitioned(await parquetTable(store, path, wanted), name);
     onColumns?.(table.columns);
@@ -230,6 +217,24 @@ export const openTable = async (
   } catch (error) {
     await rm(copy, { force: true });
     throw await withLine(error, rows);
+  }
+};
+
+/** Throws ImportError, or StoreError if there is no space to rewrite the file as CSV. */
+export const openTable = async (
+  store: TableHost,
+  request: TableRequest,
+  progress: (line: string) => void,
+): Promise<OpenTable> => {
+  const { rules } = request;
+  if (!rules.computed?.length) return openFile(store, request, [], progress);
+  const inputs = await store.database.read((sql) => inputsOfComputed(sql, rules.computed));
+  const opened = await openFile(store, request, inputs, progress);
+  try {
+    return { ...opened, table: await store.database.read((sql) => withComputed(sql, opened.table, rules)) };
+  } catch (error) {
+    await opened.close();
+    throw error;
   }
 };
 

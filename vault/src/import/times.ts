@@ -2,6 +2,7 @@
 import {
   COMPACT_DAY,
   COUNT,
+  formsOf,
   INSTANT_TYPE,
   ISO_TIME,
   isTime,
@@ -23,7 +24,11 @@ export const offsetMicrosSql = (text: string): string => {
 
 /** DuckDB reads a year of two digits as 1969 to 2068. `latestYear` moves that window. */
 export const strptimeSql = (text: string, format: string, latestYear: number | undefined): string => {
-  const time = `try_strptime(${text}, ${quoteLiteral(format)})`;
+  const local = withoutOffset(format) === format ? text : `regexp_replace(${text}, ${quoteLiteral(OFFSET_AT_END)}, '')`;
+  const attempts = formsOf(format).map(
+    (form) => `try_strptime(${local}, ${quoteLiteral(withoutOffset(form))})::TIMESTAMP`,
+  );
+  const time = `coalesce(${attempts.join(', ')})`;
   return latestYear === undefined ? time : `(${time} - to_centuries(ceil((year(${time}) - ${latestYear}) / 100)::INT))`;
 };
 
@@ -62,10 +67,5 @@ export const clockSql = (
       differsFrom(ISO_TIME),
     ];
   }
-  const bare = withoutOffset(format);
-  const local = bare === format ? text : `regexp_replace(${text}, ${quoteLiteral(OFFSET_AT_END)}, '')`;
-  return [
-    moved(`${strptimeSql(local, bare, latestYear)}::TIMESTAMP`),
-    format === COMPACT_DAY ? `strlen(${text}) <> 8` : 'false',
-  ];
+  return [moved(strptimeSql(text, format, latestYear)), format === COMPACT_DAY ? `strlen(${text}) <> 8` : 'false'];
 };

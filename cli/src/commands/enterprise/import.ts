@@ -17,7 +17,7 @@ import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts'
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 
 const OPTIONS = {
-  check: { value: 'FILE', help: 'the file of records or consents' },
+  check: { value: 'FILE', help: 'the file of records or consents, or postgresql://USER@HOST/DATABASE' },
   consents: { help: 'the file is an export of consents; this needs no catalogue' },
   domain: {
     value: 'DOMAIN',
@@ -66,7 +66,11 @@ const checkRecords = async (invocation: Given, source: GivenSource | undefined):
   const unnamed = new UsageError(`Which table is the file for? Give --domain TABLE. ${NEW_TABLE}`);
   if ((named ?? invocation.text('catalogue')) === undefined) throw unnamed;
   const rules = await catalogueInUse(invocation);
-  const domain = named ?? tableOfFile(file.path, tablesOf(rules.catalogue));
+  const { checkDatabase, checkRecordFile, isDatabaseUrl } = await import('@scs/trial');
+  const isDatabase = isDatabaseUrl(file.path);
+  const tables = tablesOf(rules.catalogue);
+  const domains = [named ?? (isDatabase ? tables : tableOfFile(file.path, tables)) ?? []].flat();
+  const [domain, second] = domains;
   if (domain === undefined) throw unnamed;
   const subject = invocation.text('subject');
   const isJson = formatOf(invocation, ['text', 'json']) === 'json';
@@ -77,9 +81,20 @@ const checkRecords = async (invocation: Given, source: GivenSource | undefined):
   withCatalogueHint(rules, () => assertKnown(rules.catalogue, domain));
   const settings = await Promise.all(invocation.texts('mapping').map(readSettings));
   const preset = { ...settings.reduce(mergedSettings, {}), ...(subject !== undefined && { subject }) };
+  if (second && (isJson || source || Object.keys(preset).length > 0))
+    throw new UsageError('--subject, --mapping, --source and --output are for one table. Give --domain TABLE.');
   const check = { domain, mapping: source?.mapping, preset, ...(isJson && { onResult: printJson }) };
-  const { checkRecordFile } = await import('@scs/trial');
-  await checkRecordFile(isJson ? { ...file, say: invocation.err } : file, rules.catalogue, check);
+  const said = isJson ? { ...file, say: invocation.err } : file;
+  if (!isDatabase) return checkRecordFile(said, rules.catalogue, check);
+  const checks = domains.map((one) => ({ ...check, domain: one }));
+  return checkDatabase(said, rules.catalogue, checks, source?.query);
+};
+
+const checkConsents = async (invocation: Given, source: GivenSource | undefined): Promise<void> => {
+  const { checkConsentFile, isDatabaseUrl } = await import('@scs/trial');
+  const file = fileOf(invocation);
+  if (isDatabaseUrl(file.path)) throw new UsageError("Consents are checked as a file. Export them by psql's \\copy.");
+  await checkConsentFile(file, source?.consents);
 };
 
 const importCheck = defineCommand({
@@ -102,8 +117,7 @@ exit code is 1 if a Vault would refuse the file.`,
       throw new UsageError(
         '--mapping guides the proposal for a file of records. Give a whole mapping to --source alone.',
       );
-    if (ofConsents) await (await import('@scs/trial')).checkConsentFile(fileOf(invocation), source?.consents);
-    else await checkRecords(invocation, source);
+    await (ofConsents ? checkConsents : checkRecords)(invocation, source);
   }),
 });
 export { importCheck as import };

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '@scs/client/errors';
 import { tableFileText, withTableFile } from '@scs/client/tables';
-import { asciiNameOf } from '@scs/ingest';
+import { asciiNameOf, sourceLines } from '@scs/ingest';
 import { isWithoutPeople, type ColumnDefinition } from '@scs/protocol/catalogue';
-import type { Mapping } from '@scs/protocol/resources';
+import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 import { MAPPING_OPTIONS, mappingAdvice, mappingsOption } from '../../import/mapping.ts';
 import {
   defineCommand,
@@ -17,11 +17,12 @@ import {
 /** This is the default of `inferTables`, which the help can't import without DuckDB. */
 const MINIMUM_PEOPLE = 10;
 const SHOWN_VALUES = 8;
+const MAX_SOURCES = 32;
 
 const OPTIONS = {
   from: {
     value: 'FILE',
-    help: 'the records, in any format that a Vault reads; repeat it for the files of other sites\nor a folder with a file for each table of a database; their keys and links are proposed too',
+    help: 'the records, in any format that a Vault reads; repeat it for the files of other sites\nor a folder with a file for each table, or postgresql://USER@HOST/DATABASE; keys and links are proposed too',
   },
   'without-people': {
     value: 'A,B',
@@ -78,13 +79,39 @@ const mappingLines = (path: string, { producerColumn, unmatched, attributes, ...
   ];
 };
 
+interface MappedTable {
+  readonly domain: string;
+  readonly path: string;
+  readonly mapping: Mapping;
+  readonly postgres: PostgresSource | undefined;
+}
+
+/** Each database has its own Secret, and is one Vault's. */
+const importLines = async (tables: readonly MappedTable[]): Promise<string[]> => {
+  const { sourceAdvice } = await import('@scs/trial');
+  return [...Map.groupBy(tables, ({ postgres }) => postgres?.secret).values()].flatMap((own) => {
+    const source = own[0]?.postgres;
+    if (!source) return own.flatMap(({ path, mapping }) => mappingLines(path, mapping));
+    const entries = own.flatMap((one) => sourceLines({ ...one, name: one.path, format: 'parquet' }, one.mapping));
+    return [
+      '',
+      `To read database ${source.database}, give its Vault these spec.sources:`,
+      ...entries.map((line) => `  ${line}`),
+      ...(own.length > MAX_SOURCES
+        ? [`A Vault has at most ${MAX_SOURCES} sources. Choose tables by ?tables=A,B.`]
+        : []),
+      ...sourceAdvice(source),
+    ];
+  });
+};
+
 const inferredTables = async (invocation: Given, minimumPeople: number) => {
   const { text, texts, positionals, signal } = invocation;
   const paths = texts('from');
-  const hasFolder = paths.some((path) => existsSync(`${path}/.`));
+  const { inferFromFiles, inferFromFolders, isDatabaseUrl } = await import('@scs/trial');
+  const hasFolder = paths.some((path) => isDatabaseUrl(path) || existsSync(`${path}/.`));
   const name = hasFolder && positionals.length === 0 ? '' : nameOf(invocation);
   if (paths.length === 0) throw new UsageError('Name the file of records with --from FILE.');
-  const { inferFromFiles, inferFromFolders } = await import('@scs/trial');
   const mappings = await mappingsOption(invocation);
   const options = {
     subject: text('subject'),
@@ -98,7 +125,7 @@ const inferredTables = async (invocation: Given, minimumPeople: number) => {
   if (hasFolder) return inferFromFolders(name && `${name}.`, paths, { ...options, withoutPeople });
   if (withoutPeople.length > 0)
     throw new UsageError('--without-people names tables of a folder. Give it with --from FOLDER.');
-  const files = paths.map((path) => ({ path }));
+  const files = paths.map((path) => ({ path, database: undefined }));
   return { tables: (await inferFromFiles(name, paths, options)).map((table) => ({ ...table, files })), notes: [] };
 };
 
@@ -123,6 +150,14 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
     const notes = tables.flatMap((table) => ofTable(table.definition.name, table.notes));
     const published = definitions.flatMap(({ name, columns }) => ofTable(name, columns.flatMap(publicLines)));
     const except = definitions.some(isWithoutPeople) ? ', except in the tables without people' : '';
+    const mapped = tables.flatMap(({ definition, mappings, files }) =>
+      files.map(({ path, database }, i) => ({
+        domain: definition.name,
+        path,
+        mapping: mappings[i]!,
+        postgres: database?.source,
+      })),
+    );
     const lines = [
       ...notes,
       ...mappingAdvice(notes),
@@ -131,9 +166,7 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
       ...published,
       `At least ${minimumPeople} people have each listed value${except}, and ranges are rounded outward.`,
       'They come from your records without noise. Remove or widen what nobody else should know.',
-      ...tables.flatMap(({ mappings, files }) =>
-        mappings.flatMap((mapping, i) => mappingLines(files[i]!.path, mapping)),
-      ),
+      ...(await importLines(mapped)),
       ...(ofDatabase.length > 0 ? ['', ...ofDatabase] : []),
     ];
     for (const line of lines) invocation.err(line);

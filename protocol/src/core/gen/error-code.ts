@@ -522,6 +522,7 @@ export type ErrorCode =
   | 'StoreLocked'
   | 'StudyExhausted'
   | 'StudyInvalid'
+  | 'SubjectExpressionChanged'
   | 'SubjectUnknown'
   | 'SubmitterSuspended'
   | 'SuccessionForked'

@@ -197,6 +197,7 @@ export const Vault: Definition = {
     'spec.measurements': 'set',
     'spec.limits': { keys: ['usage'] },
     'spec.attributes': { keys: ['name'] },
+    'spec.sources[].mapping.computed': { keys: ['column'] },
     'spec.sources[].mapping.attributes': { keys: ['attribute'] },
     'spec.sources[].mapping.attributes[].values': { keys: ['from'] },
   },

@@ -57,7 +57,7 @@ const readingOf = ({ field, type }: FieldInput): string => {
   return isAlone ? field.name : JSON.stringify({ ...field, ...names, type, of: field.of?.field !== undefined });
 };
 
-export const isBatched = ({ length }: readonly FieldInput[], rows = 0n): boolean =>
+const isBatched = ({ length }: readonly FieldInput[], rows = 0n): boolean =>
   length > MAX_NARROW_FIELDS && rows <= MAX_ROWS;
 
 export const batchesOf = (inputs: readonly FieldInput[], rows?: bigint): readonly Batch[] =>

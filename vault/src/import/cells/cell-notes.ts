@@ -1,42 +1,30 @@
 /** Counts the cells of text that were tidied, or that mark a missing value. */
-import { cellNote, type CellNote } from '@scs/ingest';
-import type { Sql } from '../../store/database/database.ts';
-import { normalizeNameSql } from '../../store/subjects/spellings.ts';
-import type { ExpectedField } from '../columns.ts';
-import type { FileTable } from '../table.ts';
-import type { Pass } from './checked.ts';
-import { among, isFloated } from './inputs.ts';
+import { cellNote, INTEGER_AS_FLOAT, type CellNote } from '@scs/ingest';
+import { among, regexMatchSql, type ExpectedField } from '../columns.ts';
 
-const TESTS: readonly (readonly [CellNote, (field: ExpectedField) => string])[] = [
-  ['respelled', () => 'tidy <> raw'],
-  ['marked', ({ markers }) => among('tidy', markers.filter(Boolean))],
-  ['doubtful', ({ doubtful }) => among('tidy', doubtful)],
-  ['floated', ({ kind }) => (kind === 'name' ? isFloated('raw') : 'false')],
-];
+const NOTES = ['respelled', 'marked', 'doubtful', 'floated'] as const satisfies CellNote[];
 
-export const cellNotes = async (
-  sql: Sql,
-  { source }: FileTable,
-  { inputs, isKept }: Pass,
-): Promise<readonly string[]> => {
-  const texts = inputs.filter(({ type }) => type === 'VARCHAR');
-  if (texts.length === 0) return [];
-  // Each cell becomes a row, so that the statement hardly grows with the number of columns.
-  const counts = TESTS.map(([note, testOf]) => {
-    const places = Map.groupBy(texts.keys(), (place) => testOf(texts[place]!.field));
-    const cases = Array.from(
-      places,
-      ([test, own]) => `WHEN ${test} AND list_contains([${own.join(', ')}], place) THEN 1`,
-    );
-    return `count(CASE ${cases.join(' ')} END) AS ${note}`;
-  });
-  const rows = await sql.rows(
-    `SELECT ${counts.join(', ')} FROM (SELECT *, ${normalizeNameSql('raw')} AS tidy FROM (
-       SELECT unnest([${texts.map(({ raw }) => raw).join(', ')}]) AS raw, unnest(range(${texts.length})) AS place FROM ${source} WHERE ${isKept}))
-     GROUP BY place ORDER BY place`,
-  );
-  const notes = rows.flatMap((row, place) =>
-    TESTS.flatMap(([note]) => (row[note] ? cellNote(texts[place]!.field, note, Number(row[note])) : [])),
-  );
-  return [...new Set(notes)];
+/** The entries of DuckDB's `histogram` over the flags of a column. */
+export type FlagCounts = readonly { readonly key: number; readonly value: bigint }[];
+
+const isFloated = (text: string): string =>
+  `(CASE WHEN suffix(${text}, '.0') THEN ${regexMatchSql(text, INTEGER_AS_FLOAT)} ELSE false END)`;
+
+/** Builds a cell's flags: a bit for each note, and one for an empty text. Most cells have NULL. */
+export const flagsSql = ({ markers, doubtful = [], kind }: ExpectedField, raw: string, tidy: string): string => {
+  const tests = {
+    respelled: `${tidy} <> ${raw}`,
+    marked: among(tidy, markers.filter(Boolean)),
+    doubtful: among(tidy, doubtful),
+    floated: kind === 'name' ? isFloated(raw) : 'false',
+  };
+  const bits = [...NOTES.map((note) => tests[note]), `${tidy} = ''`].map((test, i) => `${2 ** i} * (${test})::TINYINT`);
+  const hasAny = [tests.respelled, among(tidy, [...markers, ...doubtful]), tests.floated].join(' OR ');
+  return `CASE WHEN ${hasAny} THEN (${bits.join(' + ')})::TINYINT END`;
 };
+
+export const cellNotes = (field: ExpectedField, counts: FlagCounts): string[] =>
+  NOTES.flatMap((note, bit) => {
+    const rows = counts.filter(({ key }) => (key >> bit) & 1).reduce((sum, { value }) => sum + value, 0n);
+    return rows > 0n ? cellNote(field, note, rows) : [];
+  });

@@ -1,17 +1,9 @@
 /** SQL that takes a field's cell from its column, tidies it, and filters rows by it. */
 import { Mapping } from '@scs/protocol/resources';
-import {
-  fieldsOf,
-  INTEGER_AS_FLOAT,
-  isFloat,
-  lacksDecimalMark,
-  matchColumns,
-  typeFor,
-  withDecimalMark,
-} from '@scs/ingest';
+import { fieldsOf, isFloat, lacksDecimalMark, matchColumns, typeFor, withDecimalMark } from '@scs/ingest';
 import { quoteLiteral, type Sql } from '../../store/database/database.ts';
-import { needsNormalizingSql, normalizeNameSql } from '../../store/subjects/spellings.ts';
-import { asText, cellOf, inUtcSql, meantSql, regexMatchSql, type ExpectedField } from '../columns.ts';
+import { normalizeNameSql } from '../../store/subjects/spellings.ts';
+import { among, asText, inUtcSql, meantSql, type ExpectedField } from '../columns.ts';
 import { firstRows, type FileTable, type TableColumn } from '../table.ts';
 
 /** A field, with the SQL expression and type of its raw cell. */
@@ -51,13 +43,6 @@ export const withMarksOfFile = async (
     return { ...input, field: withDecimalMark(input.field, cells) };
   });
 };
-export const among = (text: string, texts: readonly string[] = []): string => {
-  if (texts.length === 0) return 'false';
-  const longest = Math.max(...texts.map((one) => Buffer.byteLength(one)));
-  return `(CASE WHEN strlen(${text}) <= ${longest} THEN list_contains([${texts.map(quoteLiteral).join(', ')}], ${text}) ELSE false END)`;
-};
-export const isFloated = (text: string): string =>
-  `(CASE WHEN suffix(${text}, '.0') THEN ${regexMatchSql(text, INTEGER_AS_FLOAT)} ELSE false END)`;
 /** Checks for missing-value markers that parse as valid values, such as -999 or 1900-01-01. */
 export const hasValidMarkers = ({ field }: FieldInput): boolean => field.markers.some((marker) => /\d/.test(marker));
 export const tidyCell = (input: FieldInput): string => {
@@ -65,19 +50,6 @@ export const tidyCell = (input: FieldInput): string => {
   if (type !== 'VARCHAR' && !hasValidMarkers(input)) return raw;
   const cell = type === 'VARCHAR' ? normalizeNameSql(raw) : raw;
   return `CASE WHEN NOT ${among(asText(cell, type), field.markers)} THEN ${cell} END`;
-};
-/**
- * Returns SQL conditions that hold if free text needs the second pass. Other unnormalized cells
- * fail their checks anyway.
- */
-export const needsSecondPass = ({ field, type }: FieldInput): readonly string[] => {
-  if (type !== 'VARCHAR' || field.read || !['string', 'name', 'part', 'identifier'].includes(field.kind)) return [];
-  const cell = cellOf(field.name);
-  return [
-    needsNormalizingSql(cell),
-    among(cell, [...field.markers, ...(field.doubtful ?? [])]),
-    ...(field.kind === 'name' ? [isFloated(cell)] : []),
-  ];
 };
 
 /** Builds the condition under which `mapping.where` keeps a row. */

@@ -49,20 +49,30 @@ export const tooPreciseSql = (field: ImportField, type: string, value: string): 
     : undefined;
 };
 
+/** With more different days in the far future, the dates have been shifted there. */
+const MAX_FUTURE_PLACEHOLDERS = 3;
+const placeholderRemark = (field: ImportField, day: string): Remark => {
+  const { upTo, from, shiftedUpTo, others } = PLACEHOLDER_DAYS;
+  const tests = [`<= '${upTo}'`, `>= '${from}'`, ...others.map((other) => `= '${other}'`)];
+  return {
+    ofRow: `CASE WHEN ${tests.map((test) => `${day} ${test}`).join(' OR ')} THEN ${day} END`,
+    count: (column) => {
+      const future = `CASE WHEN ${column} BETWEEN '${from}' AND '${shiftedUpTo}' THEN ${column} END`;
+      return `count(${column}) - if(approx_count_distinct(${future}) > ${MAX_FUTURE_PLACEHOLDERS}, count(${future}), 0)`;
+    },
+    note: (rows) => cellNote(field, 'placeholder', rows),
+  };
+};
+
 /** `value` is the SQL of the parsed cell. */
 export const remarksOn = (field: ImportField, type: string, value: string): readonly Remark[] => {
   const cell = cellOf(field.name);
   if (field.identifier) return [counted(field, 'unidentified', `${cell} IS NOT NULL AND ${value} IS NULL`)];
   if (field.kind === 'date' || field.kind === 'timestamp') {
     const ownDay = field.kind === 'date' ? value : `try(make_timestamp(${value})::DATE)`;
-    const { upTo, from, others } = PLACEHOLDER_DAYS;
-    const isPlaceholder = [`<= '${upTo}'`, `>= '${from}'`, ...others.map((day) => `= '${day}'`)];
     const [note, pattern] = unmovedInstants(field, type) ?? [];
     const isUnmoved = `CASE WHEN strlen(${cell}) > 10 THEN regexp_matches(${cell}, ${quoteLiteral(pattern ?? '')}) END`;
-    return [
-      counted(field, 'placeholder', isPlaceholder.map((test) => `${ownDay} ${test}`).join(' OR ')),
-      ...(note ? [counted(field, note, isUnmoved)] : []),
-    ];
+    return [placeholderRemark(field, ownDay), ...(note ? [counted(field, note, isUnmoved)] : [])];
   }
   if (!isAmount(field) || field.values?.length) return [];
   return [

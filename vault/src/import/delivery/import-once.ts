@@ -143,7 +143,7 @@ export const importOnce = async (
   progress(READING);
   const { digest: content, ensureSame } = await contentOf(file.path);
   const seen = await store.database.read((sql) =>
-    digestWithPartitions(sql, { domain, digest: digestAs(content, readAs) }, name, rules.expected),
+    digestWithPartitions(sql, { domain, digest: digestAs(content, readAs) }, name, rules),
   );
   const take = async (sql: Sql, table: FileTable): Promise<ImportResult> => {
     await commit?.(sql);

@@ -2,11 +2,13 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { recordsTable } from '../../store/database/schema.ts';
 import { wasTableLost } from '../../store/imports/lost-records.ts';
+import { saveNameExpressions } from '../../store/imports/name-expressions.ts';
 import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { firstSeen, isAnyErased, PENDING, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import { enrol, subjectPartitions } from '../../store/subjects/people.ts';
+import { nameExpressionsOf } from '../computed/same-people.ts';
 import { keepFormerDigests } from '../legacy/former-digests.ts';
 import type { UnmatchedCount } from '../staging.ts';
 import { damaged, type ImportFile } from '../table.ts';
@@ -150,6 +152,8 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
     : [];
   const owned = `(FROM ${recordsTable(step.domain)} WHERE subject > 0)`;
   const limitNotes = await rowLimitNotes(sql, catalogue, step.domain, owned);
+  const computed = nameExpressionsOf(catalogue, step.domain, staged);
+  await saveNameExpressions(sql, step.domain, computed);
   return {
     ...stored,
     rows: stored.rows - overtaken,
@@ -158,6 +162,6 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
     deleted: sum('deleted'),
     unmatched,
     notes: [...new Set(changes.flatMap(({ notes = [] }) => notes)), ...linkNotes, ...limitNotes],
-    journaled: newAccounts(accounts),
+    journaled: newAccounts(accounts).map((entry) => ({ ...entry, ...(computed.length > 0 && { computed }) })),
   };
 };

@@ -36,7 +36,7 @@ export interface DryRun {
   /** Names the subjects. `rows` is the SQL of the rows that would count. */
   readonly identify: (sql: Sql, staged: StagedFile) => Promise<{ readonly staged: StagedFile; readonly rows: string }>;
 }
-export interface RecordCheck extends ProposalTarget, Pick<FileCheck, 'mapping' | 'preset' | 'onResult'> {
+export interface RecordCheck extends ProposalTarget, Pick<FileCheck, 'mapping' | 'preset' | 'onResult' | 'postgres'> {
   readonly rulesOf: (mapping: Mapping) => StagingRules;
 }
 

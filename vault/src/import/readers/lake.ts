@@ -81,7 +81,7 @@ const columnsSql = async (reading: Reading, { rows }: Engine, scan: string): Pro
   const names = (await rows(`DESCRIBE FROM ${scan}`))
     .map((row) => String(row['column_name']))
     .filter((name) => name !== FILE_COLUMN);
-  const uses = usesOf(reading, names);
+  const uses = await usesOf(reading, names);
   return names
     .map((name, i) => `${uses[i] === 'unread' ? 'NULL::BOOLEAN AS ' : ''}${quoteIdentifier(name)}`)
     .join(', ');

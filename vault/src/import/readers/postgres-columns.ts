@@ -60,7 +60,7 @@ export const copiedColumns = async (
   query: Query,
 ): Promise<readonly CopiedColumn[]> => {
   const { from, names } = query;
-  const uses = usesOf(reading, names);
+  const uses = await usesOf(reading, names);
   // COALESCE gives the type on which a domain is based.
   const typeList = names.map((_, i) => `pg_typeof(coalesce(c${i}, NULL))::text`).join(', ');
   const types = (await remoteRow(engine, `SELECT ARRAY[${typeList}] AS types FROM ${blankRow(from)} t`))[

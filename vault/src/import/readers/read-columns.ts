@@ -8,6 +8,7 @@ import {
   NAMINGS,
   wantedColumns,
 } from '@scs/ingest';
+import { inputsOfComputed } from '../computed/syntax.ts';
 import { rulesOf } from '../import.ts';
 import type { Reading } from './reader.ts';
 
@@ -23,12 +24,17 @@ export const columnsCalled = (name: string, names: readonly string[]): readonly 
   );
 };
 
-const mappedNames = ({ store, source: { domain, mapping, consents } }: Reading): readonly string[] =>
-  wantedColumns(domain === undefined ? consentFieldsOf(consents!) : rulesOf(store, domain, mapping).expected);
+const mappedNames = async ({ store, source: { domain, mapping, consents } }: Reading): Promise<readonly string[]> => [
+  ...wantedColumns(domain === undefined ? consentFieldsOf(consents!) : rulesOf(store, domain, mapping).expected),
+  ...(await store.database.read((sql) => inputsOfComputed(sql, mapping?.computed))),
+];
 
 /** Tells of each column whether the mapping names it, an import only looks at it, or neither. */
-export const usesOf = (reading: Reading, names: readonly string[]): readonly ('mapped' | 'seen' | 'unread')[] => {
-  const mapped = new Set(mappedNames(reading).flatMap((name) => columnsCalled(name, names)));
+export const usesOf = async (
+  reading: Reading,
+  names: readonly string[],
+): Promise<readonly ('mapped' | 'seen' | 'unread')[]> => {
+  const mapped = new Set((await mappedNames(reading)).flatMap((name) => columnsCalled(name, names)));
   const isAllSeen = reading.source.mapping?.others === 'report';
   return names.map((name, i) => {
     if (mapped.has(i)) return 'mapped';

@@ -21,6 +21,7 @@ import { beginLinking, followLinks } from '../links/follow-links.ts';
 import { OwnedKey } from '../links/key-owners.ts';
 import { forgetOwnersFrom, restoreKeysOf } from '../links/revise-owners.ts';
 import { forgetLostFile, noteLostFile } from '../imports/lost-records.ts';
+import { NameExpressions, saveNameExpressions } from '../imports/name-expressions.ts';
 import { applyTakeBack, forgetTakeBack, TakeBack } from '../imports/take-back.ts';
 import { nextHead, type JournalEntry, type JournalHead } from '../../journal/chain.ts';
 import { journalRow } from './table.ts';
@@ -60,7 +61,13 @@ const accounts = z.object({ first: amount, hashes: z.string() });
 const opening = z.object({ snapshot: z.string(), consentNonce: z.string(), receipt: z.string() }).optional();
 const Entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('lost') }),
-  z.object({ kind: z.literal('records'), accounts, domain: z.string(), digest: z.string() }),
+  z.object({
+    kind: z.literal('records'),
+    accounts,
+    domain: z.string(),
+    digest: z.string(),
+    computed: NameExpressions.default([]),
+  }),
   TakeBack.extend({ kind: z.literal('undo') }),
   /**
    * `more` means that further entries of the same file follow. If the copy ends before them, the
@@ -274,6 +281,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
     case 'records':
       await recordSeen(sql, e.digest, sequence);
       await noteLostFile(sql, e);
+      await saveNameExpressions(sql, e.domain, e.computed);
       await forgetTakeBack(sql, e.domain, e.digest);
       return replayAccounts(sql, e.accounts);
     case 'undo': {

@@ -1,0 +1,73 @@
+/** Puts the keys that a database declares before those that names suggest. */
+import { isPersonHeading } from '@scs/ingest';
+import type { DataFile } from '../files/layout.ts';
+import type { TableColumn } from '../infer/headings.ts';
+import { LIKENESS, ROW_NUMBER, thingOf, type NamedColumn, type NamedTable } from './names.ts';
+
+export interface DeclaredColumn extends TableColumn, NamedColumn {
+  /** Columns with the same origin are joined by foreign keys. */
+  readonly origin?: string | undefined;
+  /** Whether it is a whole primary key. */
+  readonly isPrimary?: boolean;
+}
+interface DeclaringTable<C> extends NamedTable {
+  readonly files: readonly DataFile[];
+  readonly columns: readonly (C & DeclaredColumn)[];
+}
+
+const MAX_KEY_COLUMNS = 3;
+/** A foreign key outweighs any likeness of names. */
+export const DECLARED = LIKENESS.name + 1;
+
+export const withDeclarations = (files: readonly DataFile[], column: DeclaredColumn): DeclaredColumn => {
+  const places = files.flatMap(({ database }, i) =>
+    database ? { ...database, heading: column.inFiles[i]?.name ?? '' } : [],
+  );
+  const origin = places.map(({ origins, heading }) => origins.get(heading)).find(Boolean);
+  const key = places.find(({ primaryKey, heading }) => primaryKey.includes(heading))?.primaryKey;
+  if (origin === undefined && !key) return column;
+  const isPrimary = key?.length === 1;
+  // A primary key such as `pk` names the rows of its table, as `id` does.
+  const stem = isPrimary && !column.isKeyLike && !isPersonHeading(column.heading) ? '' : column.stem;
+  return { ...column, origin, isPrimary, stem, isKeyLike: true };
+};
+
+/** Empty unless the table has all of them. */
+const columnsCalled = <C>({ columns }: DeclaringTable<C>, headings: readonly string[]): C[] => {
+  const found = headings.flatMap(
+    (name) => columns.find(({ inFiles }) => inFiles.some((own) => own?.name === name)) ?? [],
+  );
+  return found.length === headings.length ? found : [];
+};
+
+/** A table has one key here, so one that others refer to comes first, and a row's number last. */
+export const keysToTry = <C>(table: DeclaringTable<C>, subject: C | undefined, guessed: readonly C[][]): C[][] => {
+  const declared = table.files.flatMap(({ database }) => database ?? []);
+  const usable = (keys: readonly (readonly string[])[]): C[][] =>
+    keys
+      .map((key) => columnsCalled(table, key))
+      .filter((key) => key.length <= MAX_KEY_COLUMNS && key.some((column) => column !== subject));
+  const primary = declared.map(({ primaryKey }) => primaryKey);
+  const telling = primary.filter((key) => !ROW_NUMBER.test(key.join().toLowerCase()));
+  return [...usable([...declared.flatMap((one) => one.referredKeys), ...telling]), ...guessed, ...usable(primary)];
+};
+
+export const foreignKeysTo = <C>(table: DeclaringTable<C>, target: DeclaringTable<C>) =>
+  table.files
+    .flatMap(({ database }) => database?.foreignKeys ?? [])
+    .filter((key) => key.table === target.name)
+    .map((key) => ({ columns: columnsCalled(table, key.columns), to: columnsCalled(target, key.to) }))
+    .filter(({ columns, to }) => columns.length > 0 && to.length > 0);
+
+/** Says whether a column has the values of another table's `key`. Undefined if names decide. */
+export const declaredLikeness = (
+  column: DeclaredColumn,
+  table: NamedTable,
+  key: DeclaredColumn,
+): number | undefined => {
+  if (column.origin !== undefined && column.origin === key.origin) return DECLARED;
+  const isNamedAfter = column.stem === thingOf(table) || isPersonHeading(column.heading);
+  // A schema may declare only some of its foreign keys.
+  if (isNamedAfter && (key.origin === undefined || column.origin === undefined || column.isPrimary)) return undefined;
+  return column.origin !== undefined || column.isPrimary ? LIKENESS.none : undefined;
+};

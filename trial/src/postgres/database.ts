@@ -1,0 +1,157 @@
+/** Lists a PostgreSQL database as a site. A table's rows are copied only when it is opened. */
+import { addAbortListener } from 'node:events';
+import { TLSSocket } from 'node:tls';
+import { DatabaseError, type Client } from 'pg';
+import { ScsError } from '@scs/client/errors';
+import { formatColumnNames, printable } from '@scs/ingest';
+import type { PostgresSource } from '@scs/protocol/resources';
+import type { TablePlace, Unread } from '../files/discovery.ts';
+import { tableNameOf, wordsOfPath } from '../files/file-names.ts';
+import type { Scratch } from '../files/scratch.ts';
+import { unreadNotes, withNotes, type Site } from '../files/sites.ts';
+import { addressOf, isSocket, serverOf, type Address } from './address.ts';
+import { connect } from './connect.ts';
+import { copyRows } from './copy.ts';
+import type { DatabaseTable, ForeignKey } from './declarations.ts';
+import { relationsOf, type Relation } from './relations.ts';
+
+export interface OpenDatabase extends Site, Disposable {
+  readonly tables: readonly (TablePlace & { readonly database: DatabaseTable })[];
+}
+interface DatabaseSearch {
+  /** A view is read only if it is wanted, because it may repeat the tables at any cost. */
+  readonly isWanted: (view: string) => boolean;
+  /** The owners of the earlier sites. */
+  readonly taken?: readonly string[];
+}
+
+/** All tables are read in one state, and no setting of the role changes how values are spelled. */
+const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL DateStyle = ISO;
+  SET LOCAL TimeZone = UTC; SET LOCAL extra_float_digits = 3; SET LOCAL lock_timeout = '30s'`;
+
+const chosenBy = ({ parameter, database }: Address, all: readonly Relation[]): readonly Relation[] => {
+  const namesOf = {
+    schema: ({ schema }: Relation) => [schema],
+    tables: (one: Relation) => [one.name, `${one.schema}.${one.name}`],
+  };
+  return (['schema', 'tables'] as const).reduce((relations, choice) => {
+    const wanted = parameter(choice)?.split(',');
+    if (!wanted) return relations;
+    const unknown = wanted.find((name) => !relations.flatMap(namesOf[choice]).includes(name));
+    const known = formatColumnNames([...new Set(relations.map((one) => namesOf[choice](one)[0]!))]);
+    if (unknown !== undefined)
+      throw new ScsError('TableUnclear', `The URL has ${choice}=${unknown}, but database ${database} has ${known}.`);
+    return relations.filter((one) => namesOf[choice](one).some((name) => wanted.includes(name)));
+  }, all);
+};
+
+const plainName = (name: string): string => tableNameOf(name.replaceAll(/[./]/g, '_'));
+/** Among namesakes, the one on the search path keeps its name. The others get their schema's. */
+const withTrialNames = (relations: readonly Relation[]): Relation[] => {
+  const namesakes = Map.groupBy(relations, ({ name }) => plainName(name));
+  return [...namesakes].flatMap(([name, own]) =>
+    own.map((one) => ({ ...one, name: own[1] && !one.isVisible ? plainName(`${one.schema}_${name}`) : name })),
+  );
+};
+
+const keysOf = (tables: readonly Relation[]) => {
+  const names = new Map(tables.map(({ id, name }) => [id, name]));
+  const foreignKeysOf = ({ keys }: Relation): ForeignKey[] =>
+    keys.flatMap(({ columns, target, to }) =>
+      target && names.has(target) ? { columns, table: names.get(target)!, to } : [],
+    );
+  const all = tables.flatMap((table) => foreignKeysOf(table).map((key) => ({ ...key, from: table.name })));
+  const next = new Map<string, string>(
+    all.flatMap(({ from, columns, table, to }) => columns.map((one, i) => [`${from}.${one}`, `${table}.${to[i]}`])),
+  );
+  const originOf = (start: string): string => {
+    const chain = new Set([start]);
+    for (const place of chain) chain.add(next.get(place) ?? place);
+    return [...chain].at(-1)!;
+  };
+  return (table: Relation): Omit<DatabaseTable, 'source' | 'copy'> => {
+    const primaryKey = table.keys.find(({ target }) => target === null)?.columns ?? [];
+    const foreignKeys = foreignKeysOf(table);
+    const incoming = all.filter((key) => key.table === table.name && key.from !== table.name);
+    const referredKeys = [...Map.groupBy(incoming, ({ to }) => to.join()).values()]
+      .toSorted((a, b) => b.length - a.length)
+      .map(([first]) => first!.to);
+    const linked = [...foreignKeys.map(({ columns }) => columns), ...referredKeys].flat();
+    const origins = new Map(linked.map((column) => [column, originOf(`${table.name}.${column}`)]));
+    return { primaryKey, foreignKeys, referredKeys, origins };
+  };
+};
+
+/** A Vault checks the certificate, unless the URL or the server rules that out. */
+const sslModeFor = (address: Address, { connection }: Client): PostgresSource['sslMode'] => {
+  const { sslMode } = address;
+  if (sslMode !== 'prefer' && sslMode !== 'allow') return sslMode;
+  return isSocket(address) || connection.stream instanceof TLSSocket ? 'verify-full' : 'disable';
+};
+
+const hiddenParts = ({ hasRowSecurity, forbidden }: Relation, path: string): Unread[] =>
+  [
+    ...(hasRowSecurity ? ['row security decides which rows the role sees'] : []),
+    ...(forbidden.length > 0 ? [`the role lacks SELECT on ${formatColumnNames(forbidden)}`] : []),
+  ].map((reason) => ({ path: `Part of ${path}`, reason }));
+
+/** The caller closes it once the tables are open. Throws ScsError. */
+export const openDatabase = async (
+  scratch: Scratch,
+  url: string,
+  { isWanted, taken = [] }: DatabaseSearch,
+): Promise<OpenDatabase> => {
+  const address = addressOf(url);
+  const { host, port, database } = address;
+  const client = await connect(address, scratch.signal);
+  using closing = new DisposableStack();
+  closing.defer(() => void client.end());
+  closing.use(addAbortListener(scratch.signal, () => void client.end()));
+  const explained = (what: string) => (cause: unknown) => {
+    scratch.signal.throwIfAborted();
+    const start = `${what} can't be read: ${serverOf(address)}`;
+    if (cause instanceof DatabaseError)
+      throw new ScsError('QueryFailed', printable(`${start} says: ${cause.message}.`));
+    throw client.connection.stream.destroyed ? new ScsError('SourceUnavailable', `${start} went away.`) : cause;
+  };
+  const listed = await client
+    .query(BEGIN)
+    .then(() => relationsOf(client))
+    .catch(explained(`Database ${database}`));
+  const relations = withTrialNames(chosenBy(address, listed));
+
+  const plain = wordsOfPath(plainName(database)).join('-');
+  const owner = taken.includes(plain) ? `${plain}-${taken.length + 1}` : plain;
+  const pathOf = ({ name }: Relation): string => `${owner}/${name}`;
+  const readsViews = address.parameter('tables') !== undefined || relations.every((one) => one.isView || !one.select);
+  const reasonAgainst = (relation: Relation): string | undefined => {
+    const { select, isView, name } = relation;
+    if (!select) return 'the role lacks SELECT on it, or USAGE on its schema';
+    if (relations.some((other) => other !== relation && other.name === name))
+      return 'two tables have this name; choose one in the URL by ?tables=A,B';
+    return isView && !readsViews && !isWanted(name) ? 'it is a view; name it in the URL by ?tables=A,B' : undefined;
+  };
+  const unread = relations.flatMap((relation) => {
+    const reason = reasonAgainst(relation);
+    return reason === undefined ? hiddenParts(relation, pathOf(relation)) : { path: pathOf(relation), reason };
+  });
+  const read = relations.filter((relation) => reasonAgainst(relation) === undefined);
+  if (read.length === 0)
+    throw withNotes(new ScsError('NoRecords', `Database ${database} has no table to read.`), unreadNotes(unread));
+
+  const declaredIn = keysOf(read);
+  const sslMode = sslModeFor(address, client);
+  const server = { host: isSocket(address) ? 'localhost' : host, port, database, secret: `${owner}-reader`, sslMode };
+  const tables = read.map((relation) => ({
+    name: relation.name,
+    path: pathOf(relation),
+    headings: relation.columns,
+    database: {
+      ...declaredIn(relation),
+      source: { ...server, query: relation.select! },
+      copy: (query = relation.select!) => copyRows(client, scratch, query).catch(explained(pathOf(relation))),
+    },
+  }));
+  const open = closing.move();
+  return { owner, tables, isAlone: false, unread, [Symbol.dispose]: () => open.dispose() };
+};

@@ -1,0 +1,54 @@
+/** Reads a database's tables and keys from PostgreSQL's own catalog. */
+import type { Client } from 'pg';
+
+export interface Relation {
+  readonly id: string;
+  readonly schema: string;
+  readonly name: string;
+  /** The query of all columns that the role may read. It is null if there is none. */
+  readonly select: string | null;
+  readonly isView: boolean;
+  /** Whether the search path finds it by its name alone. */
+  readonly isVisible: boolean;
+  readonly hasRowSecurity: boolean;
+  readonly columns: readonly string[];
+  readonly forbidden: readonly string[];
+  /** The primary key has no target. */
+  readonly keys: readonly {
+    readonly columns: readonly string[];
+    readonly target: string | null;
+    readonly to: readonly string[];
+  }[];
+}
+
+const namesSql = (numbers: string, table: string): string =>
+  `ARRAY(SELECT attname FROM unnest(${numbers}) WITH ORDINALITY u(attnum, place)
+     JOIN pg_attribute USING (attnum) WHERE attrelid = ${table} ORDER BY place)`;
+
+/**
+ * The information schema hides keys from a role that only reads. A partition's rows come with its
+ * parent, and so do its foreign keys.
+ */
+const RELATIONS = `
+  SELECT c.oid::text AS id, nspname AS schema, relname AS name, relkind NOT IN ('r', 'p') AS "isView",
+    pg_table_is_visible(c.oid) AS "isVisible", row_security_active(c.oid) AS "hasRowSecurity",
+    coalesce(columns, '{}') AS columns, coalesce(forbidden, '{}') AS forbidden,
+    CASE WHEN has_schema_privilege(n.oid, 'USAGE') AND list IS NOT NULL
+      THEN format('SELECT %s FROM %I.%I', CASE WHEN forbidden IS NULL THEN '*' ELSE list END, nspname, relname) END AS "select",
+    (SELECT coalesce(jsonb_agg(DISTINCT jsonb_build_object('columns', ${namesSql('conkey', 'conrelid')},
+        'target', nullif(confrelid, 0)::text, 'to', ${namesSql('confkey', 'confrelid')})), '[]')
+      FROM pg_constraint WHERE conrelid = ANY (c.oid || ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = c.oid))
+        AND (contype = 'f' OR contype = 'p' AND conrelid = c.oid)) AS keys
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, LATERAL (
+    SELECT array_agg(attname::text ORDER BY attnum) FILTER (WHERE allowed) AS columns,
+      array_agg(attname::text ORDER BY attnum) FILTER (WHERE NOT allowed) AS forbidden,
+      string_agg(quote_ident(attname), ', ' ORDER BY attnum) FILTER (WHERE allowed) AS list
+    FROM pg_attribute, has_column_privilege(c.oid, attnum, 'SELECT') allowed
+    WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) a
+  WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^(pg_|information_schema$)'
+    AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = c.oid AND has_any_column_privilege(inhparent, 'SELECT'))
+    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
+  ORDER BY relname, nspname`;
+
+export const relationsOf = async (client: Client): Promise<Relation[]> =>
+  (await client.query<Relation>(RELATIONS)).rows;

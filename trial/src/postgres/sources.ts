@@ -1,0 +1,16 @@
+/** Says what a Vault's owner must do beside copying the sources into the manifest. */
+import type { PostgresSource } from '@scs/protocol/resources';
+
+export const sourceAdvice = ({ host, secret, sslMode }: PostgresSource): string[] => [
+  "The Vault needs a role that only reads. Save its password in a file `password`, and run in the Vault's namespace:",
+  `  kubectl create secret generic ${secret} --from-literal=username=ROLE --from-file=password`,
+  `  kubectl label secret ${secret} scp.symphony.foundation/source=true`,
+  ...(sslMode.startsWith('verify')
+    ? ["If the server's certificate has a private authority, add --from-file=ca.crt."]
+    : []),
+  ...(sslMode === 'disable' ? ['With sslMode: disable, the rows travel unencrypted.'] : []),
+  ...(/^(localhost|127\.[\d.]+|::1)$/.test(host)
+    ? [`Replace the host ${host} by one that the Vault's pod can reach.`]
+    : []),
+  'Without a schedule, the Vault reads a source only when it starts or the source changes.',
+];
