@@ -1,5 +1,6 @@
 /** Checks that a snapshot has the columns that a plan reads, with fitting types (rules S2, X3). */
 import {
+  sourcesRead,
   tablesRead,
   type Plan,
   type PlanFeature,
@@ -7,7 +8,7 @@ import {
   type PlanMeasure,
   type PlanPredicate,
 } from '@scs/protocol/plan';
-import { isJoin, TABLE_COLUMN, type ColumnSource } from '@scs/protocol/sql';
+import { TABLE_COLUMN, type ColumnSource } from '@scs/protocol/sql';
 import { failed, type ExecutorOutcome } from './fault.ts';
 import type { Columns } from './statement.ts';
 
@@ -93,10 +94,6 @@ const tablesFault = (plan: Plan, columns: Columns): Fault =>
     ? undefined
     : failed('ColumnMissing', `The plan reads several tables, and the snapshot has no column ${TABLE_COLUMN}.`);
 
-/** A slice of a join gets the plan with its own side's domain. */
-export const sourcesOf = ({ sql, domain }: Plan): readonly ColumnSource[] =>
-  (sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql)?.sources ?? [];
-
 /**
  * Returns undefined if the snapshot has the columns that the plan reads. The answer depends only on
  * types, never on anyone's values (B4).
@@ -105,7 +102,7 @@ export const unfitness = (plan: Plan, columns: Columns): Fault =>
   planFault(plan, columns) ??
   identifierFault(plan, columns) ??
   tablesFault(plan, columns) ??
-  sourcesOf(plan)
+  sourcesRead(plan)
     .map((source) => sourceFault(source, columns))
     .find((fault) => fault !== undefined) ??
   plan.measures?.map((m) => measureFault(m, columns)).find((f) => f !== undefined) ??

@@ -7,6 +7,8 @@ import { floatingPlaces, patternParts, prefixOf } from '@scs/protocol/sql';
 import type { Job } from './execution-context.ts';
 import type { ScanColumn, TextStep, TextView } from './kernel/columns.ts';
 import type { Program } from './kernel/program.ts';
+import { lookupsNs } from './links/cost.ts';
+import { lookupsOf } from './links/lookups.ts';
 import { mostBatches, ROW_GROUP, type RunCapacity } from './scan/capacity.ts';
 import { MAX_SEARCHED, RANKED_BYTES } from './scan/column-sql.ts';
 import { directScanNs } from './scan/direct/cost.ts';
@@ -99,10 +101,26 @@ const listedIn = (column: ScanColumn): number => {
   return 'texts' in of ? of.texts.length : 0;
 };
 
+const setUpNs = (columns: readonly ScanColumn[]): number =>
+  sumOf(columns.map((column) => NS.column + NS.listedText * listedIn(column)));
+
+const comparisonsOf = ({ columns, publicColumns }: Program, { recordsPerPerson }: RunCapacity): number => {
+  const publicTexts = sumOf(publicColumns.values().map(({ region }) => region.length));
+  return Math.log2(recordsPerPerson * (1 + columns.size) * (1 + publicTexts));
+};
+
+const linksNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
+  const lookups = lookupsOf(program);
+  const batches = mostBatches(records, capacity);
+  return (
+    batches * setUpNs(lookups.flatMap(({ columns }) => columns)) +
+    lookupsNs(lookups, { records, batches }, (columns) => decodingNs(columns, comparisonsOf(program, capacity)))
+  );
+};
+
 const engineScanNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
   const columns = scannedColumns(program);
-  const publicTexts = sumOf(program.publicColumns.values().map(({ region }) => region.length));
-  const comparisons = Math.log2(capacity.recordsPerPerson * (1 + columns.length) * (1 + publicTexts));
+  const comparisons = comparisonsOf(program, capacity);
   const tables = program.tables.map((_, index) =>
     decodingNs(
       columns.filter(({ table }) => table === index),
@@ -110,8 +128,7 @@ const engineScanNs = (program: Program, { records }: RangeSizes, capacity: RunCa
     ),
   );
   const batches = mostBatches(records, capacity);
-  const eachBatch =
-    NS.query * tables.length + sumOf(columns.map((column) => NS.column + NS.listedText * listedIn(column)));
+  const eachBatch = NS.query * tables.length + setUpNs(columns);
   // DuckDB skips whole row groups, so a batch reads up to two more.
   const readAgain = Math.min(records, 2 * ROW_GROUP) * sumOf(columns.map(({ kind }) => COLUMN_NS[kind]));
   const splitting = batches === 1 ? 0 : records * NS.record + batches * readAgain;
@@ -160,7 +177,6 @@ export const worstCaseMs = (
   // A direct run touches its memory before the padded time begins.
   const freshBytes = capacity.isDirect ? 0 : Math.max(0, ...program.workspaces(capacity.recordsPerPerson));
   const memoryNs = NS.freshByte * freshBytes + NS.regionByte * program.regionBytes;
-  return (
-    (scanNs(program, sizes, capacity) + boundOverPeople(personNs, sizes, capacity.recordsPerPerson) + memoryNs) / 1e6
-  );
+  const readingNs = scanNs(program, sizes, capacity) + linksNs(program, sizes, capacity);
+  return (readingNs + boundOverPeople(personNs, sizes, capacity.recordsPerPerson) + memoryNs) / 1e6;
 };

@@ -18,7 +18,7 @@ import { StartedDatabase, type LockedDatabase, type QueryLimits } from './locked
 import { runJob, type Given } from './prepare.ts';
 import { evaluate, readFault } from './run-plan.ts';
 import { SLICE_MEMORY_BYTES } from './scan/capacity.ts';
-import type { Input } from './scan/files.ts';
+import { inputPaths, type Input } from './scan/files.ts';
 import { peopleByKeyJob } from './true-keys.ts';
 
 /** These are DuckDB's. The kernel has a slice's memory, so it refuses the same plans. */
@@ -84,11 +84,11 @@ export class LocalSnapshot implements Disposable {
     return opened;
   }
 
-  /** Like `open` for a snapshot and a file of its subjects, which the caller owns. */
-  static async of(input: Pick<Input, 'snapshot' | 'eligible'>, limits: Limits): Promise<LocalSnapshot> {
+  /** Like `open` for a range's files, which the caller owns. */
+  static async of(input: Input, limits: Limits): Promise<LocalSnapshot> {
     const started = await StartedDatabase.start();
     const closing = new DisposableStack();
-    const database = closing.use(await started.lock([input.snapshot, input.eligible], limits));
+    const database = closing.use(await started.lock(inputPaths(input), limits));
     return new LocalSnapshot(database, input, closing);
   }
 

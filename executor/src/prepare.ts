@@ -6,6 +6,8 @@ import { moduleFault } from './compute/module.ts';
 import type { ExecutionContext, Job } from './execution-context.ts';
 import { done, failed, type ExecutorOutcome } from './fault.ts';
 import { batchBytes } from './kernel/batch.ts';
+import { openLinks } from './links/files.ts';
+import { addLookups } from './links/lookups.ts';
 import { returnMemory, takeMemory } from './run-memory.ts';
 import { bytesOf, capacityOf, paddedSizes, type RunCapacity } from './scan/capacity.ts';
 import { bufferSizesOf } from './scan/direct/direct-reader.ts';
@@ -76,7 +78,9 @@ export const prepare = async <Result>(
 ): Promise<ExecutorOutcome<Prepared<Result>>> => {
   const { database, plan, files } = given;
   const footers = footersOf(files);
-  const columns = await columnsOf(database, files.snapshot, footers.segments[0]!);
+  const stored = await columnsOf(database, files.snapshot, footers.segments[0]!);
+  const links = await openLinks(given, stored);
+  const columns = links?.columns ?? stored;
   const eligible = await columnsOf(database, files.eligible, footers.eligible);
   // Both files must use the same type, because a conversion could merge two subjects.
   if (eligible.get('subject') !== columns.get('subject'))
@@ -86,6 +90,7 @@ export const prepare = async <Result>(
   if (!built.ok) return built;
 
   const job = built.value;
+  if (links) addLookups(job.program, plan, links.sizes);
   const room = roomFor(job, execution);
   if (!room)
     return failed(

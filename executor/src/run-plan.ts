@@ -11,7 +11,7 @@ import { realTimer, StartedDatabase, type QueryLimits, type LockedDatabase, type
 import { thisMachine, type Machine } from './machine.ts';
 import { prepare, runJob, type Given } from './prepare.ts';
 import { beginHold, type OnOverrun } from './release-time.ts';
-import { segmentPaths } from './scan/files.ts';
+import { inputPaths, segmentPaths } from './scan/files.ts';
 
 export type { PlanInputs, PlanResult };
 
@@ -83,7 +83,7 @@ export const runPlan = async (
   };
   try {
     const threads = await threadsFor(files, limits.threads);
-    database = await (await started).lock([...segmentPaths(files), files.eligible], { ...limits, threads });
+    database = await (await started).lock(inputPaths(files), { ...limits, threads });
     if (expired) return tooSlow();
     const given = { ...limits, database, plan, files };
     if (!pace) return await evaluate(given).then((outcome) => (expired ? tooSlow() : outcome));

@@ -5,7 +5,9 @@ import { Program } from './kernel/program.ts';
 import { addRows } from './kernel/rows.ts';
 import { contributionsOf } from './kernel/statements.ts';
 import { select, type Word } from './kernel/words.ts';
+import { linkedValuesSql } from './links/files.ts';
 import { ColumnSql, withSteps } from './scan/column-sql.ts';
+import { segmentPaths } from './scan/files.ts';
 import { argumentIn } from './sql/frames.ts';
 import { viewOf } from './sql/free-text.ts';
 import { compileRelation } from './sql/relations.ts';
@@ -19,17 +21,20 @@ const NO_TEXT = -1;
 
 /** Operators hold no text, so the texts of the commonest hashes are looked up afterwards. */
 const withTexts = async (
-  { database, files }: ExecutionContext,
+  { database, plan, files }: ExecutionContext,
   origins: readonly TextOrigin[],
   people: ReadonlyMap<number, number>,
 ): Promise<Map<string, number>> => {
   const commonest = [...people].toSorted(([, a], [, b]) => b - a).slice(0, MAX_VALUES);
   const sql = new ColumnSql('');
   const list = (values: readonly string[]): string => `${sql.parameters.add(values)}::VARCHAR[]`;
+  const rowsWith = (from: string): string =>
+    linkedValuesSql({ plan, files }, from, (path) => sql.parameters.add(path)) ??
+    `FROM read_parquet(${list(segmentPaths(files))}, union_by_name = true)`;
   const texts = origins.map(({ of, steps }) =>
     'texts' in of
       ? `SELECT ${withSteps('text', steps)} AS text FROM unnest(${list(of.texts)}) r(text)`
-      : `SELECT ${sql.textOf(of.from, steps)} AS text FROM read_parquet(${list([files.snapshot])}) r`,
+      : `SELECT ${sql.textOf(of.from, steps)} AS text FROM (${rowsWith(of.from)}) r`,
   );
   const hashes = list(commonest.map(([hash]) => String(hash)));
   const rows = await database.rows({

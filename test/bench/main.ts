@@ -14,6 +14,7 @@ import { joins } from './joins/benchmark.ts';
 import { lookalike } from './joins/lookalike.ts';
 import { latency } from './latency.ts';
 import { largeQuestion, living, size } from './living/benchmark.ts';
+import { links } from './links/benchmark.ts';
 import { memory } from './memory/benchmark.ts';
 import { years } from './memory/years.ts';
 import { pluginStart } from './plugin-start.ts';
@@ -75,6 +76,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB and SmartNoise SQL
   key-join     10 M order lines and orders, joined within a Vault, beside bare DuckDB
   tpch         the error and time of TPC-H's queries over three Vaults, beside DuckDB
+  links        TPC-H's Q9 in a trial and in a Vault, also after an import and an erasure, beside release 6
   sql-wait     the command sql from Enter to the answer, beside its Task (starts a new cluster)
   sql-report   twenty statements in one Task, beside one (starts a new cluster)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
@@ -102,7 +104,7 @@ Without names: all, in this order. The figures go into test/bench/results.md and
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
   --questions N,M  sql-speed, tpch: only these recipes or queries; writes nothing
-  --scale X    tpch: this scale factor instead of 1
+  --scale X    tpch, links: this scale factor instead of 1
   --runs N     sql-speed, try: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
   --no-write   print only; this also works on a busy machine
 `;
@@ -129,6 +131,8 @@ const counts = (option: string, text: string, digits: number): number[] =>
 const main = async (): Promise<void> => {
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   if (values.help) return void process.stdout.write(usage);
+  const scale = Number(values.scale ?? (values.quick ? 0.01 : 1));
+  if (!(scale > 0)) throw new Error('--scale takes a number such as 0.1');
   const benchmarks: Readonly<Record<string, () => Promise<BenchReport>>> = {
     latency: () => latency(values.quick, values.attach),
     throughput: () => throughput(counts('--tasks', values.tasks ?? (values.quick ? '10' : '100,1000'), 5)),
@@ -172,11 +176,8 @@ const main = async (): Promise<void> => {
         questions: values.questions === undefined ? undefined : counts('--questions', values.questions, 2),
       }),
     'key-join': () => keyJoin(values.quick ? 100_000 : 10_000_000, 3),
-    tpch: () => {
-      const scale = Number(values.scale ?? (values.quick ? 0.01 : 1));
-      if (!(scale > 0)) throw new Error('--scale takes a number such as 0.1');
-      return tpch(scale, values.questions === undefined ? undefined : counts('--questions', values.questions, 2));
-    },
+    tpch: () => tpch(scale, values.questions === undefined ? undefined : counts('--questions', values.questions, 2)),
+    links: () => links(scale),
     'sql-wait': () => sqlWait(values.quick, values.attach),
     'sql-report': () => sqlReport(values.quick, values.attach),
     joins: () => joins(counts('--people', values.people ?? (values.quick ? '20000' : '1000000'), 8), values.quick),

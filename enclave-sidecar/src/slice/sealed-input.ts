@@ -15,6 +15,7 @@ import {
   snapshotCommitment,
   SubjectSet,
   type CountableInput,
+  type LinkedSegment,
   type SliceInput,
   type SnapshotRange,
 } from '@scs/protocol/task';
@@ -33,6 +34,7 @@ export interface Snapshot {
   readonly commitment: string;
   readonly nonce: string;
   readonly ranges: readonly SnapshotRange[];
+  readonly linked: readonly LinkedSegment[];
 }
 export interface OpenedSnapshot<Input extends CountableInput = CountableInput> {
   readonly input: Input;
@@ -76,12 +78,14 @@ export const receiveInput = async (
   return { input, file: padded.subarray(0, length) };
 };
 
-const rangesProblem = ({ commitment, nonce, ranges }: Snapshot): string | undefined => {
+const rangesProblem = ({ commitment, nonce, ranges, linked }: Snapshot): string | undefined => {
   if (!coversEverybodyOnce(ranges)) return 'ranges that do not cover everybody exactly once';
   if (ranges.some(({ segments }) => segments[0]!.removes)) return 'a range that begins without records';
   // A whole file is held against the commitment when it is read.
-  if (isWholeFile(ranges)) return undefined;
-  return snapshotCommitment(nonce, ranges) === commitment ? undefined : 'a snapshot that does not open its commitment';
+  if (isWholeFile(ranges) && linked.length === 0) return undefined;
+  return snapshotCommitment(nonce, ranges, linked) === commitment
+    ? undefined
+    : 'a snapshot that does not open its commitment';
 };
 const inputProblem = ({ plan, consent }: CountableInput, eligible: SubjectSet, of: ExpectedSlice) => {
   if (!equalBytes(encodePlan(plan), encodePlan(of.plan))) return 'another plan than the certified one';
@@ -99,8 +103,8 @@ export const checkedSnapshot = <Input extends CountableInput>(
   expected: ExpectedSlice,
   held: Snapshot | undefined,
 ): OpenedSnapshot<Input> => {
-  const { commitment, nonce, ranges } = input.snapshot;
-  const snapshot = held?.commitment === commitment ? held : ranges && { commitment, nonce, ranges };
+  const { commitment, nonce, ranges, linked = [] } = input.snapshot;
+  const snapshot = held?.commitment === commitment ? held : ranges && { commitment, nonce, ranges, linked };
   if (!snapshot) throw vaultFault(expected.vault, 'no ranges, and this slice holds none');
   const eligible = SubjectSet.fromBytes(file);
   const problem = inputProblem(input, eligible, expected) ?? (snapshot === held ? undefined : rangesProblem(snapshot));

@@ -10,6 +10,7 @@ export interface WorkItem {
   readonly plan: Uint8Array;
   readonly snapshot: string;
   readonly laterSegments?: { readonly path: string; readonly removes: boolean }[];
+  readonly linked?: { readonly name: string; readonly path: string }[];
   readonly eligible: string;
   readonly memoryLimitBytes: bigint;
   readonly timeoutMs: number;

@@ -124,7 +124,7 @@ export class FakeVault implements ListeningVault, Disposable {
     const all = this.files?.eligible ?? Array.from({ length: 10 }, (_, i) => i + 1);
     return SubjectSet.of(all.slice(0, all.length - this.revoked));
   }
-  get #described(): Required<SnapshotInput['snapshot']> {
+  get #described(): Required<Omit<SnapshotInput['snapshot'], 'linked'>> {
     const segment = { bytes: this.#segment.length, key: hex(this.#key), digest: sha256Hex(this.#segment) };
     const ranges = [{ from: 0, below: SUBJECT_ID_LIMIT, segments: [segment] }];
     const nonce = digestOf(`nonce ${this.snapshot}`);

@@ -42,8 +42,11 @@ const regexOf = (part: PatternPart): string => {
  * SHA-256. The salt covers every text that the plan supplies. So a submitter who finds a collision
  * changes the salt by writing it into the plan, and a replay has the same salt.
  */
-export const saltOf = ({ columns, publicColumns }: Program): string =>
-  hash('sha256', JSON.stringify([...columns.keys(), ...publicColumns.keys()]), 'base64url').slice(0, 16);
+export const saltOf = ({ columns, publicColumns }: Program): string => {
+  // Row numbers are integers, and a plan has the same salt with and without them.
+  const names = [...columns].flatMap(([name, { column }]) => (column.kind === 'integer' ? [] : name));
+  return hash('sha256', JSON.stringify([...names, ...publicColumns.keys()]), 'base64url').slice(0, 16);
+};
 
 /** Builds the expressions of one query, whose rows are named `r`. */
 export class ColumnSql {

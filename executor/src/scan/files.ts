@@ -8,6 +8,8 @@ export interface Input {
   /** The first segment, and those that follow it. */
   readonly snapshot: string;
   readonly laterSegments?: readonly OpenedSegment[];
+  /** The columns of tables without people that the segments' row numbers lead to. */
+  readonly linked?: readonly { readonly name: string; readonly path: string }[];
   readonly eligible: string;
 }
 
@@ -22,6 +24,11 @@ export const segmentsOf = ({ snapshot, laterSegments = [] }: Input): readonly Op
   ...laterSegments,
 ];
 export const segmentPaths = (input: Input): readonly string[] => segmentsOf(input).map(({ path }) => path);
+export const inputPaths = (input: Input): readonly string[] => [
+  ...segmentPaths(input),
+  ...(input.linked ?? []).map(({ path }) => path),
+  input.eligible,
+];
 
 export interface RangeFooters {
   readonly segments: readonly (Footer & OpenedSegment)[];

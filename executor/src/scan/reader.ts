@@ -2,6 +2,7 @@
 import type { Batch, BatchColumn } from '../kernel/batch.ts';
 import type { ScanColumn } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
+import { lookupsOf } from '../links/lookups.ts';
 import type { Columns } from '../statement.ts';
 
 /** The places from `first` up to, but without, `end`, except those that are skipped. */
@@ -19,8 +20,10 @@ export interface RangeReader {
 }
 
 /** The columns that are read from the segments. */
-export const scannedColumns = (program: Program): readonly ScanColumn[] =>
-  Array.from(program.columns.values(), ({ column }) => column);
+export const scannedColumns = (program: Program): readonly ScanColumn[] => {
+  const linked = new Set(lookupsOf(program).flatMap(({ columns }) => columns));
+  return Array.from(program.columns.values(), ({ column }) => column).filter((column) => !linked.has(column));
+};
 
 export const scannedOfTable = (program: Program, batch: Batch, table: number): readonly BatchColumn[] => {
   const scanned = new Set(scannedColumns(program));

@@ -5,6 +5,7 @@ import type { Collector, ExecutionContext } from '../execution-context.ts';
 import { Batch, type BatchColumn, type Memory } from '../kernel/batch.ts';
 import { widthOf, type PublicColumn, type ScanColumn } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
+import { LinkFiller } from '../links/fill.ts';
 import type { RunCapacity } from './capacity.ts';
 import { ColumnSql, saltOf, withSteps } from './column-sql.ts';
 import { bufferSizesOf, DirectReader } from './direct/direct-reader.ts';
@@ -61,9 +62,11 @@ export class Run {
     const reader = this.#buffers
       ? new DirectReader(this.#execution, this.#program, this.batch, this.#buffers)
       : await engineReader(this.#execution, this.#program, this.batch, this.#capacity, this.#copy.bind(this));
+    const links = new LinkFiller(this.#execution, this.#program, this.batch, this.#copy.bind(this));
     for (const places of await this.#batchesOf(reader)) {
       this.#ranks.forgetRecords();
       const records = await reader.decode(places);
+      await links.fill(records);
       this.batch.arrange(records, places.end - places.first);
       for (let place = places.first; place < places.end;) {
         place = this.#runSome(places, place, afterPerson, ownSteps);

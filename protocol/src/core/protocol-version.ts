@@ -146,6 +146,8 @@ export const INTRODUCED_IN = {
   // Version 7
   /** A table may declare the most rows of one person that answers count. */
   rowLimits: 7,
+  /** All slices read links as row numbers, so Vaults may send them so. */
+  numberedLinks: 7,
   /** A join may carry timestamps out of their Vaults, and compute with them. */
   joinedTimestamps: 7,
   /** An absent Vault reports that it is back, without waiting for a task. */

@@ -92,6 +92,7 @@ export {
   PlanPredicate,
   RECORD_CAP,
   reportOf,
+  sourcesRead,
   tablesLinked,
   tablesRead,
   tablesUsed,

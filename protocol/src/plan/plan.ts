@@ -137,8 +137,11 @@ export const tablesRead = (plan: Reading): readonly [string, ...string[]] => [
   ...(partOf(plan)?.tables ?? []),
 ];
 
+/** A slice of a join gets the plan with its own side's domain. */
+export const sourcesRead = (plan: Reading): ResolvedSql['sources'] => partOf(plan)?.sources ?? [];
+
 export const linkedSources = (plan: Reading): readonly LinkPath[] =>
-  partOf(plan)?.sources.flatMap(({ linked }) => linked ?? []) ?? [];
+  sourcesRead(plan).flatMap(({ linked }) => linked ?? []);
 
 /** Returns the tables without people that the plan reads. They are offered, but never charged. */
 export const tablesLinked = (plan: Reading): readonly string[] => [

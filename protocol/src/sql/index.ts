@@ -120,3 +120,13 @@ export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { linkedColumn, linkedField, linkedName, withLinkedColumns } from './linked-columns.ts';
 export { LinkPath, tableOf, tablesOf, type Table, type TableColumn, type TableLink } from './tables.ts';
 export { caseParts, commonType, isTime, resultType } from './types.ts';
+export {
+  hopFiles,
+  linkedFiles,
+  LinkStep,
+  ROW_FIELD,
+  rowField,
+  valueFile,
+  type LinkedFile,
+  type LinkedSize,
+} from './links/row-numbers.ts';

@@ -145,6 +145,7 @@ export {
   Segment,
   SEGMENT_TAG_BYTES,
   snapshotCommitment,
+  type LinkedSegment,
   SnapshotRange,
   wholeFileCommitment,
 } from './snapshot.ts';

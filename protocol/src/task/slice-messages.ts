@@ -26,7 +26,7 @@ import { MAX_KEPT_VALUES } from '../plan/compute-plan.ts';
 import { MAX_OUTPUT_VALUES } from '../plan/output-layout.ts';
 import { encodePlan, Plan } from '../plan/plan.ts';
 import { widestModel } from './rounds.ts';
-import { SnapshotRange } from './snapshot.ts';
+import { LinkedSegment, SnapshotRange } from './snapshot.ts';
 import { SUBJECT_ID_LIMIT } from './subject-set.ts';
 import { encodePadded, stripPadding, WIDEST_SUM } from '../core/size-class.ts';
 
@@ -51,12 +51,13 @@ const countable = {
   plan: Plan,
   /**
    * The commitment is the one in the certified answer, unless the Vault has lost that snapshot.
-   * `ranges` is left out if the enclave has said that it holds them.
+   * `ranges` and `linked` are left out if the enclave has said that it holds them.
    */
   snapshot: z.strictObject({
     commitment: Hex32,
     nonce: Hex32,
     ranges: z.array(SnapshotRange).min(1).readonly().exactOptional(),
+    linked: z.array(LinkedSegment).min(1).readonly().exactOptional(),
   }),
   /**
    * The commitment is `commit('consent', nonce, SHA3(receipt))`. `receipt` is the Vault's consent
@@ -178,8 +179,12 @@ const widestRange = ({ segments }: SnapshotRange): SnapshotRange => ({
 const widestInput = (input: SliceInput): object => {
   if (input.kind === 'stored') return { ...input, output: widestOutput(input.output) };
   if (input.kind === 'records') return { ...input, fileBytes: MAX_FILE_BYTES };
-  const { ranges = [] } = input.snapshot;
-  return { ...input, snapshot: { ...input.snapshot, ranges: ranges.map(widestRange) }, fileBytes: MAX_FILE_BYTES };
+  const { ranges = [], linked } = input.snapshot;
+  const widest = {
+    ranges: ranges.map(widestRange),
+    ...(linked && { linked: linked.map((file) => ({ ...file, bytes: Number.MAX_SAFE_INTEGER })) }),
+  };
+  return { ...input, snapshot: { ...input.snapshot, ...widest }, fileBytes: MAX_FILE_BYTES };
 };
 /**
  * Returns the largest possible opening, which hides every number of every cell and `more` numbers

@@ -27,6 +27,15 @@ export const Segment = z.strictObject({
 });
 export type Segment = z.infer<typeof Segment>;
 
+/** A column of a table without people. It is sealed like a segment, and serves all ranges. */
+export const LinkedSegment = z.strictObject({
+  name: z.string().max(256),
+  bytes: z.int().min(1),
+  key: Hex32,
+  digest: Hex32,
+});
+export type LinkedSegment = z.infer<typeof LinkedSegment>;
+
 /** The subjects from `from` on and below `below`. The oldest segment is first, and has records. */
 export const SnapshotRange = z.strictObject({
   from: z.int().min(0),
@@ -43,14 +52,19 @@ export const coversEverybodyOnce = (ranges: readonly SnapshotRange[]): boolean =
 export const isWholeFile = (ranges: readonly SnapshotRange[]): boolean =>
   ranges.length === 1 && ranges[0]!.segments.length === 1 && ranges[0]!.segments[0]!.digest === undefined;
 
-/** Commits to the ranges and to the plaintext of their segments, but not to the keys. */
-export const snapshotCommitment = (nonce: string, ranges: readonly SnapshotRange[]): string => {
+/** Commits to the ranges and to the plaintext of all segments, but not to the keys. */
+export const snapshotCommitment = (
+  nonce: string,
+  ranges: readonly SnapshotRange[],
+  linked: readonly LinkedSegment[] = [],
+): string => {
   const content = ranges.map(({ from, below, segments }) => ({
     from,
     below,
     segments: segments.map(({ bytes, digest = '', removes = false }) => ({ bytes, digest, removes })),
   }));
-  return commit('segments', nonce, sha3(encodeCanonical(content)));
+  const files = linked.map(({ name, bytes, digest }) => ({ name, bytes, digest }));
+  return commit('segments', nonce, sha3(encodeCanonical([...content, ...files])));
 };
 /** `digest` is the SHA3-256 of the file. */
 export const wholeFileCommitment = (nonce: string, digest: Uint8Array): string => commit('snapshot', nonce, digest);

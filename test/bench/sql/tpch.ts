@@ -18,27 +18,35 @@ const VAULTS = ['north', 'south', 'west'];
 const TOLERANCE = 1e-6;
 
 type Rows = Awaited<ReturnType<typeof rowsOf>>;
-const rowsOf = async (duckdb: DuckDBConnection, sql: string) =>
+export const rowsOf = async (duckdb: DuckDBConnection, sql: string) =>
   (await duckdb.runAndReadAll(sql)).getRows().map((row) => row.map((value) => (value === null ? null : String(value))));
 
-const progress = (text: string): void => void process.stderr.write(`${text}\n`);
+export const progress = (text: string): void => void process.stderr.write(`${text}\n`);
 
 /** Each Vault gets a third of the customers with their orders, and all other tables whole. */
-const generate = async (duckdb: DuckDBConnection, scale: number, folders: readonly string[]): Promise<void> => {
+export const generate = async (
+  duckdb: DuckDBConnection,
+  scale: number,
+  folders: readonly string[],
+  columns?: Readonly<Record<string, string>>,
+): Promise<void> => {
   const packages = await installPythonPackages('--no-deps', `duckdb-extension-tpch==${version().slice(1)}`);
   // DuckDB loads only extensions that its makers have signed.
   await duckdb.run(`LOAD '${globSync(join(packages, '**/tpch.duckdb_extension'))[0]}'; CALL dbgen(sf = ${scale})`);
   for (const [i, folder] of folders.entries()) {
     // Every third customer has no orders, so the key itself would leave one Vault without any.
-    const isOwn = (key: string): string => `hash(${key}) % ${folders.length} = ${i}`;
+    const isOwn = (key: string): string => `hash(${key}) % ${VAULTS.length} = ${i}`;
     const conditions: Readonly<Record<string, string>> = {
       customer: isOwn('c_custkey'),
       orders: isOwn('o_custkey'),
       lineitem: `l_orderkey IN (SELECT o_orderkey FROM orders WHERE ${isOwn('o_custkey')})`,
     };
     mkdirSync(folder);
-    for (const [table] of await rowsOf(duckdb, 'SHOW TABLES'))
-      await duckdb.run(`COPY (FROM ${table} WHERE ${conditions[table!] ?? true}) TO '${folder}/${table}.csv'`);
+    for (const [table] of await rowsOf(duckdb, 'SHOW TABLES')) {
+      const selected = columns ? columns[table!] : '*';
+      const rows = `SELECT ${selected} FROM ${table} WHERE ${conditions[table!] ?? true}`;
+      if (selected) await duckdb.run(`COPY (${rows}) TO '${folder}/${table}.csv'`);
+    }
   }
 };
 

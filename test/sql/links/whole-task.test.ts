@@ -1,5 +1,5 @@
 /** Linked columns through the masters' rules, a real Vault, and a real sidecar and executor. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { unitsOf, type SqlPlan } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
@@ -35,6 +35,8 @@ const ending = new AsyncDisposableStack();
 const world = new World(aGenesis({ catalogue: SHOP.catalogue }));
 let store: VaultStore;
 let first: string;
+/** The number of files that the last executor got beside its segments. */
+let linkedFiles: number | undefined;
 
 const submit = (name: string, plan = PLAN): string =>
   world.submit(
@@ -74,15 +76,21 @@ beforeAll(async () => {
 });
 afterAll(() => ending.disposeAsync());
 
-/** Runs the Task to its end, and returns its exact sums. `meanwhile` follows the reservation. */
-const summed = async (uid: string, meanwhile?: () => Promise<unknown>): Promise<number[]> => {
+/**
+ * Runs the Task to its end, and returns its exact sums. `meanwhile` follows the reservation, and
+ * `revoker` revokes during the count.
+ */
+const summed = async (uid: string, meanwhile?: () => Promise<unknown>, revoker?: string): Promise<number[]> => {
   const vault = contextOf();
   await new TaskFollower({ ...vault, log: silent }).reconcile(world.task(uid));
   await meanwhile?.();
   let cells: readonly bigint[] = [];
   const run: SliceSetting['run'] = async (plan, inputs) => {
     const outcome = await runPlan(plan, inputs, LIMITS);
-    if (outcome.ok) ({ cells } = outcome.value);
+    const isFirst = cells.length === 0;
+    if (outcome.ok) cells = outcome.value.cells.map((cell, i) => (isFirst ? cell : cells[i]! - cell));
+    if (isFirst && revoker) await say(store, revoker, 'revoked');
+    linkedFiles = inputs.linked?.length;
     return outcome;
   };
   const released = await runRealSlice({ uid, world, vault, seen: new ObserverView(), run });
@@ -119,9 +127,21 @@ test('A2, C4: a Task keeps its prices, and later ones follow prices, orders, rev
     await store.compact();
   };
   expect(await summed(first, raisePrice)).toEqual([5, 4, 3, 11.5]);
-  await say(store, 'bob', 'revoked');
-  expect(await summed(submit('second'))).toEqual([4, 3, 2, 10]);
+  expect(linkedFiles).toBe(3);
+  expect(await summed(submit('second'), undefined, 'bob')).toEqual([4, 3, 2, 10]);
   await store.erase('ann');
   await bring(store, 'orders', 'D,cem');
   expect(await summed(submit('third'))).toEqual([3, 2, 1, 7]);
+});
+
+test('a Task that may have a slice of release 6 gets its columns joined in', async () => {
+  const uid = submit('older');
+  const vault = contextOf();
+  vi.spyOn(vault.masters, 'getLeaf').mockImplementation((key) =>
+    mastersOf(key === 'meta/' ? new World(aGenesis({ protocolVersion: 6 })) : world).getLeaf(key),
+  );
+  await new TaskFollower({ ...vault, log: silent }).reconcile(world.task(uid));
+  const joinedIn = await summed(uid);
+  expect(linkedFiles).toBe(0);
+  expect(await summed(submit('newer'))).toEqual(joinedIn);
 });

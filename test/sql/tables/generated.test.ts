@@ -12,6 +12,7 @@ import { LocalGroup } from '@scs/trial';
 import { referenceWith } from '../purchases.ts';
 import { expectSameResult } from '../same-result.ts';
 import { statementOver } from './generate.ts';
+import { numberedSnapshot } from './numbered.ts';
 import { catalogueOf, creationOf, generatedTables, snapshotOfTables } from './schemas.ts';
 
 const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 40, long: 600 }));
@@ -51,12 +52,19 @@ test('generated statements over generated tables', { timeout: 60_000 + STATEMENT
     const catalogue = catalogueOf(tables);
     using snapshot = await snapshotOfTables(tables);
     const [domain = '', ...others] = tables.map(({ name }) => name);
-    const vaults = [{ vault: 'north/main', domain, tables: others, snapshot }];
-    const group = new LocalGroup({ catalogue, policy: aPolicy(), vaults });
+    using closing = new DisposableStack();
+    const hasLinks = tables.some(({ subject }) => !subject);
+    const [group, numbered] = [snapshot, ...(hasLinks ? [await numberedSnapshot(tables, closing)] : [])].map((form) => {
+      const vaults = [{ vault: 'north/main', domain, tables: others, snapshot: form }];
+      return new LocalGroup({ catalogue, policy: aPolicy(), vaults });
+    });
     for (let seed = first; seed < first + FOR_EACH_SCHEMA; seed++) {
       const text = statementOver(tables, seed);
       try {
-        const [result] = await group.truth(planReport({ text, name: 'statement' }, catalogue, postgres), postgres);
+        const report = planReport({ text, name: 'statement' }, catalogue, postgres);
+        const [result] = await group!.truth(report, postgres);
+        const [byRowNumbers] = numbered ? await numbered.truth(report, postgres) : [result];
+        expect(byRowNumbers!.rows, text).toEqual(result!.rows);
         expectSameResult(text, result!, await reference.rows(text));
         withRows += Number(result!.rows.some((row) => row.some((cell) => cell.text !== null)));
       } catch (error) {

@@ -137,7 +137,10 @@ export const catalogueOf = (tables: readonly GeneratedTable[]): Catalogue => {
   return withTableFile(documents.join('\n---\n'), 'tables.yaml', 'CatalogueInvalid');
 };
 
-const stored = (value: string | null, kind: ColumnKind | undefined): string | number | bigint | null | undefined => {
+export const stored = (
+  value: string | null,
+  kind: ColumnKind | undefined,
+): string | number | bigint | null | undefined => {
   if (value === null || !kind) return value;
   if (kind.type === 'timestamp') return parseTimestamp(value.length > 16 ? value : `${value}:00`);
   if (kind.type === 'boolean') return Number(value === 'true');

@@ -93,7 +93,7 @@ export const dummyRecords = (catalogue: Catalogue, now = () => new Date(), signa
       for (const [table, people] of dummyTables(offered, i * OFFSET))
         files[table.name] = await writeTable(scratch, catalogue, table, people);
       stored.push(...Object.entries(files).map(([table, path]) => ({ vault, labels, table, path })));
-      snapshots.set(vault, planSnapshots(scratch, files, closing));
+      snapshots.set(vault, planSnapshots(scratch, catalogue, files, closing));
     }
     return await use(snapshots, stored);
   },

@@ -155,7 +155,10 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
     }
     stored.push(...Object.entries(tables).map(([table, path]) => ({ vault, table, path })));
     if (!only) notes.push(...(await nearSubjectNotes(scratch, tables)));
-    snapshots.set(vault, only ? await openSnapshot(scratch, only, closing) : planSnapshots(scratch, tables, closing));
+    snapshots.set(
+      vault,
+      only ? await openSnapshot(scratch, only, closing) : planSnapshots(scratch, catalogue, tables, closing),
+    );
     const subjects = `(SELECT DISTINCT subject FROM (${allRowsSql(tables)}) WHERE subject IS NOT NULL)`;
     vaults.push({
       vault,

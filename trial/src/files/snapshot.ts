@@ -1,6 +1,6 @@
 /** Writes records as a Vault's snapshot has them, and opens it for the executor. */
 import { addAbortListener } from 'node:events';
-import { LocalSnapshot, segmentFormat } from '@scs/executor';
+import { LocalSnapshot, segmentFormat, type PlanInputs } from '@scs/executor';
 import { ImportError } from '@scs/ingest';
 import type { StoredTable } from '@scs/protocol/catalogue';
 import { assertUniqueKey, quoteLiteral, withOwnersSql } from '@scs/vault/staging';
@@ -54,7 +54,15 @@ export const openSnapshot = async (
   closing: DisposableStack,
 ): Promise<LocalSnapshot> => {
   const eligible = await write(scratch, `SELECT range AS subject FROM range(1, ${people + 1})`);
-  const snapshot = closing.use(await LocalSnapshot.of({ snapshot: path, eligible }, LIMITS));
+  return openInputs(scratch, { snapshot: path, eligible }, closing);
+};
+
+export const openInputs = async (
+  scratch: Scratch,
+  inputs: PlanInputs,
+  closing: DisposableStack,
+): Promise<LocalSnapshot> => {
+  const snapshot = closing.use(await LocalSnapshot.of(inputs, LIMITS));
   closing.use(addAbortListener(scratch.signal, () => snapshot.database.interrupt()));
   return snapshot;
 };

@@ -12,11 +12,6 @@ const nextVersionSql = (domain: string): string =>
 const raiseVersion = (sql: Sql, domain: string): Promise<void> =>
   sql.run(`INSERT INTO versions VALUES (${versionName(domain)}, 1) ON CONFLICT DO UPDATE SET version = version + 1`);
 
-/** Returns each domain's version, in their order. */
-export const recordVersions = async (sql: Sql, domains: readonly string[]): Promise<readonly bigint[]> => {
-  const known = await allRecordVersions(sql);
-  return domains.map((domain) => known.get(domain) ?? 0n);
-};
 /** Returns the version of each domain that ever had records. */
 export const allRecordVersions = async (sql: Sql): Promise<ReadonlyMap<string, bigint>> => {
   const rows = await sql.rows("SELECT name[9:] AS domain, version FROM versions WHERE starts_with(name, 'records/')");

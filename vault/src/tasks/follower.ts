@@ -40,6 +40,7 @@ import { StoreError } from '../store/database/database.ts';
 import type { ReserveRequest } from '../store/tasks/task-steps.ts';
 import { sendAnswer, type ReservationAnswer } from './statements.ts';
 import { timeProblem } from './checks/time-check.ts';
+import { linkFormOf } from './link-form.ts';
 import { pilotTerms } from './pilot.ts';
 import { computationDigest, ownLine } from '../uses/lines.ts';
 import { refuseChanged } from './checks/reservation-check.ts';
@@ -178,12 +179,14 @@ export class TaskFollower {
       record.name,
     );
     if (study && 'code' in study) return { kind: 'refused', ...study };
+    const reading = readingOf(plan, this.#options);
+    const links = await linkFormOf(record, reading, this.#options);
     const request: ReserveRequest = {
       task: record.uid,
       submitter: record.spec.submitter,
       keyChanges: manifest.keyChanges,
       nonce: nonceOf(record),
-      domain: encodeReadSet(readingOf(plan, this.#options), kept),
+      domain: encodeReadSet(reading, kept, links?.steps),
       usage: plan.usage,
       ask: plan.microRho,
       limit,
@@ -193,7 +196,7 @@ export class TaskFollower {
       ...(isPilot(genesis) && pilotTerms(genesis, manifest, policy, record.spec)),
       quotas: this.#options.manifest.quotas,
       ...(percent !== undefined && { share: (limit * BigInt(percent)) / 100n }),
-      timeProblem: (records) => timeProblem(record, this.#options, policy, records),
+      timeProblem: (records) => timeProblem(record, this.#options, policy, records, links?.sizes),
       ...(plan.join && { join: joinTermsOf(plan.join, store.vault) }),
     };
     const lacking = await unsuppliedFor(record, use.reads ?? [], this.#options);

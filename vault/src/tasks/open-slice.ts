@@ -30,7 +30,8 @@ import { sealInput, type SealedPart } from './ranges/sealed-stream.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { cachedRollbackRefusal } from './checks/rollback-check.ts';
-import { decodeReadSet, encodeReadSet, withoutKept } from '../store/snapshots/read-set.ts';
+import { decodeReadSet, encodeReadSet, withoutKept, withoutSteps } from '../store/snapshots/read-set.ts';
+import type { Contents } from '../store/snapshots/segment-rows.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
 import { mustBind } from '../store/tasks/join-bindings.ts';
 import { NOT_IN_PILOT } from './pilot.ts';
@@ -58,7 +59,7 @@ const LIST_READS = 8;
 const readsAsReserved = (plan: Plan, { domain, join }: Reservation, vault: string): boolean =>
   plan.join
     ? join !== undefined && tablesRead(planOfVault(plan, vault)).join() === decodeReadSet(domain).tables.join()
-    : join === undefined && encodeReadSet(plan) === withoutKept(domain);
+    : join === undefined && encodeReadSet(plan) === withoutSteps(withoutKept(domain));
 
 /**
  * The envelope must repeat this Vault's answer, and the plan must cost what the Vault reserved
@@ -219,6 +220,10 @@ const rangeToSend = ({ from, below, segments }: SnapshotRange): SnapshotRange =>
     ...(removes && { removes }),
   })),
 });
+const contentsToSend = ({ ranges, linked }: Contents): Pick<SnapshotInput['snapshot'], 'ranges' | 'linked'> => ({
+  ranges: ranges.map(rangeToSend),
+  ...(linked.length > 0 && { linked: linked.map(({ name, bytes, key, digest }) => ({ name, bytes, key, digest })) }),
+});
 
 /**
  * Under version 4, a partner may run a release that binds no join. Lying masters could claim that
@@ -253,7 +258,7 @@ const sealSnapshot = async (
     plan: record.plan!,
     snapshot: wasMerged
       ? await wholeFileSnapshot(store, snapshot)
-      : { commitment, nonce: snapshot.nonce, ...(held !== commitment && { ranges: snapshot.ranges.map(rangeToSend) }) },
+      : { commitment, nonce: snapshot.nonce, ...(held !== commitment && contentsToSend(snapshot)) },
     consent: { commitment: consent, nonce: reservation.consentNonce, receipt },
     fileBytes: eligible.bytes.length,
     ...modelKeyOf(store.keys.noiseKey, record.spec),

@@ -30,9 +30,9 @@ export const segmentRows = async (store: VaultStore, segment: StoredSegment): Pr
 
 /** Returns the rows that count, and checks everything that a slice relies on. */
 export const snapshotRows = async (store: VaultStore, id: bigint): Promise<readonly Row[]> => {
-  const { nonce, commitment, ranges } = await store.snapshot(id);
+  const { nonce, commitment, ranges, linked } = await store.snapshot(id);
   assert.ok(coversEverybodyOnce(ranges));
-  assert.equal(snapshotCommitment(nonce, ranges), commitment);
+  assert.equal(snapshotCommitment(nonce, ranges, linked), commitment);
   const all: Row[] = [];
   for (const { from, below, segments } of ranges) {
     assert.equal(segments[0]!.removes, undefined);

@@ -6,6 +6,8 @@ import { createHash } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { paddedFileSize } from '@scs/protocol/core';
+import { linkedSources, planOfVault } from '@scs/protocol/plan';
+import { linkedFiles } from '@scs/protocol/sql';
 import { SEGMENT_TAG_BYTES, wholeFileCommitment, type Segment } from '@scs/protocol/task';
 import { openSegment, SealError, type OpenedSegment, type RangeChunk } from '@scs/proto';
 import { errorCode, httpRequest } from '@scs/runtime';
@@ -84,10 +86,31 @@ export class RangeFetcher {
   }
 
   /** Throws as the calls of `VaultLink` do, and once `until` has aborted. */
-  fetch(range: number, folder: string, until: AbortSignal): Promise<readonly OpenedSegment[]> {
+  async fetch(range: number, folder: string, until: AbortSignal): Promise<readonly OpenedSegment[]> {
+    const { segments } = this.#snapshot.ranges[range]!;
+    const files = segments.map((segment, i) => ({ ...segment, path: join(folder, `${i}.parquet`) }));
+    await this.#download(range, files, until);
+    return files.map(({ path, removes }) => ({ path, removes }));
+  }
+
+  /** Fetches the linked files that the plan reads. The snapshot may have those of other plans. */
+  async fetchLinked(folder: string): Promise<{ readonly name: string; readonly path: string }[]> {
+    const { expected, session } = this.#vault;
+    const { ranges, linked } = this.#snapshot;
+    const wanted = linkedFiles(linkedSources(planOfVault(expected.plan, expected.vault)));
+    const fetched = [];
+    for (const [i, file] of linked.entries()) {
+      if (!wanted.some(({ name }) => name === file.name)) continue;
+      const path = join(folder, `linked-${i}.parquet`);
+      await this.#download(ranges.length + i, [{ ...file, path }], session.signal);
+      fetched.push({ name: file.name, path });
+    }
+    return fetched;
+  }
+
+  #download(range: number, files: readonly (Segment & { readonly path: string })[], until: AbortSignal): Promise<void> {
     const { port, expected, session } = this.#vault;
-    const { commitment, ranges } = this.#snapshot;
-    const files = ranges[range]!.segments.map((segment, i) => ({ ...segment, path: join(folder, `${i}.parquet`) }));
+    const { commitment } = this.#snapshot;
     const write = async (take: Take, file: (typeof files)[number]): Promise<number> => {
       const bytes = file.bytes + SEGMENT_TAG_BYTES;
       if (await writeSegment(take(bytes), file, this.#snapshot, file.path)) return bytes;
@@ -115,6 +138,6 @@ export class RangeFetcher {
         return attempt({ signal });
       }
     };
-    return this.#vault.retry(attempt, until).then(() => files.map(({ path, removes }) => ({ path, removes })));
+    return this.#vault.retry(attempt, until);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Has the executor count some subjects: those of a range, or those who have revoked (rules A2, C2).
- * Scratch holds the range that is being counted and the next one.
+ * Scratch holds the range that is being counted, the next one, and the plan's linked files.
  */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -47,6 +47,7 @@ export class RangeCounter {
   readonly #folder: ScratchFolder;
   readonly #fetcher: RangeFetcher;
   #program: Pick<WorkItem, 'module' | 'parameters'> | undefined;
+  #linked: WorkItem['linked'];
 
   constructor(vault: VaultLink, opened: OpenedSnapshot, folder: ScratchFolder) {
     this.vault = vault;
@@ -138,6 +139,7 @@ export class RangeCounter {
     const { session, expected } = this.vault;
     const { task, plan } = expected;
     const { signal } = session;
+    this.#linked ??= await this.#fetcher.fetchLinked(this.#folder.path);
     session.enter('running');
     const eligible = join(folder.path, 'eligible.parquet');
     await rm(eligible, { force: true });
@@ -147,6 +149,7 @@ export class RangeCounter {
       plan: encodePlan(planOfVault(plan, expected.vault)),
       snapshot: first!.path,
       laterSegments: later.map(({ path, removes = false }) => ({ path, removes })),
+      linked: this.#linked,
       eligible,
       memoryLimitBytes: session.executorMemoryBytes,
       // A review has two periods, so work that only just fitted into one does not fail its replay.

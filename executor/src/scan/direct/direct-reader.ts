@@ -28,6 +28,14 @@ export const bufferSizesOf = (program: Program, { footers, sizes }: ExecutionCon
   ),
 });
 
+/** A column that a file lacks is NULL, as it is for DuckDB. */
+const writeNulls = ({ targets }: Source, first: number, end: number): void => {
+  for (const { width, numbers, known, isAlwaysKnown } of targets) {
+    numbers.fill(0, (first * width) / 4, (end * width) / 4);
+    known.fill(isAlwaysKnown ? 1 : 0, first, end);
+  }
+};
+
 export class DirectReader implements RangeReader {
   readonly #execution: ExecutionContext;
   readonly #batch: Batch;
@@ -80,7 +88,11 @@ export class DirectReader implements RangeReader {
       if (at + rows.length > groups.length) throw new RangeError('the files have more records than they say');
       const offset = table - (places.first + 1) * tables;
       loops.scale(rows.length, rows.byteOffset, people.byteOffset, tables, offset, groups.byteOffset + 4 * at);
-      for (const source of this.#sourcesByTable[table]!) this.#copier.copy(chunks.get(source.from)!, source, rows, at);
+      for (const source of this.#sourcesByTable[table]!) {
+        const chunk = chunks.get(source.from);
+        if (chunk) this.#copier.copy(chunk, source, rows, at);
+        else writeNulls(source, at, at + rows.length);
+      }
       at += rows.length;
     });
     return at - 1;

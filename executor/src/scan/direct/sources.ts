@@ -15,7 +15,12 @@ import { TextIndex } from './text-index.ts';
 export const canReadDirectly = (program: Program, { columns: types, footers }: ExecutionContext): boolean => {
   const columns = scannedColumns(program);
   const asNumbers = areKeysNumbers(program, types);
-  const names = ['subject', ...(types.has(TABLE_COLUMN) ? [TABLE_COLUMN] : []), ...columns.map(({ from }) => from)];
+  const owners = ['subject', ...(types.has(TABLE_COLUMN) ? [TABLE_COLUMN] : [])];
+  // A trial has a file for each table, which lacks the columns of the others.
+  const namesIn = (file: Footer): string[] => [
+    ...owners,
+    ...columns.map(({ from }) => from).filter((name) => file.types.has(name)),
+  ];
   const holds = (file: Footer, name: string): boolean =>
     types.has(name) &&
     file.types.get(name) === types.get(name) &&
@@ -24,7 +29,7 @@ export const canReadDirectly = (program: Program, { columns: types, footers }: E
     types.get('subject') === 'BIGINT' &&
     (types.get(TABLE_COLUMN) ?? 'VARCHAR') === 'VARCHAR' &&
     holds(footers.eligible, 'subject') &&
-    footers.segments.every((file) => (file.removes ? ['subject'] : names).every((name) => holds(file, name))) &&
+    footers.segments.every((file) => (file.removes ? ['subject'] : namesIn(file)).every((name) => holds(file, name))) &&
     columns.every((column) => {
       const type = types.get(column.from);
       return column.kind === 'listed' ? type === 'VARCHAR' : conversionOf(column, type, asNumbers) !== undefined;

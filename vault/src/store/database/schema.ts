@@ -253,6 +253,7 @@ const migrations: readonly (readonly string[])[] = [
     'ALTER TABLE uses ADD COLUMN differs_since BIGINT',
   ],
   ['ALTER TABLE import_reports ADD COLUMN shape VARCHAR'],
+  ['ALTER TABLE segments ADD COLUMN linked VARCHAR'],
 ];
 export const SCHEMA_VERSION = migrations.length;
 

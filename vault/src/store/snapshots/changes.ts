@@ -30,7 +30,7 @@
 import { SUBJECT_ID_LIMIT } from '@scs/protocol/task';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
 import { recordsTable, VERSION_COLUMN } from '../database/schema.ts';
-import { decodeReadSet, domainsOfReadSet, readSetRowsSql } from './read-set.ts';
+import { decodeReadSet, domainsOfReadSet, readSetRowsSql, recordsOfReadSet } from './read-set.ts';
 import type { Basis, StoredRange } from './segment-rows.ts';
 import {
   withinSql,
@@ -39,19 +39,21 @@ import {
   writeSegment,
   type Bounds,
   type CutContext,
-  type RowSource,
 } from './segment-writer.ts';
 
 const VERSION = quoteIdentifier(VERSION_COLUMN);
 const EVERYBODY: Bounds = { from: 0, below: SUBJECT_ID_LIMIT };
 
-const allRows =
-  (readSet: string, { columns }: Basis): RowSource =>
-  (bounds) =>
-    readSetRowsSql(readSet, columns, bounds);
-
-export const cutReadSet = (context: CutContext, readSet: string, basis: Basis): Promise<readonly StoredRange[]> =>
-  writeRanges(context, allRows(readSet, basis), EVERYBODY);
+export const cutReadSet = (
+  context: CutContext,
+  readSet: string,
+  { columns }: Basis,
+  bounds = EVERYBODY,
+): Promise<readonly StoredRange[]> => {
+  // No link adds a row, so the rows are counted without following any.
+  const counted = readSetRowsSql(recordsOfReadSet(readSet), columns, bounds);
+  return writeRanges(context, (within) => readSetRowsSql(readSet, columns, within), bounds, counted);
+};
 
 /** The queries for what has changed in a read set since a snapshot. */
 interface Changes {
@@ -170,7 +172,7 @@ export const addChanges = async (
   for (const [i, range] of ranges.entries()) {
     const appended = await appendSegments(range, counts[i]!);
     if (appended) updated.push(appended);
-    else updated.push(...(await writeRanges(context, allRows(readSet, before), range))); // Step 4.
+    else updated.push(...(await cutReadSet(context, readSet, before, range))); // Step 4.
   }
   return updated;
 };

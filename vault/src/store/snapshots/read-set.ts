@@ -6,15 +6,20 @@
  *   another domain (rule S4), or a join its identifier, which then replaces the tables' own;
  * - `study.diagnosis+study.patient:*` for several tables, whose rows then lie in one snapshot;
  * - `+:` and the paths of the linked columns in base64url, if there are any (ADR 0133);
+ * - `+>` and the links that are stored as row numbers, likewise. Without this part, the linked
+ *   columns are joined into the segments;
  * - `+@task:place:name` appended for each kept feature.
  * Names never contain these separators.
  */
+import type * as z from 'zod';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import { keptColumn, linkedSources, tablesRead, type Plan } from '@scs/protocol/plan';
-import { LinkPath, TABLE_COLUMN } from '@scs/protocol/sql';
+import { LinkPath, LinkStep, TABLE_COLUMN } from '@scs/protocol/sql';
 import { quoteIdentifier, quoteLiteral } from '../database/database.ts';
 import { recordsTable } from '../database/schema.ts';
 import { withLinkedSql } from '../links/link-sql.ts';
+import { numberedRecords } from '../links/numberings.ts';
+import { withRowNumbersSql } from '../links/row-numbers.ts';
 
 /** A kept feature: the task that computed it, and its index in that task's rows. */
 export interface KeptColumn {
@@ -40,25 +45,40 @@ export interface ReadSet {
 }
 
 const ALL_COLUMNS = '*';
-const LINKED_SEPARATOR = '+:';
+const PATHS = /\+:([\w-]*)/;
+const STEPS = /\+>([\w-]*)/;
+
+const encodePart = (separator: string, items: readonly object[]): string =>
+  items.length > 0 ? separator + Buffer.from(encodeCanonical(items)).toString('base64url') : '';
+const decodePart = <Item>(name: string, part: RegExp, schema: z.ZodType<Item[]>): Item[] => {
+  const text = part.exec(name)?.[1];
+  return text ? schema.parse(decodeCanonical(Buffer.from(text, 'base64url'))) : [];
+};
+const Paths = LinkPath.array();
+const Steps = LinkStep.array();
+
+export const withoutSteps = (name: string): string => name.replace(STEPS, '');
+/** Read sets with the same row numbers share a snapshot, whichever linked columns they name. */
+export const sharedReadSet = (name: string): string => (STEPS.test(name) ? name.replace(PATHS, '') : name);
 
 /** The part of a read set that names people's records. */
-export const recordsOfReadSet = (name: string): string => withoutKept(name).split(LINKED_SEPARATOR)[0]!;
-const pathsOfReadSet = (name: string): readonly LinkPath[] => {
-  const [, paths] = withoutKept(name).split(LINKED_SEPARATOR);
-  return paths ? LinkPath.array().parse(decodeCanonical(Buffer.from(paths, 'base64url'))) : [];
-};
+export const recordsOfReadSet = (name: string): string => withoutSteps(withoutKept(name)).replace(PATHS, '');
+const pathsOfReadSet = (name: string): readonly LinkPath[] => decodePart(name, PATHS, Paths);
+export const stepsOfReadSet = (name: string): readonly LinkStep[] => decodePart(name, STEPS, Steps);
+/** The paths that a slice follows by row numbers. */
+export const numberedPaths = (name: string): readonly LinkPath[] => (STEPS.test(name) ? pathsOfReadSet(name) : []);
 
 export const encodeReadSet = (
   plan: Pick<Plan, 'domain' | 'crossed' | 'sql'>,
   kept: readonly KeptColumn[] = [],
+  steps: readonly LinkStep[] = [],
 ): string => {
   const [home, ...tables] = tablesRead(plan);
   const others = [...tables.map((domain) => ({ domain, column: ALL_COLUMNS })), ...(plan.crossed ?? [])];
-  const paths = linkedSources(plan);
   return (
     [home, ...others.map((of) => `${of.domain}:${of.column}`)].join('+') +
-    (paths.length > 0 ? LINKED_SEPARATOR + Buffer.from(encodeCanonical(paths)).toString('base64url') : '') +
+    encodePart('+:', linkedSources(plan)) +
+    encodePart('+>', steps) +
     kept.map(({ task, place, name }) => `${KEPT_SEPARATOR}${task}:${place}:${name}`).join('')
   );
 };
@@ -155,5 +175,7 @@ export const readSetRowsSql = (
   }
   const paths = pathsOfReadSet(name);
   const rows = `SELECT ${[...own, ...fetched].join(', ')} FROM ${records} r ${joined.join(' ')} WHERE ${within('r.subject')}`;
+  const steps = stepsOfReadSet(name);
+  if (steps.length > 0) return withRowNumbersSql(`(${rows})`, steps, numberedRecords);
   return paths.length > 0 ? withLinkedSql(`(${rows})`, paths, recordsTable) : rows;
 };

@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
+import { LinkStep } from '@scs/protocol/sql';
 import { snapshotCommitment, type Segment, type SnapshotRange } from '@scs/protocol/task';
 import { quoteLiteral, type Row, type Sql } from '../database/database.ts';
 
@@ -18,19 +19,31 @@ export interface StoredSegment extends Segment {
 export interface StoredRange extends SnapshotRange {
   readonly segments: readonly StoredSegment[];
 }
-export interface DataSnapshot {
+/** A column of a table without people. It is listed among the segments, with an empty range. */
+export interface StoredLinkedFile extends StoredSegment {
+  readonly name: string;
+  readonly digest: string;
+}
+export interface Contents {
+  readonly ranges: readonly StoredRange[];
+  readonly linked: readonly StoredLinkedFile[];
+}
+export interface DataSnapshot extends Contents {
   readonly id: bigint;
   /** The 32 bytes, in hex, that open the commitment. */
   readonly nonce: string;
   readonly commitment: string;
-  readonly ranges: readonly StoredRange[];
 }
 /** A segment that is not stored yet. */
 export interface NewSegment extends StoredSegment {
   /** The subjects that occur in it, from `packSubjectIds`. */
   readonly subjects: string;
 }
-export const isNew = (segment: StoredSegment): segment is NewSegment => 'subjects' in segment;
+export const isNew = <Of extends StoredSegment>(segment: Of): segment is Of & NewSegment => 'subjects' in segment;
+
+/** The state of the table that a step leads to. */
+const Numbering = z.object({ step: LinkStep, version: z.bigint(), checksum: z.string() });
+export type Numbering = z.infer<typeof Numbering>;
 
 /** The state of the database that a snapshot reflects. */
 const Basis = z.object({
@@ -39,6 +52,8 @@ const Basis = z.object({
   versions: z.array(z.bigint()).readonly(),
   /** The journal's last entry. */
   sequence: z.bigint(),
+  /** The state of the tables that row numbers lead to. */
+  numberings: z.array(Numbering).readonly().exactOptional(),
 });
 export type Basis = z.infer<typeof Basis>;
 
@@ -59,12 +74,16 @@ const segmentsSql = (id: bigint, columns: string): string =>
 export const snapshotById = async (sql: Sql, id: bigint): Promise<DataSnapshot> => {
   const rows = await sql.rows(segmentsSql(id, 'g.* EXCLUDE (subjects), s.nonce, s.commitment'));
   if (!rows[0]) throw new Error('a reservation names a snapshot that is not there');
-  const ranges = [...Map.groupBy(rows, (row) => Number(row['from']))].map(([from, segments]) => ({
+  const linked = rows
+    .filter((row) => row['linked'] !== null)
+    .map((row) => ({ ...segmentOf(row), name: String(row['linked']), digest: String(row['digest']) }));
+  const ofPeople = rows.filter((row) => row['linked'] === null);
+  const ranges = [...Map.groupBy(ofPeople, (row) => Number(row['from']))].map(([from, segments]) => ({
     from,
     below: Number(segments[0]!['below']),
     segments: segments.map(segmentOf),
   }));
-  return { id, nonce: String(rows[0]['nonce']), commitment: String(rows[0]['commitment']), ranges };
+  return { id, nonce: String(rows[0]['nonce']), commitment: String(rows[0]['commitment']), ranges, linked };
 };
 /** Returns 0 if the snapshot is not here. */
 export const idOfCommitment = async (sql: Sql, commitment: string): Promise<bigint> => {
@@ -100,32 +119,37 @@ const endCurrent = async (sql: Sql, readSet: string, at: bigint, which = 'true')
       readSet,
     });
 };
-const segmentIds = (ranges: readonly StoredRange[]): Set<bigint> =>
-  new Set(ranges.flatMap(({ segments }) => segments.map(({ id }) => id)));
+const segmentIds = ({ ranges, linked }: Contents): Set<bigint> =>
+  new Set([...ranges.flatMap(({ segments }) => segments), ...linked].map(({ id }) => id));
 
-/** Stores `ranges` as the read set's current snapshot. They were derived from `before`, if any. */
+const NO_RANGE = { from: 0, below: 0 };
+
+/** Stores the read set's current snapshot. Its contents were derived from `before`, if any. */
 export const saveSnapshot = async (
   sql: Sql,
   readSet: string,
   basis: Basis,
-  ranges: readonly StoredRange[],
+  contents: Contents,
   before: DataSnapshot | undefined,
 ): Promise<DataSnapshot> => {
+  const { ranges, linked } = contents;
   const id = await nextSnapshotId(sql);
-  const replaced = before && [...segmentIds(before.ranges).difference(segmentIds(ranges))];
+  const replaced = before && [...segmentIds(before).difference(segmentIds(contents))];
   await endCurrent(sql, readSet, id, replaced && (replaced.length === 0 ? 'false' : `id IN (${replaced.join(', ')})`));
-  const rows = ranges.flatMap(({ from, below, segments }) =>
-    segments.filter(isNew).map((g, place) => {
-      const numbers = [from, below, place, g.bytes, g.rows, g.time].map(BigInt);
-      return [g.id, readSet, id, null, ...numbers, g.removes ?? false, g.key, g.digest ?? null, g.subjects];
-    }),
-  );
-  await sql.append('segments', rows);
+  const rowOf = (g: NewSegment, place: number, { from, below }: typeof NO_RANGE, name: string | null) => {
+    const numbers = [from, below, place, g.bytes, g.rows, g.time].map(BigInt);
+    return [g.id, readSet, id, null, ...numbers, g.removes ?? false, g.key, g.digest ?? null, g.subjects, name];
+  };
+  await sql.append('segments', [
+    ...ranges.flatMap((range) => range.segments.filter(isNew).map((g, place) => rowOf(g, place, range, null))),
+    ...linked.filter(isNew).map((g, place) => rowOf(g, place, NO_RANGE, g.name)),
+  ]);
   const nonce = randomBytes(32).toString('hex');
-  const commitment = snapshotCommitment(nonce, ranges);
+  const commitment = snapshotCommitment(nonce, ranges, linked);
   await sql.append('snapshots', [[id, readSet, nonce, commitment, encodeCanonical(basis)]]);
   const stored = ranges.map((range) => ({ ...range, segments: range.segments.map(withoutSubjects) }));
-  return { id, nonce, commitment, ranges: stored };
+  const files = linked.map((file) => ({ ...withoutSubjects(file), name: file.name, digest: file.digest }));
+  return { id, nonce, commitment, ranges: stored, linked: files };
 };
 const withoutSubjects = (segment: StoredSegment): StoredSegment => {
   if (!isNew(segment)) return segment;

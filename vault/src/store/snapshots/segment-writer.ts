@@ -5,16 +5,18 @@
 import { randomBytes } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { TABLE_COLUMN } from '@scs/protocol/sql';
+import { TABLE_COLUMN, type LinkedFile } from '@scs/protocol/sql';
 import { segmentFormat } from '@scs/proto';
 import { packSubjectIds } from '../../journal/subject-ids.ts';
 import { quoteIdentifier, quoteLiteral, StoreError, type Sql } from '../database/database.ts';
+import { numberedRecords } from '../links/numberings.ts';
+import { writeLinkedFile } from '../links/row-numbers.ts';
 import { lastAccount } from '../subjects/accounts.ts';
 import { held, withMadeUpValuesSql, type HoldClock } from './kept-hold.ts';
 import { padKeptFeatures } from './kept-padding.ts';
 import type { KeptColumn } from './read-set.ts';
 import { sealedPath, sealFile } from './sealed-file.ts';
-import type { NewSegment, StoredRange } from './segment-rows.ts';
+import type { NewSegment, StoredLinkedFile, StoredRange } from './segment-rows.ts';
 
 export interface SnapshotFolders {
   /** A memory-backed folder that briefly holds plaintext. */
@@ -32,7 +34,7 @@ export const RANGE_LIMITS: RangeLimits = { rows: 2_000_000, bytes: 16 * 1024 ** 
 export type Bounds = Pick<StoredRange, 'from' | 'below'>;
 export const withinSql = ({ from, below }: Bounds): string => `subject >= ${from} AND subject < ${below}`;
 /** Builds a query of the rows within the bounds. */
-export type RowSource = (bounds: Bounds) => string;
+type RowSource = (bounds: Bounds) => string;
 
 export interface CutContext {
   /** A reading transaction. */
@@ -50,10 +52,11 @@ export interface CutContext {
   readonly onStep: ((step: string) => void) | undefined;
 }
 
+const SCRATCH_FULL = "the Vault's scratch is too small for a segment; raise spec.resources.scratchMiB";
 /** This ends the reading transaction, so narrower ranges need a new one. */
 export class ScratchFull extends StoreError {
   constructor() {
-    super('StorageFull', "the Vault's scratch is too small for a segment; raise spec.resources.scratchMiB", undefined);
+    super('StorageFull', SCRATCH_FULL, undefined);
   }
 }
 /** Checks whether the file itself did not fit, as opposed to DuckDB's spill files on the volume. */
@@ -93,19 +96,18 @@ const writeHeld = async (context: CutContext, rows: string, path: string, mostBy
   return held(clock, madeUpMs, () => writeParquet(context, rows, path));
 };
 
-/** Returns undefined if the segment would exceed `mostBytes`. */
-export const writeSegment = async (
+type Written = Awaited<ReturnType<typeof writeParquet>>;
+
+const writeSealed = async (
   context: CutContext,
-  rows: string,
+  write: (path: string) => Promise<Written | undefined>,
   mostBytes = Infinity,
-): Promise<NewSegment | undefined> => {
-  const { folders, kept, time } = context;
+) => {
+  const { folders, time } = context;
   const id = BigInt(`0x${randomBytes(7).toString('hex')}`);
   const plain = join(folders.scratch, `${id}.parquet`);
   try {
-    const written = await (kept.length > 0
-      ? writeHeld(context, rows, plain, mostBytes)
-      : writeParquet(context, rows, plain));
+    const written = await write(plain);
     const { size: bytes } = await stat(plain);
     if (!written || bytes > mostBytes) return undefined;
     await context.beforeSealing(id, bytes);
@@ -115,6 +117,30 @@ export const writeSegment = async (
   } finally {
     await rm(plain, { force: true });
   }
+};
+
+/** Returns undefined if the segment would exceed `mostBytes`. */
+export const writeSegment = (
+  context: CutContext,
+  rows: string,
+  mostBytes = Infinity,
+): Promise<NewSegment | undefined> =>
+  writeSealed(
+    context,
+    (path) => (context.kept.length > 0 ? writeHeld(context, rows, path, mostBytes) : writeParquet(context, rows, path)),
+    mostBytes,
+  );
+
+export const sealLinkedFile = async (context: CutContext, file: LinkedFile): Promise<StoredLinkedFile> => {
+  const segment = await writeSealed(context, async (path) => {
+    try {
+      return { rows: await writeLinkedFile(context.sql, file, numberedRecords, path), subjects: new Uint32Array() };
+    } catch (error) {
+      // Narrower ranges would not help, so this is no ScratchFull.
+      throw isFullAt(path, error) ? new StoreError('StorageFull', SCRATCH_FULL, undefined) : error;
+    }
+  });
+  return { ...segment!, name: file.name };
 };
 
 /** Writes a segment of tombstones, which hide all earlier rows of the selected subjects. */
@@ -140,8 +166,13 @@ const countGroups = async (sql: Sql, rows: string): Promise<{ readonly from: num
 };
 
 /** Writes all rows within the bounds, as ranges of about equal size with one segment each. */
-export const writeRanges = async (context: CutContext, source: RowSource, bounds: Bounds): Promise<StoredRange[]> => {
-  const groups = await countGroups(context.sql, source(bounds));
+export const writeRanges = async (
+  context: CutContext,
+  source: RowSource,
+  bounds: Bounds,
+  counted = source(bounds),
+): Promise<StoredRange[]> => {
+  const groups = await countGroups(context.sql, counted);
   const ranges: StoredRange[] = [];
   let left = groups.reduce((sum, { rows }) => sum + rows, 0);
   let mostRows = context.limits.rows;

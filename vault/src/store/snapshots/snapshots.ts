@@ -9,20 +9,12 @@ import { flushFolder } from '../../durable-file.ts';
 import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 import { StoreError, type Database, type Sql } from '../database/database.ts';
 import { Mutex } from '../database/mutex.ts';
-import { journalHead } from '../journaling/table.ts';
-import { recordVersions } from '../records.ts';
 import { SubjectBits } from '../subjects/subject-bits.ts';
 import type { Writer } from '../writer.ts';
-import { addChanges, cutReadSet } from './changes.ts';
 import { isCheapToPurge, isPurgeDue, MAX_SEGMENTS, mergeSegments, mergeStart } from './compaction.ts';
+import { followRecords, versionsIn, type Cut } from './follow.ts';
 import type { HoldClock } from './kept-hold.ts';
-import {
-  columnsOfReadSet,
-  decodeReadSet,
-  domainsOfReadSet,
-  keptColumnsOfReadSet,
-  sourcesOfReadSet,
-} from './read-set.ts';
+import { columnsOfReadSet, decodeReadSet, domainsOfReadSet, keptColumnsOfReadSet, sharedReadSet } from './read-set.ts';
 import { SegmentFiles } from './segment-files.ts';
 import * as rows from './segment-rows.ts';
 import type { Basis, DataSnapshot, StoredRange } from './segment-rows.ts';
@@ -50,6 +42,8 @@ const IDLE_MS = 10 * 60_000;
 const MIN_RANGE_ROWS = 1000;
 const clock: HoldClock = { now: () => performance.now(), sleep: (ms) => sleep(ms) };
 
+const cutOf = ({ snapshot: { ranges, linked }, basis }: CurrentSnapshot): Cut => ({ basis, ranges, linked });
+
 const withSegments = (bits: SubjectBits, segments: readonly { subjects: string; removes?: boolean }[]): SubjectBits => {
   for (const { subjects, removes } of segments) bits[removes ? 'remove' : 'add'](unpackSubjectIds(subjects));
   return bits;
@@ -66,6 +60,7 @@ const subjectsAfter = (before: SubjectSet | undefined, ranges: readonly StoredRa
 export class Snapshots {
   readonly files: SegmentFiles;
   readonly #options: SnapshotsOptions;
+  /** This map and those below are keyed by `sharedReadSet`. */
   readonly #current = new Map<string, CurrentSnapshot>();
   /** One piece of work at a time changes a read set. Only busy read sets are listed. */
   readonly #turns = new Map<string, Mutex>();
@@ -78,10 +73,13 @@ export class Snapshots {
 
   /** Returns the current snapshot if it has the present columns and at least these versions. */
   current(readSet: string, versions: readonly bigint[]): CurrentSnapshot | undefined {
-    const current = this.#current.get(readSet);
+    const shared = sharedReadSet(readSet);
+    const current = this.#current.get(shared);
     if (!current || !this.#hasColumns(readSet, current.basis)) return undefined;
-    this.#askedAt.set(readSet, this.#options.now());
-    return current.basis.versions.every((version, i) => version >= versions[i]!) ? current : undefined;
+    this.#askedAt.set(shared, this.#options.now());
+    const held = versionsIn(readSet, cutOf(current));
+    if (!held?.every((version, i) => version >= versions[i]!)) return undefined;
+    return { ...current, basis: { ...current.basis, versions: held } };
   }
   /** Returns a snapshot without a query, if it is a current one. */
   known(id: bigint): DataSnapshot | undefined {
@@ -90,13 +88,14 @@ export class Snapshots {
 
   /** Makes `current` succeed for these versions, or else for those in the database. */
   update(readSet: string, versions?: readonly bigint[]): Promise<void> {
-    this.#askedAt.set(readSet, this.#options.now());
-    return this.#inTurn(readSet, async () => {
+    const shared = sharedReadSet(readSet);
+    this.#askedAt.set(shared, this.#options.now());
+    return this.#inTurn(shared, async () => {
       if (versions && this.current(readSet, versions)) return;
       await this.#follow(readSet);
       // Tasks merge only if imports outrun the background.
       const crowded = ({ segments }: StoredRange): boolean => segments.length > 4 * MAX_SEGMENTS;
-      for (const { from } of this.#rangesOf(readSet).filter(crowded)) await this.#merge(readSet, from);
+      for (const { from } of this.#rangesOf(shared).filter(crowded)) await this.#merge(shared, from);
     });
   }
 
@@ -163,21 +162,9 @@ export class Snapshots {
     const { columnsOf } = this.#options;
     // The columns come first, because a table gains a column before the catalogue does.
     const columns = columnsOfReadSet(readSet, columnsOf);
-    await this.#change(readSet, async (context, before) => {
-      const versions = await recordVersions(context.sql, sourcesOfReadSet(readSet));
-      // One changed product may concern anybody, so all ranges are then cut again.
-      const ofLinked = (all: readonly bigint[]): string => all.slice(domainsOfReadSet(readSet).length).join();
-      const isUsable =
-        before !== undefined &&
-        before.basis.columns.join() === columns.join() &&
-        ofLinked(before.basis.versions) === ofLinked(versions);
-      if (isUsable && before.basis.versions.join() === versions.join()) return undefined;
-      const basis = { columns, versions, sequence: (await journalHead(context.sql)).sequence };
-      const ranges = isUsable
-        ? await addChanges(context, readSet, before.basis, before.snapshot.ranges)
-        : await cutReadSet(context, readSet, basis);
-      return { basis, ranges };
-    });
+    await this.#change(sharedReadSet(readSet), (context, before) =>
+      followRecords(context, readSet, columns, before && cutOf(before)),
+    );
   }
   /** Merges the range that begins at `from`, if that is due. Returns true after a whole rewrite. */
   async #merge(readSet: string, from: number): Promise<boolean> {
@@ -194,7 +181,7 @@ export class Snapshots {
         if (!before) return undefined;
         const { ranges } = before.snapshot;
         const merged = await mergeSegments(context, range, start);
-        return { basis: before.basis, ranges: ranges.toSpliced(ranges.indexOf(range), 1, ...merged) };
+        return { ...cutOf(before), ranges: ranges.toSpliced(ranges.indexOf(range), 1, ...merged) };
       });
     } catch (error) {
       await this.#drop(await this.files.damagedAmong(range.segments));
@@ -208,10 +195,7 @@ export class Snapshots {
    */
   async #change(
     readSet: string,
-    cut: (
-      context: CutContext,
-      before: CurrentSnapshot | undefined,
-    ) => Promise<{ readonly basis: Basis; readonly ranges: readonly StoredRange[] } | undefined>,
+    cut: (context: CutContext, before: CurrentSnapshot | undefined) => Promise<Cut | undefined>,
     limits = this.#options.limits,
   ): Promise<void> {
     const { database, writer, folders, ensureRoom, now, onStep } = this.#options;
@@ -239,7 +223,7 @@ export class Snapshots {
       await writer.runUnjournaled('segments', async (sql) => {
         // A lost file may have taken `before` away in the meantime.
         if ((await rows.currentBases(sql)).get(readSet)?.id === before?.snapshot.id)
-          snapshot = await rows.saveSnapshot(sql, readSet, changed.basis, changed.ranges, before?.snapshot);
+          snapshot = await rows.saveSnapshot(sql, readSet, changed.basis, changed, before?.snapshot);
         onStep?.('segments:uncommitted');
       });
       if (!snapshot) return void this.#current.delete(readSet);

@@ -30,7 +30,7 @@ export const consentMarkOf = (attempt: Attempt): ConsentMark | undefined => rece
 const blindedFor = (task: string, stored: DataSnapshot): DataSnapshot => {
   if (isWholeFile(stored.ranges)) return stored;
   const nonce = hex(taggedHash('SCS::snapshot-nonce-of-task', fromHex(stored.nonce), utf8(task)));
-  return { ...stored, nonce, commitment: snapshotCommitment(nonce, stored.ranges) };
+  return { ...stored, nonce, commitment: snapshotCommitment(nonce, stored.ranges, stored.linked) };
 };
 
 /** Returns the snapshot with the nonce and commitment under which the attempt's slice sees it. */

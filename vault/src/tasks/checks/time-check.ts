@@ -7,6 +7,7 @@ import { demandedMs } from '@scs/executor/demands';
 import type { Policy } from '@scs/protocol/governance';
 import { planOfVault } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
+import type { LinkedSize } from '@scs/protocol/sql';
 import type { TaskRecord } from '@scs/protocol/task';
 import { withinCpuLimit } from '../cpu-limit.ts';
 import { partOf } from '../duty.ts';
@@ -19,18 +20,19 @@ const COMPILING_MS = 5_000;
 
 const SMALLER_RANGES = "the Vault's operator may lower spec.resources.rangeRecords";
 
-/** `records` are those of one range. */
+/** `records` are those of one range. `linked` is set if the links are row numbers. */
 export const timeProblem = (
   record: TaskRecord,
   { store }: Pick<TaskCheckContext, 'store'>,
   policy: Policy,
   records: number,
+  linked?: ReadonlyMap<string, LinkedSize>,
 ): string | undefined => {
   const plan = planOfVault(record.plan!, store.vault);
   const subjects = Math.min(records, bandSubjects(policy, partOf(record, store.vault)!.sizeBand));
   let ms: unknown;
   try {
-    ms = withinCpuLimit(COMPILING_MS, () => demandedMs(plan, { records, subjects }));
+    ms = withinCpuLimit(COMPILING_MS, () => demandedMs(plan, { records, subjects }, linked));
   } catch (thrown) {
     return `the report can't be compiled (${String(thrown).slice(0, 100)}): split it`;
   }

@@ -3,7 +3,7 @@
  * enclave has the keys, so the caller needs no attestation here.
  */
 import { SEGMENT_TAG_BYTES } from '@scs/protocol/task';
-import type { StoredRange } from '../../store/snapshots/segment-rows.ts';
+import type { Contents, StoredRange, StoredSegment } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { sealedWholeFile } from '../legacy/whole-file.ts';
 import { refusal, type Refusal } from '../refusal.ts';
@@ -18,21 +18,30 @@ export interface SnapshotOfTask {
 export const SNAPSHOT_REPLACED = refusal('SnapshotReplaced', 'the task has no such snapshot; open the slice again');
 
 /** Returns undefined unless the task still has that snapshot. */
-export const rangesOfTask = async (
-  store: VaultStore,
-  { task, snapshot }: SnapshotOfTask,
-): Promise<readonly StoredRange[] | undefined> => {
+const contentsOfTask = async (store: VaultStore, { task, snapshot }: SnapshotOfTask): Promise<Contents | undefined> => {
   const reservation = await store.reservation(task);
   if (!reservation || reservation.ended || reservation.snapshot === 0n) return undefined;
-  const { commitment, ranges } = await store.snapshotOf(reservation);
-  return commitment === snapshot ? ranges : undefined;
+  const stored = await store.snapshotOf(reservation);
+  return stored.commitment === snapshot ? stored : undefined;
 };
+
+export const rangesOfTask = async (
+  store: VaultStore,
+  request: SnapshotOfTask,
+): Promise<readonly StoredRange[] | undefined> => (await contentsOfTask(store, request))?.ranges;
+
+/** Each linked file is read like one more range. */
+const partsOf = ({ ranges, linked }: Contents): (readonly StoredSegment[])[] => [
+  ...ranges.map(({ segments }) => segments),
+  ...linked.map((file) => [file]),
+];
 
 export const readRange = async (
   store: VaultStore,
   request: SnapshotOfTask & { readonly range: number },
 ): Promise<AsyncIterable<Uint8Array> | Refusal> => {
-  const segments = (await rangesOfTask(store, request))?.[request.range]?.segments;
+  const contents = await contentsOfTask(store, request);
+  const segments = contents && partsOf(contents)[request.range];
   if (!segments) return (await sealedWholeFile(store, request)) ?? SNAPSHOT_REPLACED;
   const files = async function* (): AsyncGenerator<Uint8Array, void> {
     for (const segment of segments) yield* sealedBytes(store, segment);

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file scs/v1/enclave.proto.
  */
 export const file_scs_v1_enclave: GenFile = /*@__PURE__*/
-  fileDesc("ChRzY3MvdjEvZW5jbGF2ZS5wcm90bxIGc2NzLnYxIi4KDkdldFdvcmtSZXF1ZXN0EhwKFHJlYWRzX2xhdGVyX3NlZ21lbnRzGAEgASgIIpECCgRXb3JrEgwKBHRhc2sYASABKAkSDAoEcGxhbhgCIAEoDBIQCghzbmFwc2hvdBgDIAEoCRIQCghlbGlnaWJsZRgEIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBSABKAQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVyb3VuZBgHIAEoDRIOCgZtb2R1bGUYCCABKAwSEgoKcGFyYW1ldGVycxgJIAMoERIVCg1iYW5kX3N1YmplY3RzGAogASgNEisKDmxhdGVyX3NlZ21lbnRzGAwgAygLMhMuc2NzLnYxLlNlZ21lbnRGaWxlEhYKDnNoYXJlX3N1YmplY3RzGA0gASgNSgQICxAMSgQIDhAPIiwKC1NlZ21lbnRGaWxlEgwKBHBhdGgYASABKAkSDwoHcmVtb3ZlcxgCIAEoCCJzCg1GaW5pc2hSZXF1ZXN0Eg0KBWNlbGxzGAEgAygJEg8KB3Byb2dyYW0YAiABKAkSEAoIYXVkaWVuY2UYAyABKAwSDQoFcm91bmQYBCABKA0SEAoIZmVhdHVyZXMYBSABKAwSDwoHb3ZlcnJhbhgGIAEoCCI+CgtGaW5pc2hSZXBseRIQCghyZWxlYXNlZBgBIAEoCBIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiOwoLRmFpbFJlcXVlc3QSDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEg0KBXJvdW5kGAMgASgNIiEKEFdpdGhkcmF3blJlcXVlc3QSDQoFcm91bmQYASABKA0iEAoOV2l0aGRyYXduUmVwbHkiJQoUUmVwb3J0T3ZlcnJ1blJlcXVlc3QSDQoFcm91bmQYASABKA0iFAoSUmVwb3J0T3ZlcnJ1blJlcGx5MqwCCgdFbmNsYXZlEi8KB0dldFdvcmsSFi5zY3MudjEuR2V0V29ya1JlcXVlc3QaDC5zY3MudjEuV29yaxI0CgZGaW5pc2gSFS5zY3MudjEuRmluaXNoUmVxdWVzdBoTLnNjcy52MS5GaW5pc2hSZXBseRIwCgRGYWlsEhMuc2NzLnYxLkZhaWxSZXF1ZXN0GhMuc2NzLnYxLkZpbmlzaFJlcGx5Ej0KCVdpdGhkcmF3bhIYLnNjcy52MS5XaXRoZHJhd25SZXF1ZXN0GhYuc2NzLnYxLldpdGhkcmF3blJlcGx5EkkKDVJlcG9ydE92ZXJydW4SHC5zY3MudjEuUmVwb3J0T3ZlcnJ1blJlcXVlc3QaGi5zY3MudjEuUmVwb3J0T3ZlcnJ1blJlcGx5YgZwcm90bzM");
+  fileDesc("ChRzY3MvdjEvZW5jbGF2ZS5wcm90bxIGc2NzLnYxIi4KDkdldFdvcmtSZXF1ZXN0EhwKFHJlYWRzX2xhdGVyX3NlZ21lbnRzGAEgASgIIrUCCgRXb3JrEgwKBHRhc2sYASABKAkSDAoEcGxhbhgCIAEoDBIQCghzbmFwc2hvdBgDIAEoCRIQCghlbGlnaWJsZRgEIAEoCRIaChJtZW1vcnlfbGltaXRfYnl0ZXMYBSABKAQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVyb3VuZBgHIAEoDRIOCgZtb2R1bGUYCCABKAwSEgoKcGFyYW1ldGVycxgJIAMoERIVCg1iYW5kX3N1YmplY3RzGAogASgNEisKDmxhdGVyX3NlZ21lbnRzGAwgAygLMhMuc2NzLnYxLlNlZ21lbnRGaWxlEhYKDnNoYXJlX3N1YmplY3RzGA0gASgNEiIKBmxpbmtlZBgPIAMoCzISLnNjcy52MS5MaW5rZWRGaWxlSgQICxAMSgQIDhAPIigKCkxpbmtlZEZpbGUSDAoEbmFtZRgBIAEoCRIMCgRwYXRoGAIgASgJIiwKC1NlZ21lbnRGaWxlEgwKBHBhdGgYASABKAkSDwoHcmVtb3ZlcxgCIAEoCCJzCg1GaW5pc2hSZXF1ZXN0Eg0KBWNlbGxzGAEgAygJEg8KB3Byb2dyYW0YAiABKAkSEAoIYXVkaWVuY2UYAyABKAwSDQoFcm91bmQYBCABKA0SEAoIZmVhdHVyZXMYBSABKAwSDwoHb3ZlcnJhbhgGIAEoCCI+CgtGaW5pc2hSZXBseRIQCghyZWxlYXNlZBgBIAEoCBIMCgRjb2RlGAIgASgJEg8KB21lc3NhZ2UYAyABKAkiOwoLRmFpbFJlcXVlc3QSDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEg0KBXJvdW5kGAMgASgNIiEKEFdpdGhkcmF3blJlcXVlc3QSDQoFcm91bmQYASABKA0iEAoOV2l0aGRyYXduUmVwbHkiJQoUUmVwb3J0T3ZlcnJ1blJlcXVlc3QSDQoFcm91bmQYASABKA0iFAoSUmVwb3J0T3ZlcnJ1blJlcGx5MqwCCgdFbmNsYXZlEi8KB0dldFdvcmsSFi5zY3MudjEuR2V0V29ya1JlcXVlc3QaDC5zY3MudjEuV29yaxI0CgZGaW5pc2gSFS5zY3MudjEuRmluaXNoUmVxdWVzdBoTLnNjcy52MS5GaW5pc2hSZXBseRIwCgRGYWlsEhMuc2NzLnYxLkZhaWxSZXF1ZXN0GhMuc2NzLnYxLkZpbmlzaFJlcGx5Ej0KCVdpdGhkcmF3bhIYLnNjcy52MS5XaXRoZHJhd25SZXF1ZXN0GhYuc2NzLnYxLldpdGhkcmF3blJlcGx5EkkKDVJlcG9ydE92ZXJydW4SHC5zY3MudjEuUmVwb3J0T3ZlcnJ1blJlcXVlc3QaGi5zY3MudjEuUmVwb3J0T3ZlcnJ1blJlcGx5YgZwcm90bzM");
 
 /**
  * @generated from message scs.v1.GetWorkRequest
@@ -110,6 +110,13 @@ export type Work = Message<"scs.v1.Work"> & {
    * @generated from field: uint32 share_subjects = 13;
    */
   shareSubjects: number;
+
+  /**
+   * The columns of tables without people that the segments' row numbers lead to.
+   *
+   * @generated from field: repeated scs.v1.LinkedFile linked = 15;
+   */
+  linked: LinkedFile[];
 };
 
 /**
@@ -118,6 +125,28 @@ export type Work = Message<"scs.v1.Work"> & {
  */
 export const WorkSchema: GenMessage<Work> = /*@__PURE__*/
   messageDesc(file_scs_v1_enclave, 1);
+
+/**
+ * @generated from message scs.v1.LinkedFile
+ */
+export type LinkedFile = Message<"scs.v1.LinkedFile"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string path = 2;
+   */
+  path: string;
+};
+
+/**
+ * Describes the message scs.v1.LinkedFile.
+ * Use `create(LinkedFileSchema)` to create a new message.
+ */
+export const LinkedFileSchema: GenMessage<LinkedFile> = /*@__PURE__*/
+  messageDesc(file_scs_v1_enclave, 2);
 
 /**
  * `removes`: the file lists subjects whose rows in earlier segments are void.
@@ -141,7 +170,7 @@ export type SegmentFile = Message<"scs.v1.SegmentFile"> & {
  * Use `create(SegmentFileSchema)` to create a new message.
  */
 export const SegmentFileSchema: GenMessage<SegmentFile> = /*@__PURE__*/
-  messageDesc(file_scs_v1_enclave, 2);
+  messageDesc(file_scs_v1_enclave, 3);
 
 /**
  * `program`: hex SHA3-256 of the executor's own program file, for the evidence.
@@ -189,7 +218,7 @@ export type FinishRequest = Message<"scs.v1.FinishRequest"> & {
  * Use `create(FinishRequestSchema)` to create a new message.
  */
 export const FinishRequestSchema: GenMessage<FinishRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_enclave, 3);
+  messageDesc(file_scs_v1_enclave, 4);
 
 /**
  * @generated from message scs.v1.FinishReply
@@ -216,7 +245,7 @@ export type FinishReply = Message<"scs.v1.FinishReply"> & {
  * Use `create(FinishReplySchema)` to create a new message.
  */
 export const FinishReplySchema: GenMessage<FinishReply> = /*@__PURE__*/
-  messageDesc(file_scs_v1_enclave, 4);
+  messageDesc(file_scs_v1_enclave, 5);
 
 /**
  * @generated from message scs.v1.FailRequest
@@ -243,7 +272,7 @@ export type FailRequest = Message<"scs.v1.FailRequest"> & {
  * Use `create(FailRequestSchema)` to create a new message.
  */
 export const FailRequestSchema: GenMessage<FailRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_enclave, 5);
+  messageDesc(file_scs_v1_enclave, 6);
 
 /**
  * @generated from message scs.v1.WithdrawnRequest
@@ -260,7 +289,7 @@ export type WithdrawnRequest = Message<"scs.v1.WithdrawnRequest"> & {
  * Use `create(WithdrawnRequestSchema)` to create a new message.
  */
 export const WithdrawnRequestSchema: GenMessage<WithdrawnRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_enclave, 6);
+  messageDesc(file_scs_v1_enclave, 7);
 
 /**
  * @generated from message scs.v1.WithdrawnReply
@@ -273,7 +302,7 @@ export type WithdrawnReply = Message<"scs.v1.WithdrawnReply"> & {
  * Use `create(WithdrawnReplySchema)` to create a new message.
  */
 export const WithdrawnReplySchema: GenMessage<WithdrawnReply> = /*@__PURE__*/
-  messageDesc(file_scs_v1_enclave, 7);
+  messageDesc(file_scs_v1_enclave, 8);
 
 /**
  * @generated from message scs.v1.ReportOverrunRequest
@@ -290,7 +319,7 @@ export type ReportOverrunRequest = Message<"scs.v1.ReportOverrunRequest"> & {
  * Use `create(ReportOverrunRequestSchema)` to create a new message.
  */
 export const ReportOverrunRequestSchema: GenMessage<ReportOverrunRequest> = /*@__PURE__*/
-  messageDesc(file_scs_v1_enclave, 8);
+  messageDesc(file_scs_v1_enclave, 9);
 
 /**
  * @generated from message scs.v1.ReportOverrunReply
@@ -303,7 +332,7 @@ export type ReportOverrunReply = Message<"scs.v1.ReportOverrunReply"> & {
  * Use `create(ReportOverrunReplySchema)` to create a new message.
  */
 export const ReportOverrunReplySchema: GenMessage<ReportOverrunReply> = /*@__PURE__*/
-  messageDesc(file_scs_v1_enclave, 9);
+  messageDesc(file_scs_v1_enclave, 10);
 
 /**
  * Inside a slice's pod, over a Unix socket on memory-backed scratch: the executor asks its enclave sidecar for work.

@@ -67,6 +67,7 @@ export const OpenSliceRequestSchema: GenMessage<OpenSliceRequest> = /*@__PURE__*
 /**
  * `snapshot` is the commitment. If the task has another snapshot by now, the refusal is SnapshotReplaced.
  * `takes_urls`: the caller would read from the Vault's bucket.
+ * The numbers after the last range name the snapshot's linked files, one each.
  *
  * @generated from message scs.v1.ReadRangeRequest
  */

@@ -1,0 +1,56 @@
+import { afterAll, expect, test } from 'vitest';
+import type { Plan } from '@scs/protocol/plan';
+import type { PlanInputs } from '../execution-context.ts';
+import { jobOf } from '../jobs.ts';
+import { StartedDatabase } from '../locked-database.ts';
+import { prepare } from '../prepare.ts';
+import { beginHold } from '../release-time.ts';
+import { bytesOf, SLICE_MEMORY_BYTES } from '../scan/capacity.ts';
+import { inputPaths } from '../scan/files.ts';
+import { joinedSegment, LINKED_PLANS, numberedRange } from '../testing/linked-range.ts';
+import { temporaryFolder } from '../testing/parquet.ts';
+
+const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: 60_000 };
+/** Some lines have no item, and some have a number outside the table. */
+const RANGE = { records: 8000, items: 3000, item: 'if(i % 11 = 0, NULL, (hash(i) % 3200)::BIGINT - 100)', prefix: 0 };
+
+const folders = new DisposableStack();
+afterAll(() => folders.dispose());
+const aFolder = (): string => folders.use(temporaryFolder()).path;
+const numbered = await numberedRange(aFolder(), RANGE);
+const ofOneItem = await numberedRange(aFolder(), { ...RANGE, item: '1' });
+const joined = { snapshot: await joinedSegment(aFolder(), RANGE), eligible: numbered.eligible };
+const database = folders.use(
+  await (await StartedDatabase.start()).lock([numbered, ofOneItem, joined].flatMap(inputPaths), LIMITS),
+);
+
+const ran = async (plan: Plan, files: PlanInputs, memoryBytes = SLICE_MEMORY_BYTES) => {
+  const prepared = await prepare({ ...LIMITS, memoryBytes, database, plan: { ...plan, recordCap: 5 }, files }, jobOf);
+  if (!prepared.ok) throw new Error(prepared.fault.code);
+  using ready = prepared.value;
+  using hold = await beginHold(ready, { now: () => 0, slowness: () => Promise.resolve(1) });
+  const outcome = await ready.finish();
+  const { capacity, job, run } = ready;
+  const bytes = bytesOf(job.program, { ...capacity, isStreamed: true });
+  return { outcome, work: { ms: hold.end(), steps: run.batch.steps, bytes, room: capacity.records } };
+};
+
+test.each(Object.entries(LINKED_PLANS))(
+  'B4: %s has the sums of a join, and one cost for any links',
+  async (_, plan) => {
+    const { outcome, work } = await ran(plan, numbered);
+    expect(outcome).toEqual((await ran(plan, joined)).outcome);
+
+    const inBatches = await ran(plan, numbered, work.bytes / 2);
+    expect(inBatches.work.room).toBeLessThan(RANGE.records / 1.5);
+    expect(inBatches.outcome).toEqual(outcome);
+
+    const other = await ran(plan, ofOneItem);
+    expect(other.outcome).not.toEqual(outcome);
+    expect(other.work).toEqual(work);
+  },
+);
+
+test('a missing file is found before any record is read', async () => {
+  await expect(ran(LINKED_PLANS['a number'], { ...numbered, linked: [] })).rejects.toThrow('ColumnMissing');
+});

@@ -1,0 +1,106 @@
+/** Questions along links, beside release 6, which joined the linked columns into each snapshot. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempDisposableSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DuckDBInstance } from '@duckdb/node-api';
+import { digits, mebibytes, seconds } from '../figures.ts';
+import { ROOT } from '../page.ts';
+import type { BenchReport } from '../report.ts';
+import { generate, progress, rowsOf } from '../sql/tpch.ts';
+import { hostileLinks } from './hostile.ts';
+import type { LinkFigures, Times } from './measure.ts';
+
+const RELEASE_6 = '60317ccb';
+const MEASURE = 'test/bench/links/measure.ts';
+
+const COLUMNS = {
+  customer: 'c_custkey, c_mktsegment',
+  orders: 'o_orderkey, o_custkey, o_orderdate',
+  lineitem: 'l_orderkey, l_linenumber, l_partkey, l_suppkey, l_quantity, l_extendedprice, l_discount',
+  part: 'p_partkey, p_name',
+  partsupp: 'ps_partkey, ps_suppkey, ps_supplycost',
+  supplier: 's_suppkey, s_nationkey, s_acctbal',
+  nation: 'n_nationkey, n_name',
+};
+/** It gains least: it reads one number of a small table, and waits for two unused links. */
+const ONE_LINK = 'SELECT count(*) FROM lineitem JOIN supplier ON s_suppkey = l_suppkey WHERE s_acctbal > 0';
+const NAMES = ['Q9', 'one link'];
+
+const FIGURES: readonly (readonly [string, (times: Times) => number])[] = [
+  ['a trial, after loading', ({ trial }) => trial],
+  ["the slices' work", ({ executor }) => executor],
+  ['the wait, with padding', ({ padding }) => padding],
+  ['the first wait', ({ padding, first }) => padding + first],
+  ['the wait after an import', ({ padding, afterImport }) => padding + afterImport],
+  ['the wait after an erasure', ({ padding, afterErasure }) => padding + afterErasure],
+  ['the first snapshot alone', ({ first }) => first],
+  ['the snapshot after an import', ({ afterImport }) => afterImport],
+  ['the snapshot after an erasure', ({ afterErasure }) => afterErasure],
+];
+
+/** The release runs on today's packages, so that only the project's own code differs. */
+const checkOut = (folder: string): string => {
+  const modules = join(folder, 'node_modules');
+  mkdirSync(modules, { recursive: true });
+  execFileSync('git', ['-C', ROOT, 'archive', '-o', `${folder}.tar`, RELEASE_6]);
+  execFileSync('tar', ['-xf', `${folder}.tar`, '-C', folder]);
+  for (const name of readdirSync(join(ROOT, 'node_modules'))) {
+    const source = join(ROOT, 'node_modules', name);
+    if (name === '@scs') cpSync(source, join(modules, name), { recursive: true, verbatimSymlinks: true });
+    else symlinkSync(source, join(modules, name));
+  }
+  cpSync(join(ROOT, MEASURE), join(folder, MEASURE));
+  return folder;
+};
+
+export const writeFiles = async (scale: number, folder: string): Promise<void> => {
+  using stack = new DisposableStack();
+  const instance = stack.adopt(await DuckDBInstance.create(), (open) => open.closeSync());
+  const duckdb = stack.adopt(await instance.connect(), (open) => open.closeSync());
+  await generate(duckdb, scale, [join(folder, 'north')], COLUMNS);
+  await duckdb.run(
+    `COPY (SELECT * REPLACE (l_linenumber + 1 AS l_linenumber) FROM '${folder}/north/lineitem.csv' WHERE hash(l_orderkey) % 25 = 0
+       QUALIFY l_linenumber = max(l_linenumber) OVER (PARTITION BY l_orderkey) AND l_linenumber < 7) TO '${folder}/later.csv'`,
+  );
+  const [[q9, erased] = []] = await rowsOf(
+    duckdb,
+    `SELECT query, (SELECT min(o_custkey) FROM '${folder}/north/orders.csv') FROM tpch_queries() WHERE query_nr = 9`,
+  );
+  writeFileSync(join(folder, 'questions.json'), JSON.stringify({ texts: [q9, ONE_LINK], erased }));
+};
+
+const measured = (root: string, folder: string): LinkFigures =>
+  JSON.parse(execFileSync(process.execPath, [MEASURE, folder], { cwd: root, encoding: 'utf8' }));
+
+export const links = async (scale: number): Promise<BenchReport> => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
+  progress(`Generating TPC-H at scale ${scale}`);
+  await writeFiles(scale, folder.path);
+  progress('Measuring this release');
+  const now = measured(ROOT, folder.path);
+  progress('Measuring release 6');
+  const before = measured(checkOut(join(folder.path, 'release')), folder.path);
+  const rows = NAMES.flatMap((name, i) =>
+    FIGURES.map(([figure, of]) => {
+      const own = of(now.questions[i]!);
+      const released = of(before.questions[i]!);
+      return [`${name}: ${figure}`, seconds(released), seconds(own), digits(own / released, 2)];
+    }),
+  );
+  rows.push([
+    "the Vault's volume",
+    mebibytes(before.volume),
+    mebibytes(now.volume),
+    digits(now.volume / before.volume, 2),
+  ]);
+  progress('Running the slowest linked tables');
+  return {
+    name: 'links',
+    work: [
+      `A third of the customers of TPC-H at scale ${scale}, in one Vault, with the columns that the two questions need. Each figure covers all Tasks of a question, and is one run.`,
+      "A wait is the timing padding on the reference machine, and the time to update the snapshot. The masters' steps are left out. All other times are CPU times. The import adds about 1 % of lines. In the trial, the second question finds its table sorted by the first.",
+    ],
+    tables: [{ head: ['figure', 'release 6', 'now', 'ratio'], rows }, await hostileLinks(Math.min(scale, 1))],
+  };
+};

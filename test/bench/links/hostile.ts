@@ -1,0 +1,48 @@
+/** The work for the slowest linked tables, over its padding. */
+import type { Plan } from '@scs/protocol/plan';
+import { jobOf } from '@scs/executor/internal/jobs.ts';
+import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
+import { prepare } from '@scs/executor/internal/prepare.ts';
+import { beginHold } from '@scs/executor/internal/release-time.ts';
+import type { PlanInputs } from '@scs/executor/internal/run-plan.ts';
+import { SLICE_MEMORY_BYTES } from '@scs/executor/internal/scan/capacity.ts';
+import { inputPaths } from '@scs/executor/internal/scan/files.ts';
+import { LINKED_PLANS, numberedRange } from '@scs/executor/testing/linked-range.ts';
+import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
+import { digits } from '../figures.ts';
+import type { BenchTable } from '../report.ts';
+
+const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: Infinity };
+/** Each table is about as large as a Vault sends, and lines link to its rows at random. */
+const RANGES = {
+  'most rows': { records: 2 ** 20, items: 2 ** 20 - 1, prefix: 7 },
+  'longest texts': { records: 2 ** 18, items: 2 ** 17 - 1, prefix: 108 },
+  'few records': { records: 2 ** 13, items: 2 ** 20 - 1, prefix: 7 },
+};
+
+const shareOfPadding = async (plan: Plan, files: PlanInputs): Promise<number> => {
+  using database = await (await StartedDatabase.start()).lock(inputPaths(files), LIMITS);
+  const prepared = await prepare({ ...LIMITS, database, plan, files }, jobOf);
+  if (!prepared.ok) throw new Error(prepared.fault.message);
+  using ready = prepared.value;
+  using hold = await beginHold(ready, { now: () => 0, slowness: () => Promise.resolve(1) });
+  const before = process.cpuUsage();
+  await ready.finish();
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1000 / hold.publicMs;
+};
+
+/** `scale` is at most 1. */
+export const hostileLinks = async (scale: number): Promise<BenchTable> => {
+  const rows = [];
+  for (const [name, { prefix, ...full }] of Object.entries(RANGES)) {
+    using folder = temporaryFolder();
+    const items = Math.ceil(scale * full.items);
+    const records = Math.ceil(scale * full.records);
+    const files = await numberedRange(folder.path, { records, items, prefix, item: `1 + i * 648391 % ${items}` });
+    const shares = [];
+    for (const plan of Object.values(LINKED_PLANS)) shares.push(await shareOfPadding(plan, files));
+    rows.push([name, ...shares.map((share) => digits(share, 2))]);
+  }
+  return { head: ['CPU time over padding', ...Object.keys(LINKED_PLANS)], rows };
+};

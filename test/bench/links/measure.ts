@@ -1,0 +1,184 @@
+/**
+ * Asks questions along links, of a trial and of a Vault's store. `node measure.ts <folder>` prints
+ * JSON. A copy of this file runs in release 6, so it imports only what that release has.
+ */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { storedTables } from '@scs/protocol/catalogue';
+import type { Plan } from '@scs/protocol/plan';
+import { subjectsParquet } from '@scs/proto';
+import { loadPostgres } from '@scs/client/postgres';
+import { ask } from '@scs/client/sql';
+import { addNumbers } from '@scs/enclave-sidecar';
+import type { Timer } from '@scs/executor/internal/locked-database.ts';
+import { runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
+import { SLICE_MEMORY_BYTES } from '@scs/executor/internal/scan/capacity.ts';
+import { fileRecords, LocalGroup, productionPolicy, Trial, type TrialRecords } from '@scs/trial';
+import { importRecords } from '@scs/vault/internal/import/import.ts';
+import { encodeReadSet } from '@scs/vault/internal/store/snapshots/read-set.ts';
+import type { StoredSegment } from '@scs/vault/internal/store/snapshots/segment-rows.ts';
+import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
+import { openStore } from '@scs/vault/testing/a-store.ts';
+import { plainSegment } from '@scs/vault/testing/store-contents.ts';
+import { bytesBelow } from '../living/shop.ts';
+
+/** All are milliseconds. Those of the padding are the reference machine's, the others CPU time. */
+export type Times = Record<'trial' | 'padding' | 'executor' | 'first' | 'afterImport' | 'afterErasure', number>;
+export interface LinkFigures {
+  readonly questions: readonly Times[];
+  readonly volume: number;
+}
+
+const folder = process.argv[2]!;
+const hasRowNumbers = existsSync(join(import.meta.dirname, '../../../vault/src/tasks/link-form.ts'));
+const linkForm = hasRowNumbers ? await import('@scs/vault/internal/tasks/link-form.ts') : undefined;
+const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: 3_600_000 };
+/** DuckDB's part of a Vault's default memory. */
+const VAULT_MEMORY_BYTES = 1024 ** 3;
+
+const cpuMs = async (work: () => Promise<unknown>): Promise<number> => {
+  const before = process.cpuUsage();
+  await work();
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1000;
+};
+
+/** The exact numbers of each Task of a question. */
+type Tasks = Map<Plan, readonly bigint[]>;
+
+const askTrial = async (records: TrialRecords, text: string, tasks: Tasks): Promise<void> => {
+  const { obstacle, preparation } = await new Trial(records).quote({ text, name: 'query' });
+  if (obstacle) throw obstacle;
+  await records.withSnapshots(preparation.report, async (snapshots) => {
+    const vaults = records.vaults().map(({ vault, tables: [domain = '', ...tables] }) => {
+      const snapshot = snapshots.get(vault)!;
+      const run = async (plan: Plan) => {
+        const outcome = await snapshot.run(plan);
+        if (outcome.ok) tasks.set(plan, outcome.value.cells);
+        return outcome;
+      };
+      return { vault, domain, tables, snapshot: { ...snapshot, run } };
+    });
+    const group = new LocalGroup({ catalogue: records.catalogue, policy: productionPolicy(), vaults });
+    await ask(preparation, group.runner({ seed: text }), await loadPostgres());
+  });
+};
+
+const bring = async (store: VaultStore, table: string, file: string): Promise<void> => {
+  const path = join(store.folders.incoming, 'rows.csv');
+  await copyFile(file, path);
+  await importRecords(store, table, { path, format: 'csv' }, () => undefined);
+};
+
+let reservations = 0;
+const reserve = async (store: VaultStore, plan: Plan) => {
+  const task = `task-${++reservations}`;
+  const domain = encodeReadSet(plan, [], (await linkForm?.numberedLinks(store, plan))?.steps);
+  const outcome = await store.reserve({
+    task,
+    nonce: task,
+    submitter: 'x',
+    domain,
+    usage: plan.usage,
+    ask: 1n,
+    limit: 1000n,
+  });
+  assert.ok(outcome.ok);
+  return outcome.reservation;
+};
+
+const reserveAll = async (store: VaultStore, tasks: Tasks): Promise<void> => {
+  for (const plan of tasks.keys()) await reserve(store, plan);
+};
+
+/** Yields what a sidecar gives its executor for each range, if everybody consents. */
+const rangeInputs = async function* (store: VaultStore, plan: Plan, people: number): AsyncGenerator<PlanInputs> {
+  const snapshot = await store.snapshotOf(await reserve(store, plan));
+  const opened = async <Of extends StoredSegment>(segment: Of) => {
+    const path = join(store.folders.scratch, `opened-${segment.id}.parquet`);
+    await writeFile(path, await plainSegment(store, segment));
+    return { ...segment, path };
+  };
+  const linked = hasRowNumbers ? await Promise.all(snapshot.linked.map(opened)) : [];
+  const eligible = join(store.folders.scratch, 'eligible.parquet');
+  const everybody = Uint32Array.from({ length: people }, (_, i) => i + 1);
+  for (const { from, below, segments } of snapshot.ranges) {
+    const [first, ...laterSegments] = await Promise.all(segments.map(opened));
+    writeFileSync(eligible, subjectsParquet(everybody.filter((id) => id >= from && id < below)));
+    yield { snapshot: first!.path, laterSegments, linked, eligible };
+  }
+};
+
+/** The clock stands still, so the executor asks to wait for all of its padding. */
+const runSlices = async (store: VaultStore, tasks: Tasks, people: number) => {
+  const times = { padding: 0, executor: 0 };
+  const machine = { now: () => 0, slowness: () => Promise.resolve(1) };
+  const timer: Timer = (ms, fire) => {
+    if (ms < LIMITS.timeoutMs) {
+      times.padding += ms;
+      fire();
+    }
+    return () => undefined;
+  };
+  for (const [plan, expected] of tasks) {
+    const sums: (readonly bigint[])[] = [];
+    for await (const inputs of rangeInputs(store, plan, people))
+      times.executor += await cpuMs(async () => {
+        const outcome = await runPlan(plan, inputs, LIMITS, timer, undefined, { machine });
+        if (!outcome.ok) throw new Error(outcome.fault.message);
+        sums.push(outcome.value.cells);
+      });
+    assert.deepEqual(addNumbers(sums), expected, "the Vault's sums differ from the trial's");
+  }
+  return times;
+};
+
+const measure = async (): Promise<LinkFigures> => {
+  const { texts, erased }: { texts: string[]; erased: string } = JSON.parse(
+    readFileSync(join(folder, 'questions.json'), 'utf8'),
+  );
+  await using stack = new AsyncDisposableStack();
+  const records = stack.use(await fileRecords({ data: [join(folder, 'north')], subject: 'customer.c_custkey' }));
+  (await loadPostgres()).query('SELECT 1');
+  const asked: { tasks: Tasks; trial: number }[] = [];
+  for (const text of texts) {
+    const tasks: Tasks = new Map();
+    asked.push({ tasks, trial: await cpuMs(() => askTrial(records, text, tasks)) });
+  }
+
+  const { catalogue, files } = records;
+  const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'scs-bench-')));
+  const domains = files.map(({ table }) => table);
+  const disclosed = storedTables(catalogue).flatMap(({ name, withoutPeople }) => (withoutPeople ? name : []));
+  const store = await openStore(path, { catalogue, domains, disclosed, memoryLimitBytes: VAULT_MEMORY_BYTES });
+  stack.defer(() => store.close());
+  for (const file of files) await bring(store, file.table, file.path);
+  await store.compact();
+  const snapshotTimes = async (): Promise<number[]> => {
+    const times = [];
+    for (const { tasks } of asked) times.push(await cpuMs(() => reserveAll(store, tasks)));
+    return times;
+  };
+  const first = await snapshotTimes();
+  const volume = await bytesBelow(join(path, 'data'));
+  const slices: Pick<Times, 'padding' | 'executor'>[] = [];
+  for (const { tasks } of asked) slices.push(await runSlices(store, tasks, records.vaults()[0]!.people));
+  await bring(store, 'lineitem', join(folder, 'later.csv'));
+  const afterImport = await snapshotTimes();
+  await store.erase(erased);
+  const afterErasure = await snapshotTimes();
+  const questions = asked.map(({ trial }, i) => ({
+    trial,
+    ...slices[i]!,
+    first: first[i]!,
+    afterImport: afterImport[i]!,
+    afterErasure: afterErasure[i]!,
+  }));
+  return { questions, volume };
+};
+
+console.log(JSON.stringify(await measure()));
+process.exit();

@@ -1,0 +1,57 @@
+/** Resolves links into row numbers, for a Vault and for a trial. */
+import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
+import { ROW_FIELD, rowField, type LinkedFile, type LinkStep } from '@scs/protocol/sql';
+import { segmentFormat } from '@scs/proto';
+import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
+import { withLinkedSql } from './link-sql.ts';
+
+export const ROW = quoteIdentifier(ROW_FIELD);
+
+/** Returns a subquery of a table without people. Its column `ROW` has different numbers above 0. */
+export type NumberedRows = (table: string) => string;
+
+/** The order depends on the steps alone. */
+export const distinctSteps = (steps: readonly LinkStep[]): LinkStep[] =>
+  [...new Map(steps.map((step) => [rowField(step), step]))]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, step]) => step);
+
+/** The links from a table to tables without people, as far as `fieldsOf` has both their ends. */
+export const declaredSteps = (
+  catalogue: Catalogue,
+  home: string,
+  fieldsOf: (table: string) => readonly string[],
+): LinkStep[] => {
+  const tables = new Map(storedTables(catalogue).map((table) => [table.name, table]));
+  const has = (table: string, fields: readonly string[]): boolean =>
+    fields.every((field) => fieldsOf(table).includes(field));
+  return (tables.get(home)?.links ?? [])
+    .filter(({ table, fields, key }) => tables.get(table)?.withoutPeople && has(home, fields) && has(table, key))
+    .map(({ table, fields, key }) => ({ table, fields: [...fields], key: [...key] }));
+};
+
+/** Adds the `rowField` of each step to the rows. It is NULL where the link finds no row. */
+export const withRowNumbersSql = (rows: string, steps: readonly LinkStep[], numbered: NumberedRows): string =>
+  withLinkedSql(
+    rows,
+    steps.map((step) => ({ steps: [step], field: ROW_FIELD })),
+    numbered,
+  );
+
+/**
+ * Returns the number of rows. The file has no dictionary, so its uncompressed size bounds the bytes
+ * that a slice must decode (B4).
+ */
+export const writeLinkedFile = async (
+  sql: Sql,
+  { table, field, step }: LinkedFile,
+  numbered: NumberedRows,
+  path: string,
+): Promise<number> => {
+  const rows = withRowNumbersSql(numbered(table), step ? [step] : [], numbered);
+  const written = await sql.bigint(
+    `COPY (SELECT 0::BIGINT AS ${ROW}, NULL AS value UNION ALL SELECT ${ROW}, ${quoteIdentifier(field)} FROM (${rows}))
+       TO ${quoteLiteral(path)} (${segmentFormat()}, DICTIONARY_SIZE_LIMIT 0)`,
+  );
+  return Number(written);
+};

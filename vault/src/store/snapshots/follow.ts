@@ -1,0 +1,84 @@
+/** Decides how much of a snapshot is still valid, and writes the rest (rule A2). */
+import { linkedFiles, rowField, type LinkStep } from '@scs/protocol/sql';
+import { journalHead } from '../journaling/table.ts';
+import { numberingsOf } from '../links/numberings.ts';
+import { distinctSteps } from '../links/row-numbers.ts';
+import { allRecordVersions } from '../records.ts';
+import { addChanges, cutReadSet } from './changes.ts';
+import { domainsOfReadSet, numberedPaths, sharedReadSet, sourcesOfReadSet, stepsOfReadSet } from './read-set.ts';
+import type { Basis, Contents, Numbering, StoredLinkedFile } from './segment-rows.ts';
+import { sealLinkedFile, type CutContext } from './segment-writer.ts';
+
+export interface Cut extends Contents {
+  readonly basis: Basis;
+}
+
+const numberingOf = ({ numberings }: Basis, step: LinkStep): Numbering | undefined =>
+  numberings?.find((one) => rowField(one.step) === rowField(step));
+
+const missingFiles = (readSet: string, present: readonly StoredLinkedFile[] = []) =>
+  linkedFiles(numberedPaths(readSet)).filter(({ name }) => !present.some((file) => file.name === name));
+
+/** The version of each of `sourcesOfReadSet` in a cut, or undefined if that lacks a linked file. */
+export const versionsIn = (readSet: string, { basis, linked }: Cut): readonly bigint[] | undefined => {
+  if (missingFiles(readSet, linked).length > 0) return undefined;
+  return sourcesOfReadSet(readSet).map(
+    (table, i) => basis.versions[i] ?? basis.numberings!.find(({ step }) => step.table === table)!.version,
+  );
+};
+
+/** One changed product may concern anybody, so no range can be kept then. */
+const keepsRanges = (readSet: string, before: Basis, now: Basis): boolean => {
+  const ofJoinedIn = ({ versions }: Basis): string => versions.slice(domainsOfReadSet(readSet).length).join();
+  return (
+    before.columns.join() === now.columns.join() &&
+    ofJoinedIn(before) === ofJoinedIn(now) &&
+    stepsOfReadSet(readSet).every((step) => numberingOf(before, step)?.checksum === numberingOf(now, step)?.checksum)
+  );
+};
+
+const keepsLinkedFiles = ({ numberings = [] }: Basis, now: Basis): boolean =>
+  numberings.every(({ step, version, checksum }) => {
+    const present = numberingOf(now, step);
+    return present?.version === version && present.checksum === checksum;
+  });
+
+/** Returns a cut that serves the read set, or undefined if `before` does. */
+export const followRecords = async (
+  context: CutContext,
+  readSet: string,
+  columns: readonly string[],
+  before: Cut | undefined,
+): Promise<Cut | undefined> => {
+  const { sql } = context;
+  const shared = sharedReadSet(readSet);
+  const known = await allRecordVersions(sql);
+  const versionOf = (table: string): bigint => known.get(table) ?? 0n;
+  const versions = sourcesOfReadSet(shared).map(versionOf);
+  const noted = before?.basis.numberings ?? [];
+  const isCurrent =
+    before?.basis.columns.join() === columns.join() &&
+    before.basis.versions.join() === versions.join() &&
+    noted.every(({ step, version }) => version === versionOf(step.table));
+  if (isCurrent && missingFiles(readSet, before.linked).length === 0) return undefined;
+
+  const steps = distinctSteps([
+    ...stepsOfReadSet(readSet),
+    ...numberedPaths(readSet).flatMap((path) => path.steps),
+    ...noted.map(({ step }) => step),
+  ]);
+  const { sequence } = await journalHead(sql);
+  const basis = {
+    columns,
+    versions,
+    sequence,
+    ...(steps.length > 0 && { numberings: await numberingsOf(sql, steps) }),
+  };
+  const ranges =
+    before && keepsRanges(shared, before.basis, basis)
+      ? await addChanges(context, shared, before.basis, before.ranges)
+      : await cutReadSet(context, shared, basis);
+  const linked = before && keepsLinkedFiles(before.basis, basis) ? [...before.linked] : [];
+  for (const file of missingFiles(readSet, linked)) linked.push(await sealLinkedFile(context, file));
+  return { basis, ranges, linked };
+};

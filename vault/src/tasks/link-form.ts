@@ -1,0 +1,83 @@
+/**
+ * Chooses how a task's linked columns reach its slice: by row numbers, or joined into the segments.
+ * Both give the same sums. The choice follows from the plan and from disclosed tables alone (B4).
+ */
+import { versionHas } from '@scs/protocol/core';
+import { linkedSources, sourcesRead, tablesRead, type Plan } from '@scs/protocol/plan';
+import { linkedFiles, type LinkedFile, type LinkedSize, type LinkStep } from '@scs/protocol/sql';
+import type { TaskRecord } from '@scs/protocol/task';
+import { quoteIdentifier, type Sql } from '../store/database/database.ts';
+import { recordsTable } from '../store/database/schema.ts';
+import { numberedRecords } from '../store/links/numberings.ts';
+import { declaredSteps, distinctSteps, ROW } from '../store/links/row-numbers.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { certifiedVersions } from './certified.ts';
+import type { ReleaseContext } from './release.ts';
+
+/** A slice keeps the files in scratch, and reads them for each range and after each revocation. */
+const LIMITS: LinkedSize = { rows: 2 ** 20, bytes: 64 * 1024 ** 2 };
+/** A row's number, and a value or its length. */
+const ROW_BYTES = 10;
+
+export interface NumberedLinks {
+  /** All links that the segments resolve, so that other plans can share them. */
+  readonly steps: readonly LinkStep[];
+  /** The expected size of each of the plan's files, by its name. */
+  readonly sizes: ReadonlyMap<string, LinkedSize>;
+}
+
+const lastRow = async (sql: Sql, table: string): Promise<number> =>
+  Number(await sql.bigint(`SELECT coalesce(max(${ROW}), 0) FROM ${numberedRecords(table)}`));
+
+const textBytes = async (sql: Sql, store: VaultStore, { table, field }: LinkedFile): Promise<number> => {
+  if (!store.columnsOf(table).some(({ name, type }) => name === field && type === 'string')) return 0;
+  const bytes = `coalesce(sum(strlen(${quoteIdentifier(field)})), 0)::BIGINT`;
+  return Number(await sql.bigint(`SELECT ${bytes} FROM ${recordsTable(table)}`));
+};
+
+/** Returns undefined if the columns must be joined in. */
+export const numberedLinks = async (
+  store: VaultStore,
+  plan: Pick<Plan, 'domain' | 'sql'>,
+  limits = LIMITS,
+): Promise<NumberedLinks | undefined> => {
+  const paths = linkedSources(plan);
+  // The padding follows the number of hashed values, which would be that of the rows in use.
+  const isHashed = sourcesRead(plan).some(({ linked, derivation }) => linked && derivation.kind === 'hash');
+  if (paths.length === 0 || isHashed) return undefined;
+  const declared = tablesRead(plan)
+    .flatMap((home) => declaredSteps(store.catalogue, home, (table) => store.columnsOf(table).map(({ name }) => name)))
+    .filter(({ table }) => store.disclosed.includes(table));
+  const needed = paths.flatMap(({ steps }) => steps);
+
+  return store.database.read(async (sql) => {
+    const rows = new Map<string, number>();
+    for (const table of new Set([...needed, ...declared].map((step) => step.table)))
+      rows.set(table, await lastRow(sql, table));
+    const isSmall = ({ table }: LinkStep): boolean => rows.get(table)! <= limits.rows;
+    if (!needed.every(isSmall)) return undefined;
+
+    const sizes = new Map<string, LinkedSize>();
+    for (const file of linkedFiles(paths)) {
+      const count = rows.get(file.table)! + 1;
+      sizes.set(file.name, { rows: count, bytes: ROW_BYTES * count + (await textBytes(sql, store, file)) });
+    }
+    if (sizes.values().reduce((sum, { bytes }) => sum + bytes, 0) > limits.bytes) return undefined;
+    return { steps: distinctSteps([...paths.map(({ steps }) => steps[0]!), ...declared.filter(isSmall)]), sizes };
+  });
+};
+
+/**
+ * A slice of release 6 reads no row numbers. It runs under an earlier protocol version, and for a
+ * task that began under an earlier policy. Throws MastersUnavailable.
+ */
+export const linkFormOf = async (
+  { policyVersion }: Pick<TaskRecord, 'policyVersion'>,
+  plan: Pick<Plan, 'domain' | 'sql'>,
+  { store, masters }: Pick<ReleaseContext, 'store' | 'masters'>,
+): Promise<NumberedLinks | undefined> => {
+  if (linkedSources(plan).length === 0) return undefined;
+  const inForce = await certifiedVersions(masters);
+  const isRead = inForce?.policyVersion === policyVersion && versionHas(inForce.protocolVersion, 'numberedLinks');
+  return isRead ? numberedLinks(store, plan) : undefined;
+};
