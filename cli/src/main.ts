@@ -9,7 +9,7 @@ import { run } from './shell/run.ts';
 import { terminalLines } from './shell/terminal.ts';
 
 // V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets back.
-if (['sql', 'try', 'console', 'rpc'].includes(process.argv[2] ?? '')) {
+if (['sql', 'try', 'fit', 'study', 'console', 'rpc'].includes(process.argv[2] ?? '')) {
   // Node's own modules come compiled, but V8 rejects that code once a flag has changed.
   for (const name of ['assert', 'child_process', 'crypto', 'fs/promises', 'http2', 'https', 'stream/web'])
     process.getBuiltinModule(name);

@@ -39,6 +39,7 @@ import {
   waitForResult,
   type Connection,
 } from './sql/asking/cluster-runner.ts';
+import { withAbsentSites } from './sql/asking/absent-sites.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
 import { domainObject } from './sql/asking/quote-context.ts';
 import { quoteOf, type Quote } from './sql/asking/quote.ts';
@@ -210,7 +211,8 @@ export class Session {
       ...termsOf(options, submitter, report),
       affiliation: affiliationInGenesis(rules.genesis, submitter),
     };
-    const offered = await reportQuoteContext(report, rules.policy, terms, kube);
+    const reached = await reportQuoteContext(report, rules.policy, terms, kube);
+    const offered = await withAbsentSites(reached, report.tables, rules.catalogue, kube);
     const quoteContext = await withOwnRules(offered, report, { kube, keys, now: settings.now() });
     const created: TaskRequest[] = [];
     const onCreate = (request: TaskRequest) => created.push(request);

@@ -10,6 +10,7 @@ import { DuckDBInstance } from '@duckdb/node-api';
 import { segmentFormat } from '@scs/proto';
 import { reportOf, type Plan } from '@scs/protocol/plan';
 import { isJoin, TABLE_COLUMN, type ResolvedSql } from '@scs/protocol/sql';
+import { KeptRows } from './compute/kept-rows.ts';
 import type { PlanResult } from './execution-context.ts';
 import { done, failed, type ExecutorOutcome } from './fault.ts';
 import { reportJob, type ReportResult } from './jobs.ts';
@@ -58,6 +59,7 @@ export class LocalSnapshot implements Disposable {
   readonly input: Input;
   readonly #closing: DisposableStack;
   readonly #sums = new Map<string, number[][]>();
+  readonly #rows = new KeptRows();
   #last: Promise<unknown> = Promise.resolve();
 
   private constructor(database: LockedDatabase, input: Input, closing: DisposableStack) {
@@ -98,6 +100,8 @@ export class LocalSnapshot implements Disposable {
    */
   run(plan: Plan, parameters: readonly number[] = []): Promise<ExecutorOutcome<PlanResult>> {
     return this.#inTurn(plan, async (given) => {
+      const round = await this.#rows.round(given, parameters);
+      if (round) return round;
       const sql = reportOf(plan);
       if (!sql || isJoin(sql)) return evaluate({ ...given, files: { ...given.files, parameters } });
       const report = await this.#report(given, sql);

@@ -22,7 +22,7 @@ export const readFault = (thrown: unknown): ExecutorOutcome<never> =>
     : failed('SnapshotUnreadable', 'The snapshot or the list of eligible subjects is not a readable Parquet file.');
 
 /** Trials and tests report the people whose vectors fail, so that no bug hides as bias. */
-const failuresFault = (failures: readonly string[]): ExecutorOutcome<never> | undefined => {
+export const failuresFault = (failures: readonly string[]): ExecutorOutcome<never> | undefined => {
   if (failures.length === 0) return undefined;
   return failed(
     'ExecutorFaulty',

@@ -132,6 +132,7 @@ export {
   currenciesNote,
   deletionNote,
   filteredNote,
+  matchRateText,
   secondRowMessage,
   sharedKeyMessage,
   type CellNote,

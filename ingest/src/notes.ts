@@ -30,6 +30,8 @@ export const currenciesNote = (column: string, how: 'signs' | 'names'): string =
 /** It continues the sentence "column x ...". */
 export const deletionNote = (column: string): string =>
   `seems to mark deleted rows, which count like all others; name it in mapping.deleted, or leave them out by the mapping where: ${toYamlFlow([{ column, is: ['', 'false', 'f', 'no', 'n', '0'] }])}`;
+/** Only a complete match is shown as 100%. */
+export const matchRateText = (matched: number, rows: number): string => `${Math.floor((1000 * matched) / rows) / 10}%`;
 export const filteredNote = (rows: bigint | number): string => `${rows} rows are left out by mapping.where`;
 /** Returns the notes on how the fields' columns are read. */
 export const columnNotes = (

@@ -4,17 +4,16 @@ import json
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from pathlib import Path
-from typing import Any, TypedDict, Unpack
+from typing import Any, Self, TypedDict, Unpack
 
 import pandas as pd
 
 from ._answer import Answer, answers_of, only_answer
 from ._client import Amount, FilePath, amount_text, lookup_rows
-from ._errors import ScsError, UsageError, error_of, warn
+from ._errors import UsageError, warn
 from ._fit import Fit, FitKind, ModelOptions, fit_of
 from ._frames import Frames, Vault
-from ._plugin import Plugin
+from ._loaded import Loaded
 
 ROUTINE = re.compile(r"This is a trial|Read [\d,]+ row(?!.*a guess)|A row of \S+ finds its person|Only SCS has")
 COLUMN_TYPE = re.compile(r"Column (\w+) is (left out|free text|a key|ordered|a duration|infinite)")
@@ -68,10 +67,21 @@ def _is_warning(note: str, sql: str) -> bool:
 
 @dataclass(frozen=True, eq=False)
 class Trial:
-    """`trial` makes one. It holds no file and no process between questions."""
+    """`trial` makes one. It loads its records once, and keeps them until `close` or its own end."""
 
     _vaults: Sequence[Vault] = field(repr=False)
     _flags: Sequence[str]
+    _loaded: Loaded = field(default_factory=Loaded, repr=False)
+
+    def close(self) -> None:
+        """Removes the copy of the records. A later question loads them again."""
+        self._loaded.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
 
     def ask(self, sql: str, **options: Unpack[TrialOptions]) -> Answer:
         """The answer also has NAME_truth for each noised column, and with `runs` NAME_coverage."""
@@ -99,18 +109,7 @@ class Trial:
         self, method: str, lookups: Mapping[str, pd.DataFrame] | None, *arguments: str
     ) -> tuple[Any, list[str], Frames]:
         """Returns the command's JSON, and its notes on the records."""
-        plugin = Plugin()
-        # The plugin removes its folder however it ends, and it ends if Python is killed.
-        frames = Frames(Path(plugin.call("folder")[0]))
-        try:
-            data = [f"--data={frames.path_of(one, i)}" for i, one in enumerate(self._vaults, 1)]
-            typed = {"types": frames.types, "lookups": lookup_rows(lookups or {})}
-            result, said = plugin.call(method, typed, *data, *self._flags, *arguments)
-        except ScsError as error:
-            raise error_of(error.code, frames.named(error.message), error.position) from None
-        finally:
-            plugin.close()
-        return result, [*frames.notes, *map(frames.named, said)], frames
+        return self._loaded.call(self._vaults, method, lookup_rows(lookups or {}), *self._flags, *arguments)
 
 
 def trial(

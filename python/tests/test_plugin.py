@@ -30,6 +30,20 @@ def test_the_notebook_tries_its_frames_and_leaves_no_copy(temporary: Path) -> No
     assert not sales.dollars.equals(sales.dollars_truth)
     assert any("protects nothing" in note for note in sales.notes)
     assert any("people by customer" in note for note in sales.notes)
+    for trial in (one for one in names.values() if isinstance(one, scs.Trial)):
+        trial.close()
+    assert list(temporary.iterdir()) == []
+
+
+def test_a_trial_loads_once_until_a_frame_changes(temporary: Path) -> None:
+    people = pd.DataFrame({"patient_id": range(3000), "age": 40, "weight": 70})
+    with warnings.catch_warnings(action="ignore"), scs.trial(people) as trial:
+        assert trial.ask("SELECT avg(age) FROM p", budget=90).avg_truth[0] == 40
+        copies = set(temporary.glob("*/*.parquet"))
+        assert trial.ask("SELECT avg(weight) FROM p", budget=90).avg_truth[0] == 70
+        assert set(temporary.glob("*/*.parquet")) == copies != set()
+        people["age"] = 50
+        assert trial.ask("SELECT avg(age) FROM p", budget=90).avg_truth[0] == 50
     assert list(temporary.iterdir()) == []
 
 

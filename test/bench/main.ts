@@ -33,6 +33,7 @@ import { sqlReport } from './sql/report.ts';
 import { sqlSpeed } from './sql/speed.ts';
 import { sqlStudies } from './sql/studies/benchmark.ts';
 import { tpch } from './sql/tpch.ts';
+import { tpchTrial } from './sql/tpch-trial.ts';
 import { sqlWait } from './sql/wait.ts';
 import { sqlYear } from './sql/year/benchmark.ts';
 import { sums } from './sums/benchmark.ts';
@@ -76,6 +77,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   sql-speed    the 16 SQL recipes over 10 M records, beside bare DuckDB and SmartNoise SQL
   key-join     10 M order lines and orders, joined within a Vault, beside bare DuckDB
   tpch         the error and time of TPC-H's queries over three Vaults, beside DuckDB
+  tpch-try     the CPU time of a whole try of TPC-H's Q5 and Q9, beside DuckDB on the same files
   links        TPC-H's Q9 in a trial and in a Vault, also after an import and an erasure, beside release 6
   sql-wait     the command sql from Enter to the answer, beside its Task (starts a new cluster)
   sql-report   twenty statements in one Task, beside one (starts a new cluster)
@@ -104,8 +106,8 @@ Without names: all, in this order. The figures go into test/bench/results.md and
   --people N,M   joins: these numbers of people a side instead of 1000000
   --producers N  dividends: this number of producers instead of 1000000
   --questions N,M  sql-speed, tpch: only these recipes or queries; writes nothing
-  --scale X    tpch, links: this scale factor instead of 1
-  --runs N     sql-speed, try: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
+  --scale X    tpch, links: this scale factor instead of 1; tpch-try: instead of 0.05
+  --runs N     sql-speed, try, tpch-try: runs of each question instead of 3; sql-coverage: draws for each table instead of 200
   --no-write   print only; this also works on a busy machine
 `;
 const options = {
@@ -131,8 +133,11 @@ const counts = (option: string, text: string, digits: number): number[] =>
 const main = async (): Promise<void> => {
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   if (values.help) return void process.stdout.write(usage);
-  const scale = Number(values.scale ?? (values.quick ? 0.01 : 1));
-  if (!(scale > 0)) throw new Error('--scale takes a number such as 0.1');
+  const scaleOr = (usual: number): number => {
+    const scale = Number(values.scale ?? (values.quick ? 0.01 : usual));
+    if (!(scale > 0)) throw new Error('--scale takes a number such as 0.1');
+    return scale;
+  };
   const benchmarks: Readonly<Record<string, () => Promise<BenchReport>>> = {
     latency: () => latency(values.quick, values.attach),
     throughput: () => throughput(counts('--tasks', values.tasks ?? (values.quick ? '10' : '100,1000'), 5)),
@@ -176,8 +181,10 @@ const main = async (): Promise<void> => {
         questions: values.questions === undefined ? undefined : counts('--questions', values.questions, 2),
       }),
     'key-join': () => keyJoin(values.quick ? 100_000 : 10_000_000, 3),
-    tpch: () => tpch(scale, values.questions === undefined ? undefined : counts('--questions', values.questions, 2)),
-    links: () => links(scale),
+    tpch: () =>
+      tpch(scaleOr(1), values.questions === undefined ? undefined : counts('--questions', values.questions, 2)),
+    'tpch-try': () => tpchTrial(scaleOr(0.05), counts('--runs', values.runs ?? (values.quick ? '1' : '3'), 2).at(-1)!),
+    links: () => links(scaleOr(1)),
     'sql-wait': () => sqlWait(values.quick, values.attach),
     'sql-report': () => sqlReport(values.quick, values.attach),
     joins: () => joins(counts('--people', values.people ?? (values.quick ? '20000' : '1000000'), 8), values.quick),

@@ -34,8 +34,11 @@ import { productionPolicy } from './policy.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
 import { fitUnitNotes } from './units/fits.ts';
+import { unaskedWarnings, withUnknownNames } from './unasked.ts';
 
-type TrialFitQuote = TrainingQuote | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
+type TrialFitQuote =
+  | (TrainingQuote & { readonly unasked: readonly string[] })
+  | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
 
 const LENT = 'The policy gives training no budget, so a group would refuse this fit. The trial uses that of analytics.';
 
@@ -69,10 +72,10 @@ const quoteTrialFit = async (
   const policy = withTrainingBudget(given);
   const { catalogue, renamed } = namedAsIn(source, records, postgres);
   const today = todayOf(options.today, now);
-  const joined = planLookalike(source, options, catalogue, postgres, today);
+  const joined = withUnknownNames(records, () => planLookalike(source, options, catalogue, postgres, today));
   if (joined)
     return { ...lenient(await quoteLookalike(new Trial(records, policy), joined, options), given), joined, options };
-  const rows = planRows(source, catalogue, postgres, today);
+  const rows = withUnknownNames(records, () => planRows(source, catalogue, postgres, today));
   const vaults = records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
   const [table, ...further] = rows.tables;
   const offers = offersOf(vaults, catalogue, policy);
@@ -80,7 +83,8 @@ const quoteTrialFit = async (
   const planned = fitOfRows(rows, withNewestMethod(options), vaultNamesOf(context));
   const asked = vaults.filter(({ vault }) => context.vaults.some((one) => one.vault === vault));
   const people = asked.reduce((sum, vault) => sum + vault.people, 0);
-  return lenient(await fitQuoteOf(planned, options, context, catalogue, { fewest: people, most: people }), given);
+  const quote = await fitQuoteOf(planned, options, context, catalogue, { fewest: people, most: people });
+  return { ...lenient(quote, given), unasked: unaskedWarnings(records, vaults, rows.tables, context) };
 };
 
 /** Without weights, an outlier slows Newton's method down. */
@@ -152,7 +156,7 @@ const trialFit = async (
       ...plainNotes(truth),
       ...(await fitUnitNotes(records, planned.source, vaults, signal)),
     ],
-    warnings: [TRIAL_WARNING],
+    warnings: [TRIAL_WARNING, ...quote.unasked],
     tasks: [],
     trial: {
       dummyData: false,

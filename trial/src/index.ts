@@ -4,9 +4,11 @@
  */
 export { LocalSnapshot } from '@scs/executor';
 export { dummyRecords } from './dummy/dummy-records.ts';
+export { optimiseKernelsEagerly } from './eager-kernels.ts';
 export { checkConsentFile, checkRecordFile } from './files/check.ts';
 export type { FileMapping } from './files/settings.ts';
 export { fileRecords, type FileOptions, type FileRecords } from './files/file-records.ts';
+export { KeptRecords } from './files/kept-records.ts';
 export { LocalGroup, type LocalRunner, type RunnerOptions } from './local-group.ts';
 export { productionPolicy, studyPolicy } from './policy.ts';
 export type { TrialRecords } from './records.ts';

@@ -26,6 +26,12 @@ export interface TrialRecords extends Disposable {
   readonly isDummy: boolean;
   /** The tables that a statement may call by any name. */
   readonly unnamed: readonly string[];
+  /** No table takes one of these names, because each means something that was not loaded. */
+  readonly reserved?: readonly string[];
+  /** The names of all tables that each Vault was given, loaded or not. */
+  readonly sites?: ReadonlyMap<string, readonly string[]>;
+  /** Sentences on what the files have and the catalogue lacks. */
+  readonly beyondCatalogue?: readonly string[];
   /** Dummy data has Vaults only for a report. */
   vaults(report?: Report): readonly TrialVault[];
   withSnapshots<T>(

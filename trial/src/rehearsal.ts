@@ -29,6 +29,7 @@ import { trialFitter } from './fit.ts';
 import { offersOf } from './offers.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
+import { unaskedWarnings, withUnknownNames } from './unasked.ts';
 
 const NOT_PRIVATE = 'NOT PRIVATE: this is a rehearsal on local files. It shows the truth, and protects nobody.';
 
@@ -104,7 +105,7 @@ export class Rehearsal {
     const postgres = await loadPostgres();
     const { catalogue, renamed } = namedAsIn({ text: file.spec.cohort.sql, name: file.name }, this.#records, postgres);
     const vaults = this.#records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
-    const cohort = planCohort({ file, catalogue, postgres });
+    const cohort = withUnknownNames(this.#records, () => planCohort({ file, catalogue, postgres }));
     const context = await cohortContext(cohort, this.#policy, offersOf(vaults, catalogue, this.#policy));
     const quoter = { quote: this.#trial.quote.bind(this.#trial), quoteFit: this.#fitter.quoteFit };
     return quoteStudy({ study: planSteps(cohort, vaultNamesOf(context)), context, runs: [] }, () => quoter);
@@ -125,7 +126,8 @@ export class Rehearsal {
     }
     const repeats = options.runs && effects.size > 0 ? repeatsOf(effects, options.runs) : undefined;
     const spent = { ...costOfOrders(quote, ordersOf(quote)), runs: [] };
-    return studyResult(study, { steps, spent, warnings: [NOT_PRIVATE], rehearsal: { repeats } });
+    const unasked = unaskedWarnings(this.#records, this.#records.vaults(), study.rows.tables, quote.context);
+    return studyResult(study, { steps, spent, warnings: [NOT_PRIVATE, ...unasked], rehearsal: { repeats } });
   }
 
   async #answer({ step, orders }: StepQuote, options: RehearsalOptions): Promise<[StepAnswer, (Effect | undefined)?]> {

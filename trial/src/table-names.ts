@@ -3,6 +3,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { SqlSource } from '@scs/client/planner';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
 import { findAll, functionName, tableName } from '@scs/client/syntax-tree';
+import { singular } from './links/names.ts';
 import type { TrialRecords } from './records.ts';
 
 /** The planner says what is wrong with a text that does not parse. */
@@ -40,14 +41,15 @@ const renamedCatalogue = (catalogue: Catalogue, renamed: (name: string) => strin
 /** Renames a table only if the text reads one unknown table, and leaves one of `unnamed` unread. */
 export const namedAsIn = (
   { text, lookups }: SqlSource,
-  { catalogue, unnamed }: TrialRecords,
+  { catalogue, unnamed, reserved = [] }: TrialRecords,
   postgres: Postgres,
 ): { readonly catalogue: Catalogue; readonly renamed: (table: string) => string } => {
   if (unnamed.length === 0) return { catalogue, renamed: (name) => name };
   const read = tablesReadBy(text, postgres).difference(new Set(lookups?.keys()));
   const [to = '', ...moreUnknown] = read.difference(new Set(catalogue.domains.map(({ name }) => name)));
   const [from, ...moreUnread] = unnamed.filter((name) => !read.has(name));
-  const isClear = moreUnknown.length + moreUnread.length === 0 && /^[a-z][a-z\d_.]{0,60}$/.test(to);
+  const isFree = !reserved.map(singular).includes(singular(to));
+  const isClear = isFree && moreUnknown.length + moreUnread.length === 0 && /^[a-z][a-z\d_.]{0,60}$/.test(to);
   const renamed = (name: string): string => (isClear && name === from ? to : name);
   return { catalogue: renamedCatalogue(catalogue, renamed), renamed };
 };

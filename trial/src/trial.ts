@@ -40,6 +40,7 @@ import { plainTruth, type Truth } from './plain/index.ts';
 import { productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialVault } from './records.ts';
 import { namedAsIn } from './table-names.ts';
+import { unaskedWarnings, withUnknownNames } from './unasked.ts';
 import { unitNotes } from './units/notes.ts';
 
 export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
@@ -63,6 +64,8 @@ interface Asked {
   readonly catalogue: Catalogue;
   readonly stored: readonly StoredTable[];
   readonly isDummy: boolean;
+  /** They name the other Vaults. */
+  readonly warnings: readonly string[];
 }
 
 const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): ScsError | undefined => {
@@ -171,7 +174,9 @@ export class Trial {
   async #planned(source: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
     const postgres = await loadPostgres();
     const { catalogue, renamed } = namedAsIn(source, this.#records, postgres);
-    const report = planReport(source, catalogue, postgres, todayOf(options.today, this.#now()));
+    const report = withUnknownNames(this.#records, () =>
+      planReport(source, catalogue, postgres, todayOf(options.today, this.#now())),
+    );
     if (!report.table) {
       const names = tablesOf(this.#records.catalogue).map(({ name }) => name);
       throw new ScsError('SqlUnknownName', `The statement reads no table. The tables are ${names.join(', ')}.`);
@@ -244,7 +249,8 @@ export class Trial {
         .filter(({ vault, table }) =>
           vaults.some((one) => one.vault === vault && [one.domain, ...one.tables].includes(table)),
         );
-      return work({ group, catalogue: planned.catalogue, stored, isDummy: this.#records.isDummy }, quote);
+      const warnings = unaskedWarnings(this.#records, planned.vaults, planned.report.tables, quote.quoteContext);
+      return work({ group, catalogue: planned.catalogue, stored, warnings, isDummy: this.#records.isDummy }, quote);
     });
   }
 
@@ -272,7 +278,7 @@ export class Trial {
     const isDefaultBudget = [options.budget, options.epsilon, options.within].every((one) => one === undefined);
     const cost = costOf(answer.paid, quoteContext);
     return {
-      warnings: [this.warning, ...answer.warnings],
+      warnings: [this.warning, ...asked.warnings, ...answer.warnings],
       tasks: answer.tasks,
       tables: answer.tables.map((table, i) => {
         const comparison = comparisons[i]!;

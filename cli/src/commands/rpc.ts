@@ -11,6 +11,7 @@ import {
   type FitOptions,
 } from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/errors';
+import type { KeptRecords } from '@scs/trial';
 import { defineCommand, invoke, type CliCommand, type Invocation } from '../shell/command.ts';
 
 const Request = z.object({ id: z.int(), method: z.string(), params: z.array(z.unknown()) });
@@ -43,6 +44,7 @@ class Calls implements Disposable {
   /** The next reply takes them along. */
   readonly #warnings: string[] = [];
   #client: Client | undefined;
+  #kept: KeptRecords | undefined;
 
   constructor(invocation: Invocation) {
     this.#invocation = invocation;
@@ -55,6 +57,12 @@ class Calls implements Disposable {
 
   readonly #warn = (line: string): void => {
     if (line.trim() !== '') this.#warnings.push(line.replace(/^(Warning|Note): /, ''));
+  };
+
+  readonly #open: KeptRecords['open'] = async (options) => {
+    const trial = await import('@scs/trial');
+    this.#kept ??= this.#folders.use(new trial.KeptRecords());
+    return this.#kept.open(options);
   };
 
   async #run(
@@ -70,7 +78,7 @@ class Calls implements Disposable {
     await invoke({ words: [word], ...command }, ['--output=json', ...args.map(String)], {
       ...io,
       ...printing,
-      frames: Frames.parse(frames),
+      frames: { ...Frames.parse(frames), open: this.#open },
     });
     return JSON.parse(lines.join('\n'));
   }

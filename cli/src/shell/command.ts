@@ -3,6 +3,7 @@ import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
 import type { AskOptions } from '@scs/client';
 import type { SettingName, Settings } from '@scs/client/core';
 import { UsageError } from '@scs/client/errors';
+import type { KeptRecords } from '@scs/trial';
 import { groupedOptions } from './option-groups.ts';
 
 /** Yields the lines that the user types. `prompt` gives the text before each. */
@@ -26,6 +27,8 @@ export interface ProcessIo {
   readonly terminal?: Terminal;
   /** Python hands over what no flag can say: its lookups, and the types of each file's columns. */
   readonly frames?: {
+    /** Reuses the records of an earlier question. */
+    readonly open?: KeptRecords['open'];
     readonly lookups: NonNullable<AskOptions['lookups']>;
     readonly types: Readonly<Record<string, Readonly<Record<string, 'float' | 'text'>>>>;
   };

@@ -3,7 +3,7 @@ import type { Policy } from '@scs/protocol/governance';
 import { readText, ScsError, UsageError } from '@scs/client/core';
 import { formatNumber } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
-import { dummyRecords, fileRecords, type FileRecords, type TrialRecords } from '@scs/trial';
+import { dummyRecords, fileRecords, optimiseKernelsEagerly, type FileRecords, type TrialRecords } from '@scs/trial';
 import { mappingAdvice, mappingsOption } from '../import/mapping.ts';
 import { lacking, type Invocation } from '../shell/command.ts';
 
@@ -54,15 +54,20 @@ const notesFor = ({ notes, files }: FileRecords, statement: string | undefined):
 const readLine = (records: FileRecords, hasStatement: boolean): string => {
   const { files, notes } = records;
   const tables = Map.groupBy(files, ({ table }) => table);
+  const rest = Object.entries({
+    'Match rates': records.rates,
+    'Not needed': records.unneeded,
+    'Not data': records.documents,
+  }).flatMap(([what, names]) => (names.length > 0 ? ` ${what}: ${names.join(', ')}.` : []));
   // A statement may call the only table by any name.
   const sizes = [...tables].map(([table, own]) => {
     const size = own.reduce((sum, { rows }) => sum + rows, 0);
-    return `${formatNumber(size)} ${size === 1 ? 'row' : 'rows'}${hasStatement && tables.size === 1 ? '' : ` in table ${table}`}`;
+    return `${formatNumber(size)} ${size === 1 ? 'row' : 'rows'}${hasStatement && tables.size === 1 && rest.length === 0 ? '' : ` in table ${table}`}`;
   });
   const subjects = [...new Set(files.flatMap(({ subject }) => subject ?? []))].join(' and ');
   const guess = notes.some((note) => GUESSED_PERSON.test(note)) ? ' (a guess; see --subject)' : '';
   const vaults = records.vaults().map(({ vault, people }) => `${formatNumber(people)} in ${vault}`);
-  return `Read ${sizes.join(', ')}, and people by ${subjects}${guess}: ${vaults.join(', ')}.`;
+  return `Read ${sizes.join(', ')}, and people by ${subjects}${guess}: ${vaults.join(', ')}.${rest.join('')}`;
 };
 
 /** Opens the files of `--data`. The caller closes the records. Throws ScsError. */
@@ -79,7 +84,9 @@ export const openFiles = async (
   };
   // Python would show these lines as warnings, after the wait.
   using _progress = invocation.frames ? undefined : setInterval(() => err('Still reading the files.'), PROGRESS_MS);
-  const records = await fileRecords({ ...reading, data: texts('data'), catalogue, statement, signal });
+  optimiseKernelsEagerly();
+  const open = invocation.frames?.open ?? fileRecords;
+  const records = await open({ ...reading, data: texts('data'), catalogue, statement, signal });
   const notes = notesFor(records, statement).filter((note) => !GUESSED_PERSON.test(note));
   err(readLine(records, statement !== undefined));
   for (const line of [...notes.map((note) => `Note: ${note}`), ...mappingAdvice(notes)]) err(line);

@@ -12,6 +12,7 @@ import { withRulesOn, type Asker } from '../permissions/ruled-quote.ts';
 import { openProof } from '../result/open-proof.ts';
 import { readProof } from '../result/proof.ts';
 import { runTask, waitForResult, type Connection } from '../sql/asking/cluster-runner.ts';
+import { withAbsentSites } from '../sql/asking/absent-sites.ts';
 import { quoteContextOf } from '../sql/asking/quote-context.ts';
 import type { PlannedRows } from '../sql/planner/plan-rows.ts';
 import type { FitAnswer } from './answer.ts';
@@ -45,7 +46,8 @@ export const quoteInGroup = async (
   const { tables } = rows;
   const { address, resultKey } = keys === undefined ? {} : await readPublicFile(keys);
   const terms = { ...fitTerms(rows, options, address), affiliation: affiliationInGenesis(group.genesis, address) };
-  const offered = await quoteContextOf(tables[0]!, group.policy, terms, kube, tables.slice(1));
+  const reached = await quoteContextOf(tables[0]!, group.policy, terms, kube, tables.slice(1));
+  const offered = await withAbsentSites(reached, tables, group.catalogue, kube);
   const tasks = kube && address !== undefined && !options.fresh ? await kube.tasks(kube.namespace, Infinity) : [];
   const own = tasks.filter(({ spec }) => spec.submitter === address && spec.resultKey === resultKey);
   const quoteOf = async (asked: FitSpec): Promise<TrainingQuote> => {

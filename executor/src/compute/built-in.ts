@@ -52,7 +52,7 @@ const rowCost = ({ compute }: Plan, program: BuiltInProgram): number => {
   return FAILURE_NS + 5_000 + 40 * roundOf(training, round).length + 20 * pairs + trees;
 };
 
-export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInProgram): Job => {
+export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInProgram, collectorOf = outputOf): Job => {
   const features = featuresOf(builtIn);
   const program = new Program(tablesRead(plan));
   const highs = builtIn.kind === 'rule' ? [1] : features.map(({ most }) => most);
@@ -63,7 +63,7 @@ export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInPro
   });
   const collect: Job['collect'] = (memory, { sizes, files, onFailure }) => {
     const found = rowIn(memory);
-    const output = outputOf(compute, sizes.subjects, files.parameters ?? [], onFailure);
+    const output = collectorOf(compute, sizes.subjects, files.parameters ?? [], onFailure);
     const rowOf = rowMaker(builtIn);
     const values = new Int32Array(highs.length);
     const row = { values: new Int32Array(builtIn.kind === 'score' ? 1 : values.length) };

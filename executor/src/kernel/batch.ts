@@ -74,6 +74,14 @@ const listRecords = (groups: Int32Array, ends: Int32Array, order: Int32Array): v
   for (let record = groups.length - 1; record > 0; record--) order[--ends[groups[record]!]!] = record;
 };
 
+type Compiling = <Module>(compile: () => Module, records: number) => Module;
+let compiling: Compiling = (compile) => compile();
+
+/** A trial sets V8's flags around each compilation. A slice never calls this. */
+export const wrapCompiling = (wrapper: Compiling): void => {
+  compiling = wrapper;
+};
+
 export class Batch {
   readonly memory: ArrayBuffer;
   readonly columns: readonly BatchColumn[];
@@ -90,7 +98,8 @@ export class Batch {
   /** The memory has `batchBytes` at least, and may hold anything. */
   constructor(program: Program, capacity: Capacity, memory: Memory) {
     const { workspace, starts, order, groups, columns } = layoutOf(program, capacity);
-    const { exports } = new WebAssembly.Instance(new WebAssembly.Module(program.code), { kernel: { memory } });
+    const module = compiling(() => new WebAssembly.Module(program.code), capacity.records);
+    const { exports } = new WebAssembly.Instance(module, { kernel: { memory } });
     const records = capacity.records + 1;
     this.memory = memory.buffer;
     this.#routines = Object.values(exports);

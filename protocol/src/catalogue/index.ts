@@ -14,6 +14,7 @@ export {
   IdentifierForm,
   isServed,
   lineageOf,
+  MAX_DOMAINS,
   MAX_LISTED_VALUES,
   MAX_ROW_LIMIT,
   QueryAttribute,

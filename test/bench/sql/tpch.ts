@@ -14,10 +14,10 @@ import type { BenchReport } from '../report.ts';
 
 /** The other six read no customer, or list single customers or orders. */
 const ANSWERABLE = [1, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15, 17, 19, 20, 21, 22];
-const VAULTS = ['north', 'south', 'west'];
+export const VAULTS = ['north', 'south', 'west'];
 const TOLERANCE = 1e-6;
 
-type Rows = Awaited<ReturnType<typeof rowsOf>>;
+export type Rows = Awaited<ReturnType<typeof rowsOf>>;
 export const rowsOf = async (duckdb: DuckDBConnection, sql: string) =>
   (await duckdb.runAndReadAll(sql)).getRows().map((row) => row.map((value) => (value === null ? null : String(value))));
 
@@ -98,7 +98,7 @@ export const tpch = async (scale: number, queries: readonly number[] = ANSWERABL
   await generate(duckdb, scale, data);
   progress('Reading the files');
   const texts = await rowsOf(duckdb, `FROM tpch_queries() WHERE query_nr IN (${queries.join()})`);
-  // A trial keeps a column of phone numbers only if the statement names it.
+  // A trial loads only the columns that its statements name.
   const statement = texts.map(([, text]) => text).join('\n');
   const reading = performance.now();
   const records = stack.use(await fileRecords({ data, subject: 'customer.c_custkey', statement }));

@@ -12,7 +12,7 @@ beforeEach(async () => void ({ store } = await aStore({ ...SHOP, disclosed: ['sh
 test('rows wait for their person, are counted meanwhile, and follow a correction and its undoing', async () => {
   await bring(store, 'refund', 'A,2 C,1 ,1');
   expect((await bring(store, 'line', LINES)).notes).toContain(
-    'column product_id: 4 rows find no row in shop.product so far',
+    'column product_id: 4 rows find no row in shop.product so far; 0% of 4 rows match',
   );
   const { notes } = await bring(store, 'orders', 'A,ann B,bob');
   expect(notes.join('\n')).toMatch(/^1 rows of shop.line have no person.*\n2 rows of shop.refund have no person/m);
@@ -27,6 +27,18 @@ test('rows wait for their person, are counted meanwhile, and follow a correction
   await bring(store, 'orders', 'C,bob');
   await store.erase('ann');
   expect([await owners(store, 'line'), await owners(store, 'refund')]).toEqual(['B:bob C:bob', ': C:bob']);
+});
+
+test("an import tells each link's match rate, also for the rows that came before their table", async () => {
+  const said: string[] = [];
+  await bring(store, 'line', LINES, {}, said);
+  await bring(store, 'orders', 'A,ann B,bob', {}, said);
+  await bring(store, 'refund', 'A,2', {}, said);
+  expect(said.filter((line) => line.startsWith('link'))).toEqual([
+    'link from order_id to shop.orders: 0% of 4 rows match',
+    'link from order_id of shop.line to shop.orders: 75% of 4 rows match',
+    expect.stringMatching(/to shop.line: 100% of 1 rows match/),
+  ]);
 });
 
 test('a key that leads to two people refuses its file, also if one of them was erased', async () => {

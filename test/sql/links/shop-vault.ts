@@ -31,10 +31,16 @@ export const SHOP = {
 export const REPLACE = { mapping: Mapping.parse({ changed: 'replace' }) };
 
 /** `rows` has a space between two lines of CSV. */
-export const bring = async (store: VaultStore, table: ShopTable, rows: string, options?: RecordOptions) => {
+export const bring = async (
+  store: VaultStore,
+  table: ShopTable,
+  rows: string,
+  options?: RecordOptions,
+  said: string[] = [],
+) => {
   const path = join(store.folders.incoming, `${table}.csv`);
   await writeFile(path, `${HEADINGS[table]}\n${rows.replaceAll(' ', '\n')}\n`);
-  return importRecords(store, `shop.${table}`, { path, format: 'csv' }, () => undefined, options);
+  return importRecords(store, `shop.${table}`, { path, format: 'csv' }, (line) => said.push(line), options);
 };
 
 /** Returns each stored row as its order and its owner, such as `A:ann`, or `A:` while it waits. */

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
+import { withAbsentSites } from '@scs/client/internal/sql/asking/absent-sites.ts';
 import { leftOutWarnings } from '@scs/client/internal/sql/asking/quote-context.ts';
 import { planReport } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -28,6 +29,17 @@ test('C1: a report goes to the Vaults that have all its tables, and names the ot
     able: [{ vault: 'north/main' }],
     unable: ['east/main', 'west/main'].map((vault) => ({ vault, reason: 'NotOffered' })),
   });
+});
+
+test('the quote names a site that has the patients, but not the one table that is asked', async () => {
+  const kube = clusterWith({ 'study.patient': ['north/main', 'east/main'], 'study.diagnosis': ['north/main'] });
+  const warningsOn = async (table: string): Promise<string[]> => {
+    const report = await plan(`SELECT count(*) FROM ${table}`);
+    const context = await reportQuoteContext(report, aPolicy(), termsOf({}), kube);
+    return leftOutWarnings(await withAbsentSites(context, report.tables, aHospitalCatalogue(), kube));
+  };
+  expect(await warningsOn('diagnosis')).toEqual([expect.stringContaining('not asked: east/main.')]);
+  expect(await warningsOn('patient')).toEqual([]);
 });
 
 test('the quote names a Vault that does not permit the submitter, before any budget is spent', async () => {

@@ -7,6 +7,7 @@ import { proposeMapping } from '@scs/vault/staging';
 import { layoutNotes } from '../infer/headings.ts';
 import type { MappedFile } from './import-file.ts';
 import { columnNamesOf, type DataFile } from './layout.ts';
+import type { Mentions } from './mentions.ts';
 import { inFile, type Scratch } from './scratch.ts';
 
 /** A file of another name belongs to the one table that has most of its columns. */
@@ -33,6 +34,18 @@ export const isUndescribed = (catalogue: Catalogue, file: DataFile, files: reado
     !names.includes(file.name) &&
     names.every((name) => files.some((one) => one.vault === file.vault && one.name === name))
   );
+};
+
+/** Whether the file is named after a table that no link leads to from the statement's tables. */
+export const isUnasked = (catalogue: Catalogue, file: DataFile, mentions: Mentions): boolean => {
+  if (!mentions.isSelective || file.isOnly) return false;
+  const tables = tablesOf(catalogue);
+  const shortName = ({ name }: Table): string => name.split('.').at(-1)!;
+  const asked = new Set(tables.filter((table) => mentions.names(shortName(table))));
+  for (const { links = [] } of asked)
+    for (const target of tables.filter(({ name }) => links.some(({ table }) => table === name))) asked.add(target);
+  const own = tables.filter((table) => shortName(table) === file.name);
+  return asked.size > 0 && own.length > 0 && !own.some((table) => asked.has(table));
 };
 
 /** `subject` is the column that names the person. Throws ScsError. */

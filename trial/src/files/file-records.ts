@@ -1,7 +1,8 @@
 /**
  * Turns files into the Vaults of a trial. The files are only read.
  *
- *   layout.ts        which files are one Vault, and which hold one table
+ *   sites.ts         each file of a Vault is a table, a part of one, or named with a reason
+ *   layout.ts        opens the tables that the statement may need, and matches them across Vaults
  *   settings.ts      each file gets its part of the user's mappings
  *   ../links/        the tables and mappings, from the files; or described.ts, from a catalogue
  *   import-file.ts   a Vault's staging checks every cell
@@ -13,16 +14,19 @@ import { formatNumber } from '@scs/client/sql';
 import { allRowsSql } from '@scs/executor';
 import { hasOneRowPerSubject } from '@scs/ingest';
 import { inferDatabase, type InferredDatabase } from '../links/index.ts';
+import { declaredMatchRates } from '../links/match-rates.ts';
 import { withSubjectOfTable } from '../links/person.ts';
 import { planSnapshots } from '../links/snapshots.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../records.ts';
-import { describedFile, isUndescribed } from './described.ts';
+import { accountOf, type Account, type Loaded } from './account.ts';
+import { describedFile, isUnasked, isUndescribed } from './described.ts';
 import { importFile, type MappedFile } from './import-file.ts';
 import { byTable, openData, type OpenData } from './layout.ts';
 import { Mentions } from './mentions.ts';
 import { nearSubjectNotes } from './near-subjects.ts';
 import { Scratch } from './scratch.ts';
 import type { ReadOptions } from './settings.ts';
+import { withNotes } from './sites.ts';
 import { openSnapshot, tableWriter, writeRowForEach, writeSnapshot, type WrittenRecords } from './snapshot.ts';
 
 export interface FileOptions extends ReadOptions {
@@ -32,7 +36,10 @@ export interface FileOptions extends ReadOptions {
   readonly subject?: string | undefined;
   /** The column by which a join finds a person in several Vaults. */
   readonly identifier?: string | undefined;
-  /** Files with the same columns are one table, unless this text reads them by their names. */
+  /**
+   * All statements that will be asked. Only their tables and columns are loaded. Files with the
+   * same columns are one table, unless this text reads them by their names.
+   */
   readonly statement?: string | undefined;
   /** Makes the reading fail, and all later questions. */
   readonly signal?: AbortSignal | undefined;
@@ -48,7 +55,9 @@ export interface ReadFile {
   readonly people: number;
 }
 
-export interface FileRecords extends TrialRecords {
+export interface FileRecords extends TrialRecords, Account {
+  /** The match rate of each link, in words. */
+  readonly rates: readonly string[];
   readonly files: readonly ReadFile[];
   /** They say what was guessed, and what an import would note. */
   readonly notes: readonly string[];
@@ -57,16 +66,15 @@ export interface FileRecords extends TrialRecords {
   readonly stored: readonly StoredTable[];
 }
 
-interface MappedFiles {
+interface MappedFiles extends Loaded, Partial<Pick<InferredDatabase, 'rates' | 'people'>> {
   readonly catalogue: Catalogue;
-  readonly files: readonly MappedFile[];
   readonly notes: readonly string[];
 }
 
 const EMPTY: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };
 
 /** Makes a catalogue from the files themselves, in which every join is approved. */
-const withCatalogue = ({ tables: inferred, notes }: InferredDatabase): MappedFiles => {
+const withCatalogue = ({ tables: inferred, notes, ...found }: InferredDatabase): MappedFiles => {
   const changes = inferred.map(({ definition }) => ({ kind: 'setTable', table: definition }) as const);
   const { catalogue, faults } = tryChanges(EMPTY, changes);
   if (faults[0])
@@ -75,27 +83,39 @@ const withCatalogue = ({ tables: inferred, notes }: InferredDatabase): MappedFil
       `These files make no tables: ${faults[0].message}. Describe them with --table.`,
     );
   return {
+    ...found,
+    unneededColumns: inferred.flatMap(({ unneeded }) => unneeded),
     catalogue,
-    files: inferred.flatMap(({ definition, mappings, isWhole, files }) =>
-      mappings.map((mapping, f) => ({ file: files[f]!, domain: definition.name, mapping, isNoted: isWhole })),
+    files: inferred.flatMap(({ definition, mappings, files }) =>
+      mappings.map((mapping, f) => ({ file: files[f]!, domain: definition.name, mapping, isNoted: true })),
     ),
     notes: [...inferred.flatMap((table) => table.notes), ...notes],
   };
 };
 
-const mappedFiles = async (scratch: Scratch, data: OpenData, options: FileOptions): Promise<MappedFiles> => {
-  const { catalogue, identifier, statement } = options;
+const mappedFiles = async (
+  scratch: Scratch,
+  data: OpenData,
+  mentions: Mentions,
+  options: FileOptions,
+): Promise<MappedFiles> => {
+  const { catalogue, identifier } = options;
   const { files: opened, subject } = withSubjectOfTable(data.files, options.subject);
   if (!catalogue)
-    return withCatalogue(
-      await inferDatabase(scratch, byTable(opened, new Mentions(statement)), { subject, identifier, statement }),
-    );
+    return withCatalogue(await inferDatabase(scratch, byTable(opened, mentions), { subject, identifier, mentions }));
   const files = [];
   const unread = opened.filter((file) => isUndescribed(catalogue, file, opened));
   for (const file of opened)
-    if (!unread.includes(file)) files.push(await describedFile(scratch, catalogue, file, subject));
+    if (!unread.includes(file) && !isUnasked(catalogue, file, mentions))
+      files.push(await describedFile(scratch, catalogue, file, subject));
   const notes = unread.map(({ name }) => `The table file has no table ${name}, so its file is left out.`);
-  return { catalogue, files, notes: [...notes, ...files.flatMap((file) => file.notes)] };
+  return {
+    catalogue,
+    files,
+    leftOut: unread.map(({ name }) => name),
+    unneededColumns: [],
+    notes: [...notes, ...files.flatMap((file) => file.notes)],
+  };
 };
 
 const checkOneEach = (files: readonly MappedFile[]): void => {
@@ -108,7 +128,7 @@ const checkOneEach = (files: readonly MappedFile[]): void => {
     );
 };
 
-/** Inference reads a sample of a long file, and may have missed a person's second row. */
+/** An import may find that two spellings, such as 7 and 7.0, are one person. */
 const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalogue => ({
   ...catalogue,
   domains: catalogue.domains.map((domain) => {
@@ -118,13 +138,14 @@ const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalog
   }),
 });
 
-/** The caller closes the records, which removes every copy. Throws ScsError. */
-export const fileRecords = async (options: FileOptions): Promise<FileRecords> => {
-  using closing = new DisposableStack();
-  const scratch = closing.use(await Scratch.open(options.signal));
-  const data = await openData(scratch, options.data, { ...options, mentions: new Mentions(options.statement) });
-  const { catalogue, files: mapped, notes: guesses } = await mappedFiles(scratch, data, options);
-  const notes = [...data.notes, ...guesses];
+const importedVaults = async (
+  scratch: Scratch,
+  loaded: MappedFiles,
+  options: FileOptions,
+  closing: DisposableStack,
+) => {
+  const { catalogue, files: mapped } = loaded;
+  const notes: string[] = [];
   const files: ReadFile[] = [];
   const vaults: TrialVault[] = [];
   const stored: StoredTable[] = [];
@@ -163,19 +184,31 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
     vaults.push({
       vault,
       tables: Object.keys(tables),
-      people: only?.people ?? Number(await scratch.sql.countRows(subjects)),
+      people: Math.max(loaded.people?.get(vault) ?? 0, only?.people ?? Number(await scratch.sql.countRows(subjects))),
     });
   }
-  // The snapshot of a Vault with several tables holds their names.
-  const named = new Set(vaults.flatMap(({ tables }) => (tables.length > 1 ? tables : [])));
-  const unnamed = options.catalogue ? [] : [...new Set(files.map(({ table }) => table)).difference(named)];
+  return { files, vaults, stored, snapshots, notes };
+};
+
+/** Like `fileRecords`, with `mentions` in place of the statement. */
+export const recordsFor = async (mentions: Mentions, options: FileOptions): Promise<FileRecords> => {
+  using closing = new DisposableStack();
+  const scratch = closing.use(await Scratch.open(options.signal));
+  const data = await openData(scratch, options.data, { ...options, mentions });
+  const explained = (cause: unknown): Promise<never> => Promise.reject(withNotes(cause, data.notes));
+  const loaded = await mappedFiles(scratch, data, mentions, options).catch(explained);
+  const { files, vaults, stored, snapshots, notes } = await importedVaults(scratch, loaded, options, closing).catch(
+    explained,
+  );
+  const declared = options.catalogue && (await declaredMatchRates(scratch.sql, options.catalogue, stored));
   const open = closing.move();
   return {
-    catalogue: withTrueRows(catalogue, files),
+    ...accountOf(data, loaded, !options.catalogue),
+    catalogue: withTrueRows(loaded.catalogue, files),
     isDummy: false,
-    unnamed,
     files,
-    notes: [...new Set(notes)],
+    rates: declared?.rates ?? loaded.rates ?? [],
+    notes: [...new Set([...data.notes, ...loaded.notes, ...notes, ...(declared?.notes ?? [])])],
     snapshots,
     stored,
     vaults: () => vaults,
@@ -183,3 +216,7 @@ export const fileRecords = async (options: FileOptions): Promise<FileRecords> =>
     [Symbol.dispose]: () => open.dispose(),
   };
 };
+
+/** The caller closes the records, which removes every copy. Throws ScsError. */
+export const fileRecords = (options: FileOptions): Promise<FileRecords> =>
+  recordsFor(new Mentions(options.statement, true), options);

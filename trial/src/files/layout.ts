@@ -1,12 +1,12 @@
 /** Decides which files are one Vault, and which of them hold the same table. */
 import { sqlNameOf } from '@scs/ingest';
-import { withSettings } from '@scs/vault/staging';
+import { changeLogNotes, withFormatErrors, withSettings } from '@scs/vault/staging';
 import { isDatabaseUrl } from '../postgres/address.ts';
 import { openDatabase } from '../postgres/database.ts';
 import type { TablePlace } from './discovery.ts';
 import { Mentions } from './mentions.ts';
 import { neededTables } from './needed-tables.ts';
-import type { Scratch } from './scratch.ts';
+import { inFile, type Scratch } from './scratch.ts';
 import { headingsOf, isMapped, openFiles, type OpenFile, type ReadOptions } from './settings.ts';
 import { siteAt, splitTableNotes, unreadNotes, type Site } from './sites.ts';
 
@@ -16,6 +16,8 @@ export interface DataFile extends OpenFile, Pick<TablePlace, 'database'> {
   readonly name: string;
   /** Whether it is all of its Vault, and was not given in a folder. */
   readonly isAlone: boolean;
+  /** Whether its Vault has no other table. */
+  readonly isOnly: boolean;
 }
 
 export interface OpenData {
@@ -28,8 +30,26 @@ export interface OpenData {
 interface DataOptions extends ReadOptions {
   readonly subject?: string | undefined;
   readonly identifier?: string | undefined;
-  readonly mentions?: Mentions;
+  readonly mentions?: Mentions | undefined;
 }
+
+export const UNREAD_SHEETS = /^sheets that are not read: (.*);/;
+
+/** An import says these too, but a proposal makes none, and inference may fail before it. */
+export const fileNotes = async (
+  { sql }: Scratch,
+  files: readonly (OpenFile & Pick<TablePlace, 'parts'>)[],
+): Promise<string[]> => {
+  const notes: string[] = [];
+  for (const { path, table, settings, parts } of files) {
+    const handled = [settings.deleted ?? [], settings.where ?? []].flat().map(({ column }) => column);
+    const rules = { handled, hasKey: settings.key !== undefined };
+    const ofChanges = await withFormatErrors(table, () => changeLogNotes(sql, table, rules)).catch(inFile(path));
+    const ofLayout = table.notes.filter((note) => parts ?? UNREAD_SHEETS.test(note));
+    notes.push(...[...ofLayout, ...ofChanges].map((note) => `${path}: ${note}`));
+  }
+  return notes;
+};
 
 /** Each path is one Vault: a file, a folder with its tables, or a database. Throws ScsError. */
 export const openData = async (scratch: Scratch, paths: readonly string[], options: DataOptions): Promise<OpenData> => {
@@ -46,20 +66,22 @@ export const openData = async (scratch: Scratch, paths: readonly string[], optio
     const vault = `${site.owner}/main`;
     sites.set(sites.has(vault) ? `${vault}-${sites.size + 1}` : vault, site);
   }
-  const all = [...sites].flatMap(([vault, { tables, isAlone }]) => tables.map((one) => ({ ...one, vault, isAlone })));
+  const all = [...sites].flatMap(([vault, { tables, isAlone }]) =>
+    tables.map((one) => ({ ...one, vault, isAlone, isOnly: tables.length === 1 })),
+  );
   const needed =
     mentions.isSelective && !catalogue
       ? neededTables(all, mentions, subject, (place) => isMapped(place, options, identifier))
       : undefined;
   // A Vault's only table may be asked by another name.
-  const places = all.filter(({ name, vault }) => !needed || needed.has(name) || sites.get(vault)?.tables.length === 1);
-  const files = await openFiles(scratch, places, options);
+  const places = all.filter(({ name, isOnly }) => !needed || needed.has(name) || isOnly);
+  const files = (await openFiles(scratch, places, options)).map((file, i) => ({ ...file, ...places[i]! }));
   const isUsed = (table: string): boolean => !mentions.isSelective || mentions.names(table);
-  return {
-    files: files.map((file, i) => ({ ...file, ...places[i]! })),
-    sites,
-    notes: [...sites.values()].flatMap((site) => [...unreadNotes(site.unread), ...splitTableNotes(site, isUsed)]),
-  };
+  const ofSites = [...sites.values()].flatMap((site) => [
+    ...unreadNotes(site.unread),
+    ...splitTableNotes(site, isUsed),
+  ]);
+  return { files, sites, notes: [...ofSites, ...(await fileNotes(scratch, files))] };
 };
 
 export const columnNamesOf = (file: DataFile): Set<string> =>

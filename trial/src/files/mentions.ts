@@ -23,12 +23,14 @@ type Wording = ReturnType<typeof wordingOf>;
 export class Mentions {
   /** Whether the tables and columns that it does not need may stay unread. */
   readonly isSelective: boolean;
+  readonly isGiven: boolean;
   readonly #wording: Wording;
   readonly #answers = new Map<string, readonly [question: (wording: Wording) => boolean, answer: boolean]>();
 
   constructor(statement = '', isSelective = false) {
     this.#wording = wordingOf(statement);
-    this.isSelective = isSelective;
+    this.isGiven = statement !== '';
+    this.isSelective = isSelective && this.isGiven;
   }
 
   #ask(key: string, question: (wording: Wording) => boolean): boolean {

@@ -38,7 +38,9 @@ export const neededTables = (
   const hasPerson = (table: NamedTable): boolean => table.name === home || table.columns.some(isPerson);
   for (const table of needed) {
     // A table that lacks the person may reach one by any link, or be a list that others refer to.
-    const links = table.columns.filter((one) => !hasPerson(table) || (!isPerson(one) && mentions.names(one.name)));
+    const links = table.columns.filter(
+      (one) => !hasPerson(table) || (!isPerson(one) && (mentions.names(one.name) || mentions.needsAllColumns())),
+    );
     for (const other of tables) {
       const isReferring = !hasPerson(table) && other.columns.some((one) => refersTo(one, table));
       if (isReferring || table.parents.includes(other.name) || links.some((one) => refersTo(one, other)))

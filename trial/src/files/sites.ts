@@ -27,7 +27,11 @@ export const unreadNotes = (unread: readonly Unread[]): string[] =>
 
 /** A refusal may be caused by what a note says, and nobody would see that note. */
 export const withNotes = (cause: unknown, notes: readonly string[]): unknown => {
-  if (cause instanceof ScsError) cause.message += notes.map((note) => `\nNote: ${note}`).join('');
+  if (cause instanceof ScsError)
+    cause.message += notes
+      .filter((note) => !cause.message.includes(note))
+      .map((note) => `\nNote: ${note}`)
+      .join('');
   return cause;
 };
 

@@ -1,6 +1,7 @@
 /** Opens files, describes their table, and closes them. */
 import { withFormatErrors } from '@scs/vault/staging';
-import { byTable, openData } from '../files/layout.ts';
+import { documentsOf, sentence } from '../files/account.ts';
+import { byTable, fileNotes, openData } from '../files/layout.ts';
 import { inFile, Scratch } from '../files/scratch.ts';
 import { openFiles, type ReadOptions } from '../files/settings.ts';
 import { withNotes } from '../files/sites.ts';
@@ -22,7 +23,9 @@ export const inferFromFiles = async (
     rows: (select: string) =>
       withFormatErrors(first.table, () => scratch.sql.rows(select)).catch(inFile(paths.join(' or '))),
   };
-  return await inferTables(sql, [{ name, files }], options);
+  const notes = await fileNotes(scratch, files);
+  const tables = await inferTables(sql, [{ name, files }], options);
+  return tables.map((table) => ({ ...table, notes: [...notes, ...table.notes] }));
 };
 
 /**
@@ -32,11 +35,11 @@ export const inferFromFolders = async (
   prefix: string,
   folders: readonly string[],
   options: DatabaseOptions & ReadOptions & { readonly withoutPeople: readonly string[]; readonly signal?: AbortSignal },
-): Promise<InferredDatabase> => {
+): Promise<Pick<InferredDatabase, 'tables' | 'notes'>> => {
   using scratch = await Scratch.open(options.signal);
   const opened = await openData(scratch, folders, options);
   const { files, subject } = withSubjectOfTable(opened.files, options.subject);
-  const { tables, notes } = await inferDatabase(scratch, byTable(files), { ...options, subject }).catch(
+  const { tables, notes, rates } = await inferDatabase(scratch, byTable(files), { ...options, subject }).catch(
     (cause: unknown) => Promise.reject(withNotes(cause, opened.notes)),
   );
   const prefixed = (name: string): string => prefix + name;
@@ -46,5 +49,13 @@ export const inferFromFolders = async (
     for (const one of [definition, ...(definition.identifiers ?? [])])
       if (one.joins) one.joins = one.joins.map(prefixed);
   }
-  return { tables, notes: [...opened.notes, ...notes] };
+  return {
+    tables,
+    notes: [
+      ...opened.notes,
+      ...notes,
+      ...sentence('Match rates of the links:', rates),
+      ...sentence('Not data:', documentsOf(opened)),
+    ],
+  };
 };

@@ -137,13 +137,13 @@ describe('a column gets the type that its cells have', () => {
     expect(linesOf(await infer({ playerID: id, title }, { minimumPeople: 1 }, 600))).toEqual(['title: text']);
   });
 
-  test('long files are sampled from end to end, and have one note on that', async () => {
+  test('a proposal samples long files from end to end, and has one note on that', async () => {
     const columns = ['id', 'part'].map((name) => ({ name, type: 'VARCHAR', sql: name }));
     const given = [260_000, 280_000].map((rows) => {
       const source = `(SELECT i::VARCHAR AS id, ['a', 'b'][1 + i // 250000] AS part FROM range(${rows}) t(i))`;
       return { name: `t${rows}`, files: [sourceOf(source, columns)] };
     });
-    const tables = await inferTables(scratch.sql, given, { subject: 'id' });
+    const tables = await inferTables(scratch.sql, given, { subject: 'id', isProposal: true });
     expect(tables.map(linesOf)).toEqual([['part: [a, b]'], ['part: [a, b]']]);
     expect([...new Set(tables.flatMap(({ notes }) => notes))]).toEqual([expect.stringContaining('follow a sample')]);
   });
@@ -348,7 +348,12 @@ test.each<[string, Cells | Cells[], RegExp, InferenceOptions?, number?]>([
     /csv has no column id\. Name the person of each file/,
   ],
   ['NoRecords', { id, age: id }, /has headings and no rows/, {}, 0],
-  ['NoRecords', { id, surname: id }, /no column to ask about.*surname is left out/],
+  [
+    'NoRecords',
+    { id, surname: id },
+    /no column to ask about.*surname is left out/,
+    { subject: 'id', isProposal: true },
+  ],
 ])('%s says what to do, case %#', async (code, cells, message, options, rows) => {
   await expect(infer(cells, options, rows)).rejects.toMatchObject({ code, message: expect.stringMatching(message) });
 });

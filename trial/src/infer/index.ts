@@ -13,19 +13,23 @@ import {
   rowsOf,
   settingText,
   sqlNameOf,
+  type Habits,
 } from '@scs/ingest';
 import { groupNames, isWithoutPeople, type IdentifierDefinition, type TableDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
-import { Sample, type Profiled, type SourceFile, type Sql } from '@scs/vault/staging';
+import type { Profiled, SourceFile, Sql } from '@scs/vault/staging';
+import { Mentions } from '../files/mentions.ts';
+import { columnNeed } from '../files/needed-columns.ts';
 import { inferColumn } from './column.ts';
 import { columnCalled, headingsOf, layoutNotes, tableColumns, type TableColumn } from './headings.ts';
 import { identifierKind, identifierSpelling } from './identifier.ts';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
-import { peopleOf } from './subject.ts';
+import { personalByContent, personalByHeading } from './personal.ts';
+import { profilesOf } from './profiles.ts';
 import { proposedRowLimit } from './row-limit.ts';
 
 const DEFAULT_MINIMUM_PEOPLE = 10;
-/** It is the same for all tables, so that a trial says it once. */
+const STAND_IN = 'subject_as_key';
 const SAMPLED = 'The types, lists and ranges of a long file follow a sample of its rows.';
 
 type RowSource = Pick<Sql, 'rows'>;
@@ -35,6 +39,8 @@ export interface TableFiles {
   readonly files: readonly SourceFile[];
   /** Such a table is disclosed, so even a value of one row may be listed. */
   readonly withoutPeople?: boolean;
+  /** The columns of its key and links, which every statement needs. */
+  readonly keys?: readonly string[];
   /** Gives the columns of keys and links the type that these need. */
   readonly retyped?: (name: string, inferred: InferredColumn) => InferredColumn;
 }
@@ -42,8 +48,8 @@ export interface InferenceOptions {
   /** With several tables, one that lacks this column has its subject guessed. */
   readonly subject?: string | undefined;
   readonly identifier?: string | undefined;
-  /** A column that this text names is not left out for holding names or addresses. */
-  readonly statement?: string | undefined;
+  /** A column that the statement names is not left out for holding names or addresses. */
+  readonly mentions?: Mentions | undefined;
   readonly minimumPeople?: number | undefined;
   /** The description is to become public, so a mere `id` is not taken for the person. */
   readonly isProposal?: boolean;
@@ -54,8 +60,8 @@ export interface InferredTable {
   readonly mappings: readonly Mapping[];
   /** Whole sentences about what was guessed, left out or not listed. */
   readonly notes: readonly string[];
-  /** Whether it follows all rows, and not a sample. */
-  readonly isWhole: boolean;
+  /** The columns that the statement does not need. */
+  readonly unneeded: readonly string[];
 }
 interface Described extends Evidence, InferredColumn {
   readonly identifier?: IdentifierDefinition;
@@ -83,24 +89,25 @@ const asIdentifier = ({ name, written, values }: Evidence): Omit<Described, keyo
 const asOfThings = (column: Evidence): Evidence => (column.name === 'name' ? { ...column, heading: 'label' } : column);
 
 const evidenceOf = (
-  sample: Sample,
+  habits: readonly Habits[],
   files: readonly SourceFile[],
   columns: readonly Profiled<TableColumn>[],
-  { minimumPeople = DEFAULT_MINIMUM_PEOPLE, statement = '', isProposal = false }: InferenceOptions,
-): readonly Evidence[] => {
-  const habits = files.map((_, file) => sample.habitsOf(file, columns));
-  const asked = new Set(statement.toLowerCase().match(/[\p{L}\p{M}\d_]+/gu));
-  return columns.map(({ profile, ...column }) => {
+  { minimumPeople = DEFAULT_MINIMUM_PEOPLE, mentions, isProposal = false }: InferenceOptions,
+): readonly Evidence[] =>
+  columns.map(({ profile, ...column }) => {
     // Every table has a column `subject`, so one with another meaning needs another name.
     const name = column.name === 'subject' ? 'subject_value' : column.name;
     const written = files.map(({ path }, file) => {
       const { name: heading = column.heading, type = 'VARCHAR', given = {} } = column.inFiles[file] ?? {};
       return { path, name, heading, type, given, cells: examplesOf(profile, file), habits: habits[file]! };
     });
-    const isWanted = asked.has(name.toLowerCase()) || column.inFiles.some((own) => own?.given ?? own?.expression);
+    const isPersonal = [personalByHeading(column.heading), personalByContent(profile.values)].some(
+      (one) => one?.isLeftOut,
+    );
+    const isWanted =
+      (isPersonal && mentions?.names(name)) || column.inFiles.some((own) => own?.given ?? own?.expression);
     return { ...column, ...profile, name, written, minimumPeople, isProposal, isWanted };
   });
-};
 
 /** Whether each of so many rows has one of the column's few values, whatever a mapping does. */
 const isNeverNull = ({ rule, values, inFiles }: Described, rows: number): boolean => {
@@ -149,10 +156,19 @@ const notesOf = (
   ];
 };
 
+/** A table needs a column, so a trial gives one of names only its person again, as a key. */
+const asStandIn = (subject: Evidence): Described => ({
+  ...subject,
+  name: STAND_IN,
+  rule: { kind: 'key', from: STAND_IN },
+  notes: [],
+});
+
 const inferTable = async (
   sql: RowSource,
-  { name, files, withoutPeople, retyped = (_, inferred) => inferred }: TableFiles,
+  { name, files, withoutPeople, keys = [], retyped = (_, inferred) => inferred }: TableFiles,
   options: InferenceOptions,
+  isAsked: (column: TableColumn) => boolean,
 ): Promise<InferredTable> => {
   const paths = files.map(({ path }) => path).join(' and ');
   const all = tableColumns(files);
@@ -160,23 +176,16 @@ const inferTable = async (
     inFiles.map((own) => own && problemOf(own)).find(Boolean);
   const readable = all.filter((column) => !problemIn(column));
   if (readable.length === 0) throw new ScsError('NoRecords', `No column of ${paths} has a heading and can be read.`);
-  await using sample = await Sample.of(sql, files, readable);
-  const empty = files.find((_, i) => sample.rows[i] === 0);
-  if (empty)
-    throw new ScsError(
-      'NoRecords',
-      `${empty.path} has headings and no rows. Export it again, or leave it out.${layoutNotes([empty])}`,
-    );
-
-  const found = await peopleOf(sample, files, readable, options.subject, options.isProposal);
-  const { subject, columns, hasOneRowEach, notes: ofPeople } = found;
-  const { minimumPeople = DEFAULT_MINIMUM_PEOPLE } = options;
-  const heaviest = hasOneRowEach || withoutPeople ? [] : await sample.mostRowsBy(subject, minimumPeople);
-  const maxRows = proposedRowLimit(heaviest, minimumPeople);
-  const matched = options.identifier === undefined ? undefined : columnCalled(columns, options.identifier);
+  const { minimumPeople = DEFAULT_MINIMUM_PEOPLE, identifier } = options;
+  const always = [...keys, identifier && columnCalled(readable, identifier)?.name];
+  const isNeeded = (column: TableColumn): boolean => always.includes(column.name) || isAsked(column);
+  const profiles = await profilesOf(sql, files, readable, { ...options, minimumPeople, isNeeded });
+  const { subject, columns, hasOneRowEach, habits, heaviest, rows, isWhole, notes: ofPeople } = profiles;
+  const maxRows = proposedRowLimit(hasOneRowEach || withoutPeople ? [] : heaviest, minimumPeople);
+  const matched = identifier === undefined ? undefined : columnCalled(columns, identifier);
   const others = columns.filter((column) => column !== subject || column === matched);
-  const listing = withoutPeople && sample.isWhole ? { ...options, minimumPeople: 1 } : options;
-  const described = evidenceOf(sample, files, others, listing).map((column, i): Described => ({
+  const listing = withoutPeople && isWhole ? { ...options, minimumPeople: 1 } : options;
+  const described = evidenceOf(habits, files, others, listing).map((column, i): Described => ({
     ...column,
     ...(others[i] === matched
       ? asIdentifier(column)
@@ -184,10 +193,11 @@ const inferTable = async (
   }));
 
   const kept = described.filter((column) => column.rule ?? column.identifier);
+  const hasBareFile = files.some((_, file) => !kept.some(({ rule, inFiles }) => rule && inFiles[file]));
+  if (hasBareFile && !options.isProposal) kept.push(...evidenceOf(habits, files, [subject], {}).map(asStandIn));
   const identifiers = kept.flatMap((column) => column.identifier ?? []);
-  const rows = sample.rows.reduce((a, b) => a + b);
   const hasMarkers = files.some(({ settings }) => settings.missing);
-  const filled = kept.filter((column) => sample.isWhole && !withoutPeople && !hasMarkers && isNeverNull(column, rows));
+  const filled = kept.filter((column) => isWhole && !withoutPeople && !hasMarkers && isNeverNull(column, rows));
   // A proposal also binds later deliveries and other sites, so its author decides.
   const declared = options.isProposal ? [] : filled;
   const advice = `No row lacks ${filled.map((column) => column.name).join(', ')}. If that holds at every site, give each nullable: false, so that answers need no cell for NULL.`;
@@ -195,11 +205,9 @@ const inferTable = async (
     ...ofPeople,
     ...all.filter(problemIn).map((column) => `Column ${column.heading} is left out: it ${problemIn(column)}.`),
     ...described.flatMap((column) => notesOf(column, files)),
-    ...(sample.isWhole ? [] : [SAMPLED]),
+    ...(isWhole ? [] : [SAMPLED]),
     ...(filled.length > declared.length ? [advice] : []),
   ];
-  if (kept.length === 0)
-    throw new ScsError('NoRecords', [`Beside the person, ${paths} has no column to ask about.`, ...notes].join(' '));
   return {
     definition: {
       name,
@@ -216,9 +224,18 @@ const inferTable = async (
     },
     mappings: files.map((file, i) => mappingOf(file, i, subject, kept)),
     notes,
-    isWhole: sample.isWhole,
+    unneeded: readable
+      .filter((column) => column.name !== subject.name && !isNeeded(column))
+      .map((column) => column.name),
   };
 };
+
+/** A proposal leaves out a table that has nothing but its person and their names. */
+export const isBare = ({ definition }: InferredTable): boolean =>
+  definition.columns.length === 0 && !definition.identifiers;
+
+/** A table lists no more. It reaches the others through these. */
+const MAX_JOINS = 32;
 
 /** Each table may be read with the later ones, and matched with them across Vaults. */
 const withJoins = (table: InferredTable, later: readonly InferredTable[]): InferredTable => {
@@ -234,7 +251,7 @@ const withJoins = (table: InferredTable, later: readonly InferredTable[]): Infer
     ...table,
     definition: {
       ...definition,
-      ...(others.length > 0 && { joins: others.map(({ name }) => name) }),
+      ...(others.length > 0 && { joins: others.slice(0, MAX_JOINS).map(({ name }) => name) }),
       ...(identifiers && { identifiers }),
     },
   };
@@ -256,6 +273,19 @@ export const inferTables = async (
       );
   }
   const inferred: InferredTable[] = [];
-  for (const table of tables) inferred.push(await inferTable(sql, table, options));
-  return inferred.map((table, i) => withJoins(table, inferred.slice(i + 1)));
+  const isAsked = columnNeed(columns, options.mentions ?? new Mentions());
+  for (const table of tables) inferred.push(await inferTable(sql, table, options, isAsked));
+  if (inferred[0] && inferred.every(isBare)) {
+    const paths = tables[0]!.files.map(({ path }) => path).join(' and ');
+    throw new ScsError(
+      'NoRecords',
+      [`Beside the person, ${paths} has no column to ask about.`, ...inferred[0].notes].join(' '),
+    );
+  }
+  return inferred.map((table, i) =>
+    withJoins(
+      table,
+      inferred.slice(i + 1).filter((later) => !isBare(later)),
+    ),
+  );
 };

@@ -1,6 +1,6 @@
 /** Copies the columns that could be keys as numbers, so that all rows can be compared quickly. */
-import { MARKERS, problemOf } from '@scs/ingest';
-import { asText, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/vault/staging';
+import { columnFinder, MARKERS, problemOf } from '@scs/ingest';
+import { asText, deletedSql, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/vault/staging';
 import type { DataFile } from '../files/layout.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
 import { tableColumns, type TableColumn } from '../infer/headings.ts';
@@ -10,11 +10,13 @@ import { namedColumns, type NamedColumn } from './names.ts';
 export interface Candidate extends DeclaredColumn {
   /** The number of rows with a value. */
   readonly filled: number;
+  /** The number of those whose value ends in `.0`. */
+  readonly floated: number;
   readonly isInteger: boolean;
 }
 export interface CopiedTable {
   readonly name: string;
-  readonly files: readonly DataFile[];
+  files: readonly DataFile[];
   readonly columns: readonly Candidate[];
   readonly count: number;
   /** An SQL relation with the candidates and VAULT. */
@@ -35,8 +37,23 @@ export const numberSql = ({ inFiles }: TableColumn, { settings }: DataFile, inde
   if (!column || problemOf(column)) return 'NULL::BIGINT';
   const text = asText(column.sql, column.type);
   const missing = ['', ...(settings.missing ?? MARKERS)].map(quoteLiteral);
-  return `CASE WHEN regexp_full_match(${text}, ' *(0|-?[1-9]\\d{0,14})(\\.0)? *') THEN ${text}::BIGINT
+  return `CASE WHEN strlen(${text}) <= 15 AND try_cast(${text} AS BIGINT)::VARCHAR = ${text} THEN ${text}::BIGINT
+    WHEN regexp_full_match(${text}, ' *(0|-?[1-9]\\d{0,14})(\\.0)? *') THEN ${text}::BIGINT
     WHEN NOT list_contains([${missing.join()}], trim(${text})) THEN ${FIRST_HASH} + (hash(trim(${text})) >> 2)::BIGINT END`;
+};
+
+const floatedSql = ({ inFiles }: TableColumn, index: number): string =>
+  inFiles[index]?.type === 'VARCHAR' ? `suffix(${inFiles[index].sql}, '.0')` : 'false';
+
+/** A file of changes has several rows for a key, and the last one counts. */
+const currentRowsSql = ({ table, settings }: DataFile): string => {
+  const { source } = keptRows(table, settings);
+  const { key, keyWith = [], changed, deleted } = settings;
+  if (key === undefined || changed !== 'replace') return source;
+  const cellOf = (name = ''): string => `${columnFinder(table.columns)(name)?.columns[0]?.sql ?? 'NULL'}::VARCHAR`;
+  return `(FROM (FROM (SELECT *, row_number() OVER () AS "link/row" FROM ${source})
+    QUALIFY "link/row" = max("link/row") OVER (PARTITION BY ${[key, ...keyWith].map(cellOf).join()}))
+    WHERE NOT ${deletedSql(settings, cellOf(deleted?.column))})`;
 };
 
 /** Besides the first column and those with a key's heading, it takes the `isWanted` ones. */
@@ -51,18 +68,30 @@ export const copyCandidates = async (
     .filter((column, i) => i < MAX_CANDIDATES || column.origin !== undefined || isWanted(column));
   const paths = files.map(() => quoteLiteral(scratch.newPath('parquet')));
   for (const [i, file] of files.entries()) {
-    const values = chosen.map((column) => `${numberSql(column, file, i)} AS ${quoteIdentifier(column.name)}`);
-    const select = `SELECT ${quoteLiteral(file.vault)} AS ${VAULT}, ${values.join()} FROM ${keptRows(file.table, file.settings).source}`;
-    await withFormatErrors(file.table, () => scratch.sql.run(`COPY (${select}) TO ${paths[i]}`)).catch(
-      inFile(file.path),
+    const values = chosen.map(
+      (column, place) =>
+        `${numberSql(column, file, i)} AS ${quoteIdentifier(column.name)}, ${floatedSql(column, i)} AS "floated/${place}"`,
     );
+    const select = `SELECT ${quoteLiteral(file.vault)} AS ${VAULT}, ${values.join()} FROM ${currentRowsSql(file)}`;
+    await withFormatErrors(file.table, () =>
+      scratch.sql.run(`COPY (${select}) TO ${paths[i]} (COMPRESSION uncompressed, DICTIONARY_SIZE_LIMIT 1)`),
+    ).catch(inFile(file.path));
   }
   const rows = `read_parquet([${paths.join()}])`;
-  const facts = namesSql(chosen).flatMap((column) => [`count(${column})`, `max(${column}) >= ${FIRST_HASH}`]);
+  const facts = namesSql(chosen).flatMap((column, i) => [
+    `count(${column})`,
+    `max(${column}) >= ${FIRST_HASH}`,
+    `count_if("floated/${i}")`,
+  ]);
   const named = ['count(*)', ...facts].map((fact, i) => `${fact} AS n${i}`);
   const [row = {}] = await scratch.sql.rows(`SELECT ${named.join()} FROM ${rows} r`);
   const [count = 0, ...found] = Object.values(row).map(Number);
-  const columns = chosen.map((column, i) => ({ ...column, filled: found[2 * i]!, isInteger: !found[2 * i + 1] }));
+  const columns = chosen.map((column, i) => ({
+    ...column,
+    filled: found[3 * i]!,
+    isInteger: !found[3 * i + 1],
+    floated: found[3 * i + 2]!,
+  }));
   return { name, files, columns, count, rows };
 };
 

@@ -4,20 +4,27 @@
  *   candidates.ts   copies the columns that could be keys
  *   person.ts       finds the tables that name the person
  *   schema.ts       finds keys, links, and the other tables' way to the person
+ *   asked.ts        drops the tables that a statement does not need
+ *   match-rates.ts  counts the rows that each link finds
  *   this file       hands that to the inference of columns, and into the tables' definitions
  */
-import { SUBJECT, type Link } from '@scs/protocol/catalogue';
-import { UsageError } from '@scs/client/errors';
+import { MAX_DOMAINS, SUBJECT, type Link } from '@scs/protocol/catalogue';
+import { ScsError, UsageError } from '@scs/client/errors';
 import { isPersonHeading, isSubjectHeading } from '@scs/ingest';
 import { quoteLiteral } from '@scs/vault/staging';
 import type { DataFile } from '../files/layout.ts';
+import { Mentions } from '../files/mentions.ts';
 import type { Scratch } from '../files/scratch.ts';
 import { columnCalled, tableColumns, type TableColumn } from '../infer/headings.ts';
-import { inferTables, type InferenceOptions, type InferredTable, type TableFiles } from '../infer/index.ts';
+import { inferTables, isBare, type InferenceOptions, type InferredTable, type TableFiles } from '../infer/index.ts';
 import type { InferredColumn } from '../infer/inferred-column.ts';
 import { copyCandidates, numberSql, type Candidate, type CopiedTable } from './candidates.ts';
+import { narrowTo, peopleIn } from './asked.ts';
+import { repairFloatedKeys } from './floated-keys.ts';
+import { areOtherKinds } from './kinds.ts';
+import { inferredMatchRates } from './match-rates.ts';
 import { thingOf, type NamedColumn } from './names.ts';
-import { personColumns } from './person.ts';
+import { likelyPerson, personColumns } from './person.ts';
 import { findSchema, joinSql, PERSON, type FoundTable } from './schema.ts';
 
 export interface DatabaseOptions extends InferenceOptions {
@@ -27,6 +34,11 @@ export interface DatabaseOptions extends InferenceOptions {
 export interface InferredDatabase {
   readonly tables: readonly (InferredTable & { readonly files: readonly DataFile[] })[];
   readonly notes: readonly string[];
+  readonly rates: readonly string[];
+  /** The notes say why each of these tables is left out. */
+  readonly leftOut: readonly string[];
+  /** The people of each Vault whose tables are linked. */
+  readonly people: ReadonlyMap<string, number>;
 }
 type Files = ReadonlyMap<string, readonly DataFile[]>;
 
@@ -38,23 +50,22 @@ const noteOn = (named: readonly { readonly name: string }[], say: (names: string
 const foundTables = async (
   scratch: Scratch,
   given: Files,
-  { subject, isProposal, identifier, statement = '' }: InferenceOptions,
+  { subject, isProposal, identifier, mentions = new Mentions() }: InferenceOptions,
 ) => {
   const all = [...given.values()].flat();
-  if (new Set(all.map(({ vault }) => vault)).size === all.length) return [];
-  const unquoted = statement.toLowerCase().replaceAll('"', '');
-  const compared = [...unquoted.matchAll(/(\w+)\s*=\s*\w+\.([a-z]\w*)/g)];
+  if (all.every(({ isOnly }) => isOnly)) return [];
   const people = [subject, ...all.map(({ settings }) => settings.subject)];
-  const names = new Set([...[...given.values()].map((files) => tableColumns(files)[0]?.name), ...compared.flat()]);
+  const names = new Set([...given.values()].map((files) => tableColumns(files)[0]?.name));
   const things = new Set([...given.keys()].map((name) => thingOf({ name, columns: [] })));
   const isWanted = (column: TableColumn & NamedColumn): boolean =>
     names.has(column.name) ||
     things.has(column.stem) ||
     isSubjectHeading(column.heading) ||
-    people.some((one) => one && columnCalled([column], one));
+    people.some((one) => one && columnCalled([column], one)) ||
+    mentions.compares(column.name);
   const copied: CopiedTable[] = [];
   for (const table of given) copied.push(await copyCandidates(scratch, table, isWanted));
-  const subjects = personColumns(copied, subject, isProposal);
+  const subjects = personColumns(copied, subject, mentions, isProposal);
   if (subjects.size === 0) return [];
   // An identifier is stored as a digest, so it can be no key.
   const tables = copied.map((table) => ({
@@ -62,8 +73,7 @@ const foundTables = async (
     subject: subjects.get(table),
     columns: table.columns.filter((column) => !(identifier && columnCalled([column], identifier))),
   }));
-  const isJoined = (a: Candidate, b: Candidate): boolean =>
-    a.name !== b.name && compared.some((pair) => pair.includes(a.name) && pair.includes(b.name));
+  const isJoined = (a: Candidate, b: Candidate): boolean => a.name !== b.name && mentions.compares(a.name, b.name);
   return findSchema(scratch, tables, isJoined);
 };
 
@@ -114,6 +124,7 @@ const toInfer = (table: FoundTable, tables: readonly FoundTable[]): TableFiles =
   name: table.name,
   files: table.files.map((file, i) => withPerson(table, file, i)),
   withoutPeople: !table.owned,
+  keys: [...table.key, ...table.links.flatMap(({ columns }) => columns)].map(({ name }) => name),
   retyped: (name, inferred) => {
     const column = table.columns.find((one) => one.name === name);
     const typed = column ? keyColumn(column, inferred, tables) : inferred;
@@ -147,13 +158,45 @@ const withLinks = (inferred: InferredTable, table: FoundTable): InferredTable =>
   return { ...inferred, definition, mappings, notes: [...inferred.notes, ...(repeats > 0 ? [repeated] : [])] };
 };
 
+/** The root of a catalogue takes one place. */
+const MAX_TABLES = MAX_DOMAINS - 1;
+
+/** A table of the same site whose people are not those that this table's own heading names. */
+const ofOtherKind = (table: FoundTable, found: readonly FoundTable[]): FoundTable | undefined => {
+  const own = table.subject ?? likelyPerson(table);
+  if (!own || table.files.every(({ isOnly }) => isOnly)) return undefined;
+  return found.find((other) => other.subject && areOtherKinds([table, own], [other, other.subject]));
+};
+
+/** Says where two headings are taken to name the same people, on no evidence. */
+const samePeopleNotes = (table: FoundTable, found: readonly FoundTable[]): string[] => {
+  const own = table.subject ?? likelyPerson(table);
+  const other = table.subject
+    ? ofOtherKind(table, found.slice(0, found.indexOf(table)))
+    : found.find(({ subject }) => subject);
+  if (!own || !other?.subject || table.files.every(({ isOnly }) => isOnly)) return [];
+  return [
+    `Equal values of ${table.name}.${own.name} and ${other.name}.${other.subject.name} are taken to be one person. If they are not, move one of these tables into another folder.`,
+  ];
+};
+
+/** An option may name a column of a table that is not loaded. */
+const optionsFor = (loaded: readonly TableFiles[], given: Files, options: InferenceOptions): InferenceOptions => {
+  const has = (files: TableFiles['files'], name: string) => columnCalled(tableColumns(files), name);
+  const unlessUnloaded = (name: string | undefined): string | undefined =>
+    name && !loaded.some(({ files }) => has(files, name)) && [...given.values()].some((files) => has(files, name))
+      ? undefined
+      : name;
+  return { ...options, subject: unlessUnloaded(options.subject), identifier: unlessUnloaded(options.identifier) };
+};
+
 /** Throws ScsError. */
 export const inferDatabase = async (
   scratch: Scratch,
   given: Files,
   options: DatabaseOptions,
 ): Promise<InferredDatabase> => {
-  const { withoutPeople: declared } = options;
+  const { withoutPeople: declared, mentions = new Mentions() } = options;
   const found = await foundTables(scratch, given, options);
   const isNamed = [...given.values()].flat().some(({ settings }) => settings.subject);
   const targets = new Set(found.flatMap(({ links }) => links.map(({ target }) => target)));
@@ -161,7 +204,7 @@ export const inferDatabase = async (
   const standsApart = (table: FoundTable): boolean => {
     const { name, files, columns, links } = table;
     if (files.every(({ isAlone }) => isAlone)) return true;
-    if (targets.has(table) || declared?.includes(name)) return false;
+    if (targets.has(table) || declared?.includes(name) || ofOtherKind(table, found)) return false;
     const unlinked = columns.filter((column) => !links.some((link) => link.columns.includes(column)));
     const headings = unlinked.map(({ heading }) => heading).filter(isSubjectHeading);
     return isNamed || links.length > 0 ? headings.some(isPersonHeading) : headings.length > 0;
@@ -180,23 +223,54 @@ export const inferDatabase = async (
   const linked = found.filter((table) => table.count > 0 && (table.owned ?? assumed.includes(table)));
   for (const table of linked) table.links = table.links.filter(({ target }) => linked.includes(target));
 
+  const repairs = repairFloatedKeys(linked);
+  const asked = narrowTo(mentions, given, linked);
+  const used = linked.filter(({ name }) => asked.has(name));
   const kept = [...given]
-    .filter(([name]) => !leftOut.has(name))
-    .map(([name, files]) => ({ name, files, table: linked.find((one) => one.name === name) }));
+    .filter(([name]) => asked.has(name) && !leftOut.has(name))
+    .map(([name, files]) => ({ name, files, table: used.find((one) => one.name === name) }));
+  if (kept.length > MAX_TABLES)
+    throw new ScsError(
+      'CatalogueInvalid',
+      `These files make ${kept.length} tables, and a catalogue has room for ${MAX_TABLES}. Leave out ${kept.length - MAX_TABLES}, or give try a statement, so that it loads only the tables that it needs.`,
+    );
   const inferred = await inferTables(
     scratch.sql,
     kept.map((one) => (one.table ? toInfer(one.table, linked) : one)),
-    options,
+    optionsFor(kept, given, options),
   );
-  const subjects = linked.flatMap(({ name, subject }) => (subject ? { name: `${name}.${subject.name}` } : []));
+  const tables = kept.map(({ files, table }, i) => ({
+    ...(table ? withLinks(inferred[i]!, table) : inferred[i]!),
+    files: table?.files ?? files,
+  }));
+  const subjects = used.flatMap(({ name, subject }) => (subject ? { name: `${name}.${subject.name}` } : []));
+  const { rates, notes: ofRates } = await inferredMatchRates(scratch.sql, linked, used, mentions);
   return {
-    tables: kept.map(({ files, table }, i) => ({ ...(table ? withLinks(inferred[i]!, table) : inferred[i]!), files })),
+    tables: tables.filter((table) => !isBare(table)),
+    rates,
+    leftOut: [...leftOut],
+    people: await peopleIn(scratch, linked),
     notes: [
       ...noteOn(
         (options.subject ?? isNamed) ? [] : subjects,
         (names) => `The person is taken to be named by ${names}; --subject chooses another.`,
       ),
-      ...linked.flatMap(({ name, owner }) =>
+      ...repairs,
+      ...ofRates,
+      ...found
+        .filter((table) => kept.some(({ name }) => name === table.name) && (table.subject ?? !linked.includes(table)))
+        .flatMap((table) => samePeopleNotes(table, found)),
+      ...noteOn(
+        unreached.filter((table) => asked.has(table.name) && !targets.has(table) && ofOtherKind(table, found)),
+        (names) =>
+          `These tables seem to be about others than the protected people, and are not merged with them: ${names}. --subject chooses who is protected.`,
+      ),
+      ...noteOn(
+        tables.filter(isBare).map(({ definition }) => definition),
+        (names) =>
+          `These tables have no column to ask about beside the person, and are left out: ${names}. To count the rows of one, give its file the mapping computed: [{ column: listed, sql: "true" }].`,
+      ),
+      ...used.flatMap(({ name, owner }) =>
         owner ? `A row of ${name} finds its person through ${namesOf(owner.columns)}, in ${owner.target.name}.` : [],
       ),
       ...noteOn(empty, (names) => `These tables have no rows, and are left out: ${names}.`),
@@ -205,7 +279,7 @@ export const inferDatabase = async (
         (names) => `These tables have neither a link to a person nor a unique key, and are left out: ${names}.`,
       ),
       ...noteOn(
-        declared ? [] : assumed,
+        declared ? [] : assumed.filter(({ name }) => asked.has(name)),
         (names) =>
           `This trial assumes that these tables have no people, because no link leads from them to a person: ${names}. In a group their owner must declare that, and their columns count as disclosed.`,
       ),

@@ -41,15 +41,18 @@ const kindAt = ([table, { stem }]: PersonPlace): string | undefined => {
   return ofTable && STAFF.has(ofTable) && ANYBODY.has(own ?? '') ? ofTable : own;
 };
 
+export const isThing = (place: PersonPlace): boolean => THINGS.has(kindAt(place) ?? '');
+
 /** Whether two columns, each taken to name its table's person, seem to mean different people. */
 export const areOtherKinds = (a: PersonPlace, b: PersonPlace): boolean => {
   const one = kindAt(a);
   const other = kindAt(b);
   const isSameHeading = a[1].name === b[1].name;
   if (one === other) return false;
+  // An employee may be one of the users, but is not one of the patients.
+  if (isSameHeading && a[1].stem !== '') return [a, b].every(([table]) => !ANYBODY.has(kindOfTable(table) ?? 'person'));
   // Each kind has its own table, as `users` and `customers` do.
   if (one && other && kindOfTable(a[0]) === one && kindOfTable(b[0]) === other) return true;
-  if (isSameHeading && a[1].stem !== '') return Boolean(kindOfTable(a[0]) && kindOfTable(b[0]));
   if (isSameHeading && !(one && other)) return false;
   const kinds = [one ?? 'person', other ?? 'person'];
   return kinds.some((kind) => STAFF.has(kind) || THINGS.has(kind)) || !kinds.some((kind) => ANYBODY.has(kind));

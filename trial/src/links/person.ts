@@ -3,9 +3,11 @@ import { basename } from 'node:path';
 import { ScsError } from '@scs/client/errors';
 import { columnFinder, doubtAbout, formatColumnNames, isPersonHeading, isSubjectHeading, sqlNameOf } from '@scs/ingest';
 import type { DataFile } from '../files/layout.ts';
+import type { Mentions } from '../files/mentions.ts';
 import { columnCalled } from '../infer/headings.ts';
 import type { Candidate, CopiedTable } from './candidates.ts';
 import { declaredLikeness } from './declared.ts';
+import { areOtherKinds, isThing } from './kinds.ts';
 import { likeness, LIKENESS, thingOf } from './names.ts';
 
 /** Moves a `--subject TABLE.COLUMN` into the settings of that table's files. Throws ScsError. */
@@ -35,11 +37,40 @@ const whichOf = (places: readonly Place[], option: (first: Place) => string): Sc
 };
 const subjectOption = ([table, { name }]: Place): string => `--subject ${table.name}.${name}`;
 const thingAt = ([table, { stem }]: Place): string => stem || thingOf(table);
-const namesPeople = ([table, { name, stem, isKeyLike }]: Place): boolean =>
-  isKeyLike && isPersonHeading(stem ? name : `${table.name.replace('people', 'person').replace(/s$/, '')}_id`);
+const namesPeople = ([table, { name, stem, isKeyLike }]: Place): boolean => {
+  if (!isKeyLike) return false;
+  if (stem) return isPersonHeading(name);
+  // A customer's `code` gives way to their customer_id.
+  const isBest =
+    isSubjectHeading(name) || !table.columns.some((other) => other.isKeyLike && isSubjectHeading(other.name));
+  return isBest && isPersonHeading(`${table.name.replace('people', 'person').replace(/s$/, '')}_id`);
+};
+
+/** The column that a table would take for its person, if it were read on its own. */
+export const likelyPerson = ({ columns }: Pick<CopiedTable, 'columns'>): Candidate | undefined => {
+  const likely = columns.filter(({ heading }) => isSubjectHeading(heading));
+  const named = likely.filter(({ name, stem }) => stem !== '' && !name.includes('mail'));
+  return named.find(({ name, isKeyLike }) => isKeyLike || name === 'subject') ?? named[0] ?? likely[0];
+};
+const areMixed = (places: readonly Place[]): boolean =>
+  places.some((a) => places.some((b) => sharesVault(a[0], b[0]) && areOtherKinds(a, b)));
+const sharesVault = (a: CopiedTable, b: CopiedTable): boolean =>
+  a.files.some(({ vault }) => b.files.some((file) => file.vault === vault));
+
+/** Chooses between kinds of people by the tables that the statement names. Throws ScsError. */
+const askedKind = (places: readonly Place[], mentions: Mentions): Place[] => {
+  const asked = places.filter((place) => !isThing(place) && (!mentions.isGiven || mentions.names(place[0].name)));
+  if (asked.length === 0 || areMixed(asked)) throw whichOf(places, subjectOption);
+  return asked;
+};
 
 /** The columns from which the search begins. Without any, each table is guessed on its own. */
-const rootsOf = (tables: readonly CopiedTable[], option: string | undefined, numbersRows: boolean): Place[] => {
+const rootsOf = (
+  tables: readonly CopiedTable[],
+  option: string | undefined,
+  numbersRows: boolean,
+  mentions: Mentions,
+): Place[] => {
   const given = tables.flatMap((table): Place[] => {
     const wanted = table.files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
     const column = wanted === undefined ? undefined : columnCalled(table.columns, wanted);
@@ -49,20 +80,22 @@ const rootsOf = (tables: readonly CopiedTable[], option: string | undefined, num
     if (given.filter(namesPeople).length !== 1) throw whichOf(given, subjectOption);
     return given.filter(namesPeople);
   }
+  if (option && areMixed(given)) return askedKind(given, mentions);
   if (option || given.length > 0) return given;
   const all = tables.flatMap((table) => table.columns.map((column): Place => [table, column]));
   const likely = all.some(namesPeople) ? all.filter(namesPeople) : all.filter(([, { name }]) => name === 'subject');
   const kinds = [...Map.groupBy(likely, thingAt).values()].map((own) => own.find(([, { stem }]) => !stem) ?? own[0]!);
-  if (kinds.length <= 1) return kinds;
-  if (!numbersRows && tables.every(({ columns }) => columns.some(({ heading }) => isSubjectHeading(heading))))
-    return [];
-  throw whichOf(kinds, subjectOption);
+  if (kinds.length === 1) return areMixed(likely) ? askedKind(likely, mentions) : kinds;
+  const guesses = all.filter(([table, column]) => column === likelyPerson(table));
+  if (kinds.length > 1 && (numbersRows || guesses.length < tables.length)) throw whichOf(kinds, subjectOption);
+  return areMixed(guesses) ? askedKind(guesses, mentions) : [];
 };
 
 /** Throws ScsError NoSubjectColumn if there is a choice. */
 export const personColumns = (
   tables: readonly CopiedTable[],
   option: string | undefined,
+  mentions: Mentions,
   isProposal = false,
 ): Map<CopiedTable, Candidate> => {
   // Where order_id refers to orders.id, an `id` numbers the rows of its table.
@@ -71,7 +104,7 @@ export const personColumns = (
     const others = tables.filter((other) => other !== table).flatMap(({ columns }) => columns);
     return id && (id.origin !== undefined || others.some((column) => likeness(column, table, id) === LIKENESS.thing));
   });
-  const roots = rootsOf(tables, option, numbersRows);
+  const roots = rootsOf(tables, option, numbersRows, mentions);
   const found = new Map(roots);
   const fit = (column: Candidate): number =>
     Math.max(
@@ -82,7 +115,9 @@ export const personColumns = (
       ),
     );
   for (const table of tables.filter((one) => !found.has(one))) {
-    const filled = table.columns.filter((column) => column.filled > 0);
+    const isOthers = (column: Candidate): boolean =>
+      [...found].some((place) => place[1].name === column.name && areOtherKinds(place, [table, column]));
+    const filled = table.columns.filter((column) => column.filled > 0 && !isOthers(column));
     const best = Math.max(LIKENESS.role, ...filled.map(fit));
     const places = filled.filter((column) => fit(column) === best).map((column): Place => [table, column]);
     if (places.length > 1)

@@ -20,6 +20,8 @@ export interface FoundTable extends CopiedTable {
   /** The number of rows that repeat a key. Only a table without people may have some. */
   repeats: number;
   links: readonly FoundLink[];
+  /** The links that names suggest, and that no row bears out. */
+  unmatched: readonly FoundLink[];
   owner?: FoundLink;
   /** Set if it has people: its rows with the column PERSON. */
   owned?: string;
@@ -126,10 +128,16 @@ const linksOf = async (
   const links: FoundLink[] = [];
   for (const link of tables.flatMap((target) => possibleLinks(table, target, isJoined))) {
     const matched = Number(await scratch.sql.countRows(`${table.rows} r SEMI ${linkSql(link)}`));
-    if (matched > 0) links.push({ ...link, matched });
+    links.push({ ...link, matched });
   }
   const rank = (link: FoundLink): number => Math.min(link.likeness, LIKENESS.thing) + isHome(link) / 2;
-  const best = links.toSorted((a, b) => isDeclared(b) - isDeclared(a) || rank(b) - rank(a) || b.matched - a.matched);
+  const best = links.toSorted(
+    (a, b) =>
+      isDeclared(b) - isDeclared(a) ||
+      Math.sign(b.matched) - Math.sign(a.matched) ||
+      rank(b) - rank(a) ||
+      b.matched - a.matched,
+  );
   return [...Map.groupBy(best, ({ columns }) => namesSql(columns).join()).values()].map(([first]) => first!);
 };
 
@@ -171,7 +179,7 @@ const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): vo
     throw target.key.length === 1
       ? new ScsError(
           'NoSubjectColumn',
-          `${start}, but no value is in its ${target.key[0]!.heading}. Export both alike, or write a table file.`,
+          `${start}, but no value is in its ${target.key[0]!.heading}. Export both alike, or repair one by mapping.computed.`,
         )
       : new ScsError(
           'KeyNotUnique',
@@ -196,11 +204,15 @@ export const findSchema = async (
   const tables = copied.map((table): FoundTable => {
     const { subject } = table;
     const owned = subject && { owned: `(SELECT *, ${namesSql([subject]).join()} AS ${PERSON} FROM ${table.rows} r)` };
-    return { ...table, key: [], repeats: 0, links: [], ...owned };
+    return { ...table, key: [], repeats: 0, links: [], unmatched: [], ...owned };
   });
   for (const table of tables)
     await takeFirstUnique(scratch, table, keysToTry<Candidate>(table, table.subject, likelyKeys(table, tables)));
-  for (const table of tables) table.links = await linksOf(scratch, table, tables, isJoined);
+  for (const table of tables) {
+    const links = await linksOf(scratch, table, tables, isJoined);
+    table.links = links.filter(({ matched }) => matched > 0);
+    table.unmatched = links.filter(({ matched }) => matched === 0);
+  }
   followLinks(tables);
   for (const table of tables) {
     const kept = [];

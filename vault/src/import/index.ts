@@ -14,7 +14,8 @@ export { proposeMapping } from './preview/proposal.ts';
 export { Sample, withSettings, type Profiled, type SourceColumn, type SourceFile } from './preview/sample.ts';
 export { isLeftover, loggedTableIn, sortedFiles } from './readers/folder.ts';
 export { listFilesRecursively } from './readers/volume.ts';
-export { keptRows } from './cells/inputs.ts';
+export { changeLogNotes } from './cells/change-log.ts';
+export { deletedSql, keptRows } from './cells/inputs.ts';
 export { stage, type StagedFile, type StagingRules } from './staging.ts';
 export {
   firstRows,

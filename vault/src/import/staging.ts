@@ -18,6 +18,7 @@ import {
   type RejectedRows,
 } from '@scs/ingest';
 import { quoteLiteral, type Sql } from '../store/database/database.ts';
+import { changeLogNotes } from './cells/change-log.ts';
 import { check } from './cells/checked.ts';
 import { inputOf, isKeptSql, tidyCell, withMarksOfFile } from './cells/inputs.ts';
 import type { ExpectedField } from './columns.ts';
@@ -84,6 +85,11 @@ const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules
 
 const FILLS_NOTHING = "is not read; give it the name of one of the table's columns";
 
+const changeRulesOf = (expected: readonly ExpectedField[]) => ({
+  hasKey: expected.some(({ name }) => name === 'key'),
+  handled: expected.filter(({ deleted, filter }) => deleted ?? filter).map(({ from }) => from),
+});
+
 const deletionNotes = (unread: readonly TableColumn[], expected: readonly ExpectedField[]): readonly string[] =>
   expected.some(({ of }) => of) && !expected.some(({ name }) => name === 'deleted')
     ? unread.filter(({ name }) => isDeletionName(name)).map(({ name }) => `column ${name} ${deletionNote(name)}`)
@@ -119,6 +125,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
         expression && attributes.length > 0 ? `computed column ${name} ${FILLS_NOTHING}` : [],
       ),
       ...deletionNotes(unread, expected),
+      ...(attributes.length > 0 ? await changeLogNotes(sql, table, changeRulesOf(expected)) : []),
       ...(others === 'note' ? unreadNotes(unread, rules) : []),
     ];
     // A local attribute that this Vault keeps is still not canonical, so it is reported too (S3).

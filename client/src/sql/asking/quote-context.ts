@@ -66,6 +66,8 @@ export interface QuoteContext {
   readonly vaults: readonly AskedVault[];
   /** Undefined unless each of the Vaults states one, and for a join. */
   readonly period?: StatedPeriod | undefined;
+  /** These Vaults offer related tables, but none of the report's. */
+  readonly absent?: readonly string[];
   /** Set for a join. */
   readonly joinedTables?: readonly Table[];
   readonly quorum: number;
@@ -209,7 +211,8 @@ const lackWarnings = ({ able, unable }: VaultAvailability, isJoined: boolean): s
 };
 
 /** Names the Vaults that will not answer, or not yet. */
-export const leftOutWarnings = ({ terms, availability, quorum, ruleWarnings = [] }: QuoteContext): string[] => [
+export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarnings = [] }: QuoteContext): string[] => [
+  ...(absent ? [`These Vaults offer only other tables, and are not asked: ${absent.join(', ')}.`] : []),
   ...(availability ? lackWarnings(availability, terms.joined !== undefined) : []),
   ...(availability ? awayWarnings(availability, quorum, terms.joined ? undefined : '--quorum') : []),
   ...ruleWarnings,

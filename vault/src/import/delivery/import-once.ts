@@ -28,6 +28,7 @@ export interface ImportStep {
   /** The file was imported before, and only the rows of returned subjects count. */
   readonly again: boolean;
   readonly subjectKey: string;
+  readonly progress: Progress;
 }
 export interface Loaded extends Omit<ImportResult, 'fresh'> {
   /** The contents of the journal entries, in order. There is at least one. */
@@ -156,7 +157,7 @@ export const importOnce = async (
     // A file that was accepted once is not rejected when one of its subjects returns.
     if (!again) assertLossesAllowed(staged.losses, Number(staged.rows), rules.unmatched);
     progress(`${STORING} ${staged.rows} rows`);
-    const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey };
+    const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey, progress };
     // A file that changed meanwhile explains any other fault.
     const loading = withFormatErrors(file, () => request.load(step));
     await Promise.allSettled([loading]);

@@ -1,5 +1,6 @@
 /** The steps that an import adds for a table with a key or with links (ADR 0133). */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
+import { matchRateText } from '@scs/ingest';
 import { recordsTable } from '../../store/database/schema.ts';
 import { isNewSql, isParent, sharedWithErased, type Linking } from '../../store/links/follow-links.ts';
 import { keyNumberSql, keyTextSql, saveKeyOwners } from '../../store/links/key-owners.ts';
@@ -57,21 +58,38 @@ export const dropOvertaken = ({ sql, id }: RecordStep, { name, key }: StoredTabl
   );
 };
 
-/** Counts the new rows for which a join along a link would find nothing. */
-export const danglingNotes = async (linking: Linking, { name, links }: StoredTable): Promise<string[]> => {
+/** Counts the rows that meet `condition` and have the link's value, and those that it fails. */
+const matchesOf = async ({ sql }: Linking, from: StoredTable, link: StoredLink, to: StoredTable, condition: string) => {
+  const isWithinPerson = link !== from.owner && !to.withoutPeople;
+  const rows = `(FROM ${recordsTable(from.name)} WHERE ${condition} AND ${keyTextSql(link.fields)} <> '' ${isWithinPerson ? 'AND subject > 0' : ''}) r`;
+  const failing =
+    link === from.owner
+      ? 'WHERE subject < 0'
+      : `ANTI JOIN ${recordsTable(to.name)} t ON ${linksToSql(link, 'r', 't')} ${isWithinPerson ? 'AND r.subject = t.subject' : ''}`;
+  return { filled: Number(await sql.countRows(rows)), dangling: Number(await sql.countRows(`${rows} ${failing}`)) };
+};
+
+/**
+ * Tells the match rate of each link of the new rows, and returns notes on those that fail. A table
+ * that arrives whole may follow the rows that link to it, so their rates are told again.
+ */
+export const matchNotes = async ({ progress }: RecordStep, linking: Linking, table: StoredTable): Promise<string[]> => {
+  const { sql, tables } = linking;
+  const isNew = isNewSql(linking, table.name);
+  const isWhole = !(await sql.hasRows(`${recordsTable(table.name)} WHERE NOT ${isNew}`));
   const notes: string[] = [];
-  for (const link of links) {
-    const target = linking.tables.find((table) => table.name === link.table);
-    if (!target) continue;
-    const [hasPerson, isSamePerson] = target.withoutPeople
-      ? ['', '']
-      : ['AND subject > 0', 'AND r.subject = t.subject'];
-    const dangling = `(FROM ${recordsTable(name)} WHERE ${isNewSql(linking, name)} AND ${keyTextSql(link.fields)} <> '' ${hasPerson}) r
-         ANTI JOIN ${recordsTable(target.name)} t ON ${linksToSql(link, 'r', 't')} ${isSamePerson}`;
-    const rows = await linking.sql.countRows(dangling);
-    const whose = target.withoutPeople ? '' : ' of their person';
-    if (rows > 0n)
-      notes.push(`column ${link.columns.join(', ')}: ${rows} rows find no row${whose} in ${target.name} so far`);
-  }
+  for (const from of tables)
+    for (const link of [from.owner ?? [], from.links].flat()) {
+      const to = tables.find(({ name }) => name === link.table);
+      if (!to || !(from === table || (to === table && isWhole))) continue;
+      const { filled, dangling } = await matchesOf(linking, from, link, to, from === table ? isNew : 'true');
+      const columns = `${link.columns.join(', ')}${from === table ? '' : ` of ${from.name}`}`;
+      const rate = `${matchRateText(filled - dangling, filled)} of ${filled} rows match`;
+      const whose = to.withoutPeople ? '' : ' of their person';
+      // `followLinks` notes the rows that lack a person.
+      if (dangling > 0 && link !== from.owner)
+        notes.push(`column ${columns}: ${dangling} rows find no row${whose} in ${to.name} so far; ${rate}`);
+      else if (filled > 0) progress(`link from ${columns} to ${to.name}: ${rate}`);
+    }
   return notes;
 };

@@ -16,7 +16,7 @@ import type { Loaded } from './import-once.ts';
 import { deletedSql } from '../cells/inputs.ts';
 import { incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
-import { checkKeysOfErased, danglingNotes, dropOvertaken, findOwners, noteKeysOfErased } from './links.ts';
+import { checkKeysOfErased, dropOvertaken, findOwners, matchNotes, noteKeysOfErased } from './links.ts';
 import { assertMostStay, countGone, type LossGuard } from './losses.ts';
 import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
@@ -148,7 +148,7 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
   if (table && hasKeysOfErased) await checkKeysOfErased(step, table);
   const overtaken = table && again ? await dropOvertaken(step, table) : 0n;
   const linkNotes = table
-    ? [...(await followLinks(linking, table.name)), ...(await danglingNotes(linking, table))]
+    ? [...(await followLinks(linking, table.name)), ...(await matchNotes(step, linking, table))]
     : [];
   const owned = `(FROM ${recordsTable(step.domain)} WHERE subject > 0)`;
   const limitNotes = await rowLimitNotes(sql, catalogue, step.domain, owned);

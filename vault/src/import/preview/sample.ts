@@ -39,6 +39,10 @@ const MAX_SHAPES = 300;
 /** Twenty dates all but surely include a day above 12, which tells days from months. */
 const EXAMPLES = 20;
 const SAMPLE = 'inference_sample';
+/** Each different cell of each column and file, with its rows and people. */
+const TALLY = 'inference_tally';
+/** A value in one of so many rows is always in a profile, since it may be a code such as -99. */
+const FREQUENT_ONE_IN = 500;
 /** Every digit becomes a nine. DuckDB's `translate` takes several times as long. */
 const SHAPE = [0, 1, 2, 3, 4, 5, 6, 7, 8].reduce((text, digit) => `replace(${text}, '${digit}', '9')`, 'value');
 
@@ -82,6 +86,8 @@ export class Sample implements AsyncDisposable {
   readonly #files: readonly SourceFile[];
   readonly #columns: readonly SampledColumn[];
   #people = 'count(*)';
+  readonly #totals: number[] = [];
+  #tallied: { readonly subject: SampledColumn; readonly enough: number } | undefined;
 
   private constructor(sql: Pick<Sql, 'rows'>, files: readonly SourceFile[], columns: readonly SampledColumn[]) {
     this.#sql = sql;
@@ -94,9 +100,10 @@ export class Sample implements AsyncDisposable {
     sql: Pick<Sql, 'rows'>,
     files: readonly SourceFile[],
     columns: readonly SampledColumn[],
+    maxRows = MAX_ROWS,
   ): Promise<Sample> {
     const sample = new Sample(sql, files, columns);
-    const limit = Math.min(MAX_ROWS, Math.ceil(MAX_CELLS / columns.length));
+    const limit = Math.min(maxRows, Math.ceil(MAX_CELLS / columns.length));
     await sql.rows(
       `CREATE OR REPLACE TEMP TABLE ${SAMPLE} (file INT, person UBIGINT, ${columns.map((_, i) => `v${i} VARCHAR`).join()})`,
     );
@@ -110,6 +117,7 @@ export class Sample implements AsyncDisposable {
       const rows = every > 1 ? await sample.#count(`${insert} ${chosen}`) : await sample.#count(insert);
       // A long file that repeats a few rows may have none among the chosen.
       sample.rows.push(rows > 0 ? rows : await sample.#count(`${insert} LIMIT ${limit}`));
+      sample.#totals.push(all);
       sample.isWhole &&= every <= 1;
     }
     return sample;
@@ -120,8 +128,12 @@ export class Sample implements AsyncDisposable {
     return Number(Object.values(row)[0]);
   }
 
-  #cell({ inFiles }: SampledColumn): string {
-    return `v${this.#columns.findIndex((column) => column.inFiles === inFiles)}`;
+  #place({ inFiles }: SampledColumn): number {
+    return this.#columns.findIndex((column) => column.inFiles === inFiles);
+  }
+
+  #cell(column: SampledColumn): string {
+    return `v${this.#place(column)}`;
   }
 
   #isPresent(text: string): string {
@@ -148,13 +160,58 @@ export class Sample implements AsyncDisposable {
     };
   }
 
-  /** The rows of the people who have most, in falling order. It reads the whole files. */
-  async mostRowsBy({ inFiles }: SampledColumn, people: number): Promise<number[]> {
-    const counts = this.#files.map(
-      ({ table, settings }, file) =>
-        `SELECT ${file} AS file, ${normalizeNameSql('cell')} AS name, n FROM (
-           SELECT ${textSql(inFiles[file]!)} AS cell, count(*) AS n FROM ${keptRows(table, settings).source} GROUP BY 1)`,
+  /** The cells of these columns in all rows of a file that have a person. */
+  #allCells(file: number, subject: SampledColumn, columns: readonly SampledColumn[]): string {
+    const { table, settings } = this.#files[file]!;
+    const textOf = ({ inFiles }: SampledColumn): string => (inFiles[file] ? textSql(inFiles[file]) : 'NULL::VARCHAR');
+    return `SELECT file, person, unnest([${columns.map((column) => this.#place(column)).join()}]) AS place, unnest(cells) AS cell FROM (
+      SELECT file, hash(lower(name)) AS person, cells FROM (
+        SELECT ${file} AS file, trim(${textOf(subject)}) AS name, [${columns.map(textOf).join()}] AS cells
+        FROM ${keptRows(table, settings).source}) WHERE ${this.#isPresent('name')})`;
+  }
+
+  /**
+   * Profiles of these columns follow all rows from now on, so they miss no value. Their counts of
+   * people are lower bounds, which tell whether a listable value has `enough` people.
+   */
+  async countAllRows(subject: SampledColumn, columns: readonly SampledColumn[], enough: number): Promise<void> {
+    for (const file of this.#files.keys())
+      await this.#sql.rows(
+        `${file === 0 ? `CREATE OR REPLACE TEMP TABLE ${TALLY} AS` : `INSERT INTO ${TALLY}`}
+         SELECT ${file} AS file, * EXCLUDE (cell), ${normalizeNameSql('cell')} AS value FROM (
+           SELECT place, cell, count(*) AS n, min(person) AS one, max(person) AS other, bit_or(1::UBIGINT << (person % 63)) AS seen
+           FROM (${this.#allCells(file, subject, [subject, ...columns])}) GROUP BY ALL)`,
+      );
+    this.#tallied = { subject, enough };
+    this.rows.splice(0, Infinity, ...this.#totals);
+    this.isWhole = true;
+  }
+
+  /** Two people may share a bit of `seen`, so a value just below the limit is counted again. */
+  async #recounted(column: SampledColumn, values: readonly Row[] = []): Promise<readonly Row[]> {
+    if (!this.#tallied || values.length > MAX_LISTED_VALUES) return values;
+    const { subject, enough } = this.#tallied;
+    const doubtful = values
+      .filter(({ rows, people }) => Number(rows) >= enough && Number(people) < enough && 2 * Number(people) >= enough)
+      .map(({ digest }) => String(digest));
+    if (doubtful.length === 0) return values;
+    const cells = this.#files.map((_, file) => this.#allCells(file, subject, [column])).join(' UNION ALL ');
+    const exact = await this.#sql.rows(
+      `SELECT hash(${normalizeNameSql('cell')}) AS digest, count(DISTINCT person) AS people FROM (${cells})
+         WHERE digest IN (${doubtful.join()}) GROUP BY 1`,
     );
+    return values.map((row) => ({ ...row, ...exact.find(({ digest }) => digest === row['digest']) }));
+  }
+
+  /** The rows of the people who have most, in falling order. It follows the whole files. */
+  async mostRowsBy(subject: SampledColumn, people: number): Promise<number[]> {
+    const counts = this.#tallied
+      ? [`SELECT file, value AS name, n FROM ${TALLY} WHERE place = ${this.#place(subject)}`]
+      : this.#files.map(
+          ({ table, settings }, file) =>
+            `SELECT ${file} AS file, ${normalizeNameSql('cell')} AS name, n FROM (
+           SELECT ${textSql(subject.inFiles[file]!)} AS cell, count(*) AS n FROM ${keptRows(table, settings).source} GROUP BY 1)`,
+        );
     const rows = await this.#sql.rows(
       `SELECT max(n) AS most FROM (${counts.join(' UNION ALL ')}) WHERE ${this.#isPresent('name')}
          GROUP BY lower(name) ORDER BY most DESC LIMIT ${people}`,
@@ -172,27 +229,35 @@ export class Sample implements AsyncDisposable {
   }
 
   async #profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
-    const cells = `FROM (SELECT *, ${normalizeNameSql('cell')} AS value FROM (
-      SELECT file, coalesce(person, rowid::UBIGINT) AS person, unnest(range(${columns.length})) AS place,
-        unnest([${columns.map((column) => this.#cell(column)).join()}]) AS cell FROM ${SAMPLE})) WHERE ${this.#isPresent('value')}`;
-    const byColumn = async (select: string, order: string, limit: number) =>
-      Map.groupBy(
-        await this.#sql.rows(
-          `FROM (${select}) QUALIFY row_number() OVER (PARTITION BY place ORDER BY ${order}) <= ${limit} ORDER BY ${order}`,
-        ),
-        ({ place }) => Number(place),
-      );
+    const places = columns.map((column) => this.#place(column));
+    const all = this.#tallied
+      ? `FROM ${TALLY} WHERE place IN (${places.join()})`
+      : `SELECT *, ${normalizeNameSql('cell')} AS value, 1 AS n, person AS one, person AS other FROM (
+          SELECT file, coalesce(person, rowid::UBIGINT) AS person, unnest([${places.join()}]) AS place,
+            unnest([${columns.map((column) => this.#cell(column)).join()}]) AS cell FROM ${SAMPLE})`;
+    const cells = `FROM (${all}) WHERE ${this.#isPresent('value')}`;
+    const byColumn = async (select: string, order: string, limit: number) => {
+      const first =
+        columns.length > 1
+          ? `QUALIFY row_number() OVER (PARTITION BY place ORDER BY ${order}) <= ${limit} ORDER BY ${order}`
+          : `ORDER BY ${order} LIMIT ${limit}`;
+      return Map.groupBy(await this.#sql.rows(`FROM (${select}) ${first}`), ({ place }) => Number(place));
+    };
+    const frequent = this.rows.reduce((sum, rows) => sum + rows) / FREQUENT_ONE_IN;
     const values = await byColumn(
-      `SELECT place::INT AS place, value, count(*)::INT AS rows, ${this.#people}::INT AS people, min(person) AS one, max(person) AS other,
-         concat_ws(',', ${this.rows.map((_, i) => `count(*) FILTER (file = ${i})`).join()}) AS by_file ${cells} GROUP BY 1, 2`,
-      'people DESC, hash(value)',
+      `SELECT place::INT AS place, value, hash(value) AS digest, sum(n)::INT AS rows, min(one) AS one, max(other) AS other,
+         ${this.#tallied ? 'bit_count(bit_or(seen)::BIGINT)' : this.#people}::INT AS people,
+         concat_ws(',', ${this.rows.map((_, i) => `sum(if(file = ${i}, n, 0))`).join()}) AS by_file ${cells} GROUP BY 1, 2`,
+      this.#tallied
+        ? `if(rows > ${frequent}, rows, 0) DESC, least(people, ${this.#tallied.enough}) DESC, digest`
+        : 'people DESC, digest',
       MAX_LISTED_VALUES + 1,
     );
     // Nearly every free text has a shape of its own, and DuckDB can't spill lists of examples to
     // disk. So the commonest shapes are chosen first, and only they get examples.
     const shapes = await byColumn(
       `WITH counted AS MATERIALIZED (SELECT *, hash(${SHAPE}) AS shape FROM (
-         SELECT place, file, value, count(*) AS n, min(person) < max(person) AS is_shared ${cells} GROUP BY ALL)),
+         SELECT place, file, value, sum(n)::BIGINT AS n, min(one) < max(other) AS is_shared ${cells} GROUP BY ALL)),
        totals AS (SELECT place, sum(n) AS total, count(*) AS different, max(length(value)) AS longest,
          bool_or(is_shared) AS shared FROM counted GROUP BY place),
        commonest AS (FROM (SELECT place, file, shape, sum(n)::INT AS rows, min(value) AS lowest FROM counted GROUP BY ALL)
@@ -203,20 +268,41 @@ export class Sample implements AsyncDisposable {
       'rows DESC, examples[1]',
       MAX_SHAPES,
     );
-    return columns.map((column, i) => ({ ...column, profile: profileOf(values.get(i), shapes.get(i)) }));
+    const profiled: Profiled<C>[] = [];
+    for (const column of columns) {
+      const place = this.#place(column);
+      profiled.push({
+        ...column,
+        profile: profileOf(await this.#recounted(column, values.get(place)), shapes.get(place)),
+      });
+    }
+    return profiled;
   }
 
-  habitsOf(file: number, columns: readonly Profiled<SampledColumn>[]): Habits {
+  /** Examples of the numbers and dates in columns that get no profile. */
+  async someCells(file: number, columns: readonly SampledColumn[]): Promise<string[]> {
+    const texts = columns
+      .filter(({ inFiles }) => inFiles[file]?.type === 'VARCHAR')
+      .map((column) => this.#cell(column));
+    if (texts.length === 0) return [];
+    const rows = await this.#sql.rows(
+      `SELECT DISTINCT trim(cell) AS cell FROM (SELECT unnest([${texts.join()}]) AS cell FROM (
+         FROM ${SAMPLE} WHERE file = ${file} ORDER BY hash(rowid) LIMIT ${10 * EXAMPLES})) WHERE regexp_matches(cell, '[0-9][-/.,][0-9]')`,
+    );
+    return rows.map(({ cell }) => String(cell));
+  }
+
+  habitsOf(file: number, columns: readonly Profiled<SampledColumn>[], cells: readonly string[] = []): Habits {
     const { table, settings } = this.#files[file]!;
     const texts = columns.filter(({ inFiles }) => inFiles[file]?.type === 'VARCHAR');
     return habitsOf(
-      texts.flatMap(({ profile }) => examplesOf(profile, file)),
+      [...cells, ...texts.flatMap(({ profile }) => examplesOf(profile, file))],
       table.delimiter,
       settings,
     );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#sql.rows(`DROP TABLE IF EXISTS ${SAMPLE}`);
+    for (const table of [SAMPLE, TALLY]) await this.#sql.rows(`DROP TABLE IF EXISTS ${table}`);
   }
 }

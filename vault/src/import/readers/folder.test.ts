@@ -34,3 +34,18 @@ test('Databricks: only the parts count that a job has committed and no later job
   expect(data).toEqual([`a/${part(2)}`, `a/${part(4)}`]);
   expect(said).toEqual([expect.stringContaining('Databricks did not commit them')]);
 });
+
+test('each file that may hold records is read or named, and leftovers are neither', async () => {
+  const unread = ['_old/a.csv', '.b.csv', '.hidden/', ...Array.from({ length: 25 }, (_, i) => `more/f${i}.sav`)];
+  const { said } = await chosen([
+    'a.csv',
+    ...unread,
+    '.a.csv.crc',
+    '._a.csv',
+    '.DS_Store',
+    '_SUCCESS',
+    '..data',
+    'more/',
+  ]);
+  expect(said.flatMap((line) => line.split(': ').at(-1)!.split(', ')).toSorted()).toEqual(unread.toSorted());
+});

@@ -1,0 +1,53 @@
+/** Says what became of the tables that a trial was given, and did not load. */
+import { sqlNameOf } from '@scs/ingest';
+import type { TrialRecords } from '../records.ts';
+import type { MappedFile } from './import-file.ts';
+import { UNREAD_SHEETS, type OpenData } from './layout.ts';
+
+export interface Account extends Pick<TrialRecords, 'unnamed' | 'reserved' | 'sites' | 'beyondCatalogue'> {
+  /** The tables that the statement does not need. */
+  readonly unneeded: readonly string[];
+  /** The paths of the files that hold no records, such as a README. */
+  readonly documents: readonly string[];
+}
+export interface Loaded {
+  readonly files: readonly MappedFile[];
+  /** These tables have notes of their own. */
+  readonly leftOut: readonly string[];
+  readonly unneededColumns: readonly string[];
+}
+
+export const sentence = (start: string, names: readonly string[]): string[] =>
+  names.length > 0 ? [`${start} ${names.join(', ')}.`] : [];
+
+export const documentsOf = ({ sites }: Pick<OpenData, 'sites'>): string[] =>
+  [...sites.values()].flatMap(({ unread }) => unread.filter(({ reason }) => !reason).map(({ path }) => path));
+
+export const accountOf = (
+  { sites }: OpenData,
+  { files, leftOut, unneededColumns }: Loaded,
+  isInferred: boolean,
+): Account => {
+  const given = new Map(Array.from(sites, ([vault, { tables }]) => [vault, tables.map(({ name }) => name)]));
+  const explained = new Set([...leftOut, ...files.map(({ file }) => file.name)]);
+  const unneeded = [...new Set([...given.values()].flat()).difference(explained)];
+  const unread = [...sites.values()].flatMap((site) => site.unread);
+  const lone = [...Map.groupBy(files, ({ domain }) => domain)]
+    .filter(([, own]) => isInferred && own.every(({ file }) => file.isOnly))
+    .map(([table]) => table);
+  // An unknown name may mean the file that was skipped.
+  const skipped = unread.filter(({ reason }) => reason).map(({ path }) => path);
+  const sheets = files.flatMap(({ file }) => file.table.notes.flatMap((note) => UNREAD_SHEETS.exec(note)?.[1] ?? []));
+  return {
+    sites: given,
+    unneeded,
+    documents: documentsOf({ sites }),
+    unnamed: skipped.length > 0 ? [] : lone,
+    reserved: [...unneeded, ...leftOut, ...sheets.flatMap((names) => names.split(', ').map(sqlNameOf))],
+    beyondCatalogue: [
+      ...sentence('The files also have the tables', unneeded),
+      ...sentence('The files also have the columns', [...new Set(unneededColumns)]),
+      ...sentence('A table answers only to its own name here, because this is not read:', skipped),
+    ],
+  };
+};

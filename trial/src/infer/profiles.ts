@@ -1,0 +1,73 @@
+/** Finds a table's person, and profiles the columns that are needed. */
+import { ScsError } from '@scs/client/errors';
+import { isPersonHeading, isSubjectHeading, type Habits } from '@scs/ingest';
+import { Sample, type SourceFile, type Sql } from '@scs/vault/staging';
+import { columnCalled, layoutNotes, type TableColumn } from './headings.ts';
+import { peopleOf, type People } from './subject.ts';
+
+export interface Profiles extends People {
+  /** There is one for each file. */
+  readonly habits: readonly Habits[];
+  /** The rows of the people who have most, in falling order. */
+  readonly heaviest: readonly number[];
+  /** The number of rows that the profiles follow, and whether these are all. */
+  readonly rows: number;
+  readonly isWhole: boolean;
+}
+interface Profiling {
+  readonly subject?: string | undefined;
+  readonly isProposal?: boolean;
+  readonly minimumPeople: number;
+  readonly isNeeded: (column: TableColumn) => boolean;
+}
+
+/** Where a heading settles the person, a trial's sample only shows how the file spells values. */
+const FEW_ROWS = 10_000;
+
+/** A proposal follows a sample of a long file, and a trial all its rows. Throws ScsError. */
+export const profilesOf = async (
+  sql: Pick<Sql, 'rows'>,
+  files: readonly SourceFile[],
+  readable: readonly TableColumn[],
+  { subject: option, isProposal = false, minimumPeople, isNeeded }: Profiling,
+): Promise<Profiles> => {
+  const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
+  const chosen = named === undefined ? undefined : columnCalled(readable, named);
+  const isSettled =
+    !isProposal &&
+    readable.some((one) => one === chosen || (isPersonHeading(one.heading) && isSubjectHeading(one.heading)));
+  await using sample = await Sample.of(sql, files, readable, isSettled ? FEW_ROWS : undefined);
+  const empty = files.find((_, i) => sample.rows[i] === 0);
+  if (empty)
+    throw new ScsError(
+      'NoRecords',
+      `${empty.path} has headings and no rows. Export it again, or leave it out.${layoutNotes([empty])}`,
+    );
+
+  const isSampled = (column: TableColumn): boolean => {
+    const mayBePerson = column === chosen || isPersonHeading(column.heading) || isSubjectHeading(column.heading);
+    return !isSettled || mayBePerson || (sample.isWhole && isNeeded(column));
+  };
+  const found = await peopleOf(sample, files, readable.filter(isSampled), option, isProposal);
+  const { subject } = found;
+  const others = readable.filter((column) => column.name !== subject.name && isNeeded(column));
+  const isCounted = !sample.isWhole && !isProposal;
+  if (isCounted) await sample.countAllRows(subject, others, minimumPeople);
+  const columns = isCounted
+    ? [subject, ...(await sample.profiled(others))]
+    : found.columns.filter((column) => column === subject || isNeeded(column));
+  const heaviest = found.hasOneRowEach && !isCounted ? [] : await sample.mostRowsBy(subject, minimumPeople);
+  // The order of day and month may show only in a column that is not asked.
+  const unneeded = readable.filter((column) => !isNeeded(column));
+  const habits: Habits[] = [];
+  for (const file of files.keys()) habits.push(sample.habitsOf(file, columns, await sample.someCells(file, unneeded)));
+  return {
+    ...found,
+    columns,
+    habits,
+    heaviest,
+    hasOneRowEach: found.hasOneRowEach && heaviest.every((rows) => rows === 1),
+    rows: sample.rows.reduce((a, b) => a + b),
+    isWhole: sample.isWhole,
+  };
+};

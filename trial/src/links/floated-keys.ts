@@ -1,0 +1,48 @@
+/** Repairs the keys that pandas writes as 9001.0, which it does if a column has a gap. */
+import { isKeyHeading, toYamlFlow } from '@scs/ingest';
+import { quoteIdentifier } from '@scs/vault/staging';
+import type { DataFile } from '../files/layout.ts';
+import type { Candidate } from './candidates.ts';
+import type { FoundTable } from './schema.ts';
+
+const wholeSql = (text: string): string => `regexp_replace(${text}, '[.]0$', '')`;
+
+/** The columns that it may be joined with, itself included. */
+const partnersOf = (column: Candidate, tables: readonly FoundTable[]): Candidate[] =>
+  tables.flatMap(({ columns, links }) => [
+    ...columns.filter(({ name }) => name === column.name && isKeyHeading(column.heading)),
+    ...links
+      .flatMap((link) => link.columns.map((one, i) => [one, link.target.key[i]!]))
+      .filter((pair) => pair.includes(column))
+      .flat(),
+  ]);
+
+/** The mapping gets the same repair, so that a proposal tells it to the Vault. */
+const repaired = (file: DataFile, heading: string | undefined): DataFile => {
+  const { table, settings } = file;
+  const { computed = [] } = settings;
+  const old = table.columns.find(({ name, type }) => name === heading && type === 'VARCHAR');
+  if (!old) return file;
+  const columns = table.columns.map((one) => (one === old ? { ...one, sql: wholeSql(`trim(${one.sql})`) } : one));
+  const own = computed.find(({ sql }) => sql === old.expression);
+  const repair = { column: old.name, sql: wholeSql(own?.sql ?? quoteIdentifier(old.name)) };
+  return {
+    ...file,
+    table: { ...table, columns },
+    settings: { ...settings, computed: [...computed.filter((one) => one !== own), repair] },
+  };
+};
+
+/** Changes the tables' files, and returns the notes on that. */
+export const repairFloatedKeys = (tables: readonly FoundTable[]): string[] =>
+  tables.flatMap((table) =>
+    table.columns.flatMap((column) => {
+      const { heading, floated, isInteger, inFiles } = column;
+      // A diagnosis such as 250.0 keeps its spelling.
+      if (floated === 0 || column === table.subject || !(isInteger || isKeyHeading(heading))) return [];
+      if (partnersOf(column, tables).every((other) => other.floated === other.filled)) return [];
+      table.files = table.files.map((file, i) => repaired(file, inFiles[i]?.name));
+      const setting = toYamlFlow([{ column: heading, sql: wholeSql(quoteIdentifier(heading)) }]);
+      return `Column ${heading} of ${table.name} has ${floated} keys that end in .0, and they are read without it. In a Vault they match only with the mapping computed: ${setting}.`;
+    }),
+  );

@@ -1,0 +1,155 @@
+/** Measures how many rows of each link find a row, in each Vault. */
+import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
+import { formatNumber } from '@scs/client/sql';
+import { matchRateText } from '@scs/ingest';
+import { quoteIdentifier, quoteLiteral, type Sql } from '@scs/vault/staging';
+import type { Mentions } from '../files/mentions.ts';
+import type { StoredTable } from '../records.ts';
+import { VAULT, type Candidate } from './candidates.ts';
+import { kindOfTable } from './kinds.ts';
+import { LIKENESS, ROW_NUMBER } from './names.ts';
+import type { FoundTable } from './schema.ts';
+
+interface End {
+  readonly table: string;
+  /** An SQL relation with VAULT and the fields. */
+  readonly rows: string;
+  readonly columns: readonly string[];
+  readonly fields: readonly string[];
+}
+interface RatedLink {
+  readonly from: End;
+  readonly to: End;
+  /** Both ends refer to a third thing, so only a complete miss is suspect. */
+  readonly isLoose?: boolean;
+  /** The search for links has found a match for every row. */
+  readonly isComplete?: boolean;
+}
+export interface MatchRates {
+  /** Each reads as "labs.visit_id to visits 100%". */
+  readonly rates: readonly string[];
+  readonly notes: readonly string[];
+}
+
+const countsOf = async (sql: Sql, { from, to }: RatedLink) => {
+  const own = from.fields.map((field) => `r.${quoteIdentifier(field)}`);
+  const keys = to.fields.map(quoteIdentifier);
+  const rows = await sql.rows(
+    `SELECT r.${VAULT} AS vault, count(*) AS filled, count(p.${VAULT}) AS matched
+     FROM ${from.rows} r LEFT JOIN (SELECT DISTINCT ${VAULT}, ${keys.join()} FROM ${to.rows}) p
+       ON p.${VAULT} = r.${VAULT} AND ${own.map((field, i) => `${field} = p.${keys[i]}`).join(' AND ')}
+     WHERE ${own.map((field) => `${field} IS NOT NULL`).join(' AND ')} AND r.${VAULT} IN (SELECT ${VAULT} FROM ${to.rows})
+     GROUP BY 1 ORDER BY 1`,
+  );
+  return rows.map((row) => ({
+    vault: String(row['vault']),
+    filled: Number(row['filled']),
+    matched: Number(row['matched']),
+  }));
+};
+
+const nameOf = ({ table, columns }: End): string =>
+  `${table}.${columns.length > 1 ? `(${columns.join(', ')})` : columns[0]}`;
+
+const ratesOf = async (sql: Sql, links: readonly RatedLink[]): Promise<MatchRates> => {
+  const rates: string[] = [];
+  const notes: string[] = [];
+  for (const link of links) {
+    const { from, to, isLoose, isComplete } = link;
+    const counts = isComplete ? [{ vault: '', filled: 1, matched: 1 }] : await countsOf(sql, link);
+    const total = (count: 'filled' | 'matched'): number => counts.reduce((sum, own) => sum + own[count], 0);
+    if (!isLoose && counts.length > 0)
+      rates.push(`${nameOf(from)} to ${to.table} ${matchRateText(total('matched'), total('filled'))}`);
+    const faults = counts
+      .filter(({ filled, matched }) => (isLoose ? matched === 0 : matched < filled))
+      .map(
+        ({ vault, filled, matched }) =>
+          `${formatNumber(matched)} of ${formatNumber(filled)} rows (${matchRateText(matched, filled)}) in ${vault}`,
+      );
+    if (faults.length > 0)
+      notes.push(
+        `${nameOf(from)} matches ${nameOf(to)} in ${faults.join(', and ')}. A join finds nothing for the others. If the keys are spelled differently, repair one by mapping.computed.`,
+      );
+  }
+  return { rates, notes };
+};
+
+/** Each person should be in the table of people. Without one, the tables should share somebody. */
+const personLinks = (ends: readonly End[], isUsed: (table: string) => boolean): RatedLink[] => {
+  const isHome = ({ table }: End): boolean =>
+    kindOfTable({ name: table.split('.').at(-1)!, columns: [] }) !== undefined;
+  const [home, second] = ends.filter(isHome);
+  const used = ends.filter(({ table }) => isUsed(table));
+  if (home && !second) return used.filter((from) => from !== home).map((from) => ({ from, to: home }));
+  return used.slice(1).map((from) => ({ from, to: used[0]!, isLoose: true }));
+};
+
+const endOf = ({ name, rows }: FoundTable, columns: readonly Candidate[]): End => {
+  const names = columns.map((column) => column.name);
+  return { table: name, rows, columns: names, fields: names };
+};
+
+/** A statement may join two tables by a key whose own table is missing. */
+const namesakeLinks = (tables: readonly FoundTable[], mentions: Mentions): RatedLink[] => {
+  const ends = tables.flatMap((table) => {
+    const linked = [...table.links, ...table.unmatched].flatMap(({ columns }) => columns);
+    return table.columns
+      .filter((column) => column.isKeyLike && column.stem !== '' && !ROW_NUMBER.test(column.name))
+      .filter((column) => table.owned && column !== table.subject && !linked.includes(column))
+      .map((column) => endOf(table, [column]));
+  });
+  return [...Map.groupBy(ends, ({ columns }) => columns.join())].flatMap(([name, [to, ...others]]) =>
+    to && others.length > 0 && mentions.names(name) ? others.map((from) => ({ from, to, isLoose: true })) : [],
+  );
+};
+
+/** The rates of the inferred links between the `used` tables, and of those that failed. */
+export const inferredMatchRates = (
+  sql: Sql,
+  found: readonly FoundTable[],
+  used: readonly FoundTable[],
+  mentions: Mentions,
+): Promise<MatchRates> => {
+  const links = used.flatMap((table) => {
+    const failed = table.unmatched.filter(
+      ({ columns, likeness }) =>
+        (!mentions.isSelective && likeness >= LIKENESS.thing) || columns.every(({ name }) => mentions.names(name)),
+    );
+    return [...table.links, ...failed].map(({ columns, target, matched }) => ({
+      from: endOf(table, columns),
+      to: endOf(target, target.key),
+      isComplete: matched > 0 && columns.some(({ filled }) => filled === matched),
+    }));
+  });
+  const people = found.flatMap((table) => (table.subject ? endOf(table, [table.subject]) : []));
+  const isUsed = (table: string): boolean => used.some(({ name }) => name === table);
+  return ratesOf(sql, [...personLinks(people, isUsed), ...links, ...namesakeLinks(used, mentions)]);
+};
+
+/** The rates of a table file's links, over the imported rows. */
+export const declaredMatchRates = (
+  sql: Sql,
+  catalogue: Catalogue,
+  stored: readonly StoredTable[],
+): Promise<MatchRates> => {
+  const files = Map.groupBy(stored, ({ table }) => table);
+  const tables = storedTables(catalogue).filter(({ name }) => files.has(name));
+  const end = (table: string, { columns, fields }: Pick<End, 'columns' | 'fields'>): End => {
+    const own = files
+      .get(table)!
+      .map(
+        ({ vault, path }) => `SELECT *, ${quoteLiteral(vault)} AS ${VAULT} FROM read_parquet(${quoteLiteral(path)})`,
+      );
+    return { table, columns, fields, rows: `(${own.join(' UNION ALL BY NAME ')})` };
+  };
+  const links = tables.flatMap((table) =>
+    [table.owner ?? [], table.links].flat().flatMap((link) => {
+      const key = tables.find(({ name }) => name === link.table)?.key;
+      return key ? { from: end(table.name, link), to: end(link.table, key) } : [];
+    }),
+  );
+  const people = tables
+    .filter(({ owner, withoutPeople }) => !owner && !withoutPeople)
+    .map(({ name }) => end(name, { columns: ['subject'], fields: ['subject'] }));
+  return ratesOf(sql, [...personLinks(people, () => true), ...links]);
+};

@@ -1,0 +1,35 @@
+/** Names what a question did not reach: the sites that lack a table, and what was not loaded. */
+import { matchingVaults } from '@scs/protocol/resources';
+import type { Table } from '@scs/protocol/sql';
+import { ScsError } from '@scs/client/errors';
+import type { Quote } from '@scs/client/sql';
+import type { TrialRecords, TrialVault } from './records.ts';
+
+/** `vaults` has the loaded tables, by the names that the statement gives them. */
+export const unaskedWarnings = (
+  { sites = new Map() }: TrialRecords,
+  vaults: readonly TrialVault[],
+  tables: readonly Table[],
+  { vaults: asked, terms }: Quote['quoteContext'],
+): string[] => {
+  const linked = tables.flatMap(({ columns }) => columns.flatMap(({ reads = [] }) => reads.map(({ table }) => table)));
+  const needed = new Set([...tables.map(({ name }) => name), ...linked]);
+  const all = Array.from(sites, ([vault, own]: [string, readonly string[]]) => ({ vault, own }));
+  return matchingVaults(terms.vaults, all).flatMap(({ vault, own }) => {
+    const lacking = [...needed.difference(new Set(vaults.find((one) => one.vault === vault)?.tables))];
+    // A join needs only one side of each Vault, and its quote names those that it leaves out.
+    if (asked.some((one) => one.vault === vault) || lacking.length < (terms.joined ? needed.size : 1)) return [];
+    return `${vault} was not asked, because it has no table ${lacking.join(' or ')}. Its tables are ${own.join(', ')}.`;
+  });
+};
+
+/** The planner knows only what was loaded, so its refusal of a name gets the rest. */
+export const withUnknownNames = <T>({ beyondCatalogue = [] }: TrialRecords, plan: () => T): T => {
+  try {
+    return plan();
+  } catch (cause) {
+    if (cause instanceof ScsError && cause.code === 'SqlUnknownName')
+      cause.message = [cause.message, ...beyondCatalogue].join('\n');
+    throw cause;
+  }
+};
