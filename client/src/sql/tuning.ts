@@ -22,7 +22,7 @@ export const BOUND_SEARCH = {
 export const BOUND_CHOICE = {
   /** The answer's norm over the sum of people's norms. It is 1 if all add to the same cells. */
   alignment: 0.6,
-  /** A breakdown loses about this many times the share that its norms do. Set on grocery sales. */
+  /** A series loses about this many times the share that its norms do. Set on grocery sales. */
   widerSpread: 1.2,
   /** Bounds are tried up to this many bins above the last visible one. */
   binsAbove: { linear: 2, square: 1 },

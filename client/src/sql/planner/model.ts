@@ -14,6 +14,8 @@ export interface PrivateSum extends Readonly<Omit<PresentedSum, 'isGuessed'>>, W
   readonly unit: string | undefined;
   /** Whether its values have a declared range that may end far above most people. */
   readonly hasWideRange?: boolean;
+  /** Set if its cells are periods, over which heavy people spread more widely than others. */
+  readonly isOverPeriods?: boolean;
   /** Whether it adds up distances from the middle of a range, so that its size says nothing. */
   readonly isCentred?: boolean;
   /** Set for centred values: the sum of the values themselves, whose histogram shows their size. */

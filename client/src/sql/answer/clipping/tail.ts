@@ -196,7 +196,9 @@ const drawPopulation = (
 };
 
 /** The facts about a sum that follow from its statement. */
-export type SumLimits = Pick<PresentedSum, 'scale' | 'rowLimit'> & Partial<Pick<PresentedSum, 'maxNorm'>> & WithLimit;
+export type SumLimits = Pick<PresentedSum, 'scale' | 'rowLimit'> &
+  Partial<Pick<PresentedSum, 'maxNorm'>> &
+  WithLimit & { readonly isOverPeriods?: boolean };
 
 /**
  * Where no bin stands out, whole populations are weighed by how well they explain all bins. Those

@@ -24,6 +24,7 @@ import {
 } from '../clipping/restored-sum.ts';
 import type { AggregateAnswer, EstimatedSum, PlainSum } from '../sums.ts';
 import { isAdditive } from './statistics.ts';
+import { hasPeriods } from '../../periods.ts';
 
 /** The sums that the statement reads and that may be clipped, in groups that share a factor. */
 const clippedGroups = ({ block, factors }: PrintableAggregate, answer: AggregateAnswer, plain: readonly PlainSum[]) => {
@@ -90,7 +91,9 @@ export const trueSumsOf = (
     const group = lossSeed?.(leaders) ?? seedOf(plain[leaders[0]!]!.sum.squaresOf ?? leaders[0]!);
     const hasTotal = aggregate.block.measures.some((one) => isAdditive(one) && members.includes(one.sums[0]!));
     const spread =
-      aggregate.allowsForSpread && hasTotal ? widerSpreadOf(plain[leaders[0]!]!.released, byLeader[0]!) : 1;
+      aggregate.allowsForSpread && hasTotal && hasPeriods(aggregate)
+        ? widerSpreadOf(plain[leaders[0]!]!.released, byLeader[0]!)
+        : 1;
     for (const index of members) {
       const own = plain[index]!;
       const leader = leaders.includes(index) ? index : own.sum.perRow!.count;

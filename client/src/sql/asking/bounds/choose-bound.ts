@@ -79,7 +79,7 @@ export const boundChoices = (
   power: 1 | 2 = 1,
 ): BoundChoice[] => {
   const known = knownChoices.get(histogram) ?? new Map<string, BoundChoice[]>();
-  const maySpread = cells > 1 && sum.maxNorm === Infinity;
+  const maySpread = sum.isOverPeriods === true && sum.maxNorm === Infinity;
   const key = `${cells} ${power} ${sum.limit} ${maySpread}`;
   if (known.has(key)) return known.get(key)!;
   const ofNorms = populationOf(histogram, sum);

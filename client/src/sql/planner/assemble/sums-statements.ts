@@ -10,6 +10,7 @@ import {
   type Over,
 } from './assemble.ts';
 import type { Block, Grouping, PrivateAggregate, PrivateSum, Report } from '../model.ts';
+import { hasPeriods } from '../../periods.ts';
 import { withOrigin } from '../algebra/value.ts';
 
 /** Finding a bound below this would cost more than it saves. */
@@ -71,6 +72,7 @@ export const aggregateOf = (over: Over, block: Block, grouping: Grouping): Priva
   const statement = plan.statements[0]!;
   return {
     ...grouping,
+    ...(hasPeriods(grouping) && { sums: grouping.sums.map((sum) => ({ ...sum, isOverPeriods: true })) }),
     block,
     isJoined: isOverJoin(over),
     factors,
