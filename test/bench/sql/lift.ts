@@ -7,8 +7,8 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { quantilesOf } from '@scs/client/internal/sql/answer/clipping/restored-sum.ts';
-import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { joinStarter } from '@scs/client/sql';
+import { seededNormal, seededUniform, type Interval } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { joinStarter, type StatementResult } from '@scs/client/sql';
 import { fileRecords, productionPolicy, Trial } from '@scs/trial';
 import { redraws } from './redraws.ts';
 
@@ -34,17 +34,21 @@ const data = Object.entries({ contact, purchase }).map(([name, lines]) => {
 using records = await fileRecords({ data, identifier: 'email' });
 const starter = joinStarter('lift', records.catalogue, await new Trial(records).tables());
 
-console.log('cap | truth | median bound | width | clipped width | clipped above zero');
-for (const cap of [undefined, 200]) {
+const isWithin = (number: number, { low, high }: Interval): boolean => low <= number && number <= high;
+const liftIn = ({ rows }: StatementResult): number => Number(rows[0]!.at(-1)!.text);
+
+console.log('cap | truth | median bound | width | clipped width | clipped above zero | clipped coverage');
+for (const cap of [undefined, 50, 100, 200, 400]) {
   const text = cap ? starter.replace('sample_avg(spent)', `sample_avg(least(spent, ${cap}))`) : starter;
   const draws = await redraws(records, productionPolicy(), text, { budget: Number(budget) }, Number(runs));
   const lifts = draws.map(({ result }) => result.rows[0]!.at(-1)!);
   const clipped = lifts.map((lift) => lift.clipped ?? lift);
   const figures = [
-    Number(draws[0]!.truth.rows[0]!.at(-1)!.text),
+    liftIn(draws[0]!.truth),
     cap ?? quantilesOf(draws, ({ result }) => result.columns.at(-1)!.bounds![0]!.bound / 100)(0.5),
     ...[lifts, clipped].map((all) => quantilesOf(all, ({ interval }) => interval!.high - interval!.low)(0.5)),
     clipped.filter(({ interval }) => interval!.low > 0).length / draws.length,
+    clipped.filter(({ interval }, run) => isWithin(liftIn(draws[run]!.clipped), interval!)).length / draws.length,
   ];
-  console.log([cap ?? 'none', ...figures.map((figure) => figure.toFixed(2))].join(' | '));
+  console.log([cap ?? 'none', ...figures.map((figure) => figure.toFixed(3))].join(' | '));
 }

@@ -53,7 +53,12 @@ const CASES: Readonly<Record<string, Case>> = {
     people: 5000,
     rows: geometric,
     isStudy: true,
-    sql: "SELECT avg(cost) FILTER (WHERE ward = 'eye') - avg(cost) FILTER (WHERE ward = 'skin') FROM visit",
+    sql: 'SELECT avg(cost) FILTER (WHERE cost > 100) - avg(cost) FILTER (WHERE cost <= 100) FROM visit',
+  },
+  'difference of two counts': {
+    people: 5000,
+    rows: lognormal(3, 0.8),
+    sql: 'SELECT count(*) FILTER (WHERE cost > 80) - count(*) FILTER (WHERE cost <= 80) FROM visit',
   },
 };
 const WARDS = ['heart', 'eye', 'lung', 'skin'];

@@ -96,17 +96,20 @@ test('the table adds the clipped value where hidden people widen the estimate, a
   expect(rest!.clipped!.value).toBe(rows!.clipped!.value - 1000);
 });
 
-test('the correction allows for heavy people who are in more cells, and says that cells share it', async () => {
+test('the correction allows for heavy people who are in more periods, and says that cells share it', async () => {
   const [normal, uniform] = [seededNormal(1), seededUniform(2)];
   const data = [
-    written('months.csv', 'month', 1500, () =>
-      times(Math.ceil(3 * Math.exp(1.2 * normal())), () => `m${Math.floor(12 * uniform())}`),
+    written('months.csv', 'seen', 1500, () =>
+      times(
+        Math.ceil(3 * Math.exp(1.2 * normal())),
+        () => `2025-${String(Math.ceil(12 * uniform())).padStart(2, '0')}-15`,
+      ),
     ),
   ];
   using records = await fileRecords({ data });
   const { numbers, text } = await asked(
     new Trial(records, studyPolicy()),
-    'SELECT month, count(*) FROM visit GROUP BY 1',
+    'SELECT extract(month FROM seen), count(*) FROM visit WHERE seen IS NOT NULL GROUP BY 1',
     { budget: 10 },
   );
   const aboveClipped = (read: (one: Estimate) => number) =>
@@ -116,6 +119,17 @@ test('the correction allows for heavy people who are in more cells, and says tha
   expect(restored).toBeLessThan(1.25);
   expect(text).not.toContain('may be higher');
   expect(text).toContain('so they err together');
+});
+
+test('a table that finds its person through a link gets a limit of rows for each person', async () => {
+  const site = dirname(written('linked/visit.csv', 'visit_id,ward', 400, (i) => [`${2 * i},eye`, `${2 * i + 1},lung`]));
+  const results = Array.from({ length: 800 }, (_, visit) => times(visit === 0 ? 43 : 3, () => `${visit},normal`));
+  writeFileSync(join(site, 'result.csv'), ['visit_id,finding', ...results.flat()].join('\n'));
+  using records = await fileRecords({ data: [site] });
+  expect(records.notes.join()).toContain('1 person has more rows than maxRows: 6, so 40 of 2440 rows');
+  const { numbers, text } = await asked(new Trial(records, studyPolicy()), 'SELECT count(*) FROM result');
+  expect(numbers).toMatchObject([{ value: 2400, truth: 2440 }]);
+  expect(text).toContain('at most 6 rows');
 });
 
 test('a join orders events within a day, and warns of no cut that its tables rule out', async () => {

@@ -1,4 +1,5 @@
 /** Made-up patients, and a group that answers analyses of them. */
+import { expect } from 'vitest';
 import type { CohortAnalysis } from '@scs/client/internal/cohort/model.ts';
 import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
@@ -60,13 +61,14 @@ export const openPatients = async () => {
   const snapshot = await snapshotOfRows(catalogue, records);
   const group = groupOf(catalogue, snapshot);
 
-  /** Throws unless one Task answers. */
+  /** Fails unless one Task answers, without a warning of the planner. */
   const asked = async <Result>({ sql, read }: Pick<CohortAnalysis<Result>, 'sql' | 'read'>, rho = 0.01) => {
     const report = planReport({ text: sql, name: 'analysis' }, catalogue, postgres);
+    expect(report.statements.flatMap(({ warnings }) => warnings)).toEqual([]);
     const runner = group.runner({ seed: 1, noise: 'normal' });
     const preparation = await prepare(report, { rho, maxRho: rho, fresh: true }, group.settingOf(report), runner);
     const { statements } = await ask(preparation, runner, postgres);
-    if (runner.requests.length !== 1) throw new Error('The analysis took an earlier Task.');
+    expect(runner.requests).toHaveLength(1);
     const exact = await group.exactAnswers(runner.requests[0]!);
     const noise = seededNormal(3);
     /** Draws `scale` times the Task's noise again, over its own sums or over `others`. */

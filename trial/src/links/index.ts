@@ -141,7 +141,7 @@ const withLinks = (inferred: InferredTable, table: FoundTable): InferredTable =>
     table: link.target.name,
     ...(link === table.owner && { owner: true }),
   }));
-  const { subject: _subject, rows: _rows, maxRows: _maxRows, ...unnamed } = inferred.definition;
+  const { subject: _subject, rows: _rows, ...unnamed } = inferred.definition;
   const definition = {
     ...(subject ? inferred.definition : unnamed),
     ...(!table.owned && { rows: 'without-people' as const }),

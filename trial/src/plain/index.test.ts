@@ -79,6 +79,7 @@ test.for<[string, number[], RegExp]>([
   ],
   ["count(*) FROM sale(vaults => 'north/main')", [600], /^Only SCS has vaults[^.]+\.$/],
   ['sample_median(p) FROM (SELECT max(price) AS p FROM sale GROUP BY subject) s', [1.25], /Only SCS has sample_median/],
+  ['sample_median(binned(p, 1, 2)) FROM (SELECT max(price) AS p FROM sale GROUP BY subject) s', [1.25], /has no bins/],
   ['count(1 / units) FROM sale', [1080], /division by zero.* DuckDB's\.$/],
   ['count(ln(units)) FROM sale', [1080], /not independent.*logarithm of zero/],
 ])('the truth of SELECT %s', { timeout: 30_000 }, async ([text, truths, note]) => {
