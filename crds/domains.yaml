@@ -141,6 +141,12 @@ spec:
                       owner:
                         description: Whether a record finds its person through this link.
                         type: boolean
+                      maxMatches:
+                        description: Most records that lead to one row of that table.
+                        type: integer
+                        minimum: 1
+                        maximum: 16
+                        format: int64
                     required:
                       - columns
                       - table

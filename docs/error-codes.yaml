@@ -860,6 +860,9 @@ topics:
           `mapping.key` would drop records, a subject has two rows in a table with one for each, or
           [a table's key](guides/links.md#whose-row-it-is) would lead to two rows.
         fix: Remove the duplicates, or add columns to the key.
+      TooManyMatches:
+        cause: More rows of [a bridge table](guides/links.md#bridge-tables) share a link's value than its `maxMatches` allows.
+        fix: Raise `maxMatches` in the table file, or leave rows out by `mapping.where`.
       KeyChanged:
         cause: A row has a known key and other values.
         fix: Say in `mapping.changed` whether it [replaces the record](guides/corrections.md) or adds one.

@@ -65,6 +65,8 @@ const VIEW_NS: Readonly<Record<TextView['kind'], number>> = {
   fingerprint: 2_500,
   bytes: 500,
   rank: 3_000,
+  units: 4_000,
+  billionths: 4_000,
 };
 /** For each `_` behind a `%`. */
 const FLOATING_PLACE_NS = 1_000;

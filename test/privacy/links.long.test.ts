@@ -29,11 +29,12 @@ const REPORT = `SELECT country, count(*), sum(quantity * price) FROM line JOIN p
   SELECT segment, count(DISTINCT order_id) FROM customer JOIN orders USING (customer_id) JOIN line USING (order_id) GROUP BY 1;
   SELECT count(*), count(quantity) FROM orders LEFT JOIN line USING (order_id);
   SELECT count(*) FROM line WHERE NOT EXISTS (SELECT FROM product p WHERE p.product_id = line.product_id);
+  SELECT count(*) FROM line JOIN tag USING (product_id);
   SELECT count(*) FROM refund`;
 const LIMITS = { memoryBytes: 2 ** 30, threads: 1, timeoutMs: 60_000 };
 const OFFERS: VaultSpec['domains'] = SHOP.domains.map((name) => ({ name, usages: ['marketing'], classes: ['query'] }));
 const OTHERS = ['abe', 'bob', 'cem', 'dee'];
-const TABLES: ShopTable[] = ['customer', 'orders', 'line', 'refund', 'product', 'supplier'];
+const TABLES: ShopTable[] = ['customer', 'orders', 'line', 'refund', 'product', 'supplier', 'tag'];
 
 /** The bounds are so tight that Ann is clipped. */
 const report = planReport({ text: REPORT, name: 'report' }, SHOP.catalogue, await loadPostgres());
@@ -70,6 +71,7 @@ const filesOf = (
     line: kept.map(([i, { order, product, quantity }]) => [order, i, product, quantity].join()),
     refund: kept.flatMap(([i, { order }]) => (i % 3 ? [] : `${order},${i}`)),
     product: ['0,1,2.50', '1,1,30', '2,2,7', '3,9,1'],
+    tag: ['0,1', '0,2', '2,1'],
     supplier: ['1,Kenya', '2,India'],
   };
 };

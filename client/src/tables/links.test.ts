@@ -82,3 +82,31 @@ test.each(['order_id>ordered', 'quantity>price', 'product_id>country', 'product_
   '%s is no linked column',
   (name) => expect(linkedColumn(tablesOf(shop), 'shop.line', name)).toBeUndefined(),
 );
+
+const withLimit = (limit: number | string): string =>
+  SHOP.replace('supplier_id: shop.supplier', `supplier_id: { table: shop.supplier, maxMatches: ${limit} }`);
+
+test('maxMatches is printed as it was meant, and a vote can only raise it', () => {
+  const catalogue = read(withLimit(3));
+  expect(tableFileText([definitionOf(catalogue, 'shop.product')!])).toContain(
+    '{ table: shop.supplier, maxMatches: 3 }',
+  );
+  expect(() => read(withLimit(4), catalogue)).not.toThrow();
+  for (const base of [catalogue, shop]) expect(() => read(withLimit(2), base)).toThrow('maxMatches can only rise');
+});
+
+test.each([
+  [withLimit(17), 'maxMatches is 1 to 16'],
+  [withLimit('2, owner: true'), 'write it as in'],
+  [
+    SHOP.replace('product_id: shop.product', 'product_id: { table: shop.product, maxMatches: 2 }'),
+    'only a table without people',
+  ],
+])('a wrong maxMatches is refused (%#)', (text, message) => expect(() => read(text)).toThrow(message));
+
+test('a plan names no match beyond the limit', () => {
+  const tables = tablesOf(read(withLimit(2)));
+  const exists = (place: number): boolean =>
+    linkedColumn(tables, 'shop.line', `product_id>supplier_id=shop.product(supplier_id)#${place}>price`) !== undefined;
+  expect([0, 1, 2, 3].map(exists)).toEqual([false, true, true, false]);
+});

@@ -1,8 +1,9 @@
 /** Reads the settings `subject`, `key` and `links`. Each function throws LineFault. */
-import { SUBJECT, type Link } from '@scs/protocol/catalogue';
-import { columnNameOf, entriesOf, LineFault, nameOf, textOf, type Item } from './items.ts';
+import { MAX_MATCHES, SUBJECT, type Link } from '@scs/protocol/catalogue';
+import { columnNameOf, entriesOf, integerOf, LineFault, nameOf, textOf, type Item } from './items.ts';
 
 const LINKS = 'links: { order_id: shop.orders }';
+const BRIDGE = 'film_id: { table: shop.film, maxMatches: 4 }';
 const THROUGH = 'subject: customer_id, or subject: { through: order_id }';
 
 export interface Person {
@@ -29,12 +30,22 @@ export const readPerson = (item: Item): Person => {
   return subject === SUBJECT ? {} : { subject };
 };
 
+const readTarget = (item: Item): Pick<Link, 'table' | 'maxMatches'> => {
+  if (item.kind !== 'map') return { table: nameOf(textOf(item, LINKS), item) };
+  const table = item.entries.get('table');
+  const limit = item.entries.get('maxMatches');
+  if (!table || !limit || item.entries.size > 2) throw new LineFault(item, `write it as in ${LINKS}, or ${BRIDGE}`);
+  const maxMatches = integerOf(limit, BRIDGE);
+  if (maxMatches < 1 || maxMatches > MAX_MATCHES)
+    throw new LineFault(limit, `maxMatches is 1 to ${MAX_MATCHES}; for more, a statement names its codes in a lookup`);
+  return { table: nameOf(textOf(table, BRIDGE), table), maxMatches };
+};
+
 /** `place` has the fault if there is no link to go through. */
 export const readLinks = (item: Item | undefined, person: Person, place: Item): Link[] => {
   const links = [...(item ? entriesOf(item, LINKS) : [])].map(([names, target]): Link => {
     const columns = columnsIn(names, target, person);
-    const table = nameOf(textOf(target, LINKS), target);
-    return { columns, table, ...(columns.join() === person.through?.join() && { owner: true }) };
+    return { columns, ...readTarget(target), ...(columns.join() === person.through?.join() && { owner: true }) };
   });
   if (person.through && !links.some(({ owner }) => owner))
     throw new LineFault(place, `say to which table ${person.through.join(', ')} leads, as in ${LINKS}`);

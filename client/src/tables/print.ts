@@ -5,6 +5,7 @@ import type {
   FieldDefinition,
   IdentifierDefinition,
   IdentifierForm,
+  Link,
   TableDefinition,
 } from '@scs/protocol/catalogue';
 import { LIST_PLACES, PERIOD_DAYS } from './rules.ts';
@@ -129,6 +130,9 @@ const section = (key: string, lines: readonly string[]): readonly string[] =>
 
 const keyText = (columns: readonly string[]): string => (columns.length > 1 ? list(columns) : columns.join());
 
+const targetText = ({ table, maxMatches }: Link): string =>
+  maxMatches ? `{ table: ${table}, maxMatches: ${maxMatches} }` : table;
+
 const documentOf = (table: TableDefinition): string => {
   const { subject, key, links = [], joins, columns, identifiers = [], fields = [] } = table;
   const named = (names: readonly string[]): string[] =>
@@ -148,7 +152,7 @@ const documentOf = (table: TableDefinition): string => {
     ]).map(([setting, value]) => wrapped(`${setting}: ${value}`)),
     ...section(
       'links',
-      links.map((link) => `  ${named(link.columns).join(', ')}: ${link.table}`),
+      links.map((link) => `  ${named(link.columns).join(', ')}: ${targetText(link)}`),
     ),
     ...section('columns', [...columns.map(columnLine), ...identifiers.map(identifierLine)]),
     ...section('fields', fields.map(fieldLine)),

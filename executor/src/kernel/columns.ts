@@ -16,6 +16,8 @@ export type TextView =
   | { readonly kind: 'identity' | 'identityEnd' }
   /** `digest` tells keys apart. `rank` orders all texts that the plan compares for one person. */
   | { readonly kind: 'digest' | 'rank' | 'isPresent' | 'length' | 'fingerprint' | 'hash' }
+  /** A spelled number's whole part, and its billionths plus 10^9. Both are 0 for other texts. */
+  | { readonly kind: 'units' | 'billionths' }
   /** -1, 0 or 1 if the text is less than, equal to, or greater than this one. */
   | { readonly kind: 'compare'; readonly text: string }
   | { readonly kind: 'like'; readonly pattern: string }
@@ -45,7 +47,7 @@ export interface PublicColumn {
   readonly view: TextView;
 }
 
-const WIDE = new Set(['integer', 'identifier', 'identity', 'digest', 'rank', 'fingerprint', 'hash', 'bytes']);
+const WIDE = new Set(['integer', 'identifier', 'identity', 'digest', 'rank', 'fingerprint', 'hash', 'bytes', 'units']);
 
 export const widthOf = (column: Decoding | PublicColumn): Width =>
   WIDE.has('view' in column ? column.view.kind : column.kind) ? 8 : 4;

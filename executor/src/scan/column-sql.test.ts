@@ -17,7 +17,9 @@ const aStep: fc.Arbitrary<TextStep> = fc.oneof(
   fc.tuple(fc.constant('replace'), aText, aText).filter(([, sought, replacement]) => canSeek(sought, replacement)),
 );
 const VIEWS: readonly TextView[] = [
-  ...(['identity', 'digest', 'length', 'fingerprint', 'hash'] as const).map((kind) => ({ kind })),
+  ...(['identity', 'digest', 'length', 'fingerprint', 'hash', 'units', 'billionths'] as const).map((kind) => ({
+    kind,
+  })),
   { kind: 'like', pattern: '%a_ß%' },
   { kind: 'bytes', word: 0 },
   { kind: 'bytes', word: 36 },
@@ -43,4 +45,27 @@ test('B4: no stored text fails a chain of functions, or outgrows its room', asyn
       expect(Number(found.getRows()[0]![0])).toBeLessThanOrEqual(RANKED_BYTES.text);
     }),
   );
+});
+
+test('B4: a text gives the number that it spells, and none fails', async () => {
+  const instance = await DuckDBInstance.create(':memory:', { threads: '1' });
+  const database = await instance.connect();
+  onTestFinished(() => {
+    database.closeSync();
+    instance.closeSync();
+  });
+  const unit = fc.constantFrom('0', '7', '999999999', '000000000', '.', '-', '+', 'e', ' ', ',');
+  const texts = fc.sample(fc.string({ unit, maxLength: 6 }), { numRuns: 20_000, seed: 1 });
+  const views = (['units', 'billionths'] as const).map((kind) => new ColumnSql('').view('text', { kind }));
+  const found = await database.runAndReadAll(`SELECT ${views.join()} FROM unnest(string_split($1, '|')) t(text)`, [
+    texts.join('|'),
+  ]);
+  const rows = found.getRows();
+  const wrong = texts.filter((text, i) => {
+    const [units = 0, billionths = 0] = rows[i]!.map(Number);
+    const spelled = text.trim() === '' ? Number.NaN : Number(text);
+    if (billionths === 0) return Math.abs(spelled) < 1e17 && !/\d{19}|e[+-]?\d{3}/.test(text);
+    return !(Math.abs(units + billionths / 1e9 - 1 - spelled) <= 1.1e-9 + 1e-15 * Math.abs(spelled));
+  });
+  expect(wrong).toEqual([]);
 });

@@ -31,6 +31,10 @@ export const withSteps = (text: string, steps: readonly TextStep[]): string =>
     text,
   );
 
+/** The pattern keeps long runs of digits and large exponents from DuckDB's parser. */
+const numberSql = (text: string): string =>
+  `TRY_CAST(regexp_extract(${text}, '^ *([+-]?(?:\\d{1,18}(?:\\.\\d{0,20})?|\\.\\d{1,20})(?:[eE][+-]?\\d{1,2})?) *$', 1) AS DECIMAL(27, 9))`;
+
 /** Every character is written as its number, so nothing of a plan reaches the SQL as it is. */
 const regexOf = (part: PatternPart): string => {
   if (typeof part === 'string') return part === '%' ? '.*' : '.';
@@ -104,6 +108,10 @@ export class ColumnSql {
         return `CAST(${text} IS NOT NULL AS INTEGER)`;
       case 'length':
         return `CAST(length(${text}) AS INTEGER)`;
+      case 'units':
+        return `coalesce(TRY_CAST(trunc(${numberSql(text)}) AS BIGINT), 0)`;
+      case 'billionths':
+        return `coalesce(TRY_CAST((TRY_CAST(${numberSql(text)} % 1 AS DECIMAL(10, 9)) + 1) * 1e9 AS INTEGER), 0)`;
       case 'hash':
         return `CAST(md5_number_lower(${text}) >> 11 AS BIGINT)`;
       case 'fingerprint': {

@@ -6,11 +6,18 @@
  * So for `lower(CASE WHEN c THEN a ELSE b END) LIKE 'x%'`, the scan matches both `lower(a)` and
  * `lower(b)`, and the condition chooses between two flags.
  */
-import { MAX_TEXT_CHARACTERS, PlanError, UNNAMED_TEXT, type Constant, type TextFunction } from '@scs/protocol/sql';
+import {
+  DECIMAL_ONE,
+  MAX_TEXT_CHARACTERS,
+  PlanError,
+  UNNAMED_TEXT,
+  type Constant,
+  type TextFunction,
+} from '@scs/protocol/sql';
 import { word, type TextStep, type TextView, type Word } from '../kernel/for-operators.ts';
 import { lookUp } from './search.ts';
-import { boolean, sortedTexts, type TextOrigin, type Value } from './values.ts';
-import { masked, ONE_WORD, whole, wordOf, type Range, type Whole } from './whole.ts';
+import { boolean, saturated, sortedTexts, type TextOrigin, type Value } from './values.ts';
+import { literal, masked, minus, ONE_WORD, plus, times, whole, wordOf, type Range, type Whole } from './whole.ts';
 
 const ROW_BITS = 31;
 /** A function after each of several choices doubles the origins each time. */
@@ -86,6 +93,14 @@ const ofText =
     return { ...text!, open: { person, origins: origins.map(({ of, steps }) => ({ of, steps: [...steps, step] })) } };
   };
 
+const toNumber: Compile = ([text]) => {
+  const one = literal(DECIMAL_ONE);
+  const units = viewOf(text!, { kind: 'units' });
+  const billionths = viewOf(text!, { kind: 'billionths' }, { low: 0n, high: 2n * DECIMAL_ONE });
+  const known = word.isLess(0, wordOf(billionths));
+  return saturated('decimal', masked(plus(times(units, one), minus(billionths, one)), known), known);
+};
+
 export const TEXT_FUNCTIONS: Readonly<Record<TextFunction, Compile>> = {
   lower: ofText('lower'),
   upper: ofText('upper'),
@@ -94,6 +109,7 @@ export const TEXT_FUNCTIONS: Readonly<Record<TextFunction, Compile>> = {
   right: ofText('right'),
   splitPart: ofText('split_part'),
   replace: ofText('replace'),
+  toNumber,
   length: ([text]) => ({
     type: 'integer',
     ...viewOf(text!, { kind: 'length' }, { low: 0n, high: BigInt(MAX_TEXT_CHARACTERS) }),

@@ -22,12 +22,16 @@ export const attributeStates = ['proposed', 'registered', 'active', 'deprecated'
 const state = z.enum(attributeStates);
 
 export const KeyColumns = z.array(name).min(1).max(8);
+/** Each match takes its own columns of a scan, which has 64. */
+export const MAX_MATCHES = 16;
 /** A foreign key. Its columns meet the key of `table`, in order (ADR 0133). */
 const Link = z.strictObject({
   columns: KeyColumns,
   table: tableName,
   /** A row belongs to the person of the row that this link leads to. */
   owner: z.literal(true).exactOptional(),
+  /** At most so many rows of a table without people lead to one row, so a join can go back. */
+  maxMatches: z.int().min(1).max(MAX_MATCHES).exactOptional(),
 });
 export type Link = z.infer<typeof Link>;
 

@@ -16,6 +16,7 @@ export {
   lineageOf,
   MAX_DOMAINS,
   MAX_LISTED_VALUES,
+  MAX_MATCHES,
   MAX_ROW_LIMIT,
   QueryAttribute,
   semanticVersion,

@@ -79,6 +79,8 @@ const linkProblems = function* (catalogue: Catalogue, domain: Domain, link: Link
   else if (key.length !== columns.length)
     yield `the key of ${table} is ${key.join(', ')}; name one column for each, with commas between`;
   else yield* pairProblems(catalogue, domain, link, target);
+  if (link.maxMatches && !isWithoutPeople(domain))
+    yield `only a table without people needs maxMatches; write ${named}: ${table}`;
   if (domain.links?.find((other) => other.columns.join() === columns.join()) !== link)
     yield `${named} has two links; keep one`;
 };

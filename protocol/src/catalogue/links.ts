@@ -39,6 +39,7 @@ export interface StoredLink extends StoredColumns {
   readonly table: string;
   /** The fields of that table's key. */
   readonly key: readonly string[];
+  readonly maxMatches?: number;
 }
 export interface StoredTable {
   readonly name: string;
@@ -60,9 +61,10 @@ export const storedTables = (catalogue: Catalogue): readonly StoredTable[] =>
     .map((domain) => {
       const { name, key, links = [] } = domain;
       const stored = (columns: readonly string[]) => ({ columns, fields: storedFields(catalogue, name, columns) });
-      const storedLink = ({ columns, table }: Link): StoredLink => ({
+      const storedLink = ({ columns, table, maxMatches }: Link): StoredLink => ({
         ...stored(columns),
         table,
+        ...(maxMatches && { maxMatches }),
         key: storedFields(catalogue, table, keyOf(domainNamed(catalogue, table))),
       });
       const owner = ownerLinkOf(domain);

@@ -148,6 +148,10 @@ export const INTRODUCED_IN = {
   rowLimits: 7,
   /** All slices read links as row numbers, so Vaults may send them so. */
   numberedLinks: 7,
+  /** A table without people may limit a link's matches, and a plan may then read each of them. */
+  bridges: 7,
+  /** A plan may read free text as a number. */
+  textNumbers: 7,
   /** A join may carry timestamps out of their Vaults, and compute with them. */
   joinedTimestamps: 7,
   /** An absent Vault reports that it is back, without waiting for a task. */

@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { U64_MAX } from '../core/amounts.ts';
 import { Catalogue } from '../catalogue/catalogue.ts';
-import { needsLinks, needsNotNull, needsTables } from '../catalogue/tables/version.ts';
+import { isBridge, needsLinks, needsNotNull, needsTables } from '../catalogue/tables/version.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from '../economy/inflation.ts';
@@ -165,6 +165,7 @@ export const Genesis = GenesisFields.refine(
     ),
     needs('tables', 'the catalogue has the types, names or joins of table files', (one) => needsTables(one.catalogue)),
     needs('rowLimits', 'a table has maxRows', ({ catalogue }) => catalogue.domains.some(({ maxRows }) => maxRows)),
+    needs('bridges', 'a link has maxMatches', ({ catalogue }) => catalogue.domains.some(isBridge)),
     needs('links', 'a table has subject, key or links, or a name beyond ASCII', (one) => needsLinks(one.catalogue)),
   )
   .superRefine((genesis, context) => {

@@ -230,6 +230,7 @@ export const DomainSpec = z.object({
         columns: z.array(attributeName).max(8).describe('Columns that hold the key of the other table.'),
         table: attributeName.describe('The other table.'),
         owner: z.boolean().optional().describe('Whether a record finds its person through this link.'),
+        maxMatches: z.int().min(1).max(16).optional().describe('Most records that lead to one row of that table.'),
       }),
     )
     .max(32)

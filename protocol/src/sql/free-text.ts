@@ -17,6 +17,7 @@ export const UNNAMED_TEXT = '\u{10FFFF}'.repeat(MAX_TEXT_CHARACTERS + 1);
  *   like           a text and a pattern, in which a backslash escapes the next character
  *   splitPart      a text, a delimiter, and the number of a part from 1 on; '' if there is none
  *   replace        a text, a text to seek, and one of no more characters to put in its place
+ *   toNumber       the decimal that the text spells, or NULL
  */
 export const textFunctions = [
   'lower',
@@ -28,13 +29,14 @@ export const textFunctions = [
   'like',
   'splitPart',
   'replace',
+  'toNumber',
 ] as const;
 export type TextFunction = (typeof textFunctions)[number];
 
 export const isTextFunction = (op: string): op is TextFunction => textFunctions.some((name) => name === op);
 
 const taking =
-  (result: 'text' | 'integer' | 'boolean', ...wanted: readonly string[]) =>
+  (result: 'text' | 'integer' | 'decimal' | 'boolean', ...wanted: readonly string[]) =>
   (types: readonly string[]) =>
     types.join() === ['text', ...wanted].join() ? result : undefined;
 
@@ -48,6 +50,7 @@ export const TEXT_RESULT_TYPES = {
   like: taking('boolean', 'text'),
   splitPart: taking('text', 'text', 'integer'),
   replace: taking('text', 'text', 'text'),
+  toNumber: taking('decimal'),
 } satisfies Record<TextFunction, unknown>;
 
 export const MAX_SOUGHT_CHARACTERS = 16;

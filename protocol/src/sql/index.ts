@@ -117,7 +117,7 @@ export { scannedColumns, TABLE_COLUMN, tablesIn } from './plan-tables.ts';
 export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
 export { givesRows, MAX_ROW_COLUMNS, RowsPlan } from './rows-plan.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
-export { linkedColumn, linkedField, linkedName, withLinkedColumns } from './linked-columns.ts';
+export { linkedColumn, linkedField, linkedName, waysFrom, withLinkedColumns, type Step } from './linked-columns.ts';
 export { LinkPath, tableOf, tablesOf, type Table, type TableColumn, type TableLink } from './tables.ts';
 export { caseParts, commonType, isTime, resultType } from './types.ts';
 export {

@@ -2,8 +2,9 @@
  * A scan of a table of people can name a column of a table without people, by the links that lead
  * there. The Vault joins it in, so a slice sees one more column of the person's rows (ADR 0133).
  *
- *   supplier>nation>name   the name of the nation of the row's supplier
- *   supplier>nation>       whether there is such a nation
+ *   supplier>nation>name        the name of the nation of the row's supplier
+ *   supplier>nation>            whether there is such a nation
+ *   film=film_tag(film)#2>tag   the second tag of the row's film, from a bridge table
  */
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest } from '../core/encoding/hash.ts';
@@ -12,8 +13,36 @@ import { MAX_LINK_STEPS, type LinkPath, type Table, type TableColumn, type Table
 
 const STEP = '>';
 
-export const linkedName = (path: readonly Pick<TableLink, 'columns'>[], column = ''): string =>
-  [...path.map(({ columns }) => columns.join()), column].join(STEP);
+/** A step finds one row at most. Among several matches, it takes the one at `place`. */
+export type Step = Pick<TableLink, 'columns' | 'table' | 'key'> & { readonly place?: number };
+
+const stepName = ({ columns, table, key, place }: Step): string =>
+  place ? `${columns.join()}=${table}(${key.join()})#${place}` : columns.join();
+
+export const linkedName = (path: readonly Step[], column = ''): string => [...path.map(stepName), column].join(STEP);
+
+/**
+ * The ways to join other tables to this one, each with one step for every possible match. Its own
+ * links come first. Then come the bridge tables that link to it, or to a table that it links to.
+ */
+export const waysFrom = ({ name, key, links = [] }: Table, tables: readonly Table[]): (readonly Step[])[] => {
+  const ends = [...(key ? [{ columns: key, table: name }] : []), ...links];
+  const into = (bridge: string, { columns: far, table, maxMatches = 0 }: TableLink): Step[][] =>
+    ends
+      .filter((end) => end.table === table && maxMatches > 0)
+      .map(({ columns }) =>
+        Array.from({ length: maxMatches }, (_, i) => ({ columns, table: bridge, key: far, place: i + 1 })),
+      );
+  const bridges = tables.flatMap((bridge) => (bridge.links ?? []).flatMap((link) => into(bridge.name, link)));
+  return [...links.map((link) => [link]), ...bridges];
+};
+
+const stepNamed = (name: string, from: Table, tables: readonly Table[]): Step | undefined => {
+  const bridge = tables.filter((table) => table.name === /=([^(]*)/.exec(name)?.[1]);
+  return waysFrom(from, bridge)
+    .flat()
+    .find((step) => stepName(step) === name);
+};
 
 export const isLinkedName = (name: string): boolean => name.includes(STEP);
 
@@ -56,10 +85,11 @@ export const linkedColumn = (tables: readonly Table[], home: string, name: strin
     return fieldsIn(table, names);
   };
   for (const step of path) {
-    const link: TableLink | undefined = at.links?.find(({ columns }) => columns.join() === step);
+    const link: Step | undefined = stepNamed(step, at, tables);
     const next: Table | undefined = tables.find((table) => table.name === link?.table);
     if (!link || !next?.withoutPeople) return undefined;
-    steps.push({ table: next.name, fields: read(at, link.columns), key: read(next, link.key) });
+    const nth = link.place && { place: link.place, order: read(next, next.key ?? []) };
+    steps.push({ table: next.name, fields: read(at, link.columns), key: read(next, link.key), ...(nth && { nth }) });
     at = next;
   }
   const column = last ? at.columns.find((one) => one.name === last && !one.attribute.crossDomain) : HAS_MATCH;

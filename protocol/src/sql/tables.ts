@@ -8,6 +8,7 @@ import {
   isServed,
   KeyColumns,
   lineageOf,
+  MAX_MATCHES,
   type Catalogue,
   type QueryAttribute,
 } from '../catalogue/catalogue.ts';
@@ -17,13 +18,17 @@ import type { ColumnType } from './plan-expressions.ts';
 import { isNumber, isTime } from './types.ts';
 
 export const MAX_LINK_STEPS = 8;
+const LinkStep = z.strictObject({
+  table: z.string().max(100),
+  fields: KeyColumns,
+  key: KeyColumns,
+  /** In a bridge table several rows match. The step takes the one at this place, from 1 on. */
+  nth: z.strictObject({ place: z.int().min(1).max(MAX_MATCHES), order: KeyColumns }).exactOptional(),
+});
 /** The way from a person's row to a field of a table without people. */
 export const LinkPath = z.strictObject({
   /** Each compares `fields` of the table before with the `key` of its own. */
-  steps: z
-    .array(z.strictObject({ table: z.string().max(100), fields: KeyColumns, key: KeyColumns }))
-    .min(1)
-    .max(MAX_LINK_STEPS),
+  steps: z.array(LinkStep).min(1).max(MAX_LINK_STEPS),
   /** Without it, the value is 1 if the last step finds a row, and else 0. */
   field: z.string().max(100).exactOptional(),
 });
@@ -35,6 +40,7 @@ export interface TableLink {
   readonly table: string;
   readonly key: readonly string[];
   readonly owner?: true;
+  readonly maxMatches?: number;
 }
 
 export interface TableColumn {

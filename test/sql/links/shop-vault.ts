@@ -1,4 +1,4 @@
-/** A real Vault's store with the tables of examples/shop, and refunds that hang on its lines. */
+/** A real Vault's store with the tables of examples/shop, refunds of its lines, and tags. */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,6 +13,12 @@ subject: { through: [order_id, line_number] }
 links:
   order_id, line_number: shop.line
 columns: { order_id: key, line_number: integer }`;
+const TAGS = `table: shop.tag
+rows: without-people
+key: [product_id, tag]
+links:
+  product_id: { table: shop.product, maxMatches: 2 }
+columns: { product_id: integer, tag: integer }`;
 const HEADINGS = {
   customer: 'customer_id,segment',
   orders: 'order_id,customer_id',
@@ -20,13 +26,18 @@ const HEADINGS = {
   refund: 'order_id,line_number',
   product: 'product_id,supplier_id,price',
   supplier: 'supplier_id,country',
+  tag: 'product_id,tag',
 };
 export type ShopTable = keyof typeof HEADINGS;
 
 export const SHOP = {
-  catalogue: withTableFile(`${readFileSync('examples/shop/tables.yaml', 'utf8')}---\n${REFUNDS}`, 'shop', 'Invalid'),
+  catalogue: withTableFile(
+    `${readFileSync('examples/shop/tables.yaml', 'utf8')}---\n${REFUNDS}\n---\n${TAGS}`,
+    'shop',
+    'Invalid',
+  ),
   domains: Object.keys(HEADINGS).map((table) => `shop.${table}`),
-  disclosed: ['shop.product', 'shop.supplier'],
+  disclosed: ['shop.product', 'shop.tag', 'shop.supplier'],
 };
 export const REPLACE = { mapping: Mapping.parse({ changed: 'replace' }) };
 

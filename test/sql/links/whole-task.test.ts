@@ -7,6 +7,9 @@ import { column, planOf, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
+import { wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
+import { planReport } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
 import { runPlan } from '@scs/executor/internal/run-plan.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
@@ -68,7 +71,7 @@ beforeAll(async () => {
   const { publicKey, noiseKeyCommitment } = store.keys;
   world.block(
     registerCommand(world, anOffer(OURS, { publicKey, noiseKeyCommitment, domains: OFFERS })),
-    registerCommand(world, anOffer('birch/shoppers', { domains: OFFERS.slice(0, -1) })),
+    registerCommand(world, anOffer('birch/shoppers', { domains: OFFERS.slice(0, -2) })),
   );
   world.fund('roastery', '1000000');
   world.observe();
@@ -83,6 +86,7 @@ afterAll(() => ending.disposeAsync());
 const summed = async (uid: string, meanwhile?: () => Promise<unknown>, revoker?: string): Promise<number[]> => {
   const vault = contextOf();
   await new TaskFollower({ ...vault, log: silent }).reconcile(world.task(uid));
+  expect(world.task(uid).state).toBe('dispatched');
   await meanwhile?.();
   let cells: readonly bigint[] = [];
   const run: SliceSetting['run'] = async (plan, inputs) => {
@@ -144,4 +148,14 @@ test('a Task that may have a slice of release 6 gets its columns joined in', asy
   const joinedIn = await summed(uid);
   expect(linkedFiles).toBe(0);
   expect(await summed(submit('newer'))).toEqual(joinedIn);
+});
+
+test("a line counts once for each of its product's tags, and a Vault stores none beyond the limit", async () => {
+  await bring(store, 'tag', '7,1 7,2 8,4');
+  await expect(bring(store, 'tag', '7,8')).rejects.toMatchObject({ code: 'TooManyMatches' });
+  const text = 'SELECT count(*), sum(tag) FROM line JOIN tag USING (product_id)';
+  const plan = wholePlan(planReport({ text, name: 'statement' }, SHOP.catalogue, await loadPostgres())) as SqlPlan;
+  for (const statement of plan.statements)
+    for (const one of statement.kind === 'sums' ? statement.sums.slice(1) : []) one.length = '32';
+  expect((await summed(submit('tags', plan))).slice(0, 2)).toEqual([3, 7]);
 });

@@ -63,6 +63,14 @@ rows: without-people
 key: home
 columns: { home: integer, name: [north, south, west] }
 ---
+table: shop.sold_in
+rows: without-people
+key: [s_item, s_land]
+links:
+  s_item: { table: shop.item, maxMatches: 3 }
+  s_land: { table: shop.land, maxMatches: 16 }
+columns: { s_item: integer, s_land: integer, shelf: [low, high], note: text }
+---
 table: shop.contact
 columns:
   clicks: integer
@@ -79,6 +87,8 @@ const ROWS = {
   refund: 'i * i % 250 AS r_line, i AS amount FROM n WHERE i < 90',
   item: `i AS i_id, i % 4 AS origin, (ARRAY['tea', 'soap'])[1 + i % 2] AS kind FROM n WHERE i < 5`,
   offer: 'i / 3 AS f_item, i % 3 AS f_land, i * i AS price FROM n WHERE i < 14',
+  sold_in: `i / 4 AS s_item, i % 4 AS s_land, (ARRAY['low', 'high'])[i % 3] AS shelf, 'n' || i AS note
+    FROM n WHERE i IN (0, 1, 3, 5, 12, 14, 21)`,
   land: `i AS home, (ARRAY['north', 'south', 'west'])[1 + i] AS name FROM n WHERE i < 3`,
 };
 
@@ -147,6 +157,22 @@ test.each([
   `SELECT count(*) FROM line WHERE 'tea' NOT IN (SELECT kind FROM item WHERE i_id = l_item)`,
   'SELECT kind, count(*) FROM (SELECT DISTINCT l_order, l_item FROM line) t JOIN item ON i_id = l_item GROUP BY 1',
   'SELECT sum(b) FROM (SELECT * FROM item, line WHERE i_id = l_item) t (a, b)',
+  // A bridge table.
+  'SELECT shelf, count(*), count(DISTINCT l_order), sum(units) FROM line JOIN sold_in ON s_item = l_item GROUP BY 1',
+  `SELECT name, kind, count(*) FROM land, sold_in, item, line
+     WHERE home = s_land AND s_item = i_id AND i_id = l_item AND note <> 'n12' GROUP BY 1, 2`,
+  `SELECT name, count(*), count(s_item) FROM line LEFT JOIN sold_in ON s_item = l_item AND s_land < units AND shelf = 'low'
+     LEFT JOIN land ON home = s_land GROUP BY 1`,
+  'SELECT name, count(*) FROM land JOIN sold_in ON home = s_land JOIN line ON s_item = l_item GROUP BY 1',
+  'SELECT kind, count(*) FROM customer JOIN sold_in ON s_land = home JOIN item ON i_id = s_item GROUP BY 1',
+  'SELECT channel, count(*) FROM line JOIN sold_in ON s_item = l_item JOIN orders ON o_id = l_order GROUP BY 1',
+  `SELECT count(*) FROM line WHERE l_item IN (SELECT s_item FROM sold_in JOIN land ON home = s_land WHERE name = 'south')`,
+  'SELECT count(*) FROM line WHERE NOT EXISTS (SELECT FROM sold_in WHERE s_item = l_item AND s_land > units)',
+  `SELECT count(*) FROM line WHERE 'high' NOT IN (SELECT shelf FROM sold_in WHERE s_item = l_item)`,
+  // Columns that nothing reads.
+  `WITH t AS (SELECT buyer, string_agg(channel, ',') AS way, count(*) AS n FROM orders GROUP BY 1), u AS (SELECT * FROM t)
+     SELECT sum(n) FROM u`,
+  `SELECT sum(serial) FROM (SELECT serial, 'no. ' || serial AS label, md5(o_id::text) FROM orders) t`,
   // A result across people for the row's own group.
   `SELECT sum(units) FROM line, item WHERE i_id = l_item AND kind = 'tea'
      AND units < (SELECT 0.8 * avg(units) FROM line WHERE l_item = i_id)`,
@@ -162,6 +188,29 @@ test.each([
   'orders a LEFT JOIN orders b ON a.buyer = b.buyer AND a.serial + 1 = b.serial * 0.5',
   'orders a WHERE EXISTS (SELECT FROM orders b WHERE b.buyer = a.buyer AND b.serial = a.serial AND (b.channel < a.channel OR b.serial = 3))',
 ])('every equality applies before the limit in %s', (rows) => expectTruth(`SELECT count(*) FROM ${rows}`));
+
+test('a row with several matches in a bridge table has no key any more', () =>
+  expectTruth('SELECT sum(amount) FROM line JOIN sold_in ON s_item = l_item JOIN refund ON r_line = l_id'));
+
+test.each([
+  ['SELECT kind, count(*) FROM line JOIN item ON i_id = l_item WHERE i_id IN (0, 1, 2) GROUP BY i_id', ', kind'],
+  [
+    'SELECT kind, count(*) FROM line LEFT JOIN item ON i_id = l_item WHERE l_item IN (0, 2, 5) GROUP BY l_item',
+    ', kind',
+  ],
+  [
+    `SELECT name, avg(n) FROM (SELECT home, count(o_id) AS n FROM customer LEFT JOIN orders ON buyer = c_id GROUP BY c_id) t
+       JOIN land USING (home) GROUP BY 1`,
+    ', home',
+  ],
+  [
+    `SELECT channel, avg(n), count(previous) FROM (SELECT channel, previous, sum(units) AS n FROM orders
+       JOIN line ON l_order = o_id GROUP BY l_order HAVING serial > 3) t GROUP BY 1`,
+    ', channel, previous, serial',
+  ],
+])('a grouped key decides the other columns in %s', (text, dependent) =>
+  expectTruth(text, text.replace(/GROUP BY \w+/, `$&${dependent}`)),
+);
 
 test('a side of a join across Vaults follows links', () =>
   expectTruth(`SELECT kind, count(DISTINCT email), sum(units) FROM contact JOIN (SELECT c.email, kind, units
@@ -211,6 +260,15 @@ test.each([
   ['line WHERE (l_item, l_land) NOT IN (SELECT f_item, f_land FROM offer)', /NOT EXISTS/],
   ['line WHERE l_item <> ALL (SELECT i_id FROM item)', /NOT EXISTS/],
   ['line WHERE (l_item IN (SELECT i_id FROM item)) IS FALSE', /NOT EXISTS/],
+  ['line JOIN sold_in ON s_item = units', /Join it to .*shop.line ON l_item = s_item/],
+  ['line WHERE units = (SELECT s_land FROM sold_in WHERE s_item = l_item)', /several rows where one value/],
+  ['(SELECT channel FROM orders GROUP BY buyer) t', /channel has several values/],
+  ['(SELECT b.channel FROM orders a JOIN orders b USING (buyer) GROUP BY a.o_id) t', /channel has several values/],
+  ['line LEFT JOIN item ON i_id = l_item AND units > 3 GROUP BY l_item ORDER BY kind', /kind has several values/],
+  [`(SELECT * FROM (SELECT md5(o_id::text) AS h FROM orders) a) b WHERE h > '8'`, /belongs to one person/],
+  [`(SELECT md5(o_id::text) FROM orders) a (h) WHERE h > '8'`, /belongs to one person/],
+  ['(SELECT DISTINCT buyer, md5(o_id::text) FROM orders) t', /belongs to one person/],
+  ['(SELECT generate_series(1, serial) AS copy FROM orders) t', /can't be computed/],
   ['line a JOIN line b USING (l_item)', /rows of different people/],
   ['line JOIN refund ON r_line = units', /rows of different people/],
   ['customer LEFT JOIN orders ON buyer = c_id WHERE subject IS NULL', /Several tables have a column subject/],

@@ -3,7 +3,7 @@ import { addAbortListener } from 'node:events';
 import { LocalSnapshot, segmentFormat, type PlanInputs } from '@scs/executor';
 import { ImportError } from '@scs/ingest';
 import type { StoredTable } from '@scs/protocol/catalogue';
-import { assertUniqueKey, quoteLiteral, withOwnersSql } from '@scs/vault/staging';
+import { assertMatchLimits, assertUniqueKey, quoteLiteral, withOwnersSql } from '@scs/vault/staging';
 import { THREADS, type Scratch } from './scratch.ts';
 
 export interface WrittenRecords {
@@ -87,5 +87,6 @@ export const tableWriter =
     const owned = parent ? withOwnersSql(owner, unnamed, parquetSql(parent)) : own;
     const records = await counted(scratch, await write(scratch, owned), 'count(DISTINCT subject)');
     await assertUniqueKey(scratch.sql, table, parquetSql(records.path));
+    await assertMatchLimits(scratch.sql, table, parquetSql(records.path));
     return records;
   };

@@ -18,6 +18,7 @@ import type { Scratch } from '../files/scratch.ts';
 import { columnCalled, tableColumns, type TableColumn } from '../infer/headings.ts';
 import { inferTables, isBare, type InferenceOptions, type InferredTable, type TableFiles } from '../infer/index.ts';
 import type { InferredColumn } from '../infer/inferred-column.ts';
+import { limitMatches } from './bridges.ts';
 import { copyCandidates, numberSql, type Candidate, type CopiedTable } from './candidates.ts';
 import { narrowTo, peopleIn } from './asked.ts';
 import { repairFloatedKeys } from './floated-keys.ts';
@@ -140,6 +141,7 @@ const withLinks = (inferred: InferredTable, table: FoundTable): InferredTable =>
     columns: named(link.columns),
     table: link.target.name,
     ...(link === table.owner && { owner: true }),
+    ...(link.maxMatches && { maxMatches: link.maxMatches }),
   }));
   const { subject: _subject, rows: _rows, ...unnamed } = inferred.definition;
   const definition = {
@@ -190,6 +192,13 @@ const optionsFor = (loaded: readonly TableFiles[], given: Files, options: Infere
   return { ...options, subject: unlessUnloaded(options.subject), identifier: unlessUnloaded(options.identifier) };
 };
 
+const strayNotes = ({ name, links }: FoundTable): string[] =>
+  links.flatMap(({ columns, target, strays }) =>
+    strays
+      ? `In ${strays} of the rows of ${name}, ${namesOf(columns)} names another person's row of ${target.name}. A join stays within one person, so such a row matches nothing.`
+      : [],
+  );
+
 /** Throws ScsError. */
 export const inferDatabase = async (
   scratch: Scratch,
@@ -222,6 +231,7 @@ export const inferDatabase = async (
   const leftOut = new Set([...empty, ...keyless, ...undeclared].map(({ name }) => name));
   const linked = found.filter((table) => table.count > 0 && (table.owned ?? assumed.includes(table)));
   for (const table of linked) table.links = table.links.filter(({ target }) => linked.includes(target));
+  await limitMatches(scratch, linked);
 
   const repairs = repairFloatedKeys(linked);
   const asked = narrowTo(mentions, given, linked);
@@ -273,6 +283,7 @@ export const inferDatabase = async (
       ...used.flatMap(({ name, owner }) =>
         owner ? `A row of ${name} finds its person through ${namesOf(owner.columns)}, in ${owner.target.name}.` : [],
       ),
+      ...used.flatMap(strayNotes),
       ...noteOn(empty, (names) => `These tables have no rows, and are left out: ${names}.`),
       ...noteOn(
         keyless,

@@ -13,6 +13,9 @@ export interface FoundLink {
   readonly likeness: number;
   /** The number of rows that find a row there. */
   readonly matched: number;
+  /** The number of those that find another person's row. */
+  strays?: number;
+  maxMatches?: number;
 }
 export interface FoundTable extends CopiedTable {
   readonly subject: Candidate | undefined;
@@ -30,6 +33,8 @@ export interface FoundTable extends CopiedTable {
 export const PERSON = '"link/person"';
 /** Published vocabularies repeat a code now and then. */
 const MAX_REPEATED_SHARE = 0.01;
+/** With more rows that lead to other people, that is the column's meaning and no mistake. */
+const MAX_STRAY_SHARE = 0.05;
 
 /** Joins the link's target as `p`. `values` are a Vault's name and the link's columns. */
 export const joinSql = ({ owned, rows, key }: FoundTable, values: readonly string[]): string =>
@@ -188,11 +193,12 @@ const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): vo
   }
 };
 
-/** A link between tables of people promises that both rows are the same person's. */
+/** A link between tables of people is followed within one person, so strays match nothing. */
 const staysWithPerson = async (scratch: Scratch, table: FoundTable, link: FoundLink): Promise<boolean> => {
   if (link === table.owner || !link.target.owned) return true;
   const strays = await scratch.sql.countRows(`${table.owned} r ${linkSql(link)} WHERE r.${PERSON} <> p.${PERSON}`);
-  return strays === 0n && link.target !== table;
+  link.strays = Number(strays);
+  return link.strays <= MAX_STRAY_SHARE * link.matched && link.target !== table;
 };
 
 /** Throws ScsError. */

@@ -2,7 +2,7 @@
 export { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
 export { sqlOn } from '../store/database/sql.ts';
 export { sqlType } from '../store/database/schema.ts';
-export { assertUniqueKey, withOwnersSql } from '../store/links/link-sql.ts';
+export { assertMatchLimits, assertUniqueKey, mostMatchesSql, withOwnersSql } from '../store/links/link-sql.ts';
 export { declaredSteps, distinctSteps, ROW, withRowNumbersSql, writeLinkedFile } from '../store/links/row-numbers.ts';
 export { unstage } from '../store/staged.ts';
 export { asText } from './columns.ts';

@@ -65,10 +65,13 @@ export const clippingNote = ({ statement, answers, result: { clipped, scaling } 
   const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
   const more =
     limit < MAX_CARRIED_GROUPS ? `, or write ${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})` : '';
-  const advice = clipped.interval.low > 0 ? ` Narrow WHERE${more}.` : '';
   const room = answers.some(({ release }) => isJoin(release.plan)) ? 'carries' : 'is joined with';
+  if (clipped.interval.low <= 0)
+    return [
+      `May be biased: noise hides whether anybody had more than a row ${room}, which is ${carriedText(statement)} in each Vault. If nobody has, say so by maxRows in the table file.`,
+    ];
   return [
-    `May be biased: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault.${advice}`,
+    `May be biased: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault. Narrow WHERE${more}.`,
   ];
 };
 

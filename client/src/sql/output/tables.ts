@@ -178,6 +178,9 @@ const linkLines = ({ withoutPeople, subject, key, links = [] }: Table): string[]
     (link) =>
       `It ${link.owner ? 'finds its person in' : 'links to'} ${link.table} (${link.key.join(', ')}) by ${link.columns.join(', ')}.`,
   ),
+  ...links.flatMap(({ columns, maxMatches }) =>
+    maxMatches ? `It can be joined on ${columns.join(', ')}, with at most ${maxMatches} matches.` : [],
+  ),
 ];
 
 export const describeLines = ({ table, vaults, absent, joins, rules = [] }: ShownTable): string[] => [

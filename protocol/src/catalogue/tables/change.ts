@@ -148,6 +148,15 @@ const checkStoredRows = (edit: TableEdit, base: Catalogue, now: TableDefinition)
   const isReliedOn = isWithoutPeople(old) || base.domains.some((other) => ownerLinkOf(other)?.table === table);
   if (isReliedOn && !keepsFields(old.key, now.key))
     edit.refuse('key', `links rely on its key ${old.key?.join(', ')}; ${advice}`);
+  // Only imports count the matches, so a join would silently miss those that are stored already.
+  for (const { columns, maxMatches = Infinity } of isWithoutPeople(now) ? (now.links ?? []) : []) {
+    const before = old.links?.find((link) => keepsFields(link.columns, columns))?.maxMatches ?? Infinity;
+    if (maxMatches < before)
+      edit.refuse(
+        'links',
+        `stored rows may have more matches, so maxMatches can only rise; give the table another name`,
+      );
+  }
 };
 
 /** Questions would silently miss a stored row that is NULL, and only imports check rows. */

@@ -24,6 +24,9 @@ const statementsOn = (catalogue: Catalogue, table: string, saysInherited: boolea
     ...(domain.links ?? []).map(
       (link) => `${link.owner ? 'finds its person in' : 'links to'} ${link.table} by ${link.columns.join(', ')}`,
     ),
+    ...(domain.links ?? []).flatMap(({ columns, maxMatches }) =>
+      maxMatches ? `has at most ${maxMatches} rows for each ${columns.join(', ')}, and can be joined on that` : [],
+    ),
     ...(domain.joins ?? []).map((other) => `joins ${other}`),
     ...identifiersOf(catalogue, table).map(
       ({ column, kind }) =>

@@ -46,3 +46,8 @@ export const changeNeedsNotNull = (change: CatalogueChange): boolean =>
 
 export const changeNeedsRowLimits = (change: CatalogueChange): boolean =>
   change.kind === 'addDomain' ? 'maxRows' in change.domain : change.kind === 'setTable' && 'maxRows' in change.table;
+
+export const isBridge = ({ links = [] }: Pick<Domain, 'links'>): boolean => links.some(({ maxMatches }) => maxMatches);
+
+export const changeNeedsBridges = (change: CatalogueChange): boolean =>
+  change.kind === 'addDomain' ? isBridge(change.domain) : change.kind === 'setTable' && isBridge(change.table);

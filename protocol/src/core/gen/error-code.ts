@@ -561,6 +561,7 @@ export type ErrorCode =
   | 'TooManyDocuments'
   | 'TooManyEnclaves'
   | 'TooManyKeys'
+  | 'TooManyMatches'
   | 'TooManyRefusals'
   | 'TooManyRegistrations'
   | 'TooManyRequests'

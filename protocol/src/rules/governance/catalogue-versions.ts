@@ -7,6 +7,7 @@
 import { fullName, semanticVersion, sortedCatalogue, type Catalogue } from '../../catalogue/catalogue.ts';
 import { applyCatalogueChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
 import {
+  changeNeedsBridges,
   changeNeedsLinks,
   changeNeedsNotNull,
   changeNeedsRowLimits,
@@ -111,6 +112,8 @@ export const stageCatalogue = (
     return featureInactiveFault('a table with subject, key or links, or a name beyond ASCII,', 'links');
   if (changes.some(changeNeedsRowLimits) && !has(draft, 'rowLimits'))
     return featureInactiveFault('a table with maxRows', 'rowLimits');
+  if (changes.some(changeNeedsBridges) && !has(draft, 'bridges'))
+    return featureInactiveFault('a link with maxMatches', 'bridges');
   if (changes.some(changeNeedsNotNull) && !has(draft, 'notNull'))
     return featureInactiveFault('a column with nullable: false', 'notNull');
   if (changes.some(({ kind }) => kind === 'raiseBound') && !has(draft, 'raisedBounds'))

@@ -138,3 +138,21 @@ test('X4, G5: a row limit needs version 7, and voters read it', () => {
     'maxRows',
   );
 });
+
+test('X4, G5: maxMatches needs version 7, and voters read it', () => {
+  const columns = ['id', 'parent'].map((name) => ({ name, derivation: { kind: 'text' as const, from: name } }));
+  const links = [{ columns: ['parent'], table: 'concept', maxMatches: 4 }];
+  const change: CatalogueChange = {
+    kind: 'setTable',
+    table: { name: 'concept', rows: 'without-people', key: ['id'], links, columns },
+  };
+  const world = new World();
+  expect(enacted(world, change).difference).toContain(
+    'concept has at most 4 rows for each parent, and can be joined on that',
+  );
+  const old = new World(aGenesis({ protocolVersion: 6 }));
+  expect(old.faultOf(aCatalogueChange(old, [change]))).toBe('ProtocolVersionOld');
+  expect(Genesis.safeParse({ ...old.genesis, catalogue: catalogueInForce(world.state) }).error?.message).toContain(
+    'maxMatches',
+  );
+});

@@ -56,9 +56,10 @@ const isKnown = (part: unknown): boolean => {
   });
 };
 
-/** Release 5's schema lacks the functions of `textEdits`. Canonical JSON spells each in one way. */
+/** Older releases' schemas lack these functions. Canonical JSON spells each in one way. */
 export const checkTextEdits = (sqlPlan: string, version = NEWEST_PROTOCOL): void => {
   if (!versionHas(version, 'textEdits') && /"op":"(splitPart|replace)"/.test(sqlPlan)) throw malformed(NO_PLAN);
+  if (!versionHas(version, 'textNumbers') && sqlPlan.includes('"op":"toNumber"')) throw malformed(NO_PLAN);
 };
 
 /** Undefined also for a text that is no plan at all, which the resolution rejects by itself. */

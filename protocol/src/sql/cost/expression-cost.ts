@@ -115,6 +115,7 @@ const isConstant = ({ cost, args, attribute }: Costed): boolean => cost === 0 &&
 
 const calledOnText = (op: TextFunction, operands: readonly Expression[], args: readonly Costed[]): Costed => {
   const cost = textFunctionCost(op, operands);
+  if (op === 'toNumber') return step(cost, args, 'decimal');
   if (op === 'like' || op === 'length') return step(cost, args, op === 'like' ? 'boolean' : undefined);
   const { attribute } = args[0]!;
   const result = step(cost, args, 'open');

@@ -21,6 +21,7 @@ const OF_FUNCTION: Readonly<Record<TextFunction, number>> = {
   like: 1500,
   splitPart: 4000,
   replace: 4500,
+  toNumber: 6000,
 };
 /** To pass one character on the way to a part of the text. */
 const CHARACTER = 6;

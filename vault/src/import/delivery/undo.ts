@@ -71,7 +71,7 @@ const undo = async (
   await forgetOwnersFrom(linking, entry);
   const { removed, restored } = await applyTakeBack(sql, entry);
   const waiting = await followLinks(linking, domain).catch((error: unknown) => {
-    throw error instanceof ImportError
+    throw error instanceof ImportError && error.code === 'KeyNotUnique'
       ? refused(`a key that import ${id} removed is in use again; take the later import back first`)
       : error;
   });

@@ -13,7 +13,7 @@ import {
   type ProposalTarget,
 } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
-import { assertUniqueKey } from '../../store/links/link-sql.ts';
+import { assertMatchLimits, assertUniqueKey } from '../../store/links/link-sql.ts';
 import { consentStaging, type ConsentReading } from '../delivery/consent-staging.ts';
 import type { Progress } from '../delivery/delivery.ts';
 import { deletedSql } from '../cells/inputs.ts';
@@ -72,6 +72,7 @@ const trialOf = async (
     hasOneRowPerSubject(catalogue, domain) && !mapping.deleted ? await secondRowIn(sql, distinct) : undefined;
   const table = storedTables(catalogue).find(({ name }) => name === domain);
   if (table?.key) await assertUniqueKey(sql, table, recordsSql(rows, mapping));
+  if (table) await assertMatchLimits(sql, table, recordsSql(rows, mapping));
   const records = first.map(({ subject, ...values }) => (namesPeople(staged.fields) ? { subject, ...values } : values));
   const key = columnOf(staged, 'key');
   return {

@@ -11,7 +11,7 @@ import { columnsToKeep } from '../imports/removed-records.ts';
 import { allRecordVersions, deleteRecords, insertRecords } from '../records.ts';
 import { isAnyErased } from '../subjects/erasures.ts';
 import { ERASED_KEYS, hasKeyOwners, keyNumberSql, keyTextSql, saveKeyOwners } from './key-owners.ts';
-import { assertUniqueKey, fieldsSql, linksToSql, withOwnersSql } from './link-sql.ts';
+import { assertMatchLimits, assertUniqueKey, fieldsSql, linksToSql, withOwnersSql } from './link-sql.ts';
 
 export interface Linking {
   readonly sql: Sql;
@@ -114,6 +114,7 @@ const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean)
   const isFirst = !before.has(name) || (isParent(linking, table) && !(await hasKeyOwners(sql, name)));
   const fresh = isFirst ? all : `(FROM ${all} WHERE ${isNewSql(linking, name)})`;
   if (refuses) await checkUnique(sql, table, key.fields);
+  if (refuses) await assertMatchLimits(sql, table, all);
   if (isParent(linking, table) && (await saveKeyOwners(sql, table, fresh, subjectKey)) && refuses)
     throw sharedWithErased(table);
 };

@@ -19,15 +19,22 @@ export const withOwnersSql = (link: StoredLink, rows: string, parentRows: string
      SELECT ${fieldsSql(link.key).join(', ')}, min(o.subject) AS subject FROM ${parentRows} o
      GROUP BY ALL HAVING min(o.subject) = max(o.subject)) p ON ${linksToSql(link, 'r', 'p')}`;
 
+/** The rows among which a step finds one at most, whatever a bridge table holds. */
+const stepRowsSql = ({ key, nth }: LinkPath['steps'][number], rows: string): string =>
+  nth
+    ? `(FROM ${rows} QUALIFY row_number() OVER (PARTITION BY ${fieldsSql(key).join()} ORDER BY ${fieldsSql(nth.order).join()}) = ${nth.place})`
+    : rows;
+
 /** Adds the column of each path to the rows. Paths that begin alike share their joins. */
 export const withLinkedSql = (rows: string, paths: readonly LinkPath[], rowsOf: (table: string) => string): string => {
   const joins = new Map<string, { alias: string; join: string }>();
   const columns = paths.map((path) => {
     let at = 'r';
     for (const step of path.steps) {
-      const way = [at, step.table, ...step.fields].join();
+      const way = JSON.stringify([at, step]);
       const alias = joins.get(way)?.alias ?? `l${joins.size}`;
-      joins.set(way, { alias, join: `LEFT JOIN ${rowsOf(step.table)} ${alias} ON ${linksToSql(step, at, alias)}` });
+      const target = stepRowsSql(step, rowsOf(step.table));
+      joins.set(way, { alias, join: `LEFT JOIN ${target} ${alias} ON ${linksToSql(step, at, alias)}` });
       at = alias;
     }
     const [value] = fieldsSql(path.field ? [path.field] : (path.steps.at(-1)?.key ?? []), at);
@@ -58,4 +65,23 @@ export const assertUniqueKey = async (
       ? `${shared} of its values would lead to two people`
       : `${repeated} of its values would have several rows`;
   throw new ImportError('KeyNotUnique', `${key.columns.join(', ')} is the key of ${name}, and ${fault}; ${advice}`);
+};
+
+/** Gives `most`, the largest number of rows that agree in these values. */
+export const mostMatchesSql = (values: readonly string[], rows: string): string =>
+  `SELECT coalesce(max(n), 0) AS most FROM (SELECT count(*) AS n FROM ${rows} r
+     WHERE ${values.map((value) => `${value} IS NOT NULL`).join(' AND ')} GROUP BY ${values.join()})`;
+
+/** A join would miss the matches beyond a link's limit. Throws ImportError TooManyMatches. */
+export const assertMatchLimits = async (sql: Sql, { name, links }: StoredTable, rows: string): Promise<void> => {
+  for (const { columns, fields, maxMatches } of links) {
+    if (!maxMatches) continue;
+    const [found] = await sql.rows(mostMatchesSql(fieldsSql(fields), rows));
+    const most = Number(found?.['most']);
+    if (most > maxMatches)
+      throw new ImportError(
+        'TooManyMatches',
+        `${most} rows of ${name} would share one ${columns.join(', ')}, and its link has maxMatches: ${maxMatches}; raise that in the table file, or leave rows out by mapping.where`,
+      );
+  }
 };

@@ -18,7 +18,7 @@ export const numberingsOf = async (sql: Sql, steps: readonly LinkStep[]): Promis
   const versions = await allRecordVersions(sql);
   const numberings: Numbering[] = [];
   for (const step of steps) {
-    const fields = fieldsSql(step.key);
+    const fields = fieldsSql([...step.key, ...(step.nth?.order ?? [])]);
     const [checksum = ''] = await sql.texts(
       `SELECT coalesce(sum(hash(hash(${ROW}, ${fields.join()}))), 0)::VARCHAR FROM ${numberedRecords(step.table)}`,
     );

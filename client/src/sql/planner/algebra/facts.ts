@@ -131,6 +131,8 @@ const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
     case 'splitPart':
     case 'replace':
       return anyOf('text', a.nullable);
+    case 'toNumber':
+      return anyOf('decimal', true);
     case 'length':
       return within(anyOf('integer', a.nullable), 0, MAX_TEXT_CHARACTERS);
     case 'least':

@@ -2,7 +2,8 @@
  * Brings the columns of a table without people to the rows that link to it (ADR 0133). Only a scan
  * can read them, so they travel from there beside the link's own columns.
  */
-import { linkedName, type Aggregate, type Expression, type TableLink } from '@scs/protocol/sql';
+import { linkedName, type Aggregate, type Expression, type Step } from '@scs/protocol/sql';
+import { choiceIn, picked } from './copies.ts';
 import { factsOf, type PersonRelation } from './relation.ts';
 import type { ValueSet } from './value-set.ts';
 import { column, constantIn, origins, withOrigin } from './value.ts';
@@ -26,7 +27,7 @@ const unmasked = (value: Expression | undefined): string | undefined => {
 export const withLinked = (
   relation: PersonRelation,
   keys: readonly (Expression | undefined)[],
-  link: TableLink,
+  link: Step,
   wanted: ReadonlyMap<string, ValueSet>,
 ): Linked | undefined => {
   const { operator, inputs } = relation;
@@ -58,11 +59,24 @@ export const withLinked = (
   }
   if (operator.op === 'project') {
     const values = names.map((name) => operator.columns.find((one) => one.name === name)?.value);
-    const below = withLinked(inputs[0]!, values, link, wanted);
-    if (!below) return undefined;
-    const prefix = linkedName([{ columns: names }]);
-    const added = missing(prefix).map((name) => ({ name: prefix + name, value: column(below.prefix + name) }));
-    return widened(prefix, { ...operator, columns: [...operator.columns, ...added] }, below);
+    if (!values.every((value) => value !== undefined)) return undefined;
+    // Behind a bridge table, the link is followed from each of the matches that a copy picks among.
+    const choices = values.map(choiceIn);
+    const { bits, options } = choices[0]!;
+    if (choices.some((choice) => choice.options.length !== options.length)) return undefined;
+    const all: Linked[] = [];
+    for (const i of options.keys()) {
+      const own = choices.map((choice) => choice.options[i]);
+      const below = withLinked(all.at(-1)?.relation ?? inputs[0]!, own, link, wanted);
+      if (!below) return undefined;
+      all.push(below);
+    }
+    const prefix = linkedName([{ ...link, columns: names }]);
+    const added = missing(prefix).map((name) => ({
+      name: prefix + name,
+      value: picked({ bits, options: all.map((below) => column(below.prefix + name)) }),
+    }));
+    return widened(prefix, { ...operator, columns: [...operator.columns, ...added] }, all.at(-1));
   }
   // A column keeps its name through an aggregate only if it has one value in each group.
   const side = inputs.findIndex(({ columns }) => names.every((name) => columns.includes(name)));

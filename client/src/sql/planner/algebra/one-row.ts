@@ -1,5 +1,6 @@
 /** Finds out whether a relation has one row at most for each person, or for each key. */
 import type { Expression } from '@scs/protocol/sql';
+import { isDoubled } from './copies.ts';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import { pointsOf } from './value-set.ts';
@@ -77,6 +78,7 @@ const declaredKey = (relation: PersonRelation): readonly string[] | undefined =>
   const { operator } = relation;
   const [input, right] = relation.inputs;
   if (!input) return relation.key;
+  if (isDoubled(relation)) return undefined;
   if (operator.op === 'product' && operator.limit === undefined) {
     const key = declaredKey(right!);
     return key?.length ? key : undefined;

@@ -4,6 +4,7 @@
  */
 import type { Aggregate, Contribution } from '@scs/protocol/sql';
 import type { PrivateSum } from '../model.ts';
+import { isDoubled } from './copies.ts';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { isPerPerson, type PersonRelation } from './relation.ts';
 import { relationsIn } from './tables-read.ts';
@@ -30,6 +31,7 @@ const rowsOf = (relation: PersonRelation, [left, right]: readonly Limited[]): nu
   if (!left) return relation.maxRows ?? Infinity;
   if (operator.op === 'pairing' && operator.kind !== 'first') return left.rows * right!.rows;
   if (operator.op !== 'product') return left.rows;
+  if (isDoubled(relation)) return 2 * left.rows;
   // A product without a limit pairs no right row twice.
   if (operator.limit === undefined) return right!.rows + (operator.paired === undefined ? 0 : left.rows - 1);
   return left.rows * Math.min(operator.limit, right!.rows);

@@ -1,6 +1,7 @@
 /** Finds the links of a statement's tables, and the tables without people (ADR 0133). */
 import type { Node } from 'libpg-query';
-import type { Table, TableLink } from '@scs/protocol/sql';
+import { MAX_MATCHES } from '@scs/protocol/catalogue';
+import { waysFrom, type Table, type TableLink } from '@scs/protocol/sql';
 import { findTable } from '../../find-table.ts';
 import { as, findAll, fromItems, tableName } from '../../syntax-tree.ts';
 import type { Value } from '../algebra/value.ts';
@@ -54,16 +55,21 @@ export const withoutPeople = (from: readonly Node[] | undefined, context: Contex
 
 const SHOWN_LINKS = 4;
 
-export const notAlongLink = ({ name }: Table, { tables }: Context, at: object): Refusal => {
-  const ways = tables.flatMap(({ name: from, links = [] }) =>
-    links
+export const notAlongLink = (target: Table, { tables }: Context, at: object): Refusal => {
+  const { name, links } = target;
+  const ways = tables.flatMap((from) =>
+    waysFrom(from, from === target ? [] : [target])
+      .map((steps) => steps[0]!)
       .filter(({ table }) => table === name)
-      .map(({ columns, key }) => `${from} ON ${columns.map((own, i) => `${own} = ${key[i]}`).join(' AND ')}`),
+      .map(({ columns, key }) => `${from.name} ON ${columns.map((own, i) => `${own} = ${key[i]}`).join(' AND ')}`),
   );
+  const unlinked = links
+    ? `No table links to it. A bridge table needs maxMatches on its link, which is at most ${MAX_MATCHES}. With more matches, name the wanted keys in a lookup.`
+    : 'No table links to it. Governance can add a link to the table file.';
   const advice =
     ways.length > 0
       ? `Join it to ${ways.slice(0, SHOWN_LINKS).join(', or to ')}. Do so before you aggregate, and put it on the right of a LEFT JOIN.`
-      : 'No table links to it. Governance can add a link to the table file.';
+      : unlinked;
   const message = `${name} has no people, so it is read only along a declared link from people's rows. ${advice}`;
   return new Refusal('SqlUnsupported', message, at);
 };

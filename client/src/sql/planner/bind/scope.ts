@@ -121,6 +121,12 @@ export interface Scope {
   readonly computed?: (node: Node) => Value | undefined;
 }
 
+/** A warning comes before payment, and a note stays with the stored answer. */
+export const warnAndNote = ({ warnings, preliminary }: Context, text: string): void => {
+  warnings.add(text);
+  preliminary?.notes.add(text);
+};
+
 export const translate = (node: Node, scope: Scope): Value => scope.context.translate(node, scope);
 
 /** An expanded star refers to its columns by position, since their names may be ambiguous. */
@@ -138,11 +144,14 @@ export const answersTo = ({ name, value }: Binding, wanted: string | undefined):
 const isSamePerson = ({ value: a }: Binding, { value: b }: Binding): boolean =>
   a.type === 'subject' && b.type === 'subject' && keyOf(a.expression) === keyOf(b.expression);
 
+export const bindingsNamed = ({ fields }: ColumnRef, bindings: readonly Binding[]): Binding[] =>
+  visible(bindings, namesOf(fields).at(-2)).filter((binding) => answersTo(binding, lastName(fields)));
+
 export const findBinding = (reference: ColumnRef, bindings: readonly Binding[]): Binding | undefined => {
   const position = as('Integer', reference.fields?.[0]);
   if (position) return bindings[position.ival!];
   const names = namesOf(reference.fields);
-  const found = visible(bindings, names.at(-2)).filter((binding) => answersTo(binding, names.at(-1)));
+  const found = bindingsNamed(reference, bindings);
   // The column that USING (subject) has merged belongs to no table, and hides those of its sides.
   const isMerged = found.some(({ name, table }) => name === 'subject' && table === undefined);
   const [first, ...others] = found.filter(({ name }) => !isMerged || name === 'subject');
@@ -214,7 +223,7 @@ const POSITIONS = /^(location|(rexpr_)?list_(start|end))$/;
 /**
  * Two expressions have the same fingerprint if they differ only in how they spell their columns.
  */
-export const fingerprint = (node: Node, bindings: readonly Binding[]): string =>
+export const fingerprint = (node: object, bindings: readonly Binding[]): string =>
   JSON.stringify(node, (key, content: unknown) => {
     if (POSITIONS.test(key)) return undefined;
     if (key === 'subselect')

@@ -24,6 +24,7 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { isOpenValue, freeTextFunction, textPart } from './free-text.ts';
+import { castListedText, freeTextAsNumber } from './text-casts.ts';
 import { valuesOf } from '../algebra/facts.ts';
 
 /** Undefined if the plan can't compute it for these arguments. */
@@ -241,9 +242,11 @@ const withDigits = (time: Value, digits: number, { context }: Scope): Value => {
   return time;
 };
 
-export const translateCast = (node: Node, { arg, typeName }: TypeCast, scope: Scope): Value => {
+export const translateCast = (node: Node, cast: TypeCast, scope: Scope): Value => {
+  const { arg, typeName } = cast;
   const type = typeName?.arrayBounds ? undefined : CAST_TYPES.get(lastName(typeName?.names));
-  const value = translate(arg!, scope);
+  const given = translate(arg!, scope);
+  const value = type && isNumber(type) && isOpenValue(given, scope) ? freeTextAsNumber(given, type, scope) : given;
   const { expression, unit } = value;
   if (type && isNumber(type) && isNumber(value.type)) {
     if (isWhole(type) && !isWhole(value.type)) return { expression: rounded(value, scope), type, unit };
@@ -259,5 +262,5 @@ export const translateCast = (node: Node, { arg, typeName }: TypeCast, scope: Sc
   if (lastName(typeName?.names) === 'varchar' && !typeName?.arrayBounds && isOpenValue(value, scope))
     return size === undefined ? value : textPart(expression, 1, size)!;
   if (type === value.type || (type && isDay(type) && isDay(value.type))) return { ...value, type, hasZone: false };
-  return evaluate(node, scope);
+  return type && value.type === 'text' ? castListedText(node, cast, value, type, scope) : evaluate(node, scope);
 };

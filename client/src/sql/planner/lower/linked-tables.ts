@@ -3,7 +3,7 @@
  * most, so it becomes further columns of the person's own table, and the plan has no join.
  */
 import type { Node, SelectStmt } from 'libpg-query';
-import type { Expression, Table } from '@scs/protocol/sql';
+import { waysFrom, type Expression, type Table } from '@scs/protocol/sql';
 import { as, findOwn, fromItems } from '../../syntax-tree.ts';
 import { withLinked } from '../algebra/linked-columns.ts';
 import { anyOf, ofColumn } from '../algebra/value-set.ts';
@@ -12,6 +12,7 @@ import { notAlongLink, selectOf, tableOfValue, withoutPeople } from '../bind/lin
 import { findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { columnsOf, renamed } from '../bind/sources.ts';
 import { Refusal } from '../refusal.ts';
+import { forEachMatch, withRowPerMatch, type ChooseMatch } from './bridges.ts';
 import { conditionsOf, sidesOf, usedColumn } from './equalities.ts';
 import { besideOuter, isPlainSelect } from './federated-joins.ts';
 import type { LookedUp, LookupRequest } from './lookups.ts';
@@ -37,28 +38,33 @@ export interface LinkedTable {
   readonly bindings: readonly Binding[];
   readonly refusal: Refusal;
   /** Adds the columns to the scope's relation. Undefined unless the keys hold a link. */
-  readonly follow: (scope: Scope, keys: readonly Key[]) => Followed | undefined;
+  readonly follow: (scope: Scope, keys: readonly Key[], choose: ChooseMatch) => Followed | undefined;
 }
 
-const followLink = (table: Table, scope: Scope, keys: readonly Key[]): Followed | undefined => {
+const followLink = (table: Table, scope: Scope, keys: readonly Key[], choose: ChooseMatch): Followed | undefined => {
   const wanted = new Map(table.columns.map((one) => [one.name, { ...ofColumn(one), nullable: true }]));
   wanted.set('', anyOf('boolean', true));
-  for (const [home, own] of Map.groupBy(keys, ({ value }) => tableOfValue(value, scope.context))) {
-    for (const link of home?.links?.filter((one) => one.table === table.name) ?? []) {
-      const used = link.columns.map((name, i) =>
-        own.find(({ binding, value }) => value.source?.name === name && binding?.value.source?.name === link.key[i]),
-      );
-      if (!used.every((key) => key !== undefined)) continue;
-      const expressions = used.map(({ value }) => value.expression);
-      const linked = withLinked(scope.relation, expressions, link, wanted);
-      if (!linked) continue;
-      scope.relation = linked.relation;
-      return {
-        matched: and(column(linked.prefix), ...(linked.isMasked ? expressions.map(isNotNull) : [])),
-        values: columnsOf(table).map(({ name, value }) => ({ ...value, expression: column(linked.prefix + name) })),
-        used,
-      };
-    }
+  const ways = [...Map.groupBy(keys, ({ value }) => tableOfValue(value, scope.context))]
+    .flatMap(([home, own]) => (home ? waysFrom(home, [table]).map((steps) => ({ own, steps })) : []))
+    .filter(({ steps }) => steps[0]!.table === table.name)
+    .toSorted((a, b) => a.steps.length - b.steps.length);
+  for (const { own, steps } of ways) {
+    const { columns, key: far } = steps[0]!;
+    const used = columns.map((name, i) =>
+      own.find(({ binding, value }) => value.source?.name === name && binding?.value.source?.name === far[i]),
+    );
+    if (!used.every((key) => key !== undefined)) continue;
+    const expressions = used.map(({ value }) => value.expression);
+    // A choice for a way that leads nowhere would repeat the outcomes of the next way.
+    const first = withLinked(scope.relation, expressions, steps[0]!, wanted);
+    const linked = first && withLinked(scope.relation, expressions, steps[choose(steps.length)]!, wanted);
+    if (!linked) continue;
+    scope.relation = linked.relation;
+    return {
+      matched: and(column(linked.prefix), ...(linked.isMasked ? expressions.map(isNotNull) : [])),
+      values: columnsOf(table).map(({ name, value }) => ({ ...value, expression: column(linked.prefix + name) })),
+      used,
+    };
   }
   return undefined;
 };
@@ -72,12 +78,13 @@ const tryJoin = (
   table: LinkedTable,
   given: readonly Key[],
   { conditions, at }: Pick<LookupRequest, 'conditions' | 'at'>,
+  choose: ChooseMatch,
 ): LookedUp | undefined => {
   const stated = conditions.flatMap((node) => {
     const [tested, own] = sidesOf(node, scope.bindings, table.bindings) ?? [];
     return tested && own ? { node, binding: bindingOf(own, table.bindings), value: translate(tested, scope) } : [];
   });
-  const followed = table.follow(scope, [...given, ...stated]);
+  const followed = table.follow(scope, [...given, ...stated], choose);
   if (!followed) return undefined;
   const { matched, values, used } = followed;
   const further = given
@@ -100,7 +107,7 @@ const joinedTables = (from: readonly Node[], where: Node | undefined, context: C
   if (odd) throw new Refusal('SqlUnsupported', ONLY_PLAIN, odd);
   const tables = fromItems(from).map((item) => linkedTable(item, context));
   const bindings = tables.flatMap((table) => table.bindings);
-  const follow: LinkedTable['follow'] = (outer, keys) => {
+  const follow: LinkedTable['follow'] = (outer, keys, choose) => {
     const around = besideOuter(bindings, outer).slice(bindings.length);
     let scope: Scope = { context, relation: outer.relation, bindings: around };
     let conditions: readonly Node[] = [where, ...joins.map(({ quals }) => quals)].flatMap((node) =>
@@ -110,7 +117,7 @@ const joinedTables = (from: readonly Node[], where: Node | undefined, context: C
     // Each round joins at least one more table, if any can be.
     for (const table of tables.flatMap(() => tables)) {
       const given = keys.filter(({ binding }) => binding && table.bindings.includes(binding));
-      const joined = found.has(table) ? undefined : tryJoin(scope, table, given, { conditions, at: from });
+      const joined = found.has(table) ? undefined : tryJoin(scope, table, given, { conditions, at: from }, choose);
       if (!joined) continue;
       found.set(table, joined);
       conditions = joined.others;
@@ -141,12 +148,12 @@ export const selectedRows = (
   const from = joinedTables(select.fromClause!, select.whereClause, context);
   const targets = selectList(select, from.bindings);
   const bindings = naming(targets.map(({ name }) => ({ name, value: booleanValue(TRUE) })));
-  const follow: LinkedTable['follow'] = (outer, keys) => {
+  const follow: LinkedTable['follow'] = (outer, keys, choose) => {
     const inner = keys.map(({ binding, value }) => ({
       binding: binding && bindingOf(targets[bindings.indexOf(binding)]!.node, from.bindings),
       value,
     }));
-    const followed = from.follow(outer, inner);
+    const followed = from.follow(outer, inner, choose);
     if (!followed) return undefined;
     const own = from.bindings.map((binding, i) => ({ ...binding, value: followed.values[i]! }));
     const scope: Scope = { context, relation: outer.relation, bindings: besideOuter(own, outer) };
@@ -170,7 +177,7 @@ export const linkedTable = (item: Node, context: Context): LinkedTable => {
   return {
     bindings: naming(columnsOf(table)),
     refusal: notAlongLink(table, context, item),
-    follow: (scope, keys) => followLink(table, scope, keys),
+    follow: (scope, keys, choose) => followLink(table, scope, keys, choose),
   };
 };
 
@@ -183,14 +190,29 @@ const orNull = (matched: Expression, value: Value): Value =>
     ? value
     : onlyIf(matched, value);
 
+const withNulls = (joined: LookedUp): LookedUp => ({
+  ...joined,
+  bindings: joined.bindings.map((one) => ({ ...one, value: orNull(joined.matched, one.value) })),
+});
+
+const withOthersApplied = ({ matched, bindings, others }: LookedUp, scope: Scope): LookedUp => {
+  const both: Scope = { ...scope, bindings: [...scope.bindings, ...bindings] };
+  const conditions = others.map((node) => condition(node, both));
+  scope.relation = both.relation;
+  return { matched: and(matched, ...conditions), bindings, others: [] };
+};
+
 /** In a left join, the columns are NULL where nothing matches. Throws Refusal. */
 export const joinLinked = (scope: Scope, table: LinkedTable, request: LookupRequest, isLeft: boolean): LookedUp => {
   const given = request.using.map((name) => ({
     binding: usedColumn(name, table.bindings, request.at),
     value: usedColumn(name, scope.bindings, request.at).value,
   }));
-  const joined = tryJoin(scope, table, given, request);
-  if (!joined) throw table.refusal;
-  if (!isLeft) return joined;
-  return { ...joined, bindings: joined.bindings.map((one) => ({ ...one, value: orNull(joined.matched, one.value) })) };
+  const all = forEachMatch((choose) => tryJoin(scope, table, given, request, choose), request.at);
+  const [first, second] = all;
+  if (!first) throw table.refusal;
+  if (!second) return isLeft ? withNulls(first) : first;
+  const matches = isLeft ? all.map((joined) => withNulls(withOthersApplied(joined, scope))) : all;
+  const bindings = withRowPerMatch(scope, matches, isLeft, request.at);
+  return { matched: TRUE, bindings, others: matches[0]!.others };
 };

@@ -1,5 +1,6 @@
 /** Holds the texts of a statement against the values that the catalogue lists for a column. */
 import { nearestName } from '@scs/protocol/core';
+import type { TableColumn } from '@scs/protocol/sql';
 import { Refusal } from '../refusal.ts';
 import type { Scope } from '../bind/scope.ts';
 import { constantIn, type Value } from '../algebra/value.ts';
@@ -60,6 +61,10 @@ const isDigits = (text: unknown): text is string => typeof text === 'string' && 
 const isMisplaced = (value: string, limit: string): boolean =>
   BigInt(value) < BigInt(limit) ? value > limit : value < limit;
 
+/** The cast that reads all of a column's digits. */
+export const asNumberText = ({ name, values = [] }: TableColumn): string =>
+  `${name}::${values.some((value) => value.length > 9) ? 'bigint' : 'int'}`;
+
 /**
  * Release 4 lists integers as texts, so `grade > '9'` misses 10. This warns if the two orders put a
  * value on different sides of a limit. `advice` writes the condition for the column as a number.
@@ -76,7 +81,7 @@ export const warnOfTextOrder = (
     if (misplaced === undefined) continue;
     const order = `'${misplaced}' comes ${misplaced < limit ? 'before' : 'after'} '${limit}'`;
     context.warnings.add(
-      `${source.name} holds digits as text, where ${order}. To compare numbers, write ${advice(`${source.name}::int`)}.`,
+      `${source.name} holds digits as text, where ${order}. To compare numbers, write ${advice(asNumberText(source))}.`,
     );
     return;
   }

@@ -3,8 +3,9 @@ import type { A_Expr, Node } from 'libpg-query';
 import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
 import { as, binaryOperation, lastName, locationOf, nameNodes } from '../../syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
-import { listedItems, warnOfTextOrder } from './listed-values.ts';
+import { asNumberText, listedItems, warnOfTextOrder } from './listed-values.ts';
 import { isOpenValue, freeTextPattern } from './free-text.ts';
+import { READ_AS_DATE, warnOfTextDates } from './text-dates.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
@@ -68,8 +69,10 @@ const mismatchHint = (values: readonly Value[]): string => {
   const [first] = source?.values ?? [];
   if (source && first !== undefined && has(isNumber))
     return source.values?.every((text) => /^-?\d+$/.test(text))
-      ? `${source.name} holds digits as text, where '10' comes before '9'. Write ${source.name}::int.`
+      ? `${source.name} holds digits as text, where '10' comes before '9'. Write ${asNumberText(source)}.`
       : `Write a text in single quotes, such as ${source.name} = ${quoteLiteral(first)}.`;
+  if (has((type) => type === 'text') && has((type) => isDay(type) || type === INSTANT))
+    return `${source?.name ?? 'One side'} is text. ${READ_AS_DATE}`;
   if (has((type) => type === 'text')) return "Write a text in single quotes, such as '1'.";
   if (!has(isNumber)) return 'Cast one of them.';
   if (has((type) => isDay(type) || type === INSTANT)) return "Write a day in single quotes, such as '2017-01-31'.";
@@ -113,15 +116,18 @@ export const condition = (node: Node, scope: Scope): Expression => {
 };
 
 /**
- * Codes that look like numbers may be stored as free text, and are then matched by their digits.
+ * Codes that look like numbers may be stored as text, and are then matched by their digits.
  */
 const asCode = (item: Value, tested: Value, scope: Scope): Value => {
-  const digits = isWhole(item.type) && isOpenValue(tested, scope) ? constantIn(item.expression) : undefined;
+  const digits = isWhole(item.type) && tested.type === 'text' ? constantIn(item.expression) : undefined;
   if (typeof digits !== 'string') return item;
+  const code: Value = { expression: constant('text', digits), type: 'text' };
+  if (tested.source?.values?.every((text) => /^(0|-?[1-9]\d*)$/.test(text))) return code;
+  if (!isOpenValue(tested, scope)) return item;
   scope.context.warnings.add(
     `${tested.source?.name ?? 'A compared value'} is text, so a number such as 7 matches '7', and not '007' or '7.0'.`,
   );
-  return { expression: constant('text', digits), type: 'text' };
+  return code;
 };
 
 /** `value IN (items)`. `places` has the node of each item. */
@@ -155,6 +161,7 @@ export const compare = (operator: string, left: Value, right: Value, scope: Scop
     const equal = membership(variable, [fixed], scope, [at]);
     return operator === '=' ? equal : not(equal);
   }
+  if (operator !== '=' && operator !== '<>') warnOfTextDates([left, right], scope);
   const beside = (value: Value, { type }: Value): Value =>
     value.type === 'unknown' && isInterval(type) ? coerce(value, type, scope, at) : value;
   const sides = [beside(left, right), beside(right, left)];
@@ -268,6 +275,7 @@ const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Va
     orders &&
     [left, right].some(({ type }) => type === 'unknown') &&
     [left, right].some((value) => value.type === 'text' && !isOpenValue(value, scope));
+  if (ordersText) warnOfTextDates([left, right], scope);
   return ordersText
     ? undefined
     : booleanValue(compare(operator, left, right, scope, left.type === 'text' ? rexpr! : node));
@@ -279,6 +287,8 @@ const between = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope): Valu
     const limits = as('List', rexpr)!.items!.map((item) => as('A_Const', item)?.sval?.sval);
     const words = kind!.replace('AEXPR_', '').replace('SYM', 'SYMMETRIC').replaceAll('_', ' ');
     warnOfTextOrder(value, limits, (column) => `${column} ${words} ${limits.join(' AND ')}`, scope);
+    const texts = limits.map((limit): Value => ({ expression: constant('text', limit ?? null), type: 'text' }));
+    warnOfTextDates([value, ...texts], scope);
     return undefined;
   }
   const [low, high] = as('List', rexpr)!.items!.map((item, i) =>

@@ -195,24 +195,39 @@ const aggregatePerPerson = (
   keys: readonly Expression[],
   calls: readonly FuncCall[],
   location: number | undefined,
+  kept: readonly Aggregate[] = [],
 ) => {
   const { aggregates, values } = aggregatesOfCalls(scope, calls);
-  return { ...aggregate(scope.relation, keys, aggregates, location), aggregates, values };
+  return { ...aggregate(scope.relation, keys, [...aggregates, ...kept], location), aggregates, values };
 };
 
 /** Whether grouping by this value keeps people apart. A subject that may be NULL would not. */
 export const separatesPeople = (value: Value, scope: Scope): boolean =>
   value.type === 'key' || (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
 
-/** The scope after GROUP BY, where `keys` include the subject or a key column. */
-export const groupPerPerson = (scope: Scope, keys: readonly GroupKey[], calls: readonly FuncCall[]): Scope => {
+/**
+ * The scope after GROUP BY, where `keys` include the subject or a key column. Each of `dependent`
+ * has one value in a group.
+ */
+export const groupPerPerson = (
+  scope: Scope,
+  keys: readonly GroupKey[],
+  calls: readonly FuncCall[],
+  dependent: readonly Expression[] = [],
+): Scope => {
   const isFixed = ({ type, expression }: Value): boolean => type === 'subject' || expression.op === 'constant';
   const varying = keys.filter(({ value }) => !isFixed(value));
   const expressions = varying.map(({ value }) => value.expression);
-  const grouped = aggregatePerPerson(scope, expressions, calls, locationOf(varying[0]?.node ?? keys[0]?.node));
+  const kept = dependent.map((value, i) => ({
+    name: value.op === 'column' ? value.name : `_dependent${scope.relation.depth}_${i}`,
+    fn: 'max' as const,
+    value,
+  }));
+  const grouped = aggregatePerPerson(scope, expressions, calls, locationOf(varying[0]?.node ?? keys[0]?.node), kept);
   const afterGrouping = (value: Value): Value | undefined => {
     if (value.type === 'subject') return separatesPeople(value, scope) ? { ...value, expression: TRUE } : undefined;
-    const name = grouped.keys[expressions.findIndex((expression) => keyOf(expression) === keyOf(value.expression))];
+    const isIt = (expression: Expression): boolean => keyOf(expression) === keyOf(value.expression);
+    const name = grouped.keys[expressions.findIndex(isIt)] ?? kept[dependent.findIndex(isIt)]?.name;
     return isFixed(value) ? value : name === undefined ? undefined : { ...value, expression: column(name) };
   };
   const results = grouped.values(({ name }) => column(name));

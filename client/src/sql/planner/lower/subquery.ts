@@ -3,6 +3,7 @@ import type { Node, SelectStmt, SubLink } from 'libpg-query';
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { allOf, as, binaryOperation, findAll, findOwn, lastName, targetsOf } from '../../syntax-tree.ts';
+import { forEachMatch } from './bridges.ts';
 import { conditionsOf } from './equalities.ts';
 import { groupResults } from './group-results.ts';
 import { selectedRows } from './linked-tables.ts';
@@ -149,23 +150,33 @@ const asksOnlyIfTrue = ({ location }: SubLink, { outermost }: Context): boolean 
 const NULL_LINKS =
   'For a NULL link, this depends on rows that no link leads to. Write NOT EXISTS (SELECT FROM ... WHERE key = link) for NOT IN, and EXISTS for IN. Add AND link IS NOT NULL to leave such rows out.';
 
+const SEVERAL_MATCHES = 'A bridge table gives several rows where one value is needed. Use IN or EXISTS, or JOIN it.';
+
 const ofLinkedTables = (link: SubLink, select: SelectStmt, scope: Scope, context: Context): Value => {
   const table = selectedRows(select, context);
   checkWidth(link, table.bindings.length);
   const tested = testedNodes(link).map((node) => translate(node, scope));
   // A subquery that finds its row by itself gives that row or none, and else IN names the key.
-  const correlated = table.follow(scope, []);
+  const own = forEachMatch((choose) => table.follow(scope, [], choose), link);
+  const isCorrelated = own.length > 0;
   const keys = tested.map((value, i) => ({ binding: table.bindings[i], value }));
-  const followed = correlated ?? table.follow(scope, keys);
-  if (!followed) throw table.refusal;
-  if (link.subLinkType === 'EXPR_SUBLINK') return onlyIf(followed.matched, followed.values[0]!);
-  const equalities =
-    followed.used.length === tested.length
-      ? []
-      : tested.map((value, i) => compare('=', value, followed.values[i]!, scope, link));
-  if (!correlated && !asksOnlyIfTrue(link, context)) throw new Refusal('SqlUnsupported', NULL_LINKS, link);
-  const found = booleanValue(and(call('same', followed.matched, TRUE), ...equalities));
-  return correlated ? found : onlyIf(and(...tested.map(({ expression }) => isNotNull(expression))), found);
+  const matches = isCorrelated ? own : forEachMatch((choose) => table.follow(scope, keys, choose), link);
+  const [first, second] = matches;
+  if (!first) throw table.refusal;
+  if (link.subLinkType === 'EXPR_SUBLINK') {
+    if (second) throw new Refusal('SqlUnsupported', SEVERAL_MATCHES, link);
+    return onlyIf(first.matched, first.values[0]!);
+  }
+  const outcomes = matches.map(({ matched, values, used }) => {
+    const compared = used.length === tested.length ? [] : tested;
+    return and(
+      call('same', matched, TRUE),
+      ...compared.map((value, i) => compare('=', value, values[i]!, scope, link)),
+    );
+  });
+  if (!isCorrelated && !asksOnlyIfTrue(link, context)) throw new Refusal('SqlUnsupported', NULL_LINKS, link);
+  const found = booleanValue(or(...outcomes));
+  return isCorrelated ? found : onlyIf(and(...tested.map(({ expression }) => isNotNull(expression))), found);
 };
 
 const keyPairs = (pairs: readonly Pair[]): Pair[] => pairs.filter(({ right }) => right.type !== 'subject');

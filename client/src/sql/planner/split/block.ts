@@ -54,6 +54,7 @@ import {
 } from '../algebra/value.ts';
 import { filter } from '../algebra/relation.ts';
 import { axisOf, hasCommonValue, hasFoundValue, MAX_FOUND_VALUES } from './found-values.ts';
+import { foundLabels, labelledKey, MAX_LABELLED_VALUES } from './key-labels.ts';
 import { tableOfValue } from '../bind/links.ts';
 import { MAX_FOUND_KEYS } from '../../found-keys.ts';
 import { describedCuts } from '../algebra/cuts.ts';
@@ -107,6 +108,8 @@ const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
     const message = `Cells can't come from the data, and this number ${openEnd(set)} Or make bands with CASE or width_bucket.`;
     throw new Refusal('SqlCellsUnknown', message, node);
   }
+  if (set.type === 'integer' && value.expression.op === 'lookup' && !points.every(Number.isSafeInteger))
+    throw new Refusal('SqlUnsupported', 'A cell holds a number of at most 15 digits. Group by the text itself.', node);
   const cells = [...points.map((point) => toConstant(set.type, point)), ...(set.nullable ? [null] : [])];
   // A placeholder, or a search that found nothing, may leave no row.
   if (cells.length === 0 && scope.context.preliminary?.notes.size) cells.push(null);
@@ -123,6 +126,16 @@ const narrowed = (scope: Scope, ...conditions: readonly Expression[]): Scope => 
   ...scope,
   relation: filter(scope.relation, and(...conditions)),
 });
+
+const numbersOfCell = ({ keys, calls }: Pick<Aggregation, 'keys' | 'calls'>, scope: Scope): number => {
+  const measures = new Measures(
+    { ...scope },
+    MAX_SQL_OUTPUT_VALUES,
+    keys.map(({ value }) => value.expression),
+  );
+  for (const call of calls) measures.add(call);
+  return measures.sums.reduce((sum, { of }) => sum + binCount(of), 0);
+};
 
 /** For each key, the condition that gives it few values. Unlimited keys share the Task's room. */
 const limitsOf = ({ keys, sets, calls }: Aggregation, scope: Scope): Expression[] => {
@@ -143,18 +156,30 @@ const limitsOf = ({ keys, sets, calls }: Aggregation, scope: Scope): Expression[
   );
   const lists = listsIn(narrowed(scope, ...common));
   if (!axes.some(Boolean)) return common;
-  const measures = new Measures(
-    { ...scope },
-    MAX_SQL_OUTPUT_VALUES,
-    keys.map(({ value }) => value.expression),
-  );
-  for (const call of calls) measures.add(call);
-  const ofCell = measures.sums.reduce((sum, { of }) => sum + binCount(of), 0);
+  const ofCell = numbersOfCell({ keys, calls }, scope);
   const sizes = lists.map((list, i) => (axes[i] ? 1 : (list?.length ?? MIN_FOUND_KEYS + 1) + 1));
   const ofValue = sets.reduce((sum, set) => sum + set.reduce((product, i) => product * sizes[i]!, ofCell), 0);
   const each = Math.floor((MAX_SQL_OUTPUT_VALUES / ofValue) ** (1 / axes.filter(Boolean).length)) - 2;
   const room = Math.max(MIN_FOUND_KEYS, Math.min(each, MAX_FOUND_VALUES));
   return axes.map((axis, i) => (axis ? hasFoundValue(axis, room, scope, keys[i]!.node) : common[i]!));
+};
+
+/** `labels` has the SQL over the cells for each key that was taken out, by its fingerprint. */
+const withoutLabels = (given: Aggregation, select: SelectStmt, scope: Scope) => {
+  const labelled = given.sets.length === 1 && labelledKey(given.keys, () => numbersOfCell(given, scope), select, scope);
+  if (!labelled) return { ...given, limits: limitsOf(given, scope), labels: new Map<string, string>() };
+  const { key } = labelled;
+  const keys = given.keys.filter((one) => !labelled.labels.includes(one));
+  const aggregation = { ...given, keys, sets: [[...keys.keys()]] };
+  const limits = limitsOf(aggregation, scope);
+  const index = keys.indexOf(key);
+  const limited = narrowed(scope, limits[index]!);
+  const dimension = dimensionOf(key, limited);
+  const common = dimension.cells.length > MAX_LABELLED_VALUES ? hasCommonValue(dimension, limited, key.node) : TRUE;
+  const { holds, sqlOf } = foundLabels(labelled, narrowed(limited, common));
+  const texts = sqlOf(`${CELLS}.key${index}`);
+  const labels = new Map(labelled.labels.map(({ node }, i) => [fingerprint(node, scope.bindings), texts[i]!]));
+  return { ...aggregation, limits: limits.with(index, holds), labels };
 };
 
 const cellTable = (number: number, keys: readonly GroupKey[], { measures }: Block, scope: Scope): Node[] => {
@@ -190,6 +215,7 @@ const cellColumns = (block: Block, keys: readonly GroupKey[]): OutputColumn[] =>
 const overCells = (
   scope: Scope,
   keys: readonly GroupKey[],
+  labels: ReadonlyMap<string, string>,
   measureOf: ReadonlyMap<FuncCall, number>,
   ofIntervals: ReadonlySet<FuncCall>,
   prefix: 'value' | 'shown',
@@ -205,6 +231,8 @@ const overCells = (
     if (ofIntervals.has(as('FuncCall', node)!)) return parsed(`${CELLS}.${prefix}${measure} * interval '1 day'`);
     if (measure !== undefined) return columnNode(CELLS, `${prefix}${measure}`);
     if (keyIndex(node) >= 0) return columnNode(CELLS, `key${keyIndex(node)}`);
+    const label = labels.get(fingerprint(node, scope.bindings));
+    if (label) return parsed(label);
     if ('GroupingFunc' in node) {
       const indices = node.GroupingFunc.args!.map(keyIndex);
       if (indices.includes(-1)) throw new Refusal('SqlInvalid', 'GROUPING takes expressions of GROUP BY.', node);
@@ -264,13 +292,9 @@ const countsAll = ({ measures, sums }: Measures, index: number | undefined): boo
   return (of.fn === 'people' || (of.fn === 'count' && !of.value)) && !of.filter;
 };
 
-export const planBlock = (
-  select: SelectStmt,
-  scope: Scope,
-  { targets, keys, sets, calls }: Aggregation,
-): PublicQuery => {
+export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggregation): PublicQuery => {
   const { context } = scope;
-  const limits = limitsOf({ targets, keys, sets, calls }, scope);
+  const { targets, keys, sets, calls, limits, labels } = withoutLabels(aggregation, select, scope);
   const listed = keys.map((key, i) =>
     isSearched(key, scope) ? undefined : dimensionOf(key, narrowed(scope, limits[i]!)),
   );
@@ -297,8 +321,8 @@ export const planBlock = (
     // In a sample each person keeps their weight, and only a value above the bound is cut to it.
     related: measures.measures.filter(({ statistic }) => statistic.kind !== 'sampleMean').map(({ sums }) => sums),
   };
-  const withValues = overCells(scope, keys, measureOf, measures.ofIntervals, 'value');
-  const withShown = overCells(scope, keys, measureOf, measures.ofIntervals, 'shown');
+  const withValues = overCells(scope, keys, labels, measureOf, measures.ofIntervals, 'value');
+  const withShown = overCells(scope, keys, labels, measureOf, measures.ofIntervals, 'shown');
   // HAVING and ORDER BY read the shown values, so that a simulation keeps the same rows.
   const ordering = (node: Node): Node => {
     const target = namedTarget(node, targets);

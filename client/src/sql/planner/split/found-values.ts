@@ -8,7 +8,17 @@ import { locationOf } from '../../syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { filter } from '../algebra/relation.ts';
 import { dayOf, startOfPeriod, toConstant, type ValueSet } from '../algebra/value-set.ts';
-import { call, constant, integer, isNotNull, operandsOf, or, withOrigin, type Value } from '../algebra/value.ts';
+import {
+  call,
+  constant,
+  integer,
+  isNotNull,
+  literal,
+  operandsOf,
+  or,
+  withOrigin,
+  type Value,
+} from '../algebra/value.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import { UnknownValues } from '../lower/evaluate.ts';
 import type { Block } from '../model.ts';
@@ -27,13 +37,14 @@ import {
 
 export const MAX_FOUND_VALUES = 2000;
 const PLACEHOLDERS = 10;
-const YEARS: Span = [1900, 2099];
+/** Hospitals hide dates by shifting them up to two centuries ahead. */
+const YEARS: Span = [1900, 2249];
 const DAYS: Span = [dayOf(YEARS[0], 0), dayOf(YEARS[1], 11, 31)];
 /** A bin holds at least four cells, so it stands out with a small part of the budget. */
 const DAYS_OF_BIN = { year: 1461, quarter: 365, month: 365, week: 91, day: 91 };
 const YEARS_OF_BIN = 4;
 /** The parts of the remaining budget that the two rounds take. */
-const SHARES = { coarse: 0.2, fine: 0.4 };
+export const SHARES = { coarse: 0.2, fine: 0.4 };
 /** The fine round has even bins up to the first width, and remainders up to the second. */
 const FINE = { bins: 128, widestEven: 8192, widest: 2 ** 32 };
 
@@ -65,7 +76,7 @@ export const axisOf = (
 };
 
 /** Counts people in each dimension's bins. The bound is 1, so no Task has to find it. */
-const countsIn = (dimensions: readonly Dimension[], expression: Expression, scope: Scope, at: Node): Block => ({
+export const countsIn = (dimensions: readonly Dimension[], expression: Expression, scope: Scope, at: Node): Block => ({
   groupings: dimensions.map((dimension, i) => ({
     relation: filter(scope.relation, isNotNull(expression)),
     dimensions: [dimension],
@@ -128,14 +139,14 @@ const searched = (axis: Axis, room: number, scope: Scope, at: Node): number[] | 
   return fine ? cellsOf(fine) : placeholders;
 };
 
-const noteFound = (list: readonly Constant[], { context }: Scope, at: Node): void => {
+export const noteFound = (list: readonly Constant[], { context }: Scope, at: Node): void => {
   const some = list.length > 1 ? `${list.length} values from ${list[0]} to ${list.at(-1)}` : `only ${list[0]}`;
   context.preliminary?.notes.add(
     `A private search ${list.length > 0 ? `chose ${some}` : 'found no common value'} for ${context.postgres.deparse(at)}. Rows with other values are left out, also of sums over the cells. To choose the values yourself, limit them in WHERE.`,
   );
 };
 
-const isAmong = (value: Expression, list: readonly Constant[], orNull: boolean, at: Node): Expression =>
+export const isAmong = (value: Expression, list: readonly Constant[], orNull: boolean, at: Node): Expression =>
   or(withOrigin({ op: 'in', value, list } as const, locationOf(at)), ...(orNull ? [call('isNull', value)] : []));
 
 /** The condition that a row has one of at most `room` found values, or NULL. Throws Refusal. */
@@ -166,13 +177,14 @@ export const hasCommonValue = (dimension: Dimension, scope: Scope, at: Node): Ex
 /**
  * Also translates a label such as to_char(day, 'YYYY-MM'), which needs the values of its arguments.
  * The scope then loses all other rows. That biases the answer unless the label `isKey` of all
- * cells.
+ * cells. A label that nothing reads is worth no search, and becomes NULL.
  */
-export const translateLabel = (node: Node, scope: Scope, isKey: boolean): Value => {
+export const translateLabel = (node: Node, scope: Scope, isKey: boolean, isUnused?: () => boolean): Value => {
   try {
     return translate(node, scope);
   } catch (error) {
     if (!(error instanceof UnknownValues) || error.needed.bindings !== scope.bindings) throw error;
+    if (isUnused?.()) return literal(null, 'text', node);
     const { preliminary } = scope.context;
     const axis = axisOf(error.needed, scope);
     const room = Math.min(error.needed.most, MAX_FOUND_VALUES);

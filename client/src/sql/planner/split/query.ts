@@ -19,11 +19,11 @@
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { MAX_STATEMENTS } from '@scs/protocol/sql';
-import { as, conjuncts, findOwn } from '../../syntax-tree.ts';
+import { as, conjuncts, findOwn, nameNodes, walk } from '../../syntax-tree.ts';
 import { planBlock, type Aggregation } from './block.ts';
 import { fromScope } from '../lower/from-clause.ts';
 import { applyConditions, joinEither } from '../lower/subject-joins.ts';
-import { aggregateCalls, groupPerPerson, separatesPeople } from '../lower/per-person-aggregates.ts';
+import { aggregateCalls, groupPerPerson, isAggregateCall, separatesPeople } from '../lower/per-person-aggregates.ts';
 import { firstRows, withWindows } from '../lower/windows.ts';
 import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
 import { Refusal } from '../refusal.ts';
@@ -41,9 +41,11 @@ import {
   type Scope,
   type Target,
 } from '../bind/scope.ts';
+import { dependsOn } from '../bind/dependent-columns.ts';
+import { unusedTargets } from '../bind/unused-columns.ts';
 import { withSemiJoins } from '../lower/semi-joins.ts';
 import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
-import { isTrue, not } from '../algebra/value.ts';
+import { expressionsOf, isTrue, not } from '../algebra/value.ts';
 import { translateLabel } from './found-values.ts';
 
 /** GROUP BY prefers a column of FROM to a name of the select list. */
@@ -110,6 +112,27 @@ const aggregationOf = (
   return { keys: [...keys.values()], sets };
 };
 
+/** The columns that these clauses show beside the keys, and that the keys decide. */
+const dependentKeys = (clauses: unknown, keys: readonly GroupKey[], select: SelectStmt, scope: Scope): GroupKey[] => {
+  const { bindings, context } = scope;
+  const grouped = new Set(keys.map(({ node }) => fingerprint(node, bindings)));
+  const isOpen = (node: object): boolean =>
+    !('SelectStmt' in node) && !isAggregateCall(node, context.postgres) && !grouped.has(fingerprint(node, bindings));
+  const shown = walk(clauses, isOpen).flatMap((node) => {
+    const reference = as('ColumnRef', node);
+    const value = reference && isOpen(node) && findBinding(reference, bindings)?.value;
+    return value && value.expression.op !== 'constant' ? { node: { ColumnRef: reference }, value } : [];
+  });
+  if (shown.length === 0) return [];
+  const isDependent = dependsOn(
+    keys.map(({ value }) => value),
+    select,
+    scope,
+  );
+  const dependent = shown.filter(({ value }) => value.type !== 'subject' && isDependent(value));
+  return [...new Map(dependent.map((key) => [fingerprint(key.node, bindings), key])).values()];
+};
+
 const checkNoLimit = ({ limitCount, limitOffset }: SelectStmt): void => {
   if (!limitCount && !limitOffset) return;
   const message =
@@ -121,7 +144,10 @@ const checkNoLimit = ({ limitCount, limitOffset }: SelectStmt): void => {
 const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[]): Query => {
   const { distinctClause, ...plain } = select;
   const scope = withWindows(select, rows, targets);
-  const keys = targets.map(({ node }) => ({ node, value: translateLabel(node, scope, false) }));
+  const keys = targets.map(({ node }) => {
+    const isUnused = (): boolean => unusedTargets(select, scope.context).some(({ val }) => val === node);
+    return { node, value: translateLabel(node, scope, false, isUnused) };
+  });
   const distinctOn = distinctClause?.filter((node) => Object.keys(node).length > 0) ?? [];
   // A slice can't group by the result of a window, so DISTINCT keeps the first of equal rows.
   const keepsFirst = distinctOn.length > 0 || (distinctClause !== undefined && scope !== rows);
@@ -145,10 +171,8 @@ const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[])
   return { kind: 'private', relation: grouped.relation, columns };
 };
 
-const planOverRows = (select: SelectStmt, context: Context): Query => {
-  const from = fromScope(withSemiJoins(select, context), context);
-  const scope = applyConditions(from.scope, from.conditions);
-  const targets = selectList(select, scope.bindings);
+const planTargets = (select: SelectStmt, scope: Scope, targets: readonly Target[]): Query => {
+  const { context } = scope;
   const { havingClause, sortClause, windowClause, distinctClause, groupClause } = select;
   const calls = aggregateCalls(
     [targets.map(({ node }) => node), havingClause, sortClause, windowClause, distinctClause],
@@ -157,12 +181,50 @@ const planOverRows = (select: SelectStmt, context: Context): Query => {
   if (!groupClause && !havingClause && calls.length === 0) return selectRows(select, scope, targets);
   checkNoAlias(havingClause, targets, scope);
   const { keys, sets } = aggregationOf(select, targets, scope);
-  if (sets.length > 1 || !keys.some(({ value }) => separatesPeople(value, scope)))
-    return planBlock(select, scope, { targets, keys, sets, calls });
+  if (sets.length > 1) return planBlock(select, scope, { targets, keys, sets, calls });
+  const isPerPerson = keys.some(({ value }) => separatesPeople(value, scope));
+  // Private rows have an order only for DISTINCT ON.
+  const ordering = (isPerPerson && !distinctClause ? [] : (sortClause ?? []))
+    .map((item) => as('SortBy', item)!.node!)
+    .filter((node) => !namedTarget(node, targets));
+  const shown = [...targets.map(({ node }) => node), havingClause, windowClause, ...ordering];
+  const dependent = dependentKeys(shown, keys, select, scope);
+  if (!isPerPerson) {
+    const all = [...keys, ...dependent];
+    return planBlock(select, scope, { targets, keys: all, sets: [[...all.keys()]], calls });
+  }
   const grouping = findOwn('GroupingFunc', select.targetList)[0];
   if (grouping)
     throw new Refusal('SqlUnsupported', 'GROUPING goes with grouping sets across people. Leave it out.', grouping);
-  return selectRows(select, applyConditions(groupPerPerson(scope, keys, calls), conjuncts(havingClause)), targets);
+  // No aggregate takes a column of the type key.
+  const furtherKeys = dependent.filter(({ value }) => value.type === 'key');
+  const carried = expressionsOf(dependent.map(({ value }) => value).filter(({ type }) => type !== 'key'));
+  const grouped = groupPerPerson(scope, [...keys, ...furtherKeys], calls, carried);
+  return selectRows(select, applyConditions(grouped, conjuncts(havingClause)), targets);
+};
+
+const NULL: Node = { A_Const: { isnull: true } };
+const COUNT: Node = { FuncCall: { funcname: nameNodes('count'), agg_star: true } };
+
+/** If the select list is refused, it is tried again without the items that nothing reads. */
+const planOverRows = (select: SelectStmt, context: Context): Query => {
+  const from = fromScope(withSemiJoins(select, context), context);
+  const scope = applyConditions(from.scope, from.conditions);
+  const targets = selectList(select, scope.bindings);
+  const blocks = context.blocks.length;
+  try {
+    return planTargets(select, { ...scope }, targets);
+  } catch (error) {
+    const isBeyondPlans = error instanceof Refusal && error.code !== 'SqlInvalid' && error.code !== 'SqlUnknownName';
+    const unused = isBeyondPlans && context.blocks.length === blocks ? unusedTargets(select, context) : [];
+    if (unused.length === 0) throw error;
+    const needed = targets.map(({ name, node }) => {
+      if (!unused.some(({ val }) => val === node)) return { name, node };
+      // Without GROUP BY, only an aggregate makes one row of many.
+      return { name, node: !select.groupClause && aggregateCalls(node, context.postgres).length > 0 ? COUNT : NULL };
+    });
+    return planTargets(select, scope, needed);
+  }
 };
 
 /** UNION, INTERSECT and EXCEPT of two sets of people. */
