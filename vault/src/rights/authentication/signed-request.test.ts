@@ -43,6 +43,14 @@ test.each([
 "@signature-params": ();created=1`);
 });
 
+test('C4: the signature of an upload can be checked before its body is read', () => {
+  expect(signerOf(received({ body: 'unread' }), VAULT, NOW)).toMatchObject({ publicKey });
+});
+
+test("C4: a body's digest is that of RFC 9530", () => {
+  expect(digestOf(new Uint8Array())).toBe('sha-256=:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=:');
+});
+
 test.each`
   wrong                       | more                                                                     | signing
   ${'another method'}         | ${{ method: 'GET' }}                                                     | ${{}}
