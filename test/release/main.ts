@@ -77,7 +77,7 @@ const trials = [
   },
   {
     name: 'upgrade',
-    title: 'a running group of release 5 is upgraded',
+    title: 'a running group of release 6 is upgraded',
     work: (_: string, folder: string) => tryUpgrade(folder),
   },
 ];

@@ -1,5 +1,5 @@
 /**
- * Upgrades a running group of release 5 as docs/operate/upgrading.md says: one command for each
+ * Upgrades a running group of release 6 as docs/operate/upgrading.md says: one command for each
  * chart, and two votes. A submitter asks all the while, and every answer must be
  * near the truth.
  */
@@ -21,7 +21,7 @@ import { enterprises, withDuckDb, type DemoData } from '../demo/data.ts';
 import { assertNoDemo } from '../demo/resume.ts';
 import { diagnose, SYSTEM, until } from '../demo/system.ts';
 
-const RELEASE_5 = 'a8b99ffa';
+const RELEASE_6 = '60317ccb';
 const MINUTES = 60_000;
 const IMAGES = { master: 'master', agent: 'agent', vault: 'vault', sidecar: 'enclave-sidecar', executor: 'executor' };
 type Part = keyof typeof IMAGES;
@@ -34,7 +34,7 @@ interface Running {
   readonly group: string;
   readonly truth: readonly { readonly label: string; readonly count: number }[];
 }
-/** This runs in the checkout of release 5, with that release's own demo. */
+/** This runs in the checkout of release 6, with that release's own demo. */
 const SET_UP = `
   const { demoScript, setUp } = await import('./test/demo/scenario.ts');
   console.info = () => {};
@@ -59,9 +59,9 @@ const trueAnswer = ({ records, consents }: DemoData): Promise<Running['truth']> 
     return reader.getRows().map(([label, count]) => ({ label: String(label), count: Number(count) }));
   });
 
-const startRelease5 = async (checkout: string): Promise<Running> => {
+const startRelease6 = async (checkout: string): Promise<Running> => {
   await run('git', ['clone', '--quiet', repository, checkout]);
-  await run('git', ['checkout', '--quiet', RELEASE_5], { cwd: checkout });
+  await run('git', ['checkout', '--quiet', RELEASE_6], { cwd: checkout });
   await run('make', ['node_modules'], { cwd: checkout, timeoutMs: 20 * MINUTES });
   const printed = await run(process.execPath, ['--input-type=module', '-e', SET_UP], {
     cwd: checkout,
@@ -182,9 +182,9 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     await clusterMsPerTask(running, asking, cheap);
     return clusterMsPerTask(running, asking, cheap);
   };
-  const formerMs = await step('the cost of a Task in release 5', timed(join(running.group, 'bin/kubectl-symphony')));
+  const formerMs = await step('the cost of a Task in release 6', timed(join(running.group, 'bin/kubectl-symphony')));
   await using submitter = new Submitter(running, file);
-  await step('a question under release 5', () => submitter.another());
+  await step('a question under release 6', () => submitter.another());
 
   await step('a master that does not come back stops the upgrade', async () => {
     await helm('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=1000');
@@ -227,25 +227,25 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     const asked = ['sql', sql, '--usage=marketing', '--epsilon=0.1', '--kubeconfig', running.submitter, ...keys];
     assert.match(await call(plugin, ...asked), /under_45 +\d/);
   };
-  await step('a question in SQL, under version 5', askInSql);
-  await step('the vote for version 6', async () => {
-    await asMaster(0, 'propose', 'sixth', '--reason=The next version', '--protocol=6');
-    await asMaster(1, 'vote', 'sixth', 'yes');
+  await step('a question in SQL, under version 6', askInSql);
+  await step('the vote for version 7', async () => {
+    await asMaster(0, 'propose', 'seventh', '--reason=The next version', '--protocol=7');
+    await asMaster(1, 'vote', 'seventh', 'yes');
     await asMaster(0, 'propose', 'again', '--reason=No need to wait', '--close-epoch');
     await asMaster(1, 'vote', 'again', 'yes');
-    await kubectl('wait', 'proposal/sixth', '--for=jsonpath={.status.state}=enacted', '--timeout=10m');
+    await kubectl('wait', 'proposal/seventh', '--for=jsonpath={.status.state}=enacted', '--timeout=10m');
     await submitter.another();
   });
-  await step('a question in SQL, under version 6', askInSql);
+  await step('a question in SQL, under version 7', askInSql);
   await submitter[Symbol.asyncDispose]();
   say(`${submitter.answered} questions were answered meanwhile, and none failed.`);
   const ms = await step('the cost of a Task in this release', timed(plugin));
-  say(`A Task takes ${seconds(ms)} of the cluster's CPU time, ${times(ms, formerMs)} that of release 5.`);
+  say(`A Task takes ${seconds(ms)} of the cluster's CPU time, ${times(ms, formerMs)} that of release 6.`);
 };
 
 export const tryUpgrade = async (folder: string): Promise<void> => {
   await assertNoDemo();
-  const running = await step('a group of release 5', () => startRelease5(join(folder, 'old')));
+  const running = await step('a group of release 6', () => startRelease6(join(folder, 'old')));
   try {
     await upgrade(running, folder);
   } catch (error) {
