@@ -7,6 +7,7 @@ from ._answer import Answer
 from ._client import Client, Explanation, FitOptions, Options, Spending, Verification, connect
 from ._errors import CapReached, PluginError, ScsError, ScsWarning, SqlError, UsageError, VerificationFailed
 from ._fit import Fit
+from ._study import Study, StudyOptions, explain_study, run_study
 from ._trial import Trial, TrialFitOptions, TrialOptions, trial
 
 __all__ = [
@@ -22,6 +23,8 @@ __all__ = [
     "ScsWarning",
     "Spending",
     "SqlError",
+    "Study",
+    "StudyOptions",
     "Trial",
     "TrialFitOptions",
     "TrialOptions",
@@ -29,5 +32,7 @@ __all__ = [
     "Verification",
     "VerificationFailed",
     "connect",
+    "explain_study",
+    "run_study",
     "trial",
 ]

@@ -4,16 +4,18 @@ import json
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any, Self, TypedDict, Unpack
 
 import pandas as pd
 
 from ._answer import Answer, answers_of, only_answer
-from ._client import Amount, FilePath, amount_text, lookup_rows
+from ._client import Amount, Explanation, FilePath, amount_text, lookup_rows
 from ._errors import UsageError, warn
 from ._fit import Fit, FitKind, ModelOptions, fit_of
 from ._frames import Frames, Vault
 from ._loaded import Loaded
+from ._study import Study, explanation_of, study_of
 
 ROUTINE = re.compile(r"This is a trial|Read [\d,]+ row(?!.*a guess)|A row of \S+ finds its person|Only SCS has")
 COLUMN_TYPE = re.compile(r"Column (\w+) is (left out|free text|a key|ordered|a duration|infinite)")
@@ -104,6 +106,20 @@ class Trial:
         fitted, notes, _ = self._run("tryFit", options.get("lookups"), *flags, "--", kind, sql)
         warn(note for note in (*notes, *fitted["warnings"]) if _is_warning(note, sql))
         return fit_of(fitted)
+
+    def study(self, file: FilePath, out: FilePath, *, runs: int | None = None) -> Study:
+        """Rehearses a study's file beside the truth, and writes its report into the folder `out`."""
+        return study_of(self._study(file, f"--out={Path(out).resolve()}", *_flags({"runs": runs}, ["runs"])), out)
+
+    def explain_study(self, file: FilePath) -> Explanation:
+        """Gives each step's budget and expected precision."""
+        return explanation_of(self._study(file, "--explain"))
+
+    def _study(self, file: FilePath, *flags: str) -> Any:
+        result, notes, _ = self._run("tryStudy", None, f"--file={Path(file).resolve()}", *flags)
+        text = Path(file).read_text(encoding="utf-8", errors="replace")
+        warn(note for note in notes if _is_warning(note, text))
+        return result
 
     def _run(
         self, method: str, lookups: Mapping[str, pd.DataFrame] | None, *arguments: str

@@ -70,11 +70,12 @@ class Calls implements Disposable {
     command: CliCommand,
     [frames, ...args]: readonly unknown[],
     signal: AbortSignal,
+    err = this.#warn,
   ): Promise<unknown> {
     const { outBytes, now } = this.#invocation;
     const lines: string[] = [];
     const io = { outBytes, now, signal, environment: process.env, input: () => Promise.resolve('') };
-    const printing = { out: (line: string) => void lines.push(line), err: this.#warn };
+    const printing = { out: (line: string) => void lines.push(line), err };
     await invoke({ words: [word], ...command }, ['--output=json', ...args.map(String)], {
       ...io,
       ...printing,
@@ -110,6 +111,11 @@ class Calls implements Disposable {
         return this.#run('try', (await import('./tasks/try.ts')).try, params, signal);
       case 'tryFit':
         return this.#run('fit', (await import('./tasks/fit.ts')).fit, params, signal);
+      case 'tryStudy':
+        return this.#run('study', (await import('./tasks/study.ts')).study, params, signal);
+      case 'study':
+        // A group's study can wait for long, so its progress must not wait for the reply.
+        return this.#run('study', (await import('./tasks/study.ts')).study, params, signal, this.#invocation.err);
       default:
         throw new UsageError(`There is no method ${method}.`);
     }

@@ -49,6 +49,6 @@ export const budgetTable = ({ steps, spent }: StudyResult): Table => {
       ...unused.map(({ step, outcome, rho, task }) => spending(`A ${outcome} run of ${step}`, rho, [task])),
       spending('Total', spent.rho, []),
     ],
-    notes: ["Percentages are of the submitter's budget. The steps' ρ add up, and the total gives ε."],
+    notes: ["Percentages are of the submitter's budget. The total counts each Task once, and gives ε."],
   };
 };
