@@ -29,7 +29,12 @@ const centreCells = (variable: Exclude<BaselineVariable, { kind: 'shares' }>): C
 const SUMMARIES = { shares: 'n (%)', median: 'median (IQR)', mean: 'mean (SD)' };
 
 const variableRows = (variable: BaselineVariable, name: string, differences: readonly Cell[]): Row[] => {
-  const hasOwnUnit = variable.unit === undefined || name.split(/[\s(),]/).includes(variable.unit);
+  const hasOwnUnit =
+    variable.unit === undefined ||
+    name
+      .toLowerCase()
+      .split(/[\s(),]/)
+      .includes(variable.unit.toLowerCase());
   const label = [name, ...(hasOwnUnit ? [] : [variable.unit]), SUMMARIES[variable.kind]].join(', ');
   const first = (cells: readonly Cell[]): Row => ({ key: variable.name, label, cells: [...cells, ...differences] });
   if (variable.kind !== 'shares') return [first(centreCells(variable))];
@@ -95,7 +100,7 @@ export const baselineSection = (table: BaselineTable, truth: BaselineTable | und
   ];
   const notes = [
     '± is the 95 % margin of the noise in the percentage, median, mean or single number before it. It leaves out sampling error. The CSV file has the intervals of all numbers.',
-    'Percentages are of the people with a value.',
+    "A value's percentage is of the people who have any value.",
     variables.some(({ missing, hasMissing }) => missing && !hasMissing) &&
       'Missing values are listed where they stand out from the noise, and the CSV file has them for all variables.',
     variables.some(({ kind }) => kind === 'median') &&

@@ -51,7 +51,7 @@ test('the summary has crude and adjusted estimates, with intervals rounded outwa
     'Risk difference, percentage points (Sex: M vs F)|−6.0 (−10.3 to −1.7)|0.006',
     'Risk ratio (Sex: M vs F)|0.80 (0.68 to 0.94)|',
     'curves M: Died, where M',
-    expect.stringMatching(/^Unadjusted hazard ratio \(Sex: M vs F\)\|(0\.9|1\.0).* until /),
+    expect.stringMatching(/^Unadjusted hazard ratio until time [\d,]+ \(Sex: M vs F\)\|(0\.9|1\.0)/),
     'adjusted M: Died (see the warnings)',
     expect.stringMatching(/^Odds ratio \(Age\)\|1\.0[567].*\|<0\.001$/),
   ]);

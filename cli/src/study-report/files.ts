@@ -51,14 +51,19 @@ const stepFiles = ({ step, exhibits, csv, warnings: own }: ReportedStep, study: 
     .map(({ svg, caption, notes }, i) => ({
       // No step has a dot in its name, so these names can't collide.
       name: `${step.name}${i > 0 ? `.${i + 1}` : ''}.svg`,
-      content: svgFile(svg, { title: caption, warnings, notes }),
+      content: svgFile(svg, { title: step.kind === 'sql' ? `${step.title}. ${caption}` : caption, warnings, notes }),
     }));
   return [{ name: `${step.name}.csv`, content: withWarnings(csv, warnings) }, ...pictures];
 };
 
 /** The same arguments give the same bytes, which `verify` relies on. */
-export const reportFiles = (study: StudyResult, now: Date): ReportFile[] => {
-  const steps = study.steps.map((step) => reported(step, study, now));
+export const reportFiles = (result: StudyResult, now: Date): ReportFile[] => {
+  const steps = result.steps.map((step) => reported(step, result, now));
+  // Every file of a rehearsal has its own mark, which the terminal's line would repeat.
+  const study = {
+    ...result,
+    warnings: result.warnings.filter((line) => !result.rehearsal || !line.startsWith('NOT PRIVATE')),
+  };
   return [
     { name: 'report.html', content: reportPage(study, steps, now) },
     ...steps.flatMap((step) => stepFiles(step, study)),

@@ -1,7 +1,7 @@
 /** The cohort's flow chart: those who remain run down the left, and the excluded branch off. */
 import type { Estimate } from '@scs/client';
 import type { Flow } from '@scs/client/study';
-import { MARGIN_NOTE, marginText, numberText } from './cells.ts';
+import { marginText, numberText } from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
 import { markup, type Markup } from './markup.ts';
 import type { Section } from './section.ts';
@@ -61,8 +61,8 @@ const flowData = ({ assessed, stages, included }: Flow): Datum[] => [
 
 export const flowSection = (flow: Flow, truth: Flow | undefined): Section => {
   const notes = [
-    'Each criterion applies to the people who met all earlier ones.',
-    MARGIN_NOTE.replace(' alone', ', and of any count that is not shown'),
+    'Each criterion applies to the people who met all earlier ones. Counts are rounded, and so may not add up.',
+    '± is the 95 % margin of the noise, and allows for any count that is not shown.',
     `A noised count below ${flow.threshold} is not shown.`,
   ];
   return {

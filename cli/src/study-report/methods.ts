@@ -34,7 +34,7 @@ const unusedRuns = ({ runs }: StudyResult['spent']): string => {
     const { length } = runs.filter((run) => run.outcome === outcome);
     return length > 0 ? formatCount(length, `${outcome} run`) : [];
   });
-  if (counts.length === 0) return 'No run failed or was replaced.';
+  if (counts.length === 0) return 'No budget went to failed or replaced runs.';
   return `This includes ${LIST.format(counts)}, whose results are not reported.`;
 };
 
@@ -73,7 +73,10 @@ export const methodsOf = (study: StudyResult, steps: readonly ReportedStep[]): [
   const parts = [
     { topic: TOPICS.flow, methods: setting(study) },
     ...steps.map(({ step, methods }) => ({ topic: topicOf(step), methods })),
-    { topic: 'Privacy', methods: privacy(study) },
+    {
+      topic: 'Privacy',
+      methods: [...privacy(study), 'Each analysis has its own noise, so counts differ between tables.'],
+    },
   ];
   return [...Map.groupBy(parts, ({ topic }) => topic)].map(([topic, own]) => [
     topic,

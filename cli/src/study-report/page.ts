@@ -12,6 +12,8 @@ const POLICY = "default-src 'none'; style-src 'unsafe-inline'";
 const DAY = new Intl.DateTimeFormat('en-GB', { dateStyle: 'long', timeZone: 'UTC' });
 /** A longer table may break across pages. */
 const UNBROKEN_ROWS = 14;
+/** With more letters in a row's numbers, a printed table must wrap them. */
+const ROOMY_LETTERS = 85;
 
 const BANNER = markup`<p class="banner"><b>${REHEARSAL_MARK}.</b> This report comes from local files, and shows
 <span class="truth">the numbers without noise in green italics</span>. Guard it as you guard those files.</p>`;
@@ -24,17 +26,23 @@ const cellContent = ({ text, margin, truth }: Cell): Content => [
   margin && markup` <span class="margin">${margin}</span>`,
 ];
 
+const unbroken = (text: string): string => text.replace('95 % CI', '95\u00A0%\u00A0CI');
+
 const tableElement = ({ headings: [first, ...headings], rows }: Table): Markup => {
-  const hasMargins = headings.map((_, i) => rows.some(({ cells }) => cells[i]?.margin));
+  const lengths = headings.map((_, i) =>
+    Math.max(0, ...rows.map(({ cells: { [i]: cell = EMPTY } }) => cell.text.length + (cell.margin?.length ?? 0))),
+  );
+  const isCrowded = lengths.reduce((sum, length) => sum + length + 3, 0) > ROOMY_LETTERS;
+  const hasMargins = headings.map((_, i) => !isCrowded && rows.some(({ cells }) => cells[i]?.margin));
   // A text without a margin ends where its column's numbers do.
   const spacing = (i: number, cell?: Cell): Content => hasMargins[i] && !cell?.margin && markup` class="spaced"`;
   const rowElement = ({ label, isIndented, cells }: Row): Markup => {
     if (cells.length === 0) return markup`<tr><th colspan="${headings.length + 1}"><b>${label}</b></th></tr>\n`;
     const data = headings.map((_, i) => markup`<td${spacing(i, cells[i])}>${cellContent(cells[i] ?? EMPTY)}</td>`);
-    return markup`<tr${isIndented && markup` class="indented"`}><th scope="row">${label}</th>${data}</tr>\n`;
+    return markup`<tr${isIndented && markup` class="indented"`}><th scope="row">${unbroken(label)}</th>${data}</tr>\n`;
   };
-  const heads = headings.map((heading, i) => markup`<th scope="col"${spacing(i)}>${heading}</th>`);
-  return markup`<table><thead><tr><th scope="col">${first}</th>${heads}</tr></thead>
+  const heads = headings.map((heading, i) => markup`<th scope="col"${spacing(i)}>${unbroken(heading)}</th>`);
+  return markup`<table class="${isCrowded ? 'crowded' : 'roomy'}"><thead><tr><th scope="col">${first}</th>${heads}</tr></thead>
 <tbody>${rows.map(rowElement)}</tbody></table>`;
 };
 

@@ -50,7 +50,7 @@ const termsOf = ({ columns = [] }: Fit, labelOf: Labeller): Map<string, Term> =>
 };
 
 export const leadOf = (answer: FitAnswer, opening: string): string =>
-  summaryLines(answer, opening).join(' ').replace('a NULL', 'a missing value');
+  summaryLines(answer, opening).join(' ').replace('a NULL', 'a missing value').replaceAll(' ±', '\u00A0±');
 
 const ratioOf = (one: Coefficient): Estimate | undefined => one.hazardRatio ?? one.oddsRatio ?? one.rateRatio;
 

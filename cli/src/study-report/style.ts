@@ -48,7 +48,9 @@ tbody th { font-weight: 400; }
 tbody tr:not(.indented) { border-top: 1px solid #e6e6ed; }
 .indented th:first-child { padding-left: 1.2em; }
 .margin { color: ${QUIET_INK}; font-size: 0.85em; font-weight: 400; }
-table .margin { display: inline-block; min-width: 3.5em; padding-left: 0.15em; text-align: left; }
+.crowded { font-size: 0.7rem; }
+.roomy td { white-space: nowrap; }
+.roomy .margin { display: inline-block; min-width: 3.5em; padding-left: 0.15em; text-align: left; }
 tr > .spaced { padding-right: 3.85em; }
 tr > .spaced:last-child { padding-right: 3.25em; }
 .truth { color: ${TRUTH_INK}; font-style: italic; }

@@ -10,7 +10,7 @@ import { groupLabel, rowsBesideTruth, type Cell, type Labeller, type Row, type S
 import { drawn } from './svg.ts';
 
 const KAPLAN_MEIER =
-  "Survival was estimated by the Kaplan-Meier method, from noised counts of events and censorings in equal steps of time. People were censored at their last contact. The bands combine Greenwood's variance with that of the noise.";
+  "Survival was estimated by the Kaplan-Meier method, from noised counts of events and censorings in equal steps of time. People without the event were censored at the end of their follow-up. The bands combine Greenwood's variance with that of the noise.";
 const LOG_RANK = 'Curves were compared by a log-rank test that allows for the noise.';
 const BANDS =
   'Bands are pointwise 95 % confidence intervals for sampling error and noise. Numbers at risk are those of the step that ends at each time.';
@@ -28,15 +28,15 @@ const survivalData = ({ people: all, incomplete, curves, logRank }: FitStatistic
 const isReference = ({ hazardRatio }: SurvivalCurve): boolean =>
   hazardRatio !== undefined && hazardRatio.low === hazardRatio.high;
 
-const ratioCell = (curve: SurvivalCurve): Cell => {
-  if (isReference(curve)) return { text: 'reference' };
-  const until = curve.hazardRatio ? ` until time ${formatRoughly(curve.hazardRatio.until)}` : '';
-  return { text: intervalCell(curve.hazardRatio, true).text + until };
-};
+const ratioCell = (curve: SurvivalCurve): Cell =>
+  isReference(curve) ? { text: 'reference' } : intervalCell(curve.hazardRatio, true);
+
+const comparedUntil = (curve: SurvivalCurve): string =>
+  curve.hazardRatio && !isReference(curve) ? formatRoughly(curve.hazardRatio.until) : '';
 
 export const survivalSection = (answer: FitAnswer, labelOf: Labeller): Section => {
   const { statistics, withoutNoise } = answer;
-  const { by = '', event = '', time = '' } = answer.fit;
+  const { by = '', event = '', time = '', until } = answer.fit;
   const { curves } = statistics;
   const nameOf = (group: string | null): string => (group === null ? 'All' : groupLabel(labelOf(by), group));
   const last = Math.min(...curves.map(({ points }) => points.length)) - 1;
@@ -49,6 +49,7 @@ export const survivalSection = (answer: FitAnswer, labelOf: Labeller): Section =
     });
     const compared = [
       row('Unadjusted hazard ratio (95 % CI)', ratioCell),
+      { ...row('Compared until time', (curve) => ({ text: comparedUntil(curve) })), isIndented: true },
       row('Log-rank test of all curves, p', (curve) => (curve === same.at(-1) ? pCell(from.logRank?.p) : EMPTY)),
     ];
     return [
@@ -66,7 +67,11 @@ export const survivalSection = (answer: FitAnswer, labelOf: Labeller): Section =
       .filter((curve) => curve.hazardRatio && !isReference(curve))
       .map((curve) => {
         const versus = curve.group === 'true' ? '' : `: ${curve.group} vs ${from.curves.find(isReference)?.group}`;
-        return { label: `Unadjusted hazard ratio (${labelOf(by)}${versus})`, cells: [ratioCell(curve), EMPTY] };
+        return {
+          key: `${curve.group}${versus}`,
+          label: `Unadjusted hazard ratio until time ${comparedUntil(curve)} (${labelOf(by)}${versus})`,
+          cells: [ratioCell(curve), EMPTY],
+        };
       });
   const exhibitsOf = (): Section['exhibits'] => {
     const named = curvesOf(answer).map((curve) => ({ ...curve, group: curve.group && nameOf(curve.group) }));
@@ -89,7 +94,12 @@ export const survivalSection = (answer: FitAnswer, labelOf: Labeller): Section =
     exhibits: curves.length > 0 ? exhibitsOf() : [],
     outcome: labelOf(event),
     findings: rowsBesideTruth(findingsOf, statistics, withoutNoise),
-    methods: [KAPLAN_MEIER, ...(statistics.logRank ? [LOG_RANK] : []), COMPLETE_CASES],
+    methods: [
+      KAPLAN_MEIER,
+      ...(until ? [`The curves of “${labelOf(event)}” were censored at time ${until}.`] : []),
+      ...(statistics.logRank ? [LOG_RANK] : []),
+      COMPLETE_CASES,
+    ],
     csv: longCsv<FitStatistics>(survivalData, statistics, withoutNoise),
   };
 };
