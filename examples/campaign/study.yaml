@@ -8,7 +8,6 @@ purpose: >
   in the last quarter? Households chose whether to redeem, so the study adjusts for their earlier
   purchases. That does not prove that the coupons caused a difference.
 budget: 80%
-usage: marketing
 
 cohort:
   sql: |
