@@ -76,8 +76,8 @@ const aComparison = (text: string): Comparison => ({
 
 const aStatement = (text: string): PrintableAnswer => {
   const columns = [
-    { name: 'ward', type: 25, noised: false, unit: undefined },
-    { name: text, type: 20, noised: true, unit: undefined },
+    { name: 'ward', type: 25, noised: false, key: 0, unit: undefined },
+    { name: text, type: 20, noised: true, key: undefined, unit: undefined },
   ];
   const rows = ['north', text].map((ward) => [{ text: ward }, { text: '500', interval: { low: 480, high: 520 } }]);
   const result = { columns, rows, cells: 2, suppressed: [], scaledDown: undefined, clipped: undefined, addedBack: [] };
