@@ -5,8 +5,8 @@ import type { Lookup, SizedFile } from './lookups.ts';
 
 const NS = {
   /** Once for each file in each batch, for each of its rows, and for each of its bytes. */
-  query: 5e6,
-  row: 80,
+  query: 10e6,
+  row: 200,
   byte: 4,
   /** To pass a record in order, and to reach a place that is not in the processor's cache. */
   inOrder: 5,

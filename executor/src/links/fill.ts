@@ -52,12 +52,10 @@ const markUsed = (holders: Int32Array, digits: Uint8Array): void => {
   for (let row = 0; row < holders.length; row++) digits[row] = ZERO + 1 + (holders[row]! >> 31);
 };
 
+/** The column is the place in a list of the one value 1, as `sql/records.ts` asks for it. */
 const writeFound = (rows: Int32Array, { numbers, known }: BatchColumn): void => {
-  known.fill(1);
-  for (let i = 0; i < rows.length; i++) {
-    numbers[2 * i] = -rows[i]! >>> 31;
-    numbers[2 * i + 1] = 0;
-  }
+  for (let i = 0; i < rows.length; i++) numbers[i] = -rows[i]! >>> 31;
+  known.set(numbers);
 };
 
 /** A value has one number or two, so its first and its last are all of them. */

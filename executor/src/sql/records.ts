@@ -79,6 +79,9 @@ export const sourceValue = (person: Person, source: ColumnSource, table: number,
   const { derivation: rule, hashKey = '' } = source;
   const { from } = rule;
   const read: Read = (decoding) => person.column({ ...decoding, table, from }, row);
+  // Read as an integer, a link's match would take 64 bits in each sort of the records.
+  if (source.linked && !source.linked.field)
+    return boolean(word.isLess(0, read({ kind: 'listed', texts: ['1'] }).number));
   switch (rule.kind) {
     case 'number':
     case 'listedNumbers':

@@ -118,12 +118,11 @@ export { PlanError, type PlanPath, type PlanProblemCode } from './problem.ts';
 export { givesRows, MAX_ROW_COLUMNS, RowsPlan } from './rows-plan.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { linkedColumn, linkedField, linkedName, waysFrom, withLinkedColumns, type Step } from './linked-columns.ts';
-export { LinkPath, tableOf, tablesOf, type Table, type TableColumn, type TableLink } from './tables.ts';
+export { LinkPath, LinkStep, tableOf, tablesOf, type Table, type TableColumn, type TableLink } from './tables.ts';
 export { caseParts, commonType, isTime, resultType } from './types.ts';
 export {
   hopFiles,
   linkedFiles,
-  LinkStep,
   ROW_FIELD,
   rowField,
   valueFile,

@@ -24,7 +24,7 @@ export const ColumnSource = z.strictObject({
     aggregate.extend(source),
     ...others,
   ]),
-  /** The Vault joins the column in from a table without people (ADR 0133). */
+  /** The column comes from a table without people (ADR 0133). */
   linked: LinkPath.exactOptional(),
   /** The key of a hashed attribute in the epoch of admission. */
   hashKey: Hex32.exactOptional(),

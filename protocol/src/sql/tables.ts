@@ -18,13 +18,14 @@ import type { ColumnType } from './plan-expressions.ts';
 import { isNumber, isTime } from './types.ts';
 
 export const MAX_LINK_STEPS = 8;
-const LinkStep = z.strictObject({
+export const LinkStep = z.strictObject({
   table: z.string().max(100),
   fields: KeyColumns,
   key: KeyColumns,
   /** In a bridge table several rows match. The step takes the one at this place, from 1 on. */
   nth: z.strictObject({ place: z.int().min(1).max(MAX_MATCHES), order: KeyColumns }).exactOptional(),
 });
+export type LinkStep = z.infer<typeof LinkStep>;
 /** The way from a person's row to a field of a table without people. */
 export const LinkPath = z.strictObject({
   /** Each compares `fields` of the table before with the `key` of its own. */

@@ -4,11 +4,11 @@ import { cpSync, mkdirSync, mkdtempDisposableSync, readdirSync, symlinkSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
+import { EXECUTOR_V8_FLAGS } from '@scs/executor/internal/machine.ts';
 import { digits, mebibytes, seconds } from '../figures.ts';
 import { ROOT } from '../page.ts';
-import type { BenchReport } from '../report.ts';
+import type { BenchReport, BenchTable } from '../report.ts';
 import { generate, progress, rowsOf } from '../sql/tpch.ts';
-import { hostileLinks } from './hostile.ts';
 import type { LinkFigures, Times } from './measure.ts';
 
 const RELEASE_6 = '60317ccb';
@@ -54,7 +54,7 @@ const checkOut = (folder: string): string => {
   return folder;
 };
 
-export const writeFiles = async (scale: number, folder: string): Promise<void> => {
+const writeFiles = async (scale: number, folder: string): Promise<void> => {
   using stack = new DisposableStack();
   const instance = stack.adopt(await DuckDBInstance.create(), (open) => open.closeSync());
   const duckdb = stack.adopt(await instance.connect(), (open) => open.closeSync());
@@ -72,6 +72,11 @@ export const writeFiles = async (scale: number, folder: string): Promise<void> =
 
 const measured = (root: string, folder: string): LinkFigures =>
   JSON.parse(execFileSync(process.execPath, [MEASURE, folder], { cwd: root, encoding: 'utf8' }));
+
+const hostileLinks = (scale: number): BenchTable => {
+  const args = [...EXECUTOR_V8_FLAGS.split(' '), join(import.meta.dirname, 'hostile.ts'), String(Math.min(scale, 1))];
+  return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
+};
 
 export const links = async (scale: number): Promise<BenchReport> => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
@@ -101,6 +106,6 @@ export const links = async (scale: number): Promise<BenchReport> => {
       `A third of the customers of TPC-H at scale ${scale}, in one Vault, with the columns that the two questions need. Each figure covers all Tasks of a question, and is one run.`,
       "A wait is the timing padding on the reference machine, and the time to update the snapshot. The masters' steps are left out. All other times are CPU times. The import adds about 1 % of lines. In the trial, the second question finds its table sorted by the first.",
     ],
-    tables: [{ head: ['figure', 'release 6', 'now', 'ratio'], rows }, await hostileLinks(Math.min(scale, 1))],
+    tables: [{ head: ['figure', 'release 6', 'now', 'ratio'], rows }, hostileLinks(scale)],
   };
 };

@@ -1,4 +1,4 @@
-/** The work for the slowest linked tables, over its padding. */
+/** The work for the slowest linked tables, over its padding. `node hostile.ts 1` prints JSON. */
 import type { Plan } from '@scs/protocol/plan';
 import { jobOf } from '@scs/executor/internal/jobs.ts';
 import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
@@ -33,7 +33,7 @@ const shareOfPadding = async (plan: Plan, files: PlanInputs): Promise<number> =>
 };
 
 /** `scale` is at most 1. */
-export const hostileLinks = async (scale: number): Promise<BenchTable> => {
+const hostileLinks = async (scale: number): Promise<BenchTable> => {
   const rows = [];
   for (const [name, { prefix, ...full }] of Object.entries(RANGES)) {
     using folder = temporaryFolder();
@@ -46,3 +46,5 @@ export const hostileLinks = async (scale: number): Promise<BenchTable> => {
   }
   return { head: ['CPU time over padding', ...Object.keys(LINKED_PLANS)], rows };
 };
+
+console.log(JSON.stringify(await hostileLinks(Number(process.argv[2]))));

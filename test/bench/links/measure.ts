@@ -96,7 +96,7 @@ const reserveAll = async (store: VaultStore, tasks: Tasks): Promise<void> => {
 
 /** Yields what a sidecar gives its executor for each range, if everybody consents. */
 const rangeInputs = async function* (store: VaultStore, plan: Plan, people: number): AsyncGenerator<PlanInputs> {
-  const snapshot = await store.snapshotOf(await reserve(store, plan));
+  const snapshot = await store.snapshot((await reserve(store, plan)).snapshot);
   const opened = async <Of extends StoredSegment>(segment: Of) => {
     const path = join(store.folders.scratch, `opened-${segment.id}.parquet`);
     await writeFile(path, await plainSegment(store, segment));

@@ -10,12 +10,8 @@
  *
  * Row 0 stands for a link that finds nothing.
  */
-import type * as z from 'zod';
 import { linkedField } from '../linked-columns.ts';
-import { LinkPath } from '../tables.ts';
-
-export const LinkStep = LinkPath.shape.steps.element;
-export type LinkStep = z.infer<typeof LinkStep>;
+import type { LinkPath, LinkStep } from '../tables.ts';
 
 /** A row's own number. No attribute has this name. */
 export const ROW_FIELD = 'link/row';
