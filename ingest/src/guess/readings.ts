@@ -1,5 +1,6 @@
 /** Finds how one file spells a column's numbers or dates, by trying the import's own parser. */
 import { cellReader, fullMatchRegex, type CellParser } from '../cells.ts';
+import { isTime } from '../fields.ts';
 import { AMBIGUOUS, dayFormatOf, DOUBTFUL_MARKERS, isAmount, MARKERS } from '../spelling.ts';
 import { isMarker, isPresent } from './profile.ts';
 import { settingText, type MappingPreset, type Spelling } from './settings.ts';
@@ -176,11 +177,22 @@ const centuryReading = (column: WrittenColumn, dateFormat: string): Reading => {
   return { spelling: {}, doubts: future ? [otherWay(column, future, parse(future), { dateFormat, latestYear })] : [] };
 };
 
+/** PostgreSQL writes an open end as infinity, which no table stores. */
+const typedTimeReading = ({ cells, given }: WrittenColumn): Reading => {
+  const open = cells.filter((cell) => cell.endsWith('infinity'));
+  if (open.length === 0) return { spelling: {}, doubts: [] };
+  return {
+    spelling: { missing: [...(given.missing ?? []), ...open] },
+    doubts: [`has ${open.join(' and ')}, which is read as NULL and so meets no comparison`],
+  };
+};
+
 /** Undefined unless every cell is a date in one format. Midnight counts as no time of day. */
 export const dateReading = (column: WrittenColumn): DateReading | undefined => {
   const cells = column.cells.filter(isPresent);
   const marked = markedReading(column);
   const hasTime = cells.some((cell) => /[1-9]/.test(CLOCK.exec(cell)?.[0] ?? ''));
+  if (isTime(column.type)) return { ...typedTimeReading(column), hasTime };
   const { dateFormat: given } = column.given;
   if (given !== undefined && !DATE_FORMATS.includes(given))
     return {

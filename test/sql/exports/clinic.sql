@@ -8,7 +8,8 @@ CREATE DOMAIN amount AS numeric(8, 2);
 CREATE TABLE patients (pk int PRIMARY KEY, sex sex, grade char(3), tags text[], extra jsonb, secret text);
 CREATE TABLE wards (pk int PRIMARY KEY, kind text);
 CREATE TABLE "Stays" (
-  pk bigint PRIMARY KEY, whose int REFERENCES patients, lay_in int REFERENCES wards, began timestamptz, urgent boolean
+  pk bigint PRIMARY KEY, whose int REFERENCES patients, lay_in int REFERENCES wards, began timestamptz, urgent boolean,
+  cost money DEFAULT 12.5, ended timestamptz DEFAULT '2023-01-05 12:00Z'
 );
 CREATE TABLE lab.results (
   during bigint REFERENCES "Stays", line int, day date, raw amount, PRIMARY KEY (during, line)
@@ -23,6 +24,7 @@ INSERT INTO patients SELECT i, (enum_range(NULL::sex))[1 + i % 2], i % 3, '{a}',
 INSERT INTO wards VALUES (1, 'heart'), (2, E'eye, "left"');
 INSERT INTO "Stays"
   SELECT i, 1 + (i / 2) % 600, 1 + i % 3 % 2, '2023-01-02 12:00Z', i % 4 = 0 FROM generate_series(1, 3000) i;
+UPDATE "Stays" SET ended = 'infinity' WHERE urgent;
 INSERT INTO lab.results
   SELECT i, line, date '2023-01-01' + i % 300, CASE WHEN i = 9 THEN 'NaN' ELSE 88.4 * (1 + i % 4) END
   FROM generate_series(1, 3000) i, generate_series(1, 2) line;

@@ -30,13 +30,19 @@ const truthsOf = async (statement: string): Promise<number[]> => {
 
 test.each([
   `SELECT count(*) FROM results r JOIN stays s ON s.pk = r.during JOIN patients p ON p.pk = s.whose
-     JOIN wards w ON w.pk = s.lay_in WHERE sex = 'F' AND kind <> 'heart' AND day < '2023-06-02' AND NOT urgent`,
+     JOIN wards w ON w.pk = s.lay_in WHERE sex = 'F' AND kind = 'heart' AND day < '2023-10-02' AND NOT urgent`,
   'SELECT avg(level) FROM flags f JOIN results r ON r.during = f.a AND r.line = f.b WHERE raw < 100',
+  "SELECT sum(cost::numeric) FROM stays WHERE ended < '2023-02-01'",
   "SELECT count(DISTINCT patient_id) FROM urgent_stays WHERE began < '2023-02-01'",
 ])('the declared keys and types answer %s', async (statement) => {
   const { truths, said } = await tried([CLINIC], statement);
   expect(truths, said).toEqual(await truthsOf(statement));
   expect(said).not.toMatch(/hunter2|Even without noise/);
+});
+
+test('a primary key names no person for having the name of --subject', async () => {
+  const { truths, said } = await tried([CLINIC], 'SELECT count(DISTINCT subject) FROM stays', '--subject', 'pk');
+  expect(truths, said).toEqual([600]);
 });
 
 test('each of two sites has its own mapping', async () => {

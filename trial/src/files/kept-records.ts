@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ScsError } from '@scs/client/errors';
 import { listFilesRecursively } from '@scs/vault/staging';
+import { isDatabaseUrl } from '../postgres/address.ts';
 import { recordsFor, type FileOptions, type FileRecords } from './file-records.ts';
 import { Mentions } from './mentions.ts';
 
@@ -48,7 +49,9 @@ export class KeptRecords implements Disposable {
     const { statement = '', signal, ...reading } = options;
     const version = JSON.stringify([reading, await Promise.all(options.data.map(stampsOf))]);
     const place = this.#idle.findIndex((one) => one.version === version && one.mentions.holdFor(statement));
-    const own = place < 0 ? await load(options, version) : this.#idle.splice(place, 1)[0]!;
+    // A database may be far larger than the tables that are asked.
+    const isSelective = options.data.some(isDatabaseUrl);
+    const own = place < 0 ? await load(options, version, isSelective) : this.#idle.splice(place, 1)[0]!;
     const listening = signal && addAbortListener(signal, () => own.stop.abort());
     const handBack = (): void => {
       listening?.[Symbol.dispose]();

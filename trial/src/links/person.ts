@@ -84,7 +84,9 @@ const rootsOf = (
   if (option || given.length > 0) return given;
   const all = tables.flatMap((table) => table.columns.map((column): Place => [table, column]));
   const likely = all.some(namesPeople) ? all.filter(namesPeople) : all.filter(([, { name }]) => name === 'subject');
-  const kinds = [...Map.groupBy(likely, thingAt).values()].map((own) => own.find(([, { stem }]) => !stem) ?? own[0]!);
+  const kinds = [...Map.groupBy(likely, thingAt).values()].map(
+    (own) => own.find(([, { stem, isPrimary }]) => !stem || isPrimary) ?? own[0]!,
+  );
   if (kinds.length === 1) return areMixed(likely) ? askedKind(likely, mentions) : kinds;
   const guesses = all.filter(([table, column]) => column === likelyPerson(table));
   if (kinds.length > 1 && (numbersRows || guesses.length < tables.length)) throw whichOf(kinds, subjectOption);
@@ -98,11 +100,13 @@ export const personColumns = (
   mentions: Mentions,
   isProposal = false,
 ): Map<CopiedTable, Candidate> => {
-  // Where order_id refers to orders.id, an `id` numbers the rows of its table.
+  // Where order_id refers to orders.id, an `id` numbers the rows of its table. So does a key
+  // where foreign keys are declared.
   const numbersRows = tables.some((table) => {
+    if (table.columns.some(({ origin }) => origin)) return true;
     const id = table.columns.find(({ name }) => name === 'id');
     const others = tables.filter((other) => other !== table).flatMap(({ columns }) => columns);
-    return id && (id.origin !== undefined || others.some((column) => likeness(column, table, id) === LIKENESS.thing));
+    return id && others.some((column) => likeness(column, table, id) === LIKENESS.thing);
   });
   const roots = rootsOf(tables, option, numbersRows, mentions);
   const found = new Map(roots);

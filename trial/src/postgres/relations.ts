@@ -25,6 +25,9 @@ const namesSql = (numbers: string, table: string): string =>
   `ARRAY(SELECT attname FROM unnest(${numbers}) WITH ORDINALITY u(attnum, place)
      JOIN pg_attribute USING (attnum) WHERE attrelid = ${table} ORDER BY place)`;
 
+/** An import would read money as a text, and no time of day at all. */
+const CASTS = `(VALUES ('money'::regtype::oid, '::numeric'), ('time'::regtype::oid, '::text')) casts(atttypid, conversion)`;
+
 /**
  * The information schema hides keys from a role that only reads. A partition's rows come with its
  * parent, and so do its foreign keys.
@@ -34,7 +37,7 @@ const RELATIONS = `
     pg_table_is_visible(c.oid) AS "isVisible", row_security_active(c.oid) AS "hasRowSecurity",
     coalesce(columns, '{}') AS columns, coalesce(forbidden, '{}') AS forbidden,
     CASE WHEN has_schema_privilege(n.oid, 'USAGE') AND list IS NOT NULL
-      THEN format('SELECT %s FROM %I.%I', CASE WHEN forbidden IS NULL THEN '*' ELSE list END, nspname, relname) END AS "select",
+      THEN format('SELECT %s FROM %I.%I', CASE WHEN forbidden IS NULL AND NOT has_casts THEN '*' ELSE list END, nspname, relname) END AS "select",
     (SELECT coalesce(jsonb_agg(DISTINCT jsonb_build_object('columns', ${namesSql('conkey', 'conrelid')},
         'target', nullif(confrelid, 0)::text, 'to', ${namesSql('confkey', 'confrelid')})), '[]')
       FROM pg_constraint WHERE conrelid = ANY (c.oid || ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = c.oid))
@@ -42,8 +45,9 @@ const RELATIONS = `
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, LATERAL (
     SELECT array_agg(attname::text ORDER BY attnum) FILTER (WHERE allowed) AS columns,
       array_agg(attname::text ORDER BY attnum) FILTER (WHERE NOT allowed) AS forbidden,
-      string_agg(quote_ident(attname), ', ' ORDER BY attnum) FILTER (WHERE allowed) AS list
-    FROM pg_attribute, has_column_privilege(c.oid, attnum, 'SELECT') allowed
+      string_agg(concat(quote_ident(attname), conversion), ', ' ORDER BY attnum) FILTER (WHERE allowed) AS list,
+      count(conversion) > 0 AS has_casts
+    FROM pg_attribute LEFT JOIN ${CASTS} USING (atttypid), has_column_privilege(c.oid, attnum, 'SELECT') allowed
     WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) a
   WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^(pg_|information_schema$)'
     AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = c.oid AND has_any_column_privilege(inhparent, 'SELECT'))

@@ -2,6 +2,7 @@
 import { cellNote, INTEGER_AS_FLOAT, type CellNote } from '@scs/ingest';
 import { among, regexMatchSql, type ExpectedField } from '../columns.ts';
 
+const BITS = { respelled: 1, marked: 2, doubtful: 4, floated: 8, empty: 16 };
 const NOTES = ['respelled', 'marked', 'doubtful', 'floated'] as const satisfies CellNote[];
 
 /** The entries of DuckDB's `histogram` over the flags of a column. */
@@ -10,21 +11,16 @@ export type FlagCounts = readonly { readonly key: number; readonly value: bigint
 const isFloated = (text: string): string =>
   `(CASE WHEN suffix(${text}, '.0') THEN ${regexMatchSql(text, INTEGER_AS_FLOAT)} ELSE false END)`;
 
-/** Builds a cell's flags: a bit for each note, and one for an empty text. Most cells have NULL. */
+/** Builds the sum of a cell's bits, which is 0 or NULL for most. */
 export const flagsSql = ({ markers, doubtful = [], kind }: ExpectedField, raw: string, tidy: string): string => {
-  const tests = {
-    respelled: `${tidy} <> ${raw}`,
-    marked: among(tidy, markers.filter(Boolean)),
-    doubtful: among(tidy, doubtful),
-    floated: kind === 'name' ? isFloated(raw) : 'false',
-  };
-  const bits = [...NOTES.map((note) => tests[note]), `${tidy} = ''`].map((test, i) => `${2 ** i} * (${test})::TINYINT`);
-  const hasAny = [tests.respelled, among(tidy, [...markers, ...doubtful]), tests.floated].join(' OR ');
-  return `CASE WHEN ${hasAny} THEN (${bits.join(' + ')})::TINYINT END`;
+  const ofMarkers = `CASE WHEN NOT ${among(tidy, [...markers, ...doubtful])} THEN 0 WHEN ${tidy} = '' THEN ${BITS.empty}
+    WHEN ${among(tidy, doubtful)} THEN ${BITS.doubtful} ELSE ${BITS.marked} END`;
+  const floated = kind === 'name' ? ` + if(${isFloated(raw)}, ${BITS.floated}, 0)` : '';
+  return `(if(${tidy} <> ${raw}, ${BITS.respelled}, 0) + ${ofMarkers}${floated})::TINYINT`;
 };
 
 export const cellNotes = (field: ExpectedField, counts: FlagCounts): string[] =>
-  NOTES.flatMap((note, bit) => {
-    const rows = counts.filter(({ key }) => (key >> bit) & 1).reduce((sum, { value }) => sum + value, 0n);
+  NOTES.flatMap((note) => {
+    const rows = counts.filter(({ key }) => key & BITS[note]).reduce((sum, { value }) => sum + value, 0n);
     return rows > 0n ? cellNote(field, note, rows) : [];
   });

@@ -166,7 +166,7 @@ export const check = async (sql: Sql, table: FileTable, pass: Pass) => {
   const flags = texts.map(({ field }) => flagsColumn(field.name));
   const counts = await sql.rows(
     `SELECT wrong, count(*) AS rows, min(number) AS first, ${subjects} AS subjects
-       ${flags.map((column) => `, histogram(${column}) AS ${column}`).join('')}
+       ${flags.map((column) => `, histogram(nullif(${column}, 0)) AS ${column}`).join('')}
        ${precise.map(({ name }) => `, count(${preciseColumn(name)}) AS ${preciseColumn(name)}`).join('')}
        ${remarks.map(({ count }, i) => `, ${count(`"remark/${i}"`)} AS remark${i}`).join('')} FROM checked GROUP BY wrong ORDER BY first`,
   );

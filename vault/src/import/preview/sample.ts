@@ -54,7 +54,10 @@ export const withSettings = ({ table, settings }: SourceFile): readonly SourceCo
 };
 
 const textSql = ({ sql, type, given }: SourceColumn): string => {
-  const text = type === INSTANT_TYPE ? `(make_timestamp(epoch_us(${sql}))::VARCHAR || 'Z')` : asText(sql, type);
+  const text =
+    type === INSTANT_TYPE
+      ? `coalesce(make_timestamp(epoch_us(${sql}))::VARCHAR || 'Z', ${sql}::VARCHAR)`
+      : asText(sql, type);
   const values = [...(given?.values ?? []), ...(given?.missing ?? []).map((from) => ({ from, to: '' }))];
   return values.length > 0 ? meantSql(normalizeNameSql(text), values, text) : text;
 };
