@@ -78,7 +78,9 @@ describe('one reader', { timeout: 120_000 }, () => {
       lines('patient_id,b', (i) => `${i + 1},1`),
       vault,
     );
-    expect((await tried(vault, 'count(*)')).err).toContain('99 subjects differ only in zeros');
+    expect((await tried(vault, 'count(*) FROM lab; SELECT count(*)')).err).toContain(
+      '99 subjects differ only in zeros',
+    );
   });
 
   test('the check proposes the mapping that table new prints, and takes it', async () => {

@@ -3,6 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tableFileText, withTableFile } from '@scs/client/tables';
+import { connectedTables } from '@scs/protocol/catalogue';
 import { tablesOf } from '@scs/protocol/sql';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { fileRecords, inferFromFolders, KeptRecords, type FileOptions } from '@scs/trial';
@@ -205,9 +206,14 @@ test.each<Case>([...CASES, ...(LONG_RUN ? FURTHER_CASES : [])])(
   },
 );
 
-const proposed = async (files: Files, subject?: string) => {
+const proposed = async (files: Files, subject?: string, mappings?: FileOptions['mappings']) => {
   using folder = written(files);
-  const { tables, notes } = await inferFromFolders('h.', folder.data, { subject, withoutPeople: [], isProposal: true });
+  const { tables, notes } = await inferFromFolders('h.', folder.data, {
+    subject,
+    mappings,
+    withoutPeople: [],
+    isProposal: true,
+  });
   const text = tableFileText(tables.map(({ definition }) => definition));
   return { tables, text, said: notes.join('\n'), catalogue: withTableFile(text, 'proposed', 'CatalogueInvalid') };
 };
@@ -225,6 +231,20 @@ if (LONG_RUN)
     expect((await tried(FLOATS, UNTESTED, { catalogue })).said).toContain('in 0 of 300 rows (0%)');
     const mappings = [{ file: 'labs.csv', settings: tables[0]!.mappings[0]! }];
     expect((await tried(FLOATS, UNTESTED, { catalogue, mappings })).value).toBe(100);
+  });
+
+if (LONG_RUN)
+  test('the advised column keeps a table of names in a proposal', async () => {
+    const settings = { computed: [{ column: 'listed', sql: 'true' }] };
+    expect((await proposed(BARE, undefined, [{ file: 'patients.csv', settings }])).text).toMatch(
+      /h.patients[^]+listed/,
+    );
+  });
+
+if (LONG_RUN)
+  test('40 tables go together, though none may list so many', async () => {
+    const { catalogue } = await proposed(Object.fromEntries(Object.entries(MANY).slice(0, 40)));
+    expect(connectedTables(catalogue)[0]).toHaveLength(40);
   });
 
 if (LONG_RUN)
@@ -248,7 +268,7 @@ test('one odd row of a long file widens its columns', async () => {
   const row = (i: number) =>
     i === 23_456 ? odd : [i, 'AB'[i % 2], i % 2, i % 50, i % 3, '', `w${i < 100 ? i % 9 : 9}`];
   using folder = written({ 'a.csv': csv('patient_id,kind,flag,cost,grade,gap,ward', 41_000, row) });
-  using records = await fileRecords({ data: folder.data });
+  using records = await fileRecords({ data: folder.data, subject: 'patient_id' });
   const [table] = tablesOf(records.catalogue);
   expect(table?.onePerSubject).toBeUndefined();
   expect(

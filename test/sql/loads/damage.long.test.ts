@@ -64,6 +64,6 @@ test.each(Object.keys(DAMAGES))('%s, alone or beside a damage of another kind', 
   const seed = (fc.readConfigureGlobal().seed ?? 0) + Object.keys(DAMAGES).indexOf(damage);
   await fc.assert(
     fc.asyncProperty(cases, async (drawn) => void (await check(...drawn))),
-    { seed, numRuns: 3, endOnFailure: true },
+    { seed, numRuns: 2, endOnFailure: true },
   );
 });

@@ -21,9 +21,9 @@ export const written = (files: Files) => {
   return { ...folder, data };
 };
 
-/** Every load of clean files says these. */
+/** Clean files get these too: what was guessed, and how people are bounded. */
 const ROUTINE =
-  /^This is a trial|taken to (be named|name the person)|finds its person through|assumes that these tables have no people|is a key:/;
+  /^This is a trial|taken to (be named|name the person)|finds its person through|assumes that these tables have no people|is a key:|maxRows|to find a bound/;
 
 export interface Outcome {
   /** The true value of the first row's last column. A refusal has none. */

@@ -128,7 +128,7 @@ const checkOneEach = (files: readonly MappedFile[]): void => {
     );
 };
 
-/** An import may find that two spellings, such as 7 and 7.0, are one person. */
+/** An import may find that two spellings of a name are one person. */
 const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalogue => ({
   ...catalogue,
   domains: catalogue.domains.map((domain) => {

@@ -36,7 +36,7 @@ export const profilesOf = async (
   const isSettled =
     !isProposal &&
     readable.some((one) => one === chosen || (isPersonHeading(one.heading) && isSubjectHeading(one.heading)));
-  await using sample = await Sample.of(sql, files, readable, isSettled ? FEW_ROWS : undefined);
+  await using sample = await Sample.of(sql, files, readable, isSettled ? { maxRows: FEW_ROWS, firstWith: chosen } : {});
   const empty = files.find((_, i) => sample.rows[i] === 0);
   if (empty)
     throw new ScsError(

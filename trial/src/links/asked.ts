@@ -15,8 +15,8 @@ export const narrowTo = (
   if (!mentions.isSelective || !linked.some(({ name, owned }) => owned && mentions.names(name))) return new Set(all);
   const asked = new Set(all.filter((name) => mentions.names(name) || given.get(name)?.some(({ isOnly }) => isOnly)));
   // Two tables may be joined by the key of a third, which the statement does not name.
-  const isUsed = ({ columns }: FoundLink): boolean =>
-    mentions.needsAllColumns() || columns.some(({ name }) => mentions.names(name));
+  const isUsed = ({ columns, target }: FoundLink): boolean =>
+    mentions.needsAllColumns() || mentions.names(target.name) || columns.every(({ name }) => mentions.names(name));
   for (const name of asked) {
     const table = linked.find((one) => one.name === name);
     if (!table) continue;

@@ -39,8 +39,10 @@ export const repairFloatedKeys = (tables: readonly FoundTable[]): string[] =>
     table.columns.flatMap((column) => {
       const { heading, floated, isInteger, inFiles } = column;
       // A diagnosis such as 250.0 keeps its spelling.
-      if (floated === 0 || column === table.subject || !(isInteger || isKeyHeading(heading))) return [];
-      if (partnersOf(column, tables).every((other) => other.floated === other.filled)) return [];
+      if (floated === 0 || !(isInteger || isKeyHeading(heading))) return [];
+      const partners =
+        column === table.subject ? tables.flatMap(({ subject }) => subject ?? []) : partnersOf(column, tables);
+      if (partners.every((other) => other.floated === other.filled)) return [];
       table.files = table.files.map((file, i) => repaired(file, inFiles[i]?.name));
       const setting = toYamlFlow([{ column: heading, sql: wholeSql(quoteIdentifier(heading)) }]);
       return `Column ${heading} of ${table.name} has ${floated} keys that end in .0, and they are read without it. In a Vault they match only with the mapping computed: ${setting}.`;

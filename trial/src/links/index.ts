@@ -84,10 +84,11 @@ const withPerson = (table: FoundTable, file: DataFile, index: number): DataFile 
   const heading = subject?.inFiles[index]?.name;
   if (subject) return heading ? { ...file, settings: { ...file.settings, subject: heading } } : file;
   const values = (owner?.columns ?? key).map((column) => numberSql(column, file, index));
-  const own = `(SELECT *, [${values.join()}] AS "link/key" FROM ${file.table.source}) r`;
+  const parts = values.map((_, i) => `"link/key${i}"`);
+  const own = `(SELECT *, ${values.map((value, i) => `${value} AS ${parts[i]}`).join()} FROM ${file.table.source}) r`;
   const source = owner
-    ? `(SELECT r.*, p.${PERSON} FROM ${own} LEFT ${joinSql(owner.target, [quoteLiteral(file.vault), ...values.map((_, i) => `"link/key"[${i + 1}]`)])})`
-    : `(SELECT *, hash("link/key") AS ${PERSON} FROM ${own})`;
+    ? `(SELECT r.*, p.${PERSON} FROM ${own} LEFT ${joinSql(owner.target, [quoteLiteral(file.vault), ...parts])})`
+    : `(SELECT *, hash(${parts.join()}) AS ${PERSON} FROM ${own})`;
   const person = { name: 'the linked person', type: 'BIGINT', sql: PERSON };
   const columns = [...file.table.columns, person];
   return { ...file, table: { ...file.table, source, columns }, settings: { ...file.settings, subject: person.name } };

@@ -31,6 +31,11 @@ interface SampledColumn {
   /** A file may lack the column. */
   readonly inFiles: readonly (SourceColumn | undefined)[];
 }
+interface Sampling {
+  readonly maxRows?: number;
+  /** Takes the first rows that have this column, which saves a pass over a long file. */
+  readonly firstWith?: SampledColumn | undefined;
+}
 export type Profiled<C> = C & { readonly profile: Profile };
 
 const MAX_ROWS = 200_000;
@@ -103,7 +108,7 @@ export class Sample implements AsyncDisposable {
     sql: Pick<Sql, 'rows'>,
     files: readonly SourceFile[],
     columns: readonly SampledColumn[],
-    maxRows = MAX_ROWS,
+    { maxRows = MAX_ROWS, firstWith }: Sampling = {},
   ): Promise<Sample> {
     const sample = new Sample(sql, files, columns);
     const limit = Math.min(maxRows, Math.ceil(MAX_CELLS / columns.length));
@@ -116,7 +121,10 @@ export class Sample implements AsyncDisposable {
       const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, NULL, ${own.map((column) => (column ? textSql(column) : 'NULL')).join()} FROM ${source}`;
       const all = Number(stated ?? (await sample.#count(`SELECT count(*) FROM ${source}`)));
       const every = Math.ceil(all / limit);
-      const chosen = `WHERE hash(${own.map((column) => column?.sql ?? 'NULL').join()}) % ${every} = 0 LIMIT ${2 * limit}`;
+      const filled = firstWith?.inFiles[file];
+      const chosen = filled
+        ? `WHERE ${filled.sql} IS NOT NULL LIMIT ${limit}`
+        : `WHERE hash(${own.map((column) => column?.sql ?? 'NULL').join()}) % ${every} = 0 LIMIT ${2 * limit}`;
       const rows = every > 1 ? await sample.#count(`${insert} ${chosen}`) : await sample.#count(insert);
       // A long file that repeats a few rows may have none among the chosen.
       sample.rows.push(rows > 0 ? rows : await sample.#count(`${insert} LIMIT ${limit}`));
@@ -167,10 +175,17 @@ export class Sample implements AsyncDisposable {
   #allCells(file: number, subject: SampledColumn, columns: readonly SampledColumn[]): string {
     const { table, settings } = this.#files[file]!;
     const textOf = ({ inFiles }: SampledColumn): string => (inFiles[file] ? textSql(inFiles[file]) : 'NULL::VARCHAR');
-    return `SELECT file, person, unnest([${columns.map((column) => this.#place(column)).join()}]) AS place, unnest(cells) AS cell FROM (
-      SELECT file, hash(lower(name)) AS person, cells FROM (
-        SELECT ${file} AS file, trim(${textOf(subject)}) AS name, [${columns.map(textOf).join()}] AS cells
-        FROM ${keptRows(table, settings).source}) WHERE ${this.#isPresent('name')})`;
+    const own = subject.inFiles[file];
+    const text = textOf(subject);
+    // Trimming and comparing each row's name would take as long as all the rest.
+    const [name, person, isNamed] =
+      own?.type === 'BIGINT' && !own.given
+        ? [own.sql, 'hash(name)', 'name IS NOT NULL']
+        : [`if(contains(${text}, ' '), trim(${text}), ${text})`, 'hash(lower(name))', this.#isPresent('name')];
+    return `SELECT person, unnest([${columns.map((column) => this.#place(column)).join()}]) AS place, unnest(cells) AS cell FROM (
+      SELECT ${person} AS person, cells FROM (
+        SELECT ${file} AS file, ${name} AS name, [${columns.map(textOf).join()}] AS cells
+        FROM ${keptRows(table, settings).source}) WHERE ${isNamed})`;
   }
 
   /**
