@@ -90,7 +90,7 @@ export interface CliCommand extends Declaration<Options> {
 }
 type NamedCommand = CliCommand & { readonly words: readonly string[] };
 
-export const outputOption = (help: string): Required<Option> => ({
+export const outputOption = (help: string): Option & { readonly value: string } => ({
   short: 'o',
   value: 'FORMAT',
   default: 'text',
