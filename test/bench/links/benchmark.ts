@@ -23,7 +23,7 @@ const COLUMNS = {
   supplier: 's_suppkey, s_nationkey, s_acctbal',
   nation: 'n_nationkey, n_name',
 };
-/** It gains least: it reads one number of a small table, and waits for two unused links. */
+/** It gains least, because it reads one number of a small table. */
 const ONE_LINK = 'SELECT count(*) FROM lineitem JOIN supplier ON s_suppkey = l_suppkey WHERE s_acctbal > 0';
 const NAMES = ['Q9', 'one link'];
 
@@ -104,7 +104,7 @@ export const links = async (scale: number): Promise<BenchReport> => {
     name: 'links',
     work: [
       `A third of the customers of TPC-H at scale ${scale}, in one Vault, with the columns that the two questions need. Each figure covers all Tasks of a question, and is one run.`,
-      "A wait is the timing padding on the reference machine, and the time to update the snapshot. The masters' steps are left out. All other times are CPU times. The import adds about 1 % of lines. In the trial, the second question finds its table sorted by the first.",
+      "A wait is the timing padding on the reference machine, and the time to update the snapshot. The masters' steps are left out. All other times are CPU times. The import adds about 1 % of lines. A trial's time covers its snapshots and executors, without planning and printing. Its second question finds its table sorted by the first.",
     ],
     tables: [{ head: ['figure', 'release 6', 'now', 'ratio'], rows }, hostileLinks(scale)],
   };

@@ -49,14 +49,18 @@ const cpuMs = async (work: () => Promise<unknown>): Promise<number> => {
 /** The exact numbers of each Task of a question. */
 type Tasks = Map<Plan, readonly bigint[]>;
 
-const askTrial = async (records: TrialRecords, text: string, tasks: Tasks): Promise<void> => {
+/** Returns the CPU time of the snapshots and the executors. */
+const askTrial = async (records: TrialRecords, text: string, tasks: Tasks): Promise<number> => {
+  let ms = 0;
   const { obstacle, preparation } = await new Trial(records).quote({ text, name: 'query' });
   if (obstacle) throw obstacle;
   await records.withSnapshots(preparation.report, async (snapshots) => {
     const vaults = records.vaults().map(({ vault, tables: [domain = '', ...tables] }) => {
       const snapshot = snapshots.get(vault)!;
       const run = async (plan: Plan) => {
-        const outcome = await snapshot.run(plan);
+        const running = snapshot.run(plan);
+        ms += await cpuMs(() => running);
+        const outcome = await running;
         if (outcome.ok) tasks.set(plan, outcome.value.cells);
         return outcome;
       };
@@ -65,6 +69,7 @@ const askTrial = async (records: TrialRecords, text: string, tasks: Tasks): Prom
     const group = new LocalGroup({ catalogue: records.catalogue, policy: productionPolicy(), vaults });
     await ask(preparation, group.runner({ seed: text }), await loadPostgres());
   });
+  return ms;
 };
 
 const bring = async (store: VaultStore, table: string, file: string): Promise<void> => {
@@ -141,12 +146,12 @@ const measure = async (): Promise<LinkFigures> => {
     readFileSync(join(folder, 'questions.json'), 'utf8'),
   );
   await using stack = new AsyncDisposableStack();
+  await loadPostgres();
   const records = stack.use(await fileRecords({ data: [join(folder, 'north')], subject: 'customer.c_custkey' }));
-  (await loadPostgres()).query('SELECT 1');
   const asked: { tasks: Tasks; trial: number }[] = [];
   for (const text of texts) {
     const tasks: Tasks = new Map();
-    asked.push({ tasks, trial: await cpuMs(() => askTrial(records, text, tasks)) });
+    asked.push({ tasks, trial: await askTrial(records, text, tasks) });
   }
 
   const { catalogue, files } = records;

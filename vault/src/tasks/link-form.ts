@@ -16,6 +16,8 @@ import type { ReleaseContext } from './release.ts';
 
 /** A slice keeps the files in scratch, and reads them for each range and after each revocation. */
 const LIMITS: LinkedSize = { rows: 2 ** 20, bytes: 64 * 1024 ** 2 };
+/** A link to a table of at most so many rows costs next to nothing. */
+const SMALL_ROWS = 2 ** 14;
 /** A row's number, and a value or its length. */
 const ROW_BYTES = 10;
 
@@ -54,8 +56,8 @@ export const numberedLinks = async (
     const rows = new Map<string, number>();
     for (const table of new Set([...needed, ...declared].map((step) => step.table)))
       rows.set(table, await lastRow(sql, table));
-    const isSmall = ({ table }: LinkStep): boolean => rows.get(table)! <= limits.rows;
-    if (!needed.every(isSmall)) return undefined;
+    const rowsOf = ({ table }: LinkStep): number => rows.get(table)!;
+    if (needed.some((step) => rowsOf(step) > limits.rows)) return undefined;
 
     const sizes = new Map<string, LinkedSize>();
     for (const file of linkedFiles(paths)) {
@@ -63,7 +65,11 @@ export const numberedLinks = async (
       sizes.set(file.name, { rows: count, bytes: ROW_BYTES * count + (await textBytes(sql, store, file)) });
     }
     if (sizes.values().reduce((sum, { bytes }) => sum + bytes, 0) > limits.bytes) return undefined;
-    return { steps: distinctSteps([...paths.map(({ steps }) => steps[0]!), ...declared.filter(isSmall)]), sizes };
+
+    // A question about a hundred shops should not wait for a link to a million products.
+    const first = paths.map(({ steps }) => steps[0]!);
+    const mostRows = Math.max(SMALL_ROWS, ...first.map(rowsOf));
+    return { steps: distinctSteps([...first, ...declared.filter((step) => rowsOf(step) <= mostRows)]), sizes };
   });
 };
 
