@@ -80,7 +80,7 @@ const aStatement = (text: string): PrintableAnswer => {
     { name: text, type: 20, noised: true, key: undefined, unit: undefined },
   ];
   const rows = ['north', text].map((ward) => [{ text: ward }, { text: '500', interval: { low: 480, high: 520 } }]);
-  const result = { columns, rows, cells: 2, suppressed: [], scaledDown: undefined, clipped: undefined, addedBack: [] };
+  const result = { columns, rows, cells: 2, suppressed: [], scaledDown: undefined, clipped: undefined };
   const table = { title: text, sql: text, result, groupBy: undefined, bounds: [], notes: [text], tasks: [] };
   return { warnings: [], tasks: [], tables: [table] };
 };
