@@ -66,12 +66,23 @@ const layoutOf = (program: Program, { records, people, recordsPerPerson }: Capac
 
 export const batchBytes = (program: Program, capacity: Capacity): number => layoutOf(program, capacity).bytes;
 
+/** A group's records mostly lie side by side, so both loops go run by run. */
 const countRecords = (groups: Int32Array, counts: Int32Array): void => {
-  for (let record = 1; record < groups.length; record++) counts[groups[record]!]!++;
+  for (let record = groups.length - 1; record > 0;) {
+    const group = groups[record]!;
+    const last = record;
+    while (record > 0 && groups[record] === group) record--;
+    counts[group]! += last - record;
+  }
 };
 /** It turns the end of each group into its start. */
 const listRecords = (groups: Int32Array, ends: Int32Array, order: Int32Array): void => {
-  for (let record = groups.length - 1; record > 0; record--) order[--ends[groups[record]!]!] = record;
+  for (let record = groups.length - 1; record > 0;) {
+    const group = groups[record]!;
+    let end = ends[group]!;
+    while (record > 0 && groups[record] === group) order[--end] = record--;
+    ends[group] = end;
+  }
 };
 
 type Compiling = <Module>(compile: () => Module, records: number) => Module;

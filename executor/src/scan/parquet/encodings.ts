@@ -22,6 +22,8 @@ export const readCodes = (
   { bits, limit, offset }: Readonly<Record<'bits' | 'limit' | 'offset', number>>,
 ): number => {
   check(bits <= MAX_CODE_BITS, 'the codes are too wide');
+  // Levels and codes take fewer bytes for a row than this buffer has.
+  packedBytes.set(cursor.bytes.subarray(0, packedBytes.length));
   let sum = 0;
   let maximum = -1;
   for (let at = 0; at < into.length;) {
@@ -29,8 +31,10 @@ export const readCodes = (
     const isPacked = (head & 1) === 1;
     const count = Math.min(into.length - at, (head >>> 1) * (isPacked ? 8 : 1));
     if (isPacked) {
-      packedBytes.set(cursor.take((count * bits + 7) >> 3));
-      loops.unpack(count, packedBytes.byteOffset, bits, offset, into.byteOffset + 4 * at, results.byteOffset);
+      const bytes = (count * bits + 7) >> 3;
+      const start = cursor.skip(bytes);
+      check(start + bytes <= packedBytes.length, 'the codes take too many bytes');
+      loops.unpack(count, packedBytes.byteOffset + start, bits, offset, into.byteOffset + 4 * at, results.byteOffset);
       sum += results[0]!;
       maximum = Math.max(maximum, results[1]!);
     } else {
