@@ -93,6 +93,9 @@ export const wrapCompiling = (wrapper: Compiling): void => {
   compiling = wrapper;
 };
 
+export const compileModule = (code: Uint8Array, records: number): object =>
+  compiling(() => new WebAssembly.Module(code), records);
+
 export class Batch {
   readonly memory: ArrayBuffer;
   readonly columns: readonly BatchColumn[];
@@ -109,7 +112,7 @@ export class Batch {
   /** The memory has `batchBytes` at least, and may hold anything. */
   constructor(program: Program, capacity: Capacity, memory: Memory) {
     const { workspace, starts, order, groups, columns } = layoutOf(program, capacity);
-    const module = compiling(() => new WebAssembly.Module(program.code), capacity.records);
+    const module = compileModule(program.code, capacity.records);
     const { exports } = new WebAssembly.Instance(module, { kernel: { memory } });
     const records = capacity.records + 1;
     this.memory = memory.buffer;

@@ -41,9 +41,8 @@ export const textsNs = (program: Program, execution: ExecutionContext, capacity:
     return doubledUpTo(Math.max(LISTED_NS.least, LISTED_NS.perRecord * records), ns);
   });
 
-  const free = [
-    ...new Map(columns.filter((one) => 'view' in one).map((one) => [`${one.table} ${one.from}`, one])).values(),
-  ];
+  const viewed = columns.filter((column) => 'view' in column);
+  const free = [...new Map(viewed.map((column) => [`${column.table} ${column.from}`, column])).values()];
   const bytes = sumOf(free.flatMap(chunksOf).map(({ plainBytes }) => plainBytes));
   const bytesNs =
     free.length === 0 ? 0 : NS.byte * doubledUpTo(BYTES_PER_RECORD * records * mostOfOneTable(free), bytes);

@@ -4,7 +4,7 @@
  *
  * Each takes a count first. Arrays are addresses, and the caller checks their lengths.
  */
-import type { Memory } from '../../kernel/batch.ts';
+import { compileModule, type Memory } from '../../kernel/batch.ts';
 import { encodeModule } from '../../kernel/encode.ts';
 import { Addresses, type Width } from '../../kernel/memory.ts';
 import { Program } from '../../kernel/program.ts';
@@ -150,7 +150,6 @@ type Compiled<Loop> = Loop extends (builder: Builder, ...args: infer Args) => vo
 export type Loops = { readonly [Name in keyof typeof LOOPS]: Compiled<(typeof LOOPS)[Name]> };
 
 declare const WebAssembly: {
-  readonly Module: new (code: Uint8Array) => object;
   readonly Instance: new (module: object, imports: object) => { readonly exports: Record<number, unknown> };
 };
 
@@ -164,7 +163,8 @@ const routineOf = (build: (builder: Builder, ...args: Word[]) => void): { routin
 let compiled: object | undefined;
 
 export const loopsIn = (memory: Memory): Loops => {
-  compiled ??= new WebAssembly.Module(encodeModule(Object.values(LOOPS).map(routineOf)));
+  // The module serves all runs of the process, and so any number of records.
+  compiled ??= compileModule(encodeModule(Object.values(LOOPS).map(routineOf)), Infinity);
   const { exports } = new WebAssembly.Instance(compiled, { kernel: { memory } });
   return Object.fromEntries(Object.keys(LOOPS).map((name, i) => [name, exports[i]])) as Loops;
 };
