@@ -243,3 +243,12 @@ test.each([
   vi.unstubAllEnvs();
   expect([code, out], err).toEqual([0, expect.stringContaining('signature:')]);
 });
+
+test.each(['postgresql://ann:hunter2@db.invalid/clinic', 'postgres://db.invalid/clinic?password=hunter2'])(
+  'the refusal of a misplaced URL hides its password: %s',
+  async (url) => {
+    const { err } = await symphony(['version', url]);
+    expect(err).toContain(url.replace('hunter2', '***'));
+    expect(err).not.toContain('hunter2');
+  },
+);

@@ -86,9 +86,14 @@ const unknown = async (args: readonly string[], { err }: ProcessIo): Promise<num
   err(`There is no command "${typed}".${meant ? ` Did you mean "kubectl symphony ${meant}"?` : choices}`);
   return 2;
 };
+
+/** A refusal may quote a database's URL that stands in the place of a file or a statement. */
+const withoutPasswords = (message: string): string =>
+  message.replaceAll(/(\bpostgres[\w+]*:\/+[^\s:/]*:)\S+(?=@)|([?&]password=)[^\s&]+/gi, '$1$2***');
+
 const failed = (cause: unknown, err: (line: string) => void): number => {
   if (cause instanceof ScsError) {
-    err(`${cause.message} (${cause.code})`);
+    err(`${withoutPasswords(cause.message)} (${cause.code})`);
     return cause instanceof UsageError ? 2 : 1;
   }
   err(cause instanceof Error ? (cause.stack ?? cause.message) : String(cause));
