@@ -676,7 +676,7 @@ topics:
         fix: Install it.
       DuckDbUnavailable:
         cause: |-
-          `try`, `fit --data`, `table new` and `import --check` need DuckDB's native library. Other commands work
+          `try`, `fit --data`, `table new` and `table check` need DuckDB's native library. Other commands work
           without it.
         fix: |-
           Go by the message:
@@ -817,7 +817,7 @@ topics:
 
   - topic: Imports and sources
     about: |-
-      [`import --check`](guides/imports.md) shows what a file needs. `try` and `table new` report these codes too.
+      [`table check`](guides/imports.md) shows what a file needs. `try` and `table new` report these codes too.
     codes:
       FormatInvalid:
         cause: The file can't be read in its format. The message names the line or the part.
@@ -827,7 +827,7 @@ topics:
         fix: Import it again once it is complete.
       DomainMissing:
         cause: The Vault can't tell which table the file holds.
-        fix: Give `--domain` or `--consents`.
+        fix: Give `--table` or `--consents`.
       DomainNotOffered:
         cause: |-
           The Vault does not offer that table, or the table through which its rows find their person.
@@ -848,13 +848,13 @@ topics:
         fix: Cast it in the export or query.
       MappingInvalid:
         cause: The mapping or source is incomplete, or does not fit the table.
-        fix: Correct the field in the message. `import --check` proposes a mapping.
+        fix: Correct the field in the message. `table check` proposes a mapping.
       ValueInvalid:
         cause: A value does not fit its column. The message has the column and row.
         fix: Correct the value, or say in the mapping how it is written.
       NothingMapped:
         cause: The folder has no data, or no row of the file maps.
-        fix: Check the path, and run `import --check`.
+        fix: Check the path, and run `table check`.
       KeyNotUnique:
         cause: |-
           `mapping.key` would drop records, a subject has two rows in a table with one for each, or
@@ -1720,7 +1720,7 @@ topics:
         fix: Give `--genesis FILE`.
       CatalogueInvalid:
         cause: A table file or catalogue is not valid, or the files of a trial make no tables.
-        fix: Correct the place in the message. In a trial, describe the files with `--table`.
+        fix: Correct the place in the message. In a trial, describe the files with `--catalogue`.
       PolicyInvalid:
         cause: The policy of a trial is not valid.
         fix: Correct the parameter in the message.

@@ -75,7 +75,7 @@ const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): S
   if (people >= threshold) return undefined;
   return new ScsError(
     'TooFewPeople',
-    `The files have ${people} ${people === 1 ? 'person' : 'people'}, and a group shows no number about fewer than ${threshold}. Check --subject, or give files with more people. To develop a statement without them, leave out --data and give --table.`,
+    `The files have ${people} ${people === 1 ? 'person' : 'people'}, and a group shows no number about fewer than ${threshold}. Check --subject, or give files with more people. To develop a statement without them, leave out --data and give --catalogue.`,
   );
 };
 

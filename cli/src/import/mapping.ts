@@ -38,7 +38,7 @@ export const readMapping = async (given: string): Promise<GivenMapping> => {
   );
   const entry = Entry.safeParse(Array.isArray(value) && value.length === 1 ? value[0] : value).data;
   if (!entry)
-    throw new ScsError('MappingInvalid', `${where} has no mapping. Give one entry, as import --check prints it.`);
+    throw new ScsError('MappingInvalid', `${where} has no mapping. Give one entry, as table check prints it.`);
   const { domain, mapping, consents } = entry;
   const isBare = !['domain', 'format', 'path'].some((field) => field in entry);
   const json = JSON.stringify(mapping ?? consents ?? (isBare ? entry : {}));

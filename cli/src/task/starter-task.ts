@@ -38,7 +38,7 @@ const templateValuesOf = (
   const find = (what: string, fits: (attribute: QueryAttribute) => boolean): QueryAttribute | undefined => {
     const found = attributes?.find(fits);
     if (attributes && !found)
-      throw new ScsError('UnknownAttribute', `Domain ${domain} has no ${what}. Choose another with --domain.`);
+      throw new ScsError('UnknownAttribute', `Domain ${domain} has no ${what}. Choose another with --table.`);
     return found;
   };
   const groupBy = attributes?.find((of) => of.groupable && groupsOf(of).length > 0);
@@ -153,7 +153,7 @@ const domainIn = (catalogue: Catalogue, wanted: string | undefined) => {
     .toSorted((a, b) => b.attributes.length - a.attributes.length);
   const found = concrete.find(({ name }) => wanted === undefined || name === wanted);
   if (!found)
-    throw new ScsError('UnknownDomain', `--domain takes one of ${concrete.map(({ name }) => name).join(', ')}.`);
+    throw new ScsError('UnknownDomain', `--table takes one of ${concrete.map(({ name }) => name).join(', ')}.`);
   return found;
 };
 

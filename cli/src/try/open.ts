@@ -5,7 +5,7 @@ import { formatNumber } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
 import { dummyRecords, fileRecords, optimiseKernelsEagerly, type FileRecords, type TrialRecords } from '@scs/trial';
 import { mappingAdvice, mappingsOption } from '../import/mapping.ts';
-import { lacking, type Invocation } from '../shell/command.ts';
+import type { Invocation } from '../shell/command.ts';
 
 interface OpenRecords {
   readonly records: TrialRecords;
@@ -13,21 +13,22 @@ interface OpenRecords {
   readonly policy?: Policy | undefined;
 }
 
-const NO_GROUP = "Give your files with --data, or --table FILE for dummy data. No group's tables were found either:";
+const NO_GROUP =
+  "Give your files with --data, or --catalogue FILE for dummy data. No group's tables were found either:";
 
-const describedTables = async ({ text }: Invocation<'table' | 'identifier'>) => {
-  const file = text('table');
+const describedTables = async ({ text }: Invocation<'catalogue' | 'identifier'>) => {
+  const file = text('catalogue');
   if (file === undefined) return undefined;
   if (text('identifier') !== undefined)
     throw new UsageError(
-      'With --table, the file names the identifier, as in email: { identifier: email }. Leave out --identifier.',
+      'With --catalogue, the file names the identifier, as in email: { identifier: email }. Leave out --identifier.',
     );
   return withTableFile(await readText(file, 'a table file'), file, 'CatalogueInvalid');
 };
 
-const groupRules = async (invocation: Invocation) => {
+const groupRules = async (invocation: Invocation<'catalogue'>) => {
   const { catalogueInUse } = await import('../sql/catalogue-in-use.ts');
-  return catalogueInUse(lacking(invocation, 'catalogue')).catch((cause: unknown) => {
+  return catalogueInUse(invocation).catch((cause: unknown) => {
     throw cause instanceof ScsError ? new ScsError(cause.code, `${NO_GROUP} ${cause.message}`) : cause;
   });
 };
@@ -72,7 +73,7 @@ const readLine = (records: FileRecords, hasStatement: boolean): string => {
 
 /** Opens the files of `--data`. The caller closes the records. Throws ScsError. */
 export const openFiles = async (
-  invocation: Invocation<'subject' | 'identifier' | 'data' | 'table' | 'encoding' | 'sheet' | 'mapping'>,
+  invocation: Invocation<'subject' | 'identifier' | 'data' | 'catalogue' | 'encoding' | 'sheet' | 'mapping'>,
   statement: string | undefined,
 ): Promise<FileRecords> => {
   const { text, texts, err, signal } = invocation;
@@ -95,7 +96,7 @@ export const openFiles = async (
 
 /** Without files, it makes up dummy data. The caller closes the records. Throws ScsError. */
 export const openRecords = async (
-  invocation: Invocation<'data' | 'subject' | 'identifier' | 'table' | 'encoding' | 'sheet' | 'mapping'>,
+  invocation: Invocation<'data' | 'subject' | 'identifier' | 'catalogue' | 'encoding' | 'sheet' | 'mapping'>,
   statement: string | undefined,
 ): Promise<OpenRecords> => {
   const { text, texts, now, signal } = invocation;

@@ -12,7 +12,7 @@ export const TRY_OPTIONS = {
   },
   subject: { value: 'COLUMN', help: 'the column that names the person, also as TABLE.COLUMN (default: guessed)' },
   identifier: { value: 'COLUMN', help: 'the column by which a join finds a person in several Vaults, such as email' },
-  table: { value: 'FILE', help: 'a description of the tables, in place of the inferred one' },
+  catalogue: { value: 'FILE', formerly: 'table', help: 'a description of the tables, in place of the inferred one' },
   ...MAPPING_OPTIONS,
   file: { short: 'f', value: 'FILE', help: 'statements, separated by semicolons; - reads standard input' },
   ...LOOKUP_OPTION,

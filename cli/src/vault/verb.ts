@@ -1,9 +1,15 @@
 /** Makes a command of the plugin from a verb of the Vault's own program. */
 import { createInterface } from 'node:readline';
 import { UsageError } from '@scs/client/core';
-import { withHelp, type CliCommand, type Invocation, type InvocationOf, type Options } from '../shell/command.ts';
+import {
+  withHelp,
+  type CliCommand,
+  type Invocation,
+  type InvocationOf,
+  type Option,
+  type Options,
+} from '../shell/command.ts';
 import { VAULT_OPTIONS } from '../shell/options.ts';
-import { forwardedArguments } from '../shell/programs.ts';
 import { execInVault, type VaultCall } from './exec.ts';
 import { concatInputs, type VaultCommandInput } from './input.ts';
 
@@ -68,16 +74,19 @@ export const vaultCommand = <O extends Options = Record<never, never>>({
   options,
   run,
 }: Verb<O>): CliCommand => {
-  const passed = Object.keys(options ?? {}).filter((name) => !OWN.has(name));
+  const passed = Object.entries<Option>(options ?? {}).filter(([name]) => !OWN.has(name));
   return withHelp({
     usage: usage.map((rest) => `kubectl symphony vault ${verb} NAME -n NAMESPACE ${rest}`.trimEnd()).join('\n'),
     about,
     options: { ...options, ...VAULT_OPTIONS },
     arguments: 1,
     run: (invocation) => {
-      const args = passed.flatMap((name) =>
-        invocation.flag(name) ? [`--${name}`] : forwardedArguments(invocation, [name]),
-      );
+      // A Vault of any release knows an option by its first name.
+      const args = passed.flatMap(([name, { formerly = name }]) => {
+        const value = invocation.text(name);
+        if (value !== undefined) return `--${formerly}=${value}`;
+        return invocation.flag(name) ? `--${formerly}` : [];
+      });
       return run(invocation, reach(invocation, [verb, ...args]));
     },
   });

@@ -32,7 +32,7 @@ test('a column of free text is neither a profile nor a campaign', () => {
 
 test('a refusal names the tables that were tried, and the option that chooses others', () => {
   expect(() => joinStarter('lift', catalogue, known, { domain: BRAND })).toThrow(
-    `The nearest fit is ${BRAND} as purchases and ${DOMAIN} as contacts. See kubectl symphony tables, and name the table of purchases with --domain.`,
+    `The nearest fit is ${BRAND} as purchases and ${DOMAIN} as contacts. See kubectl symphony tables, and name the table of purchases with --table.`,
   );
 });
 

@@ -253,7 +253,7 @@ const starterWith = (kind: JoinStarter, roles: Roles, quoted: (name: string) => 
     const tried = `${table.name} as purchases${contacts ? ` and ${contacts.name} as contacts` : ''}`;
     throw new ScsError(
       'UnknownAttribute',
-      `A question of ${kind} needs ${lacking}. The nearest fit is ${tried}. See kubectl symphony tables, and name the table of purchases with --domain.`,
+      `A question of ${kind} needs ${lacking}. The nearest fit is ${tried}. See kubectl symphony tables, and name the table of purchases with --table.`,
     );
   };
   const ofCampaign = [

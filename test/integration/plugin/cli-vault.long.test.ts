@@ -239,7 +239,7 @@ test.each([
     [],
     'Vault shoppers: the manifest has no spec.backup: name a bucket or a volume claim there. (BackupNotConfigured)',
   ],
-  ['import', ['--consents', '--domain', DOMAIN], 'Give either --domain DOMAIN or --consents.'],
+  ['import', ['--consents', '--domain', DOMAIN], 'Give either --table TABLE or --consents.'],
   ['import', ['--consents', '-f', '/no/file'], "/no/file can't be read"],
   ['import', ['--consents', '-f', '.'], '. is a folder.'],
   ['erase', ['--subject', 'ann\nbob', '--yes'], "--subject takes the subject's name"],

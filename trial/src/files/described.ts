@@ -1,4 +1,4 @@
-/** Maps files to the tables that the user has described, as `import --check` would propose it. */
+/** Maps files to the tables that the user has described, as `table check` would propose it. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';

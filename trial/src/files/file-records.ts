@@ -80,7 +80,7 @@ const withCatalogue = ({ tables: inferred, notes, ...found }: InferredDatabase):
   if (faults[0])
     throw new ScsError(
       'CatalogueInvalid',
-      `These files make no tables: ${faults[0].message}. Describe them with --table.`,
+      `These files make no tables: ${faults[0].message}. Describe them with --catalogue.`,
     );
   return {
     ...found,

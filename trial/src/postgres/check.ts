@@ -1,4 +1,4 @@
-/** Runs `import --check` on the tables of a database. */
+/** Runs `table check` on the tables of a database. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '@scs/client/errors';
 import { formatColumnNames } from '@scs/ingest';
@@ -35,7 +35,7 @@ export const checkDatabase = async (
     return table ? { check, table } : [];
   });
   const missing = checks.filter((check) => !pairs.some((pair) => pair.check === check)).map(({ domain }) => domain);
-  const lacking = `The database has no table for ${formatColumnNames(missing)}. It has ${formatColumnNames(tables.map(({ name }) => name))}. To check one of another name, add ?tables=NAME to the URL, and give --domain.`;
+  const lacking = `The database has no table for ${formatColumnNames(missing)}. It has ${formatColumnNames(tables.map(({ name }) => name))}. To check one of another name, add ?tables=NAME to the URL, and give --table.`;
   if (!pairs[0]) throw withNotes(new ScsError('TableUnclear', lacking), unreadNotes(unread));
 
   const refusals: ScsError[] = [];

@@ -1,4 +1,4 @@
-/** `import --check` shows how a Vault would import a file. The file stays on this machine. */
+/** `table check` shows how a Vault would import a file. The file stays on this machine. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import { mergedSettings, tableOfFile, type DryRunResult } from '@scs/ingest';
@@ -17,11 +17,12 @@ import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts'
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 
 const OPTIONS = {
-  check: { value: 'FILE', help: 'the file of records or consents, or postgresql://USER@HOST/DATABASE' },
+  check: { value: 'FILE', help: 'an older way to give FILE' },
   consents: { help: 'the file is an export of consents; this needs no catalogue' },
-  domain: {
-    value: 'DOMAIN',
-    help: "domain of the records, such as retail.purchase (default: --catalogue's only one, or the file's name)",
+  table: {
+    value: 'TABLE',
+    formerly: 'domain',
+    help: "the table of the records, such as retail.purchase (default: --catalogue's only one, or the file's name)",
   },
   subject: { value: 'COLUMN', help: 'the column that names the person' },
   output: outputOption('text, or json with the mapping and the counts of a file of records'),
@@ -52,8 +53,13 @@ const assertKnown = (catalogue: Catalogue, domain: string): void => {
 const tablesOf = ({ domains }: Catalogue): readonly string[] =>
   domains.map(({ name }) => name).filter((name) => !domains.some(({ parent }) => parent === name));
 
-const fileOf = ({ required, text, out, err, signal }: Given) => ({
-  path: required('check'),
+const onlyFile = ([file, ...more]: readonly string[]): string => {
+  if (file === undefined || more.length > 0) throw new UsageError('Give one FILE, or one URL of PostgreSQL.');
+  return file;
+};
+
+const fileOf = ({ positionals, text, texts, out, err, signal }: Given) => ({
+  path: onlyFile([...positionals, ...texts('check').slice(-1)]),
   encoding: text('encoding'),
   say: out,
   progress: err,
@@ -62,8 +68,8 @@ const fileOf = ({ required, text, out, err, signal }: Given) => ({
 
 const checkRecords = async (invocation: Given, source: GivenSource | undefined): Promise<void> => {
   const file = fileOf(invocation);
-  const named = source?.domain ?? invocation.text('domain');
-  const unnamed = new UsageError(`Which table is the file for? Give --domain TABLE. ${NEW_TABLE}`);
+  const named = source?.domain ?? invocation.text('table');
+  const unnamed = new UsageError(`Which table is the file for? Give --table TABLE. ${NEW_TABLE}`);
   if ((named ?? invocation.text('catalogue')) === undefined) throw unnamed;
   const rules = await catalogueInUse(invocation);
   const { checkDatabase, checkRecordFile, isDatabaseUrl } = await import('@scs/trial');
@@ -82,7 +88,7 @@ const checkRecords = async (invocation: Given, source: GivenSource | undefined):
   const settings = await Promise.all(invocation.texts('mapping').map(readSettings));
   const preset = { ...settings.reduce(mergedSettings, {}), ...(subject !== undefined && { subject }) };
   if (second && (isJson || source || Object.keys(preset).length > 0))
-    throw new UsageError('--subject, --mapping, --source and --output are for one table. Give --domain TABLE.');
+    throw new UsageError('--subject, --mapping, --source and --output are for one table. Give --table TABLE.');
   const check = { domain, mapping: source?.mapping, preset, ...(isJson && { onResult: printJson }) };
   const said = isJson ? { ...file, say: invocation.err } : file;
   if (!isDatabase) return checkRecordFile(said, rules.catalogue, check);
@@ -97,19 +103,21 @@ const checkConsents = async (invocation: Given, source: GivenSource | undefined)
   await checkConsentFile(file, source?.consents);
 };
 
-const importCheck = defineCommand({
-  usage: `kubectl symphony import --check FILE [--domain DOMAIN] [--subject COLUMN] [--catalogue FILE]
-kubectl symphony import --check FILE --consents
-kubectl symphony import --check FILE --source source.yaml [--catalogue FILE]`,
+export const tableCheck = defineCommand({
+  usage: `kubectl symphony table check FILE [--table TABLE] [--subject COLUMN] [--catalogue FILE]
+kubectl symphony table check postgresql://USER@HOST/DATABASE --catalogue FILE
+kubectl symphony table check FILE --consents
+kubectl symphony table check FILE --source source.yaml [--catalogue FILE]`,
   about: `Reads a file of CSV, Parquet, JSON Lines or Excel here, proposes an entry of a Vault's spec.sources, and shows the first records
 as they would be stored and what would be lost. Nothing is sent or stored. With --catalogue or --genesis it needs no cluster. The
 exit code is 1 if a Vault would refuse the file.`,
   options: OPTIONS,
+  arguments: 1,
   run: quietIfInterrupted(async (invocation) => {
     const given = invocation.text('source');
     const source = given === undefined ? undefined : await readSource(given, invocation.flag('consents'));
     const ofConsents = invocation.flag('consents') || source?.consents !== undefined;
-    if (ofConsents && (source?.domain ?? invocation.text('domain')) !== undefined)
+    if (ofConsents && (source?.domain ?? invocation.text('table')) !== undefined)
       throw new UsageError('What is in the file? Give either a domain or consents.');
     if (ofConsents && (invocation.text('subject') !== undefined || invocation.text('output') !== 'text'))
       throw new UsageError('--subject and --output are for a file of records.');
@@ -120,4 +128,3 @@ exit code is 1 if a Vault would refuse the file.`,
     await (ofConsents ? checkConsents : checkRecords)(invocation, source);
   }),
 });
-export { importCheck as import };

@@ -25,7 +25,7 @@ const listing = (verb: string, about: string): CliCommand =>
 export const vaultImport = vaultCommand({
   verb: 'import',
   usage: [
-    '-f FILE [--domain DOMAIN] [--subject COLUMN] [--mapping FILE] [--check]',
+    '-f FILE [--table TABLE] [--subject COLUMN] [--mapping FILE] [--check]',
     '-f FILE --grant USAGES --basis TEXT',
     '--consents -f FILE [--check]',
     '--undo NUMBER',
@@ -33,7 +33,11 @@ export const vaultImport = vaultCommand({
   about: 'Sends a file of this machine to the Vault, once that runs. The same file a second time adds nothing.',
   options: {
     file: { short: 'f', value: 'FILE', help: 'the file (default: standard input)' },
-    domain: { value: 'DOMAIN', help: "the table of the records (default: the Vault's only one, or the file's name)" },
+    table: {
+      value: 'TABLE',
+      formerly: 'domain',
+      help: "the table of the records (default: the Vault's only one, or the file's name)",
+    },
     subject: { value: 'COLUMN', help: 'the column that names the person (default: subject)' },
     grant: {
       value: 'USAGES',
@@ -69,9 +73,9 @@ export const vaultImport = vaultCommand({
     }
     const given = invocation.text('mapping');
     const mapping = given === undefined ? undefined : await readMapping(given);
-    const domain = invocation.text('domain') ?? mapping?.domain;
+    const domain = invocation.text('table') ?? mapping?.domain;
     if ((invocation.flag('consents') || mapping?.isOfConsents) && domain !== undefined)
-      throw new UsageError('What is in the file? Give either --domain DOMAIN or --consents.');
+      throw new UsageError('What is in the file? Give either --table TABLE or --consents.');
     await sendImport(invocation, vault, [
       ...forwardedArguments(invocation, ['subject']),
       ...(mapping ? [`--mapping=${mapping.json}`] : []),

@@ -2,7 +2,7 @@
 import { common, formerly, listed, movedUnder, type ListedCommand } from '../../shell/listed-command.ts';
 
 const agent = () => import('../enterprise/agent.ts');
-const importCheck = () => import('../enterprise/import.ts');
+const tableCheck = () => import('../enterprise/import.ts');
 const joining = () => import('../group/joining.ts');
 const tableNew = () => import('../group/table-new.ts');
 const vault = () => import('../enterprise/vault.ts');
@@ -19,7 +19,10 @@ const vaultSubject = () => import('../enterprise/vault-subject.ts');
 export const forOwners: readonly ListedCommand[] = [
   common('join', joining, 'join a group by its invitation, or apply with your own keys'),
   common('table new', tableNew, 'describe a table from a file, and say what would be public'),
-  listed('import', importCheck, 'propose a mapping for a file, and show what a Vault would store of it'),
+  formerly(
+    'import',
+    listed('table check', tableCheck, 'propose a mapping for a file, and show what a Vault would store of it'),
+  ),
   common('vault new', vaultNew, 'print the manifest of a Vault for a table'),
   common('vault import', vault, 'load a file of records or consents into a Vault'),
   common('vault requests', vaultRequests, 'show the statements that wait for your approval'),

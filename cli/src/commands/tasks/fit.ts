@@ -64,7 +64,11 @@ const OPTIONS = {
   },
   subject: { value: 'COLUMN', help: 'with --data: the column that names the person (default: guessed)' },
   identifier: { value: 'COLUMN', help: 'with --data: the column by which people are matched across Vaults' },
-  table: { value: 'FILE', help: 'with --data: a description of the tables, in place of the inferred one' },
+  catalogue: {
+    value: 'FILE',
+    formerly: 'table',
+    help: 'with --data: a description of the tables, in place of the inferred one',
+  },
   encoding: { value: 'NAME', help: 'with --data: of a CSV file that is neither UTF-8 nor UTF-16' },
   sheet: { value: 'NAME', help: 'with --data: the sheet of a workbook' },
   mapping: { value: 'MAPPING', help: 'with --data: settings that replace a guess, as for try' },
@@ -144,7 +148,7 @@ const fitFiles = async (invocation: Given, { source, options, format }: Request)
   printFit(invocation, format, await fitter.fit(source, { ...options, onQuote, runs, signal, onRun: () => done++ }));
 };
 
-const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'table', 'encoding', 'sheet', 'mapping'] as const;
+const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'catalogue', 'encoding', 'sheet', 'mapping'] as const;
 
 const fitInGroup = async (invocation: Given, { source, options, format }: Request): Promise<void> => {
   const ofFiles = FILE_OPTIONS.find(invocation.text);

@@ -47,7 +47,7 @@ test('without a cluster it writes placeholders, and says so', async () => {
 
 test.each([
   [['median'], 'Give one of count, mean, audience'],
-  [['count', '--domain', 'cars'], '--domain takes one of retail.purchase'],
+  [['count', '--domain', 'cars'], '--table takes one of retail.purchase'],
   [['mean', '--domain', 'retail.household'], 'Domain retail.household has no number to measure'],
 ])('%j is refused', async (args, sentence) => {
   expect((await symphony(['new', ...args, ...catalogue('retail')], { environment })).err).toContain(sentence);

@@ -18,7 +18,7 @@ const isKind = (word: string): word is Starter['kind'] => KINDS.includes(word);
 const isJoinKind = (word: string): word is JoinStarter => Object.hasOwn(JOIN_QUESTIONS, word);
 
 const printStatements = async (
-  invocation: Invocation<'domain' | 'catalogue'>,
+  invocation: Invocation<'table' | 'catalogue'>,
   kind: JoinStarter | 'cohort',
 ): Promise<void> => {
   if (invocation.positionals.length > 1)
@@ -26,7 +26,7 @@ const printStatements = async (
   const inUse = await catalogueInUse(invocation);
   const { catalogue } = inUse;
   const tables = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, inUse)));
-  const domain = invocation.text('domain');
+  const domain = invocation.text('table');
   const statements =
     kind === 'cohort'
       ? cohortStarter(tablesOf(catalogue), domain, await nameQuoter())
@@ -37,11 +37,11 @@ const printStatements = async (
   );
 };
 
-const printStudy = async (invocation: Invocation<'domain' | 'catalogue'>): Promise<void> => {
+const printStudy = async (invocation: Invocation<'table' | 'catalogue'>): Promise<void> => {
   if (invocation.positionals.length > 1)
     throw new UsageError('Write new study > study.yaml, and name the study in that file.');
   const { catalogue } = await catalogueInUse(invocation);
-  invocation.out(studyStarter(tablesOf(catalogue), invocation.text('domain'), await nameQuoter()));
+  invocation.out(studyStarter(tablesOf(catalogue), invocation.text('table'), await nameQuoter()));
 };
 
 const newTask = defineCommand({
@@ -69,9 +69,10 @@ kubectl symphony new cohort > cohort.sql
 
   cohort                two groups' shares, means, deviations and medians, with their differences`,
   options: {
-    domain: {
-      value: 'DOMAIN',
-      help: 'the domain to ask (default: the one with most attributes; for a join, that of the purchases)',
+    table: {
+      value: 'TABLE',
+      formerly: 'domain',
+      help: 'the table to ask (default: the one with most attributes; for a join, that of the purchases)',
     },
     ...CATALOGUE_OPTION,
     ...GENESIS_OPTIONS,
@@ -107,7 +108,7 @@ kubectl symphony new cohort > cohort.sql
       kind,
       name,
       namespace: text('namespace'),
-      domain: text('domain'),
+      domain: text('table'),
       catalogue,
       minimum,
       isFree: genesis !== undefined && !genesis.chain,

@@ -31,7 +31,7 @@ const OPTIONS = {
   runs: { value: 'N', help: 'with --data: rehearse N times, and count how often each effect keeps its conclusion' },
   subject: TRY_OPTIONS.subject,
   identifier: TRY_OPTIONS.identifier,
-  table: TRY_OPTIONS.table,
+  catalogue: TRY_OPTIONS.catalogue,
   ...MAPPING_OPTIONS,
   keys: TASK_OPTIONS.keys,
   'max-fee': TASK_OPTIONS['max-fee'],
@@ -40,7 +40,7 @@ const OPTIONS = {
 } satisfies Options;
 type Given = InvocationOf<typeof OPTIONS>;
 
-const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'table', 'encoding', 'sheet', 'mapping'] as const;
+const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'catalogue', 'encoding', 'sheet', 'mapping'] as const;
 const PROGRESS_MS = 5000;
 
 interface Request {
