@@ -198,7 +198,8 @@ export class Sample implements AsyncDisposable {
         `${file === 0 ? `CREATE OR REPLACE TEMP TABLE ${TALLY} AS` : `INSERT INTO ${TALLY}`}
          SELECT ${file} AS file, * EXCLUDE (cell), ${normalizeNameSql('cell')} AS value FROM (
            SELECT place, cell, count(*) AS n, min(person) AS one, max(person) AS other, bit_or(1::UBIGINT << (person % 63)) AS seen
-           FROM (${this.#allCells(file, subject, [subject, ...columns])}) GROUP BY ALL)`,
+           FROM (${this.#allCells(file, subject, [subject, ...columns])}) GROUP BY ALL
+           HAVING place <> ${this.#place(subject)} OR count(*) > 1)`,
       );
     this.#tallied = { subject, enough };
     this.rows.splice(0, Infinity, ...this.#totals);
@@ -234,7 +235,8 @@ export class Sample implements AsyncDisposable {
       `SELECT max(n) AS most FROM (${counts.join(' UNION ALL ')}) WHERE ${this.#isPresent('name')}
          GROUP BY lower(name) ORDER BY most DESC LIMIT ${people}`,
     );
-    return rows.map(({ most }) => Number(most));
+    // The tally leaves out the people with one row, who may be millions.
+    return Array.from({ length: this.#tallied ? people : rows.length }, (_, i) => Number(rows[i]?.['most'] ?? 1));
   }
 
   /** The columns of a short file share their queries, each of which takes milliseconds to plan. */
