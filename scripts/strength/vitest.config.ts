@@ -1,4 +1,4 @@
-/** Runs the unit tests that SCS_TEST_FILES lists. Stryker needs a configuration with one project. */
+/** Runs the unit tests that SCS_TEST_FILES lists. Stryker needs a single project. */
 import { defineConfig } from 'vitest/config';
 import { root } from '../testing/repository.ts';
 import { isolateEnvironment } from '../testing/test-environment.ts';

@@ -1,6 +1,6 @@
 /**
- * G5, B2: `kubectl symphony masters approve` and `decide` with the keys that keygen made, over mutual TLS,
- * to masters that apply the rules.
+ * G5, B2: `kubectl symphony masters approve` and `decide` with the keys that keygen made, over
+ * mutual TLS, to masters that apply the rules.
  */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';

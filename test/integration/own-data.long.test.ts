@@ -153,7 +153,7 @@ test('G5, C5: the commands of the page lead from a file to an answer', async () 
   expect(status?.actors).toContainEqual({ name: 'roastery', address: actorKey('roastery').address });
 });
 
-/** What each example of the help prints, unless a tested page has it. */
+/** The output of each example in the help, unless a tested page has it. */
 const PRINTED: Record<string, RegExp> = {
   tables: /study\.patient/,
   describe: /creatinine/,

@@ -1,4 +1,4 @@
-/** Sorts the options of a long help under headings. A name has the same heading in every command. */
+/** Sorts the options of a long help under headings. A name has the same heading everywhere. */
 
 const HEADINGS: Readonly<Record<string, readonly string[]>> = {
   'Budget and precision': ['within', 'questions', 'budget', 'epsilon', 'bound', 'minimum', 'usage', 'fresh'],

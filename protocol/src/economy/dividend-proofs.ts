@@ -1,7 +1,7 @@
 /**
  * The file of dividend proofs that a Vault gives to a producer (rule K6), for use with `kubectl
- * symphony account claim --dividends FILE`. It is plain JSON, with amounts in base units as decimal strings
- * and digests in hex.
+ * symphony account claim --dividends FILE`. It is plain JSON, with amounts in base units as
+ * decimal strings and digests in hex.
  */
 import * as z from 'zod';
 import type { DividendClaim } from './dividends.ts';
