@@ -508,8 +508,9 @@ C5:
     certified if the Vault's own manifest does not allow the actor, the usage, the enclave or the
     amount. A submitter's rule can also limit tables, columns and its share of the budget, and can
     require that the owners approve each statement. A task then waits for them before it is resolved,
-    and holds no fee and no budget.
+    and holds no fee and no budget. An approved study's tasks stay within the total that was approved.
   code:
+    - vault/src/store/budget/study-totals.ts#studyProblem
     - protocol/src/rules/members/register-vault.ts#registerVault
     - vault/src/tasks/checks/task-checks.ts#taskRefusal
     - vault/src/store/budget/quotas.ts#quotaProblem
@@ -522,6 +523,7 @@ C5:
     - vault/src/tasks/slice-life.test.ts
     - vault/src/tasks/refuses-certified.test.ts
     - vault/src/store/budget/quotas.test.ts
+    - vault/src/store/journaling/journal-copy.test.ts
     - test/sql/ruled-columns.test.ts
 
 B1:

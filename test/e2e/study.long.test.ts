@@ -18,7 +18,7 @@ import { withDuckDb } from '../demo/data.ts';
 import { repository } from '../demo/folders.ts';
 import { installPlugin, makeGroup, type DemoGroup } from '../demo/group.ts';
 import { mastersReady } from '../demo/scenario.ts';
-import { applySecrets, installMasters, SYSTEM, until } from '../demo/system.ts';
+import { applySecrets, installMasters, SYSTEM, until, waitForVault } from '../demo/system.ts';
 import { runBlock } from '../group/shell-blocks.ts';
 import { FILES } from './examples/hospitals.ts';
 import { PATIENCE_MS } from './installation/system.ts';
@@ -116,19 +116,16 @@ const untilExplained = (what: string, holds: (text: string) => boolean) => {
 
 /** The agent would bring the Vault back, so it goes first. */
 const scaleBirch = async (replicas: number): Promise<void> => {
-  await kubectl('scale', '-n', 'birch', 'deployment/scs-agent', `--replicas=${replicas}`);
-  if (replicas === 0)
-    await kubectl(
-      'wait',
-      '-n',
-      'birch',
-      'pod',
-      '-l',
-      'app.kubernetes.io/name=scs-agent',
-      '--for=delete',
-      '--timeout=120s',
-    );
-  await kubectl('scale', '-n', 'birch', 'statefulset/vault-hospital', `--replicas=${replicas}`);
+  for (const [workload, name] of [
+    ['deployment/scs-agent', 'scs-agent'],
+    ['statefulset/vault-hospital', 'scs-vault'],
+  ] as const) {
+    await kubectl('scale', '-n', 'birch', workload, `--replicas=${replicas}`);
+    await until(`${replicas} pods of ${workload}`, PATIENCE_MS, async () => {
+      const pods = await kubectl('get', 'pods', '-n', 'birch', '-l', `app.kubernetes.io/name=${name}`, '-o', 'name');
+      return pods.split('\n').filter(Boolean).length === replicas || undefined;
+    });
+  }
 };
 
 const truth = () =>
@@ -162,23 +159,29 @@ test('C5: nothing runs before alder has approved the study', async () => {
   await untilExplained('the approval', (text) => text.includes('in reserve') && !text.includes("can't run"));
 });
 
-test('I1: birch goes down during the fit, and the study ends within its total', async () => {
-  const untilFit = (what: string, holds: (status: NonNullable<Task['status']>) => boolean) =>
-    until(
-      what,
-      PATIENCE_MS,
-      async () =>
-        (await tasks()).find(({ spec, status }) => spec.fit?.kind === 'cox' && !spec.round && status && holds(status)),
-      undefined,
-      2000,
-    );
-  const outage = async (): Promise<void> => {
-    await untilFit('the second round', ({ training }) => (training?.rounds?.length ?? 0) >= 2);
-    await scaleBirch(0);
-    await untilFit('the fit to wait for birch', ({ reason }) => reason === 'WaitingForReturn');
-    await scaleBirch(1);
-  };
-  const [printed] = await Promise.all([as('institute', RUN), step('the outage', outage)]);
+test('the command is killed during the fit, and birch then goes down, which stops the next step', async () => {
+  await as(
+    'institute',
+    `set -m
+    ${RUN} > progress 2>&1 &
+    until grep -qs task/mortality-adjusted progress; do kill -0 $! || { cat progress; exit 1; }; sleep 0.2; done
+    kill -9 -- -$!`,
+  );
+  await until('the fit to end', PATIENCE_MS, async () =>
+    (await tasks()).find(({ spec, status }) => spec.fit?.kind === 'cox' && !spec.round && status?.result),
+  );
+  await scaleBirch(0);
+  expect(await as('institute', `! ${RUN} 2>&1`)).toMatch(/steps\.baseline: [^]*birch\/hospital/);
+});
+
+test('once birch is back, the study pays for the rest, and holds the truth', async () => {
+  await scaleBirch(1);
+  await waitForVault(kubectl, 'birch', 'hospital');
+  await untilExplained(
+    'birch to be back',
+    (text) => /^adjusted +cox +done/m.test(text) && !/be away|can't run/.test(text),
+  );
+  const printed = await as('institute', RUN);
   const { steps, spent, vaults }: Printed = JSON.parse(printed);
   const [flow, , , crude, , adjusted] = steps;
   const [included, rateRatio] = await truth();
@@ -186,8 +189,8 @@ test('I1: birch goes down during the fit, and the study ends within its total', 
   expectNear(flow.answer.included, included!);
   expectNear(crude.answer.ratio, rateRatio!);
   for (const [i, planted] of PLANTED.entries()) expectNear(adjusted.answer.coefficients[i], planted);
-  expect(await readFile(join(group.folder, 'results/report.html'), 'utf8')).toContain('An outage interrupted this fit');
-  expect(spent.percent).toBeLessThanOrEqual(60);
+  expect(spent.runs.filter(({ outcome }) => outcome !== 'used')).toEqual([]);
+  expect(spent.percent).toBeCloseTo(56.5, 0);
   const requests: StatementRequest[] = JSON.parse(
     await as('alder', 'kubectl symphony vault requests hospital -n alder --all -o json'),
   );

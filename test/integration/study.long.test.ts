@@ -167,7 +167,7 @@ test('C5: the Vault itself refuses an approved step beyond the total', async () 
   expect(err).toMatch(/exceeds the total that the owners approved/);
 });
 
-test('an edit pays for its step alone, after a new approval, and the old run still counts', async () => {
+test('an edit needs a larger total, and a new approval of both', async () => {
   expect(await refusalOf(EDITED)).toMatch(
     /needs 5% more for crude\. Raise its budget to 49%[^]*line 15, .* not approved crude/,
   );
@@ -178,6 +178,25 @@ test('an edit pays for its step alone, after a new approval, and the old run sti
   expect(await refusalOf(RAISED)).toMatch(/approved a total of 45%, and the study needs 48\.5%/);
   expect(await asOwner('approve', byFile, RAISED)).toMatch(/^Request 1 of roastery/);
   await announce();
+  expect(await explained(RAISED)).toMatch(/^crude +comparison +changed +5% [^]*^adjusted +linear +done +25%/m);
+});
+
+test('a site that is cut off stops a step for free, and the edit then pays for that step alone', async () => {
+  const { masters } = system.contexts.get('birch')!;
+  const submit = masters.submit.bind(masters);
+  Object.assign(masters, { submit: () => Promise.reject(new Error('The network is down.')) });
+  const refusal = refusalOf(RAISED);
+  await until(
+    'the others have answered',
+    async () =>
+      (await system.tasks()).some(
+        ({ status }) => status?.vaults?.filter(({ state }) => state === 'reserved').length === 2,
+      ),
+    120_000,
+  );
+  system.group.advance(system.group.genesis.policy.windows.answerMs);
+  expect(await refusal).toMatch(/steps\.crude: [^]*birch\/shoppers[^]*Finished steps are kept/);
+  Object.assign(masters, { submit });
   const edited = await finished(RAISED);
   expect(edited.spent.percent - first.spent.percent).toBeCloseTo(5, 2);
   expect(edited.spent.runs.filter(({ outcome }) => outcome !== 'used')).toMatchObject([
@@ -200,6 +219,7 @@ test('the folder verifies without a cluster', async () => {
 test.each([
   ['crude.csv', /\d/, '77', /^FAIL files .*: crude\.csv$/m],
   ['study.yaml', '>= 700', '>= 800', /^FAIL step crude /m],
+  ['record.json', /cedar\/shoppers/g, 'dogwood/shoppers', /^FAIL step flow .*lacks the answer/m],
   ['record.json', /"microRho": \d+/, '"microRho": 1', /^FAIL step flow .*spent more/m],
 ])('verify finds a change in %s', async (name, from, to, failure) => {
   await cp(system.at('results'), system.at('changed'), { recursive: true });
@@ -212,7 +232,7 @@ test.each([
 });
 
 test('the folder stands in for deleted Tasks, and a withdrawal stops only new steps', async () => {
-  const deleted = (await taskNames()).filter((name) => /^prices-(flow|crude)/.test(name));
+  const deleted = first.spent.runs.filter(({ step }) => ['flow', 'crude'].includes(step)).map(({ task }) => task);
   for (const name of deleted) await system.settled(name);
   await kubectl('delete', 'tasks', '-n', 'roastery', ...deleted);
   await asOwner('decline', ['1', '--reason', 'The board objects.']);

@@ -1,11 +1,11 @@
 /** Plans a study's file on an owner's machine, for the page that the owner approves. */
+import { isPilot, PILOT_CAVEAT, type Genesis } from '@scs/protocol/governance';
 import { templateOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
 import { besideVault, connect, type RulesInForce } from '@scs/client/cluster';
 import { vaultNamesOf } from '@scs/client/fit';
 import type { SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { cohortContext, planCohort, planSteps, readStudy, studyToApprove } from '@scs/client/study';
-import { isPilot, type Genesis } from '@scs/protocol/governance';
 import type { Invocation } from '../shell/command.ts';
 import { listRequests } from '../vault/requests.ts';
 import { releasedLines, type Fact } from '../vault/template-facts.ts';
@@ -24,6 +24,11 @@ interface Reviewing extends Pick<RulesInForce, 'catalogue' | 'policy'> {
 
 const IN_A_PILOT =
   "in this pilot, other noised sums over a regression's rows, if the aggregator's host chooses a round's model";
+
+const limitsOf = (genesis: Genesis): string[] => {
+  if (isPilot(genesis)) return [PILOT_CAVEAT];
+  return genesis.enclave.kind === 'hardware' ? [] : ["This group's enclaves are simulated, and protect nothing."];
+};
 
 const replacedFacts = (earlier: StatementRequest | undefined): Fact[] =>
   earlier?.study
@@ -51,7 +56,7 @@ export const reviewStudy = async (
     if (kind !== 'fit') return releasedLines(templateOf(approved)!, approved);
     return isPilot(genesis) && spec.kind !== 'survival' ? IN_A_PILOT : [];
   });
-  const study = studyToApprove(planned, context, [...new Set(allows)]);
+  const study = studyToApprove(planned, context, { allows: [...new Set(allows)], limits: limitsOf(genesis) });
   const requests = await listRequests(invocation, vault);
   const earlier = requests.find((one) => one.submitter === submitter && one.study?.name === study.name);
   return {

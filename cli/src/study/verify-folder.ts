@@ -17,7 +17,14 @@ import {
   type SavedRuns,
   type StudyRecord,
 } from '@scs/client/study';
-import { failedChecks, verifyProof, type ProofCheck, type TaskProof, type VerifiedProof } from '@scs/client/tasks';
+import {
+  failedChecks,
+  tryDecodeTaskRecord,
+  verifyProof,
+  type ProofCheck,
+  type TaskProof,
+  type VerifiedProof,
+} from '@scs/client/tasks';
 import { VERSION } from '../commands/version.ts';
 import { readRecord, resultFiles, savedRunsIn, STUDY_COPY } from './folder.ts';
 
@@ -45,11 +52,14 @@ const merged = (byTask: ReadonlyMap<string, VerifiedProof>): ProofCheck[] => {
 };
 
 /** The record is not signed, so it is held against the Task that the masters certified. */
-const runProblem = (run: Run, proof: TaskProof | undefined): string | undefined => {
+const runProblem = (run: Run, proof: TaskProof | undefined, sites: readonly string[]): string | undefined => {
   if (!proof) return `tasks/${run.task}.json is missing`;
   const task = proof.training?.parent ?? proof.task;
   if (task.metadata.name !== run.task || !isDeepStrictEqual(answeredBy(proof.task.spec), run.answers))
     return `task/${run.task} answers another question`;
+  const answered = tryDecodeTaskRecord(proof.bundle.task)?.survivors ?? [];
+  const absent = sites.find((site) => !answered.includes(site));
+  if (absent !== undefined) return `task/${run.task} lacks the answer of ${JSON.stringify(absent)}`;
   return chargeOf(task, [], 0n) > run.microRho ? `task/${run.task} spent more than the record says` : undefined;
 };
 
@@ -60,8 +70,11 @@ const stepChecks = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofChec
       basis: 'recomputation',
       proves: `its Task asked what ${STUDY_COPY} says`,
     } as const;
+    const sites = step.isOnCohort && step.kind !== 'sites' ? study.sites : [];
     try {
-      const problems = runsAnswering(study, step, runs).flatMap((run) => runProblem(run, proofs.get(run.task)) ?? []);
+      const problems = runsAnswering(study, step, runs).flatMap(
+        (run) => runProblem(run, proofs.get(run.task), sites) ?? [],
+      );
       return { ...check, problem: problems[0] };
     } catch (error) {
       if (!(error instanceof ScsError)) throw error;

@@ -15,6 +15,7 @@ import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 import { MILLION } from '../sql/asking/request.ts';
 import { PROVISIONAL } from '../sql/output/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
+import { withKeysOf } from '../sql/planner/assemble/key-searches.ts';
 import type { Report } from '../sql/planner/model.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
@@ -63,7 +64,7 @@ const reportAnswerOf = async (
   const presentation =
     proof.task.spec.sql === report.source.text
       ? await presentationOfTask(proof.task, () => Promise.resolve(catalogue))
-      : presentationOf(report.statements, release.plan);
+      : presentationOf(withKeysOf(report, release.plan).statements, release.plan);
   return answerOfTask(presentation, release);
 };
 

@@ -42,7 +42,7 @@ const lineInBlock = (file: StudyFile, path: Path, before: string): number => {
 export const withFields = (message: string): string =>
   message
     .replaceAll(/(?:--|option )(until|rounds|risks|expect|formula|vaults|usage|budget|by|time)\b/g, 'the field $1')
-    .replaceAll(/(?<=\.) [^.]*--clip[^.]*\./g, '')
+    .replaceAll(/(?<=\.) [^.]*(--clip|set --quorum)[^.]*\./g, '')
     .replace(/, or ask for a partial answer[^.]*/, '');
 
 /** `before` is the part of the field's text that comes before the cause. */

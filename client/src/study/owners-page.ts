@@ -3,7 +3,7 @@
  * descriptions are the submitter's words. All else follows from the plans that the Vault enforces.
  */
 import { overlapOf } from '@scs/protocol/governance';
-import { lossText } from '@scs/protocol/privacy';
+import { bestFactGuessPercent, lossText } from '@scs/protocol/privacy';
 import type { ApprovedStudy } from '@scs/protocol/rules';
 import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
 import { inOneLine } from '../permissions/own-rules.ts';
@@ -29,6 +29,7 @@ const outputLine = (step: PlannedStep): string => {
   const { name, kind, outputs, where } = step;
   const identifier = step.kind === 'sql' ? step.report.join?.identifier.name : undefined;
   const remarks = [
+    kind === 'sql' && 'which may read people outside the cohort',
     kind === 'sites' && 'for each Vault by name',
     where !== undefined && `where ${where}`,
     identifier !== undefined && `matching people by ${identifier} with any partner that your Vault lists`,
@@ -39,26 +40,31 @@ const outputLine = (step: PlannedStep): string => {
 const lossLines = ({ file, steps }: PlannedStudy, microRho: number, context: QuoteContext): string[] => {
   const places = Math.max(...steps.flatMap(({ tables }) => tables.map(({ overlapBound }) => overlapBound)));
   const vaults = overlapOf(context.policy, places);
-  const lossIn = (count: number): string => lossText(spendingOf(microRho, count, unitsOf(context)).privacyLoss);
+  const lossIn = (count: number): string => {
+    const { privacyLoss } = spendingOf(microRho, count, unitsOf(context));
+    const guess = bestFactGuessPercent(BigInt(microRho * count));
+    return `at most ${lossText(privacyLoss)}, so an even guess at a fact about them can become up to ${guess}% right`;
+  };
   return [
     `${file.spec.budget} of the submitter's budget for ${file.spec.usage}, once, with failed and repeated runs`,
-    `at most ${lossIn(1)} for a person, from this Vault`,
-    ...(vaults > 1 ? [`at most ${lossIn(vaults)} for a person in ${vaults} Vaults that all approve this total`] : []),
+    `for a person in this Vault: ${lossIn(1)}`,
+    ...(vaults > 1 ? [`for a person in ${vaults} Vaults that all approve it: ${lossIn(vaults)}`] : []),
+    'this adds to the loss from other questions',
   ];
 };
 
 const SAFEGUARDS = [
-  'Every number that the submitter gets has random noise, and no record reaches the submitter.',
-  'Under this approval the Vault computes only these outputs, and stops at the total.',
+  'The answers are totals with random noise, and hold no record.',
+  'Under this approval the Vault computes only what this page lists, and stops at the total.',
   "People's consent and your rule for the submitter still apply.",
 ];
 const FREEDOM = 'any split of the total among the steps, repeating a step, and asking this Vault alone';
 
-/** `allows` says what a Vault lets a submitter vary in these plans. */
+/** `allows` says what a submitter may vary in these plans, and `limits` what the group lacks. */
 export const studyToApprove = (
   study: PlannedStudy,
   context: QuoteContext,
-  allows: readonly string[],
+  { allows, limits }: Readonly<Record<'allows' | 'limits', readonly string[]>>,
 ): ApprovedStudy => {
   const { file, sql, criteria, steps } = study;
   const { name, title, purpose, budget } = file.spec;
@@ -72,6 +78,7 @@ export const studyToApprove = (
     ['outputs', steps.map(outputLine)],
     ['privacy loss', lossLines(study, microRho, context)],
     ['safeguards', SAFEGUARDS],
+    ['limits', [...limits]],
     ['also allows', [FREEDOM, ...allows]],
     ['file', [`SHA-256 ${file.digest}`]],
   ];

@@ -95,11 +95,12 @@ const vaultsFor = ({ study, context }: Standing, step: PlannedStep, site: string
 type Forecast = Pick<Quote, 'cost' | 'quoteContext' | 'obstacle' | 'warnings'> & Pick<Order, 'precision' | 'assumes'>;
 
 const quotedStep = async (
-  { file, rows }: PlannedStudy,
+  study: PlannedStudy,
   step: PlannedStep,
   options: AskOptions,
   quoter: Quoter,
 ): Promise<Forecast> => {
+  const { file, rows } = study;
   if (step.kind === 'fit') {
     const quote = await quoter.quoteFit(step.source, { ...step.options, ...options });
     return { ...quote, precision: fitPrecision(quote), assumes: quote.forecast.assumes };
@@ -108,7 +109,8 @@ const quotedStep = async (
   const { cost, quoteContext, warnings, paceWarning } = quote;
   if (step.kind === 'sql')
     return { ...quote, precision: sqlPrecision(quote), warnings: warnings.filter((one) => one !== paceWarning) };
-  const people = step.kind === 'sites' || step.where !== undefined ? undefined : file.spec.cohort.people;
+  const expected = step.where === undefined ? file.spec.cohort.people : undefined;
+  const people = expected && expected / sitesAsked(study, step).length;
   const precision = [step.analysis.precision({ rho: cost.rho, draws: quoteContext.setting.draws, people })];
   // The other warnings are about the sums of a statement that the analyst did not write.
   return {

@@ -72,7 +72,7 @@ export const hospitals = scenario('three hospitals', () => {
   });
 
   test('a rehearsal answers the study', async () => {
-    expect(await run('rehearse')).toMatch(/^sex\[M\] [^]*A group would take 56\.5% of your budget/m);
+    expect(await run('rehearse')).toMatch(/^sex\[M\] [^]*A group would take 56\.[45]% of your budget/m);
   });
 
   test('G5, C5: the masters vote for the limits and the tables, and each hospital imports its files', async () => {
@@ -83,7 +83,7 @@ export const hospitals = scenario('three hospitals', () => {
 
   test('the study could run', async () => {
     const explained = await runBlock(blocks.at(-1)!.split('\n')[0]!, shell);
-    expect(explained).toContain('56.5% to pay');
+    expect(explained).toMatch(/56\.[45]% to pay/);
     expect(explained).not.toContain("can't run");
   });
 

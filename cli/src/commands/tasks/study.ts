@@ -1,7 +1,7 @@
 /** `study`: prices, rehearses or runs a study's file. */
 import { formatSym, parseSym } from '@scs/protocol/core';
 import { isOffline } from '@scs/client/cluster';
-import { keysOf, readText, UsageError } from '@scs/client/core';
+import { keysIfGiven, keysOf, readText, UsageError } from '@scs/client/core';
 import {
   GroupStudy,
   quoteWarnings,
@@ -102,12 +102,15 @@ const askGroup = async (invocation: Given, request: Request): Promise<void> => {
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
   const maxFee = option(invocation, 'max-fee', 'an amount of SYM, such as 12.5', (text) => formatSym(parseSym(text)));
   const options = { maxFee, saved: await folder?.savedRuns(), onProgress: progressPrinter(invocation) };
-  if (invocation.flag('explain'))
-    return explain(
-      invocation,
-      request,
-      await new GroupStudy(file, invocation, { ...options, offline: isOffline(invocation) }).quote(),
-    );
+  if (invocation.flag('explain')) {
+    const offline = isOffline(invocation);
+    const quote = await new GroupStudy(file, invocation, { ...options, offline }).quote();
+    if (offline || keysIfGiven(invocation) === undefined)
+      invocation.err(
+        "Warning: without a cluster and --keys, this can't see earlier runs, the owners' rules or approvals.",
+      );
+    return explain(invocation, request, quote);
+  }
   // A forgotten --data or --explain must not spend a year's budget.
   if (!folder)
     throw new UsageError(
