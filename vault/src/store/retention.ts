@@ -1,6 +1,7 @@
 /** Deletes data from the Vault's database once its retention period ends. */
 import { pruneAccessLog, RETENTION_MS } from './subjects/access-log.ts';
 import { pruneAudiences } from './audiences.ts';
+import { keepStudyCharges } from './budget/study-totals.ts';
 import { quoteLiteral, type Sql } from './database/database.ts';
 import { pruneRemovedRecords } from './imports/removed-records.ts';
 import { pruneFeatures } from './snapshots/features.ts';
@@ -49,6 +50,7 @@ const pruneTasks = async (sql: Sql, now: number): Promise<boolean> => {
   );
   const isAnyDue = await sql.hasRows('bygone');
   if (isAnyDue) {
+    await keepStudyCharges(sql, 'SELECT task FROM bygone');
     // Later reservations build on the steps of a shared cohort, which name neither task nor time.
     const own = '(SELECT cohort FROM cohort_steps WHERE domain IS NULL AND step IN (SELECT id FROM bygone))';
     await sql.run(`DELETE FROM cohort_changes WHERE cohort IN ${own}`);

@@ -101,6 +101,21 @@ test('B5, C4: three years after, a task is forgotten once its charge counts no m
   expect(await ask('t3')).toMatchObject({ ok: true });
 });
 
+test("C5: a study's total still counts a task that is forgotten", async () => {
+  const terms = { submitter: 'x', domain: DOMAIN, usage: 'marketing', limit: 100n } as const;
+  const step = (task: string, microRho: bigint) =>
+    store.reserve({ ...terms, task, nonce: task, ask: microRho, time: now, study: { request: 1, microRho: 70n } });
+  await step('t1', 60n);
+  await store.commit('t1', 60n, 1n);
+  await store.end('t1');
+  await to(1);
+  now += 3 * 366 * 86_400_000 + 1;
+  await store.cleanUp();
+  expect((await readSubjectUses(store, 'ann')).uses).toEqual([]);
+  expect(await step('t2', 11n)).toMatchObject({ code: 'StudyExhausted' });
+  expect(await step('t3', 10n)).toMatchObject({ ok: true });
+});
+
 if (LONG_RUN)
   test('B8: a Vault restored from an old backup has been replenished as often', async () => {
     await store.close();

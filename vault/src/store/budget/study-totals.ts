@@ -6,6 +6,8 @@ import { percentText, utf8 } from '@scs/protocol/core';
 import type { Sql } from '../database/database.ts';
 
 const PREFIX = 'study-task/';
+/** The keys are `PRUNED/request/task`, and each value is that task's charge. */
+const PRUNED = 'study-charge';
 
 export interface StudyTotal {
   /** The number of the request that approves the study. */
@@ -19,12 +21,23 @@ export const recordStudyTask = (sql: Sql, task: string, request: number): Promis
     value: utf8(String(request)),
   });
 
+/** An approval outlasts its reservations. `tasks` is a query of those about to be deleted. */
+export const keepStudyCharges = (sql: Sql, tasks: string): Promise<void> =>
+  sql.run(
+    `INSERT OR REPLACE INTO meta
+      SELECT concat_ws('/', $pruned::VARCHAR, decode(value), task), encode(ask::VARCHAR)
+      FROM reservations JOIN meta ON key = $prefix::VARCHAR || task WHERE state <> 'released' AND task IN (${tasks})`,
+    { prefix: PREFIX, pruned: PRUNED },
+  );
+
 /** The micro-rho that the study's tasks have spent or still hold. */
 export const takenByStudy = (sql: Sql, request: number): Promise<bigint> =>
   sql.bigint(
-    `SELECT coalesce(sum(ask), 0)::BIGINT FROM reservations
-      WHERE state <> 'released' AND $prefix::VARCHAR || task IN (SELECT key FROM meta WHERE value = $request)`,
-    { prefix: PREFIX, request: utf8(String(request)) },
+    `SELECT coalesce(sum(ask), 0)::BIGINT FROM (
+      SELECT ask FROM reservations
+        WHERE state <> 'released' AND $prefix::VARCHAR || task IN (SELECT key FROM meta WHERE value = $request)
+      UNION ALL SELECT decode(value)::BIGINT FROM meta WHERE starts_with(key, $pruned))`,
+    { prefix: PREFIX, request: utf8(String(request)), pruned: `${PRUNED}/${request}/` },
   );
 
 /** Says why the task does not fit into the total, if it does not. */
