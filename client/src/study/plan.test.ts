@@ -53,6 +53,7 @@ test.each([
   ['died, follow_up', 'dead, follow_up', /line 8, cohort\.sql: .*dead/],
   ['age >= 40', 'years >= 40', /line 11, cohort\.criteria\.Adults: .*years/],
   ['age >= 40', 'age >= 40) OR (true', /line 11, .*parentheses/],
+  ['age >= 40', `"'a' = 'a'--' AND age >= 40\\n''"`, /line 11, .*on one line/],
   ['- age', '- weight', /line 17, steps\.table\.variables: .*weight/],
   ['~ sex', '~ sex + weight', /line 18, steps\.model\.formula: .*weight/],
   ['budget: 30%', 'where: weight > 1', /line 18, steps\.model\.where: .*weight/],

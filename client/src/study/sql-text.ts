@@ -33,6 +33,8 @@ export const pieceOf = (text: string, postgres: Postgres): string => {
     const space = i > 0 && start > tokens[i - 1]!.end ? ' ' : '';
     return space + bytes.toString('utf8', start, end);
   });
+  // A text that continues on the next line can hold a comment, which would read like a condition.
+  if (words.some((word) => /[\r\n]/.test(word))) throw invalid('Write each quoted text on one line.');
   return words.join('');
 };
 
