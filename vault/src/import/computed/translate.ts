@@ -202,6 +202,12 @@ const TRANSLATIONS = new Map([...Object.entries(OPERATORS), ...FUNCTIONS]);
 /** DuckDB's plain `numeric` has three places, and its `float` seven digits. */
 const WIDER: Readonly<Record<string, string>> = { 'DECIMAL(18,3)': 'DECIMAL(38,10)', FLOAT: 'DOUBLE' };
 
+/** DuckDB would read the texts 12.1 and 1_2 as 12, and so make one person of several. */
+const castInput = (term: Term, type: string): string =>
+  term.kind === 'text' && isInteger(type)
+    ? `regexp_extract(${spelled(term, type)}, '^ *([+-]?[0-9]+)(\\.0*)? *$', 1)`
+    : spelled(term, type);
+
 /** Throws Untranslatable. */
 export const translate = (expression: Expression, column: (name: string) => Term): Term => {
   if (expression.node === 'column') return column(expression.name);
@@ -212,7 +218,7 @@ export const translate = (expression: Expression, column: (name: string) => Term
   if (expression.node === 'cast') {
     const type = WIDER[expression.type] ?? expression.type;
     const term = translate(expression.of, column);
-    const cast = `${expression.isLenient ? 'try_cast' : 'cast'}(${spelled(term, type)} AS ${type})`;
+    const cast = `${expression.isLenient ? 'try_cast' : 'cast'}(${castInput(term, type)} AS ${type})`;
     return { sql: type === 'VARCHAR' ? asText(term) : cast, kind: kindOf(type) };
   }
   const translation = TRANSLATIONS.get(expression.name);
