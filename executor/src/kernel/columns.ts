@@ -16,7 +16,7 @@ export type TextView =
   | { readonly kind: 'identity' | 'identityEnd' }
   /** `digest` tells keys apart. `rank` orders all texts that the plan compares for one person. */
   | { readonly kind: 'digest' | 'rank' | 'isPresent' | 'length' | 'fingerprint' | 'hash' }
-  /** A spelled number's whole part, and its billionths plus 10^9. Both are 0 for other texts. */
+  /** A spelled number's whole part, and its billionths plus an offset. Other texts give 0. */
   | { readonly kind: 'units' | 'billionths' }
   /** -1, 0 or 1 if the text is less than, equal to, or greater than this one. */
   | { readonly kind: 'compare'; readonly text: string }
@@ -27,6 +27,7 @@ export type TextView =
   | { readonly kind: 'bytes'; readonly word: number };
 
 export const TEXT_WORD_BYTES = 7;
+export const BILLIONTHS_OFFSET = 1_000_000_001n;
 
 export type Decoding =
   | { readonly kind: 'integer' | 'day' }

@@ -1,5 +1,5 @@
 /** All of the kernel that operators may import. `npm run imports` checks that. */
-export { TEXT_WORD_BYTES, type Decoding, type TextStep, type TextView } from './columns.ts';
+export { BILLIONTHS_OFFSET, TEXT_WORD_BYTES, type Decoding, type TextStep, type TextView } from './columns.ts';
 export { addIntegers, precedes, resized, toDouble, type Integer } from './integers.ts';
 export { mergeSort, packFields, type Field, type PackedKey } from './merge-sort.ts';
 export type { Person, WorkArray } from './person.ts';

@@ -2,7 +2,7 @@ import { DuckDBInstance } from '@duckdb/node-api';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { canSeek, MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
-import type { TextStep, TextView } from '../kernel/columns.ts';
+import { BILLIONTHS_OFFSET, type TextStep, type TextView } from '../kernel/columns.ts';
 import { ColumnSql, RANKED_BYTES } from './column-sql.ts';
 
 /** Some change their length with their case, and some join their neighbours. */
@@ -65,7 +65,10 @@ test('B4: a text gives the number that it spells, and none fails', async () => {
     const [units = 0, billionths = 0] = rows[i]!.map(Number);
     const spelled = text.trim() === '' ? Number.NaN : Number(text);
     if (billionths === 0) return Math.abs(spelled) < 1e17 && !/\d{19}|e[+-]?\d{3}/.test(text);
-    return !(Math.abs(units + billionths / 1e9 - 1 - spelled) <= 1.1e-9 + 1e-15 * Math.abs(spelled));
+    return !(
+      Math.abs(units + (billionths - Number(BILLIONTHS_OFFSET)) / 1e9 - spelled) <=
+      0.6e-9 + 1e-15 * Math.abs(spelled)
+    );
   });
   expect(wrong).toEqual([]);
 });

@@ -4,7 +4,13 @@
  */
 import { hash } from 'node:crypto';
 import { MAX_TEXT_CHARACTERS, patternParts, prefixOf, TABLE_COLUMN, type PatternPart } from '@scs/protocol/sql';
-import { TEXT_WORD_BYTES, type ScanColumn, type TextStep, type TextView } from '../kernel/columns.ts';
+import {
+  BILLIONTHS_OFFSET,
+  TEXT_WORD_BYTES,
+  type ScanColumn,
+  type TextStep,
+  type TextView,
+} from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
 import { quote, SqlParameters, type Columns } from '../statement.ts';
 import { GROUP_OF } from './hash-groups.ts';
@@ -31,9 +37,19 @@ export const withSteps = (text: string, steps: readonly TextStep[]): string =>
     text,
   );
 
-/** The pattern keeps long runs of digits and large exponents from DuckDB's parser. */
-const numberSql = (text: string): string =>
-  `TRY_CAST(regexp_extract(${text}, '^ *([+-]?(?:\\d{1,18}(?:\\.\\d{0,20})?|\\.\\d{1,20})(?:[eE][+-]?\\d{1,2})?) *$', 1) AS DECIMAL(27, 9))`;
+const NUMBER = String.raw` *[+-]?(\d{1,18}(\.\d{0,20})?|\.\d{1,20})([eE][+-]?\d{1,2})? *`;
+const DOUBLE = 'TRY_CAST(t AS DOUBLE)';
+const HAS_EXPONENT = "contains(t, 'e') OR contains(t, 'E')";
+const UNITS = `if(${HAS_EXPONENT}, TRY_CAST(trunc(${DOUBLE}) AS BIGINT), TRY_CAST(split_part(t, '.', 1) AS BIGINT))`;
+const FRACTION = `if(${HAS_EXPONENT}, if(abs(${DOUBLE}) < 1e18, ${DOUBLE} % 1, NULL),
+  TRY_CAST(if(contains(t, '-'), '-0.', '0.') || split_part(t, '.', 2) AS DOUBLE))`;
+
+/**
+ * `part` reads the text as `t`, so that it is computed once. A cast to DECIMAL would be shorter,
+ * but takes over 100 microseconds for some texts.
+ */
+const numberSql = (text: string, part: string): string =>
+  `coalesce(list_transform([${text}], lambda t: if(regexp_full_match(t, '${NUMBER}'), ${part}, NULL))[1], 0)`;
 
 /** Every character is written as its number, so nothing of a plan reaches the SQL as it is. */
 const regexOf = (part: PatternPart): string => {
@@ -109,9 +125,9 @@ export class ColumnSql {
       case 'length':
         return `CAST(length(${text}) AS INTEGER)`;
       case 'units':
-        return `coalesce(TRY_CAST(trunc(${numberSql(text)}) AS BIGINT), 0)`;
+        return numberSql(text, UNITS);
       case 'billionths':
-        return `coalesce(TRY_CAST((TRY_CAST(${numberSql(text)} % 1 AS DECIMAL(10, 9)) + 1) * 1e9 AS INTEGER), 0)`;
+        return numberSql(text, `TRY_CAST(${FRACTION} * 1e9 + ${BILLIONTHS_OFFSET} AS INTEGER)`);
       case 'hash':
         return `CAST(md5_number_lower(${text}) >> 11 AS BIGINT)`;
       case 'fingerprint': {

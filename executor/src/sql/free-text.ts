@@ -14,7 +14,7 @@ import {
   type Constant,
   type TextFunction,
 } from '@scs/protocol/sql';
-import { word, type TextStep, type TextView, type Word } from '../kernel/for-operators.ts';
+import { BILLIONTHS_OFFSET, word, type TextStep, type TextView, type Word } from '../kernel/for-operators.ts';
 import { lookUp } from './search.ts';
 import { boolean, saturated, sortedTexts, type TextOrigin, type Value } from './values.ts';
 import { literal, masked, minus, ONE_WORD, plus, times, whole, wordOf, type Range, type Whole } from './whole.ts';
@@ -94,11 +94,11 @@ const ofText =
   };
 
 const toNumber: Compile = ([text]) => {
-  const one = literal(DECIMAL_ONE);
   const units = viewOf(text!, { kind: 'units' });
-  const billionths = viewOf(text!, { kind: 'billionths' }, { low: 0n, high: 2n * DECIMAL_ONE });
+  const billionths = viewOf(text!, { kind: 'billionths' }, { low: 0n, high: 2n * BILLIONTHS_OFFSET });
   const known = word.isLess(0, wordOf(billionths));
-  return saturated('decimal', masked(plus(times(units, one), minus(billionths, one)), known), known);
+  const number = plus(times(units, literal(DECIMAL_ONE)), minus(billionths, literal(BILLIONTHS_OFFSET)));
+  return saturated('decimal', masked(number, known), known);
 };
 
 export const TEXT_FUNCTIONS: Readonly<Record<TextFunction, Compile>> = {

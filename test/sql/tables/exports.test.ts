@@ -2,6 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { withFinding } from '@scs/client/internal/sql/asking/preliminary.ts';
+import { loadPostgres } from '@scs/client/postgres';
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
 import { fileRecords, Trial } from '@scs/trial';
 
@@ -19,7 +21,7 @@ const FILES = {
   ]),
   // Two of the 200 films are rented, and they share their title.
   rental: csv('rental_id,customer_id,film_id', PEOPLE, (i) => [5000 + i, i, i % 4 === 0 ? 1 : 151]),
-  film: csv('film_id,title', 200, (i) => [i, `T${i % 150}`]),
+  film: csv('film_id,title,author', 200, (i) => [i, `T${i % 150}`, i < 9 ? 'Mary Smith' : 'John Lee']),
   film_tag: 'film_id,tag_id\n1,7\n1,8\n151,7\n3,8',
   payment: csv('payment_id,customer_id,rental_id,amount', PEOPLE, (i) => [i, i, i === 2 ? 5001 : 5000 + i, 3]),
   lab: csv('rental_id,test,listed,free', 2 * PEOPLE, (i) => [
@@ -35,7 +37,7 @@ beforeAll(async () => {
   const folder = closing.use(temporaryFolder()).path;
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, `${name}.csv`), text);
   const statement = CASES.map(([text]) => text).join(';');
-  const records = closing.use(await fileRecords({ data: [folder], statement: `${statement}; SELECT seen` }));
+  const records = closing.use(await fileRecords({ data: [folder], statement: `${statement}; SELECT seen, author` }));
   trial = new Trial(records);
   notesOfLoad = records.notes;
 });
@@ -90,6 +92,27 @@ test('a join of tables that find their person through a link raises no alarm abo
   const { notes, result } = (await trial.ask({ text, name: 'statement' }, { seed: 1 })).tables[0]!;
   expect(notes.join()).not.toContain('64 events');
   expect(result.rows[0]![0]!.interval!.low).toBeGreaterThan(6000);
+});
+
+test('a film whose title the search has missed keeps its row', async () => {
+  const text =
+    'SELECT f.film_id, title, count(*) FROM rental JOIN film f USING (film_id) WHERE f.film_id BETWEEN 1 AND 159 GROUP BY 1';
+  const report = await trial.plan({ text, name: 'statement' });
+  const missed = await withFinding(report, report.statements[0]!.preliminary![0]!.id, { rows: [] });
+  const { aggregates, postProcessing } = missed.statements[0]!;
+  expect(aggregates[0]!.dimensions.map(({ cells }) => cells.length)).toEqual([159]);
+  const cells = JSON.stringify([{ key0: 151, value0: 1500 }]);
+  expect((await loadPostgres()).query(postProcessing.sql, [cells]).rows).toEqual([['151', '(other)', '1500']]);
+});
+
+test('a trial lists the names in a table without people', async () => {
+  const { table } = (await trial.tables()).find((one) => one.table.name === 'film')!;
+  expect(table.columns.find(({ name }) => name === 'author')?.values).toEqual(['John Lee', 'Mary Smith']);
+});
+
+test('a text that holds a noised number gets a note', async () => {
+  const { tables } = await trial.ask({ text: "SELECT count(*) || ' people' AS size FROM customer", name: 'statement' });
+  expect(tables[0]!.notes.join()).toContain('size depends on noise');
 });
 
 const planWhere = (condition: string) =>

@@ -169,6 +169,7 @@ test.each([
   `SELECT count(*) FROM line WHERE l_item IN (SELECT s_item FROM sold_in JOIN land ON home = s_land WHERE name = 'south')`,
   'SELECT count(*) FROM line WHERE NOT EXISTS (SELECT FROM sold_in WHERE s_item = l_item AND s_land > units)',
   `SELECT count(*) FROM line WHERE 'high' NOT IN (SELECT shelf FROM sold_in WHERE s_item = l_item)`,
+  `SELECT shelf, count(*) FROM (SELECT DISTINCT ON (l_order, shelf) shelf FROM line JOIN sold_in ON s_item = l_item) t GROUP BY 1`,
   // Columns that nothing reads.
   `WITH t AS (SELECT buyer, string_agg(channel, ',') AS way, count(*) AS n FROM orders GROUP BY 1), u AS (SELECT * FROM t)
      SELECT sum(n) FROM u`,

@@ -86,7 +86,11 @@ const asIdentifier = ({ name, written, values }: Evidence): Omit<Described, keyo
 };
 
 /** Where no row is a person, the heading `name` is no sign of people's names. */
-const asOfThings = (column: Evidence): Evidence => (column.name === 'name' ? { ...column, heading: 'label' } : column);
+const asOfThings = (column: Evidence): Evidence => ({
+  ...column,
+  isDisclosed: true,
+  ...(column.name === 'name' && { heading: 'label' }),
+});
 
 const evidenceOf = (
   habits: readonly Habits[],

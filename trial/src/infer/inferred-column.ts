@@ -10,6 +10,8 @@ export interface Evidence extends TableColumn, Profile {
   readonly isProposal: boolean;
   /** A statement or a mapping names the column, so it is kept whatever it seems to hold. */
   readonly isWanted: boolean;
+  /** Its table has no people, so its values count as disclosed. */
+  readonly isDisclosed?: boolean;
 }
 export interface InferredColumn {
   /** A column without a rule is left out. */

@@ -7,7 +7,7 @@ export interface Personal {
   /** A column that is not left out becomes free text, which makes no value public. */
   readonly isLeftOut: boolean;
 }
-const NAMES = 'names';
+export const NAMES = 'names';
 const CONTACTS = 'addresses or numbers that identify people';
 const FREE_TEXT = 'free text';
 

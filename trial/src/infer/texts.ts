@@ -2,7 +2,7 @@
 import { dateReading, isKeyHeading, isPresent, MAX_TEXT_LENGTH, numberReading, rowsOf, settingText } from '@scs/ingest';
 import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
-import { mayBeListed, personalByContent, type Personal } from './personal.ts';
+import { mayBeListed, NAMES, personalByContent, type Personal } from './personal.ts';
 import { categoryNotes } from './sites.ts';
 
 /** A few codes, such as those of shops, are categories. Many only tell things apart. */
@@ -37,10 +37,24 @@ const strayNote = ({ name, heading, shapes, written, inFiles }: Evidence): strin
   return undefined;
 };
 
-export const asPersonal = ({ name, longest, isWanted }: Evidence, { holds, isLeftOut }: Personal): InferredColumn =>
-  (isLeftOut && !isWanted) || longest > MAX_TEXT_LENGTH
-    ? { notes: [`is left out: it seems to hold ${holds}`] }
-    : { rule: { kind: 'text', from: name }, notes: [`is free text, without a list: it seems to hold ${holds}`] };
+const fitsList = (texts: readonly string[], most: number): boolean =>
+  texts.length <= most && Buffer.byteLength(JSON.stringify(texts)) <= MAX_LIST_BYTES;
+
+export const asPersonal = (column: Evidence, { holds, isLeftOut }: Personal): InferredColumn => {
+  const { name: from, longest, isWanted, isDisclosed, isProposal, minimumPeople } = column;
+  if ((isLeftOut && !isWanted) || longest > MAX_TEXT_LENGTH)
+    return { notes: [`is left out: it seems to hold ${holds}`] };
+  const values = column.values.map(({ value }) => value).toSorted();
+  // A search would miss the names of doctors or artists, and nothing of a trial becomes public.
+  const mayList = holds === NAMES && isDisclosed && !isProposal && minimumPeople === 1;
+  const isComplete = rowsOf(column.values) === column.rows;
+  if (mayList && isComplete && fitsList(values, MAX_LISTED_VALUES) && values.every(mayBeListed))
+    return {
+      rule: { kind: 'values', from, values },
+      notes: ['seems to hold names; this trial lists them, but for a group you must write that list yourself'],
+    };
+  return { rule: { kind: 'text', from }, notes: [`is free text, without a list: it seems to hold ${holds}`] };
+};
 
 /** `reason` says why the column has no other type. */
 export const asText = (column: Evidence, reason?: string): InferredColumn => {
@@ -62,8 +76,7 @@ export const asText = (column: Evidence, reason?: string): InferredColumn => {
   // A list makes every other value NULL, so it must be complete.
   const listed = values.map(({ value }) => value).toSorted();
   const most = isCode ? MAX_LISTED_CODES : MAX_LISTED_VALUES;
-  if (listed.length > most || Buffer.byteLength(JSON.stringify(listed)) > MAX_LIST_BYTES)
-    return asFree('it has too many values');
+  if (!fitsList(listed, most)) return asFree('it has too many values');
   if (!listed.every(mayBeListed)) return asFree('some of its values are too long or too personal for one');
   const rule = { kind: 'values' as const, from, values: listed };
   const notes = [...(why ? [why] : []), ...ofSites];

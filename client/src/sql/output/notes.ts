@@ -126,6 +126,16 @@ const foundKeysNotes = ({ statement, result }: AnsweredStatement): string[] => {
 const DISTINCT_NOTE =
   'A distinct count is a lower limit: it counts the values that enough people have to stand out from the noise. Its interval reaches up to the number of possible values.';
 
+const TEXT_OIDS = new Set([25, 1042, 1043]);
+
+/** A text such as '54.05%' looks exact. */
+const noisedTextNote = ({ columns }: StatementResult): string[] =>
+  columns
+    .filter(({ noised, type }) => noised && TEXT_OIDS.has(type))
+    .map(
+      ({ name }) => `${name} depends on noise, and a text has no interval. Select its numbers too, to see their error.`,
+    );
+
 /** The gravest note comes first. */
 export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...biasNotes(answered.result),
@@ -133,6 +143,7 @@ export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...limitNotes(answered.result),
   ...(answered.statement.notes ?? []).map((note) => note.replaceAll(/[\s\p{C}]+/gu, ' ')),
   ...(countsValues(answered.statement) ? [DISTINCT_NOTE] : []),
+  ...noisedTextNote(answered.result),
   ...foundKeysNotes(answered),
   ...rankingNotes(answered.result),
   ...suppressionNote(answered),

@@ -139,7 +139,7 @@ const searched = (axis: Axis, room: number, scope: Scope, at: Node): number[] | 
   return fine ? cellsOf(fine) : placeholders;
 };
 
-export const noteFound = (list: readonly Constant[], { context }: Scope, at: Node): void => {
+const noteFound = (list: readonly Constant[], { context }: Scope, at: Node): void => {
   const some = list.length > 1 ? `${list.length} values from ${list[0]} to ${list.at(-1)}` : `only ${list[0]}`;
   context.preliminary?.notes.add(
     `A private search ${list.length > 0 ? `chose ${some}` : 'found no common value'} for ${context.postgres.deparse(at)}. Rows with other values are left out, also of sums over the cells. To choose the values yourself, limit them in WHERE.`,

@@ -5,13 +5,14 @@
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { MAX_DIMENSIONS, MAX_SQL_OUTPUT_VALUES, type Constant, type Expression } from '@scs/protocol/sql';
+import { OTHER_KEY } from '../../found-keys.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { pointsOf, toConstant } from '../algebra/value-set.ts';
-import { and, call, constant, integer, quotedConstant } from '../algebra/value.ts';
+import { and, call, constant, integer, or, quotedConstant } from '../algebra/value.ts';
 import { dependsOn } from '../bind/dependent-columns.ts';
 import type { GroupKey, Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
-import { countsIn, isAmong, noteFound, SHARES } from './found-values.ts';
+import { countsIn, isAmong, SHARES } from './found-values.ts';
 
 /** The search's cells are written into its plan, and its finding into the text. */
 const MAX_SEARCH_CELLS = 4000;
@@ -80,7 +81,7 @@ const digitsFor = (sizes: readonly number[], keys: number, at: Node) => {
 };
 
 /**
- * `holds` keeps the rows whose labels are those found for their key, so no row gets a wrong label.
+ * `holds` drops the rows whose labels differ from those found, so no row gets a wrong label.
  * `sqlOf` computes each label from the key's column of the cells. Throws Refusal.
  */
 export const foundLabels = ({ key, labels }: Labelled, scope: Scope) => {
@@ -122,28 +123,30 @@ export const foundLabels = ({ key, labels }: Labelled, scope: Scope) => {
     }
     return { value, own };
   });
-  const kept = found.map(({ value }) => value);
-  noteFound(kept, scope, key.node);
-  const agree = places.map((place, i) =>
-    call(
-      'eq',
-      place,
-      numbered(
-        key,
-        kept,
-        found.map(({ own }) => own[i]!),
-        scope,
-      ),
-    ),
+  const named = found.map(({ value }) => value);
+  // Only a text can say that it is unknown.
+  const keepsOthers = labels.every(({ value }) => value.type === 'text');
+  const { preliminary, postgres } = scope.context;
+  const name = key.value.source?.name ?? postgres.deparse(key.node);
+  const others = keepsOthers ? `show ${OTHER_KEY} there` : 'are left out, also of totals and ranks';
+  preliminary?.notes.add(
+    `A private search found the columns that depend on ${name} for ${named.length} of its ${values.length} values. Any others ${others}. Rows to which a Vault gives a different name are left out. Grouping by the key alone or by its name alone needs no such search.`,
   );
+  const agree = places.map((place, i) => {
+    const expected = found.map(({ own }) => own[i]!);
+    return call('eq', place, numbered(key, named, expected, scope));
+  });
   const quoted = ({ value }: GroupKey, item: Constant = null): string =>
     quotedConstant({ ...value, expression: constant('text', item) });
   const sqlOf = (column: string): string[] =>
     labels.map((label, i) => {
       const cases = found.map(
-        ({ value, own }) => `WHEN ${quoted(key, value)} THEN ${quoted(label, lists[i]![own[i]! - 1])}`,
+        ({ value, own }) => `WHEN ${column} = ${quoted(key, value)} THEN ${quoted(label, lists[i]![own[i]! - 1])}`,
       );
-      return cases.length > 0 ? `CASE ${column} ${cases.join(' ')} END` : quoted(label);
+      return `CASE ${cases.join(' ')} WHEN ${column} IS NOT NULL THEN ${quoted(label, keepsOthers ? OTHER_KEY : null)} END`;
     });
-  return { holds: and(isAmong(key.value.expression, kept, setOf(key, scope).nullable, key.node), ...agree), sqlOf };
+  const { expression } = key.value;
+  const unnamed = keepsOthers ? values.filter((value) => !named.includes(value)) : [];
+  const isNamed = and(isAmong(expression, named, setOf(key, scope).nullable, key.node), ...agree);
+  return { holds: or(isNamed, isAmong(expression, unnamed, false, key.node)), sqlOf };
 };
