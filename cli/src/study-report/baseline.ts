@@ -11,14 +11,16 @@ const shareCell = (proportion: Proportion | null): Cell => {
   return { text, margin: marginText(percent, 1) };
 };
 
-/** All groups get the decimals that give the largest number three digits. */
+/** The largest number gets three digits, or four among means from 100. All share its decimals. */
 const centreCells = (variable: Exclude<BaselineVariable, { kind: 'shares' }>): Cell[] => {
   const groups =
     variable.kind === 'mean'
       ? variable.groups.map((one) => one && { centre: one.mean, spread: [one.deviation] })
       : variable.groups.map((one) => one && { centre: one.median, spread: [one.lowerQuartile, one.upperQuartile] });
   const sizes = groups.flatMap((one) => (one ? [one.centre, ...one.spread] : [])).map(({ value }) => Math.abs(value));
-  const decimals = Math.min(9, Math.max(0, 2 - Math.floor(Math.log10(Math.max(0, ...sizes) || 1))));
+  const largest = Math.max(0, ...sizes) || 1;
+  const digits = variable.kind === 'mean' && largest >= 100 ? 4 : 3;
+  const decimals = Math.min(9, Math.max(0, digits - 1 - Math.floor(Math.log10(largest))));
   return groups.map((one) => {
     if (!one) return TOO_FEW;
     const spread = one.spread.map(({ value }) => numberText(value, decimals)).join(' to ');

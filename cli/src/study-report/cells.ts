@@ -4,6 +4,7 @@ import { estimateText, pText } from '@scs/client/fit';
 import { formatNumber } from '@scs/client/sql';
 import type { Cell } from './section.ts';
 
+export const LIST = new Intl.ListFormat('en-GB');
 export const EMPTY: Cell = { text: '' };
 export const TOO_FEW: Cell = { text: 'too few' };
 export const NOISE_AND_SAMPLING = 'Confidence intervals (CI) and p-values allow for both sampling error and noise.';
@@ -33,4 +34,5 @@ export const intervalCell = (figure: Estimate | null | undefined, isRatio = fals
   text: figure ? withMinus(estimateText(figure, isRatio)) : 'not estimable',
 });
 
-export const pCell = (p: number | null | undefined): Cell => (typeof p === 'number' ? { text: pText(p) } : EMPTY);
+export const pCell = (p: number | null | undefined): Cell =>
+  typeof p === 'number' ? { text: pText(p), isSignificant: p < 0.05 } : EMPTY;

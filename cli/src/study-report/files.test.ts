@@ -1,6 +1,6 @@
 import { parseHTML } from 'linkedom';
-import { beforeAll, describe, expect, test } from 'vitest';
-import type { StepResult, StudyResult } from '@scs/client/study';
+import { assert, beforeAll, describe, expect, test } from 'vitest';
+import type { BaselineTable, StepResult, StudyResult } from '@scs/client/study';
 import { withWarnings } from './csv.ts';
 import { reportFiles } from './files.ts';
 import { aStudyResult } from './testing/a-study-result.ts';
@@ -52,8 +52,32 @@ test('the summary has crude and adjusted estimates, with intervals rounded outwa
     'Risk ratio (Sex: M vs F)|0.80 (0.68 to 0.94)|',
     'curves M: Died, where M',
     expect.stringMatching(/^Unadjusted hazard ratio until time [\d,]+ \(Sex: M vs F\)\|(0\.9|1\.0)/),
-    'adjusted M: Died (see the warnings)',
+    'adjusted M: Died, adjusted for Sex and M (see the warnings)',
     expect.stringMatching(/^Odds ratio \(Age\)\|1\.0[567].*\|<0\.001$/),
+  ]);
+});
+
+test('a subgroup is named in the methods, its heading and the budget', () => {
+  expect(files['report.html']).toContain('An analysis “curves M” was limited to the people with “M”.');
+  expect(selected(files['report.html'], '#step-curves h3')[0]!.textContent).toBe('curves M, where M');
+  expect(rowsOf(files, 'main > figure')).toContain('curves M, where M|5.0|0.010000|curves');
+});
+
+test('groups of 0 and 1 name their column, and a mean height keeps a decimal', () => {
+  const step = study.steps.find((one) => one.kind === 'baseline');
+  assert(step?.kind === 'baseline');
+  const height = { mean: { value: 168.36, low: 167.9, high: 168.82 }, deviation: { value: 9.9, low: 9, high: 11 } };
+  const answer: BaselineTable = {
+    ...step.answer,
+    groups: step.answer.groups.map((group, i) => ({ ...group, value: String(i) })),
+    variables: [
+      { name: 'height', unit: 'cm', kind: 'mean', hasMissing: false, differences: [], groups: [height, null] },
+    ],
+  };
+  expect(rowsOf(filesOf({ ...study, steps: [{ ...step, answer }] }), '#step-baseline')).toEqual([
+    'Characteristic|Sex: 0|Sex: 1',
+    'People, n|1,000 ±12|1,000 ±12',
+    'Height, cm, mean (SD)|168.4 (9.9) ±0.5|too few',
   ]);
 });
 
@@ -116,6 +140,24 @@ describe('a rehearsal', () => {
     expect(parts.filter((part) => !part.includes('Rehearsal: not private'))).toEqual([]);
     expect(rehearsed['report.html']).not.toContain('are differentially private');
     expect(Object.values(files).join()).not.toMatch(/rehearsal|without noise/i);
+  });
+
+  test.each([
+    [0.25, 0.02, true],
+    [0.02, 0.25, true],
+    [0.01, 0.02, false],
+    [0.25, 0.5, false],
+    [0.02, null, false],
+  ])('with p %s, and %s without noise, warns of a changed conclusion: %s', (noised, exact, warns) => {
+    const steps = study.steps
+      .filter((step) => step.kind === 'comparison')
+      .map((step) => ({
+        ...step,
+        answer: { ...step.answer, pValue: noised },
+        truth: { ...step.answer, pValue: exact },
+      }));
+    const page = filesOf({ ...study, rehearsal: {}, steps })['report.html']!;
+    expect(page.includes('The conclusion changed for “Risk difference')).toBe(warns);
   });
 
   test('is marked in a CSV without rows', () => {

@@ -6,7 +6,7 @@ import { withWarnings } from './csv.ts';
 import { flowSection } from './flow.ts';
 import { reportPage } from './page.ts';
 import { regressionSection } from './regression.ts';
-import { labellerOf, REHEARSAL_MARK, type ReportedStep, type Section } from './section.ts';
+import { inSubgroup, labellerOf, REHEARSAL_MARK, type ReportedStep, type Section } from './section.ts';
 import { statementSection } from './statement.ts';
 import { survivalSection } from './survival.ts';
 import { svgFile } from './svg.ts';
@@ -35,11 +35,10 @@ const sectionOf = (step: StepResult, study: StudyResult, now: Date): Section => 
 
 const reported = (step: StepResult, study: StudyResult, now: Date): ReportedStep => {
   const section = sectionOf(step, study, now);
-  const subgroup = step.where ? `, where ${step.where}` : '';
   return {
     ...section,
     step,
-    exhibits: section.exhibits.map((exhibit) => ({ ...exhibit, caption: exhibit.caption + subgroup })),
+    exhibits: section.exhibits.map((exhibit) => ({ ...exhibit, caption: inSubgroup(exhibit.caption, step) })),
     warnings: step.warnings.filter((warning) => !study.warnings.includes(warning)),
   };
 };

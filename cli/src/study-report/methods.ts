@@ -3,9 +3,9 @@ import { personText, type PrivacyLoss } from '@scs/protocol/privacy';
 import type { StepResult, StudyResult } from '@scs/client/study';
 import manifest from '../../../package.json' with { type: 'json' };
 import { formatCount } from '../../page/format.ts';
+import { LIST } from './cells.ts';
 import type { ReportedStep } from './section.ts';
 
-const LIST = new Intl.ListFormat('en-GB');
 const superscript = (digits: string): string => digits.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'.charAt(Number(digit)));
 
 export const lossText = ({ epsilon, delta }: PrivacyLoss): string =>
@@ -68,11 +68,15 @@ const TOPICS = {
 const topicOf = (step: StepResult): string =>
   step.kind === 'fit' && step.answer.fit.kind === 'survival' ? 'Survival' : TOPICS[step.kind];
 
+const subgroupParts = ({ step: { title, where } }: ReportedStep) =>
+  where ? [{ topic: 'Subgroups', methods: [`An analysis “${title}” was limited to the people with “${where}”.`] }] : [];
+
 /** Gives each paragraph under its heading. A sentence that several steps share stands once. */
 export const methodsOf = (study: StudyResult, steps: readonly ReportedStep[]): [string, string][] => {
   const parts = [
     { topic: TOPICS.flow, methods: setting(study) },
     ...steps.map(({ step, methods }) => ({ topic: topicOf(step), methods })),
+    ...steps.flatMap(subgroupParts),
     {
       topic: 'Privacy',
       methods: [...privacy(study), 'Each analysis has its own noise, so counts differ between tables.'],

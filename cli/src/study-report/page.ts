@@ -3,8 +3,16 @@ import type { StudyResult } from '@scs/client/study';
 import { EMPTY, marginCell } from './cells.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { lossText, methodsOf } from './methods.ts';
-import { budgetTable, findingsTable, repeatsTable } from './overview.ts';
-import { REHEARSAL_MARK, type Cell, type Picture, type ReportedStep, type Row, type Table } from './section.ts';
+import { budgetTable, changedConclusions, findingsTable, repeatsTable } from './overview.ts';
+import {
+  inSubgroup,
+  REHEARSAL_MARK,
+  type Cell,
+  type Picture,
+  type ReportedStep,
+  type Row,
+  type Table,
+} from './section.ts';
 import { styleSheet } from './style.ts';
 import { svgElement } from './svg.ts';
 
@@ -79,10 +87,21 @@ const results = (study: StudyResult, steps: readonly ReportedStep[]): Markup[] =
   const numbered = (exhibit: Table | Picture): Markup =>
     exhibitElement(exhibit, study, `${kindOf(exhibit)} ${byKind.get(kindOf(exhibit))!.indexOf(exhibit) + 1}`);
   return steps.map(
-    ({ step, warnings, lead, exhibits }) => markup`<section id="step-${step.name}"><h3>${step.title}</h3>
+    ({
+      step,
+      warnings,
+      lead,
+      exhibits,
+    }) => markup`<section id="step-${step.name}"><h3>${inSubgroup(step.title, step)}</h3>
 ${warningList(warnings)}${lead && markup`<p>${lead}</p>`}
 ${exhibits.length > 0 ? exhibits.map(numbered) : markup`<p>This step gave no estimates.</p>`}</section>\n`,
   );
+};
+
+const linkedWarnings = (reported: ReportedStep): Markup[] => {
+  const { step, warnings } = reported;
+  const link = markup`<a href="#step-${step.name}"><b>${inSubgroup(step.title, step)}:</b></a>`;
+  return [...warnings, ...changedConclusions(reported)].map((warning) => markup`${link} ${warning}`);
 };
 
 export const reportPage = (study: StudyResult, steps: readonly ReportedStep[], now: Date): string => {
@@ -90,12 +109,7 @@ export const reportPage = (study: StudyResult, steps: readonly ReportedStep[], n
   const summary = [findingsTable(steps), ...(rehearsal?.repeats ? [repeatsTable(rehearsal.repeats)] : [])]
     .filter(({ rows }) => rows.length > 0)
     .map((table) => exhibitElement(table, study));
-  const warnings = [
-    ...study.warnings,
-    ...steps.flatMap(({ step, warnings: own }) =>
-      own.map((warning) => markup`<a href="#step-${step.name}"><b>${step.title}:</b></a> ${warning}`),
-    ),
-  ];
+  const warnings = [...study.warnings, ...steps.flatMap(linkedWarnings)];
   return markup`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="content-security-policy" content="${POLICY}">

@@ -155,7 +155,7 @@ export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section
 
   // A formula names the exposure first. If that interacts, its own row holds at one value only.
   const columnsOf = ({ key = '' }: Row): readonly string[] => terms.get(key)?.columns ?? [];
-  const [exposure = ''] = rows.flatMap(columnsOf);
+  const [exposure = '', ...covariates] = new Set(rows.flatMap(columnsOf));
   const own = rows.filter((row) => columnsOf(row).includes(exposure));
   const interactions = own.filter((row) => columnsOf(row).length > 1);
   return {
@@ -165,6 +165,7 @@ export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section
       ...tables.filter((table) => table.rows.length > 0),
     ],
     outcome,
+    adjustedFor: covariates.map(labelOf),
     findings: [
       ...(interactions.length > 0 ? interactions : own).map((row) => ({ ...row, label: `${measure} (${row.label})` })),
       ...risks.slice(2).map((row) => ({ ...row, label: `${row.label} (${exposed})` })),

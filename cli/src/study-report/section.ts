@@ -11,6 +11,10 @@ export interface Cell {
   readonly margin?: string | undefined;
   /** Only a rehearsal has it. */
   readonly truth?: string | undefined;
+  /** Only a p-value has it. */
+  readonly isSignificant?: boolean;
+  /** The noise of a rehearsal has moved this p-value across 0.05. */
+  readonly hasCrossed?: boolean;
 }
 
 export interface Row {
@@ -39,6 +43,8 @@ export interface Section {
   readonly lead?: string;
   readonly exhibits: readonly (Table | Picture)[];
   readonly outcome?: string;
+  /** The labels of a regression's variables other than the exposure. */
+  readonly adjustedFor?: readonly string[];
   /** Its rows of the first page's table. Each has an estimate and a p-value. */
   readonly findings: readonly Row[];
   readonly methods: readonly string[];
@@ -59,11 +65,20 @@ export const labellerOf = ({ labels }: Pick<StudyResult, 'labels'>): Labeller =>
   return (column) => given.get(column) ?? capitalizeFirst(humanize(column));
 };
 
-/** A group of a boolean is named after its column. */
+export const inSubgroup = (text: string, { where }: StepResult): string => (where ? `${text}, where ${where}` : text);
+
+/** A boolean or a number says nothing without its column's name. */
 export const groupLabel = (columnLabel: string, value: string): string => {
   if (value === 'true') return `${columnLabel}: yes`;
-  return value === 'false' ? `${columnLabel}: no` : value;
+  if (value === 'false') return `${columnLabel}: no`;
+  return Number.isFinite(Number(value)) ? `${columnLabel}: ${value}` : value;
 };
+
+const besideTruth = (cell: Cell, truth: Cell | undefined): Cell => ({
+  ...cell,
+  truth: truth?.text,
+  hasCrossed: cell.isSignificant !== undefined && truth?.isSignificant === !cell.isSignificant,
+});
 
 /** Makes the rows of an answer, and puts those of the truth into their cells. */
 export const rowsBesideTruth = <Answer>(
@@ -75,6 +90,6 @@ export const rowsBesideTruth = <Answer>(
   const exact = new Map((truth ? rowsOf(truth) : []).map((row) => [keyOf(row), row.cells]));
   return rowsOf(answer).map((row) => ({
     ...row,
-    cells: row.cells.map((cell, i) => ({ ...cell, truth: exact.get(keyOf(row))?.[i]?.text })),
+    cells: row.cells.map((cell, i) => besideTruth(cell, exact.get(keyOf(row))?.[i])),
   }));
 };

@@ -13,7 +13,7 @@ const KAPLAN_MEIER =
   "Survival was estimated by the Kaplan-Meier method, from noised counts of events and censorings in equal steps of time. People without the event were censored at the end of their follow-up. The bands combine Greenwood's variance with that of the noise.";
 const LOG_RANK = 'Curves were compared by a log-rank test that allows for the noise.';
 const BANDS =
-  'Bands are pointwise 95 % confidence intervals for sampling error and noise. Numbers at risk are those of the step that ends at each time.';
+  'Bands are pointwise 95 % confidence intervals for sampling error and noise. The noise adds up over time, so it can part the curves late, and make a band rise. Numbers at risk are counted at the start of the step that ends at each time.';
 
 const survivalData = ({ people: all, incomplete, curves, logRank }: FitStatistics): Datum[] => [
   ...dataOf({}, { people: all, incomplete, log_rank_p: logRank?.p }),
