@@ -168,6 +168,7 @@ const PRINTED: Record<string, RegExp> = {
   doctor: /genesis/i,
 };
 const SCRIPTS: Record<string, (example: string) => string> = {
+  study: (example) => `kubectl symphony new study --catalogue patient.yaml > study.yaml; ${example}`,
   console: (example) => `coproc { exec ${example} 2>&1; }; grep -m 1 http <&"\${COPROC[0]}"; kill $COPROC_PID`,
   // No pod runs here, so it finds a problem.
   doctor: (example) => `${example} || test $? = 1`,

@@ -10,8 +10,7 @@ export const EXAMPLES: Readonly<Record<string, string>> = {
   "SELECT count(*) FROM study.patient WHERE sex = 'M'"`,
   fit: `kubectl symphony fit linear --data north.csv --subject id --policy study --budget 50% \\
   --formula "creatinine ~ age + sex" "SELECT * FROM patient"`,
-  study:
-    'kubectl symphony new study --catalogue patient.yaml | kubectl symphony study -f - --data north.csv --subject id',
+  study: 'kubectl symphony study -f study.yaml --data north.csv --subject id',
   console: 'kubectl symphony console --keys keys/roastery --no-open',
   status: 'kubectl symphony status task/men -n roastery',
   verify: 'kubectl symphony verify task/men -n roastery',
