@@ -81,10 +81,7 @@ const METHODS: Readonly<Record<Variable['kind'], readonly [estimate: string, dif
     'Medians and quartiles were interpolated in noised histograms of about 20 bins, and their intervals span whole bins.',
     'Beside a median, it is computed from the ranks of the bins.',
   ],
-  mean: [
-    'Means and standard deviations come from noised sums of the values and their squares, within stated limits.',
-    '',
-  ],
+  mean: ['Means and standard deviations come from noised sums of the values and their squares.', ''],
 };
 
 const methodsOf = (variables: readonly Variable[], by: string | undefined): string[] => {
