@@ -109,8 +109,8 @@ const openVault = async (name: string): Promise<void> => {
   await kubectl('wait', '-n', name, 'vault/hospital', '--for=condition=Ready', '--timeout=300s');
 };
 
-const untilExplained = (what: string, holds: (text: string) => boolean) => {
-  const explained = () => as('institute', 'kubectl symphony study -f study.yaml --explain 2>&1 || true');
+const untilExplained = (what: string, holds: (text: string) => boolean, file = 'study.yaml') => {
+  const explained = () => as('institute', `kubectl symphony study -f ${file} --explain 2>&1 || true`);
   return until(what, PATIENCE_MS, async () => holds(await explained()) || undefined, explained, 10_000);
 };
 
@@ -204,4 +204,39 @@ test('a repeat is free, and the folder verifies without the cluster', async () =
   const verify =
     'KUBECONFIG=/dev/null kubectl symphony verify -f results --genesis genesis.bin --keys institute/keys/submitter-institute';
   expect(await as('auditor', verify)).toMatch(/^ok +step adjusted [^]*^ok +files /m);
+});
+
+const OTHER_FAMILIES = `name: families
+title: Three more models
+purpose: It fits the families that the first study lacks.
+budget: 39%
+cohort: { sql: 'SELECT subject, sex, age, creatinine, follow_up, died FROM study.patient' }
+steps:
+  linear: { kind: linear, formula: creatinine ~ sex, rounds: 5 }
+  logistic: { kind: logistic, formula: died ~ sex, rounds: 5 }
+  poisson: { kind: poisson, formula: died ~ sex + offset(log(follow_up)), rounds: 5 }`;
+
+test('I1: a linear, a logistic and a Poisson model complete, hold the truth, and verify', async () => {
+  await writeFile(join(group.folder, 'families.yaml'), OTHER_FAMILIES);
+  await as('alder', 'kubectl symphony vault approve hospital -n alder -f families.yaml --for institute');
+  await untilExplained(
+    'the approval',
+    (text) => text.includes('in reserve') && !text.includes("can't run"),
+    'families.yaml',
+  );
+  const { steps } = JSON.parse(await as('institute', 'kubectl symphony study -f families.yaml --out families -o json'));
+  const [women, men] = await withDuckDb(async (db) => {
+    const files = HOSPITALS.map((name) => `'${group.folder}/records/${name}/study.patient.csv'`);
+    const read = await db.runAndReadAll(`
+      SELECT avg(creatinine), ln(sum(died::int) / sum(1 - died::int)), ln(sum(died::int) / sum(follow_up))
+      FROM read_csv([${files.join()}]) GROUP BY sex ORDER BY sex`);
+    return read.getRows().map((row) => row.map(Number));
+  });
+  for (const i of [0, 1, 2]) expectNear(steps[i].answer.coefficients[1], men![i]! - women![i]!);
+  await until(
+    'all fits to complete',
+    PATIENCE_MS,
+    async () => (await tasks()).every(({ spec, status }) => !spec.fit || status?.state === 'completed') || undefined,
+  );
+  expect(await as('institute', 'kubectl symphony verify -f families')).toMatch(/^ok +step poisson /m);
 });
