@@ -16,6 +16,8 @@ export interface RollUp {
   readonly members: readonly (readonly number[])[];
   /** For each sum, the largest norm that a person can have in the stored table. */
   readonly maxNorms: readonly number[];
+  /** The dimensions of the stored table. */
+  readonly dimensions?: PrintableAggregate['dimensions'];
   /** The most people that a suppressed cell is likely to hold. */
   readonly hiddenPeople: number;
 }
@@ -88,7 +90,11 @@ export const estimatedSums = (
 ): EstimatedSum[] => {
   const { rollUp, bounds } = answer;
   if (!rollUp) return widen(trueSumsOf(aggregate, answer, seed));
-  const asStored = { ...aggregate, sums: aggregate.sums.map((sum, i) => ({ ...sum, maxNorm: rollUp.maxNorms[i]! })) };
+  const asStored = {
+    ...aggregate,
+    dimensions: rollUp.dimensions ?? aggregate.dimensions,
+    sums: aggregate.sums.map((sum, i) => ({ ...sum, maxNorm: rollUp.maxNorms[i]! })),
+  };
   return widen(trueSumsOf(asStored, answer, seed)).map((stored, i) => {
     const most = rollUp.hiddenPeople * bounds![i]!;
     const least = aggregate.sums[i]!.of.fn === 'sum' ? -most : 0;

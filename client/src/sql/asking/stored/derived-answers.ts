@@ -96,7 +96,7 @@ const rolledUp = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: 
     weights: stored.weights && taken(stored.weights),
     bounds: taken(stored.bounds),
     histograms: stored.histograms && taken(stored.histograms),
-    rollUp: { members: derivation.members, maxNorms, hiddenPeople },
+    rollUp: { members: derivation.members, maxNorms, dimensions: planned.dimensions, hiddenPeople },
   };
 };
 
