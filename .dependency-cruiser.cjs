@@ -107,7 +107,7 @@ module.exports = {
       from: { path: planner, pathNot: tests },
       to: {
         path: '^client/',
-        pathNot: `${planner}|^client/src/(errors|remembered|fit/(model-file|score-sql)|sql/(cell-weights|centring|find-table|found-keys|names|postgres|presentation/format|row-limit|syntax-tree|tuning))\\.ts$`,
+        pathNot: `${planner}|^client/src/(errors|remembered|fit/(model-file|score-sql)|sql/(cell-weights|centring|find-table|found-keys|names|periods|postgres|presentation/format|row-limit|syntax-tree|tuning))\\.ts$`,
       },
     },
     {

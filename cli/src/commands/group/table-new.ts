@@ -22,7 +22,7 @@ const MAX_SOURCES = 32;
 const OPTIONS = {
   from: {
     value: 'FILE',
-    help: 'the records, in any format that a Vault reads; repeat it for the files of other sites\nor a folder with a file for each table, or postgresql://USER@HOST/DATABASE; keys and links are proposed too',
+    help: 'the records, in any format that a Vault reads; repeat it for the files of other sites\nor a folder with a file for each table, or postgresql://USER@HOST/DATABASE, with their keys and links',
   },
   'without-people': {
     value: 'A,B',
