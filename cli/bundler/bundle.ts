@@ -20,6 +20,8 @@ const options = {
   bundle: true,
   platform: 'node',
   target: `node${OLDEST_NODE}`,
+  // pg loads this optional package only on Cloudflare, and a light build does not install it.
+  external: ['pg-cloudflare'],
   logLevel: 'error',
   logOverride: { 'empty-import-meta': 'error' },
   legalComments: 'none',
