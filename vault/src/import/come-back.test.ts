@@ -5,7 +5,6 @@
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, copiedIn, DOMAIN, openStore, PRODUCER } from '../testing/a-store.ts';
 import { importConsents, importRecords, type ImportResult } from './import.ts';
@@ -133,38 +132,43 @@ test('C4: a grant of before the erasure counts no more, in whatever file; one of
   expect(await charged('t2')).toEqual(['ann', 'bob']);
 });
 
-if (LONG_RUN)
-  test('C4: a subject who speaks in the millisecond of the erasure, or by a clock that is behind, is heard', async () => {
-    await bring(RECORDS);
-    await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: NOW + 5 });
-    await store.erase('ann');
-    await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: NOW - 5 });
-    const times = await store.database.read((sql) => sql.rows('SELECT time FROM consents'));
-    expect(times).toEqual([{ time: BigInt(NOW + 6) }]);
-  });
+test('C4: a subject who speaks in the millisecond of the erasure, or by a clock that is behind, is heard', async () => {
+  await bring(RECORDS);
+  await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: NOW + 5 });
+  await store.erase('ann');
+  await store.consent({ subject: 'ann', usage: 'marketing', state: 'granted', time: NOW - 5 });
+  const times = await store.database.read((sql) => sql.rows('SELECT time FROM consents'));
+  expect(times).toEqual([{ time: BigInt(NOW + 6) }]);
+});
 
-if (LONG_RUN)
-  test('C4, B8: a restored Vault, whose records come in again, leaves out who was erased since; a new file is a new word', async () => {
-    await store.close();
-    store = await open();
-    const empty = join(folder, 'before');
-    await store.close();
-    await cp(join(folder, 'data'), empty, { recursive: true });
-    store = await open();
-    await bring(RECORDS);
-    await store.erase('ann');
-    await store.close();
-    await rm(join(folder, 'data'), { recursive: true });
-    await cp(empty, join(folder, 'data'), { recursive: true });
-    store = await open();
-    expect(await bring(RECORDS)).toMatchObject({
-      rows: 1n,
-      unmatched: [{ column: 'subject', reason: 'Erased', rows: '2', firstRow: '1' }],
-    });
-    expect(await held()).toEqual(['bob']);
-    await say(`ann,marketing,granted,${later(1)}\n`);
-    expect(await bring(RECORDS)).toMatchObject({ rows: 2n });
-    await store.erase('ann');
-    await bring(`${RECORDS}ann,2018-01-01,tea,25-34,${PRODUCER}\n`);
-    expect(await held()).toContain('ann');
+test('C4, B8: a restored Vault, which lost a table, leaves erased people out of every file for it', async () => {
+  await store.close();
+  store = await open();
+  const empty = join(folder, 'before');
+  await store.close();
+  await cp(join(folder, 'data'), empty, { recursive: true });
+  store = await open();
+  await bring(RECORDS);
+  await store.erase('ann');
+  await store.close();
+  await rm(join(folder, 'data'), { recursive: true });
+  await cp(empty, join(folder, 'data'), { recursive: true });
+  store = await open();
+  expect(await bring(RECORDS)).toMatchObject({
+    rows: 1n,
+    unmatched: [{ column: 'subject', reason: 'Erased', rows: '2', firstRow: '1' }],
   });
+  expect(await held()).toEqual(['bob']);
+  await say(`ann,marketing,granted,${later(1)}\n`);
+  expect(await bring(RECORDS)).toMatchObject({ rows: 2n });
+  await store.erase('ann');
+  await bring(`${RECORDS}ann,2018-01-01,tea,25-34,${PRODUCER}\n`);
+  expect(await held()).toEqual(['bob', 'bob']);
+});
+
+test('C4: a new file for a table that was never lost may bring new records of an erased person', async () => {
+  await bring(RECORDS);
+  await store.erase('ann');
+  await bring(`${RECORDS.split('\n')[0]}\nann,2018-01-01,tea,25-34,${PRODUCER}\n`);
+  expect(await held()).toEqual(['ann', 'bob']);
+});
