@@ -26,7 +26,7 @@ import { peekNextJournalHead } from '@scs/vault/internal/tasks/checks/rollback-c
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
 import { ensureKubectl } from '../cluster/cluster.ts';
-import { serveEnterprise } from '../group/enterprise.ts';
+import { serveEnterprise, type ServingOptions } from '../group/enterprise.ts';
 import { expectOwnDataPageWorks, PAGE } from '../group/own-data-page.ts';
 import { runBlock, shellBlocksOf } from '../group/shell-blocks.ts';
 import { InProcessGroup, until } from './masters/group.ts';
@@ -103,8 +103,13 @@ const runVault = async (): Promise<void> => {
   });
   const options = { vault: 'alder/patients', catalogue, domains: ['study.patient'], enterprise: alder.address };
   const store = ending.adopt(await openStore(folder, options), (open) => open.close());
-  ending.adopt(await startAdmin({ store } as AdminServices, socketPath(at('data')), silent), (admin) => admin.close());
-  ending.defer(await serveEnterprise(group, store, spec.domains, console.error, { learnsCatalogues: true }));
+  const services = { store } as AdminServices;
+  const serving: ServingOptions = {
+    learnsCatalogues: true,
+    onContext: ({ approvals, uses }) => Object.assign(services, { approvals, uses }),
+  };
+  ending.defer(await serveEnterprise(group, store, spec.domains, console.error, serving));
+  ending.adopt(await startAdmin(services, socketPath(at('data')), silent), (admin) => admin.close());
   const { publicKey, noiseKeyCommitment } = store.keys;
   const health = { ready: true, reason: 'Serving', message: '', publicKey, noiseKeyCommitment };
   const context: VaultContext = {
@@ -157,20 +162,21 @@ test('G5, C5: the commands of the page lead from a file to an answer', async () 
 const PRINTED: Record<string, RegExp> = {
   tables: /study\.patient/,
   describe: /creatinine/,
-  sql: /\d ±\d/,
+  sql: /\d +±\d/,
   fit: /^sex\[/m,
   study: /^included /m,
   console: /http:\/\/127\.0\.0\.1:/,
   status: /men/,
   verify: /signature/i,
-  'vault requests': /statement|request/i,
+  'vault requests': /No request waits in Vault patients/,
   'vault log': /roastery/,
-  doctor: /genesis/i,
+  doctor: /^ok +version +Kubernetes/m,
 };
 const SCRIPTS: Record<string, (example: string) => string> = {
   study: (example) => `kubectl symphony new study --catalogue patient.yaml > study.yaml; ${example}`,
   console: (example) => `coproc { exec ${example} 2>&1; }; grep -m 1 http <&"\${COPROC[0]}"; kill $COPROC_PID`,
-  // No pod runs here, so it finds a problem.
+  'vault requests': (example) => `${example} 2>&1`,
+  // No chart is installed here, so it finds a problem.
   doctor: (example) => `${example} || test $? = 1`,
 };
 
