@@ -1,6 +1,7 @@
 /** K6: every real leaf has a valid proof, and the tree does not reveal how many there are. */
 import { expect, test } from 'vitest';
 import { blindTree } from '../testing/economy/blind-tree.ts';
+import { buildBlindTree } from './blind-tree.ts';
 import { dividendLeaf } from './dividends.ts';
 import { fromHex, hex } from '../core/encoding/bytes.ts';
 import { rootFromPath } from './settlement-layout.ts';
@@ -60,4 +61,30 @@ test('nobody charged at all still gives a root', () => {
 test('more shares than places, and shares of nothing, are refused', () => {
   expect(() => blindTree(secret, 4, shares(9))).toThrow('do not fit');
   expect(() => blindTree(secret, 4, [{ account: account(1), amount: 0n }])).toThrow('above zero');
+});
+test('one share of nothing among others is refused', () => {
+  expect(() => blindTree(secret, 4, [...shares(2), { account: account(2), amount: 0n }])).toThrow('above zero');
+});
+
+test('a full tree has a page for every 512 places and 64 nodes, and pauses now and then', () => {
+  const building = buildBlindTree(
+    secret,
+    11,
+    Array.from({ length: 1_024 }, () => ({ account: account(1), amount: 1n })),
+  );
+  let pauses = 0;
+  let step = building.next();
+  for (; !step.done; step = building.next()) pauses++;
+  const { pages } = step.value;
+  // This secret fills the places in 8,472 draws. A pause follows 4,096 draws, or 32 pages.
+  expect(pauses).toBe(3);
+  expect([...pages.keys()]).toEqual([0, 1, ...Array.from({ length: 32 }, (_, i) => 2 ** 32 + i), 7 * 2 ** 32]);
+  expect([...pages.values()].map(({ length }) => length)).toEqual([2_048, 2_048, ...Array<number>(33).fill(32 * 33)]);
+});
+test.each([
+  [0, []],
+  [1, [4, 33, 33]],
+])('a tree of 12 levels and %i shares stores pages of %j bytes, without a pause', (count, lengths) => {
+  const { value } = buildBlindTree(secret, 12, shares(count)).next();
+  expect([...value!.pages.values()].map(({ length }) => length)).toEqual(lengths);
 });

@@ -1,7 +1,7 @@
 /** K6: a producer's earnings reveal nothing exact about other producers' subjects. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { noisedExcess } from './dividend-shares.ts';
+import { dividendRate, noisedExcess, pointsOf } from './dividend-shares.ts';
 import { dividendShares } from '../testing/economy/dividend-shares.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
 import { digestOf, testKey } from '../testing/keys.ts';
@@ -104,3 +104,28 @@ test('never more than the total together, however many subjects there are', () =
     ),
     { seed: 3, numRuns: 200 },
   ));
+
+const seeds = Array.from({ length: 200 }, (_, i) => seed(`epoch ${i}`));
+const pointsIn = (brought: bigint, charged: bigint, who = ME): number[] =>
+  seeds.map((one) => Number(pointsOf({ account: who, brought, charged, again: 0n }, { amount: 1n, total: 1n }, one)));
+
+test.each([
+  [1_023n, 8],
+  [1_024n, 16],
+])('the noise for %i subjects has the scale %i', (brought, scale) => {
+  const distance = pointsIn(brought, 500n).reduce((sum, points) => sum + Math.abs(points - 500), 0) / seeds.length;
+  expect(Math.abs(distance / scale - 1)).toBeLessThan(0.25);
+});
+test("noise is each producer's own, and leaves nobody in debt", () => {
+  const points = pointsIn(1_024n, 0n);
+  expect(points).not.toEqual(pointsIn(1_024n, 0n, OTHER));
+  expect(Math.min(...points)).toBe(0);
+});
+// A band of 8 subjects is padded by one, and its noise is 0 except once in millions.
+test.each([
+  { amount: 10n, allPoints: 70n, paid: 100n },
+  { amount: 10n, allPoints: 71n, paid: 50n },
+  { amount: 0n, allPoints: 10n, paid: 0n },
+])('of $allPoints points on shares of $amount, ten earn $paid of 800', ({ amount, allPoints, paid }) => {
+  expect(dividendRate(allPoints, { amount, total: 800n }, { subjects: 8n, seed: seed('a') })(10n)).toBe(paid);
+});

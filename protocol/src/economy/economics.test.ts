@@ -204,3 +204,9 @@ test('K1, K6: two results give the same public figures', () => {
   };
   expect(figures('what one Vault holds')).toEqual(figures('the same with one subject more'));
 });
+
+test('K7: a supply and a time may be zero, but not negative', () => {
+  expect(mintedBy(0n, 0n)).toBe(0n);
+  expect(() => mintedBy(-1n, 0n)).toThrow('not negative');
+  expect(() => mintedBy(0n, -1n)).toThrow('not negative');
+});

@@ -67,3 +67,11 @@ test('K9: rewards stay within the pot, its funds and the cap, whatever the score
     }),
     { seed: 4, numRuns: 200 },
   ));
+
+test.each([
+  { surplus: 200n, fees: 500n, fromSurplus: 100n, fromFees: 0n },
+  { surplus: 30n, fees: 500n, fromSurplus: 30n, fromFees: 70n },
+  { surplus: 30n, fees: 41n, fromSurplus: 30n, fromFees: 20n },
+])('K4: a pot of 100 takes $fromSurplus of $surplus, and $fromFees of $fees', ({ surplus, fees, ...funds }) => {
+  expect(qualityFunds(100n, surplus, fees)).toEqual(funds);
+});

@@ -107,7 +107,10 @@ describe('K3: largest remainder', () => {
     ));
 
   test('refuses to give to nobody, and negative figures', () => {
-    expect(() => distribute(1n, [])).toThrow(RangeError);
+    expect(() => distribute(1n, [])).toThrow('nobody to distribute to');
+    const mixed = [2n, -1n].map((weight, i) => ({ account: address(i), weight }));
+    expect(() => distribute(1n, mixed)).toThrow('not negative');
+    expect(distribute(0n, [])).toEqual([]);
     expect(() => distribute(1n, [{ account: address(1), weight: 0n }])).toThrow(RangeError);
     expect(() => distribute(-1n, [{ account: address(1), weight: 1n }])).toThrow(RangeError);
     expect(() => splitFee(1n, { ...shares, treasury: 999 }, { operators: [], executors: [], verifiers: [] })).toThrow(

@@ -6,6 +6,9 @@ import { actorKey } from '../../testing/keys.ts';
 import { aTask, type AdmitCommand, type TaskBuilder } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import type { Actor, Genesis } from '../../governance/genesis.ts';
+import { draftOf } from '../../testing/draft.ts';
+import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
+import { admit } from './admission.ts';
 
 const genesis = aGenesis();
 const withActors = (change: (actor: Actor) => Actor): Genesis => aGenesis({ actors: genesis.actors.map(change) });
@@ -143,6 +146,7 @@ test('a uid is decided once: again is AlreadyDecided, otherwise is Conflicts', (
   world.block(command);
   expect(world.faultOf(command)).toBe('AlreadyDecided');
   expect(world.faultOf({ ...command, name: 'other' })).toBe('Conflicts');
+  expect(world.faultOf({ ...command, namespace: 'other' })).toBe('Conflicts');
   expect(world.faultOf({ ...command, spec: { ...command.spec, maxFee: '1' } })).toBe('Conflicts');
 });
 
@@ -150,4 +154,84 @@ test('G1: a task keeps the policy and semantic version of its admission', () => 
   const world = World.ready(aGenesis({ policy: { ...aPolicy(), version: 7 } }));
   const { policyVersion, semanticVersion } = world.task(world.submit(aTask()));
   expect([policyVersion, semanticVersion]).toEqual([7, world.state.must('meta').semanticVersion]);
+});
+
+describe('at the limits', () => {
+  const world = World.ready();
+  const recordOf = (task: TaskBuilder | AdmitCommand, { draft, ctx } = draftOf(world)) => {
+    admit(draft, 'signed' in task ? task.signed(genesis) : task, ctx);
+    return draft.must('task', task.uid);
+  };
+
+  test.each<[string, TaskBuilder, string | undefined]>([
+    ['a signature for 1 ms', aTask().expiring('2026-01-01T00:00:00.001Z'), undefined],
+    ['a signature for 30 days', aTask().expiring('2026-01-31T00:00:00Z'), undefined],
+    ['a signature for 30 days and 1 ms', aTask().expiring('2026-01-31T00:00:00.001Z'), 'SpecInvalid'],
+    ['the least epsilon and fee', aTask().epsilon('0.000001').maxFee('0.00000001'), undefined],
+    ['the most epsilon and time', aTask().epsilon('1').deadline(1800), undefined],
+    ['a fee of 64 bits', aTask().maxFee('184467440737.09551615'), 'EscrowInsufficient'],
+    ['a fee above 64 bits', aTask().maxFee('184467440737.09551616'), 'SpecInvalid'],
+  ])('N5: a task with %s', (_, task, code) => expect(recordOf(task).rejection?.code).toBe(code));
+
+  test("T6: a deadline that is too long is told the policy's, in seconds", () => {
+    expect(explain(recordOf(aTask().deadline(1801)).rejection!)).toMatch(/policy's 1800\b/);
+  });
+
+  test.each([
+    [300_000, undefined],
+    [300_001, { code: 'EscrowReadingStale', ageMs: 300_001, limitMs: 300_000 }],
+  ])('K2: a reading of the chain that is %i ms old', (ageMs, rejection) => {
+    const chain = { ledgerVersion: 1n, time: world.time - ageMs, settled: 0n };
+    expect(recordOf(aTask(), draftOf(world, { chain })).rejection).toEqual(rejection);
+  });
+
+  test('K2: a submitter without an escrow has nothing to lock', () => {
+    const without = draftOf(world);
+    without.draft.drop('escrow', world.address('roastery'));
+    expect(recordOf(aTask(), without).rejection).toMatchObject({ code: 'EscrowInsufficient', free: 0n, locked: 0n });
+  });
+
+  test('N5: a valid signature counts only under the registered key', () => {
+    const rekeyed = draftOf(world);
+    const actor = world.state.must('actor', world.address('roastery'));
+    rekeyed.draft.put('actor', actor.address, { ...actor, publicKey: actorKey('stranger').publicKey });
+    expect(recordOf(aTask(), rekeyed).rejection?.code).toBe('SignatureInvalid');
+  });
+
+  test.each([
+    [5, 'PresenterNotAllowed'],
+    [6, undefined],
+  ])('X4: under version %i, a user who matches a wildcard gets %s', (protocolVersion, code) => {
+    const listed = draftOf(world, { protocolVersion });
+    const actor = world.state.must('actor', world.address('roastery'));
+    listed.draft.put('actor', actor.address, { ...actor, kubernetesUsers: ['team:*'] });
+    expect(recordOf(aTask().presentedBy('team:ann'), listed).rejection?.code).toBe(code);
+  });
+
+  test.each<[string, number, object]>([
+    ['spec.sql', 4, { sql: 'SELECT' }],
+    ['spec.sql', 4, { sqlPlan: '{}' }],
+    ['spec.join', 4, { join: { vaults: [] } }],
+    ['spec.coordination.vaults', 4, { coordination: { quorum: 1, vaults: {} } }],
+    ['spec.audience', 5, { audience: {} }],
+    ['spec.fit', 5, { fit: { kind: 'linear' } }],
+    ['spec.fit.kind cox', 6, { fit: { kind: 'cox' } }],
+    ['spec.fit.method', 7, { fit: { kind: 'poisson' } }],
+    ['spec.round.repeat', 7, { round: { parent: 'ab', number: 1, repeat: 1 } }],
+  ])('X4: no block holds %s before version %i', (field, version, fields) => {
+    const faultUnder = (protocolVersion: number) => {
+      const { draft, ctx } = draftOf(world, { protocolVersion });
+      return admit(draft, altered(fields), ctx);
+    };
+    expect(faultUnder(version - 1)?.message).toContain(`${field} comes with version ${version}`);
+    expect(faultUnder(version)).toBeUndefined();
+  });
+
+  test('I1: only the very next round runs on the signature of its training', () => {
+    const training = aWorldForTraining();
+    const round = roundCommand(training, training.submit(aTrainTask()));
+    const changes = [{}, { name: 'other' }, { namespace: 'other' }, { spec: { ...round.spec, maxFee: '31' } }];
+    const states = changes.map((change) => recordOf({ ...round, ...change }, draftOf(training)).state);
+    expect(states).toEqual(['accepted', 'rejected', 'rejected', 'rejected']);
+  });
 });

@@ -3,7 +3,7 @@
  * remainders carry over.
  */
 import { describe, expect, test } from 'vitest';
-import type { Command } from '../../log/commands.ts';
+import type { CommandOf } from '../../log/commands.ts';
 import { decodeDividendRoot, dividendKey } from '../../economy/dividends.ts';
 import { DEFAULT_ECONOMY } from '../../economy/parameters.ts';
 import { signStatement } from '../../core/statements.ts';
@@ -11,7 +11,8 @@ import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { digestOf, vaultKey } from '../../testing/keys.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
-import { leavesUnderRoot, potName } from './dividend-pots.ts';
+import { draftOf } from '../../testing/draft.ts';
+import { addPoints, closePots, fillPots, potName, publishDividends, subjectsOfBand } from './dividend-pots.ts';
 import { economyIn } from './chain-leaves.ts';
 
 const LENGTH = aPolicy().epoch.lengthMs;
@@ -21,7 +22,13 @@ const economy = { ...DEFAULT_ECONOMY, stakes: { ...DEFAULT_ECONOMY.stakes, produ
 const genesis = aGenesis({ policy: { ...aPolicy(), economy } });
 
 const root = (name = 'root'): string => digestOf(name);
-const publish = (world: World, vault: string, epoch = 0, name = 'root', signer = vault): Command => {
+const publish = (
+  world: World,
+  vault: string,
+  epoch = 0,
+  name = 'root',
+  signer = vault,
+): CommandOf<'vault.dividends'> => {
   const statement = { vault, epoch, root: root(name) };
   return {
     type: 'vault.dividends',
@@ -93,7 +100,7 @@ describe('vault.dividends', () => {
     expect(leaf).toEqual({
       number: 1n,
       root: root(),
-      count: leavesUnderRoot(DEFAULT_ECONOMY),
+      count: 2_097_152n,
       total: 26_250_000n,
       least: 500n,
       since: BigInt(world.genesis.time / 1000),
@@ -130,5 +137,51 @@ describe('vault.dividends', () => {
   test('not before the epoch closes', () => {
     const world = settled();
     expect(world.faultOf(publish(world, first))).toBe('NotDue');
+  });
+});
+
+test('a size band beyond the list has the subjects of the last', () => {
+  expect([0, 3, 4].map((band) => subjectsOfBand(DEFAULT_ECONOMY, band))).toEqual([1_024n, 1_048_576n, 1_048_576n]);
+});
+
+describe('closing an epoch', () => {
+  const world = World.ready(genesis);
+
+  test.each([
+    { fees: [300n, 100n], points: [], onChain: 0n, totals: [300n, 100n], earmarked: 400n },
+    { fees: [300n, 100n], points: [], onChain: 440n, totals: [330n, 110n], earmarked: 440n },
+    { fees: [300n, 100n], points: [0n, 1n], onChain: 400n, totals: [225n, 175n], earmarked: 400n },
+    { fees: [300n, 100n], points: [0n, 1n], onChain: 460n, totals: [270n, 190n], earmarked: 460n },
+    { fees: [300n, 100n], points: [1n, 4n], onChain: 540n, totals: [350n, 190n], earmarked: 540n },
+    { fees: [0n, 0n], points: [1n, 4n], onChain: 540n, totals: [20n, 80n], earmarked: 100n },
+  ])('K4: $fees in fees, 100 for $points points and $onChain on the chain give $totals', (row) => {
+    const { draft } = draftOf(world);
+    for (const [i, amount] of row.fees.entries()) fillPots(draft, new Map([[vaultNames[i]!, amount]]));
+    for (const [i, points] of row.points.entries())
+      if (points > 0n) addPoints(draft, vaultNames[i]!, points, { ...economy.quality, pot: 100n });
+    draft.put('economy', '', { ...economyIn(draft), unpromised: row.onChain });
+    closePots(draft, 0);
+    expect([first, second].map((vault) => draft.must('pot', `0/${vault}`).total)).toEqual(row.totals);
+    expect([economyIn(draft).earmarked, draft.get('index', 'pots/0')]).toEqual([row.earmarked, undefined]);
+  });
+
+  test('shares and points add up, and a pot says what its points have earned', () => {
+    const { draft } = draftOf(world);
+    for (const amount of [30n, 50n]) {
+      addPoints(draft, second, amount, { ...economy.quality, pot: 10n, cap: 7n });
+      fillPots(draft, new Map([[first, amount]]));
+    }
+    expect(draft.get('index', 'pots/0')).toEqual([first, second]);
+    closePots(draft, 0);
+    expect(draft.get('pot', `0/${first}`)).toEqual({ epoch: 0, vault: first, amount: 80n, total: 70n });
+    expect(draft.must('pot', `0/${second}`).quality).toEqual({ points: 80n, pot: 10n, cap: 7n, earned: 10n });
+  });
+
+  test('an empty pot promises nothing, and takes no root', () => {
+    const { draft, ctx } = draftOf(world);
+    addPoints(draft, first, 1n, economy.quality);
+    closePots(draft, 0);
+    expect(draft.touched).not.toContain('economy/');
+    expect(publishDividends(draft, publish(world, first), ctx)?.code).toBe('NotDue');
   });
 });

@@ -5,13 +5,15 @@ import { parseSym } from '../../core/amounts.ts';
 import type { Command } from '../../log/commands.ts';
 import { hex } from '../../core/encoding/bytes.ts';
 import { DEFAULT_ECONOMY, type Economy } from '../../economy/parameters.ts';
-import { encodeNodeRewards, nodeRewardsKey } from '../../economy/inflation.ts';
+import { decodeNodeRewards, encodeNodeRewards, nodeRewardsKey } from '../../economy/inflation.ts';
 import type { Transfer } from '../../economy/settlement-layout.ts';
 import { aGenesis, aPolicy } from '../../testing/genesis.ts';
 import { testKey } from '../../testing/keys.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
+import { draftOf } from '../../testing/draft.ts';
 import { economyIn } from './chain-leaves.ts';
+import { forgetWork, recordWork, rewardNodes } from './node-rewards.ts';
 
 const LENGTH = aPolicy().epoch.lengthMs;
 const withEconomy = (change: Partial<Economy> = {}) =>
@@ -164,5 +166,55 @@ describe('what a reading may say', () => {
     ).toBe('ReadingBehind');
     const own = { ...bond, holder: world.address('alder') };
     expect(world.faultOf(observed(world, { bonds: [own, own] }))).toBe('Conflicts');
+  });
+});
+
+describe("K7: the enterprises' 60 %, where no master has its stake", () => {
+  const world = World.ready();
+  const resolved = world.task(world.submit(aTask()));
+  const genesis = withEconomy({ stakes: { master: 1n, enterprise: 5n, producer: 0n } });
+  const address = (n: number): string => `0x${String(n).padStart(64, '0')}`;
+  const taskOf = (workers: readonly number[]) => ({
+    ...resolved,
+    verifiedEpoch: 0,
+    parts: workers.map((n) => ({ ...resolved.parts[0]!, enterprise: address(n), state: 'released' as const })),
+  });
+  const anEpoch = (tasks: readonly number[][], protocolVersion = 7) => {
+    const { draft, ctx } = draftOf(world, { protocolVersion });
+    draft.put('economy', '', { ...economyIn(draft), minted: 1_000n });
+    for (const n of tasks.flat()) draft.put('bond', `enterprise/${address(n)}`, { bonded: 5n });
+    for (const workers of tasks) recordWork(draft, taskOf(workers), 0, ctx);
+    /** Returns the amounts of each leaf. */
+    const close = (): bigint[][] => {
+      rewardNodes(draft, 0, { ...ctx, genesis });
+      const leaves = [1n, 2n, 3n].flatMap((number) => draft.state.map.get(nodeRewardsKey(number)) ?? []);
+      return leaves.map((leaf) => decodeNodeRewards(leaf).transfers.map(({ amount }) => amount));
+    };
+    return { draft, ctx, close };
+  };
+
+  test('go by the work of those who have their stake, and no record of it stays', () => {
+    const { draft, ctx, close } = anEpoch([[1], [1, 2, 3]]);
+    draft.put('bond', `enterprise/${address(3)}`, { bonded: 4n });
+    expect(close()).toEqual([[400n, 200n]]);
+    forgetWork(draft, taskOf([1]), () => true, ctx);
+    expect([...draft.state.map.keys()].filter((key) => key.includes('work/'))).toEqual([]);
+  });
+
+  test.each([
+    { unpaid: [1], leaves: [[600n]] },
+    { unpaid: [1, 2], leaves: [] },
+  ])('leave out the failed work of $unpaid', ({ unpaid, leaves }) => {
+    const { draft, ctx, close } = anEpoch([[1, 2]]);
+    forgetWork(draft, taskOf([1, 2]), (account) => unpaid.map(address).includes(account), ctx);
+    expect(close()).toEqual(leaves);
+  });
+
+  test.each([
+    [4, [256, 1]],
+    [5, [200, 57]],
+  ])('take under version %i leaves of %j transfers', (version, lengths) => {
+    const { close } = anEpoch([Array.from({ length: 257 }, (_, n) => n)], version);
+    expect(close().map(({ length }) => length)).toEqual(lengths);
   });
 });
