@@ -1,8 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
-import { addressOf } from '@scs/protocol/core';
+import { addressOf, decodeCanonical } from '@scs/protocol/core';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { bought, DOMAIN, fill, granted } from '../../testing/a-store.ts';
 import { aStore } from '../../testing/store-for-test.ts';
+import { journalWhere } from '../journaling/table.ts';
 import { MAX_KEYS, subjectOfKey } from './subject-keys.ts';
 import { readSubjectKeys, readSubjectUses } from './subject-view.ts';
 import type { VaultStore } from '../vault-store.ts';
@@ -78,4 +79,23 @@ test('C4: the subject sees who used it for what and when, and who looked', async
     { state: 'committed', microRho: '8', openedAt: time, releasedAt: time },
   ]);
   expect((await readSubjectUses(store, 'bob')).uses).toEqual([]);
+});
+
+test("B8, C4: a newcomer's keys come and go one by one, in the journal and in the access log", async () => {
+  const other = actorKey('other').publicKey;
+  const remove = () => store.removeKey({ subject: 'cem', publicKey: KEY, by: 'subject' });
+  expect(await remove()).toBe(false);
+  for (const key of [KEY, other]) await add('cem', key);
+  expect(await add('dan', KEY)).toEqual({ ok: false, code: 'KeyTaken' });
+  await remove();
+  expect([await owner(KEY), await owner(other)]).toEqual([undefined, 'cem']);
+
+  const entries = await store.database.read((sql) => journalWhere(sql, "kind = 'subject-key'"));
+  expect(entries.map(({ entry }) => decodeCanonical(entry))).toMatchObject([
+    { accounts: { first: 3n }, account: 3n, publicKey: KEY, added: true, time: BigInt(now) },
+    { accounts: { hashes: '' }, account: 3n, publicKey: other, added: true },
+    { accounts: { hashes: '' }, account: 3n, publicKey: KEY, added: false, time: BigInt(now) },
+  ]);
+  const { accesses } = await readSubjectUses(store, 'cem');
+  expect(accesses).toContainEqual({ time: '2026-01-01T00:00:00.000Z', what: 'key removed', by: 'subject' });
 });

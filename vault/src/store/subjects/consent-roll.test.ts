@@ -1,0 +1,83 @@
+import { beforeEach, expect, test } from 'vitest';
+import { SubjectSet } from '@scs/protocol/task';
+import type { JournalKind } from '../../journal/chain.ts';
+import { rolledBackTables } from '../../testing/subject-tables.ts';
+import { appendJournal } from '../journaling/table.ts';
+import { followDecisions, readRoll } from './consent-roll.ts';
+
+const { sql, insert } = await rolledBackTables();
+
+/** The roll and the table disagree, so each result shows which of them it came from. */
+const ROLL = { sequence: 1n, subjects: SubjectSet.of([1, 2]) };
+const RELOADED = [7, 8];
+beforeEach(async () => {
+  await appendJournal(sql, 'consents', { said: '8 marketing true 5' });
+  await insert({
+    accounts: "(8, '')",
+    consents: `(1, 'training', true, 5), (2, 'marketing', true, 5), (2, 'marketing', false, 5),
+      (7, 'marketing', false, 4), (7, 'marketing', true, 5), (8, 'marketing', true, 5)`,
+  });
+});
+
+type Entry = readonly [JournalKind, object];
+const decided = (account: bigint, granted: boolean, usage = 'marketing'): Entry => [
+  'consent',
+  { account, usage, granted },
+];
+const imported = (said: string): Entry => ['consents', { said }];
+const followed = async () => {
+  const quick = await followDecisions(sql, 'marketing', ROLL);
+  const { subjects } = await readRoll(sql, 'marketing', ROLL);
+  return { inWriter: quick && [...quick.ids()], ids: [...subjects.ids()] };
+};
+
+test.each<[string, Entry[], number[]]>([
+  ['nothing', [], [1, 2]],
+  [
+    'records and a task',
+    [
+      ['records', {}],
+      ['reserve', {}],
+    ],
+    [1, 2],
+  ],
+  ['a grant', [decided(3n, true)], [1, 2, 3]],
+  ['a revocation', [decided(1n, false)], [2]],
+  ['changes of mind', [decided(1n, false), decided(3n, true), decided(1n, true), decided(3n, false)], [1, 2]],
+  ['another usage', [decided(1n, false, 'training'), decided(3n, true, 'training')], [1, 2]],
+  ['an erasure', [['erase', { account: 2n }]], [1]],
+])('C4: the writer follows %s', async (_, entries, ids) => {
+  for (const entry of entries) await appendJournal(sql, ...entry);
+  expect(await followed()).toEqual({ inWriter: ids, ids });
+});
+
+test.each<[string, Entry[], number[]]>([
+  ['imported consents, as the table has them', [imported('2 marketing true 5,7 marketing false 4')], [1, 7]],
+  ['an import between decisions', [decided(1n, false), imported('7 marketing true 5'), decided(3n, true)], [2, 3, 7]],
+  ['an empty import', [imported('')], [1, 2]],
+  ['an entry of another kind', [imported(''), ['incidents', {}]], RELOADED],
+])('C4: only a read follows %s', async (_, entries, ids) => {
+  for (const entry of entries) await appendJournal(sql, ...entry);
+  expect(await followed()).toEqual({ inWriter: undefined, ids });
+});
+
+test.each([
+  { count: 256, entry: decided(1n, false), inWriter: [2], ids: [2] },
+  { count: 257, entry: decided(1n, false), ids: [2] },
+  { count: 20_000, entry: decided(1n, false), ids: [2] },
+  { count: 20_001, entry: decided(1n, false), ids: RELOADED },
+  { count: 16, entry: imported(''), ids: [1, 2] },
+  { count: 17, entry: imported(''), ids: RELOADED },
+])('C4: $count entries of the kind $entry.0 give $ids', async ({ count, entry, ...expected }) => {
+  await appendJournal(sql, ...entry);
+  await insert({
+    journal: `SELECT j.* REPLACE (2 + i AS sequence) FROM journal j, range(1, ${count}) t(i) WHERE j.sequence = 2`,
+  });
+  expect(await followed()).toEqual(expected);
+});
+
+test('C4: the first roll has the accounts on both sides of the end of a read', async () => {
+  await insert({ accounts: "(4194304, '')", consents: "SELECT unnest([4194303, 4194304]), 'marketing', true, 5" });
+  const { sequence, subjects } = await readRoll(sql, 'marketing', undefined);
+  expect([sequence, [...subjects.ids()]]).toEqual([1n, [7, 8, 4_194_303, 4_194_304]]);
+});

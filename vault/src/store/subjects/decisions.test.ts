@@ -1,0 +1,138 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { ConsentEntry } from '@scs/protocol/rules';
+import { CATALOGUE, copiedIn } from '../../testing/a-store.ts';
+import { duringNextCommit } from '../../testing/paused-writer.ts';
+import { committedTables, hashOf, SUBJECT_KEY, type Rows } from '../../testing/subject-tables.ts';
+import { Writer } from '../writer.ts';
+import { Decisions } from './decisions.ts';
+
+const EMPTIED = ['consents', 'own_revocations', 'erasures', 'source_objects', 'spellings'];
+const { store, folder, insert, lines, addSubjects, journaled } = await committedTables(EMPTIED);
+const writer = new Writer({
+  database: store.database,
+  copy: copiedIn(folder).journalCopy?.(store.keys),
+  records: () => ({ tables: [], catalogue: CATALOGUE, subjectKey: SUBJECT_KEY }),
+});
+const decisions = new Decisions(writer, SUBJECT_KEY, () => 100);
+beforeEach(() => addSubjects(['ann', 'xy', 'XY', 'bob']));
+
+const yes = (subject: string, time = 10): ConsentEntry => ({ subject, usage: 'marketing', state: 'granted', time });
+const no = (subject: string, time = 10): ConsentEntry => ({ ...yes(subject, time), state: 'revoked' });
+const stored = () => lines('SELECT id, granted, time FROM consents');
+
+test.each<[number, Rows, bigint]>([
+  [0, {}, 0n],
+  [10, { consents: "(1, 'marketing', false, 5)" }, 10n],
+  [10, { consents: "(1, 'marketing', false, 10)" }, 11n],
+  [10, { consents: "SELECT 1, 'marketing', false, unnest([20, 40, 30])" }, 41n],
+  [10, { consents: "(1, 'training', false, 20), (2, 'marketing', false, 20)", erasures: '(2, 1, 20, 0)' }, 10n],
+  [10, { erasures: '(1, 1, 20, 0)' }, 21n],
+  [10, { erasures: '(1, 1, 20, 0)', consents: "(1, 'marketing', false, 30)" }, 31n],
+])('C4: a decision at %i, after %j, gets the time %s', async (said, rows, time) => {
+  await insert(rows);
+  await decisions.record(yes('ann', said));
+  expect(await lines('FROM consents WHERE granted')).toEqual([`1 marketing true ${time}`]);
+  expect((await journaled()).at(-1)).toMatchObject({
+    kind: 'consent',
+    account: 1n,
+    usage: 'marketing',
+    granted: true,
+    time,
+  });
+});
+
+test('C4: an own revocation is noted once, until the subject grants that usage', async () => {
+  await insert({ own_revocations: "(1, 'training'), (2, 'marketing')" });
+  for (const entry of [no('ann'), no('ann')]) {
+    await decisions.record(entry);
+    expect(await lines('FROM own_revocations')).toEqual(['1 marketing', '1 training', '2 marketing']);
+  }
+  for (const entry of [yes('ann'), yes('ann')]) {
+    await decisions.record(entry);
+    expect(await lines('FROM own_revocations')).toEqual(['1 training', '2 marketing']);
+  }
+});
+
+test.each([
+  [yes('xy'), ['2 true 10']],
+  [no('xy'), ['2 false 10', '3 false 10', '5 false 10']],
+  [yes('Xy'), ['6 true 10']],
+])('C4: a grant is of one account, and a revocation of every spelling: %j', async (entry, expected) => {
+  await addSubjects(['xy '], 5);
+  await insert({ spellings: "(5, 'xy ', 'xy', false)" });
+  await decisions.record(entry);
+  expect(await stored()).toEqual(expected);
+});
+
+test("B8: a newcomer's revocation journals the account", async () => {
+  await decisions.record(no('cem'));
+  expect((await journaled()).at(-1)).toMatchObject({ accounts: { first: 5n, hashes: hashOf('cem') }, granted: false });
+});
+
+test.each([
+  ['ann', []],
+  ['bob', ['a.csv']],
+])("C4: only an erased subject's grant has the sources read again (%s)", async (subject, remembered) => {
+  await insert({ erasures: '(1, 1, 1, 0)', source_objects: "('a.csv', 'e')" });
+  await decisions.record(yes(subject));
+  expect(await lines('SELECT place FROM source_objects')).toEqual(remembered);
+});
+
+test.each<[string, ConsentEntry, boolean, string[]]>([
+  ['the last known account', no('bob'), true, ['4 false 100']],
+  ['a clock that is ahead', yes('ann', 200), true, ['1 true 200']],
+  ['an account of that import', no('cem'), false, ['5 false 100']],
+  ['a newcomer', no('dan'), false, ['6 false 100']],
+  ['a newcomer with a known twin', no('ANN'), false, ['1 false 100']],
+  ['a subject with an erased twin', no('xy'), false, ['2 false 100', '3 false 100']],
+])('C2: during an import, the decision of %s', async (_, entry, passes, expected) => {
+  await insert({ erasures: '(3, 1, 1, 0)' });
+  const { recorded, meanwhile } = await writer.runAside('import records', async () => {
+    await addSubjects(['cem'], 5);
+    const recording = decisions.record(entry);
+    await writer.runBatched('look', () => Promise.resolve());
+    return { recorded: recording, meanwhile: await stored() };
+  });
+  await recorded;
+  expect(meanwhile).toEqual(passes ? expected : []);
+  expect(await stored()).toEqual(expected);
+});
+
+const grants = (count: number): ConsentEntry[] => Array.from({ length: count }, () => yes('bob'));
+test.each<[string, ConsentEntry[], bigint[], number]>([
+  ['a revocation', [no('xy')], [2n, 3n], 2],
+  ['no grant', [yes('ann')], [], 1],
+  ["no revocation behind its twin's grant", [yes('XY'), no('xy')], [], 3],
+  ['a revocation behind a grant of another usage', [{ ...yes('ann'), usage: 'training' }, no('ann')], [1n], 2],
+  ["a revocation behind a newcomer's grant", [yes('cem'), no('ann')], [1n], 2],
+  ["no newcomer's revocation", [no('cem')], [], 1],
+  ['a revocation behind four grants', [...grants(4), no('ann')], [1n], 5],
+  ['no revocation behind five grants', [...grants(5), no('ann')], [], 6],
+])('C2: the bypass takes %s', async (_, entries, expected, count) => {
+  let recorded: Promise<void>[] = [];
+  let passed: bigint[] = [];
+  duringNextCommit(store, async (commit) => {
+    recorded = entries.map((entry) => decisions.record(entry));
+    // This turn comes after those of all decisions.
+    await writer.bypass(() => Promise.resolve([]));
+    passed = writer.bypassed.map(({ id }) => id);
+    await commit();
+  });
+  await writer.runAside('import records', () => Promise.resolve());
+  await Promise.all(recorded);
+  expect(passed).toEqual(expected);
+  expect(await stored()).toHaveLength(count);
+});
+
+test('C2: a stored grant keeps no revocation from the bypass', async () => {
+  await decisions.record(yes('ann'));
+  let recorded: Promise<void> | undefined;
+  duringNextCommit(store, async (commit) => {
+    recorded = decisions.record(no('ann'));
+    await writer.bypass(() => Promise.resolve([]));
+    expect(writer.bypassed).toMatchObject([{ id: 1n, time: 100n }]);
+    await commit();
+  });
+  await writer.runAside('import records', () => Promise.resolve());
+  await recorded;
+});

@@ -1,0 +1,74 @@
+/** A start under another naming keeps every account and revocation (rules B5, C4). */
+import { expect, test } from 'vitest';
+import type { SubjectNaming } from '@scs/protocol/resources';
+import { NAMING_RULES } from '@scs/ingest';
+import { committedTables, RECORDS, type Rows } from '../../testing/subject-tables.ts';
+import { useNaming } from './naming.ts';
+import { savedNaming } from './spellings.ts';
+
+const EMPTIED = [RECORDS, 'meta', 'spellings', 'consents', 'own_revocations', 'documents', 'folded', 'journal'];
+const { store, sql, insert, lines, addSubjects, addRecords, journaled, temporaryTables } =
+  await committedTables(EMPTIED);
+const save = (naming: object) => insert({ meta: `('subjects/naming', encode('${JSON.stringify(naming)}'))` });
+const EMAIL = { kind: 'email' } as const;
+const US = { kind: 'phone', countryCode: 1 } as const;
+
+test.each<[string, object, SubjectNaming, string[]]>([
+  ['nothing', { ...US, rules: NAMING_RULES }, US, ['1 earlier', '2 earlier']],
+  ['the rules', US, US, ['1 +14155550132', '2 earlier']],
+  ['the rules of codes', { kind: 'code' }, { kind: 'code' }, ['1 earlier', '2 earlier']],
+  ['the country', { ...US, countryCode: 49, rules: NAMING_RULES }, US, ['1 +14155550132']],
+  ['the kind', { ...EMAIL, rules: NAMING_RULES }, { kind: 'code' }, ['1 415 555 0132']],
+])('the spellings after a change of %s', async (_, before, naming, spellings) => {
+  await save({ ...before, formerAccounts: 1 });
+  await addSubjects(['415 555 0132 ', '+14155550133']);
+  await insert({ spellings: "SELECT id, subject, 'earlier', false FROM subjects" });
+  await useNaming(store, naming);
+  expect(await lines('SELECT id, name FROM spellings')).toEqual(spellings);
+  expect(await savedNaming(sql)).toEqual({ ...naming, formerAccounts: 1, rules: NAMING_RULES });
+  expect(await journaled()).toEqual([]);
+});
+
+test.each<[SubjectNaming, string[]]>([
+  [US, ['1 +14155550132', '2 +15550132', '3 guest']],
+  [EMAIL, ['3 guest']],
+])("under %j, release 4's names lead from %j", async (naming, spellings) => {
+  await addSubjects(['+141555501320', '+1 555 0132', 'guest ']);
+  await useNaming(store, naming);
+  expect(await lines('SELECT id, name FROM spellings')).toEqual(spellings);
+  expect(await savedNaming(sql)).toMatchObject({ formerAccounts: 3 });
+});
+
+test.each<[string, number[], Rows, string[]]>([
+  ['the other has the records', [1], {}, ['1 false', '2 true']],
+  ['it has the records', [2], {}, ['1 true']],
+  ['both have records', [1, 2], {}, ['1 false']],
+  ['neither has records', [], {}, ['1 false']],
+  ['it has spent budget', [1], { folded: "(2, 'marketing', 1)" }, ['1 false']],
+  ['it has a document', [1], { documents: "(2, 'hash', 9, 'a.pdf', NULL, NULL, 1, 5, '')" }, ['1 false']],
+])('an account in the normal form or its namesake becomes idle: %s', async (_, stocked, rows, idle) => {
+  await addSubjects(['Ann@x.org', 'ann@x.org', 'Bob@x.org', 'bob@x.org']);
+  await addRecords([...stocked, 3, 4]);
+  await insert(rows);
+  await useNaming(store, EMAIL);
+  expect(await lines("SELECT id, idle FROM spellings WHERE name = 'ann@x.org'")).toEqual(idle);
+});
+
+test("C4, B8: revocations reach a new namesake and the journal, and the subject's own stay their own", async () => {
+  await addSubjects(['a.nn@gmail.com', 'ann@gmail.com']);
+  await insert({
+    consents:
+      "(1, 'marketing', false, 5), (1, 'training', false, 6), (2, 'marketing', true, 4), (2, 'training', true, 4)",
+    own_revocations: "(1, 'training'), (3, 'marketing')",
+  });
+  await useNaming(store, EMAIL);
+  expect(await lines('SELECT usage, time FROM consents WHERE id = 2 AND NOT granted')).toEqual([
+    'marketing 5',
+    'training 6',
+  ]);
+  expect(await lines('SELECT usage FROM own_revocations WHERE id = 2')).toEqual(['training']);
+  expect(await journaled()).toMatchObject([
+    { kind: 'consents', digest: '', more: true, packed: [{ usage: 'marketing' }, { usage: 'training' }] },
+  ]);
+  expect(await temporaryTables()).toEqual([]);
+});
