@@ -13,7 +13,8 @@ import { dropUndatedRepeats, type UndatedDelivery } from './undated-revocations.
 
 /**
  * A name that only revokes, and differs from a known subject's in letter case alone, means that
- * subject. It gets no account of its own.
+ * subject. It gets no account of its own, unless it may mean several subjects. `carryRevocations`
+ * then revokes all of them.
  */
 const applyToOtherCase = async (sql: Sql): Promise<readonly string[]> => {
   if (!(await sql.hasRows('people WHERE id IS NULL'))) return [];
@@ -22,7 +23,8 @@ const applyToOtherCase = async (sql: Sql): Promise<readonly string[]> => {
   const count = await sql.bigint(
     `UPDATE people SET id = t.id FROM (
        SELECT written, min(s.id) AS id FROM ${revokers} p
-       JOIN (SELECT id, subject FROM subjects UNION ALL SELECT id, name FROM spellings) s ON lower(s.subject) = lower(p.name) GROUP BY written) t
+       JOIN (SELECT id, subject FROM subjects UNION ALL SELECT id, name FROM spellings) s ON lower(s.subject) = lower(p.name)
+       GROUP BY written HAVING count(DISTINCT s.subject) = 1) t
      WHERE people.written = t.written`,
   );
   return count === 0n

@@ -1,0 +1,174 @@
+/** Each staged decision is stored, or counted with the reason why it does nothing (rule C4). */
+import { expect, test } from 'vitest';
+import { addDomain } from '../../store/database/schema.ts';
+import { CONSENTING } from '../../store/subjects/consents.ts';
+import { saveNaming } from '../../store/subjects/spellings.ts';
+import { hashOf, rolledBackTables, SUBJECT_KEY } from '../../testing/subject-tables.ts';
+import type { StagedFile } from '../staging.ts';
+import { loadConsents } from './consents.ts';
+import { identifyStaged } from './staged-people.ts';
+
+const { sql, insert, lines, addSubjects, addRecords, temporaryTables } = await rolledBackTables();
+const NOW = 100;
+const FILE: Omit<StagedFile, 'rows'> = {
+  subjects: 1,
+  fields: [{ name: 'subject', from: 'who', kind: 'name', markers: [] }],
+  tidied: false,
+  computed: [],
+  losses: [],
+  reread: [],
+  unread: [],
+  notes: [],
+  findings: [],
+  producer: undefined,
+  local: [],
+};
+const yes = (name: string, time = 5, usage = 'marketing'): string => `'${name}', '${usage}', 'granted', ${time}`;
+const no = (name: string, time = 5, usage = 'marketing'): string => `'${name}', '${usage}', 'revoked', ${time}`;
+
+const load = async (...rows: string[]) => {
+  await sql.run(
+    `CREATE TEMP TABLE checked AS SELECT * REPLACE (epoch_ms(time) AS time)
+       FROM (VALUES ${rows.map((row, i) => `(${i + 1}, ${row})`).join()}) t(number, subject, usage, state, time);
+     CREATE TEMP VIEW staged AS FROM checked`,
+  );
+  const staged = await identifyStaged(sql, { ...FILE, rows: BigInt(rows.length) }, SUBJECT_KEY);
+  const step = { sql, staged, subjectKey: SUBJECT_KEY, id: 1n, seen: { domain: '', digest: '' }, again: false };
+  return loadConsents({ ...step, progress: () => undefined }, NOW);
+};
+const addCustomers = async (...names: string[]): Promise<void> => {
+  await addSubjects(names);
+  await addRecords(names.map((_, i) => i + 1));
+};
+/** The journal gets the rows of `entries`. */
+const added = () => lines('SELECT subject, usage, granted, time FROM entries JOIN subjects USING (id)');
+const consenting = () => lines(`SELECT subject FROM ${CONSENTING} JOIN subjects USING (id)`, { usage: 'marketing' });
+const like = (...patterns: RegExp[]): unknown[] => patterns.map((pattern): unknown => expect.stringMatching(pattern));
+
+test('a row repeats a stored one only if subject, usage, state and time are the same', async () => {
+  await addCustomers('ann', 'bob');
+  await insert({ consents: "(1, 'marketing', true, 5)" });
+  const loaded = await load(yes('ann'), yes('bob'), yes('ann', 5, 'training'), no('ann'), yes('ann', 4));
+  expect(loaded).toMatchObject({ rows: 4n, duplicates: 1n, unmatched: [], notes: [] });
+  expect(await consenting()).toEqual(['bob']);
+  expect(await temporaryTables()).toEqual(['checked', 'entries', 'people']);
+});
+
+test('a revocation that is dated now is a repeat if the last decision revokes', async () => {
+  await addCustomers('ann', 'bob', 'cem', 'dan');
+  await insert({ consents: "SELECT unnest([1, 2, 3]), 'marketing', false, 5" });
+  const ann = [no('ann'), no('ann', 6), no('ann', NOW), no('ann', NOW, 'training')];
+  const loaded = await load(...ann, yes('bob', 6), no('bob', NOW), yes('cem', NOW), no('dan', NOW));
+  expect(loaded.duplicates).toBe(2n);
+  expect(await added()).toEqual([
+    'ann marketing false 6',
+    'ann training false 100',
+    'bob marketing false 100',
+    'bob marketing true 6',
+    'cem marketing true 100',
+    'dan marketing false 100',
+  ]);
+});
+
+test.each([
+  [yes('ann', 50), false],
+  [yes('ann', 51), true],
+  [no('ann', 51), true],
+  [no('ann', NOW), false],
+  [yes('ann', NOW), true],
+])('after an erasure at 50, the row %s brings the name back: %s', async (row, isStored) => {
+  await addCustomers('bob');
+  const account = `(2, '${hashOf('ann')}')`;
+  await insert({ accounts: account, nameless: account, erasures: '(2, 1, 10, 0), (2, 2, 50, 0)' });
+  expect(await load(yes('bob'), row)).toMatchObject(
+    isStored
+      ? { rows: 2n, unmatched: [] }
+      : { rows: 1n, unmatched: [{ column: 'time', reason: 'Erased', rows: '1', firstRow: '2' }] },
+  );
+  expect(await lines('SELECT subject FROM subjects')).toEqual(isStored ? ['ann', 'bob'] : ['bob']);
+});
+
+test('a subject who has returned can revoke without a time', async () => {
+  await addCustomers('ann');
+  await insert({ erasures: '(1, 1, 50, 0)', consents: "(1, 'marketing', true, 60)" });
+  await load(no('ann', NOW));
+  expect(await consenting()).toEqual([]);
+});
+
+test("a subject's own revocation keeps out their grants of that usage, and nothing else", async () => {
+  await addCustomers('ann', 'bob');
+  await insert({ own_revocations: "(1, 'marketing')" });
+  const { unmatched } = await load(no('ann'), yes('ann', 9), yes('ann', 5, 'training'), yes('bob'));
+  expect(unmatched).toEqual([{ column: 'state', reason: 'RevokedBySubject', rows: '1', firstRow: '2' }]);
+  expect(await added()).toEqual(['ann marketing false 5', 'ann training true 5', 'bob marketing true 5']);
+});
+
+test('a code in another letter case means the known subject only if it does nothing but revoke', async () => {
+  await addCustomers('ann', 'bob', 'cem ', 'dan', 'DAN');
+  await insert({ spellings: "(3, 'cem ', 'cem', false)" });
+  const { notes } = await load(no('ANN'), no('BOB', 4), yes('BOB'), no('CEM'), no('DAN'));
+  expect(await lines('SELECT id, granted FROM consents')).toEqual([
+    '1 false',
+    '3 false',
+    '5 false',
+    '6 false',
+    '6 true',
+  ]);
+  expect(notes[0]).toMatch(/^2 subjects differ from known ones in letter case alone/);
+});
+
+test('a revocation that may mean either of two codes reaches both', async () => {
+  await addCustomers('xy', 'XY');
+  await insert({ consents: "SELECT id, 'marketing', true, 1 FROM subjects" });
+  await load(no('Xy'));
+  expect(await consenting()).toEqual([]);
+});
+
+test('a Vault of addresses keeps apart two mailboxes that SQL would fold', async () => {
+  await saveNaming(sql, { kind: 'email' });
+  await addCustomers('i@x.org');
+  await load(no('İ@x.org'));
+  expect(await added()).toEqual(['İ@x.org marketing false 5']);
+});
+
+test("a grant that arrives after a twin's later revocation is revoked, in the journal too", async () => {
+  await addCustomers('ann@x.org', 'Ann@x.org');
+  await insert({ consents: "(2, 'marketing', false, 9), (2, 'training', false, 9)" });
+  const loaded = await load(yes('ann@x.org'), yes('ann@x.org', 5, 'training'));
+  expect(loaded).toMatchObject({ rows: 2n, notes: like(/^1 subjects are revoked, .* another spelling/) });
+  expect(await consenting()).toEqual([]);
+  expect(await added()).toContain('ann@x.org marketing false 9');
+});
+
+test.each(['guest', '+1 555 0132'])('a Vault of phone numbers counts the lost revocations of %s', async (name) => {
+  await saveNaming(sql, { kind: 'phone' });
+  await addCustomers('+14155550132');
+  expect(await load(no('+14155550132'), yes(name), no(name), no(name, 6))).toMatchObject({
+    rows: 1n,
+    notes: like(/^2 revocations, first row 3, are left out/),
+  });
+});
+
+test('a revocation is overruled only by a later grant of its subject and usage', async () => {
+  await addCustomers('ann', 'bob');
+  const { notes } = await load(no('bob'), no('ann', 5, 'training'), no('ann'), yes('ann', 6));
+  expect(notes).toEqual(like(/^1 revocations, first row 3, have no effect, .* a later time/));
+});
+
+test('subjects without a record in any table are counted, and so are their revocations', async () => {
+  await addCustomers('ann');
+  await addSubjects(['bob'], 2);
+  await addDomain(sql, 'visits', []);
+  await insert({ '"records/visits" (subject, producer)': '(2, 1)' });
+  const { notes } = await load(no('ann'), yes('bob'), yes('cem'), yes('cem '), no('dan'));
+  expect(notes).toEqual(like(/^2 of 4 subjects have no records/, /^1 revocations, first row 5, name subjects without/));
+});
+
+test.each([
+  ['417.0', '00417', /^1 subjects .* export the names as the records have them/],
+  ['C-7', 'c7', /^1 subjects .* export the names as the records have them/],
+  ['A.nn@gmail.com', 'ann@gmail.com', /^1 subjects .* spec.subjects to \{ kind: email \}/],
+])('a grant of %s beside the records of %s gets advice', async (written, known, advice) => {
+  await addCustomers(known);
+  expect((await load(yes(written))).notes).toEqual(like(/^1 of 1 subjects/, advice));
+});
