@@ -64,3 +64,13 @@ test.each`
 `('$rule: a use with $changed gives $code', ({ changed, code }) =>
   expect(useRefusal(manifest, { ...use, ...changed })?.code).toBe(code),
 );
+
+test('C1: one entry of the domain must offer the usage and the class together', () => {
+  const domains = [
+    ...manifest.domains,
+    { name: 'retail.purchase', usages: ['marketing' as const], classes: ['compute' as const] },
+    { name: 'retail.purchase', usages: ['training' as const], classes: ['train' as const] },
+  ];
+  expect(useRefusal({ ...manifest, domains }, use)).toBeUndefined();
+  expect(useRefusal({ ...manifest, domains }, { ...use, class: 'train' })?.code).toBe('ClassNotOffered');
+});

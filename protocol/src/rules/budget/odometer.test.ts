@@ -1,5 +1,19 @@
-import { expect, test } from 'vitest';
-import { subjectLimit } from './odometer.ts';
+import { describe, expect, test } from 'vitest';
+import type { OdometerRecord } from '../../log/state.ts';
+import { aPolicy } from '../../testing/genesis.ts';
+import { BudgetState, DOMAIN } from '../../testing/privacy/budget-state.ts';
+import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
+import {
+  headroomFor,
+  lossSinceReplenishment,
+  minHeadroom,
+  odometerOf,
+  reserveOdometers,
+  settleOdometers,
+  subjectLimit,
+  wholeMicroRho,
+  type OdometerUse,
+} from './odometer.ts';
 
 const policyWith = (each: bigint) => ({
   privacy: { subjectLimitMicroRho: { personal: 0n, marketing: each, analytics: 0n, training: 0n } },
@@ -13,3 +27,126 @@ test.each`
 `('$rule: $policy over $overlap Vaults, own limit $own, is $limit', ({ policy, overlap, own, limit }) =>
   expect(subjectLimit(policyWith(policy as bigint), 'marketing', overlap, own)).toBe(limit),
 );
+
+test.each([
+  ['125', 125n],
+  ['125.99', 125n],
+  ['0.5', 0n],
+])('B5: a limit of %s rounds down to %i', (text, limit) => expect(wholeMicroRho(text)).toBe(limit));
+
+const VAULT = 'alder/shoppers';
+const KEY = { vault: VAULT, usage: 'marketing', domain: DOMAIN } as const;
+const USE: OdometerUse = { vault: VAULT, plan: { usage: 'marketing', domain: DOMAIN, microRho: 10n } };
+const HALVES = aPolicyWith({ actorShareBasisPoints: 5000 });
+const stored = (state: BudgetState, domain = DOMAIN) => state.get('odometer', `${VAULT}/marketing/${domain}`);
+
+test.each<[string, number, Partial<OdometerRecord>, bigint, bigint]>([
+  ['spent before the last replenishment', 1, { replenished: 2, spentIn: 2 }, 0n, 5n],
+  ['spent after it', 1, { replenished: 3, spentIn: 3 }, 20n, 25n],
+  ['spent after it, while the Vault followed fewer', 1, { spentIn: 3 }, 20n, 25n],
+  ['spent before one that the Vault skips', 2, { replenished: 1, spentIn: 2 }, 20n, 5n],
+  ['spent before one that the Vault follows', 2, { spentIn: 1 }, 0n, 5n],
+  ['spent at a time that version 1 did not record', 2, { replenished: 1 }, 20n, 25n],
+])('B2: after three replenishments, with 5 reserved and 20 %s', (_, replenishEvery, record, spent, loss) => {
+  const state = new BudgetState()
+    .vault(VAULT, { limits: [{ usage: 'marketing', replenishEvery }] })
+    .odometer(VAULT, { reserved: 5n, spent: 20n, ...record })
+    .replenished(3);
+  expect(odometerOf(state, KEY, 100n, HALVES)).toMatchObject({ reserved: 5n, spent });
+  expect(lossSinceReplenishment(state, KEY)).toBe(loss);
+});
+
+test("C5: a Vault's own limit narrows only its usage, and the share of it rounds down", () => {
+  const state = new BudgetState().vault(VAULT, { limits: [{ usage: 'analytics', microRho: 31n }] });
+  expect(odometerOf(state, KEY, 100n, HALVES)).toMatchObject({ limit: 100n, share: 50n, replenishEvery: 1 });
+  expect(odometerOf(state, { ...KEY, usage: 'analytics' }, 100n, HALVES)).toMatchObject({ limit: 31n, share: 15n });
+});
+
+test.each([
+  { protocolVersion: 2, counted: { reserved: 1n, spent: 2n, byActor: { ann: 3n } } },
+  { protocolVersion: 3, counted: { reserved: 11n, spent: 22n, byActor: { ann: 28n, bob: 5n } } },
+])('B1: domains add up from version 3 on: version $protocolVersion', ({ protocolVersion, counted }) => {
+  const state = new BudgetState({ protocolVersion })
+    .odometer(VAULT, { reserved: 1n, spent: 2n, byActor: { ann: 3n } })
+    .odometer(VAULT, { reserved: 10n, spent: 20n, byActor: { ann: 25n, bob: 5n } }, 'marketing', 'retail');
+  expect(odometerOf(state, KEY, 100n, HALVES)).toMatchObject(counted);
+});
+
+describe.each([4, 5])('B4: under version %i, with 60 of 100 taken', (protocolVersion) => {
+  test.each([
+    { own: 9n, limit: 100n, left: 40n },
+    { own: 10n, limit: 100n, left: 40n },
+    { own: 11n, limit: 50n, left: 39n },
+  ])('an actor who took $own has $left of $limit', ({ own, limit, left }) => {
+    const record = { reserved: 15n, spent: 45n, byActor: { ann: own, bob: 60n - own }, reservedBy: { bob: 15n } };
+    const state = new BudgetState({ protocolVersion }).odometer(VAULT, record);
+    expect(headroomFor(state, KEY, 'ann', 100n, HALVES)).toEqual({ limit, left });
+  });
+});
+
+describe('S4: a task that reads a second domain', () => {
+  const crossing = { ...USE, plan: { ...USE.plan, crossed: [{ domain: 'retail', column: 'household.age' }] } };
+  test.each([
+    [70n, 20n],
+    [20n, 70n],
+  ])('has the smaller rest under version 2, after %i and %i', (own, other) => {
+    const state = new BudgetState({ protocolVersion: 2 })
+      .odometer(VAULT, { spent: own })
+      .odometer(VAULT, { spent: other }, 'marketing', 'retail');
+    expect(minHeadroom(state, crossing, 'ann', 100n, aPolicy())).toEqual({ limit: 100n, left: 30n });
+  });
+  test("is told its own domain's limit if the rests are equal", () => {
+    const state = new BudgetState({ protocolVersion: 2 })
+      .odometer(VAULT, { spent: 70n })
+      .odometer(VAULT, { spent: 20n, byActor: { ann: 20n } }, 'marketing', 'retail');
+    expect(minHeadroom(state, crossing, 'ann', 100n, HALVES)).toEqual({ limit: 100n, left: 30n });
+  });
+  test.each([
+    { name: 'in both if it was admitted before version 3', use: crossing, reserved: [10n, 10n] },
+    { name: 'in its own alone', use: { ...crossing, vaultPart: 100n }, reserved: [10n, undefined] },
+  ])('is charged $name', ({ use, reserved }) => {
+    const state = new BudgetState();
+    reserveOdometers(state, use, 'ann');
+    expect([stored(state)?.reserved, stored(state, 'retail')?.reserved]).toEqual(reserved);
+  });
+});
+
+// Masters hash these records, so even an empty field more would split them.
+describe('X2: the stored record', () => {
+  test.each([
+    { replenished: 0, after: { spent: 20n, spentIn: 0, byActor: { ann: 35n } } },
+    { replenished: 1, after: { spent: 0n, replenished: 1, byActor: { ann: 15n } } },
+  ])('of a reservation after $replenished replenishments', ({ replenished, after }) => {
+    const state = new BudgetState({ epoch: 2 })
+      .odometer(VAULT, { reserved: 5n, spent: 20n, spentIn: 0, byActor: { ann: 25n }, reservedBy: { ann: 5n } })
+      .replenished(replenished);
+    reserveOdometers(state, USE, 'ann');
+    expect(stored(state)).toStrictEqual({ reserved: 15n, reservedBy: { ann: 15n }, epoch: 2, ...after });
+  });
+
+  test.each([
+    { protocolVersion: 1, epoch: 0, spent: 4n, after: { byActor: { ann: 4n } } },
+    { protocolVersion: 4, epoch: 0, spent: 4n, after: { byActor: { ann: 4n }, spentIn: 0 } },
+    { protocolVersion: 4, epoch: 0, spent: 0n, after: { byActor: { ann: 0n } } },
+    { protocolVersion: 4, epoch: 1, spent: 4n, after: { byActor: {}, spentIn: 0 } },
+    { protocolVersion: 5, epoch: 1, spent: 4n, after: { byActor: { ann: 4n }, reservedBy: {}, spentIn: 0 } },
+  ])(
+    'of an old reservation that spends $spent in epoch $epoch, under version $protocolVersion',
+    ({ spent, after, ...meta }) => {
+      const state = new BudgetState(meta).odometer(VAULT, { reserved: 10n, byActor: { ann: 10n } });
+      settleOdometers(state, USE, { actor: 'ann', epoch: 0, reserved: 10n, spent });
+      expect(stored(state)).toStrictEqual({ reserved: 0n, spent, epoch: meta.epoch, ...after });
+    },
+  );
+
+  test.each([
+    { held: 25n, after: { byActor: { ann: 24n, bob: 7n }, reservedBy: { ann: 15n, bob: 7n } } },
+    { held: 10n, after: { byActor: { ann: 24n, bob: 7n }, reservedBy: { bob: 7n } } },
+    { held: 3n, after: { byActor: { ann: 31n, bob: 7n }, reservedBy: { bob: 7n } } },
+  ])('of an actor who holds $held, and spends 4 of a reservation of 10', ({ held, after }) => {
+    const before = { reserved: 32n, spent: 5n, byActor: { ann: 30n, bob: 7n }, reservedBy: { ann: held, bob: 7n } };
+    const state = new BudgetState().odometer(VAULT, before);
+    settleOdometers(state, USE, { actor: 'ann', epoch: 0, reserved: 10n, spent: 4n });
+    expect(stored(state)).toStrictEqual({ reserved: 22n, spent: 9n, spentIn: 0, epoch: 0, ...after });
+  });
+});

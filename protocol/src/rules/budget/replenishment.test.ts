@@ -1,14 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { VaultOffer } from '../../log/commands.ts';
 import { signStatement } from '../../core/statements.ts';
-import type { Usage } from '../../governance/policy.ts';
+import type { Policy, Usage } from '../../governance/policy.ts';
 import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { masterKey } from '../../testing/keys.ts';
+import { BudgetState } from '../../testing/privacy/budget-state.ts';
+import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
 import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { odometerOf, headroomFor } from './odometer.ts';
-import { replenishments } from './replenishment.ts';
+import { replenishments, replenishmentText, replenishmentTime, stageReplenishment } from './replenishment.ts';
 
 const policy = aPolicy();
 const LIMIT = 500_000n;
@@ -121,7 +123,7 @@ describe('B2, G1: by the policy, at the end of every so many epochs', () => {
     const world = worldWith(1);
     world.block(approval(world, 'marketing', 0));
     passEpoch(world);
-    expect(replenishments(world.state, 'marketing')).toBe(1);
+    expect(world.state.get('replenishment', 'marketing')).toEqual({ count: 1, epoch: 1 });
   });
 });
 
@@ -197,4 +199,28 @@ describe('C5, B4: what a Vault narrows, the public odometer goes by', () => {
       'OfferInvalid',
     );
   });
+});
+
+const YEARLY = { epsilon: 5_000_000n, shares: { marketing: 10_000 } };
+
+test.each<[Partial<Policy['privacy']>, string, string | undefined]>([
+  [{}, 'come back only when two masters approve it', undefined],
+  [{ replenishEpochs: 5 }, 'come back at the end of epoch 4', '2027-02-10T01:00Z'],
+  [{ replenishEpochs: 4 }, 'come back at the end of epoch 7', '2027-02-10T04:00Z'],
+  [{ yearlyLimit: YEARLY }, 'come back with the next quarter', '2027-04-01'],
+  [{ yearlyLimit: { ...YEARLY, schedule: 'carryOver' } }, 'get a fourth of a year with the next quarter', '2027-04-01'],
+  [{ yearlyLimit: { ...YEARLY, schedule: 'atOnce' } }, 'come back with the next year', '2028-01-01'],
+])('B2: in epoch 4 of an hour, a user is told when budgets come back (%#)', (privacy, text, time) => {
+  const epoch = { number: 4, start: Date.parse('2027-02-10') };
+  expect(replenishmentText(4, aPolicyWith(privacy))).toBe(text);
+  expect(replenishmentTime(epoch, aPolicyWith(privacy))).toBe(time && Date.parse(time));
+});
+
+test.each([
+  { period: 'quarter', yearlyLimit: YEARLY },
+  { period: 'year', yearlyLimit: { ...YEARLY, schedule: 'atOnce' as const } },
+])('B2: under a yearly limit, no vote brings budgets back before the next $period', ({ period, yearlyLimit }) => {
+  const refusal = stageReplenishment(new BudgetState(), { usage: 'marketing', epoch: 0 }, aPolicyWith({ yearlyLimit }));
+  expect(refusal?.code).toBe('ChangeInvalid');
+  expect(refusal?.message).toContain(`only with each ${period};`);
 });

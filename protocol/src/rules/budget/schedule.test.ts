@@ -11,12 +11,14 @@ import { deltaOf } from '../../privacy/privacy-loss.ts';
 import { aGenesis } from '../../testing/genesis.ts';
 import { soak } from '../../testing/long-run.ts';
 import { accept, enact } from '../../testing/governance/proposals.ts';
+import { BudgetState, limitsOf } from '../../testing/privacy/budget-state.ts';
 import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
 import { aTask } from '../../testing/task.ts';
 import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { policyInForce } from '../common/context.ts';
 import { headroomFor } from './odometer.ts';
+import { lapsedBefore, scheduleProblem, withOpenLimits } from './schedule.ts';
 import { budgetShareOfVault } from './vault-share.ts';
 
 const DAY = 86_400_000;
@@ -174,4 +176,43 @@ test('C4: subjects read what two adjacent years allow', () => {
   expect(explainLimit(firstPolicy(genesisOf('atOnce'))).join(' ')).toMatch(
     /at most epsilon 5 .* Two adjacent years together allow epsilon 7.43 /,
   );
+});
+
+const policyUnder = (schedule: Schedule | 'no yearly limit') =>
+  aPolicyWith({
+    subjectLimitMicroRho: limitsOf({ marketing: 103n }),
+    ...(schedule !== 'no yearly limit' && {
+      yearlyLimit: { epsilon: 5_000_000n, shares: { marketing: 10_000 }, ...(schedule !== 'none' && { schedule }) },
+    }),
+  });
+const stateOn = (day: string) => new BudgetState({ epochStart: Date.parse(day) });
+
+test.each([
+  ['carryOver', '2027-06-30', 25n],
+  ['carryOver', '2027-07-01', 51n],
+  ['atOnce', '2027-12-31', 77n],
+  ['atOnce', '2028-01-01', 103n],
+] as const)('B5: if %s began in April 2027, then on %s a limit of 103 rounds down to %i', (schedule, day, open) => {
+  const policy = policyUnder(schedule);
+  const state = stateOn(day).voted(policy, { time: Date.parse('2027-04-01'), lapsedQuarters: 1 });
+  expect(withOpenLimits(state, policy).privacy.subjectLimitMicroRho.marketing).toBe(open);
+});
+
+test.each([
+  ['2026-02-01', 'atOnce', { lapsedQuarters: 2 }],
+  ['2027-07-01', 'atOnce', { lapsedQuarters: 0 }],
+  ['2026-02-01', 'none', {}],
+] as const)('B1: a group of %s that votes for %s in August 2027 records %o', (founded, next, lapsed) => {
+  const genesis = aGenesis({ policy: policyUnder('none'), time: Date.parse(founded) });
+  expect(lapsedBefore({ genesis, state: stateOn('2027-08-01') }, policyUnder(next))).toEqual(lapsed);
+});
+
+test.each([
+  ['atOnce', 'none', '2027-09-30', true],
+  ['atOnce', 'none', '2027-10-01', false],
+  ['atOnce', 'no yearly limit', '2027-09-30', false],
+  ['none', 'none', '2027-09-30', false],
+] as const)('B1: a vote from %s to %s on %s has to wait for October: %s', (first, next, day, waits) => {
+  const group = { genesis: aGenesis({ policy: policyUnder(first) }), state: stateOn(day) };
+  expect(scheduleProblem(group, policyUnder(next)) !== undefined).toBe(waits);
 });

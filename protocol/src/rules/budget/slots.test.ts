@@ -8,11 +8,13 @@ import { aCatalogueChange } from '../../testing/governance/catalogue-change.ts';
 import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { masterKey } from '../../testing/keys.ts';
 import { LONG_RUN } from '../../testing/long-run.ts';
+import { BudgetState, limitsOf } from '../../testing/privacy/budget-state.ts';
+import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
 import { anOffer, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { odometerOf } from './odometer.ts';
-import { slotsIn } from './slots.ts';
+import { slotFault, slotsIn } from './slots.ts';
 import { replenishments } from './replenishment.ts';
 
 const DOMAIN = 'retail.purchase';
@@ -176,6 +178,62 @@ test('C5, B1: a Vault that comes to follow more replenishments gets nothing back
   expect(spent()).toBe(LIMIT / 3n);
   endEpoch(world, 'marketing');
   expect(spent()).toBe(0n);
+});
+
+describe('B1: slots, by what each Vault has spent', () => {
+  const REMOVED = { removedAt: 2n };
+  const subjectLimitMicroRho = limitsOf({ marketing: 90n, analytics: 90n, training: 90n });
+  const refusal = (state: BudgetState, overlapBound: number, vault = NEWCOMER, more = {}) =>
+    slotFault(
+      state,
+      vault,
+      { name: DOMAIN, overlapBound, description: '' },
+      aPolicyWith({ subjectLimitMicroRho, ...more }),
+    )?.message;
+  const waitingFor = (usages: string): string =>
+    `domain retail.purchase has a place free once budgets for ${usages} are replenished; the agent tries again`;
+
+  test.each([
+    { serving: 0n, removed: 30n, own: 0n, waits: false },
+    { serving: 0n, removed: 31n, own: 0n, waits: true },
+    { serving: 50n, removed: 10n, own: 0n, waits: false },
+    { serving: 51n, removed: 10n, own: 0n, waits: true },
+    { serving: 0n, removed: 10n, own: 50n, waits: false },
+    { serving: 0n, removed: 10n, own: 51n, waits: true },
+  ])(
+    'of 90, one Vault took $serving, a removed one $removed, and the joining one $own',
+    ({ serving, removed, own, waits }) => {
+      const state = new BudgetState().vault(alder).odometer(alder, { spent: serving });
+      state.vault(birch, REMOVED).odometer(birch, { spent: removed });
+      state.vault(NEWCOMER, REMOVED).odometer(NEWCOMER, { spent: own });
+      expect(refusal(state, 3)).toBe(waits ? waitingFor('marketing') : undefined);
+      expect(refusal(state, 3, alder)).toBeUndefined();
+    },
+  );
+
+  test.each([
+    [1, 'domain retail.purchase takes at most 1 Vaults, and 1 serve it'],
+    [2, waitingFor('marketing and analytics')],
+    [3, undefined],
+  ])('with vaultsPerPerson, a serving and a removed Vault hold two of %i places', (places, message) => {
+    const state = new BudgetState().vault(alder).odometer(alder, { spent: 90n }, 'training');
+    state.vault(birch, REMOVED).odometer(birch, { spent: 1n }).odometer(birch, { reserved: 1n }, 'analytics');
+    expect(refusal(state, places, NEWCOMER, { vaultsPerPerson: 1 })).toBe(message);
+  });
+
+  test.each([
+    { protocolVersion: 1, idle: [{ vault: cedar, serves: false, lostIn: [] }] },
+    { protocolVersion: 2, idle: [] },
+  ])('only version 1 lists a removed Vault that spent nothing: $protocolVersion', ({ protocolVersion, idle }) => {
+    const state = new BudgetState({ protocolVersion });
+    expect(slotsIn(state, DOMAIN)).toEqual([]);
+    state.vault(alder).vault(birch, REMOVED).vault(cedar, REMOVED).odometer(birch, { spent: 1n }, 'analytics');
+    expect(slotsIn(state, DOMAIN)).toEqual([
+      { vault: alder, serves: true, lostIn: [] },
+      { vault: birch, serves: false, lostIn: ['analytics'] },
+      ...idle,
+    ]);
+  });
 });
 
 /** One person whose records all these Vaults hold, whenever they serve. */

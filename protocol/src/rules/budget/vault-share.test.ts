@@ -2,14 +2,18 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Catalogue } from '../../catalogue/catalogue.ts';
+import type { Policy } from '../../governance/policy.ts';
 import type { VaultOffer } from '../../log/commands.ts';
+import type { VaultRecord } from '../../log/state.ts';
 import { aCatalogue, aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
+import { BudgetState, limitsOf } from '../../testing/privacy/budget-state.ts';
+import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
 import { anOffer, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { odometerOf } from './odometer.ts';
-import { largestShare } from './vault-share.ts';
+import { budgetShareOfVault, largestShare } from './vault-share.ts';
 
 const [SHOPS, RECEIPTS] = ['retail.purchase', 'retail.receipt'] as const;
 const LIMIT = aPolicy().privacy.subjectLimitMicroRho.marketing;
@@ -64,6 +68,8 @@ describe('B1: what one Vault may take', () => {
     ['nothing, where all of it is taken', 12n, [6n, 6n, 0n], 0n, 0n],
     ['nothing, where more than all of it is taken', 12n, [8n, 8n], 0n, 0n],
     ['all of it where nobody serves the usage', 12n, [], 0n, 12n],
+    ['all of it for one Vault that has taken all', 12n, [12n], 0n, 12n],
+    ['nothing, where Vaults that went took more than all', 12n, [], 15n, 0n],
     ['rounded down', 11n, [0n, 0n, 0n], 0n, 3n],
   ])('%s', (_, limit, taken, gone, part) => expect(largestShare(limit, taken, gone)).toBe(part));
 
@@ -82,6 +88,53 @@ describe('B1: what one Vault may take', () => {
         },
       ),
     );
+  });
+});
+
+describe("B1: a Vault's share of a limit of 120", () => {
+  type Privacy = Partial<Policy['privacy']>;
+  const yearlyLimit = { epsilon: 5_000_000n, shares: { marketing: 10_000 } };
+  const policyWith = (privacy: Privacy = {}) =>
+    aPolicyWith({ subjectLimitMicroRho: limitsOf({ marketing: 120n, analytics: 50n, training: 50n }), ...privacy });
+  const offering = (...usages: ('marketing' | 'analytics')[]): Partial<VaultRecord> => ({
+    domains: usages.map((usage, i) => ({ name: i === 0 ? SHOPS : 'retail', usages: [usage], classes: ['query'] })),
+  });
+
+  test.each<[string, Partial<VaultRecord>, bigint]>([
+    ['serves the usage in one of its domains', offering('analytics', 'marketing'), 60n],
+    ['serves other usages', offering('analytics'), 110n],
+    ['was removed', { removedAt: 2n }, 110n],
+    ['belongs to no active enterprise', { enterprise: `0x${'0'.repeat(64)}` }, 110n],
+  ])('beside one that has spent 10 and %s', (_, other, share) => {
+    const state = new BudgetState().vault('alder/a').vault('birch/b', other).odometer('birch/b', { spent: 10n });
+    expect(budgetShareOfVault(state, 'marketing', 1, policyWith())).toBe(share);
+  });
+
+  test('leaves a part for each free slot', () =>
+    expect(budgetShareOfVault(new BudgetState().vault('alder/a'), 'marketing', 4, policyWith())).toBe(30n));
+
+  test.each<[string, Privacy, 'marketing' | 'analytics', bigint[], bigint]>([
+    ['counts the two Vaults that spent most', {}, 'marketing', [5n, 10n, 80n, 20n, 0n], 40n],
+    ['counts a Vault that is yet to come', {}, 'marketing', [80n], 40n],
+    ["ignores another usage's excess", {}, 'analytics', [5n, 40n, 30n], 60n],
+    ["loses another usage's excess under a yearly limit", { yearlyLimit }, 'analytics', [5n, 40n, 30n], 50n],
+    ["gains nothing from another usage's rest", { yearlyLimit }, 'marketing', [80n], 40n],
+  ])('with a person in two Vaults, %s', (_, privacy, usage, amounts, share) => {
+    const state = new BudgetState();
+    for (const [i, spent] of amounts.entries()) state.vault(`alder/v${i}`).odometer(`alder/v${i}`, { spent }, usage);
+    expect(budgetShareOfVault(state, 'marketing', 9, policyWith({ vaultsPerPerson: 2, ...privacy }))).toBe(share);
+  });
+
+  const lower = { subjectLimitMicroRho: limitsOf({ marketing: 20n }) };
+  test.each<[string, Privacy, Privacy, bigint]>([
+    ['keeps its limit', {}, lower, 60n],
+    ['follows a higher vaultsPerPerson', { vaultsPerPerson: 2 }, { vaultsPerPerson: 3 }, 40n],
+    ['gains nothing from a lower one', { vaultsPerPerson: 2 }, { vaultsPerPerson: 1 }, 60n],
+    ['follows a new schedule', { yearlyLimit }, { yearlyLimit: { ...yearlyLimit, schedule: 'carryOver' } }, 15n],
+    ['follows the end of a schedule', { yearlyLimit: { ...yearlyLimit, schedule: 'atOnce' } }, lower, 10n],
+  ])('for a training from before a vote, %s', (_, admitted, voted, share) => {
+    const state = new BudgetState().voted(policyWith(voted));
+    expect(budgetShareOfVault(state, 'marketing', 2, policyWith(admitted))).toBe(share);
   });
 });
 
