@@ -1,18 +1,18 @@
 /** C5, B4: quotas of the manifest, by actor and usage, from what is public alone. */
-import { beforeEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Quota } from '@scs/protocol/resources';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { bought, DOMAIN, granted } from '../../testing/a-store.ts';
 import { aFilledStore } from '../../testing/store-for-test.ts';
-import { quotaProblem, quotasFor } from './quotas.ts';
+import { quotaProblem, quotasFor, type QuotaUse } from './quotas.ts';
 import type { VaultStore } from '../vault-store.ts';
 
 const [ROASTERY, BAKERY] = [`0x${'1'.repeat(64)}`, `0x${'2'.repeat(64)}`];
 const HOUR = 3_600_000;
 let store: VaultStore;
-beforeEach(async () => {
+const openStore = async (): Promise<void> => {
   ({ store } = await aFilledStore(['ann', 'bob'].map(bought), ['ann', 'bob'].map(granted)));
-});
+};
 let tasks = 0;
 const reserve = async (quotas: readonly Quota[], more: object = {}): Promise<string> => {
   const task = `task-${++tasks}`;
@@ -43,6 +43,7 @@ test('C5: the quota that names an actor is theirs alone; others have the one tha
 });
 
 test('C5: open tasks: what ended makes room', async () => {
+  await openStore();
   const quotas = [{ openTasks: 2 }];
   expect([await reserve(quotas), await reserve(quotas), await reserve(quotas)]).toEqual([
     'reserved',
@@ -57,6 +58,7 @@ test('C5: open tasks: what ended makes room', async () => {
 });
 
 test('C5: tasks and micro-rho in 24 hours of the log; a task that gave back counts as a task, not as a loss', async () => {
+  await openStore();
   const quotas: Quota[] = [{ tasksPerDay: 3, microRhoPerDay: '25.9' }];
   expect([await reserve(quotas), await reserve(quotas), await reserve(quotas)]).toEqual([
     'reserved',
@@ -76,7 +78,25 @@ test('C5: a refusal gives the budget of a day in percent', () => {
   );
 });
 
+test.each<[string, Quota, Partial<QuotaUse>, RegExp]>([
+  ['an open task counts at any age', { openTasks: 1 }, { state: 'reserved', time: 0 }, /^this actor may hold 1 /],
+  ['a committed task is not open', { openTasks: 1 }, {}, /^allowed/],
+  ['a task counts for 24 hours', { tasksPerDay: 1 }, { time: 76 * HOUR + 1 }, /^this actor may reserve for 1 /],
+  ['a task counts no longer', { tasksPerDay: 1, microRhoPerDay: '10' }, { time: 76 * HOUR }, /^allowed/],
+  ['all usages count', { tasksPerDay: 1 }, { usage: 'analytics' }, /^this actor may reserve/],
+  ['a named usage counts', { tasksPerDay: 1, usage: 'marketing' }, {}, /^marketing: this actor may reserve/],
+  ['only a named usage counts', { tasksPerDay: 1, usage: 'marketing' }, { usage: 'analytics' }, /^allowed/],
+  ['the budget may be used up', { microRhoPerDay: '20' }, {}, /^allowed/],
+  ['the budget rounds down', { microRhoPerDay: '19.9' }, {}, /and 47.4 % is left/],
+  ['a lowered budget leaves nothing', { microRhoPerDay: '5' }, {}, /and 0 % is left/],
+])('C5: for a second task of 10, %s', (_, quota, first, answer) => {
+  const request = { task: 'task', submitter: ROASTERY, usage: 'marketing', ask: 10n, time: 100 * HOUR };
+  const problem = quotaProblem([{ openTasks: 9 }, quota], request, [{ ...request, state: 'committed', ...first }]);
+  expect(problem ?? 'allowed').toMatch(answer);
+});
+
 test('B4: nobody eligible, or everybody: the quota says the same', async () => {
+  await openStore();
   const quotas = [{ tasksPerDay: 2 }];
   for (const subject of ['ann', 'bob'])
     await store.consent({ subject, usage: 'marketing', state: 'revoked', time: Date.now() });
@@ -89,6 +109,7 @@ test('B4: nobody eligible, or everybody: the quota says the same', async () => {
 
 if (LONG_RUN)
   test('C5: what is long ago is not kept in mind, and who asks by an older time is answered as before', async () => {
+    await openStore();
     const quotas: Quota[] = [{ tasksPerDay: 2 }];
     expect([await reserve(quotas), await reserve(quotas)]).toEqual(['reserved', 'reserved']);
     for (let hour = 200; hour < 260; hour++) {

@@ -19,8 +19,8 @@ import {
   openStore,
   parquetOf,
 } from '../../testing/a-store.ts';
+import { anOutput } from '../../testing/budget/task-requests.ts';
 import { chargesOf } from '../../testing/store-contents.ts';
-import { commitmentsOf } from '../tasks/commitments.ts';
 import type { VaultStore } from '../vault-store.ts';
 
 let folder: string;
@@ -43,12 +43,6 @@ const ask = {
   limit: 100n,
 };
 const people = ['ann', 'bob'];
-const outputOf = async () => {
-  const reservation = (await store.reservation('t1'))!;
-  const { snapshot, consent } = commitmentsOf(reservation, await store.snapshot(reservation.snapshot));
-  const bytes = { output: Uint8Array.of(1), evidence: Uint8Array.of(2) };
-  return { task: 't1', envelope: 'e', snapshotCommitment: snapshot, consentCommitment: consent, ...bytes };
-};
 const charges = (): Promise<readonly bigint[]> => chargesOf(store);
 const revoke = (subject: string) => store.consent({ subject, usage: 'marketing', state: 'revoked', time: Date.now() });
 /** The snapshot's file gone, as after a restore: the reservation has none. */
@@ -75,7 +69,7 @@ test('B3, B5: who revokes after the output was stored stays charged, though the 
   store = await openStore(folder);
   await fill(store, people.map(bought), people.map(granted));
   await store.reserve(ask);
-  expect(await store.storeOutput(await outputOf())).toMatchObject({ ok: true });
+  expect(await store.storeOutput(await anOutput(store, 't1'))).toMatchObject({ ok: true });
   await withoutSnapshots();
   await revoke('bob');
   expect(await store.reserve(ask)).toMatchObject({ ok: true, reservation: { state: 'reserved' } });
@@ -99,7 +93,7 @@ test('B8, C2: with the journal lost, an open reservation stores no output of tho
   store = await openStore(folder, copiedIn(folder));
   await fill(store, people.map(bought), people.map(granted));
   await store.reserve(ask);
-  const output = await outputOf();
+  const output = await anOutput(store, 't1');
   await store.close();
   await rm(join(folder, 'copy'), { recursive: true });
   store = await openStore(folder, { ...copiedIn(folder), journalLost: true });
