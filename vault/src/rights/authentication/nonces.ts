@@ -11,6 +11,8 @@ export class Nonces {
   readonly #expiry = new Map<string, number>();
   readonly #beganMs: number;
   readonly #max: number;
+  /** The latest expiry among the evicted nonces. */
+  #evictedUntilMs = 0;
   constructor(beganMs: number, max = MAX_NONCES) {
     this.#beganMs = beganMs;
     this.#max = max;
@@ -21,6 +23,8 @@ export class Nonces {
     // An earlier process may have answered the request, if the signer's clock is ahead by the
     // allowed maximum.
     if (created * 1000 <= this.#beganMs + CLOCK_AHEAD_SECONDS * 1000) return 'replayed';
+    // A request can expire, and lose its nonce, while it waits for the lookup of its key.
+    if (expires * 1000 <= this.#evictedUntilMs) return 'replayed';
     const name = `${publicKey} ${nonce}`;
     if (this.#expiry.has(name)) return 'replayed';
     if (this.#expiry.size >= this.#max) this.#evictExpired(nowMs);
@@ -29,6 +33,10 @@ export class Nonces {
     return 'fresh';
   }
   #evictExpired(nowMs: number): void {
-    for (const [name, expiresMs] of this.#expiry) if (expiresMs <= nowMs) this.#expiry.delete(name);
+    for (const [name, expiresMs] of this.#expiry) {
+      if (expiresMs > nowMs) continue;
+      this.#expiry.delete(name);
+      this.#evictedUntilMs = Math.max(this.#evictedUntilMs, expiresMs);
+    }
   }
 }
