@@ -37,7 +37,7 @@ export const GUARDS: Readonly<Record<string, Target>> = {
   },
   money: {
     sources: ['protocol/src/rules/admission/', 'protocol/src/rules/settlement/', 'protocol/src/economy/'],
-    tests: ['protocol/src/rules/', 'protocol/src/economy/'],
+    tests: ['protocol/src/rules/', 'protocol/src/economy/', 'protocol/src/vectors.test.ts'],
   },
 };
 

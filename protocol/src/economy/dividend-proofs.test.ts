@@ -30,9 +30,15 @@ test.each([
   ['an amount above 64 bits', { amount: '18446744073709551616' }],
   ['a negative amount', { amount: '-1' }],
   ['a path of something else', { path: ['xyz'] }],
+  ['an amount with decimals', { amount: '1.5' }],
+  ['a sibling that is too long', { path: ['00'.repeat(33)] }],
   ['a path without end', { path: Array.from({ length: 54 }, () => '00'.repeat(32)) }],
   ['an unknown field', { memo: 'hello' }],
 ])('K6: refused: %s', (_, change) => {
   const file = dividendProofsJson(proofs);
   expect(() => parseDividendProofs({ ...file, claims: [{ ...file.claims[0]!, ...change }] })).toThrow(z.ZodError);
+});
+
+test.each(['0x1a', ` ${account}`, `${account}0`])('K6: the account "%s" is refused', (wrong) => {
+  expect(() => parseDividendProofs({ account: wrong, claims: [] })).toThrow(z.ZodError);
 });

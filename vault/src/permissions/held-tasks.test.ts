@@ -92,3 +92,60 @@ test('only so many tasks of a submitter wait', async () => {
   for (let i = 0; i < MAX_WAITING_TASKS; i++) expect(outcomeOf(await submit())).toBe('accepted ApprovalPending');
   expect(outcomeOf(await submit())).toBe('rejected ApprovalPending');
 });
+
+test('the masters hear each answer once, and none for a task that has ended or is not ours to answer', async () => {
+  const { world, context, approvals, held, submit } = await aVault();
+  const waiting = world.task(await submit());
+  const ended = world.task(await submit());
+  await held.follow({ ...ended, state: 'rejected' });
+  await held.follow({ ...waiting, uid: 'aa', parts: [] });
+  await held.follow({ ...waiting, uid: 'bb', parts: [{ ...waiting.parts[0]!, state: 'refused' }] });
+  await approvals.decide(APPROVAL);
+  await held.review();
+  await held.review();
+  expect(context.masters.submitted).toMatchObject(
+    ['waiting', 'waiting', 'willing'].map((kind) => ({ statement: { answer: { kind } } })),
+  );
+});
+
+test('an answer that is lost is sent again when the stream brings the task', async () => {
+  const { world, context, held, submit, outcomeOf } = await aVault();
+  context.masters.before = (call) => {
+    if (call.startsWith('submit')) throw new Error('unreachable');
+  };
+  const uid = await submit();
+  context.masters.before = () => undefined;
+  await held.follow(world.task(uid));
+  expect(outcomeOf(uid)).toBe('accepted ApprovalPending');
+});
+
+test("a task that the Vault can't resolve is left to the later checks, and troubles no owner", async () => {
+  const { world, approvals, held } = await aVault();
+  const uid = world.submit(aTask().quorum(3));
+  await held.follow({ ...world.task(uid), policyVersion: 9 });
+  expect([world.task(uid).state, approvals.requests]).toEqual(['resolving', []]);
+});
+
+test('a rule that has ended refuses a task whose request still waits', async () => {
+  const { world, context, start, submit, outcomeOf } = await aVault();
+  const uid = await submit();
+  const { held } = await start({
+    ...context.manifest,
+    rules: [{ actor: ROASTERY, statements: 'approved', until: '2020-01-01' }],
+  });
+  await held.follow(world.task(uid));
+  expect(outcomeOf(uid)).toBe('rejected RuleEnded');
+});
+
+test('B8: an older copy of the volume takes no request, and ends none', async () => {
+  const { world, context, approvals, start, submit, outcomeOf } = await aVault();
+  await approvals.ask(
+    { submitter: ROASTERY, class: 'query', usage: 'marketing', partners: [], tables: [], reads: [] },
+    { actor: ROASTERY },
+  );
+  world.state = world.state.put('journal', OURS, { sequence: 99n, head: 'ee'.repeat(32) });
+  expect(outcomeOf(await submit())).toBe('rejected JournalBehind');
+  const unruled = await start({ ...context.manifest, rules: undefined });
+  await unruled.held.review();
+  expect(unruled.approvals.waiting).toBe(1);
+});

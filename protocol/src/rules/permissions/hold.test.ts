@@ -11,6 +11,8 @@ import { World } from '../../testing/world.ts';
 import { REPAIR_TIME_MS } from '../challenges/verdicts.ts';
 import { slotTime } from '../common/due-index.ts';
 import { chainOf } from '../../governance/chain.ts';
+import { draftOf } from '../../testing/draft.ts';
+import { heldTask } from './hold.ts';
 
 const ALDER = 'alder/shoppers';
 const BIRCH = 'birch/shoppers';
@@ -181,4 +183,48 @@ test('N5: a task is rejected if its presenter was removed while it waited', () =
   say(ALDER, WILLING);
   world.submit(admission);
   expect(world.task(uid).rejection?.code).toBe('PresenterNotAllowed');
+});
+
+test('a task is held from version 5 on, by 64 Vaults at most, and only under rules for its submitter', () => {
+  const { world, uid } = aHeldTask();
+  const task = world.task(uid);
+  const neededOf = (count: number, actors: string[], protocolVersion = 5) => {
+    const { draft } = draftOf(world, { protocolVersion });
+    const rules = actors.map((name) => ({ actor: world.address(name), sealed: '' }));
+    draft.put('vault', ALDER, { ...draft.must('vault', ALDER), rules });
+    const asked = Array.from({ length: count }, () => task.parts[0]!);
+    return heldTask(draft, task, asked, { price: 1n, vaultPart: 1n })?.hold.needed;
+  };
+  expect(neededOf(64, ['stranger', 'roastery'])).toBe(3);
+  expect(neededOf(65, ['roastery'])).toBeUndefined();
+  expect(neededOf(3, ['stranger'])).toBeUndefined();
+  expect(neededOf(3, ['roastery'], 4)).toBeUndefined();
+});
+
+test('a refusal is final, and ends no task that can do without that Vault', () => {
+  const { world, uid, say, answerOf } = aHeldTask(aTask().quorum(2));
+  say(ALDER, DECLINED);
+  expect(world.faultOf(answerOf(ALDER, WILLING))).toBe('AlreadyDecided');
+  world.advance(HOUR_MS);
+  expect(world.task(uid).rejection).toEqual({ code: 'DeadlineExceeded', waitingFor: `answers of ${BIRCH}` });
+});
+
+test('no Vault reserves for a held task', () => {
+  const { world, answerOf } = aHeldTask();
+  const head = 'ab'.repeat(32);
+  const reserved = { microRho: 1n, snapshotCommitment: head, consentCommitment: head, journal: { sequence: 1n, head } };
+  expect(world.faultOf(answerOf(ALDER, { kind: 'reserved', ...reserved }))).toBe('TaskNotInState');
+});
+
+test('a task that is approved at the last moment has a minute to be admitted again', () => {
+  const held = aHeldTask();
+  const { world, uid } = held;
+  held.wait(ALDER);
+  expect(world.task(uid).parts.map(({ refusal }) => refusal?.code)).toEqual(['ApprovalPending', undefined]);
+  world.advance(3 * HOUR_MS - 1_000);
+  approve(held);
+  world.advance(59_999);
+  expect(world.task(uid)).toMatchObject({ state: 'accepted', parts: [] });
+  world.advance(1);
+  expect(world.task(uid).rejection).toMatchObject({ waitingFor: 'its admission after the approval' });
 });

@@ -29,6 +29,14 @@ test.each<[Partial<Parameter>, Constant[], boolean]>([
   [{ from: '2026-03-01 12:00' }, ['2026-03-01'], false],
   [{ from: '2026-03-01 00:00:00' }, ['2026-03-01'], true],
   [{ from: '2026-03-01T00:00:00Z' }, ['2026-03-01'], true],
+  [{ from: '10' }, ['1'], false],
+  [{ from: '1.0' }, ['1'], true],
+  [{ from: '9.25', to: '10.25' }, ['9.75', '10.25'], true],
+  [{ from: '-2' }, ['-3'], false],
+  [{ from: '18' }, ['many'], false],
+  [{ to: 'many' }, ['18'], false],
+  [{ from: 'v2026-03-01 00' }, ['v2026-03-01'], false],
+  [{ from: '2026-03-10' }, ['2026-03-1'], false],
 ])('C5: a parameter with the limits %j allows all of %j: %s', (limits, constants, isAllowed) => {
   expect(allows({ column: 'asked', ...limits }, { column: 'asked', op: 'in', constants })).toBe(isAllowed);
 });

@@ -90,3 +90,19 @@ test('C4: a nonce is taken once, by one key; what an earlier process may have an
   expect(nonces.take({ ...by, nonce: `${NONCE}4`, expires: NOW / 1000 + 130 }, NOW + 61_000)).toBe('fresh');
   expect(nonces.take({ ...by, nonce: `${NONCE}4` }, NOW + 61_000)).toBe('replayed');
 });
+
+test.each([
+  { ahead: 5, lifeSeconds: 300, isValid: true },
+  { ahead: 6, lifeSeconds: 60, isValid: false },
+  { ahead: 1, lifeSeconds: 0, isValid: true },
+  { ahead: -59, lifeSeconds: 60, isValid: true },
+  { ahead: -60, lifeSeconds: 60, isValid: false },
+])('C4: a signature made $ahead s from now for $lifeSeconds s holds: $isValid', ({ ahead, lifeSeconds, isValid }) => {
+  expect(signerOf(received({}, { now: NOW + 1000 * ahead, lifeSeconds }), VAULT, NOW) !== undefined).toBe(isValid);
+});
+
+test.each(['signature', 'signatureInput'] as const)('C4: nothing may stand before or behind the %s', (header) => {
+  const value = received()[header];
+  for (const padded of [`x${value}`, `${value}x`])
+    expect(signerOf(received({ [header]: padded }), VAULT, NOW)).toBeUndefined();
+});

@@ -1,7 +1,9 @@
 /** C4: the issuer's keys, fetched over HTTP and not, and what a token becomes. */
 import { once } from 'node:events';
 import http from 'node:http';
+import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { MAX_SUBJECT_LENGTH } from '../../store/subjects/subjects.ts';
 import { AUDIENCE, Issuer, ISSUER } from '../../testing/a-rights.ts';
 import { IssuerUnavailable, isKeySet, tokenReader } from './tokens.ts';
 
@@ -72,6 +74,8 @@ test('the claim of the manifest, behind its prefix, names the subject', async ()
 test.each([
   ['{"keys":[{"kty":"EC"}]}', true],
   ['{"keys":[]}', false],
+  ['{"keys":[{}]}', false],
+  ['{"keys":[{"kty":"EC"},{"kty":"RSA"}]}', true],
   ['[]', false],
   ['', false],
 ])('%s as a key set: %s', (text, is) => expect(isKeySet(text)).toBe(is));
@@ -86,4 +90,47 @@ test('C4: an address that the issuer calls unverified is nobody', async () => {
     undefined,
     undefined,
   ]);
+});
+
+const NOW = 1_000_000;
+const CLAIMS = { iss: ISSUER, aud: AUDIENCE, sub: 'ann', iat: NOW, exp: NOW + 60 };
+const readAtNow = (jwks: string, token: string) =>
+  tokenReader(oidc({ jwks, subjectPrefix: '#' }), () => 1000 * NOW)(token);
+
+test.each<[string, object, boolean]>([
+  ['an expiry 4 s ago', { exp: NOW - 4 }, true],
+  ['an expiry 5 s ago', { exp: NOW - 5 }, false],
+  ['no expiry', { exp: undefined }, false],
+  ['an age of a day', { iat: NOW - 86_400 }, true],
+  ['an age above a day', { iat: NOW - 86_406 }, false],
+  ['an empty subject', { sub: '' }, false],
+  ['a number for a subject', { sub: 7 }, false],
+  ['the longest subject', { sub: 'a'.repeat(MAX_SUBJECT_LENGTH - 1) }, true],
+  ['a subject that its prefix makes too long', { sub: 'a'.repeat(MAX_SUBJECT_LENGTH) }, false],
+  ['an unverified address that names nobody', { email_verified: false }, true],
+  ['more than 8 KB', { note: 'a'.repeat(6_200) }, false],
+])('C4: a token with %s', async (_, claims, isValid) => {
+  const all = { ...CLAIMS, ...claims };
+  expect(await readAtNow(issuer.jwks, await issuer.token(all))).toBe(isValid ? `#${all.sub}` : undefined);
+});
+
+test.each([
+  ['RS256', '#ann'],
+  ['PS256', '#ann'],
+  ['ES384', '#ann'],
+  ['EdDSA', '#ann'],
+  ['Ed25519', '#ann'],
+  ['ES512', undefined],
+])('C4: a token that is signed with %s names %s', async (alg, subject) => {
+  const { publicKey, privateKey } = await generateKeyPair(alg);
+  const token = await new SignJWT(CLAIMS).setProtectedHeader({ alg }).sign(privateKey);
+  expect(await readAtNow(JSON.stringify({ keys: [await exportJWK(publicKey)] }), token)).toBe(subject);
+});
+
+test('keys that come with the status of an error are not used', async () => {
+  answer = { status: 503, body: issuer.jwks };
+  await expect(tokenReader(oidc(), Date.now)(await issuer.token({ sub: 'ann' }))).rejects.toMatchObject({
+    code: 'IssuerUnavailable',
+    cause: expect.any(Error),
+  });
 });

@@ -6,11 +6,12 @@ import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { aTrainTask, roundCommand } from '@scs/protocol/testing/rounds.ts';
 import { IncidentReports } from '../../permissions/incident-reports.ts';
 import { MAX_RUNS } from '../../store/tasks/openings.ts';
-import { genesisFor, manifestOf, OTHERS, ROASTERY } from '../../testing/a-group.ts';
+import { genesisFor, manifestOf, OTHERS, OURS, ROASTERY } from '../../testing/a-group.ts';
 import { SliceEnclave } from '../../testing/a-slice.ts';
 import { chargesOf } from '../../testing/store-contents.ts';
 import { asking, aVaultUnderLiars, type VaultUnderLiars } from '../../testing/under-liars.ts';
 import { storeAndRelease } from '../release.ts';
+import { journalOpening, refuseChanged, runRefusal } from './reservation-check.ts';
 import { ownResolution } from './task-checks.ts';
 
 const firstRound = ({ world }: VaultUnderLiars): string =>
@@ -157,4 +158,23 @@ test('C5: a limit that the owner lowers stops a reserved task', async () => {
   const uid = await dispatch();
   context.manifest = manifestOf({ ...context.manifest, limits: [{ usage: 'marketing', microRho: '0' }] });
   expect(await run(uid)).toBe('BudgetExhausted');
+});
+
+test('B4: only an open reservation computes, and an older copy of the volume journals nothing for it', async () => {
+  const { context, world, dispatch } = await aVaultUnderLiars();
+  const { store } = context;
+  const record = world.task(world.submit(asking()));
+  const opening = { what: 'slice', run: 'first', isRecount: false } as const;
+  const { state } = world;
+  const journal = await store.journal();
+  world.state = state.put('journal', OURS, { sequence: 99n, head: digestOf('later') });
+  expect(await journalOpening(record, opening, context)).toMatchObject({ code: 'JournalBehind' });
+  expect(await refuseChanged(record.uid, { envelope: 'ab' }, context)).toMatchObject({ code: 'TaskChanged' });
+  expect(await store.journal()).toEqual(journal);
+
+  world.state = state;
+  expect(await journalOpening(record, opening, context)).toMatchObject({ code: 'NotReserved' });
+  const reservation = (await store.reservation(await dispatch(record.uid)))!;
+  expect(runRefusal(reservation, context)).toBeUndefined();
+  expect(runRefusal({ ...reservation, state: 'committed' }, context)?.code).toBe('NotReserved');
 });

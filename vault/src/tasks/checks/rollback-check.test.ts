@@ -20,6 +20,14 @@ import { aGroup, OTHERS, OURS } from '../../testing/a-group.ts';
 import { SliceEnclave } from '../../testing/a-slice.ts';
 import { bought, fill, granted, openStore } from '../../testing/a-store.ts';
 import { aStore } from '../../testing/store-for-test.ts';
+import {
+  cachedRollbackRefusal,
+  lastReportedHead,
+  nextJournalHead,
+  peekNextJournalHead,
+  refreshedRollbackRefusal,
+  rollbackRefusal,
+} from './rollback-check.ts';
 
 let store: VaultStore;
 let folder: string;
@@ -112,4 +120,45 @@ test('B8: of two copies of a Vault that run at once, one speaks', async () => {
   expect(stateOf(await reserved(second))).toBe('reserved');
   expect(stateOf(await reserved())).toBe('asked');
   expect(stateOf(await reserved(second))).toBe('reserved');
+});
+
+const showForeignHead = (sequence: bigint): void => {
+  masters.world.state = masters.world.state.put('journal', OURS, { sequence, head: 'ee'.repeat(32) });
+};
+
+test('B8: statements that are made at once get a number each, which masters that lag do not take back', async () => {
+  expect(await peekNextJournalHead(store)).toMatchObject({ sequence: 1n });
+  const heads = await Promise.all([1, 2, 3].map(() => nextJournalHead(context)));
+  expect(new Set(heads.map((head) => 'sequence' in head && head.sequence))).toEqual(new Set([1n, 2n, 3n]));
+  expect([await rollbackRefusal(context), lastReportedHead(store).sequence]).toEqual([undefined, 3n]);
+});
+
+test('B8: a Vault that has passed is checked again only when it is refreshed, and only for a later head', async () => {
+  expect(await refreshedRollbackRefusal(context, 1)).toBeUndefined();
+  showForeignHead(1n);
+  expect(await cachedRollbackRefusal(context)).toBeUndefined();
+  expect(await refreshedRollbackRefusal(context, 1)).toMatchObject({ code: 'JournalBehind' });
+  await nextJournalHead(context);
+  expect(await refreshedRollbackRefusal(context, 1)).toBeUndefined();
+  masters.world.state = masters.world.state.drop('journal', OURS);
+  expect(await refreshedRollbackRefusal(context, 1)).toBeUndefined();
+});
+
+test('B8: a foreign head stops all statements, unless another Vault is registered under the name', async () => {
+  const { world } = masters;
+  showForeignHead(9n);
+  expect(await nextJournalHead(context)).toMatchObject({ code: 'JournalBehind' });
+  world.state = world.state.put('vault', OURS, { ...world.state.must('vault', OURS), publicKey: 'ee'.repeat(32) });
+  expect(await nextJournalHead(context)).toMatchObject({ sequence: 10n });
+});
+
+test("B8: each question to the masters has the caller's time limit", async () => {
+  const limits = new Set<number | undefined>();
+  masters.getLeaf = (key, options) => {
+    limits.add(options?.timeoutMs);
+    return Promise.resolve(masters.leaf(key));
+  };
+  await cachedRollbackRefusal(context, 70);
+  await refreshedRollbackRefusal(context, 70);
+  expect([...limits]).toEqual([70]);
 });

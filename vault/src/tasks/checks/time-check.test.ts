@@ -1,8 +1,10 @@
 /** A report that can't end in time is refused before it costs any budget (rules B2, B4). */
 import { expect, test } from 'vitest';
+import { demandedMs } from '@scs/executor/demands';
 import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
+import { World } from '@scs/protocol/testing/world.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { aGroup, genesisFor, OURS } from '../../testing/a-group.ts';
 import { bought, granted } from '../../testing/a-store.ts';
@@ -45,4 +47,24 @@ test('B4: a free refusal goes by no finer size than a power of two', async () =>
   const { store } = await aFilledStore(PEOPLE.map(bought), PEOPLE.map(granted), OURS);
   const asked = { task: 't', submitter: 'x', nonce: 'n', domain: 'retail.purchase', ask: 1n, limit: 9n };
   expect(await store.reserve({ ...asked, usage: 'marketing', timeProblem: String })).toMatchObject({ message: '4' });
+});
+
+test("B4: a report, and no other task, needs a window of more than twice the executor's time", () => {
+  const world = World.ready();
+  const { policy } = world.genesis;
+  const report = world.task(world.submit(aTask().sql(planOf([scan()]))));
+  const problemIn = (executionMs: number, record = report) =>
+    timeProblem(
+      record,
+      { store: { vault: OURS } },
+      { ...policy, windows: { ...policy.windows, executionMs } },
+      2 ** 24,
+    );
+  // A Vault of size band 1 has 2^14 subjects at most.
+  const ms = demandedMs(report.plan!, { records: 2 ** 24, subjects: 2 ** 14 })!;
+  expect(problemIn(2 * ms)).toMatch(/outlast/);
+  expect(problemIn(2 * ms + 1)).toBeUndefined();
+  expect(problemIn(0, world.task(world.submit(aTask())))).toBeUndefined();
+  const broken = { ...report.plan!, sql: { ...report.plan!.sql!, relations: [] } };
+  expect(problemIn(Infinity, { ...report, plan: broken })).toMatch(/can't be compiled/);
 });

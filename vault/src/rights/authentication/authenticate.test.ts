@@ -1,0 +1,100 @@
+/** C4, K6: who a request is from. */
+import type { IncomingHttpHeaders } from 'node:http';
+import { afterAll, expect, test } from 'vitest';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { Issuer, rightsManifest, signed } from '../../testing/a-rights.ts';
+import { aFolder, openStore } from '../../testing/a-store.ts';
+import { RequestRefused } from '../problem.ts';
+import { Authenticator, type AuthenticationHooks, type Caller } from './authenticate.ts';
+
+const issuer = await Issuer.make();
+const { folder, remove } = await aFolder();
+const store = await openStore(folder);
+afterAll(() => store.close().then(remove));
+
+/** This key is that of an auditor, of a subject and of a producer. */
+const { address, publicKey } = actorKey('auditor');
+await store.consent({ subject: address, usage: 'marketing', state: 'granted', time: Date.now() });
+const dividends = { hasEarnings: (account: string) => Promise.resolve(account === address) };
+
+const signedBy = (name: string, label?: 'new-key') =>
+  signed(
+    { path: '/' },
+    { seed: actorKey(name).seed, vaultKey: store.keys.publicKey, nonce: 'n'.repeat(16), now: Date.now() },
+    label,
+  );
+const requestWith = (headers: IncomingHttpHeaders) => ({ method: 'GET', target: '/', headers, body: new Uint8Array() });
+
+const aService = (rights: object = {}) => {
+  let now = 0;
+  const authenticator = new Authenticator(rightsManifest(issuer.jwks, rights).rights!, store, () => now, dividends);
+  const callerOf = (
+    headers: IncomingHttpHeaders,
+    hooks: Partial<AuthenticationHooks> = {},
+  ): Promise<Caller | string> => {
+    now = Date.now();
+    return authenticator
+      .authenticate(requestWith(headers), {
+        audience: 'subject',
+        look: (work) => work(),
+        admit: () => undefined,
+        ...hooks,
+      })
+      .catch((error: RequestRefused) => error.code);
+  };
+  return { authenticator, callerOf };
+};
+
+test.each<[Caller['kind'], object, Caller]>([
+  ['auditor', {}, { kind: 'auditor', publicKey }],
+  ['subject', {}, { kind: 'subject', subject: address }],
+  ['producer', {}, { kind: 'producer', account: address }],
+  ['subject', { subjectKeys: false }, { kind: 'auditor', publicKey }],
+  ['auditor', { auditorKeys: [] }, { kind: 'subject', subject: address }],
+])('a key of all roles asks as %s, under %j', async (audience, rights, caller) => {
+  expect(await aService(rights).callerOf(signedBy('auditor'), { audience })).toEqual(caller);
+});
+
+test('a key without a role is nobody', async () => {
+  expect(await aService().callerOf(signedBy('stranger'))).toBe('Unauthenticated');
+});
+
+test.each<[string, IncomingHttpHeaders, object, Caller | string]>([
+  ['bearer TOKEN', {}, {}, { kind: 'subject', subject: 'ann' }],
+  ['Not Bearer TOKEN', {}, {}, 'Unauthenticated'],
+  ['Bearer TOKEN more', {}, {}, 'Unauthenticated'],
+  ['Bearer TOKEN', { signature: 'sig=' }, {}, 'Unauthenticated'],
+  ['Bearer TOKEN', { 'signature-input': 'sig=' }, {}, 'Unauthenticated'],
+  ['Bearer TOKEN', {}, { oidc: undefined }, 'Unauthenticated'],
+])('"%s" with the headers %j, under %o', async (form, headers, rights, caller) => {
+  const authorization = form.replace('TOKEN', await issuer.token({ sub: 'ann' }));
+  expect(await aService(rights).callerOf({ ...headers, authorization })).toEqual(caller);
+});
+
+test('a caller who is not admitted keeps the nonce for one more try', async () => {
+  const { callerOf } = aService();
+  const headers = signedBy('auditor');
+  const admit = (): void => {
+    throw new RequestRefused('Busy');
+  };
+  const outcomes = [await callerOf(headers, { admit }), await callerOf(headers), await callerOf(headers)];
+  expect(outcomes).toMatchObject(['Busy', { kind: 'subject' }, 'RequestReplayed']);
+});
+
+test.each([',', ', '])('a second signature behind "%s" proves its own key, once', async (comma) => {
+  const { authenticator, callerOf } = aService();
+  const own = signedBy('auditor');
+  const added = signedBy('ann', 'new-key');
+  const headers = {
+    ...own,
+    signature: own.signature + comma + added.signature,
+    'signature-input': own['signature-input'] + comma + added['signature-input'],
+  };
+  const prove = (name: string, sent: IncomingHttpHeaders = headers) =>
+    authenticator.checkNewKey(requestWith(sent), actorKey(name).publicKey);
+  expect(await callerOf(headers)).toMatchObject({ subject: address });
+  expect(() => prove('auditor', own)).toThrow('KeyNotProved');
+  expect(() => prove('bob')).toThrow('KeyNotProved');
+  prove('ann');
+  expect(() => prove('ann')).toThrow('RequestReplayed');
+});
