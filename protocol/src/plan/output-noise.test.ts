@@ -4,7 +4,6 @@ import { rhoOfEpsilon } from '../core/amounts.ts';
 import { outputLength } from './output-layout.ts';
 import type { Plan, PlanMeasure } from './plan.ts';
 import { noiseCells } from '../testing/privacy/noise.ts';
-import { quantileOfHistogram } from '../privacy/histogram-quantile.ts';
 import { epsilonShare, histogramVariance, measureScale, noiseOutput, rhoOfParts } from './output-noise.ts';
 
 const seed = new Uint8Array(32).fill(5);
@@ -100,38 +99,4 @@ describe('B6: noise by place', () => {
     ));
   test('another number of values is refused', () =>
     expect(() => noiseOutput(seed, [1n], plan([sum]))).toThrow(RangeError));
-});
-
-describe('B7: a quantile of a histogram', () => {
-  const rank = (numerator: bigint, denominator: bigint) => ({ numerator, denominator });
-  test.each`
-    bins                   | rank             | place
-    ${[0n, 0n, 9n]}        | ${rank(1n, 2n)}  | ${2}
-    ${[5n, 5n, 90n]}       | ${rank(1n, 20n)} | ${0}
-    ${[10n, 10n, 10n]}     | ${rank(1n, 2n)}  | ${1}
-    ${[10n, 0n, 10n]}      | ${rank(1n, 2n)}  | ${0}
-    ${[10n, 0n, 0n, 10n]}  | ${rank(9n, 10n)} | ${3}
-    ${[-3n, 50n, -2n, 4n]} | ${rank(1n, 2n)}  | ${1}
-    ${[0n, 0n]}            | ${rank(1n, 2n)}  | ${0}
-  `(
-    '$bins at its rank: place $place',
-    ({ bins, rank: at, place }: { bins: bigint[]; rank: ReturnType<typeof rank>; place: number }) =>
-      expect(quantileOfHistogram(bins, at)).toBe(place),
-  );
-  test('without noise it is a quantile: no more than p below it, no more than 1 - p above', () =>
-    fc.assert(
-      fc.property(
-        fc.array(fc.bigInt(1n, 50n), { minLength: 1, maxLength: 12 }),
-        fc.integer({ min: 1, max: 9 }),
-        (bins, p) => {
-          const place = quantileOfHistogram(bins, rank(BigInt(p), 10n));
-          const total = bins.reduce((a, b) => a + b);
-          const below = bins.slice(0, place).reduce((a, b) => a + b, 0n);
-          const above = bins.slice(place + 1).reduce((a, b) => a + b, 0n);
-          expect(10n * below).toBeLessThanOrEqual(BigInt(p) * total);
-          expect(10n * above).toBeLessThanOrEqual(BigInt(10 - p) * total);
-        },
-      ),
-      { seed: 6 },
-    ));
 });

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { rhoOfEpsilon, type MicroEpsilon } from '../core/amounts.ts';
-import { epsilonOfRho, orders } from './accounting.ts';
+import { epsilonOfRho, largestRhoWithin, orders } from './accounting.ts';
 import { ceilDivide, lnOf } from './interval-arithmetic.ts';
 import { gaussianVariance, type Variance } from './gaussian.ts';
 
@@ -79,7 +79,7 @@ test('B5, B7: every edge rounds outward', () => {
     { numerator: 0n, denominator: 1n },
     { numerator: 1n, denominator: 1n },
   ])
-    expect(() => epsilonOfRho(1n, bad)).toThrow(RangeError);
+    expect(() => epsilonOfRho(1n, bad)).toThrow(new RangeError('delta must lie between 0 and 1'));
 });
 
 test('B7: logarithms lie within their enclosure', () => {
@@ -105,4 +105,23 @@ test('B5, B7: the variance bought with an amount of rho costs that amount', () =
 test('X4: the constant of every order is the one that logarithms of 512 bits give', () => {
   const constants = orders().map(({ constant }) => constant);
   expect(hash('sha256', constants.join())).toBe('0a2380f992e5f6128bd1fd37d29fcb4eafcc25dfe667b03589d572f05e36a213');
+});
+
+// mpmath computed these from the formula, over the same orders.
+test.each([
+  [1n, 6, 4_498n],
+  [5_000n, 6, 429_943n],
+  [500_000n, 6, 5_221_535n],
+  [500_000n, 9, 6_474_092n],
+  [50_000_000n, 6, 100_690_310n],
+])('B5, X4: %i micro-rho at delta 10^-%i need %i millionths of epsilon, and no less', (rho, digits, epsilon) => {
+  expect(epsilonOfRho(rho, deltaOf(digits))).toBe(epsilon);
+  expect(largestRhoWithin(epsilon, deltaOf(digits))).toBe(rho);
+  expect(largestRhoWithin(epsilon - 1n, deltaOf(digits))).toBe(rho - 1n);
+});
+
+test('B7: no rho costs no epsilon, and neither is ever negative', () => {
+  expect(epsilonOfRho(0n, deltaOf(9))).toBe(0n);
+  expect(epsilonOfRho(1n, deltaOf(1))).toBe(0n);
+  expect(largestRhoWithin(0n, deltaOf(9))).toBe(0n);
 });

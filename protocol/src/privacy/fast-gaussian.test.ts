@@ -48,3 +48,5 @@ test('B6: the same key gives the same noise for ever, and no number repeats with
   ];
   expect(new Set(drawn.flat()).size).toBe(1_500);
 });
+
+test('B6: a short seed is refused', () => expect(() => fastGaussian(SEED.slice(1), 0, 1, LARGE)).toThrow(/32 bytes/));

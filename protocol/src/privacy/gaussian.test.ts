@@ -5,8 +5,10 @@ import { DRAW_BITS } from './keyed-random.ts';
 import { expOfMinus } from './interval-arithmetic.ts';
 import {
   acceptanceThresholds,
+  candidateFrom,
   candidatesFor,
   discreteGaussian,
+  integerSqrt,
   noiseVector,
   rejectionParameters,
   type Variance,
@@ -151,4 +153,39 @@ describe('B6: keyed', () => {
     expect(() => discreteGaussian(new Uint8Array(31), 0, 1, variances[0]!)).toThrow(RangeError);
     expect(() => discreteGaussian(seedOf(0), -1, 1, variances[0]!)).toThrow(RangeError);
   });
+});
+
+test('an integer root is rounded down', () => {
+  expect([0n, 1n, 2n, 3n, 4n, 8n, 9n, 24n, 25n].map(integerSqrt)).toEqual([0n, 1n, 1n, 1n, 2n, 2n, 3n, 4n, 5n]);
+  expect(integerSqrt(10n ** 40n - 1n)).toBe(10n ** 20n - 1n);
+});
+
+test.each([
+  [1n, 1n, 16n],
+  [1_001n, 1_000n, 17n],
+  [2n, 1n, 23n],
+  [2n ** 95n, 2n ** 47n, 2n ** 28n],
+])('B7: at the variance %i/%i, candidates have a scale of %i sixteenths', (numerator, denominator, sixteenths) =>
+  expect(rejectionParameters({ numerator, denominator }).scale).toEqual({ numerator: sixteenths, denominator: 16n }),
+);
+
+test.each([
+  [3n, 4n, /at least 1/],
+  [1n, 0n, /at least 1/],
+  [1n, -1n, /at least 1/],
+  [2n ** 96n, 2n ** 47n, /below 2\^96/],
+  [2n ** 95n, 2n ** 48n, /less than 2\^48/],
+])('B7: the variance %i/%i is refused with its reason', (numerator, denominator, reason) =>
+  expect(() => rejectionParameters({ numerator, denominator })).toThrow(reason),
+);
+
+// At variance 1, a geometric number takes 9 draws of 48 bytes. A draw of zeros sets its bit.
+test.each([
+  [1, 1n],
+  [33, undefined],
+  [65, undefined],
+])('B7: the candidate %i gives %s if no draw accepts it', (candidate, drawn) => {
+  const stream = new Uint8Array(48 * 37).fill(255);
+  for (let bit = 0; bit < 9; bit++) if ((candidate >> bit) & 1) stream.fill(0, 48 * bit, 48 * (bit + 1));
+  expect(candidateFrom(stream, { numerator: 1n, denominator: 1n })).toBe(drawn);
 });

@@ -191,3 +191,10 @@ describe('B6: keyed', () => {
     expect(() => discreteLaplace(seedOf(0), -1, queryScale(1, 1n))).toThrow(RangeError);
   });
 });
+
+test('B7: a scale lies above 0 and below 2^40', () => {
+  expect(digitsOf({ numerator: 2n ** 40n - 1n, denominator: 1n })).toBe(48);
+  expect(() => digitsOf({ numerator: 2n ** 40n, denominator: 1n })).toThrow(/below 2\^40/);
+  expect(() => digitsOf({ numerator: 0n, denominator: 1n })).toThrow(/positive/);
+  expect(() => digitsOf({ numerator: 1n, denominator: 0n })).toThrow(/positive/);
+});

@@ -2,7 +2,8 @@ import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { rhoOfEpsilon } from '../core/amounts.ts';
-import { selectBest, TIE_BITS, type Candidates } from './noised-threshold.ts';
+import { hex } from '../core/encoding/bytes.ts';
+import { selectBest, selectionSeed, TIE_BITS, tieBreakersOf, type Candidates } from './noised-threshold.ts';
 import { countEpsilon, thresholdEpsilon } from '../plan/output-noise.ts';
 
 const seedOf = (run: number) => hash('sha256', `seed ${run}`, 'buffer');
@@ -79,3 +80,32 @@ test('B7: threshold and count together cost no more than the task is charged', (
     }),
   );
 });
+
+const FAR_APART = [-(2 ** 30), -70_000, -900, -3, 0, 40, 5_000, 2 ** 24];
+
+// Each digit is the number selected under one seed. A plain exponential mechanism in mpmath gave
+// them, which weighs every gap between two subjects.
+test.each([
+  [FAR_APART, 500_000, 300_000n, '53078557350742217215325717023382'],
+  [FAR_APART, 1, 10_000n, '52078557250741117205216717012282'],
+  [[-6, -5, -4, -2, 2, 4, 5, 6], 500_000, 1_500_000n, '44348444440444444444444444344484'],
+  [[2, 2, 2, 2, 2, 2, 2, 2], 500_000, 2_000_000n, '44048448440544438424444838044484'],
+  [[-3, -3, -3, -3, -3, -3, -3, -3], 500_000, 2_000_000n, '44048448440544336404444838044484'],
+  [[-(2 ** 20), 0, 2 ** 20], 1_000_000, 100_000n, '21033223120321103102112303011131'],
+])('B6, B7: the draws among %j are those of the exponential mechanism', (scores, best, epsilon, sizes) => {
+  for (const bystanders of [[], [9, -9]]) {
+    const all = [...scores, ...bystanders];
+    const parts = all.map((_, i) => Number(i < scores.length));
+    const candidates = { ...candidatesOf(all, parts), tieBreakers: Int32Array.from(all, (_, i) => 20_000 * i * i) };
+    const drawn = Array.from(sizes, (_, byte) => selectBest(new Uint8Array(32).fill(byte), candidates, best, epsilon));
+    expect(drawn.map(sizeOf).join('')).toBe(sizes);
+  }
+});
+
+test('B6: the seed and the tie-breakers are those that OpenSSL derives', () => {
+  expect(hex(selectionSeed('07'.repeat(32)))).toBe('28d69ad3ec64f6b5879e30fbcc667f7f78fcc3f7a0ddc564f7249d584d1d4cf5');
+  expect([...tieBreakersOf(new Uint8Array(32).fill(7), 4)]).toEqual([0x3f342, 0x5d0a9, 0x1bc7c, 0x4aa85]);
+});
+
+test('B6: a short seed is refused', () =>
+  expect(() => selectBest(new Uint8Array(31), candidatesOf([1]), 1, 1n)).toThrow(/32 bytes/));
