@@ -5,35 +5,14 @@ import { describe, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
 import { outputVectors, unitsOf, type Statement } from '@scs/protocol/sql';
 import { column, sum } from '@scs/protocol/testing/sql/sql.ts';
-import { Batch, batchBytes, newMemory } from './batch.ts';
+import { numberAt, run, type Records } from '../testing/run-program.ts';
+import type { Batch } from './batch.ts';
 import { double, fixedSize, word, type Entry, type Person, type Word } from './for-operators.ts';
 import { Program } from './program.ts';
 import { addQuery } from './query-cells.ts';
 import { addRow } from './rows.ts';
 import { addStatement } from './statements.ts';
 
-const CAPACITY = { records: 200, people: 4, recordsPerPerson: 50 };
-type Records = readonly (number | null)[];
-
-/** The memory begins with bytes that tell of the other people, also under each NULL. */
-const run = (program: Program, people: readonly Records[]): Batch => {
-  const memory = newMemory(batchBytes(program, CAPACITY));
-  new Uint8Array(memory.buffer).fill(people.length);
-  const batch = new Batch(program, CAPACITY, memory);
-  const records = people.flatMap((own, person) => own.map((number) => ({ person, number })));
-  for (const [i, { person, number }] of records.entries()) {
-    batch.groups[i + 1] = person;
-    for (const { numbers, known } of batch.columns) {
-      known[i + 1] = Number(number !== null);
-      if (number !== null) numbers[i + 1] = number;
-    }
-  }
-  batch.arrange(records.length, people.length);
-  for (const person of people.keys()) batch.run(person);
-  return batch;
-};
-
-const numberAt = (person: Person, row: Word): Word => person.column({ kind: 'day', table: 0, from: 'x' }, row).number;
 const scrambled = (number: Word): Word => word.multiply(number, 0x9e3779b97f4a7c15n);
 
 type Wrong = (person: Person) => (row: Word) => Entry;
