@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentials, status } from '@grpc/grpc-js';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { MAX_OUTPUT_VALUES } from '@scs/protocol/plan';
 import { Enclave, grpcClient } from '@scs/proto';
 import { serveExecutor } from './executor-server.ts';
@@ -22,6 +22,7 @@ const never = new AbortController().signal;
 const pair = async () => {
   const folder = mkdtempSync(join(tmpdir(), 'scs-local-'));
   const socket = join(folder, 'enclave.sock');
+  writeFileSync(socket, 'left by an earlier sidecar');
   const desk = new ExecutorQueue(1);
   const server = await serveExecutor(desk, socket);
   const client = grpcClient(Enclave, `unix:${socket}`, credentials.createInsecure());
@@ -30,7 +31,7 @@ const pair = async () => {
     await server.close();
     rmSync(folder, { recursive: true, force: true });
   });
-  return { desk, client, socket };
+  return { desk, client, socket, server };
 };
 
 test('an executor that restarts finds its work again; one result counts; all are answered at the end', async () => {
@@ -119,6 +120,8 @@ test.each([
   ['leading zeros', { cells: ['01'], program }],
   ['beyond 128 bits', { cells: ['9'.repeat(40)], program }],
   ['too many cells', { cells: Array.from({ length: MAX_OUTPUT_VALUES + 1 }, () => '1'), program }],
+  ['a float after an integer', { cells: ['1', '1.5'], program }],
+  ['a program with a digit too many', { cells: ['1'], program: `${program}0` }],
   ['no program', { cells: ['1'], program: '' }],
 ])('%s is no result', async (_what, request) => {
   const { desk, client } = await pair();
@@ -149,4 +152,61 @@ test('work that is no longer wanted is withdrawn', async () => {
 test('the socket is for its owner alone', async () => {
   const { socket } = await pair();
   expect(statSync(socket).mode & 0o777).toBe(0o600);
+});
+
+test.each([
+  ['nothing else', {}],
+  ['features and an overrun', { features: Buffer.of(1), overran: true }],
+])('a result has the most cells, an audience and %s', async (_, more) => {
+  const { desk, client } = await pair();
+  const result = desk.offer(item, never);
+  const cells = Array.from({ length: MAX_OUTPUT_VALUES }, () => '10');
+  const given = { audience: Buffer.of(5), program, ...more };
+  const finishing = client.finish({ ...given, cells, round: 1 });
+  expect(await result).toEqual({ ...given, kind: 'cells', cells: cells.map(() => 10n) });
+  desk.close();
+  await finishing;
+});
+
+test('a result may exceed the 4 MiB that gRPC allows by default', async () => {
+  const { desk, client } = await pair();
+  desk.close();
+  expect(await client.finish({ features: new Uint8Array(5 * 2 ** 20) })).toMatchObject({ released: true });
+});
+
+test.each(['', 'a Code', 'Code 7'])(
+  'A3: a failure loses the code "%s", and all beyond 500 characters',
+  async (code) => {
+    const { desk, client } = await pair();
+    const result = desk.offer(item, never);
+    const failing = client.fail({ code, message: 'x'.repeat(501), round: 1 });
+    expect(await result).toEqual({ kind: 'failed', code: 'ExecutorFaulty', message: 'x'.repeat(500) });
+    desk.close();
+    await failing;
+  },
+);
+
+test('B4, A3: an overrun reaches the observer, and the message of its error stays in the sidecar', async () => {
+  const { desk, client } = await pair();
+  void desk.offer(item, never, {
+    onTaken: vi.fn<() => void>(),
+    onOverrun: () => Promise.reject(new Error('a record')),
+  });
+  await expect(client.reportOverrun({ round: 1 })).rejects.toMatchObject({
+    code: status.INTERNAL,
+    details: 'the slice failed',
+  });
+});
+
+test('a closing server gives a waiting call one second, and then ends it', async () => {
+  const { desk, client, server } = await pair();
+  void desk.offer(item, never);
+  const waiting = client.withdrawn({ round: 1 }).catch((error: unknown) => error);
+  await client.getWork({});
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  const closed = server.close();
+  vi.advanceTimersByTime(1_000);
+  vi.useRealTimers();
+  await closed;
+  expect(await waiting).toBeInstanceOf(Error);
 });

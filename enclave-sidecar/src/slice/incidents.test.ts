@@ -1,25 +1,12 @@
+import { hostname } from 'node:os';
 import { status } from '@grpc/grpc-js';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { MastersUnavailable } from '@scs/proto';
 import { EnclaveFault } from '../fault.ts';
 import type { EnclaveSession } from '../session.ts';
-import { TestGroup } from '../testing/group.ts';
-import { alder } from '../testing/three-slices.ts';
+import { LoneSlice } from '../testing/lone-slice.ts';
 import { IncidentReporter } from './incidents.ts';
 import { VaultFault } from './sealed-input.ts';
-
-let group: TestGroup;
-let session: EnclaveSession;
-beforeAll(async () => {
-  group = await TestGroup.start();
-  await group.slice(alder, {
-    idle: true,
-    run: (started) => {
-      session = started;
-      return Promise.resolve('TaskEnded');
-    },
-  });
-});
-afterAll(() => group[Symbol.asyncDispose]());
 
 interface Circumstances extends Partial<EnclaveSession> {
   readonly error?: Error;
@@ -39,9 +26,13 @@ test.each<[string, string[], Circumstances]>([
   ['that the Vault caused', [], { error: new VaultFault('InputsGone', 'They are gone.') }],
   ['before any record was read', [], { hasRead: false }],
   ['while the Vault restarts', ['ExecutorFaulty'], { failures: [status.UNAVAILABLE, status.UNAVAILABLE] }],
+  ['in a review', [], { role: 'review' }],
+  ['that the masters caused', [], { error: new MastersUnavailable('a leaf', undefined) }],
+  ['in a cancelled task whose Vault is away', [], { ...cancelled, failures: [status.UNAVAILABLE] }],
   ['beside an older Vault', [], { failures: [status.UNIMPLEMENTED] }],
 ])('B4: of a failure %s, the Vault hears %j', async (_, codes, circumstances) => {
   const { error = faulty, hasRead = true, cancelsInCall, failures = [], ...changes } = circumstances;
+  const { session } = await LoneSlice.start();
   const heard: string[] = [];
   const task = new AbortController();
   let calls = 0;
@@ -61,4 +52,36 @@ test.each<[string, string[], Circumstances]>([
   if (hasRead) reporter.onTaken();
   await reporter.onError(error);
   expect(heard).toEqual(codes);
+});
+
+test.each([
+  'ColumnMissing',
+  'ColumnTypeUnfit',
+  'ExecutorTimeout',
+  'ModelUnfit',
+  'PlanUnfit',
+  'ProgramRefused',
+  'ScratchFull',
+  'VaultFaulty',
+])('B4: no record decides %s, so it is no incident', async (code) => {
+  const { session, vault } = await LoneSlice.start();
+  const reporter = new IncidentReporter(session, vault.port);
+  reporter.onTaken();
+  await reporter.onError(new EnclaveFault(code, 'It failed.'));
+  expect(vault.port.reportIncident).not.toHaveBeenCalled();
+});
+
+test.each(['key', undefined])('B4: an overrun under the lead %s is reported until the Vault takes it', async (lead) => {
+  const { session, vault, sleeps, warnings } = await LoneSlice.start();
+  const { reportWork, reportIncident } = vault.port;
+  reportWork.mockRejectedValue(new Error('away'));
+  reportIncident.mockRejectedValueOnce(new Error('away')).mockRejectedValueOnce('away');
+  const reporter = new IncidentReporter(session, vault.port, lead);
+  reporter.onTaken();
+  await reporter.onOverrun();
+  const slice = { task: session.task, lead: lead ?? '' };
+  expect(reportWork.mock.calls).toEqual([[{ ...slice, pod: hostname() }, { timeoutMs: 5_000 }]]);
+  expect(reportIncident.mock.calls[2]).toEqual([{ ...slice, code: 'CpuOverrun' }, { timeoutMs: 5_000 }]);
+  expect(sleeps).toEqual([200, 400]);
+  expect(warnings).toEqual(['Error', 'Unknown'].map((code) => ({ code, incident: 'CpuOverrun' })));
 });

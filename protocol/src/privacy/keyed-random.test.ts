@@ -37,7 +37,7 @@ test.each([
   [64, 64],
   [65, 66],
 ])('the first of %i tables is asked for again, and %i are made in all', (tables, made) => {
-  const make = vi.fn(Number);
+  const make = vi.fn<(name: string) => number>(Number);
   const tableOf = memoizeByName(make);
   for (let name = 0; name < tables; name++) tableOf(String(name));
   expect(tableOf('0')).toBe(0);
