@@ -86,8 +86,13 @@ test('a new group begins at its genesis, once', async () => {
 
 test('a block that two masters signed is taken; what differs from it in one thing is not', async () => {
   const old = (await chainSeconds()) - 5n;
+  const signedWith = (signatures: Uint8Array[]) =>
+    send('anchor', [1n, fromHex(block(0)), fromHex(block(1)), old + 3600n, Uint8Array.of(0, 2), signatures]);
   expect({
     'one signature': await offer({ by: [1] }),
+    'a fourth master': await offer({ by: [0, 3], keys: [...masters, masterKey(3)] }),
+    'signers without signatures': await signedWith([]),
+    'short signatures': await signedWith([new Uint8Array(63), new Uint8Array(63)]),
     'one master twice': await offer({ by: [1, 1] }),
     'in descending order': await offer({ by: [2, 0] }),
     'signed for another register': await offer({}, { register: testKey('other').address }),
@@ -100,6 +105,9 @@ test('a block that two masters signed is taken; what differs from it in one thin
     'one is missing below': await offer({ height: 2n }),
   }).toEqual({
     'one signature': 'E_TOO_FEW_SIGNATURES',
+    'a fourth master': 'E_BAD_SIGNATURE',
+    'signers without signatures': 'E_BAD_SIGNATURE',
+    'short signatures': 'E_BAD_SIGNATURE',
     'one master twice': 'E_BAD_SIGNATURE',
     'in descending order': 'E_BAD_SIGNATURE',
     'signed for another register': 'E_BAD_SIGNATURE',

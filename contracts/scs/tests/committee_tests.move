@@ -133,4 +133,7 @@ module scs::committee_tests {
         let (digest, simulated) = committee::genesis();
         assert!(digest == vectors::genesis() && simulated && committee::is_initialized(), 0);
     }
+
+    #[test, expected_failure(abort_code = 8, location = scs::committee)] // E_BAD_COMMITTEE
+    fun a_key_has_32_bytes() { initialize_with(@scs, vectors::genesis(), vector[b"a", b"b", b"c"]); }
 }

@@ -204,4 +204,56 @@ module scs::dividends_tests {
 
     #[test, expected_failure(abort_code = 8, location = scs::dividends)] // E_BAD_CLAIM
     fun one_path_a_root() { dividends::claim(vector::borrow(&set(), 1), vector[1], vector[0], vector[1], vector[]); }
+
+    #[test, expected_failure(abort_code = 8, location = scs::dividends)] // E_BAD_CLAIM
+    fun one_index_a_root() {
+        dividends::claim(vector::borrow(&set(), 1), vector[1], vector[], vector[1], vector[vector[]]);
+    }
+
+    #[test, expected_failure(abort_code = 8, location = scs::dividends)] // E_BAD_CLAIM
+    fun one_amount_a_root() {
+        dividends::claim(vector::borrow(&set(), 1), vector[1], vector[0], vector[], vector[vector[]]);
+    }
+
+    fun claim_unknown_roots(count: u64) {
+        let numbers = vector[];
+        for (i in 0..count) vector::push_back(&mut numbers, i);
+        dividends::claim(vector::borrow(&set(), 1), numbers, numbers, numbers, vector::map(numbers, |_n| vector[]));
+    }
+
+    #[test, expected_failure(abort_code = 4, location = scs::dividends)] // E_UNKNOWN_ROOT
+    fun a_claim_of_64_roots_is_read() { claim_unknown_roots(64); }
+
+    #[test, expected_failure(abort_code = 8, location = scs::dividends)] // E_BAD_CLAIM
+    fun a_claim_of_65_roots_is_not() { claim_unknown_roots(65); }
+
+    #[test, expected_failure(abort_code = 4, location = scs::dividends)] // E_UNKNOWN_ROOT
+    fun an_unknown_root_has_no_total() { stage::set(); dividends::root(1); }
+
+    #[test, expected_failure(abort_code = 4, location = scs::dividends)] // E_UNKNOWN_ROOT
+    fun an_unknown_root_has_no_terms() { stage::set(); dividends::terms(1); }
+
+    #[test, expected_failure(abort_code = 7, location = scs::committee)] // E_PATH_MISMATCH
+    fun only_a_certified_root_is_published() {
+        let (head, masters, signatures, _, siblings) = vectors::batch_1().parts();
+        let (_, _, _, root, _) = vectors::dividends_1().parts();
+        dividends::publish(vector::borrow(&set(), 1), head, masters, signatures, root, siblings);
+    }
+
+    /// The two roots promise 50,010 and 30,003.
+    fun publish_both_from(amount: u64) {
+        set();
+        treasury::forfeit(treasury::take_dividends(POT - amount));
+        publish(vectors::dividends_1());
+        publish(vectors::dividends_2());
+    }
+
+    #[test]
+    fun the_whole_pot_can_be_promised() {
+        publish_both_from(80_013);
+        assert!(dividends::promised() == 80_013, 0);
+    }
+
+    #[test, expected_failure(abort_code = 3, location = scs::dividends)] // E_POT_INSUFFICIENT
+    fun no_unit_is_promised_twice() { publish_both_from(80_012); }
 }

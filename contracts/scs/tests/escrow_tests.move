@@ -187,4 +187,13 @@ module scs::escrow_tests {
             60
         );
     }
+
+    #[test, expected_failure(abort_code = 4, location = scs::escrow)] // E_NO_WITHDRAWAL
+    fun an_expired_request_is_not_cancelled() {
+        let (owner, _) = alice();
+        escrow::deposit(&owner, 500);
+        escrow::request_withdrawal(&owner, 500);
+        stage::wait(stage::delay() + stage::window());
+        escrow::cancel_withdrawal(&owner);
+    }
 }

@@ -133,4 +133,12 @@ module scs::inflation_tests {
 
     #[test, expected_failure(abort_code = 4, location = scs::settlement)] // E_TRANSFERS_NOT_ORDERED
     fun one_account_twice() { stage::set(); pay(vectors::node_rewards_twice()); }
+
+    #[test, expected_failure(abort_code = 7, location = scs::committee)] // E_PATH_MISMATCH
+    fun only_certified_rewards_are_paid() {
+        stage::set();
+        let (head, masters, signatures, _, siblings) = vectors::batch_1().parts();
+        let (_, _, _, payout, _) = vectors::node_rewards().parts();
+        settlement::reward_nodes(&account::create_signer_for_test(@0xca11e5), head, masters, signatures, payout, siblings);
+    }
 }
