@@ -2,8 +2,8 @@
  * The study of examples/hospitals on a pilot's pods. Two hospitals join by invitation, with 8,000
  * patients each. Alder must approve, and birch goes down half-way.
  */
-import { copyFile, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { copyFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Estimate, PlainFit } from '@scs/client';
@@ -11,7 +11,6 @@ import type { Comparison, Flow, StudyResult } from '@scs/client/study';
 import type { Task } from '@scs/protocol/resources';
 import type { StatementRequest } from '@scs/protocol/rules';
 import { step } from '../../scripts/host/progress.ts';
-import { ensureHelm, ensureKubectl } from '../cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
 import { buildImages, embeddedCluster, IMAGES } from '../demo/cluster-under-test.ts';
 import { withDuckDb } from '../demo/data.ts';
@@ -19,14 +18,12 @@ import { repository } from '../demo/folders.ts';
 import { installPlugin, makeGroup, type DemoGroup } from '../demo/group.ts';
 import { mastersReady } from '../demo/scenario.ts';
 import { applySecrets, installMasters, SYSTEM, until, waitForVault } from '../demo/system.ts';
-import { runBlock } from '../group/shell-blocks.ts';
+import { admitMembers, HOSPITALS, importPatients, PATIENTS, shellsIn, type RunAs } from '../group/pilot-members.ts';
 import { FILES } from './examples/hospitals.ts';
 import { PATIENCE_MS } from './installation/system.ts';
 import { CLUSTER } from './names.ts';
 import { useOwnCluster } from './own-cluster.ts';
 
-const HOSPITALS = ['alder', 'birch'];
-const PATIENTS = 8000;
 /** The generator's log hazard ratios of sex, age and creatinine. */
 const PLANTED = [0.35, 0.06, 0.7];
 /** A short window for answers lets the masters give a site up soon. */
@@ -43,17 +40,7 @@ interface Printed extends Pick<StudyResult, 'spent' | 'vaults'> {
 
 let group: DemoGroup;
 let kubectl: Kubectl;
-
-/** Each party has a home of its own. The analyst has only a member's rights in the cluster. */
-const as = async (party: string, script: string): Promise<string> => {
-  const programs = [await ensureKubectl(), await ensureHelm(), process.execPath].map((program) => dirname(program));
-  const env = {
-    HOME: join(group.folder, 'homes', party),
-    PATH: [group.bin, ...programs, '/usr/bin', '/bin'].join(':'),
-    ...(party !== 'institute' && { KUBECONFIG: kubectl.kubeconfig }),
-  };
-  return runBlock(script, { cwd: group.folder, env });
-};
+let as: RunAs;
 
 const tasks = async (): Promise<Task[]> =>
   JSON.parse(await kubectl('get', 'tasks', '-n', 'analysts', '-o', 'json')).items;
@@ -65,28 +52,12 @@ const foundGroup = async (): Promise<void> => {
   ]);
   kubectl = await kubectlOf(cluster.kubeconfig);
   group = await makeGroup(CLUSTER, measurement, true, { group: GROUP, catalogue: FILES.tables });
+  as = shellsIn(group.folder, cluster.kubeconfig);
   await Promise.all([cluster.load(images), installPlugin(CLUSTER), applySecrets(kubectl, group, SYSTEM)]);
   await installMasters(cluster.kubeconfig, group, IMAGES);
   await copyFile(FILES.study, join(group.folder, 'study.yaml'));
   await as('operator', `node ${FILES.generator} records && kubectl symphony group use .`);
   await mastersReady({ kubectl });
-};
-
-const admitMembers = async (): Promise<void> => {
-  await as('operator', 'kubectl symphony group invite institute --submitter');
-  await as('institute', 'kubectl symphony join --invitation institute.invitation');
-  const images = (['agent', 'vault', 'sidecar', 'executor'] as const).map((name) => `image.${name}=${IMAGES[name]}`);
-  for (const name of HOSPITALS) {
-    await as('operator', `kubectl symphony group invite ${name}`);
-    await as(
-      name,
-      `kubectl symphony join --invitation ${name}.invitation ${name === 'alder' ? '--compute' : ''}
-      kubectl apply --server-side -f ${name}/secrets.yaml
-      helm install scs-enterprise ${repository}/charts/scs-enterprise -n ${name} -f ${name}/values.yaml \\
-        --set vaults.memoryRequestPercent=10,${images.join()}`,
-    );
-  }
-  await as('operator', `kubectl symphony group admit ${HOSPITALS.join(' ')}`);
 };
 
 const openVault = async (name: string): Promise<void> => {
@@ -97,16 +68,7 @@ const openVault = async (name: string): Promise<void> => {
   );
   const ruled = name === 'alder' && { actors: [], rules: [{ actor: 'institute', statements: 'approved' }] };
   await kubectl.applyText(stringify({ ...vault, spec: { ...vault.spec, ...ruled } }));
-  for (const table of tables) {
-    const file = join(group.folder, 'records', name, `${table}.csv`);
-    const [heading, ...lines] = (await readFile(file, 'utf8')).split('\n');
-    await writeFile(file, [heading, ...lines.filter((line) => Number(/\d+/.exec(line)?.[0]) <= PATIENTS)].join('\n'));
-    await as(
-      name,
-      `kubectl symphony vault import hospital -n ${name} -f ${file} --subject id --grant analytics --basis "Ethics vote 12"`,
-    );
-  }
-  await kubectl('wait', '-n', name, 'vault/hospital', '--for=condition=Ready', '--timeout=300s');
+  for (const table of tables) await importPatients(as, name, join(group.folder, 'records', name, `${table}.csv`));
 };
 
 const untilExplained = (what: string, holds: (text: string) => boolean, file = 'study.yaml') => {
@@ -146,7 +108,7 @@ const expectNear = (estimate: Estimate | null | undefined, value: number): void 
 
 useOwnCluster(async () => {
   await step('a pilot without a chain', foundGroup);
-  await step('an analyst and two hospitals join', admitMembers);
+  await step('an analyst and two hospitals join', () => admitMembers(as, repository));
   await step('their Vaults and records', () => Promise.all(HOSPITALS.map(openVault)));
 });
 

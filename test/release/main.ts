@@ -13,7 +13,8 @@ import { run } from '../../scripts/host/run.ts';
 import { tryDashboard } from './dashboard.ts';
 import { tryPartners } from './install/partners.ts';
 import { onTwoClusters, tryInstall } from './install/trial.ts';
-import { tryUpgrade } from './upgrade.ts';
+import { tryUpgrade } from './upgrade/group.ts';
+import { tryPilotUpgrade } from './upgrade/pilot.ts';
 
 const sumsIn = (release: string): string => readFileSync(join(release, 'SHA256SUMS'), 'utf8');
 
@@ -79,6 +80,11 @@ const trials = [
     name: 'upgrade',
     title: 'a running group of release 6 is upgraded',
     work: (_: string, folder: string) => tryUpgrade(folder),
+  },
+  {
+    name: 'pilot-upgrade',
+    title: 'a running pilot of release 6 is upgraded',
+    work: (_: string, folder: string) => tryPilotUpgrade(folder),
   },
 ];
 

@@ -4,29 +4,28 @@
  * near the truth.
  */
 import assert from 'node:assert/strict';
-import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildPlugin } from '../../cli/build.ts';
-import { buildImage, bundleProgram } from '../../images/oci/build-image.ts';
-import { imageSpec } from '../../images/specs.ts';
-import { repository } from '../../release/artefact.ts';
-import { say, step } from '../../scripts/host/progress.ts';
-import { run } from '../../scripts/host/run.ts';
-import { clusterTimeOf } from '../bench/cluster-time.ts';
-import { seconds, times } from '../bench/figures.ts';
-import { down, ensureHelm, ensureKubectl, loadImages } from '../cluster/cluster.ts';
-import { enterprises, withDuckDb, type DemoData } from '../demo/data.ts';
-import { assertNoDemo } from '../demo/resume.ts';
-import { diagnose, SYSTEM, until } from '../demo/system.ts';
-
-const RELEASE_6 = '60317ccb';
-const MINUTES = 60_000;
-const IMAGES = { master: 'master', agent: 'agent', vault: 'vault', sidecar: 'enclave-sidecar', executor: 'executor' };
-type Part = keyof typeof IMAGES;
-const refOf = (part: Part): string => `scs.local/scs-${IMAGES[part]}:next`;
-const images = (...parts: readonly Part[]): string[] => parts.map((part) => `--set=image.${part}=${refOf(part)}`);
+import { buildPlugin } from '../../../cli/build.ts';
+import { say, step } from '../../../scripts/host/progress.ts';
+import { run } from '../../../scripts/host/run.ts';
+import { clusterTimeOf } from '../../bench/cluster-time.ts';
+import { seconds, times } from '../../bench/figures.ts';
+import { ensureKubectl } from '../../cluster/cluster.ts';
+import { enterprises, withDuckDb, type DemoData } from '../../demo/data.ts';
+import { SYSTEM, until } from '../../demo/system.ts';
+import {
+  fromRelease6,
+  helmUpgrade,
+  images,
+  imagesOf,
+  loadThisRelease,
+  MINUTES,
+  refOf,
+  untilPodsAreNew,
+  upgradeEnterprises,
+} from './releases.ts';
 
 interface Running {
   readonly kubeconfig: string;
@@ -58,28 +57,6 @@ const trueAnswer = ({ records, consents }: DemoData): Promise<Running['truth']> 
       GROUP BY 1`);
     return reader.getRows().map(([label, count]) => ({ label: String(label), count: Number(count) }));
   });
-
-const startRelease6 = async (checkout: string): Promise<Running> => {
-  await run('git', ['clone', '--quiet', repository, checkout]);
-  await run('git', ['checkout', '--quiet', RELEASE_6], { cwd: checkout });
-  await run('make', ['node_modules'], { cwd: checkout, timeoutMs: 20 * MINUTES });
-  const printed = await run(process.execPath, ['--input-type=module', '-e', SET_UP], {
-    cwd: checkout,
-    timeoutMs: 30 * MINUTES,
-  });
-  const { data, ...running } = JSON.parse(printed.trim().split('\n').at(-1)!) as Omit<Running, 'truth'> & {
-    data: DemoData;
-  };
-  return { ...running, truth: await trueAnswer(data) };
-};
-
-/** Returns the sidecar's measurement. */
-const loadThisRelease = async (): Promise<string> => {
-  const parts = Object.keys(IMAGES) as Part[];
-  const build = async (part: Part) => buildImage({ ...(await imageSpec(`scs-${IMAGES[part]}`)), ref: refOf(part) });
-  await loadImages(await Promise.all(parts.map(build)));
-  return hash('sha384', await bundleProgram(await imageSpec('scs-enclave-sidecar')), 'hex');
-};
 
 /** Six standard deviations of three Vaults' noise at epsilon 0.1. */
 const MAX_ERROR = 150;
@@ -143,30 +120,9 @@ const clusterMsPerTask = async ({ submitter, group }: Running, plugin: string, f
 
 const upgrade = async (running: Running, folder: string): Promise<void> => {
   const env = { ...process.env, KUBECONFIG: running.kubeconfig, SCS_GENESIS: join(running.group, 'genesis.bin') };
-  const [helmPath, kubectlPath] = [await ensureHelm(), await ensureKubectl()];
+  const kubectlPath = await ensureKubectl();
   const call = (program: string, ...args: string[]) => run(program, args, { env, timeoutMs: 15 * MINUTES });
   const kubectl = (...args: string[]) => call(kubectlPath, ...args);
-  const helm = (chart: string, namespace: string, ...more: string[]) =>
-    call(
-      helmPath,
-      'upgrade',
-      chart,
-      join(repository, 'charts', chart),
-      '-n',
-      namespace,
-      '--reset-then-reuse-values',
-      ...more,
-    );
-  const imagesOf = async (name: string): Promise<string[]> => {
-    const shown = 'jsonpath={.items[*].spec.containers[*].image}';
-    const listed = await kubectl('get', 'pods', '-A', '-l', `app.kubernetes.io/name=${name}`, '-o', shown);
-    return listed.split(' ').filter(Boolean);
-  };
-  const allRun = (name: string) =>
-    until(`new pods of ${name}`, 10 * MINUTES, async () => {
-      const found = await imagesOf(name);
-      return (found.length > 0 && found.every((image) => image.endsWith(':next'))) || undefined;
-    });
 
   const measurement = await step('the images of this release', loadThisRelease);
   const plugin = await buildPlugin(join(folder, 'bin/kubectl-symphony'), process.execPath);
@@ -187,7 +143,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
   await step('a question under release 6', () => submitter.another());
 
   await step('a master that does not come back stops the upgrade', async () => {
-    await helm('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=1000');
+    await helmUpgrade('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=1000');
     await until('the Job to wait', 10 * MINUTES, async () => {
       const log = await kubectl('logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name=scs-rollout').catch(() => '');
       return log.includes('no other is restarted') || undefined;
@@ -197,16 +153,12 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
   });
   await step('helm upgrade scs', async () => {
     const waiting = ['--wait', '--wait-for-jobs', '--timeout=15m'];
-    await helm('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=100m', ...waiting);
+    await helmUpgrade('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=100m', ...waiting);
     assert.deepEqual(await imagesOf('scs-master'), Array(3).fill(refOf('master')));
     await submitter.another();
   });
   await step('helm upgrade scs-enterprise, three times', async () => {
-    const known = `--set-json=image.measurements={"sidecar:next":"${measurement}"}`;
-    const small = '--set=vaults.memoryRequestPercent=10';
-    for (const name of enterprises)
-      await helm('scs-enterprise', name, ...images('agent', 'vault', 'sidecar', 'executor'), known, small, '--wait');
-    await allRun('scs-vault');
+    await upgradeEnterprises(enterprises, measurement);
     submitter.plugin = plugin;
     await submitter.another();
     assert.ok((await imagesOf('scs-slice')).every((image) => !image.endsWith(':next')));
@@ -219,7 +171,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
     await asMaster(1, 'vote', 'now', 'yes');
     await kubectl('wait', 'proposal/upgrade', '--for=jsonpath={.status.state}=enacted', '--timeout=10m');
     await submitter.another();
-    await Promise.race([allRun('scs-slice'), submitter.asking]);
+    await Promise.race([untilPodsAreNew('scs-slice'), submitter.asking]);
   });
   const askInSql = async (): Promise<void> => {
     const sql = 'SELECT age_group, count(DISTINCT subject) FROM retail.purchase GROUP BY 1';
@@ -243,15 +195,9 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
   say(`A Task takes ${seconds(ms)} of the cluster's CPU time, ${times(ms, formerMs)} that of release 6.`);
 };
 
-export const tryUpgrade = async (folder: string): Promise<void> => {
-  await assertNoDemo();
-  const running = await step('a group of release 6', () => startRelease6(join(folder, 'old')));
-  try {
-    await upgrade(running, folder);
-  } catch (error) {
-    say(await diagnose(running.kubeconfig));
-    throw error;
-  } finally {
-    await down();
-  }
-};
+type Printed = Omit<Running, 'truth'> & { readonly data: DemoData };
+
+export const tryUpgrade = (folder: string): Promise<void> =>
+  fromRelease6<Printed>(join(folder, 'old'), SET_UP, async ({ data, ...running }) =>
+    upgrade({ ...running, truth: await trueAnswer(data) }, folder),
+  );
