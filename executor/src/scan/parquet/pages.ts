@@ -30,9 +30,9 @@ const DECODERS: Readonly<Record<StoredType, Readonly<Record<number, Decode>>>> =
   UUID: { [ENCODING.plain]: (cursor, into) => readPlainTexts(cursor, into, UUID_BYTES) },
 };
 
-/** The writer's options decide this, and no value does. A trial on Node 20 has no zstd. */
+/** The writer's options decide this, and no value does. */
 export const isReadable = ({ codec, rows }: Chunk): boolean =>
-  rows <= MAX_ROWS && (codec === CODEC.none || (codec === CODEC.zstd && 'zstdDecompressSync' in zlib));
+  rows <= MAX_ROWS && (codec === CODEC.none || codec === CODEC.zstd);
 
 /** DuckDB's headers have about 25 bytes. */
 const MAX_HEADER_BYTES = 1_024;
@@ -113,8 +113,8 @@ export class PageReader {
         visitor.codes(present < count ? levels : codes, first);
         first += count;
       }
-      // Freed at once, a page's memory serves the next one too.
-      if (isCompressed && page.bytes.buffer instanceof ArrayBuffer) page.bytes.buffer.transfer(0);
+      // Freed at once, a page's memory serves the next one too. Node 20 lacks `transfer`.
+      if (isCompressed && page.bytes.buffer instanceof ArrayBuffer) page.bytes.buffer.transfer?.(0);
     }
   }
 
