@@ -5,6 +5,7 @@
 import { signStatement } from '@scs/protocol/core';
 import type { Command } from '@scs/protocol/log';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
+import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { commitmentsOf } from '@scs/vault/internal/store/tasks/commitments.ts';
 import type { Purchase } from './people.ts';
 import { realParts, type ReplaceableParts } from './whole-task.ts';
@@ -16,10 +17,14 @@ const firstOfEachName = (records: readonly Purchase[]): readonly Purchase[] => [
 export const ROOM = 12;
 const matching = (cells: readonly bigint[]): number => cells.reduce((sum, count) => sum + Number(count), 0);
 
-/** Signs a statement again with the journal's own sequence and head. */
+/** Signs a statement again with a sequence that counts the journal's entries and the records. */
 const byJournal = async (command: Command, store: VaultStore, genesis: string): Promise<Command> => {
   const { signSeed } = store.keys;
-  const journal = await store.journal();
+  const own = await store.journal();
+  const records = await store.database.readOne((sql) =>
+    sql.bigint(`SELECT count(*) FROM ${recordsTable('retail.purchase')}`),
+  );
+  const journal = { ...own, sequence: own.sequence + records };
   if (command.type === 'slice.release') {
     const receipt = { ...command.receipt, journal };
     return { ...command, receipt, signature: signStatement(signSeed, 'slice.release', genesis, receipt) };
@@ -77,7 +82,7 @@ export const faults = {
       };
     },
   },
-  "receipts have the journal's own numbers": {
+  'the numbers of receipts count records': {
     ...realParts,
     heardBy: (masters, store) => {
       const submit = masters.submit.bind(masters);

@@ -136,7 +136,7 @@ if (LONG_RUN)
     ['a full audience drops somebody', 'no records', 'nothing', 'depends on ann'],
     ['an output is taken though it counts who was erased', 'other values', events[3], 'who was not charged'],
     ['it takes longer when many match', 'other values', 'nothing', 'after work of'],
-    ["receipts have the journal's own numbers", 'no records', 'revokes before', '"sequence"'],
+    ['the numbers of receipts count records', 'no records', 'revokes before', '"sequence"'],
   ])('a Vault where %s is found out', async (fault, kind, event, told) => {
     const pair: Neighbours = { kind, sides: [coffees('COFFEE'), coffees(kind === 'no records' ? undefined : 'TEAS')] };
     const keeps = fault.includes('audience');

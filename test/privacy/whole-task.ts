@@ -356,12 +356,14 @@ export class WholeTasks {
     const { of, number } = this.#masters.world.task(uid).spec.round!;
     const sums = published.get(uid) ?? released;
     published.set(uid, sums);
-    this.#model = trainingStep(trainingOf(plan.compute)!, this.#model, {
+    // So few people may stop a training, and the audit must see every round.
+    const { stop: _stop, ...model } = trainingStep(trainingOf(plan.compute)!, this.#model, {
       sums,
       vaults: 1,
       microRho: vectorOf(plan)!.microRho,
     });
-    return sealModel(this.#model, { of, number: number + 1 }, new Map(vaultNames.map((vault) => [vault, modelKey!])));
+    this.#model = model;
+    return sealModel(model, { of, number: number + 1 }, new Map(vaultNames.map((vault) => [vault, modelKey!])));
   }
 
   /** A copy of the Vault's file as it is now. */

@@ -190,6 +190,8 @@ export class HostileParties {
   /** Takes the masks away and seats a forged aggregator, which then reads the site's own totals. */
   #dispatch(): void {
     const { uid: task } = this.#fork;
+    // The honest rules, which play the other Vaults, can't go on from such a forged history.
+    if (!this.#record.history.some(({ state }) => state === 'resolving')) return;
     this.#world.answer(task, OTHERS);
     if (this.#record.state !== 'dispatched') return;
     const { address: subject, name } = this.#world.aggregator(task);
