@@ -119,7 +119,10 @@ test('M3: each enclave checks its own 32 members of a wide set, in whichever ord
   const members = Array.from({ length: 100 }, (_, i) => ({ vault: `alder/${i}`, signKey: OTHER, sealKey: OTHER }));
   const readingOf = async (given: MaskSet['members'], keys = slice.enclave.keys) => {
     const asked = new AbortController();
-    using getLeaf = vi.spyOn(slice.masters, 'getLeaf').mockImplementation(async () => void asked.abort());
+    using getLeaf = vi.spyOn(slice.masters, 'getLeaf').mockImplementation(async () => {
+      asked.abort();
+      return undefined;
+    });
     const record = withSet({ ...slice.record, wide: true }, { members: given });
     await deliver({ ...slice.session, keys, signal: asked.signal }, record, 'box', payload);
     return getLeaf.mock.lastCall?.[1]?.reading;

@@ -12,7 +12,7 @@ const policy = { ...genesis.policy, privacy: { ...genesis.policy.privacy, actorS
 const hold = { needed: 1, hasWaited: false, vaults: 4, price: 100_000_000n, vaultPart: 1_000n };
 
 test.each([
-  // Of 5.25 SYM, a Vault gets a third of 40 % and a quarter of 25 %.
+  // The fee is 5.25 SYM. A Vault gets a third of 40 % and a quarter of 25 %.
   { budgetPercent: undefined, record: task, share: '250000', limit: '500000', earnings: '1.028125' },
   { budgetPercent: 30, record: { ...task, hold }, share: '300', limit: '1000', earnings: '0.15' },
   { budgetPercent: 70, record: { ...task, hold: { ...hold, price: 0n } }, share: '500', limit: '1000', earnings: '0' },
