@@ -1,5 +1,5 @@
 /**
- * Upgrades a running pilot of release 6 with the two votes of docs/operate/upgrading.md. An analyst
+ * Upgrades a running pilot of release 6 with the single vote of docs/operate/upgrading.md. An analyst
  * asks during each step and after it, and every answer must be near the truth.
  */
 import assert from 'node:assert/strict';
@@ -77,7 +77,10 @@ const upgrade = async (checkout: string, folder: string): Promise<void> => {
     await as(name, `kubectl symphony vault new hospital ${options} | kubectl apply -f -`);
     await importPatients(as, name, fileOf(name));
   };
-  const firstAnswer = (): Promise<string> => as('institute', `kubectl symphony result ${tasks[0]} -o csv`);
+  const firstAnswer = async (): Promise<string[][]> => {
+    const csv = await as('institute', `kubectl symphony result ${tasks[0]} -o csv`);
+    return csv.split(/\r?\n/).map((line) => line.split(','));
+  };
 
   await step('an analyst and two hospitals join', async () => {
     await as('operator', `node ${checkout}/examples/hospitals/generate.ts records && kubectl symphony group use .`);
@@ -91,10 +94,11 @@ const upgrade = async (checkout: string, folder: string): Promise<void> => {
   await whileAsking('helm upgrade scs', () =>
     helmUpgrade('scs', SYSTEM, ...images('master'), '--wait', '--wait-for-jobs', '--timeout=15m'),
   );
-  await whileAsking('the vote for the new enclaves', () => enact('enclaves', `--allow ${measurement}`));
   await whileAsking('helm upgrade scs-enterprise, twice', () => upgradeEnterprises(HOSPITALS, measurement));
   await buildPlugin(join(folder, 'bin/kubectl-symphony'), process.execPath);
-  await whileAsking('the vote for version 7', () => enact('seventh', '--protocol 7'));
+  await whileAsking('the vote for the new enclaves and version 7', () =>
+    enact('upgrade', `--allow ${measurement} --protocol 7`),
+  );
 
   await step('a regression that needs version 7', async () => {
     const fit = 'fit poisson --usage analytics --budget 30% --formula "died ~ sex" "SELECT * FROM study.patient"';
@@ -104,7 +108,10 @@ const upgrade = async (checkout: string, folder: string): Promise<void> => {
     assert.ok(standardError < 0.2 && Math.abs(value - truth) < 5 * standardError, `${value} is not ${truth}`);
   });
   await step("the first answer and the Vaults' logs are whole", async () => {
-    assert.equal(await firstAnswer(), printedByRelease6);
+    // A later release may add columns at the end.
+    const rows = await firstAnswer();
+    const cut = rows.map((row) => row.slice(0, printedByRelease6[0]!.length));
+    assert.deepEqual(cut, printedByRelease6);
     await as('institute', `kubectl symphony verify ${tasks[0]}`);
     for (const name of HOSPITALS) {
       await as(name, `kubectl symphony vault log hospital -n ${name} --verify`);
