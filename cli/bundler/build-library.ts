@@ -1,5 +1,5 @@
 /** Builds the library of client/ as the files of an npm package (docs/guides/library.md). */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
 import { bundleModule } from './bundle.ts';
@@ -13,6 +13,16 @@ export type ScsError = CodedError;
 export declare const ScsError: abstract new (code: string, message: string) => ScsError;
 `;
 
+const API = join(import.meta.dirname, '../../client/src/api');
+const HEADING_AND_IMPORTS = /^\/\*\*.*\*\/\n(import type \{[^}]*\} from '\.\/[\w-]+\.ts';\n)*/;
+
+/** These files hold only types and import only each other, so they join into one. */
+const libraryTypes = (): string =>
+  readdirSync(API)
+    .toSorted()
+    .map((name) => readFileSync(join(API, name), 'utf8').replace(HEADING_AND_IMPORTS, ''))
+    .join('');
+
 /** The fields of a package.json beside the library's files. */
 export const libraryManifest = {
   name: 'kubectl-symphony',
@@ -25,7 +35,7 @@ export const libraryManifest = {
 /** The library has no package that the plugin lacks, so the plugin's licence files cover it. */
 export const libraryFiles = async (): Promise<Readonly<Record<string, string>>> => ({
   'index.mjs': await bundleModule('client/src/index.ts'),
-  'index.d.mts': readFileSync(join(import.meta.dirname, '../../client/src/api.ts'), 'utf8') + DECLARATIONS,
+  'index.d.mts': libraryTypes() + DECLARATIONS,
 });
 
 /** Writes a folder that `npm install` takes, and returns it. */

@@ -1,38 +1,29 @@
 /** The library that programs import as `kubectl-symphony` (docs/guides/library.md). */
 export type {
-  AdjustedRisks,
   Answer,
   AnsweringTask,
-  AskOptions,
-  Client,
-  CodedError,
-  Coefficient,
-  ConnectOptions,
   Estimate,
-  ExpectedError,
-  Explanation,
+  Key,
+  PlainAnswer,
+  PrivacyLoss,
+  Row,
+  Statement,
+  TrialFacts,
+} from './api/answer.ts';
+export type { Client, CodedError, ProofCheck, TaskReference, Verification } from './api/client.ts';
+export type { ExpectedError, Explanation, FitExplanation } from './api/explanation.ts';
+export type {
+  AdjustedRisks,
+  Coefficient,
   Fit,
-  FitExplanation,
-  FitOptions,
   FitStatistics,
   JointTest,
-  Key,
   Lookalike,
-  PlainAnswer,
   PlainFit,
-  PrivacyLoss,
-  Progress,
-  ProofCheck,
-  Row,
-  Spending,
-  Statement,
   SurvivalCurve,
-  Table,
-  TaskReference,
-  TrialFacts,
-  Verification,
-  WaitOptions,
   Weighting,
-} from './api.ts';
+} from './api/fit.ts';
+export type { AskOptions, ConnectOptions, FitOptions, Progress, Spending, WaitOptions } from './api/options.ts';
+export type { Table } from './api/table.ts';
 export { connect } from './client.ts';
 export { ScsError } from './errors.ts';

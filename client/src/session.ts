@@ -5,7 +5,8 @@
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { affiliationInGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { tablesOf } from '@scs/protocol/sql';
-import type { AskOptions, FitOptions, TaskReference, WaitOptions } from './api.ts';
+import type { TaskReference } from './api/client.ts';
+import type { AskOptions, FitOptions, WaitOptions } from './api/options.ts';
 import { ScsError } from './errors.ts';
 import type { FitAnswer } from './fit/answer.ts';
 import { clippedFit } from './fit/clip.ts';

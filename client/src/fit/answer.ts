@@ -1,6 +1,7 @@
 /** A fit with all that its reader needs: warnings, notes, and the Task behind it. */
 import type { FitSpec } from '@scs/protocol/plan';
-import type { Estimate, PlainFit, Weighting } from '../api.ts';
+import type { Estimate } from '../api/answer.ts';
+import type { PlainFit, Weighting } from '../api/fit.ts';
 import { answerOf } from '../sql/output/json.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { formatRoughly } from '../sql/output/values.ts';

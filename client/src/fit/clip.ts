@@ -3,7 +3,7 @@
  * deviations. The limits then stand in the signed statement, as if the user had written them.
  */
 import { formatEpsilon, formatSym, parseSym } from '@scs/protocol/core';
-import type { AskOptions, FitOptions } from '../api.ts';
+import type { AskOptions, FitOptions } from '../api/options.ts';
 import { ScsError } from '../errors.ts';
 import type { findBounds } from '../sql/asking/ask.ts';
 import { chooseUpperLimit } from '../sql/asking/bounds/choose-bound.ts';

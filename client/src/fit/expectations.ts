@@ -1,6 +1,6 @@
 /** Made-up people for a forecast, who have the shares and deviations that the analyst expects. */
 import { range, STEP_PARTS, stepsOf, RANGE_PARTS, type FitColumn } from '@scs/protocol/plan';
-import type { FitOptions } from '../api.ts';
+import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import { evenNormals, shuffled, SIMULATIONS } from '../sql/answer/gaussian.ts';
 import type { FitDesign } from './rounds.ts';

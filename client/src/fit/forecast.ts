@@ -3,7 +3,9 @@
  * made-up rows, each of which stands for many people.
  */
 import { noiseDraws, stepsOf } from '@scs/protocol/plan';
-import type { Estimate, FitExplanation, FitStatistics } from '../api.ts';
+import type { Estimate } from '../api/answer.ts';
+import type { FitExplanation } from '../api/explanation.ts';
+import type { FitStatistics } from '../api/fit.ts';
 import { assumptionsOf, madeUpPeople, type Expectations } from './expectations.ts';
 import { fitInProcess, totalsOfRows, withoutNoise, type FitDesign, type FitNoise, type RoundTotals } from './rounds.ts';
 

@@ -4,7 +4,7 @@ import { formatSym, INTRODUCED_IN } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import type { FitSpec } from '@scs/protocol/plan';
 import { API_VERSION } from '@scs/protocol/resources';
-import type { FitOptions } from '../api.ts';
+import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import type { RulesInForce } from '../governance/in-force.ts';
 import { readPublicFile } from '../keys/key-folder.ts';

@@ -6,7 +6,7 @@ import { privacyLoss } from '@scs/protocol/privacy';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { priceOf, resolveTerms, specProblem } from '@scs/protocol/rules';
 import { costProblem, encodeSqlPlan, priceFactorOf } from '@scs/protocol/sql';
-import type { FitOptions } from '../api.ts';
+import type { FitOptions } from '../api/options.ts';
 import { ScsError, UsageError } from '../errors.ts';
 import { budgetRequestOf, termsOf } from '../sql/asking/budget-request.ts';
 import {

@@ -1,6 +1,6 @@
 /** A submitter's own tables, from the cells of a file or from a program's objects. */
 import { MAX_LIST_LENGTH, parseDay } from '@scs/protocol/sql';
-import type { AskOptions } from '../api.ts';
+import type { AskOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import type { LookupRows } from './planner/refusal.ts';
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import { MAX_PARENT_NAME } from '@scs/protocol/task';
-import type { WaitOptions } from '../api.ts';
+import type { WaitOptions } from '../api/options.ts';
 import { ScsError } from '../errors.ts';
 import { vaultNamesOf } from '../fit/quote.ts';
 import { readPublicFile } from '../keys/key-folder.ts';

@@ -5,7 +5,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
-import type { FitOptions } from '../api.ts';
+import type { FitOptions } from '../api/options.ts';
 import { planBaseline } from '../cohort/baseline.ts';
 import { planComparison } from '../cohort/comparison.ts';
 import type { BaselineTable, CohortAnalysis, Comparison } from '../cohort/model.ts';

@@ -1,6 +1,6 @@
 /** Prices all steps of a study, and finds all that would stop one of them. It pays nothing. */
 import { formatEpsilon } from '@scs/protocol/core';
-import type { AskOptions, FitOptions } from '../api.ts';
+import type { AskOptions, FitOptions } from '../api/options.ts';
 import { ScsError } from '../errors.ts';
 import { vaultNamesOf, type FitQuote } from '../fit/quote.ts';
 import { leftOutWarnings, type QuoteContext } from '../sql/asking/quote-context.ts';

@@ -1,5 +1,5 @@
 /** A check is one line of `verify`. It says what it proves and what that proof relies on. */
-import type { ProofCheck } from '../api.ts';
+import type { ProofCheck } from '../api/client.ts';
 import { messageOf } from '../errors.ts';
 
 export type { ProofCheck };

@@ -8,7 +8,7 @@ import { BRAND, EMAIL, joinCatalogue } from '@scs/protocol/testing/sql/sql-join.
 import { Engine } from '@scs/cli/internal/serve/engine/engine.ts';
 import { DEFAULT_SETTINGS } from '@scs/cli/internal/serve/settings.ts';
 import { NO_PARAMETERS } from '@scs/cli/internal/serve/wire/messages.ts';
-import type { AskOptions } from '@scs/client/internal/api.ts';
+import type { AskOptions } from '@scs/client/internal/api/options.ts';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { intervalAround } from '@scs/client/internal/sql/answer/intervals/simulation.ts';

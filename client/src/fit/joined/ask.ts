@@ -1,6 +1,6 @@
 /** Quotes and asks a lookalike's join, of a group or of a trial. */
 import { formatEpsilon } from '@scs/protocol/core';
-import type { AskOptions, FitOptions } from '../../api.ts';
+import type { AskOptions, FitOptions } from '../../api/options.ts';
 import { UsageError } from '../../errors.ts';
 import { epsilonFor } from '../../sql/asking/request.ts';
 import { unitNoise } from '../../sql/asking/bounds/sum-bound.ts';

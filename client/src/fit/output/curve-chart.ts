@@ -1,6 +1,6 @@
 /** Draws survival curves in the terminal. Each has a mark of its own, and dots for its band. */
 import { range } from '@scs/protocol/plan';
-import type { SurvivalCurve } from '../../api.ts';
+import type { SurvivalCurve } from '../../api/fit.ts';
 import { formatRoughly } from '../../sql/output/values.ts';
 
 const MARKS = ['●', '○', '■', '□', '▲', '△'];

@@ -2,7 +2,7 @@
 import { formatSym } from '@scs/protocol/core';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
-import type { FitExplanation } from '../../api.ts';
+import type { FitExplanation } from '../../api/explanation.ts';
 import { percentOfEpoch } from '../../sql/asking/quote-context.ts';
 import { line, vaultsLine } from '../../sql/output/explain.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';

@@ -1,5 +1,5 @@
 /** The numbers of a fit as a person reads them. */
-import type { Estimate } from '../../api.ts';
+import type { Estimate } from '../../api/answer.ts';
 import { figuresOf, formatNumber } from '../../sql/output/values.ts';
 
 /** An odds ratio beyond this is as good as unbounded. */

@@ -1,5 +1,6 @@
 /** A fit for the terminal. The console shows the same tables. */
-import type { Coefficient, Estimate, FitStatistics, SurvivalCurve } from '../../api.ts';
+import type { Estimate } from '../../api/answer.ts';
+import type { Coefficient, FitStatistics, SurvivalCurve } from '../../api/fit.ts';
 import { taskNotes } from '../../sql/output/notes.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
 import { formatRoughly } from '../../sql/output/values.ts';

@@ -1,6 +1,7 @@
 /** The input and the output of each kind's statistics. */
 import type { FitColumn, ModelState, PlanTraining } from '@scs/protocol/plan';
-import type { Estimate, FitStatistics } from '../../api.ts';
+import type { Estimate } from '../../api/answer.ts';
+import type { FitStatistics } from '../../api/fit.ts';
 import type { FittedModel } from '../model-file.ts';
 
 export interface FitOutcome {

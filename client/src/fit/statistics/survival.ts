@@ -9,7 +9,7 @@ import {
   type LifeTables,
   type Measured,
 } from '@scs/protocol/plan';
-import type { SurvivalCurve } from '../../api.ts';
+import type { SurvivalCurve } from '../../api/fit.ts';
 import { formatNumber } from '../../sql/output/values.ts';
 import { noisedCount, sum } from './estimates.ts';
 import type { FitFindings, FitOutcome } from './findings.ts';

@@ -14,7 +14,7 @@ import {
   type Vector,
   type WeightedModel,
 } from '@scs/protocol/plan';
-import type { Coefficient, JointTest } from '../../api.ts';
+import type { Coefficient, JointTest } from '../../api/fit.ts';
 import { formatNumber } from '../../sql/output/values.ts';
 import type { ModelTerm } from '../model-file.ts';
 import { around, chiSquareTail, countedPeople, mapped, noisedCount, sum } from '../statistics/estimates.ts';

@@ -1,7 +1,7 @@
 /** Turns the options of a question into its terms and its budget. */
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
 import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
-import type { AskOptions } from '../../api.ts';
+import type { AskOptions } from '../../api/options.ts';
 import { ScsError, UsageError } from '../../errors.ts';
 import type { Report } from '../planner/model.ts';
 import { BOUND_SEARCH, PACING } from '../tuning.ts';

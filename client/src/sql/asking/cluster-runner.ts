@@ -18,7 +18,7 @@ import {
   type ResolvedSql,
 } from '@scs/protocol/sql';
 import { sleep } from '@scs/runtime';
-import type { WaitOptions } from '../../api.ts';
+import type { WaitOptions } from '../../api/options.ts';
 import { relayedError, ScsError } from '../../errors.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube/api-errors.ts';

@@ -1,5 +1,5 @@
 /** The error that each column of a statement will have, before anything is paid. */
-import type { ExpectedError, Explanation } from '../../api.ts';
+import type { ExpectedError, Explanation } from '../../api/explanation.ts';
 import { Z95 } from '../answer/gaussian.ts';
 import { withoutMiddles } from '../centring.ts';
 import { isMeasured } from '../planner/assemble/sums-statements.ts';

@@ -2,7 +2,7 @@
 import type { Policy } from '@scs/protocol/governance';
 import { costProblem } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
-import type { AskOptions } from '../../api.ts';
+import type { AskOptions } from '../../api/options.ts';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { boundText } from '../answer/clipping/histogram.ts';

@@ -3,7 +3,7 @@ import { formatEpsilon, formatSym } from '@scs/protocol/core';
 import { noiseSharesText } from '@scs/protocol/plan';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
-import type { ExpectedError, Explanation } from '../../api.ts';
+import type { ExpectedError, Explanation } from '../../api/explanation.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
 import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';

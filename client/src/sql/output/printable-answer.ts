@@ -4,7 +4,7 @@
  */
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { Constant } from '@scs/protocol/sql';
-import type { Statement } from '../../api.ts';
+import type { Statement } from '../../api/answer.ts';
 import type { LookalikeDesign } from '../../fit/model-file.ts';
 import type { TaskFacts } from '../../result/facts.ts';
 import type { People, StatementResult } from '../answer/result.ts';

@@ -1,5 +1,5 @@
 /** Says whether intervals are about the people asked, or about those whom they are a sample of. */
-import type { Statement } from '../../api.ts';
+import type { Statement } from '../../api/answer.ts';
 import { sampleFunction, type PrintableStatement, type Statistic } from '../presentation/printable.ts';
 import type { PrintableAnswer } from './printable-answer.ts';
 

@@ -3,7 +3,7 @@ import { connectedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { overlapOf, type Policy } from '@scs/protocol/governance';
 import { bandSubjects } from '@scs/protocol/rules';
 import { isTime, tableOf, type Table, type TableColumn } from '@scs/protocol/sql';
-import type { Table as PlainTable } from '../../api.ts';
+import type { Table as PlainTable } from '../../api/table.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { tableLines } from './text.ts';
 import { formatNumber } from './values.ts';

@@ -1,5 +1,5 @@
 /** An answer for the terminal. */
-import type { TrialFacts } from '../../api.ts';
+import type { TrialFacts } from '../../api/answer.ts';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
 import { boundLines, CLIPPED_COLUMN, showsClipped } from './bounds.ts';
 import { chartLines } from './chart.ts';

@@ -1,6 +1,6 @@
 /** Warns a submitter whose budget would run out at this pace (ADR 0101). */
 import { nextBudgetTime } from '@scs/protocol/governance';
-import type { AskOptions } from '../../../api.ts';
+import type { AskOptions } from '../../../api/options.ts';
 import { percentOfEpoch, type QuoteContext } from '../quote-context.ts';
 
 const PLENTY = 100;

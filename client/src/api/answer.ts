@@ -1,0 +1,123 @@
+/** The library's answer to a question. */
+
+/** The facts about a noised number that only `kubectl symphony try` knows. */
+export interface TrialFacts {
+  /** The number that plain SQL gives. Null if that is NULL, or has no such row. */
+  readonly truth: number | null;
+  /** The root of the mean squared error over the runs. */
+  readonly typicalError?: number;
+  /** The median over the runs of the interval's whole width. Infinite if most are open. */
+  readonly typicalWidth?: number;
+  /** The share of the runs whose interval held the truth, from 0 to 1. */
+  readonly coverage?: number;
+}
+
+/** A number with the 95 % interval of its true value. An open end is infinite. */
+export interface Estimate extends Partial<TrialFacts> {
+  readonly value: number;
+  readonly low: number;
+  readonly high: number;
+  /** Present if the interval can't tell the number from zero. */
+  readonly mostlyNoise?: true;
+  /** Present if the number may be biased. The notes say why, and SQL leaves that side open. */
+  readonly noiseOnly?: true;
+  /** Where a side is open for that reason, the interval that holds if there is no bias. */
+  readonly unbiased?: { readonly low: number; readonly high: number };
+  /** The number with each person cut to the column's `bound`. Its interval rests on no model. */
+  readonly clipped?: { readonly value: number; readonly low: number; readonly high: number };
+}
+
+/** A day is a text such as '2017-01-31'. */
+export type Key = string | number | boolean | null;
+export type Row = Readonly<Record<string, Key | Estimate>>;
+
+export interface Statement<R = Row> {
+  /** The comment above the statement. */
+  readonly title: string | undefined;
+  /** The text that was signed, with a date in the place of current_date. Empty without SQL. */
+  readonly sql: string;
+  readonly columns: readonly {
+    readonly name: string;
+    readonly type: 'number' | 'text' | 'date' | 'boolean';
+    readonly unit: string | undefined;
+    /** A noised number is an `Estimate` in each row, or null. */
+    readonly noised: boolean;
+    /** Present if people may be clipped, such as 'counting at most 15 rows a person'. */
+    readonly bound?: string;
+  }[];
+  readonly rows: readonly R[];
+  /** Only `sample_avg` and `sample_median` hold sampling. Beside other aggregates it is `mixed`. */
+  readonly intervalsCover: 'noise' | 'sampling and noise' | 'mixed';
+  readonly cells: number;
+  /** The keys of each cell that is missing from `rows`, because too few people are in it. */
+  readonly suppressed: readonly (readonly Key[])[];
+  /** A noised count of the people who added more than a bound. */
+  readonly scaledDown: Estimate | null;
+  /** In a join, the people who had more events than a row carries. Absent if nobody can. */
+  readonly clipped?: Estimate;
+  /** The sums that notably include an estimate for such people: its share, from 0 to 1. */
+  readonly addedBack: readonly { readonly sum: string; readonly share: number; readonly people: number }[];
+  /** For a top list, the indices of the rows that may not belong in it. */
+  readonly uncertainRows?: readonly number[];
+  readonly bounds: readonly { readonly sum: string; readonly bound: number }[];
+  /** The names of the Tasks that hold its numbers. */
+  readonly tasks: readonly string[];
+  /** All that is missing or biased, in sentences to show beside the rows. */
+  readonly notes: readonly string[];
+}
+
+/** For a person who is in all Vaults that answer. */
+export interface PrivacyLoss {
+  readonly epsilon: string;
+  readonly delta: number;
+}
+
+export interface AnsweringTask {
+  readonly name: string;
+  readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';
+  /** True if an earlier question paid for it. */
+  readonly stored: boolean;
+  readonly ageSeconds: number;
+  readonly epsilon: string;
+  readonly vaults: number;
+  /** The choice of Vaults, if not all were asked. `coverage` counts only the chosen ones. */
+  readonly chosen: string | undefined;
+  /** Present if it matched people across these Vaults. */
+  readonly join?: { readonly identifier: string; readonly vaults: readonly string[] };
+  /** A noised count of the people above the record cap. SQL has it from protocol version 6. */
+  readonly capped?: Estimate;
+  readonly coverage:
+    | {
+        readonly complete: boolean;
+        readonly answered: number;
+        readonly total: number;
+        readonly missing: readonly { readonly vault: string; readonly reason: string }[];
+        /** Present if these Vaults answered without a column that the statement reads. */
+        readonly unsupplied?: readonly { readonly vault: string; readonly columns: readonly string[] }[] | undefined;
+      }
+    | undefined;
+  readonly privacyLoss: PrivacyLoss | undefined;
+  /** In SYM. */
+  readonly price: string | undefined;
+  /** True while the result can still be challenged. */
+  readonly provisional: boolean;
+  /** Present in a pilot, where nothing proves that the result is correct. */
+  readonly profile?: 'pilot';
+}
+
+/** The fields of `kubectl symphony sql -o json`. */
+export interface PlainAnswer<R = Row> {
+  /** A reader must see these before any number, such as that a Vault is missing. */
+  readonly warnings: readonly string[];
+  readonly statements: readonly Statement<R>[];
+  readonly tasks: readonly AnsweringTask[];
+}
+
+export interface Answer<R = Row> extends PlainAnswer<R> {
+  /** The rows of the first statement. */
+  readonly rows: readonly R[];
+  /** As `-o csv` prints it. */
+  csv(): string;
+  /** As the plugin prints it, with its notes. */
+  text(): string;
+}

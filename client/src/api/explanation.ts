@@ -1,0 +1,67 @@
+/** The price and the expected error of a question or a fit. */
+import type { PrivacyLoss } from './answer.ts';
+
+export interface ExpectedError {
+  readonly label: string;
+  readonly unit: string | undefined;
+  /** The half width of the 95 % interval in each cell, as a multiple of the bound. */
+  readonly timesBound: number;
+  /** The most that one person adds, as an L2 norm over the cells, once it is found. */
+  readonly bound: number | undefined;
+  /** The half width in the sum's unit, if it is known. */
+  readonly halfWidth: number | undefined;
+  /** The same in percent of a typical cell. Absent until an earlier Task shows its size. */
+  readonly percent?: number;
+}
+
+/** The fields of `kubectl symphony sql --explain -o json`. */
+export interface Explanation {
+  /** The Tasks that asking would create. There are none if the answer is stored. */
+  readonly tasks: readonly { readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer'; readonly epsilon: string }[];
+  readonly vaults: readonly string[] | null;
+  readonly quorum: number;
+  /** In SYM. */
+  readonly price: string;
+  /** In each Vault: the most that it costs, your budget, and what is left of that. */
+  readonly budget: {
+    readonly rho: number;
+    readonly epochRho: number;
+    readonly leftRho: number;
+    /** Present if the cost depends on the first Task, and earlier answers foretell it. */
+    readonly likelyRho?: number;
+  };
+  readonly privacyLoss: PrivacyLoss;
+  /** Cells with a noised count of people below this are suppressed. */
+  readonly threshold: number;
+  /** The reason why asking would fail, if it would. */
+  readonly warnings: readonly string[];
+  readonly statements: readonly {
+    readonly title: string | undefined;
+    readonly sql: string;
+    readonly cells: number;
+    readonly storedIn: readonly string[];
+    readonly columns: readonly {
+      readonly name: string;
+      /** Whether the column is its one sum, and so has that sum's error. */
+      readonly isSum: boolean;
+      readonly sums: readonly ExpectedError[];
+    }[];
+    readonly warnings: readonly string[];
+  }[];
+}
+
+/** The fields of `kubectl symphony fit --explain -o json`. */
+export interface FitExplanation extends Pick<Explanation, 'vaults' | 'price' | 'budget' | 'privacyLoss' | 'warnings'> {
+  readonly rounds: number;
+  /** The Task that holds this fit already, so that fitting is free. */
+  readonly storedIn?: string;
+  /** With so many people, noise at most doubles the intervals, or hardly weakens the trees. */
+  readonly peopleNeeded: number;
+  /** The half width of each 95 % interval, for the fewest and the most people that there may be. */
+  readonly forecasts: readonly {
+    readonly people: number;
+    readonly intervals: readonly { readonly of: string; readonly halfWidth: number; readonly withoutNoise: number }[];
+  }[];
+  /** The data that the forecasts assume. */
+  readonly assumes: string;
+}

@@ -1,0 +1,133 @@
+/** The library's result of a fit. */
+import type { AnsweringTask, Estimate } from './answer.ts';
+import type { FitOptions } from './options.ts';
+
+/** Its interval, standard error and p-value hold both sampling and noise. */
+export interface Coefficient extends Estimate {
+  /** Such as '(intercept)', 'age' or 'sex[M]'. */
+  readonly term: string;
+  readonly standardError: number;
+  readonly p: number;
+  readonly oddsRatio?: Estimate;
+  /** In a Cox model. It is adjusted for the other terms. */
+  readonly hazardRatio?: Estimate;
+  /** In a Poisson model. */
+  readonly rateRatio?: Estimate;
+}
+
+/** Wald's test that all terms of a listed column, or of an interaction, are zero. */
+export interface JointTest {
+  /** Such as 'ward' or 'treated:sex'. */
+  readonly of: string;
+  readonly chiSquare: number;
+  readonly degreesOfFreedom: number;
+  readonly p: number;
+}
+
+/** The mean risk that a logistic model predicts if nobody, and if everybody, has the term `of`. */
+export interface AdjustedRisks {
+  readonly of: string;
+  readonly unexposed: Estimate;
+  readonly exposed: Estimate;
+  readonly difference: Estimate;
+  readonly ratio: Estimate;
+  /** It tests the difference. */
+  readonly p: number;
+}
+
+/** The ways in which a regression departs from a plain one. Shares lie between 0 and 1. */
+export interface Weighting {
+  /** The share of all weight that people with unusual features lost. */
+  readonly removed: Estimate;
+  /** The features with a long tail on one side. */
+  readonly skewed: readonly string[];
+  /** The limit of a usual person's residual, in the label's unit, and the share beyond theirs. */
+  readonly residuals?: { readonly limit: number; readonly clipped: Estimate };
+  /** A longer exposure counts as this long, and its events in proportion. */
+  readonly longestExposure?: number;
+}
+
+export interface SurvivalCurve {
+  /** The value of the column `by`, or null without one. */
+  readonly group: string | null;
+  readonly people: Estimate;
+  readonly events: Estimate;
+  /** Its value is infinite if the curve stays above one half. */
+  readonly median: Estimate;
+  /** Over the first curve that has one, until noise hides those at risk in one of the two. */
+  readonly hazardRatio?: Estimate & { readonly until: number };
+  /** The share of people without the event. The curve ends where too few are at risk. */
+  readonly points: readonly (Estimate & {
+    readonly time: number;
+    /** The people at risk in the step that ends at this time. Its interval covers noise alone. */
+    readonly atRisk: Estimate;
+  })[];
+}
+
+/** A linear discriminant across Vaults. Its intervals cover noise alone. */
+export interface Lookalike {
+  /** The people whose label is true. */
+  readonly labelled: Estimate;
+  /** Each term's coefficient, which has no interval, and its mean in both groups. */
+  readonly terms: readonly {
+    readonly term: string;
+    readonly coefficient: number;
+    readonly labelled: Estimate;
+    readonly others: Estimate;
+  }[];
+}
+
+export interface FitStatistics {
+  readonly trusted: boolean;
+  /** The reasons not to trust the fit, each with what to change. */
+  readonly problems: readonly string[];
+  /** Null if they were too few. */
+  readonly people: Estimate | null;
+  /** The people who were left out for a NULL. */
+  readonly incomplete: Estimate | null;
+  /** In a Cox model, the people with the event. */
+  readonly events?: Estimate;
+  readonly coefficients: readonly Coefficient[];
+  /** In the order of `coefficients`. It holds sampling and noise, and can be infinite. */
+  readonly covariance?: readonly (readonly number[])[];
+  readonly jointTests?: readonly JointTest[];
+  readonly risks?: AdjustedRisks;
+  readonly weighting?: Weighting;
+  /** Warnings about single terms, which leave the fit trusted. */
+  readonly cautions?: readonly string[];
+  /** A fit across Vaults has this, and no `coefficients`. */
+  readonly lookalike?: Lookalike;
+  readonly curves: readonly SurvivalCurve[];
+  readonly logRank?: { readonly chiSquare: number; readonly degreesOfFreedom: number; readonly p: number };
+  /** It is measured on the people to whom the model was fitted. */
+  readonly auc?: Estimate;
+  /** The content of the model's file. */
+  readonly model?: object;
+}
+
+/** The fields of `kubectl symphony fit -o json`. */
+export interface PlainFit
+  extends FitStatistics, Pick<FitOptions, 'kind' | 'label' | 'time' | 'event' | 'by' | 'formula'> {
+  readonly sql: string;
+  /** A reader must see these before any number. They include the problems. */
+  readonly warnings: readonly string[];
+  readonly notes: readonly string[];
+  readonly tasks: readonly AnsweringTask[];
+  /** Only a fit to local files has it. */
+  readonly withoutNoise?: FitStatistics;
+  /** With `--runs`. Error and coverage are of the runs whose interval was bounded. */
+  readonly runs?: readonly {
+    readonly of: string;
+    readonly withoutNoise: number;
+    readonly bounded: number;
+    readonly typicalError?: number;
+    readonly coverage?: number;
+    /** The share of all runs whose interval ruled out that there is no effect. */
+    readonly significant?: number;
+  }[];
+}
+
+export interface Fit extends PlainFit {
+  /** As the plugin prints it. */
+  text(): string;
+}
