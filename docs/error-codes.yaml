@@ -644,6 +644,11 @@ topics:
       VerificationFailed:
         cause: A check of a proof, or of a Vault's log, has failed.
         fix: Do not rely on the result. The output names the failed check.
+      ReportNotVerified:
+        cause: No proof in a study's folder has failed, but `verify` could not compare the report with the proofs.
+        fix: |-
+          Give the analyst's `--keys`, and use the release that wrote the folder. To check one proof alone, give its file
+          in `tasks/`.
       MastersUnknown:
         cause: The certificates are of a later generation of masters than your genesis file knows.
         fix: Get the current genesis file from the operator.

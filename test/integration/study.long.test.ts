@@ -213,7 +213,11 @@ test('the folder verifies without a cluster', async () => {
   const { code, out, err } = await verified('results', '--keys', system.at('roastery'));
   expect(code, out + err).toBe(0);
   expect(out).toMatch(/^ok +step adjusted [^]*^ok +files /m);
-  expect((await verified('results')).out).toMatch(/^- +files .*NOT checked/m);
+  expect(await verified('results')).toMatchObject({
+    code: 1,
+    out: expect.stringMatching(/^- +files .*NOT checked/m),
+    err: expect.stringContaining('ReportNotVerified'),
+  });
 });
 
 test.each([

@@ -26,8 +26,8 @@ const ROOMY_LETTERS = 85;
 const BANNER = markup`<p class="banner"><b>${REHEARSAL_MARK}.</b> This report comes from local files, and shows
 <span class="truth">the numbers without noise in green italics</span>. Guard it as you guard those files.</p>`;
 
-const VERIFYING = markup`<p>Anybody can edit this file. <code>kubectl symphony verify -f FOLDER</code> checks the
-results in its folder, without a network.</p>`;
+const VERIFYING = markup`<p>Anybody can edit this file. <code>kubectl symphony verify -f FOLDER</code> compares it with
+the proofs in its folder. That needs the analyst's keys, and no network.</p>`;
 
 const cellContent = ({ text, margin, truth }: Cell): Content => [
   truth ? markup`<span class="number">${text} <span class="truth">${truth}</span></span>` : text,

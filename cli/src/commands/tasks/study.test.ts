@@ -1,5 +1,5 @@
 /** The guide's study, rehearsed through the plugin. An integration test has the group's run. */
-import { mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -39,6 +39,23 @@ test("only --out spends a group's budget, and it overwrites nobody's files", asy
   writeFileSync(join(folder.path, 'baseline.csv'), '');
   expect((await study(GUIDE)).err).toContain('--out FOLDER to spend');
   expect((await study(GUIDE, '--out', folder.path)).err).toContain('holds other files');
+});
+
+test('valid proofs beside a report that is not checked do not pass', async () => {
+  using folder = aFolder();
+  const proof = join(folder.path, 'tasks/a.json');
+  cpSync(inRepository('cli/src/testing/format-6/fit-survival.saved'), proof);
+  const note = { step: 'a', attempt: '', shares: [], cohort: '', sites: [] };
+  const runs = [{ ...note, task: 'a', created: '', state: 'done', microRho: 1, vaults: [] }];
+  const record = { name: 'a', time: new Date(0), sites: [], units: { epochRho: 1 }, runs };
+  writeFileSync(
+    join(folder.path, 'record.json'),
+    JSON.stringify({ name: 'a', release: '0.0.1', files: [], study: record }),
+  );
+  const verify = (path: string) =>
+    symphony(['verify', '-f', path, '--genesis', inRepository('cli/src/testing/format-6/genesis.bin')]);
+  expect(await verify(folder.path)).toMatchObject({ code: 1, err: expect.stringContaining('ReportNotVerified') });
+  expect(await verify(proof)).toMatchObject({ code: 0 });
 });
 
 test('the JSON Schema asks for the fields that a file needs', async () => {

@@ -11,12 +11,12 @@ import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts'
 export const verify = defineCommand({
   usage: `kubectl symphony verify task/NAME [--keys FOLDER] [--chain-url URL] [--rebuild REPOSITORY]
 kubectl symphony verify -f FILE --genesis FILE
-kubectl symphony verify -f RESULTS_FOLDER --genesis FILE [--keys FOLDER]`,
+kubectl symphony verify -f RESULTS_FOLDER --genesis FILE --keys FOLDER`,
   about: `Checks everything here: signatures, certificates, Merkle paths, the plan, attestations, the sum, the fee, the settlement.
 Exit code 1 if a line fails. It trusts only what two of the three masters signed.
 After a change of masters it follows their succession, so an older genesis file will do.
 The last line names the commit that the enclaves were built from.
-In a study's folder it checks every step. With --keys it also computes the report again, and compares.`,
+In a study's folder it checks every step, and computes the report again. Exit code 1 also if it can't, as without --keys.`,
   options: {
     keys: { value: 'FOLDER', help: "the submitter's key folder, to check the opening too (or $SCS_KEYS)" },
     'chain-url': {
@@ -70,6 +70,13 @@ In a study's folder it checks every step. With --keys it also computes the repor
       throw new ScsError(
         'VerificationFailed',
         `${problems.length} of ${checks.length} checks failed: ${namesOf(problems)}.`,
+      );
+    // A folder's report lies in the clear, so valid proofs beside it say nothing about its numbers.
+    const unchecked = isFolder && checks.find(({ name }) => name === 'files')?.skipped;
+    if (unchecked)
+      throw new ScsError(
+        'ReportNotVerified',
+        `No proof failed, but anybody could have edited the report: ${unchecked}.`,
       );
   },
 });

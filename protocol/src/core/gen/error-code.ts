@@ -434,6 +434,7 @@ export type ErrorCode =
   | 'ReplayMatches'
   | 'ReplayUnstable'
   | 'Replaying'
+  | 'ReportNotVerified'
   | 'ReportTooSlow'
   | 'RequestInvalid'
   | 'RequestReplayed'
