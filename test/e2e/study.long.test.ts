@@ -76,6 +76,12 @@ const untilExplained = (what: string, holds: (text: string) => boolean, file = '
   return until(what, PATIENCE_MS, async () => holds(await explained()) || undefined, explained, 10_000);
 };
 
+const approveAtAlder = async (file: string): Promise<string> => {
+  const options = `hospital -n alder -f ${file} --for institute`;
+  const { digest } = JSON.parse(await as('alder', `kubectl symphony vault requests ${options} -o json`));
+  return as('alder', `kubectl symphony vault approve ${options} --digest ${digest[0]}`);
+};
+
 /** The agent would bring the Vault back, so it goes first. */
 const scaleBirch = async (replicas: number): Promise<void> => {
   for (const [workload, name] of [
@@ -116,7 +122,7 @@ test('C5: nothing runs before alder has approved the study', async () => {
   await untilExplained('both Vaults and the rule', (text) => /birch\/hospital[^]*has not approved/.test(text));
   expect(await as('institute', `! ${RUN} 2>&1`)).toContain('alder/hospital has not approved this study');
   expect(await tasks()).toEqual([]);
-  const page = await as('alder', 'kubectl symphony vault approve hospital -n alder -f study.yaml --for institute');
+  const page = await approveAtAlder('study.yaml');
   expect(page).toMatch(/study\.diagnosis: code[^]*60% of the submitter's budget/);
   await untilExplained('the approval', (text) => text.includes('in reserve') && !text.includes("can't run"));
 });
@@ -180,7 +186,7 @@ steps:
 
 test('I1: a linear, a logistic and a Poisson model complete, hold the truth, and verify', async () => {
   await writeFile(join(group.folder, 'families.yaml'), OTHER_FAMILIES);
-  await as('alder', 'kubectl symphony vault approve hospital -n alder -f families.yaml --for institute');
+  await approveAtAlder('families.yaml');
   await untilExplained(
     'the approval',
     (text) => text.includes('in reserve') && !text.includes("can't run"),

@@ -70,6 +70,11 @@ const asOwner = async (verb: string, args: readonly string[], text = ''): Promis
   expect(code, err).toBe(0);
   return out;
 };
+const BY_FILE = ['-f', '-', '--for', 'roastery'];
+const digestOf = async (text: string): Promise<string> =>
+  JSON.parse(await asOwner('requests', [...BY_FILE, '-o', 'json'], text)).digest[0];
+const approve = async (text: string): Promise<string> =>
+  asOwner('approve', [...BY_FILE, '--digest', await digestOf(text)], text);
 const announce = async (): Promise<void> => {
   const sealed = await offerNotes(system.group, alder());
   await until(
@@ -97,6 +102,18 @@ test('a forbidden column, too little budget and a missing approval name their li
   expect(await taskNames()).toEqual([]);
 });
 
+test('C5: the command approves no page that the owner has not seen', async () => {
+  const digest = await digestOf(STUDY);
+  const approving = ['vault', 'approve', 'shoppers', '-n', 'alder', ...BY_FILE];
+  expect(await plugin(approving, STUDY)).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('45% of'),
+    err: expect.stringContaining(`--digest ${digest}`),
+  });
+  expect((await plugin([...approving, '--digest', digest], RAISED)).err).toContain('another digest');
+  expect(alder().approvals.requests).toEqual([]);
+});
+
 test('C5: the owner reads one page in the console, and approves it', async () => {
   await using owner = await anotherConsole('vault', 'console', 'shoppers', '-n', 'alder');
   const { tab } = owner;
@@ -109,6 +126,7 @@ test('C5: the owner reads one page in the console, and approves it', async () =>
     card(/^The study prices/, tab),
     /<img src=x>.*pay less\?.*retail\.purchase: age_group, spend.*45% of.*epsilon/s,
   );
+  await expectText(card(/^The study prices/, tab), new RegExp(await digestOf(STUDY)));
   await expectUsable('owner-study', tab);
   expect(alder().approvals.requests).toEqual([]);
   await activate(button('Approve the study', tab));
@@ -171,12 +189,11 @@ test('an edit needs a larger total, and a new approval of both', async () => {
   expect(await refusalOf(EDITED)).toMatch(
     /needs 5% more for crude\. Raise its budget to 49%[^]*line 15, .* not approved crude/,
   );
-  const byFile = ['-f', '-', '--for', 'roastery'];
-  expect(await asOwner('requests', byFile, RAISED)).toMatch(/where cents >= 700[^]*replaces +request 1/);
-  await asOwner('approve', byFile, EDITED);
+  expect(await asOwner('requests', BY_FILE, RAISED)).toMatch(/where cents >= 700[^]*replaces +request 1/);
+  await approve(EDITED);
   await announce();
   expect(await refusalOf(RAISED)).toMatch(/approved a total of 45%, and the study needs 48\.5%/);
-  expect(await asOwner('approve', byFile, RAISED)).toMatch(/^Request 1 of roastery/);
+  expect(await approve(RAISED)).toMatch(/^Request 1 of roastery/);
   await announce();
   expect(await explained(RAISED)).toMatch(/^crude +comparison +changed +5% [^]*^adjusted +linear +done +25%/m);
 });

@@ -1,4 +1,5 @@
 /** Plans a study's file on an owner's machine, for the page that the owner approves. */
+import { hash } from 'node:crypto';
 import { isPilot, PILOT_CAVEAT, type Genesis } from '@scs/protocol/governance';
 import { templateOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
 import { besideVault, connect, type RulesInForce } from '@scs/client/cluster';
@@ -13,6 +14,8 @@ import { spentOfStudy } from '../vault/request-lines.ts';
 
 export interface StudyReview {
   readonly decision: Extract<Decision, { kind: 'study' }>;
+  /** It covers all that the Vault would store: the submitter, the page, the plans and the total. */
+  readonly digest: string;
   readonly facts: readonly Fact[];
 }
 
@@ -59,8 +62,7 @@ export const reviewStudy = async (
   const study = studyToApprove(planned, context, { allows: [...new Set(allows)], limits: limitsOf(genesis) });
   const requests = await listRequests(invocation, vault);
   const earlier = requests.find((one) => one.submitter === submitter && one.study?.name === study.name);
-  return {
-    decision: { kind: 'study', submitter, usage: file.spec.usage, study },
-    facts: [...study.page, ...replacedFacts(earlier)],
-  };
+  const decision = { kind: 'study', submitter, usage: file.spec.usage, study } as const;
+  const digest = hash('sha256', JSON.stringify(decision));
+  return { decision, digest, facts: [...study.page, ...replacedFacts(earlier), ['digest', [digest]]] };
 };

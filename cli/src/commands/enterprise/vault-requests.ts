@@ -10,10 +10,11 @@ import { inOneLine, plannedForApproval, reviewRequest, type ReviewedRequest } fr
 import { isStudyText } from '@scs/client/study';
 import { membersOf } from '../../governance/members.ts';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
+import { confirm } from '../../shell/confirm.ts';
 import { formatOf, GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { lookupsOption } from '../../sql/lookups.ts';
 import { TODAY_OPTION, todayOption } from '../../sql/options.ts';
-import { reviewStudy } from '../../study/review.ts';
+import { reviewStudy, type StudyReview } from '../../study/review.ts';
 import { addressOf } from '../../vault/log/read-log.ts';
 import { factLines, requestLines } from '../../vault/request-lines.ts';
 import { approveRequest, decide, listRequests, stillAllowing } from '../../vault/requests.ts';
@@ -71,20 +72,39 @@ const plannedText = async (
 const textOf = (invocation: Invocation, file: string): Promise<string> =>
   file === '-' ? invocation.input() : readText(file, 'SQL or a study');
 
+const studyPage = ({ decision: { study, submitter }, facts }: StudyReview, vault: string, { nameOf }: Group): string =>
+  [inOneLine(`The study ${study.name} of ${nameOf(submitter)}, for Vault ${vault}`), ...factLines(facts)].join('\n');
+
 const showStudy = async (invocation: Invocation<'for'>, vault: string, file: string, format: string): Promise<void> => {
   const group = await groupOf(invocation);
   const submitter = addressOf(invocation.required('for'), group.members);
   const source = { text: await textOf(invocation, file), name: file };
-  const { decision, facts } = await reviewStudy(invocation, source, { ...group, vault, submitter });
-  const heading = inOneLine(`The study ${decision.study.name} of ${group.nameOf(submitter)}, for Vault ${vault}`);
+  const review = await reviewStudy(invocation, source, { ...group, vault, submitter });
   invocation.out(
-    format === 'json' ? JSON.stringify(Object.fromEntries(facts), null, 2) : [heading, ...factLines(facts)].join('\n'),
+    format === 'json' ? JSON.stringify(Object.fromEntries(review.facts), null, 2) : studyPage(review, vault, group),
   );
-  invocation.err('This has approved nothing. vault approve with the same options does.');
+  invocation.err(`This has approved nothing. vault approve does, with the same options and --digest ${review.digest}`);
 };
 
+/** The file, the tables or the policy may have changed since the owner read the page. */
+const confirmStudy = async (invocation: Invocation<'digest'>, digest: string, page: string): Promise<void> => {
+  const expected = invocation.text('digest')?.toLowerCase();
+  if (expected === digest) return;
+  if (expected !== undefined)
+    throw new ScsError(
+      'NotConfirmed',
+      "The study's page has another digest, so nothing was approved. The file, the submitter, or the group's Vaults, tables or policy differ. Run this without --digest to read it.",
+    );
+  invocation.out(page);
+  if (!invocation.ask)
+    throw new ScsError('NotConfirmed', `There is no terminal to ask you. To approve this, add --digest ${digest}`);
+  await confirm(invocation, 'Do you approve this study?', 'Nothing was approved.');
+};
+
+const DIGEST_NEEDS_STUDY = "--digest goes with -f and a study's file.";
+
 const approveFile = async (
-  invocation: Invocation<'for' | 'usage' | 'parameter' | 'lookup' | 'today'>,
+  invocation: Invocation<'for' | 'usage' | 'parameter' | 'lookup' | 'today' | 'digest'>,
   vault: string,
   file: string,
   group: Group,
@@ -97,9 +117,11 @@ const approveFile = async (
   if (/\.(ya?ml|json)$/i.test(file) || isStudyText(text)) {
     const idle = (['usage', 'parameter', 'lookup', 'today'] as const).find(invocation.text);
     if (idle) throw new UsageError(`A study is approved as its file is. Leave out --${idle}.`);
-    const { decision } = await reviewStudy(invocation, { text, name: file }, { ...group, vault, submitter });
-    return decide(invocation, vault, decision);
+    const review = await reviewStudy(invocation, { text, name: file }, { ...group, vault, submitter });
+    await confirmStudy(invocation, review.digest, studyPage(review, vault, group));
+    return decide(invocation, vault, review.decision);
   }
+  if (invocation.text('digest') !== undefined) throw new UsageError(DIGEST_NEEDS_STUDY);
   const source = { text, name: file, lookups: await lookupsOption(invocation) };
   const planned = await plannedText(source, {}, catalogue, todayOption(invocation));
   const parameters = invocation.texts('parameter').map(parseParameter);
@@ -170,10 +192,10 @@ A text is shown only if this machine's planner finds that it is what would run. 
 export const vaultApprove = defineCommand({
   usage: `kubectl symphony vault approve NAME NUMBER -n NAMESPACE [--parameter COLUMN]
 kubectl symphony vault approve NAME -n NAMESPACE -f report.sql --for SUBMITTER [--parameter COLUMN]
-kubectl symphony vault approve NAME -n NAMESPACE -f study.yaml --for SUBMITTER
+kubectl symphony vault approve NAME -n NAMESPACE -f study.yaml --for SUBMITTER [--digest DIGEST]
 kubectl symphony vault approve NAME -n NAMESPACE --renew`,
   about: `Lets a submitter whose rule says "statements: approved" ask a statement, as often as its budget allows.
-A study is approved with all its steps, and the Vault holds them within the study's total budget.`,
+For a study, it shows the page and asks. The Vault then holds all steps within the study's total budget.`,
   options: {
     file: {
       short: 'f',
@@ -181,6 +203,7 @@ A study is approved with all its steps, and the Vault holds them within the stud
       help: 'approve these statements, or this study, in advance; - reads standard input',
     },
     for: { value: 'SUBMITTER', help: 'name or address of the submitter who may ask them' },
+    digest: { value: 'DIGEST', help: 'approve the study only if its page has this digest; a script needs it' },
     usage: { value: 'USAGE', help: 'the usage for which they may be asked (default analytics)' },
     lookup: { value: 'NAME=FILE', help: 'a CSV file that they read as the table NAME; repeatable' },
     ...TODAY_OPTION,
@@ -202,6 +225,7 @@ A study is approved with all its steps, and the Vault holds them within the stud
       throw new UsageError("Give a request's NUMBER, or -f FILE, or --renew.");
     if (file === undefined && (invocation.text('for') ?? invocation.text('usage')) !== undefined)
       throw new UsageError('--for and --usage go with -f. A request has its own submitter and usage.');
+    if (file === undefined && invocation.text('digest') !== undefined) throw new UsageError(DIGEST_NEEDS_STUDY);
     const group = await groupOf(invocation);
     if (invocation.flag('renew')) return renewAll(invocation, vault, group);
     const approveNumber = async (): Promise<StatementRequest> => {
