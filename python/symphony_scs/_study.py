@@ -28,6 +28,7 @@ class StudyOptions(TypedDict, total=False):
     context: str
     namespace: str
     system_namespace: str
+    chain_url: str
     max_fee: Amount
 
 
@@ -84,7 +85,8 @@ def study_of(result: Mapping[str, Any], out: FilePath) -> Study:
 
 def explanation_of(explained: dict[str, Any]) -> Explanation:
     steps = explained["steps"]
-    warn([*explained["obstacles"], *(f"{step['name']}: {one}" for step in steps for one in step["warnings"])])
+    warn([*explained["obstacles"], *explained["warnings"]])
+    warn(f"{step['name']}: {one}" for step in steps for one in step["warnings"])
     rows = [(step["name"], step["state"], step["percent"], "; ".join(step["precision"])) for step in steps]
     return Explanation(
         price=Decimal(explained["price"]),

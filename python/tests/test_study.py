@@ -6,7 +6,7 @@ import pandas as pd
 import pytest
 
 import symphony_scs as scs
-from symphony_scs._study import read_numbers
+from symphony_scs._study import explanation_of, read_numbers
 
 STUDY = """
 name: doses
@@ -33,6 +33,12 @@ def test_texts_and_open_ends_survive_the_csv(tmp_path: Path) -> None:
 def test_a_group_gets_no_study_that_was_meant_for_files() -> None:
     with pytest.raises(scs.UsageError, match="no option data"):
         scs.run_study("study.yaml", "results", data="north.csv")  # type: ignore[call-arg]
+
+
+def test_a_warning_about_the_whole_study_is_shown() -> None:
+    explained = {"steps": [], "obstacles": [], "warnings": ["no escrow"], "price": "1", "needed": {"percent": 1}}
+    with pytest.warns(scs.ScsWarning, match="no escrow"):
+        explanation_of(explained)
 
 
 def test_a_trial_rehearses_a_study(tmp_path: Path) -> None:

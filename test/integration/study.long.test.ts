@@ -7,6 +7,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import type { PlainFit } from '@scs/client';
 import type { Comparison, Flow, StudyResult } from '@scs/client/study';
+import type { Quota } from '@scs/protocol/resources';
 import { offerNotes } from '../group/enterprise.ts';
 import { activate } from './browser/activate.ts';
 import { serveAdmin } from './console/owner-tests.ts';
@@ -135,6 +136,19 @@ test('C5: the owner reads one page in the console, and approves it', async () =>
   expect(await explained(STUDY)).not.toContain("can't run");
 });
 
+const setQuotas = (...quotas: Quota[]): Promise<void> => {
+  alder().manifest.quotas = quotas;
+  return announce();
+};
+
+test('C5: a quota without room for every round stops the study before its first Task', async () => {
+  await setQuotas({ tasksPerDay: 8 });
+  expect(await refusalOf(STUDY)).toMatch(/alder\/shoppers allows you 8 Tasks .* raise tasksPerDay to 9\./);
+  expect(await taskNames()).toEqual([]);
+  await setQuotas({ tasksPerDay: 9 });
+  expect(await explained(STUDY)).toMatch(/your escrow is not checked(?![^]*can't run)/);
+});
+
 let first: Printed;
 
 test('a study that is interrupted twice pays for each step once, and holds the truth', async () => {
@@ -167,6 +181,14 @@ test('a repeat is free, also with other words and another order of rows', async 
   expect(again.steps[2].answer).toEqual(first.steps[2].answer);
   expect(again.steps[4]).toMatchObject({ answer: { statements: [{ rows: [{ young: true }, { young: false }] }] } });
   expect(await taskNames()).toEqual(before);
+});
+
+test("C5: the plugin counts a day's Tasks and budget as the Vault does", async () => {
+  await setQuotas({ tasksPerDay: 9, microRhoPerDay: '1' });
+  const refusal = await refusalOf(RAISED);
+  await setQuotas();
+  expect(refusal).toContain('You have used 9, and the study needs 1.');
+  expect(refusal).toContain(`You have used ${Math.round(1e6 * first.spent.rho)},`);
 });
 
 test('C5: the Vault itself refuses an approved step beyond the total', async () => {

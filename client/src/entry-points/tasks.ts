@@ -13,6 +13,7 @@ export {
   type BudgetEstimate,
   type PublicOdometer,
 } from '../task/budget-estimate.ts';
+export { lockedBy, lockedText, type LockedFees } from '../task/locked-fees.ts';
 export {
   asksAllVaults,
   completeSpec,

@@ -1,10 +1,10 @@
 /** Foretells whether the owners' approvals cover a study's open steps and its total. */
 import { standingOf } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
-import { inOneLine, ownRulesIn, type OwnRule } from '../permissions/own-rules.ts';
+import { inOneLine, type OwnRule } from '../permissions/own-rules.ts';
 import { inPercent, unitsOf } from './budget.ts';
 import { errorAt, percentText } from './file.ts';
-import { ordersOf, type StudyQuote } from './quote.ts';
+import type { StudyQuote } from './quote.ts';
 import { microRhoOf } from './runs.ts';
 
 const howToApprove = (vault: string): string => {
@@ -49,15 +49,8 @@ const obstacleIn = (quote: StudyQuote, { vault, statements }: OwnRule, now: numb
   return errorAt(file, ['budget'], new ScsError('StudyExhausted', message));
 };
 
-/** Goes by the notes that the Vaults have sealed to the submitter. Throws ScsError. */
-export const approvalObstacles = async (
-  quote: StudyQuote,
-  keys: string | undefined,
-  now: Date,
-): Promise<ScsError[]> => {
-  const vaults = new Map(ordersOf(quote).flatMap(({ context }) => context.vaults.map((one) => [one.vault, one])));
-  const rules = await ownRulesIn([...vaults.values()], keys);
-  return rules
+/** Goes by the notes that the Vaults have sealed to the submitter. */
+export const approvalObstacles = (quote: StudyQuote, rules: readonly OwnRule[], now: Date): ScsError[] =>
+  rules
     .filter(({ rule }) => rule.statements === 'approved')
     .flatMap((rule) => obstacleIn(quote, rule, now.getTime()) ?? []);
-};

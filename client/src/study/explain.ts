@@ -44,6 +44,7 @@ export const studyExplanation = (quote: StudyQuote) => {
       assumes: orders[0]?.assumes,
       warnings: [...new Set(orders.flatMap(({ warnings }) => warnings))],
     })),
+    warnings: quote.warnings,
     obstacles: obstacles.map(({ message }) => message),
   };
 };
@@ -53,9 +54,10 @@ export const quoteWarnings = (quote: StudyQuote): string[] => {
   const all = studyExplanation(quote).steps.flatMap(({ name, warnings }) =>
     warnings.map((warning) => ({ name, warning })),
   );
-  return [...Map.groupBy(all, ({ warning }) => warning)].map(
+  const ofSteps = [...Map.groupBy(all, ({ warning }) => warning)].map(
     ([warning, steps]) => `Warning for ${steps.map(({ name }) => name).join(', ')}: ${warning}`,
   );
+  return [...quote.warnings.map((warning) => `Warning: ${warning}`), ...ofSteps];
 };
 
 export const studyExplainLines = (quote: StudyQuote): string[] => {

@@ -1,23 +1,29 @@
 /** Prices and runs a study in a group. Its methods throw ScsError. */
 import { randomBytes } from 'node:crypto';
 import { formatSym, parseSym } from '@scs/protocol/core';
+import type { Task } from '@scs/protocol/resources';
 import { MAX_PARENT_NAME } from '@scs/protocol/task';
 import type { WaitOptions } from '../api/options.ts';
+import { Ledger } from '../chain/ledger.ts';
 import { ScsError } from '../errors.ts';
 import { vaultNamesOf } from '../fit/quote.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { connect, type KubeAccess } from '../kube/client.ts';
 import { pinned } from '../kube/pinned.ts';
+import { ownRulesIn } from '../permissions/own-rules.ts';
 import { readProof, type TaskProof } from '../result/proof.ts';
 import { Session } from '../session.ts';
-import { keysIfGiven, keysOf, withTexts, type Settings } from '../settings.ts';
+import { chainUrlOf, keysIfGiven, keysOf, withTexts, type Settings } from '../settings.ts';
 import { waitForResult } from '../sql/asking/cluster-runner.ts';
 import { loadPostgres } from '../sql/postgres.ts';
+import { lockedBy } from '../task/locked-fees.ts';
 import { openStep, resultOfRuns, type Proofs, type StudyRecord } from './answers.ts';
 import { approvalObstacles } from './approval.ts';
 import { cohortContext, unitsOf } from './budget.ts';
+import { checkEscrow, type EscrowCheck } from './escrow.ts';
 import { errorAt, type StudyFile } from './file.ts';
 import { planCohort, planSteps, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
+import { quotaObstacles } from './quotas.ts';
 import {
   checkRunnable,
   ordersOf,
@@ -116,11 +122,15 @@ export class GroupStudy {
     return keys === undefined ? undefined : (await readPublicFile(keys)).address;
   }
 
+  async #ownTasks(): Promise<Task[]> {
+    const submitter = await this.#submitter();
+    if (submitter === undefined || !this.#kube) return [];
+    return (await this.#kube.tasks(this.#kube.namespace, Infinity)).filter(({ spec }) => spec.submitter === submitter);
+  }
+
   async #runs(): Promise<Run[]> {
     const { saved } = this.#options;
-    const [{ policy }, submitter] = await Promise.all([this.#session.rules(), this.#submitter()]);
-    const tasks = submitter === undefined ? [] : ((await this.#kube?.tasks(this.#kube.namespace, Infinity)) ?? []);
-    const own = tasks.filter(({ spec }) => spec.submitter === submitter);
+    const [{ policy }, own] = await Promise.all([this.#session.rules(), this.#ownTasks()]);
     const listed = runsIn(own, this.#file.spec.name, policy.privacy.leastMicroRhoPerTask ?? 0n);
     const deleted = (saved?.runs ?? [])
       .filter(({ task }) => listed.every((run) => run.task !== task))
@@ -145,13 +155,33 @@ export class GroupStudy {
     });
   }
 
+  async #ownersObstacles(quote: StudyQuote, earlier: readonly Task[]): Promise<ScsError[]> {
+    const orders = ordersOf(quote);
+    const vaults = new Map(orders.flatMap(({ context }) => context.vaults.map((one) => [one.vault, one])));
+    const rules = await ownRulesIn([...vaults.values()], keysIfGiven(this.#settings));
+    const now = this.#settings.now();
+    const least = quote.context.policy.privacy.leastMicroRhoPerTask ?? 0n;
+    const ofQuotas = rules.flatMap((rule) => {
+      const asking = orders.filter(({ context }) => context.vaults.some(({ vault }) => vault === rule.vault));
+      return quotaObstacles(rule, { usage: this.#file.spec.usage, orders: asking, earlier, least, now });
+    });
+    return [...approvalObstacles(quote, rules, now), ...ofQuotas];
+  }
+
+  async #checkEscrow(price: bigint, earlier: readonly Task[]): Promise<EscrowCheck> {
+    const [{ genesis }, submitter] = await Promise.all([this.#session.rules(), this.#submitter()]);
+    if (price === 0n || !genesis.chain || submitter === undefined || !this.#kube) return {};
+    const url = chainUrlOf(this.#settings);
+    const locked = parseSym(lockedBy(earlier, submitter, this.#kube.namespace).amount);
+    return checkEscrow(url ? new Ledger(url, genesis, this.#settings) : undefined, { submitter, price, locked });
+  }
+
   async #quoted(standing: Standing): Promise<StudyQuote> {
     const quote = await quoteStudy(standing, (note) => this.#sessionFor(note));
     const { maxFee } = this.#options;
-    const obstacles = [
-      ...quote.obstacles,
-      ...(await approvalObstacles(quote, keysIfGiven(this.#settings), this.#settings.now())),
-    ];
+    const earlier = await this.#ownTasks();
+    const { obstacles: ofEscrow = [], warnings = [] } = await this.#checkEscrow(priceOf(quote), earlier);
+    const obstacles = [...quote.obstacles, ...(await this.#ownersObstacles(quote, earlier)), ...ofEscrow];
     const unserved = this.#kube && ordersOf(quote).find(({ context }) => !context.availability);
     if (unserved) {
       const refusal = new ScsError('QuorumUnreachable', 'No Vault serves its tables. See kubectl symphony tables.');
@@ -161,7 +191,7 @@ export class GroupStudy {
       obstacles.push(
         new ScsError('FeeAboveMaximum', `The steps cost ${formatSym(priceOf(quote))} SYM. Raise --max-fee.`),
       );
-    return { ...quote, obstacles };
+    return { ...quote, obstacles, warnings };
   }
 
   /** An earlier command may have left a Task behind. If that fails, its step is open again. */

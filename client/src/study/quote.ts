@@ -6,6 +6,7 @@ import { vaultNamesOf, type FitQuote } from '../fit/quote.ts';
 import { leftOutWarnings, type QuoteContext } from '../sql/asking/quote-context.ts';
 import type { Quote } from '../sql/asking/quote.ts';
 import { epsilonFor, MILLION } from '../sql/asking/request.ts';
+import { plannedRequests } from '../sql/asking/tasks.ts';
 import type { SqlSource } from '../sql/planner/refusal.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
 import { errorAt, failingAt, percentOf, percentText, withFields, type StudyFile } from './file.ts';
@@ -37,6 +38,8 @@ export interface Order extends Charge {
   readonly context: QuoteContext;
   /** In base units of SYM. */
   readonly price: bigint;
+  /** The most Tasks that a Vault counts for it. Each round of a fit is one. */
+  readonly tasks: number;
   readonly precision: readonly string[];
   /** The data that a fit's forecast assumes. */
   readonly assumes?: string | undefined;
@@ -61,6 +64,8 @@ export interface Standing {
 export interface StudyQuote extends Standing {
   readonly steps: readonly StepQuote[];
   readonly obstacles: readonly ScsError[];
+  /** These concern the whole study. */
+  readonly warnings: readonly string[];
 }
 
 export const ordersOf = ({ steps }: Pick<StudyQuote, 'steps'>): Order[] => steps.flatMap(({ orders }) => orders);
@@ -92,7 +97,8 @@ const vaultsFor = ({ study, context }: Standing, step: PlannedStep, site: string
   return { vaults: hasNewcomer ? sites.join() : file.spec.vaults, quorum: sites.length };
 };
 
-type Forecast = Pick<Quote, 'cost' | 'quoteContext' | 'obstacle' | 'warnings'> & Pick<Order, 'precision' | 'assumes'>;
+type Forecast = Pick<Quote, 'cost' | 'quoteContext' | 'obstacle' | 'warnings'> &
+  Pick<Order, 'tasks' | 'precision' | 'assumes'>;
 
 const quotedStep = async (
   study: PlannedStudy,
@@ -103,18 +109,25 @@ const quotedStep = async (
   const { file, rows } = study;
   if (step.kind === 'fit') {
     const quote = await quoter.quoteFit(step.source, { ...step.options, ...options });
-    return { ...quote, precision: fitPrecision(quote), assumes: quote.forecast.assumes };
+    return {
+      ...quote,
+      tasks: quote.planned.training.rounds,
+      precision: fitPrecision(quote),
+      assumes: quote.forecast.assumes,
+    };
   }
   const quote = await quoter.quote(step.source, options);
   const { cost, quoteContext, warnings, paceWarning } = quote;
+  const tasks = plannedRequests(quote.preparation).length;
   if (step.kind === 'sql')
-    return { ...quote, precision: sqlPrecision(quote), warnings: warnings.filter((one) => one !== paceWarning) };
+    return { ...quote, tasks, precision: sqlPrecision(quote), warnings: warnings.filter((one) => one !== paceWarning) };
   const expected = step.where === undefined ? file.spec.cohort.people : undefined;
   const people = expected && expected / sitesAsked(study, step).length;
   const precision = [step.analysis.precision({ rho: cost.rho, draws: quoteContext.setting.draws, people })];
   // The other warnings are about the sums of a statement that the analyst did not write.
   return {
     ...quote,
+    tasks,
     precision,
     warnings: [...rows.warnings, ...(step.analysis.warnings ?? []), ...leftOutWarnings(quoteContext)],
   };
@@ -133,7 +146,8 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     epsilon: formatEpsilon(epsilonFor(microRho / MILLION)),
     ...vaultsFor(standing, step, note.site),
   };
-  const { cost, quoteContext, obstacle, precision, assumes, warnings } = await quotedStep(study, step, options, quoter);
+  const forecast = await quotedStep(study, step, options, quoter);
+  const { cost, quoteContext, obstacle, tasks, precision, assumes, warnings } = forecast;
   return {
     note,
     site: note.site,
@@ -141,6 +155,7 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     context: quoteContext,
     microRho: Math.round(cost.rho * MILLION),
     price: cost.price,
+    tasks,
     precision,
     assumes: assumes && withFields(assumes),
     // The study as a whole is held against the approvals, and against the budget that is left.
@@ -207,7 +222,7 @@ export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) 
     totalObstacle(file, runs, orders, units),
     leftObstacle(file, orders, units),
   ];
-  return { ...standing, steps, obstacles: obstacles.filter((one) => one !== undefined) };
+  return { ...standing, steps, obstacles: obstacles.filter((one) => one !== undefined), warnings: [] };
 };
 
 /** Throws all obstacles as one ScsError. */

@@ -109,6 +109,16 @@ export const chargeOf = (task: Task, others: readonly Task[], least: bigint): nu
   return Number(total(charged.map((index) => atLeast(roundRho(training.value, index, whole)))));
 };
 
+/** The charge of one Task or round. A round of `spec.train` is unknown here, and counts as zero. */
+export const ownChargeOf = (task: Task, least: bigint): number => {
+  const { round, fit, privacy } = task.spec;
+  if (!round) return chargeOf(task, [], least);
+  const training = fit && fitTraining(fit);
+  if (!training?.ok || wasFree(task)) return 0;
+  const whole = rhoOfEpsilon(parseEpsilon(privacy.epsilon));
+  return Math.max(Number(least), Number(roundRho(training.value, round.number - 1, whole)));
+};
+
 const noteOn = ({ metadata, spec }: Task, study: string): RunNote | undefined => {
   if (metadata.labels?.[STUDY_LABEL] !== study || spec.round) return undefined;
   return parseJsonAs(RunNote, metadata.annotations?.[NOTE_ANNOTATION] ?? '');

@@ -156,7 +156,8 @@ describe('with approved statements only', () => {
 
   test('only its submitter can open the note on a rule, which changes only with its content', async () => {
     const { context, approvals, answerTo } = await aVault({ statements: 'approved', budgetPercent: 50 });
-    const notes = new RuleNotes({ ...context, approvals });
+    const quotas = [{ tasksPerDay: 9 }, { actor: actorKey('stranger').address, tasksPerDay: 1 }];
+    const notes = new RuleNotes({ ...context, manifest: { ...context.manifest, quotas }, approvals });
     const sealedNow = async (): Promise<string> => {
       await notes.refresh();
       return notes.report!.rules[0]!.sealed;
@@ -166,6 +167,7 @@ describe('with approved statements only', () => {
     expect(await sealedNow()).toBe(sealed);
     expect(await openRuleNote(actorKey('roastery').seed, OURS, sealed)).toMatchObject({
       rule: { budgetPercent: 50 },
+      quotas: [{ tasksPerDay: 9 }],
       statements: [{ state: 'waiting' }],
     });
     expect(await openRuleNote(actorKey('stranger').seed, OURS, sealed)).toBeUndefined();

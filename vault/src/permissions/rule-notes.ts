@@ -1,8 +1,9 @@
 /** Tells each submitter its own rule and requests, through the Vault's offer (ADR 0119). */
 import type { RulesReport, SubmitterRule, VaultSpec } from '@scs/protocol/resources';
-import type { Genesis } from '@scs/protocol/governance';
+import { usages, type Genesis } from '@scs/protocol/governance';
 import type { RuleNote, StatementRequest } from '@scs/protocol/rules';
 import { sealRuleNote } from '@scs/proto';
+import { quotasFor } from '../store/budget/quotas.ts';
 import { certifiedActor, type CertifiedLeafReader } from '../tasks/certified.ts';
 import type { Approvals } from './approvals.ts';
 
@@ -25,8 +26,14 @@ const titleOf = ({ state, study, isTextChecked, sql = '' }: StatementRequest): s
   return sql.length > TITLE_LENGTH ? `${sql.slice(0, TITLE_LENGTH)}...` : sql;
 };
 
-const noteOf = ({ actor, ...rule }: SubmitterRule, approvals: Approvals): RuleNote => ({
+const ownQuotas = ({ quotas }: VaultSpec, actor: string): RuleNote['quotas'] => {
+  const own = [...new Set(usages.flatMap((usage) => quotasFor(quotas, actor, usage)))];
+  return own.length > 0 ? own.map(({ actor: _actor, ...limits }) => limits) : undefined;
+};
+
+const noteOf = ({ actor, ...rule }: SubmitterRule, manifest: VaultSpec, approvals: Approvals): RuleNote => ({
   rule,
+  quotas: ownQuotas(manifest, actor),
   statements: approvals.of(actor).flatMap((request) =>
     request.patterns.map(({ state, deadline, reason, usage, partners, parameters, parts, study }, i) => ({
       state,
@@ -64,7 +71,7 @@ export class RuleNotes {
     const { genesis, manifest, masters, store, approvals } = this.#context;
     // If an actor has two rules, the first one holds.
     for (const [actor, [rule]] of Map.groupBy(manifest.rules ?? [], (one) => one.actor)) {
-      const note = rule && noteOf(rule, approvals);
+      const note = rule && noteOf(rule, manifest, approvals);
       const text = JSON.stringify(note);
       if (!note || this.#byActor.get(actor)?.text === text) continue;
       const known = genesis.actors.find(({ address }) => address === actor) ?? (await certifiedActor(masters, actor));

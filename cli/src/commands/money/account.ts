@@ -1,9 +1,9 @@
 /** `account` shows all SYM balances of one key or address (rules K2, K8). */
 import { hasClusterOption, tryCluster } from '@scs/client/cluster';
 import { UsageError } from '@scs/client/core';
+import { lockedBy, lockedText, type LockedFees } from '@scs/client/tasks';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { accountLines, readAccount, type AccountOutput } from '../../money/account-view.ts';
-import { lockedBy, lockedText, type LockedFees } from '../../money/locked.ts';
 import { MONEY_OPTIONS, openLedger, openMoney } from '../../money/money.ts';
 import { printerOf } from '../../shell/output.ts';
 

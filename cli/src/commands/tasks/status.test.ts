@@ -8,7 +8,7 @@ import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
-import { lockedBy } from '../../money/locked.ts';
+import { lockedBy } from '@scs/client/tasks';
 import { NOW, symphony, type RunOptions } from '../../testing/cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-status-'));

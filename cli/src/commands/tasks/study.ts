@@ -35,6 +35,7 @@ const OPTIONS = {
   ...MAPPING_OPTIONS,
   keys: TASK_OPTIONS.keys,
   'max-fee': TASK_OPTIONS['max-fee'],
+  'chain-url': { value: 'URL', help: 'Aptos fullnode REST API (or $SCS_CHAIN_URL), to check the escrow before paying' },
   ...GENESIS_OPTIONS,
   ...KUBE_OPTIONS,
 } satisfies Options;

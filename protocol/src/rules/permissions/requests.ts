@@ -4,6 +4,7 @@ import { Address } from '../../core/schemas.ts';
 import { taskClasses, usages } from '../../governance/policy.ts';
 import type { TaskSpec } from '../../resources/task.ts';
 import { SubmitterRule } from '../../resources/vault-rules.ts';
+import { Quota } from '../../resources/vault-storage.ts';
 import { decodeSignedPlan } from '../../sql/encoding.ts';
 import { MAX_PLAN_BYTES, MAX_SQL_TEXT_LENGTH } from '../../sql/plan.ts';
 import type { Table } from '../../sql/tables.ts';
@@ -220,6 +221,8 @@ export const standingOf = (
 /** A Vault seals this to the submitter whom it is about. */
 export const RuleNote = z.object({
   rule: SubmitterRule.omit({ actor: true }),
+  /** Absent if none applies to this submitter, and in the notes of Vaults up to release 6. */
+  quotas: z.array(Quota.omit({ actor: true })).optional(),
   /** The newest, as far as they fit. `title` is the beginning of an approved text. */
   statements: z.array(Pattern.extend({ title: z.string().optional() })),
 });
