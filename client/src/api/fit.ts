@@ -56,6 +56,10 @@ export interface SurvivalCurve {
   readonly median: Estimate;
   /** Over the first curve that has one, until noise hides those at risk in one of the two. */
   readonly hazardRatio?: Estimate & { readonly until: number };
+  /** The same ratio until the time `split`, and after it. Proportional hazards make them equal. */
+  readonly hazardRatioByPeriod?: { readonly split: number; readonly early: Estimate; readonly late: Estimate };
+  /** The people whose follow-up ended before the last time, without the event. */
+  readonly censoredEarly?: Estimate;
   /** The share of people without the event. The curve ends where too few are at risk. */
   readonly points: readonly (Estimate & {
     readonly time: number;

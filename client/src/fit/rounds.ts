@@ -10,9 +10,10 @@ import {
   type PlanTraining,
   noiseDraws,
 } from '@scs/protocol/plan';
+import type { FitOutcome } from './statistics/findings.ts';
 import { statisticsOf, type ModelStatistics } from './statistics/statistics.ts';
 
-export interface FitDesign {
+export interface FitDesign extends Pick<FitOutcome, 'hasLegacyCurves'> {
   readonly columns: readonly FitColumn[];
   readonly training: PlanTraining;
 }

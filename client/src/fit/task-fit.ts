@@ -1,11 +1,11 @@
 /** Reads a fit from its Task's proof, and finds one that is stored. Neither needs the planner. */
 import { isDeepStrictEqual } from 'node:util';
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
-import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
+import { fromHex, parseEpsilon, rhoOfEpsilon, unlessMalformed } from '@scs/protocol/core';
 import { range, roundRho, tablesRead, total, trainingOf } from '@scs/protocol/plan';
 import { privacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
-import { coverageOf, coverageWarning, unansweredWarning, type TaskRecord } from '@scs/protocol/task';
+import { coverageOf, coverageWarning, decodeEnvelope, unansweredWarning, type TaskRecord } from '@scs/protocol/task';
 import { ScsError } from '../errors.ts';
 import { taskFactsOf } from '../result/facts.ts';
 import type { OpenedProof } from '../result/open-proof.ts';
@@ -18,6 +18,8 @@ import { isSuppliedSince, storedWithoutColumns } from '../task/unsupplied.ts';
 
 const VAULT_LEFT = 'A Vault dropped out between the rounds, so they describe different people. Fit again.';
 const SUPPLY_CHANGED = 'A Vault supplied a column in only some rounds, so they describe different data. Fit again.';
+
+const LAST_VERSION_OF_LEGACY_CURVES = 6n;
 
 const changeBetween = (rounds: readonly TaskRecord[], vaults: number): string | undefined => {
   if (rounds.some(({ survivors = [] }) => survivors.length > vaults)) return VAULT_LEFT;
@@ -41,7 +43,9 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
   const spent = total(charged.map((index) => roundRho(training, index, microRho)));
   const threshold = plan.minimumResultCardinality * overlapBound;
   const noise = { vaults: result.vaults, noiseShares: result.noiseShares, microRho, threshold };
-  const statistics = statisticsUnder({ columns: fit.columns, training }, noise, result.model);
+  const envelope = unlessMalformed(() => decodeEnvelope(fromHex(proof.bundle.envelope.value)));
+  const hasLegacyCurves = (envelope?.protocolVersion ?? 0n) <= LAST_VERSION_OF_LEGACY_CURVES;
+  const statistics = statisticsUnder({ columns: fit.columns, training, hasLegacyCurves }, noise, result.model);
   const change = changeBetween(records, result.vaults);
   return {
     sql,

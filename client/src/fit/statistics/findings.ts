@@ -12,6 +12,8 @@ export interface FitOutcome {
   readonly threshold: number;
   /** The deviation of the noise that a count would have if it took the fit's whole budget. */
   readonly countNoise: number;
+  /** Curves of protocol versions up to 6 keep the figures that their release printed. */
+  readonly hasLegacyCurves?: boolean;
 }
 
 export interface FitFindings extends Partial<Omit<FitStatistics, 'trusted'>> {

@@ -73,8 +73,8 @@ const inverseOf = (matrix: Symmetric): Symmetric =>
 /** The number of times at which a group is compared. */
 export const comparedTimes = (group: LifeTable, noise: number): number => visibleTimes(group, noise, 0.5);
 
-const equalHazards = (groups: readonly LifeTable[], noise: number, isCox: boolean): Comparison => ({
-  ends: groups.map((group) => comparedTimes(group, noise)),
+const equalHazards = (groups: readonly LifeTable[], noise: number, isCox: boolean, end = Infinity): Comparison => ({
+  ends: groups.map((group) => Math.min(end, comparedTimes(group, noise))),
   logRatios: groups.slice(1).map(() => 0),
   isCox,
 });
@@ -92,9 +92,9 @@ export const logRankTest = (groups: readonly LifeTable[], noise: number): NonNul
 
 const NEWTON_STEPS = 20;
 
-/** Returns the hazard of each later group over that of the first. */
-export const hazardRatios = (groups: readonly LifeTable[], noise: number): Estimate[] => {
-  let comparison = equalHazards(groups, noise, true);
+/** Returns the hazard of each later group over that of the first, in the first `end` times. */
+export const hazardRatios = (groups: readonly LifeTable[], noise: number, end = Infinity): Estimate[] => {
+  let comparison = equalHazards(groups, noise, true, end);
   for (let i = 0; i < NEWTON_STEPS; i++) {
     const { score, covariance } = scoreOf(groups, comparison);
     const step = times(inverseOf(covariance), score);

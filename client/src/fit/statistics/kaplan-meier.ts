@@ -20,22 +20,48 @@ export const visibleTimes = (table: LifeTable, noise: number, least: number, dev
 };
 
 /** The nearest sequence that never rises: neighbours in the wrong order are pooled. */
-const decreasing = (values: Vector): number[] => {
+const decreasing = (values: Vector, weights: Vector): number[] => {
   const pools: number[][] = [];
-  const mean = (pool: Vector): number => sum(pool) / pool.length;
-  for (const value of values) {
-    const pool = [value];
+  const mean = (pool: Vector): number =>
+    sum(pool.map((i) => weights[i]! * values[i]!)) / sum(pool.map((i) => weights[i]!));
+  for (const i of values.keys()) {
+    const pool = [i];
     while (pools.length > 0 && mean(pools.at(-1)!) < mean(pool)) pool.push(...pools.pop()!);
     pools.push(pool);
   }
   return pools.flatMap((pool) => pool.map(() => mean(pool)));
 };
 
+/** The least of many upper ends is too often below the truth, so each gets this much more room. */
+const CEILING_ROOM = 1.2;
+
+/**
+ * Noise widens the intervals with time, but survival never rises. So an earlier interval is a
+ * ceiling for all later ones. Ends that would still rise are evened out by widening alone.
+ */
+const withFallingBand = (points: SurvivalCurve['points']): SurvivalCurve['points'] => {
+  const ceilings = points.map(({ value, high }) => value + CEILING_ROOM * (high - value));
+  const highs = points.map(({ high }, i) => Math.min(high, ...ceilings.slice(0, i)));
+  const lows = points.map(({ low }) => low);
+  return points.map((point, i) => ({
+    ...point,
+    low: Math.min(...lows.slice(0, i + 1)),
+    high: Math.max(...highs.slice(i)),
+  }));
+};
+
 /**
  * Each interval has Greenwood's variance, and that of the noise by the delta method. The curve ends
- * where the interval of the people at risk reaches zero.
+ * where the interval of the people at risk reaches zero. With `isLegacy`, it is the curve of
+ * protocol versions up to 6.
  */
-export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, least: number): SurvivalCurve['points'] => {
+export const kaplanMeier = (
+  table: LifeTable,
+  times: Vector,
+  noise: number,
+  least: number,
+  isLegacy = false,
+): SurvivalCurve['points'] => {
   const atRisk = atRiskOf(table).slice(0, visibleTimes(table, noise, least, Z95));
   const survivors = atRisk.map((count, i) => Math.max(count - table.events[i]!, 1e-6));
   const curve: number[] = [];
@@ -44,7 +70,7 @@ export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, leas
     curve.push(((curve[i - 1] ?? 1) * survivors[i]!) / count);
     greenwood.push((greenwood[i - 1] ?? 0) + 1 / survivors[i]! - 1 / count);
   }
-  return decreasing(curve).map((value, at) => {
+  const variances = curve.map((share, at) => {
     const slopes = times.flatMap((_, i) => {
       const byCensored = greenwood[Math.min(i, at)]!;
       return [byCensored, byCensored - (i <= at ? 1 / survivors[i]! : 0)];
@@ -52,7 +78,12 @@ export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, leas
     const relative = Math.max(greenwood[at]!, 0) + noise ** 2 * sum(slopes.map((slope) => slope ** 2));
     // Greenwood's formula gives no width before the first event, so this allows for two more.
     const unseen = 2 * ((curve[at - 1] ?? 1) / atRisk[at]!) ** 2;
-    const estimate = around(Math.min(value, 1), Math.sqrt(curve[at]! ** 2 * relative + unseen));
+    return share ** 2 * relative + unseen;
+  });
+  // With equal weights, a noisy end would lift the precise beginning out of its narrow interval.
+  const weights = variances.map((variance) => (isLegacy ? 1 : 1 / variance));
+  const points = decreasing(curve, weights).map((value, at) => {
+    const estimate = around(Math.min(value, 1), Math.sqrt(variances[at]!));
     // With few people at risk, the curve falls faster than the delta method's straight line.
     const fewer = Z95 * noiseAtRisk(table, noise, at);
     const withFewer = atRisk
@@ -66,6 +97,7 @@ export const kaplanMeier = (table: LifeTable, times: Vector, noise: number, leas
       atRisk: noisedCount(atRisk[at]!, noiseAtRisk(table, noise, at)),
     };
   });
+  return isLegacy ? points : withFallingBand(points);
 };
 
 /**

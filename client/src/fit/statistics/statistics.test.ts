@@ -80,6 +80,7 @@ describe('without noise', () => {
     const [curve] = (await fitRows(designOf('survival', duration(3, 1), listed('died')), rows)).curves;
     expect(curve!.points.map(({ value }) => value)).toEqual([1, 0.8, 0.4, 0.4].map((one) => expect.closeTo(one, 5)));
     expect(curve!.median).toEqual({ value: 2, low: 2, high: 2 });
+    expect(curve!.censoredEarly?.value).toBe(300);
   });
 });
 

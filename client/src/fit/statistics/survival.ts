@@ -37,21 +37,39 @@ const timeProblems = (
   return [...(negative > 0.5 + 4 * noise ? [early] : []), ...(isCoarse && !isExact(time) ? [coarse] : [])];
 };
 
-export const survivalFindings = ({ columns, training, state, threshold }: FitOutcome): FitFindings => {
+const standOut = (events: LifeTable['events'], noise: number): boolean =>
+  sum(events) > 0.5 + 3 * noise * Math.sqrt(events.length);
+
+/** Halves the time in which two groups are compared. Undefined if a half has too few events. */
+const ratioByPeriod = (
+  pair: readonly LifeTable[],
+  times: readonly number[],
+  noise: number,
+): SurvivalCurve['hazardRatioByPeriod'] => {
+  const end = Math.min(...pair.map((group) => comparedTimes(group, noise)));
+  const half = Math.ceil(end / 2);
+  const halves = pair.flatMap(({ events }) => [events.slice(0, half), events.slice(half, end)]);
+  if (!halves.every((events) => standOut(events, noise))) return undefined;
+  const later = pair.map(({ events, censored }) => ({ events: events.slice(half), censored: censored.slice(half) }));
+  return { split: times[half - 1]!, early: hazardRatios(pair, noise, half)[0]!, late: hazardRatios(later, noise)[0]! };
+};
+
+export const survivalFindings = ({ columns, training, state, threshold, hasLegacyCurves }: FitOutcome): FitFindings => {
   const tables = survivalSums(training, state);
   const { groups, incomplete, noise, people } = tables;
   const time = columns[0]!;
   const by = columns.length > 2 ? columns[1] : undefined;
   const times = timesOf(time);
   const shown = groups.filter((group) => visibleTimes(group, noise, threshold) > 1);
-  const compared = shown.filter((group) => {
-    const events = group.events.slice(0, visibleTimes(group, noise, threshold));
-    return sum(events) > 0.5 + 3 * noise * Math.sqrt(events.length);
-  });
+  const compared = shown.filter((group) =>
+    standOut(group.events.slice(0, visibleTimes(group, noise, threshold)), noise),
+  );
   const ratios = compared.length > 1 ? [{ value: 1, low: 1, high: 1 }, ...hazardRatios(compared, noise)] : [];
   const nameOf = (group: LifeTable): string | null => by?.values?.[groups.indexOf(group)] ?? null;
   const curves = shown.map((group): SurvivalCurve => {
-    const points = kaplanMeier(group, times, noise, threshold);
+    const points = kaplanMeier(group, times, noise, threshold, hasLegacyCurves);
+    const byPeriod = compared.indexOf(group) > 0 && ratioByPeriod([compared[0]!, group], times, noise);
+    const censoredEarly = noisedCount(sum(group.censored.slice(0, -1)), noise * Math.sqrt(times.length - 1));
     const ratio = ratios[compared.indexOf(group)];
     const until = times[Math.min(comparedTimes(group, noise), comparedTimes(compared[0] ?? group, noise)) - 1]!;
     return {
@@ -60,6 +78,7 @@ export const survivalFindings = ({ columns, training, state, threshold }: FitOut
       events: noisedCount(sum(group.events), noise * Math.sqrt(times.length)),
       median: medianOf(points, isExact(time)),
       ...(ratio && { hazardRatio: { ...ratio, until } }),
+      ...(!hasLegacyCurves && { censoredEarly, ...(byPeriod && { hazardRatioByPeriod: byPeriod }) }),
       points,
     };
   });
@@ -78,10 +97,10 @@ export const survivalFindings = ({ columns, training, state, threshold }: FitOut
   };
 };
 
-/** The reasons not to trust the times of a Cox model. */
+/** The reasons not to trust the times of a Cox model. Its saved results keep their verdict. */
 export const lifeTableProblems = (time: FitColumn, table: Measured, threshold: number): string[] => {
   const tables = lifeTablesOf(table, 1);
   return timeProblems(time, tables, [
-    { points: kaplanMeier(tables.groups[0]!, timesOf(time), table.noise, threshold) },
+    { points: kaplanMeier(tables.groups[0]!, timesOf(time), table.noise, threshold, true) },
   ]);
 };
