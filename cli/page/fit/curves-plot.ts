@@ -11,7 +11,8 @@ const ROW_PX = 20;
 
 /** Curves of a rare event would coincide on an axis from zero. */
 const axisStart = (curves: readonly CurveView[]): number => {
-  const lowest = Math.min(...curves.flatMap(({ points }) => points.map(({ low }) => low)));
+  const exact = curves.flatMap(({ withoutNoise = [] }) => withoutNoise.map(({ value }) => value));
+  const lowest = Math.min(...exact, ...curves.flatMap(({ points }) => points.map(({ low }) => low)));
   return [0.95, 0.9, 0.75, 0.5].find((start) => lowest >= start) ?? 0;
 };
 
@@ -84,6 +85,11 @@ export const curvesPlot = ({ time, curves }: CurvesView, width: number): Plot.Pl
           strokeDasharray: DASHES[i]!,
           strokeLinecap: 'butt',
         }),
+      ),
+      ...curves.map(
+        ({ withoutNoise }, i) =>
+          withoutNoise &&
+          Plot.dot(withoutNoise, { x: 'time', y: 'value', r: 2, stroke: COLOURS[i]!, strokeWidth: 1, fill: 'white' }),
       ),
       ...riskTable(curves, ticks, marginLeft),
       Plot.tip(points, Plot.pointer({ ...TIP, x: 'time', y: 'value', title: 'tip' })),

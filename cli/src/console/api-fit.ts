@@ -23,6 +23,8 @@ export interface FitForecastView {
 }
 
 export interface CurveView {
+  /** Only a study's rehearsal has it. */
+  readonly withoutNoise?: readonly { readonly time: number; readonly value: number }[] | undefined;
   readonly group: string | null;
   readonly points: readonly {
     readonly time: number;

@@ -1,8 +1,9 @@
 /** The table of characteristics, by group or by site. */
 import type { BaselineTable, BaselineVariable, Proportion } from '@scs/client/study';
-import { EMPTY, inPercent, marginCell, marginText, numberText, TOO_FEW } from './cells.ts';
+import { EMPTY, endsText, inPercent, LIST, marginCell, marginText, numberText, TOO_FEW } from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
-import { groupLabel, rowsBesideTruth, type Cell, type Labeller, type Row, type Section } from './section.ts';
+import type { Names } from './names.ts';
+import { rowsBesideTruth, type Cell, type Row, type Section } from './section.ts';
 
 const shareCell = (proportion: Proportion | null): Cell => {
   if (!proportion) return TOO_FEW;
@@ -12,7 +13,9 @@ const shareCell = (proportion: Proportion | null): Cell => {
 };
 
 /** The largest number gets three digits, or four among means from 100. All share its decimals. */
-const centreCells = (variable: Exclude<BaselineVariable, { kind: 'shares' }>): Cell[] => {
+const centreCells = (
+  variable: Exclude<BaselineVariable, { kind: 'shares' }>,
+): Record<'centre' | 'interval', Cell>[] => {
   const groups =
     variable.kind === 'mean'
       ? variable.groups.map((one) => one && { centre: one.mean, spread: [one.deviation] })
@@ -22,24 +25,32 @@ const centreCells = (variable: Exclude<BaselineVariable, { kind: 'shares' }>): C
   const digits = variable.kind === 'mean' && largest >= 100 ? 4 : 3;
   const decimals = Math.min(9, Math.max(0, digits - 1 - Math.floor(Math.log10(largest))));
   return groups.map((one) => {
-    if (!one) return TOO_FEW;
+    if (!one) return { centre: TOO_FEW, interval: EMPTY };
     const spread = one.spread.map(({ value }) => numberText(value, decimals)).join(' to ');
-    return { text: `${numberText(one.centre.value, decimals)} (${spread})`, margin: marginText(one.centre, decimals) };
+    const margin = variable.kind === 'mean' ? marginText(one.centre, decimals) : undefined;
+    return {
+      centre: { text: `${numberText(one.centre.value, decimals)} (${spread})`, margin },
+      interval: { text: endsText(one.centre, decimals) },
+    };
   });
 };
 
 const SUMMARIES = { shares: 'n (%)', median: 'median (IQR)', mean: 'mean (SD)' };
 
 const variableRows = (variable: BaselineVariable, name: string, differences: readonly Cell[]): Row[] => {
-  const hasOwnUnit =
-    variable.unit === undefined ||
-    name
-      .toLowerCase()
-      .split(/[\s(),]/)
-      .includes(variable.unit.toLowerCase());
-  const label = [name, ...(hasOwnUnit ? [] : [variable.unit]), SUMMARIES[variable.kind]].join(', ');
+  const label = `${name}, ${SUMMARIES[variable.kind]}`;
   const first = (cells: readonly Cell[]): Row => ({ key: variable.name, label, cells: [...cells, ...differences] });
-  if (variable.kind !== 'shares') return [first(centreCells(variable))];
+  if (variable.kind !== 'shares') {
+    const groups = centreCells(variable);
+    const centres = first(groups.map(({ centre }) => centre));
+    if (variable.kind === 'mean') return [centres];
+    // A median can lie at an end of its bins, where a ± would double the interval.
+    const cells = groups.map(({ interval }) => interval);
+    return [
+      centres,
+      { key: `${variable.name} interval`, label: '95 % interval of the median', isIndented: true, cells },
+    ];
+  }
   const levels = variable.levels.map(({ value, groups }) => ({
     key: `${variable.name} = ${value}`,
     label: value,
@@ -56,6 +67,18 @@ const missingRow = ({ name, missing = [] }: BaselineVariable): Row => ({
   isIndented: true,
   cells: missing.map(shareCell),
 });
+
+/** STROBE asks for the missing values of each variable, also where they are too few for a row. */
+const fewMissingNote = (variables: readonly BaselineVariable[], { quoted }: Names): string | false => {
+  const limits = variables.flatMap(({ name, missing = [], hasMissing }) => {
+    const highs = missing.flatMap((one) => one?.people.high ?? []);
+    return hasMissing || highs.length === 0 ? [] : `${numberText(Math.ceil(Math.max(...highs)))} for ${quoted(name)}`;
+  });
+  return (
+    limits.length > 0 &&
+    `Missing values without a row do not stand out from the noise. In each group, their number is at most about ${LIST.format(limits)}.`
+  );
+};
 
 const variableData = (variable: BaselineVariable, group: string, i: number): Datum[] => {
   const place = { variable: variable.name, group };
@@ -86,9 +109,10 @@ const baselineData = ({ groups, variables }: BaselineTable): Datum[] =>
     }),
   ]);
 
-export const baselineSection = (table: BaselineTable, truth: BaselineTable | undefined, labelOf: Labeller): Section => {
+export const baselineSection = (table: BaselineTable, truth: BaselineTable | undefined, names: Names): Section => {
+  const { labelOf, groupOf, withUnit, quoted } = names;
   const { by, groups, variables } = table;
-  const names = groups.map(({ value, label }) => (by === undefined ? label : groupLabel(labelOf(by), value)));
+  const headings = groups.map(({ value, label }) => (by === undefined ? label : groupOf(by, value)));
   const compared = [...groups.keys()].filter((i) => variables.some(({ differences }) => differences[i]));
   const rowsOf = (from: BaselineTable): Row[] => [
     { key: '', label: 'People, n', cells: from.groups.map(({ people }) => marginCell(people)) },
@@ -97,24 +121,30 @@ export const baselineSection = (table: BaselineTable, truth: BaselineTable | und
         variable.differences[i] ? marginCell(variable.differences[i], 2) : EMPTY,
       );
       const missing = variables[at]?.hasMissing ? [missingRow(variable)] : [];
-      return [...variableRows(variable, labelOf(variable.name), differences), ...missing];
+      return [...variableRows(variable, withUnit(variable.name, variable.unit), differences), ...missing];
     }),
   ];
   const notes = [
-    '± is the 95 % margin of the noise in the percentage, median, mean or single number before it. It leaves out sampling error. The CSV file has the intervals of all numbers.',
+    '± is the 95 % margin of the noise in the percentage, mean or single number before it. It leaves out sampling error. The CSV file has the intervals of all numbers.',
     "A value's percentage is of the people who have any value.",
-    variables.some(({ missing, hasMissing }) => missing && !hasMissing) &&
-      'Missing values are listed where they stand out from the noise, and the CSV file has them for all variables.',
+    fewMissingNote(variables, names),
     variables.some(({ kind }) => kind === 'median') &&
-      `IQR: interquartile range. Medians and quartiles are interpolated within bins${truth ? ', also without noise' : ''}, and a median's ± allows for that.`,
+      `IQR: interquartile range. Medians and quartiles are interpolated within bins${truth ? ', also without noise' : ''}. A median's interval covers the noise and the bins' width, and no sampling error.`,
     variables.some(({ kind }) => kind === 'mean') && 'SD: standard deviation.',
     compared.length > 0 && 'SMD: standardised difference from the first group.',
   ];
   const exhibit = {
     caption: by === undefined ? 'Characteristics' : `Characteristics by group (${labelOf(by)})`,
-    headings: ['Characteristic', ...names, ...compared.map((i) => (groups.length > 2 ? `SMD, ${names[i]}` : 'SMD'))],
+    headings: [
+      'Characteristic',
+      ...headings,
+      ...compared.map((i) => (groups.length > 2 ? `SMD, ${headings[i]}` : 'SMD')),
+    ],
     rows: rowsBesideTruth(rowsOf, table, truth),
     notes: notes.filter((note) => note !== false),
   };
-  return { exhibits: [exhibit], findings: [], methods: table.methods, csv: longCsv(baselineData, table, truth) };
+  const methods = [...table.methods];
+  if (by !== undefined && by !== 'vault')
+    methods.push(`The table by ${quoted(by)} leaves out people without that value.`);
+  return { exhibits: [exhibit], findings: [], methods, csv: longCsv(baselineData, table, truth) };
 };

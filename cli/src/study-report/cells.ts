@@ -21,6 +21,12 @@ export const marginText = ({ value, low, high }: Estimate, decimals = 0): string
   return `±${numberText(Math.ceil(units - 1e-9) / 10 ** decimals, decimals)}`;
 };
 
+export const endsText = ({ low, high }: Estimate, decimals: number): string => {
+  const scale = 10 ** decimals;
+  const ends = [Math.floor(low * scale + 1e-9), Math.ceil(high * scale - 1e-9)];
+  return ends.map((end) => numberText(end / scale, decimals)).join(' to ');
+};
+
 export const inPercent = ({ value, low, high }: Estimate): Estimate => ({
   value: 100 * value,
   low: 100 * low,

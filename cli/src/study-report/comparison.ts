@@ -1,9 +1,10 @@
 /** The unadjusted comparison of two groups. */
 import type { Estimate } from '@scs/client';
 import type { Comparison } from '@scs/client/study';
-import { EMPTY, inPercent, intervalCell, MARGIN_NOTE, marginCell, NOISE_AND_SAMPLING, pCell } from './cells.ts';
+import { EMPTY, inPercent, intervalCell, LIST, MARGIN_NOTE, marginCell, NOISE_AND_SAMPLING, pCell } from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
-import { groupLabel, rowsBesideTruth, type Cell, type Labeller, type Row, type Section } from './section.ts';
+import type { Names } from './names.ts';
+import { rowsBesideTruth, type Cell, type Row, type Section } from './section.ts';
 
 const NAMES = {
   risk: { estimate: 'Risk, %', difference: 'Risk difference, percentage points', ratio: 'Risk ratio' },
@@ -18,8 +19,14 @@ const comparisonData = ({ outcome: variable, measure, groups, difference, ratio,
   ...dataOf({ variable }, { difference, ratio, p: pValue }),
 ];
 
-export const comparisonSection = (answer: Comparison, truth: Comparison | undefined, labelOf: Labeller): Section => {
-  const { measure, unit, by, outcome } = answer;
+const methodOf = ({ measure, outcome, by, time }: Comparison, { quoted }: Names): string => {
+  const known = LIST.format([by, outcome, time ?? []].flat().map(quoted));
+  return `We compared the ${measure}s of ${quoted(outcome)} by ${quoted(by)} without adjustment, among people with values of ${known}.`;
+};
+
+export const comparisonSection = (answer: Comparison, truth: Comparison | undefined, columns: Names): Section => {
+  const { labelOf, groupOf } = columns;
+  const { measure, unit, by, outcome, time } = answer;
   const names = NAMES[measure];
   const withUnit = (name: string): string => (unit && measure !== 'risk' ? `${name}, ${unit}` : name);
   const cellOf = (figure: Estimate | null): Cell =>
@@ -33,7 +40,7 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
   ).filter(([field]) => answer.groups[0][field] !== undefined);
   const groupRows = ({ groups }: Comparison): Row[] =>
     groups.map((group) => ({
-      label: groupLabel(labelOf(by), group.value),
+      label: groupOf(by, group.value),
       cells: [...counted.map(([field]) => marginCell(group[field])), cellOf(group.estimate)],
     }));
   const contrastRows = ({ difference, ratio, pValue }: Comparison): Row[] => [
@@ -50,13 +57,18 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
       ...rowsBesideTruth(groupRows, answer, truth),
       ...contrasts.map((row) => ({ ...row, cells: [...counted.map(() => EMPTY), ...row.cells] })),
     ],
-    notes: ['The second group is compared with the first.', NOISE_AND_SAMPLING, MARGIN_NOTE],
+    notes: [
+      'The second group is compared with the first.',
+      ...(time === undefined ? [] : [`Time at risk is the sum of “${columns.withUnit(time)}”.`]),
+      NOISE_AND_SAMPLING,
+      MARGIN_NOTE,
+    ],
   };
   return {
     exhibits: [exhibit],
     outcome: labelOf(outcome),
     findings: contrasts.map((row) => ({ ...row, label: `${row.label} (${exposure})` })),
-    methods: answer.methods,
+    methods: [methodOf(answer, columns), ...answer.methods],
     csv: longCsv(comparisonData, answer, truth),
   };
 };

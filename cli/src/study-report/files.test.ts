@@ -36,12 +36,14 @@ test('a baseline table rounds margins up, and shows what is missing, suppressed 
   expect(rowsOf(files, '#step-baseline')).toEqual([
     'Characteristic|F|M|SMD',
     'People, n|1,000 ±12|1,000 ±12|',
-    'Age, years, median (IQR)|64.0 (51.0 to 75.0) ±2.1|64.0 (51.0 to 75.0) ±2.1|−0.12 ±0.05',
+    'Age, years, median (IQR)|64.0 (51.0 to 75.0)|64.0 (51.0 to 75.0)|−0.12 ±0.05',
+    '95 % interval of the median|63.0 to 66.1|63.0 to 66.1|',
     'Constructor, n (%)|||−0.12 ±0.05',
     'M|452 (45.2) ±2.1|too few|',
     'Missing, n (%)|100 (10.0) ±2.1|150 (15.0) ±2.1|',
     'M, mean (SD)|too few|1.10 (0.30) ±unbounded|−0.12 ±0.05',
   ]);
+  expect(files['report.html']).toContain('at most about 29 for “Age”.');
   expect(files['baseline.csv']).toContain('\nconstructor,M,M,people,,,,\n');
 });
 
@@ -53,8 +55,25 @@ test('the summary has crude and adjusted estimates, with intervals rounded outwa
     'curves M: Died, where M',
     expect.stringMatching(/^Unadjusted hazard ratio until time [\d,]+ \(Sex: M vs F\)\|(0\.9|1\.0)/),
     'adjusted M: Died, adjusted for Sex and M (see the warnings)',
-    expect.stringMatching(/^Odds ratio \(Age\)\|1\.0[567].*\|<0\.001$/),
+    expect.stringMatching(/^Odds ratio \(Age, years\)\|1\.0[567].*\|<0\.001$/),
   ]);
+});
+
+test('the methods use labels, and name a site by its owner where that is clear', () => {
+  const steps = study.steps.map((step) =>
+    step.kind === 'comparison' ? { ...step, answer: { ...step.answer, time: 'days' } } : step,
+  );
+  const labels = { died: 'Death', days: 'Follow-up' };
+  const page = filesOf({ ...study, steps, labels, vaults: ['alder/main', 'birch/east', 'birch/west'] })['report.html'];
+  expect(page).toContain('3 sites (alder, birch/east and birch/west)');
+  expect(page).toContain('with values of “Sex”, “Death” and “Follow-up”.');
+  expect(page).toContain('a logistic regression of “Death” on “Age”, “Sex” and “Creatinine”');
+});
+
+test('curves come with their censored people, and a hazard ratio for each half of the time', () => {
+  expect(rowsOf(files, '#step-curves').join('\n')).toMatch(
+    /^Censored before time 1,000\|\d\d? ±[^]*^First half\|\|until 500: [^]*^Second half\|\|after 500: /m,
+  );
 });
 
 test('a subgroup is named in the methods, its heading and the budget', () => {
@@ -87,7 +106,7 @@ test('the flow chart counts each criterion in order', () => {
       .map((text) => text.textContent)
       .join('|'),
   ).toBe(
-    "Assessed for eligibility|n = 2,500 ±31|Excluded|n = 490 ±20|M|n = 2,010 ±25|Excluded|too few to show|Adults|(the study's cohort)|n = 2,000 ±20",
+    "Assessed for eligibility|n = 2,500 ±31|Excluded: not “M”|n = 490 ±20|M|n = 2,010 ±25|Excluded: not “Adults”|too few to show|Adults|(the study's cohort)|n = 2,000 ±20",
   );
 });
 
@@ -165,8 +184,9 @@ describe('a rehearsal', () => {
   });
 
   test('has the truth beside its numbers', () => {
-    expect(rowsOf(rehearsed, '#step-baseline')[2]).toContain('|64.0 (51.0 to 75.0) 65.0 (51.0 to 75.0) ±2.1|');
+    expect(rowsOf(rehearsed, '#step-baseline')[2]).toContain('|64.0 (51.0 to 75.0) 65.0 (51.0 to 75.0)|');
     expect(rehearsed['baseline.csv']).toContain('\nage,,F,median,64,63,66.01,65,');
+    expect([rehearsed, files].map((one) => selected(one['curves.svg'], 'circle').length)).toEqual([22, 0]);
     expect(rehearsed['flow.svg']).toContain('2,517 without noise');
   });
 });

@@ -4,9 +4,10 @@ import { baselineSection } from './baseline.ts';
 import { comparisonSection } from './comparison.ts';
 import { withWarnings } from './csv.ts';
 import { flowSection } from './flow.ts';
+import { namesOf } from './names.ts';
 import { reportPage } from './page.ts';
 import { regressionSection } from './regression.ts';
-import { inSubgroup, labellerOf, REHEARSAL_MARK, type ReportedStep, type Section } from './section.ts';
+import { inSubgroup, REHEARSAL_MARK, type ReportedStep, type Section } from './section.ts';
 import { statementSection } from './statement.ts';
 import { survivalSection } from './survival.ts';
 import { svgFile } from './svg.ts';
@@ -17,19 +18,19 @@ export interface ReportFile {
 }
 
 const sectionOf = (step: StepResult, study: StudyResult, now: Date): Section => {
-  const labelOf = labellerOf(study);
+  const names = namesOf(study);
   switch (step.kind) {
     case 'flow':
       return flowSection(step.answer, step.truth);
     case 'baseline':
     case 'sites':
-      return baselineSection(step.answer, step.truth, labelOf);
+      return baselineSection(step.answer, step.truth, names);
     case 'comparison':
-      return comparisonSection(step.answer, step.truth, labelOf);
+      return comparisonSection(step.answer, step.truth, names);
     case 'sql':
       return statementSection(step.answer, study.catalogue, now);
     case 'fit':
-      return (step.answer.fit.kind === 'survival' ? survivalSection : regressionSection)(step.answer, labelOf);
+      return (step.answer.fit.kind === 'survival' ? survivalSection : regressionSection)(step.answer, names);
   }
 };
 

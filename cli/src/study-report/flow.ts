@@ -8,8 +8,8 @@ import type { Section } from './section.ts';
 import { ACCENT, QUIET_INK, TINT, TRUTH_INK } from './style.ts';
 import { LINE_PX, textLines, wrapped, type Svg, type TextLine } from './svg.ts';
 
-const MAIN = { middle: 230, width: 340 };
-const SIDE = { middle: 560, width: 200 };
+const MAIN = { middle: 180, width: 340 };
+const SIDE = { middle: 550, width: 320 };
 const GAP_PX = 38;
 
 const heightOf = (lines: readonly TextLine[]): number => LINE_PX * lines.length + 16;
@@ -19,11 +19,11 @@ const box = (lines: readonly TextLine[], { middle, width }: typeof MAIN, top: nu
 fill="${isCohort ? TINT : 'white'}" stroke="${isCohort ? ACCENT : QUIET_INK}"/>${textLines(lines, middle, top + 8)}`;
 
 /** One arrow leads down from `top` to the next box, and one to the side. */
-const arrows = (top: number): Markup => {
+const arrows = (top: number, gap: number): Markup => {
   const side = SIDE.middle - SIDE.width / 2;
-  const branch = top + GAP_PX / 2;
-  return markup`<path d="M${MAIN.middle},${top}v${GAP_PX}M${MAIN.middle},${branch}H${side}" stroke="${QUIET_INK}"/>
-<path d="M${MAIN.middle},${top + GAP_PX}l-4,-8h8zM${side},${branch}l-8,-4v8z" fill="${QUIET_INK}"/>`;
+  const branch = top + gap / 2;
+  return markup`<path d="M${MAIN.middle},${top}v${gap}M${MAIN.middle},${branch}H${side}" stroke="${QUIET_INK}"/>
+<path d="M${MAIN.middle},${top + gap}l-4,-8h8zM${side},${branch}l-8,-4v8z" fill="${QUIET_INK}"/>`;
 };
 
 const flowChart = (flow: Flow, truth: Flow | undefined): Svg => {
@@ -31,7 +31,7 @@ const flowChart = (flow: Flow, truth: Flow | undefined): Svg => {
     const count = pick(flow);
     const exact = truth && pick(truth);
     return [
-      ...wrapped(label, MAIN.width - 16).map((text) => ({ text })),
+      ...wrapped(label, SIDE.width - 16).map((text) => ({ text })),
       { text: count ? `n = ${numberText(count.value)} ${marginText(count)}` : 'too few to show', isBold: true },
       ...(exact ? [{ text: `${numberText(exact.value)} without noise`, ink: TRUTH_INK }] : []),
     ];
@@ -41,14 +41,16 @@ const flowChart = (flow: Flow, truth: Flow | undefined): Svg => {
   let bottom = 1 + heightOf(first);
   for (const [i, { label }] of flow.stages.entries()) {
     const isLast = i === flow.stages.length - 1;
-    const excluded = linesOf('Excluded', ({ stages }) => stages[i]?.excluded);
+    const excluded = linesOf(`Excluded: not “${label}”`, ({ stages }) => stages[i]?.excluded);
     const remaining = linesOf(isLast ? `${label}\n(the study's cohort)` : label, ({ stages }) => stages[i]?.remaining);
+    // A box at the side must not reach the next one.
+    const gap = Math.max(GAP_PX, heightOf(excluded) - 2 * LINE_PX);
     content.push(
-      arrows(bottom),
-      box(excluded, SIDE, bottom + (GAP_PX - heightOf(excluded)) / 2),
-      box(remaining, MAIN, bottom + GAP_PX, isLast),
+      arrows(bottom, gap),
+      box(excluded, SIDE, bottom + (gap - heightOf(excluded)) / 2),
+      box(remaining, MAIN, bottom + gap, isLast),
     );
-    bottom += GAP_PX + heightOf(remaining);
+    bottom += gap + heightOf(remaining);
   }
   return { height: bottom + 1, content };
 };
@@ -61,7 +63,7 @@ const flowData = ({ assessed, stages, included }: Flow): Datum[] => [
 
 export const flowSection = (flow: Flow, truth: Flow | undefined): Section => {
   const notes = [
-    'Each criterion applies to the people who met all earlier ones. Counts are rounded, and so may not add up.',
+    'Each criterion applies to the people who met all earlier ones, and also excludes those for whom it is unknown. Counts are rounded, and so may not add up.',
     '± is the 95 % margin of the noise, and allows for any count that is not shown.',
     `A noised count below ${flow.threshold} is not shown.`,
   ];

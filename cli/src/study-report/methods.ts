@@ -4,6 +4,7 @@ import type { StepResult, StudyResult } from '@scs/client/study';
 import manifest from '../../../package.json' with { type: 'json' };
 import { formatCount } from '../../page/format.ts';
 import { LIST } from './cells.ts';
+import { siteName } from './names.ts';
 import type { ReportedStep } from './section.ts';
 
 const superscript = (digits: string): string => digits.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'.charAt(Number(digit)));
@@ -16,8 +17,9 @@ export const rhoText = (rho: number): string => (Math.ceil(rho * 1e6 - 1e-6) / 1
 
 const setting = ({ vaults, usage, cohort, rehearsal }: StudyResult): string[] => {
   const criteria = Object.keys(cohort.criteria);
+  const sites = vaults.map((vault) => siteName(vault, vaults));
   return [
-    `We analysed the records of ${formatCount(vaults.length, 'site')} (${LIST.format(vaults)}) with SCS ${manifest.version}.`,
+    `We analysed the records of ${formatCount(vaults.length, 'site')} (${LIST.format(sites)}) with SCS ${manifest.version}.`,
     rehearsal
       ? 'This rehearsal read their files on one machine.'
       : `Each site kept its records in its own store, called a Vault. A person counted only with a consent or another legal basis for ${usage}, and with enough privacy budget left.`,

@@ -3,9 +3,10 @@ import type { Coefficient, Estimate, FitStatistics } from '@scs/client';
 import { summaryLines, termName, type FitAnswer } from '@scs/client/fit';
 import { effectsOf, RATIOS } from '../console/sql/fit-view.ts';
 import { capitalizeFirst } from '../console/titles.ts';
-import { EMPTY, inPercent, intervalCell, NOISE_AND_SAMPLING, pCell, withMinus } from './cells.ts';
+import { EMPTY, inPercent, intervalCell, LIST, NOISE_AND_SAMPLING, numberText, pCell, withMinus } from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
-import { rowsBesideTruth, type Labeller, type Picture, type Row, type Section, type Table } from './section.ts';
+import type { Names } from './names.ts';
+import { rowsBesideTruth, type Picture, type Row, type Section, type Table } from './section.ts';
 import { drawn } from './svg.ts';
 
 type Fit = FitAnswer['fit'];
@@ -29,13 +30,14 @@ const UNWEIGHTED =
 export const COMPLETE_CASES = 'People with a missing value in any variable of an analysis were left out of it.';
 
 /** Lists all possible names. One can't be split at its colon, since a value may have a colon. */
-const termsOf = ({ columns = [] }: Fit, labelOf: Labeller): Map<string, Term> => {
-  const simple = columns.flatMap(({ name: column, values: [reference, ...others] = [] }): Term[] => {
-    const whole = { name: column, label: labelOf(column), columns: [column] };
+const termsOf = ({ columns = [] }: Fit, { labelOf, withUnit, levelOf }: Names): Map<string, Term> => {
+  const simple = columns.flatMap(({ name: column, values: [reference = '', ...others] = [] }): Term[] => {
+    const whole = { name: column, label: (others.length > 0 ? labelOf : withUnit)(column), columns: [column] };
     const levels = others.map((value) => ({
       ...whole,
       name: termName({ column, value }),
-      label: value === 'true' ? whole.label : `${whole.label}: ${value} vs ${reference}`,
+      label:
+        value === 'true' ? whole.label : `${whole.label}: ${levelOf(column, value)} vs ${levelOf(column, reference)}`,
     }));
     return [whole, ...levels];
   });
@@ -92,20 +94,27 @@ const riskRows = ({ risks }: FitStatistics): Row[] => {
   ];
 };
 
-const methodsOf = ({ fit, statistics: { weighting, risks } }: FitAnswer): string[] => {
+const methodsOf = (
+  { fit, statistics: { weighting, risks } }: FitAnswer,
+  variables: readonly string[],
+  { quoted }: Names,
+): string[] => {
+  const on = variables.length > 0 ? ` on ${LIST.format(variables.map(quoted))}` : '';
+  const time = fit.time ? `, with ${quoted(fit.time)} as the time` : '';
+  const censoring = fit.until ? `, censored at ${numberText(fit.until)}` : '';
   const sentences = [
-    `We fitted the ${MODELS[fit.kind]} “${fit.formula}”${fit.until ? `, censored at time ${fit.until}` : ''}.`,
+    `We fitted a ${MODELS[fit.kind]} of ${quoted(fit.label ?? fit.event ?? '')}${on}${time}${censoring} (${fit.formula}).`,
     fit.method === 'weighted' ? WEIGHTED : UNWEIGHTED,
     weighting?.residuals && 'Large residuals of a numeric outcome were clipped, at the limit given below its table.',
     fit.kind === 'cox' &&
-      'The hazards model was piecewise exponential, and censored people with a very high predicted risk early. Proportionality was assumed, and not tested.',
+      'The hazards model was piecewise exponential, and censored people with a very high predicted risk early. Its hazards were assumed to be proportional, which was not tested.',
     risks && 'Adjusted risks were standardised to the covariates of the people in the model.',
     COMPLETE_CASES,
   ];
   return sentences.flatMap((sentence) => sentence || []);
 };
 
-const forestPlots = (answer: FitAnswer, caption: string, termLabel: Labeller): Picture[] => {
+const forestPlots = (answer: FitAnswer, caption: string, termLabel: (term: string) => string): Picture[] => {
   const view = effectsOf(answer);
   if (!view) return [];
   const effects = view.effects.map((one) => ({ ...one, term: termLabel(one.term), text: withMinus(one.text) }));
@@ -115,9 +124,10 @@ const forestPlots = (answer: FitAnswer, caption: string, termLabel: Labeller): P
   return [{ caption, svg: drawn({ ...view, effects }), notes }];
 };
 
-export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section => {
+export const regressionSection = (answer: FitAnswer, names: Names): Section => {
+  const { labelOf } = names;
   const { fit, statistics, withoutNoise } = answer;
-  const terms = termsOf(fit, labelOf);
+  const terms = termsOf(fit, names);
   const termLabel = (name: string): string => terms.get(name)?.label ?? name;
   const measure = capitalizeFirst(RATIOS[fit.kind] ?? 'coefficient');
   const outcome = labelOf(fit.label ?? fit.event ?? '');
@@ -143,7 +153,11 @@ export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section
       caption: `${outcome}: ${MODELS[fit.kind]}`,
       headings: ['Term', `${measure} (95 % CI)`, 'p'],
       rows: [...rows, ...rowsBesideTruth(testRows, statistics, withoutNoise)],
-      notes: ["A number's estimate is for one unit of it.", ...answer.notes],
+      // The rows name their references already.
+      notes: [
+        "A number's estimate is for one unit of it.",
+        ...answer.notes.filter((note) => !note.startsWith('Listed values')),
+      ],
     },
     {
       caption: `${outcome}: adjusted risks (${exposed})`,
@@ -155,7 +169,8 @@ export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section
 
   // A formula names the exposure first. If that interacts, its own row holds at one value only.
   const columnsOf = ({ key = '' }: Row): readonly string[] => terms.get(key)?.columns ?? [];
-  const [exposure = '', ...covariates] = new Set(rows.flatMap(columnsOf));
+  const variables = [...new Set(rows.flatMap(columnsOf))];
+  const [exposure = '', ...covariates] = variables;
   const own = rows.filter((row) => columnsOf(row).includes(exposure));
   const interactions = own.filter((row) => columnsOf(row).length > 1);
   return {
@@ -170,7 +185,7 @@ export const regressionSection = (answer: FitAnswer, labelOf: Labeller): Section
       ...(interactions.length > 0 ? interactions : own).map((row) => ({ ...row, label: `${measure} (${row.label})` })),
       ...risks.slice(2).map((row) => ({ ...row, label: `${row.label} (${exposed})` })),
     ],
-    methods: methodsOf(answer),
+    methods: methodsOf(answer, variables, names),
     csv: longCsv<FitStatistics>(regressionData, statistics, withoutNoise),
   };
 };

@@ -1,6 +1,5 @@
 /** The form that every kind of step takes, before it becomes HTML, SVG and CSV. */
-import type { StepResult, StudyResult } from '@scs/client/study';
-import { capitalizeFirst, humanize } from '../console/titles.ts';
+import type { StepResult } from '@scs/client/study';
 import type { Svg } from './svg.ts';
 
 export const REHEARSAL_MARK = 'Rehearsal: not private';
@@ -57,22 +56,7 @@ export interface ReportedStep extends Section {
   readonly warnings: readonly string[];
 }
 
-/** Gives the report's name for a column. */
-export type Labeller = (column: string) => string;
-
-export const labellerOf = ({ labels }: Pick<StudyResult, 'labels'>): Labeller => {
-  const given = new Map(Object.entries({ vault: 'Site', ...labels }));
-  return (column) => given.get(column) ?? capitalizeFirst(humanize(column));
-};
-
 export const inSubgroup = (text: string, { where }: StepResult): string => (where ? `${text}, where ${where}` : text);
-
-/** A boolean or a number says nothing without its column's name. */
-export const groupLabel = (columnLabel: string, value: string): string => {
-  if (value === 'true') return `${columnLabel}: yes`;
-  if (value === 'false') return `${columnLabel}: no`;
-  return Number.isFinite(Number(value)) ? `${columnLabel}: ${value}` : value;
-};
 
 const besideTruth = (cell: Cell, truth: Cell | undefined): Cell => ({
   ...cell,

@@ -7,6 +7,7 @@ import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
 import { formatRoughly } from '../sql/output/values.ts';
 import { isNumber } from '../sql/planner/algebra/value.ts';
 import type { RowColumn } from '../sql/planner/plan-rows.ts';
+import { COARSE_BINS } from '../sql/planner/split/percentile-grid.ts';
 import {
   columnNamed,
   groupedSql,
@@ -31,15 +32,15 @@ const MAX_NUMBERED_LEVELS = 6;
 const SUMS_PER_WEIGHT = 5;
 
 /** Gives the reason if the column can't be shown. */
-const variableOf = (column: RowColumn): Variable | string => {
+const variableOf = (column: RowColumn, bins: number): Variable | string => {
   if (column.type === 'boolean') return sharesVariable(column, ['false', 'true']);
   const levels = levelsOf(column, isNumber(column.type) ? MAX_NUMBERED_LEVELS : MAX_LEVELS);
   if (levels?.length) return sharesVariable(column, levels);
-  if (isNumber(column.type)) return rangeProblem(column) ?? medianVariable(column);
+  if (isNumber(column.type)) return rangeProblem(column) ?? medianVariable(column, bins);
   return `${column.name} is no number, and has no list of up to ${MAX_LEVELS} values. Group its values with CASE in the cohort.`;
 };
 
-const variablesOf = ({ by, variables: chosen, means = [] }: BaselineSpec, cohort: Cohort) => {
+const variablesOf = ({ by, variables: chosen, means = [], bins = COARSE_BINS }: BaselineSpec, cohort: Cohort) => {
   const averaged = means.map((name, i) => rangedColumn(cohort, name, ['means', i]));
   const columns =
     chosen?.map((name, i) => columnNamed(cohort, name, ['variables', i])) ??
@@ -47,7 +48,7 @@ const variablesOf = ({ by, variables: chosen, means = [] }: BaselineSpec, cohort
   const variables: Variable[] = [];
   const omissions: string[] = [];
   for (const column of new Set([...columns, ...averaged])) {
-    const variable = averaged.includes(column) ? meanVariable(column) : variableOf(column);
+    const variable = averaged.includes(column) ? meanVariable(column) : variableOf(column, bins);
     if (typeof variable !== 'string') variables.push(variable);
     else if (chosen) throw new SpecError(['variables', chosen.indexOf(column.name)], variable);
     else omissions.push(`The table leaves out a column: ${variable}`);
@@ -78,7 +79,7 @@ const METHODS: Readonly<Record<Variable['kind'], readonly [estimate: string, dif
     'For more than two categories, it is the Mahalanobis distance, corrected for the noise.',
   ],
   median: [
-    'Medians and quartiles were interpolated in noised histograms of about 20 bins, and their intervals span whole bins.',
+    'Medians and quartiles were interpolated in noised histograms, and their intervals span whole bins.',
     'Beside a median, it is computed from the ranks of the bins.',
   ],
   mean: ['Means and standard deviations come from noised sums of the values and their squares.', ''],
@@ -87,7 +88,6 @@ const METHODS: Readonly<Record<Variable['kind'], readonly [estimate: string, dif
 const methodsOf = (variables: readonly Variable[], by: string | undefined): string[] => {
   const used = [...new Set(variables.map(({ kind }) => METHODS[kind]))];
   const compared = [
-    `People without a value of ${by} were left out of the baseline table.`,
     "A standardised difference is the difference of two groups' means over the root of their mean variance.",
     ...used.map(([, difference]) => difference).filter(Boolean),
   ];
@@ -101,7 +101,7 @@ const methodsOf = (variables: readonly Variable[], by: string | undefined): stri
 const coarseWarning = ({ kind, column: { name } }: Variable): string =>
   kind === 'mean'
     ? `The standard deviation of ${name} is mostly noise. Narrow its limits in the cohort, or show its median.`
-    : `Most values of ${name} lie in one bin, so its median and quartiles are rough. Narrow its limits in the cohort.`;
+    : `Most values of ${name} lie in one bin, so its median and quartiles are rough. Narrow its limits in the cohort, or raise the step's bins.`;
 
 /** Throws SpecError. */
 export const planBaseline = (spec: BaselineSpec, cohort: Cohort): CohortAnalysis<BaselineTable> => {

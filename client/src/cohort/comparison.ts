@@ -167,6 +167,7 @@ export const planComparison = (spec: ComparisonSpec, cohort: Cohort): CohortAnal
         measure,
         by: by.name,
         outcome: outcome.name,
+        time: time?.name,
         unit,
         groups,
         ...contrast,
@@ -185,7 +186,6 @@ export const planComparison = (spec: ComparisonSpec, cohort: Cohort): CohortAnal
             : []),
         ],
         methods: [
-          `The ${measure}s of ${outcome.name} were compared without adjustment, among people with values of ${[by, ...required].map(({ name }) => name).join(' and ')}.`,
           `Each ${measure} has a score interval, which adds the variance of the noise to ${chosen.variance}.`,
           'The intervals of differences and ratios, and their two-sided p-values, follow by the method of variance estimates recovery (MOVER).',
         ],

@@ -11,6 +11,8 @@ export interface BaselineSpec {
   readonly variables?: readonly string[] | undefined;
   /** These numbers are shown by their mean and standard deviation instead. */
   readonly means?: readonly string[] | undefined;
+  /** A median's histogram has up to about so many bins. The default is 20. */
+  readonly bins?: number | undefined;
 }
 
 export interface ComparisonSpec {
@@ -72,7 +74,7 @@ export type BaselineVariable = VariableSummary & {
 
 interface CohortResult {
   readonly warnings: readonly string[];
-  /** Sentences for a paper's section on methods. They name the estimators. */
+  /** Sentences for a paper's section on methods. They name the estimators, and no column. */
   readonly methods: readonly string[];
 }
 
@@ -100,6 +102,8 @@ export interface Comparison extends CohortResult {
   readonly measure: 'risk' | 'rate' | 'mean';
   readonly by: string;
   readonly outcome: string;
+  /** Only rates have it. */
+  readonly time?: string | undefined;
   /** Such as "mg/dL" for a mean, or "per 1,000 days" for a rate. */
   readonly unit: string | undefined;
   /** The reference comes first. They count the people whose outcome is known. */

@@ -12,13 +12,23 @@ const NONE = '-';
 const cellsOf = <Item>(groups: ByGroup<Item>, text: (item: Item) => string): string[] =>
   groups.map((item) => (item === null ? NONE : text(item)));
 
-const marginText = ({ value, low, high }: Figure, format: (number: number) => string): string => {
+const marginText = ({ value, low, high }: Figure, decimals?: number): string => {
   const margin = Math.max(value - low, high - value);
+  const format = (number: number): string =>
+    decimals === undefined ? formatRoughly(number) : formatNumber(Number(number.toFixed(decimals)) + 0, decimals);
   if (margin === Infinity) return `${format(value)} (unbounded)`;
-  return margin > 0 ? `${format(value)} ±${format(margin)}` : format(value);
+  const outward = decimals === undefined ? margin : Math.ceil(margin * 10 ** decimals - 1e-9) / 10 ** decimals;
+  return outward > 0 ? `${format(value)} ±${format(outward)}` : format(value);
 };
 
-const shareText = ({ share }: Proportion): string => marginText(share, (part) => formatNumber(100 * part, 1));
+const shareText = ({ share }: Proportion): string => {
+  const percent = mapped(share, (part) => 100 * part);
+  return marginText(percent, 1);
+};
+
+/** A median's interval spans whole bins, so the median may lie at one of its ends. */
+const medianText = (median: Figure): string =>
+  median.low < median.high ? estimateText(median) : formatRoughly(median.value);
 
 const summaryRows = (variable: BaselineVariable): Rows => {
   const { name } = variable;
@@ -30,12 +40,12 @@ const summaryRows = (variable: BaselineVariable): Rows => {
       ]);
     case 'mean':
       return [
-        [`${name}, mean`, ...cellsOf(variable.groups, ({ mean }) => marginText(mean, formatRoughly))],
-        ['  SD', ...cellsOf(variable.groups, ({ deviation }) => marginText(deviation, formatRoughly))],
+        [`${name}, mean`, ...cellsOf(variable.groups, ({ mean }) => marginText(mean))],
+        ['  SD', ...cellsOf(variable.groups, ({ deviation }) => marginText(deviation))],
       ];
     case 'median':
       return [
-        [`${name}, median`, ...cellsOf(variable.groups, ({ median }) => marginText(median, formatRoughly))],
+        [`${name}, median (95 %)`, ...cellsOf(variable.groups, ({ median }) => medianText(median))],
         [
           '  IQR',
           ...cellsOf(variable.groups, (one) =>
@@ -59,9 +69,7 @@ const baselineRows = ({ groups, variables }: BaselineTable, shown: BaselineTable
     ['people', ...cellsOf(sizes, countText)],
     ...variables.flatMap((variable, i) => {
       const [first = [], ...others] = summaryRows(variable);
-      const differences = cellsOf(variable.differences.slice(1), (one) =>
-        marginText(one, (size) => formatNumber(size, 2)),
-      );
+      const differences = cellsOf(variable.differences.slice(1), (one) => marginText(one, 2));
       const missing = shown.variables[i]!.hasMissing
         ? [['  missing, %', ...cellsOf(variable.missing ?? [], shareText)]]
         : [];

@@ -128,10 +128,10 @@ const isCoarse = ({ values: { type, points, low, high } }: RowColumn, histogram:
 };
 
 /** A number below the range stands for NULL. */
-export const medianVariable = (column: RowColumn): Variable => {
+export const medianVariable = (column: RowColumn, bins: number): Variable => {
   const { low, nullable } = column.values;
   const name = quoteAlways(column.name);
-  const edges = coarseEdges(column.values);
+  const edges = coarseEdges(column.values, bins);
   const value = nullable ? `coalesce(${name}, ${decimalText(low - 1)})` : name;
   return {
     kind: 'median',

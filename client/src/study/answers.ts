@@ -106,7 +106,8 @@ export const studyResult = (
   const { text, digest, spec } = file;
   const { name, title, purpose, usage, cohort, labels } = spec;
   const described = { name, title, purpose, usage, cohort, labels, file: { text, digest }, catalogue };
-  return { ...described, vaults: sites, warnings: [...warnings, ...rows.warnings], ...outcome };
+  const units = new Map(rows.columns.map((column) => [column.name, column.unit]));
+  return { ...described, units, vaults: sites, warnings: [...warnings, ...rows.warnings], ...outcome };
 };
 
 const spendingWarnings = ({ file }: PlannedStudy, { runs, percent }: StudyResult['spent']): string[] => {

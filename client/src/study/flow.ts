@@ -16,7 +16,7 @@ interface Counts {
 }
 
 const METHOD =
-  'A person was counted under the first criterion that they did not meet, or for which a value was missing.';
+  'The flow chart counts a person under the first criterion that they did not meet, or for which a value was missing.';
 
 export const flowOf = (criteria: readonly Criterion[], { counts, deviation, threshold }: Counts): Flow => {
   const sumOf = (parts: Counts['counts']): Figure | null => {

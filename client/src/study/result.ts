@@ -86,6 +86,8 @@ export interface StudyResult extends Pick<StudySpec, 'name' | 'title' | 'purpose
   /** The study's file, with its SHA-256 in hex. */
   readonly file: { readonly text: string; readonly digest: string };
   readonly catalogue: Catalogue;
+  /** The units of the cohort's columns, as far as they have one. */
+  readonly units: ReadonlyMap<string, string | undefined>;
   /** Set if local files gave the answer, which is then not private. */
   readonly rehearsal?: { readonly repeats?: Repeats | undefined } | undefined;
   readonly vaults: readonly string[];

@@ -34,6 +34,12 @@ const reference = z
 const described = {
   variables: z.array(column).min(1).optional().describe('The columns to describe. The default is all of the cohort.'),
   means: z.array(column).optional().describe('The numbers to show by mean and standard deviation, and not by median.'),
+  bins: z
+    .int()
+    .min(20)
+    .max(100)
+    .optional()
+    .describe('About the most bins for a median. The default is 20. More bins suit more people.'),
 };
 const fitted = {
   until: z.int().min(1).optional().describe('For survival and cox: the time at which the follow-up ends.'),

@@ -90,6 +90,20 @@ test.each<Case>([
   );
 });
 
+test("more bins narrow a median's interval, which still holds", async () => {
+  const fine = await asked(
+    planBaseline({ by: 'treated', variables: ['age', 'creatinine'], bins: 100 }, cohortOf()),
+    0.5,
+  );
+  const medianIn = (table: BaselineTable): Figure => row(table, 'median', 'age').groups[1]!.median;
+  const truth = quantile(ages[1], 0.5);
+  const medians = Array.from({ length: 20 }, () => medianIn(fine.redrawn()));
+  expect(mean(medians.map(({ low, high }) => high - low))).toBeLessThan(
+    (medianIn(exact).high - medianIn(exact).low) / 3,
+  );
+  expect(mean(medians.map(({ low, high }) => Number(low <= truth && truth <= high)))).toBeGreaterThan(0.88);
+});
+
 test('the table shows the missing values that stand out, and names the columns that it lacks', () => {
   expect(noised.variables.filter(({ hasMissing }) => hasMissing).map(({ name }) => name)).toEqual(['creatinine']);
   expect(noised.warnings).toEqual([expect.stringContaining('leaves out a column: cost has no narrow range')]);

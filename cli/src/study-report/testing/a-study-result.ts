@@ -44,7 +44,14 @@ const aBaseline = (text: string, age: number): BaselineTable => {
     by: 'sex',
     groups: [aGroup('F'), aGroup(text)],
     variables: [
-      { ...common, name: 'age', unit: 'years', kind: 'median', groups: [quartiles, quartiles] },
+      {
+        ...common,
+        missing: [ofThousand(3), ofThousand(9)],
+        name: 'age',
+        unit: 'years',
+        kind: 'median',
+        groups: [quartiles, quartiles],
+      },
       {
         ...common,
         ...missing,
@@ -136,8 +143,9 @@ export const aStudyResult = async (text: string, isRehearsal: boolean): Promise<
     labels: { creatinine: text, days: text },
     file: { text, digest: '0'.repeat(64) },
     catalogue: aSqlCatalogue(),
+    units: new Map([['age', 'years']]),
     rehearsal: isRehearsal ? {} : undefined,
-    vaults: ['alder', 'birch', text],
+    vaults: ['alder/main', 'birch/main', text],
     warnings: [],
     steps: Object.entries(answers).map(([name, answer]) => ({
       ...answer,

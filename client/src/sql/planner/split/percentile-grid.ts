@@ -65,9 +65,10 @@ export const percentileGrid = (
   return grids.find(({ length }) => length * cells <= MAX_HISTOGRAM_VALUES) ?? grids.at(-1)!;
 };
 
-const MAX_COARSE_STEPS = 12;
-/** Fewer possible values than this get a bin each. */
-const MAX_COARSE_POINTS = 20;
+/** Fewer possible values than bins get a bin each. */
+export const COARSE_BINS = 20;
+/** About so many bins lie near zero or at an end. The others are equally wide. */
+const UNEVEN_BINS = 8;
 /** A range from zero gets finer bins down to this part of its end. */
 const FINEST_PART = 0.01;
 /** A bin of this width holds one value of a decimal. */
@@ -80,17 +81,18 @@ const roundNumbers = (least: number, digits: readonly number[]): number[] =>
     .filter((number) => number >= least);
 
 /**
- * The inner edges of about 20 bins over a finite range. Every bin adds noise, so few people need
- * few bins. Each end of the range has its own, because zeros and capped values pile up there.
+ * The inner edges of the bins over a finite range. Every bin adds noise, so few people need few
+ * bins. Each end of the range has its own, because zeros and capped values pile up there.
  */
-export const coarseEdges = (set: ValueSet): number[] => {
+export const coarseEdges = (set: ValueSet, bins = COARSE_BINS): number[] => {
   const { type, low, high } = set;
-  const points = low < high ? pointsOf(set, MAX_COARSE_POINTS) : [];
+  const steps = bins - UNEVEN_BINS;
+  const points = low < high ? pointsOf(set, bins) : [];
   if (points) return points.slice(1).map(Number);
-  const step = roundNumbers((high - low) / MAX_COARSE_STEPS, [1, 1.5, 2, 2.5, 5])[0]!;
+  const step = roundNumbers((high - low) / steps, [1, 1.5, 2, 2.5, 5])[0]!;
   const ladder = low >= 0 ? roundNumbers(FINEST_PART * high, [1, 1.5, 2, 3, 5, 7]) : [];
   const finer = ladder.filter((edge) => edge < 1.75 * step);
-  const even = Array.from({ length: MAX_COARSE_STEPS + 1 }, (_, i) => (Math.ceil(low / step) + i) * step);
+  const even = Array.from({ length: steps + 1 }, (_, i) => (Math.ceil(low / step) + i) * step);
   const edges = [low + LAST_DIGIT, ...finer, ...even.filter((edge) => edge > (finer.at(-1) ?? low)), high];
   const rounded = edges.map((edge) => (type === 'integer' ? Math.ceil(edge) : Number(decimalText(edge))));
   return [...new Set(rounded)].filter((edge) => edge > low && edge <= high).toSorted((a, b) => a - b);
