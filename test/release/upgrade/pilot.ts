@@ -1,6 +1,6 @@
 /**
- * Upgrades a running pilot of release 6 with the single vote of docs/operate/upgrading.md. An analyst
- * asks during each step and after it, and every answer must be near the truth.
+ * Upgrades a running pilot of release 6 with the single vote of docs/operate/upgrading.md. An
+ * analyst asks during each step and after it, and every answer must be near the truth.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
