@@ -195,6 +195,20 @@ test('a source is read on its schedule, across restarts, and is late when nothin
   expect((await statusAt(loader, '2026-03-03T04:00:00Z')).late).toBe('nothing new has come for over 26 hours');
 });
 
+test.each([
+  ['a restart', nightly],
+  ['a restart with another schedule', { ...nightly, schedule: { ...schedule, cron: '0 3 * * *' } }],
+])('a source that has never delivered is timed from its first sighting, despite %s', async (_, later) => {
+  await deliverAt('empty.csv', '');
+  const first = aLoader(() => [nightly]);
+  await statusAt(first, '2026-03-01T12:00:00Z');
+  const restarted = aLoader(() => [later]);
+  expect((await statusAt(restarted, '2026-03-02T14:00:00Z')).late).toBeUndefined();
+  const { late, lastDelivery } = await statusAt(restarted, '2026-03-02T14:00:01Z');
+  expect(lastDelivery).toBeUndefined();
+  expect(late).toBe('nothing new has come for over 26 hours');
+});
+
 test('a source that fails is late after an hour, holds up no other, and is repaired without a restart', async () => {
   await aFile();
   await deliverAt('1.csv');

@@ -90,6 +90,12 @@ test.each([
      WHERE started > seen ORDER BY subject, started - seen, drug) first GROUP BY 1`,
   `SELECT code, count(*), sum(n) FROM diagnosis JOIN (SELECT subject, rank() OVER (PARTITION BY subject ORDER BY dose) AS n
      FROM prescription) r USING (subject) GROUP BY 1`,
+  // A column that is compared once is reduced to one extreme, which depends on operator and side.
+  ...['<', '<=', '>', '>=', '=', '<>'].flatMap((operator) => [
+    `SELECT code, count(DISTINCT subject) FROM ${D_R} WHERE started ${operator} seen GROUP BY 1`,
+    `SELECT count(DISTINCT a.subject) FROM diagnosis a JOIN diagnosis b
+       ON a.subject = b.subject AND a.seen ${operator} b.seen WHERE a.code = 'E11' AND b.code <> 'E11'`,
+  ]),
   // Keys.
   'SELECT ward, count(*), sum(v.dose), sum(r.dose) FROM visit v JOIN prescription r ON r.visit = v.id GROUP BY 1',
   'SELECT drug, count(*), count(DISTINCT d.visit) FROM diagnosis d LEFT JOIN prescription r USING (subject, visit) GROUP BY 1',

@@ -4,6 +4,7 @@ import { VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { KubeObject } from '../../kube/objects.ts';
 import type { AgentConfig } from '../config.ts';
 import { rightsParts, withAllowedRights } from './rights-objects.ts';
+import { ownClaim } from './vault-claims.ts';
 import {
   rightsService,
   vaultConfigMap,
@@ -41,6 +42,31 @@ test('P5, N9: a later genesis file starts the Vault again', () => {
   expect(templateOf('ab')).toEqual(templateOf('ab'));
   expect(templateOf('ab').metadata).not.toEqual(templateOf('cd').metadata);
 });
+
+test.each([
+  ['journal', 'fast', { storageClassName: 'remote', size: '3Gi' }, 'remote', '3Gi'],
+  ['journal', 'fast', {}, 'fast', '1.5Gi'],
+  ['journal', undefined, {}, undefined, '1.5Gi'],
+  ['backup', 'fast', { storageClassName: 'remote', size: '3Gi' }, 'remote', '3Gi'],
+  ['backup', 'fast', {}, 'fast', '12Gi'],
+  ['backup', undefined, { keep: 2 }, undefined, '5Gi'],
+] as const)(
+  'B8: the %s of 1.5Gi of class %s, with %j, claims class %s and %s',
+  (purpose, ofData, own, storageClassName, storage) => {
+    const other = { storageClassName: 'other', size: '99Gi' };
+    const vault = vaultOf({
+      storage: { size: '1.5Gi', storageClassName: ofData },
+      journal: other,
+      backup: other,
+      [purpose]: own,
+    });
+    expect(ownClaim(vault, purpose).spec).toEqual({
+      accessModes: ['ReadWriteOnce'],
+      storageClassName,
+      resources: { requests: { storage } },
+    });
+  },
+);
 
 test('B8: the journal’s copy is mounted from its own claim, apart from the data', () => {
   const pod = podOf({ journal: { volumeClaim: 'far-away' } });

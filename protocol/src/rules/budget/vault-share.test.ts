@@ -12,6 +12,7 @@ import { anOffer, registerCommand, removeCommand } from '../../testing/statement
 import { aTask } from '../../testing/task.ts';
 import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
+import { joinedIndex } from '../common/domain-index.ts';
 import { odometerOf } from './odometer.ts';
 import { budgetShareOfVault, largestShare } from './vault-share.ts';
 
@@ -108,6 +109,21 @@ describe("B1: a Vault's share of a limit of 120", () => {
   ])('beside one that has spent 10 and %s', (_, other, share) => {
     const state = new BudgetState().vault('alder/a').vault('birch/b', other).odometer('birch/b', { spent: 10n });
     expect(budgetShareOfVault(state, 'marketing', 1, policyWith())).toBe(share);
+  });
+
+  test.each<[string, Partial<VaultRecord>, Privacy, 'marketing' | 'analytics', bigint]>([
+    ['serves the usage', {}, {}, 'marketing', 40n],
+    ['was removed', { removedAt: 2n }, {}, 'marketing', 40n],
+    ["is one of a person's two", {}, { vaultsPerPerson: 2 }, 'marketing', 40n],
+    ["is 30 above another usage's limit", {}, { yearlyLimit }, 'analytics', 45n],
+  ])('beside one that took 50 and 30 in two domains and %s', (_, other, privacy, usage, share) => {
+    const state = new BudgetState()
+      .vault('alder/a')
+      .vault('birch/b', other)
+      .odometer('birch/b', { spent: 50n }, usage, SHOPS)
+      .odometer('birch/b', { spent: 20n, reserved: 10n }, usage, 'retail');
+    state.put('index', joinedIndex('retail'), ['birch/b']);
+    expect(budgetShareOfVault(state, 'marketing', 1, policyWith(privacy))).toBe(share);
   });
 
   test('leaves a part for each free slot', () =>

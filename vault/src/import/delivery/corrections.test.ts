@@ -299,6 +299,23 @@ test('an import is taken back after those that build on it, and its source loads
   expect([await keptAfter(29), await keptAfter(31)]).toEqual([1n, 0n]);
 });
 
+test('a later delivery builds on an import if it replaced at least one of its days for the same source', async () => {
+  const deliveries = [
+    { source: 'shop', first: '03-10', last: '03-20' },
+    { source: 'shop', first: '03-01', last: '03-09' },
+    { source: 'shop', first: '03-01', last: '03-10' },
+    { source: 'shop', first: '03-15', last: '03-15' },
+    { source: 'shop', first: '03-21', last: '03-31' },
+    { source: 'shop', first: '03-20', last: '03-31' },
+    { source: 'web', first: '03-10', last: '03-20' },
+  ];
+  for (const [i, { source, first, last }] of deliveries.entries()) {
+    const replaces = { from: `2026-${first}`, to: `2026-${last}` };
+    await bring(`ann tea r${i} ${first}; bob jam r${i} ${last}`, { replaces }, from(source, `${i + 1}.csv`));
+  }
+  await expect(undo(1)).rejects.toThrow(/in this order: 6, 4, 3$/);
+});
+
 test.each([
   ['lake at version 7', true],
   ['lake at 2026-03-02T01:30:00Z', true],
