@@ -126,7 +126,7 @@ export {
   type OpenContext,
   type SealKeyPair,
 } from './sealing.ts';
-export { openSegment, rangeRowsSql, segmentFormat, type OpenedSegment } from './segment-files.ts';
+export { MAX_RANGE_SEGMENTS, openSegment, rangeRowsSql, segmentFormat, type OpenedSegment } from './segment-files.ts';
 export { subjectsParquet } from './subjects-parquet.ts';
 export { longerSuccession } from './succession.ts';
 export {

@@ -8,6 +8,9 @@ import { SealError } from './sealing.ts';
 export const segmentFormat = (version: 'V1' | 'V2' = 'V2'): string =>
   `FORMAT parquet, PARQUET_VERSION '${version}', COMPRESSION zstd, COMPRESSION_LEVEL 1, WRITE_BLOOM_FILTER false`;
 
+/** A Vault gives no task a range with more segments. The timing padding relies on that (B4). */
+export const MAX_RANGE_SEGMENTS = 24;
+
 /** Each key encrypts a single file, so a fixed nonce is never reused under a key. */
 const NONCE = new Uint8Array(12);
 
@@ -41,22 +44,28 @@ export interface OpenedSegment {
   readonly removes?: boolean | undefined;
 }
 
+/** No column of a snapshot has this name. */
+const PLACE = '"segment/place"';
+
 /**
  * Returns a DuckDB query of the rows of a range, whose segments come oldest first. `quote` turns a
- * path into SQL, and `condition` chooses rows in each segment.
+ * path into SQL, and `condition` chooses rows in each segment. It opens each file once, and has
+ * one join for any number of tombstones.
  */
 export const rangeRowsSql = (
   segments: readonly OpenedSegment[],
   quote: (path: string) => string,
   condition = 'TRUE',
-): string =>
-  segments
-    .flatMap(({ path, removes }, i) => {
-      if (removes) return [];
-      const tombstones = segments
-        .slice(i + 1)
-        .filter((later) => later.removes)
-        .map((later) => ` ANTI JOIN read_parquet(${quote(later.path)}) USING (subject)`);
-      return [`SELECT * FROM (SELECT * FROM read_parquet(${quote(path)}) WHERE ${condition})${tombstones.join('')}`];
-    })
-    .join(' UNION ALL BY NAME ');
+): string => {
+  const records: string[] = [];
+  const tombstones: string[] = [];
+  for (const [place, { path, removes }] of segments.entries()) {
+    const file = `read_parquet(${quote(path)})`;
+    if (removes) tombstones.push(`SELECT subject, ${place} AS place FROM ${file}`);
+    else records.push(`SELECT *, ${place} AS ${PLACE} FROM ${file} WHERE ${condition}`);
+  }
+  const rows = `SELECT r.* EXCLUDE (${PLACE}) FROM (${records.join(' UNION ALL BY NAME ')}) r`;
+  if (tombstones.length === 0) return rows;
+  const latest = `SELECT subject, max(place) AS place FROM (${tombstones.join(' UNION ALL ')}) GROUP BY subject`;
+  return `${rows} ANTI JOIN (${latest}) t ON r.subject = t.subject AND r.${PLACE} < t.place`;
+};

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { MAX_RANGE_SEGMENTS } from '@scs/proto';
 import { importRecords } from '../../import/import.ts';
 import {
   aFolder,
@@ -141,6 +142,25 @@ if (LONG_RUN)
     expect(segments[0]).toEqual(large);
     expect(segments.length).toBeLessThanOrEqual(MAX_SEGMENTS);
     expect(lines(await snapshotRows(store, last.snapshot))).toEqual(lines(await stored()));
+  });
+
+if (LONG_RUN)
+  test('B4: no task gets more segments than the padding allows for, even after a merge has failed', async () => {
+    let sealsLeft = Infinity;
+    const onStep = (step: string): void => {
+      if (step === 'segment:sealed') sealsLeft--;
+      if (step === 'segment:sealed' && sealsLeft === 0) throw new Error('the merge fails');
+    };
+    await open({ rangeLimits: { rows: 1000, bytes: 2 ** 20 }, onStep });
+    await enrol(60);
+    for (let i = 1; i <= MAX_RANGE_SEGMENTS; i++) {
+      expect(await segmentsOf(await reserve())).toHaveLength(i);
+      await add([i], 'tea');
+    }
+    sealsLeft = 2;
+    await expect(reserve()).rejects.toThrow('the store failed');
+    expect(sealsLeft).toBe(0);
+    expect(await segmentsOf(await reserve())).toHaveLength(2);
   });
 
 test('A2: wide records make narrower ranges', async () => {

@@ -5,13 +5,14 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SubjectSet } from '@scs/protocol/task';
+import { MAX_RANGE_SEGMENTS } from '@scs/proto';
 import { flushFolder } from '../../durable-file.ts';
 import { unpackSubjectIds } from '../../journal/subject-ids.ts';
 import { StoreError, type Database, type Sql } from '../database/database.ts';
 import { Mutex } from '../database/mutex.ts';
 import { SubjectBits } from '../subjects/subject-bits.ts';
 import type { Writer } from '../writer.ts';
-import { isCheapToPurge, isPurgeDue, MAX_SEGMENTS, mergeSegments, mergeStart } from './compaction.ts';
+import { isCheapToPurge, isPurgeDue, mergeSegments, mergeStart } from './compaction.ts';
 import { followRecords, versionsIn, type Cut } from './follow.ts';
 import type { HoldClock } from './kept-hold.ts';
 import { columnsOfReadSet, decodeReadSet, domainsOfReadSet, keptColumnsOfReadSet, sharedReadSet } from './read-set.ts';
@@ -41,6 +42,8 @@ const IDLE_MS = 10 * 60_000;
 /** A scratch that can't take this many records is full for another reason. */
 const MIN_RANGE_ROWS = 1000;
 const clock: HoldClock = { now: () => performance.now(), sleep: (ms) => sleep(ms) };
+
+const isCrowded = ({ segments }: StoredRange): boolean => segments.length > MAX_RANGE_SEGMENTS;
 
 const cutOf = ({ snapshot: { ranges, linked }, basis }: CurrentSnapshot): Cut => ({ basis, ranges, linked });
 
@@ -77,6 +80,8 @@ export class Snapshots {
     const current = this.#current.get(shared);
     if (!current || !this.#hasColumns(readSet, current.basis)) return undefined;
     this.#askedAt.set(shared, this.#options.now());
+    // Its merge is under way, or has failed.
+    if (current.snapshot.ranges.some(isCrowded)) return undefined;
     const held = versionsIn(readSet, cutOf(current));
     if (!held?.every((version, i) => version >= versions[i]!)) return undefined;
     return { ...current, basis: { ...current.basis, versions: held } };
@@ -94,8 +99,7 @@ export class Snapshots {
       if (versions && this.current(readSet, versions)) return;
       await this.#follow(readSet);
       // Tasks merge only if imports outrun the background.
-      const crowded = ({ segments }: StoredRange): boolean => segments.length > 4 * MAX_SEGMENTS;
-      for (const { from } of this.#rangesOf(shared).filter(crowded)) await this.#merge(shared, from);
+      for (const { from } of this.#rangesOf(shared).filter(isCrowded)) await this.#merge(shared, from);
     });
   }
 
