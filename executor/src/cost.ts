@@ -3,13 +3,14 @@
  * kernel's steps are counted. The time of a step and the times of DuckDB's decoding are measured,
  * on the values that take longest. All are nanoseconds.
  */
+import { MAX_RANGE_SEGMENTS } from '@scs/proto';
 import { floatingPlaces, patternParts, prefixOf } from '@scs/protocol/sql';
 import type { Job } from './execution-context.ts';
 import type { ScanColumn, TextStep, TextView } from './kernel/columns.ts';
 import type { Program } from './kernel/program.ts';
 import { lookupsNs } from './links/cost.ts';
 import { lookupsOf } from './links/lookups.ts';
-import { mostBatches, ROW_GROUP, type RunCapacity } from './scan/capacity.ts';
+import { mostBatches, type RunCapacity } from './scan/capacity.ts';
 import { MAX_SEARCHED, RANKED_BYTES } from './scan/column-sql.ts';
 import { directScanNs } from './scan/direct/cost.ts';
 import type { RangeSizes } from './scan/files.ts';
@@ -22,6 +23,8 @@ const NS = {
   freshByte: 1.5,
   /** To read a byte in random order, if the workspace exceeds the processor's cache. */
   uncachedByte: 1,
+  /** To wait for the row of one probe of a binary search. */
+  miss: 30,
   /** To find a record's person, to pass a record of another table, and to call one routine. */
   record: 50,
   otherTable: 5,
@@ -31,11 +34,16 @@ const NS = {
   query: 5e6,
   column: 1e6,
   listedText: 2_500,
+  /** For each segment in each query, and for each column in its footer. */
+  segment: 500_000,
+  segmentColumn: 50_000,
   /** To read one byte of the kernel's totals, or to fill one of its tables. */
   regionByte: 30,
 };
 
 const CACHE_BYTES = 8 * 1024 ** 2;
+/** DuckDB writes row groups of so many records. */
+const ROW_GROUP = 122_880;
 
 const COLUMN_NS = { integer: 40, day: 25, identifier: 70, hashGroup: 35, listed: 35, text: 35, key: 35 };
 const JOINED_NS = 70;
@@ -140,6 +148,21 @@ const engineScanNs = (program: Program, { records }: RangeSizes, capacity: RunCa
 };
 
 /**
+ * The time that DuckDB adds if a range lies in many small segments. It opens each for each table,
+ * and can skip no records of other batches. A Vault refuses no plan for this time.
+ */
+export const scatteredNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
+  if (capacity.isDirect) return 0;
+  const tables = program.tables.length;
+  const columns = scannedColumns(program);
+  const batches = mostBatches(records, capacity);
+  const stored = new Map(columns.map(({ from, kind }) => [from, COLUMN_NS[kind]]));
+  const openingNs = MAX_RANGE_SEGMENTS * tables * (NS.segment + NS.segmentColumn * stored.size);
+  const passingNs = NS.record + NS.otherTable * tables + sumOf(stored.values());
+  return batches * openingNs + (batches - 1) * records * passingNs;
+};
+
+/**
  * Bounds the sum of a rising cost over all people, however the records are spread among them. Any
  * line that lies above the cost gives a bound, and this takes the best of several.
  */
@@ -160,6 +183,12 @@ export const boundOverPeople = (
   });
   return Math.min(...bounds);
 };
+
+/** The time that joins add if a person's keys are random. A Vault refuses no plan for this time. */
+export const searchesNs = (program: Program, sizes: RangeSizes, { recordsPerPerson }: RunCapacity): number =>
+  program.misses(recordsPerPerson) === 0
+    ? 0
+    : NS.miss * boundOverPeople((records) => program.misses(records), sizes, recordsPerPerson);
 
 export const worstCaseMs = (
   { program, nsPerPerson = 0 }: Job<unknown>,

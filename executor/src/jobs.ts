@@ -22,8 +22,10 @@ import { Program } from './kernel/program.ts';
 import { addQuery } from './kernel/query-cells.ts';
 import { addRow } from './kernel/rows.ts';
 import { addStatement } from './kernel/statements.ts';
+import { capacityOf, SLICE_MEMORY_BYTES } from './scan/capacity.ts';
 import { statementOperators } from './sql/contributions.ts';
 import { identifierOf, partialFields } from './sql/join-side.ts';
+import type { PersonPart } from './sql/relations.ts';
 import { queryOperators } from './sql/spec-query/operators.ts';
 
 export interface ReportResult extends PlanResult {
@@ -35,7 +37,7 @@ export interface ReportResult extends PlanResult {
 const cappedCount = ({ recordCap }: Plan, people: number): bigint[] =>
   recordCap ? [BigInt(people) * unitsOf('1').bound] : [];
 
-export const reportJob = (report: ResolvedSql, { keepsUnclipped = false } = {}): Job<ReportResult> => {
+const compileReport = (report: ResolvedSql & PersonPart, keepsUnclipped: boolean): Job<ReportResult> => {
   const program = new Program(tablesIn(report));
   // The output has a statement's count of people above a limit right after its other numbers.
   const totals = report.statements.map((statement) =>
@@ -53,6 +55,23 @@ export const reportJob = (report: ResolvedSql, { keepsUnclipped = false } = {}):
       }),
     }),
   };
+};
+
+interface ReportOptions {
+  readonly recordCap?: number | undefined;
+  readonly keepsUnclipped?: boolean;
+}
+
+/** A report gets the faster operators if a person at the cap then fits into half of a slice. */
+export const reportJob = (
+  report: ResolvedSql,
+  { recordCap, keepsUnclipped = false }: ReportOptions = {},
+): Job<ReportResult> => {
+  if (recordCap !== undefined) {
+    const job = compileReport({ ...report, hasRoom: true }, keepsUnclipped);
+    if (capacityOf(job.program, { records: recordCap, subjects: 1 }, SLICE_MEMORY_BYTES / 2)) return job;
+  }
+  return compileReport(report, keepsUnclipped);
 };
 
 const KEY_PARTS = JOIN_KEY_BYTES / Uint32Array.BYTES_PER_ELEMENT;
@@ -116,7 +135,8 @@ const queryJob = (plan: Plan): Job => {
 /** Throws a PlanError if the plan is too large to be compiled. */
 export const jobOf = (plan: Plan): Job => {
   const report = reportOf(plan);
-  if (report) return isJoin(report) ? joinSideJob(report, plan.domain) : reportJob(report);
+  if (report)
+    return isJoin(report) ? joinSideJob(report, plan.domain) : reportJob(report, { recordCap: plan.recordCap });
   if (!plan.compute) return queryJob(plan);
   const { program } = plan.compute;
   return program.kind === 'module' ? moduleJob(plan, plan.compute, program) : builtInJob(plan, plan.compute, program);

@@ -140,7 +140,7 @@ export class LocalSnapshot implements Disposable {
   }
 
   async #report(given: Given, sql: ResolvedSql): Promise<ExecutorOutcome<ReportResult>> {
-    const report = await runJob(given, () => reportJob(sql, { keepsUnclipped: true }));
+    const report = await runJob(given, ({ recordCap }) => reportJob(sql, { recordCap, keepsUnclipped: true }));
     if (!report.ok) return report;
     if (this.#sums.size >= KEPT_SUMS) this.#sums.clear();
     for (const [i, key] of keysOf(sql).entries()) this.#sums.set(key, report.value.unclipped![i]!);

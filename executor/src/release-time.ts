@@ -4,7 +4,7 @@
  */
 import { paddedCount } from '@scs/protocol/core';
 import { programMs, type Plan } from '@scs/protocol/plan';
-import { worstCaseMs } from './cost.ts';
+import { scatteredNs, searchesNs, worstCaseMs } from './cost.ts';
 import type { PlanInputs } from './execution-context.ts';
 import type { Machine } from './machine.ts';
 import type { Prepared } from './prepare.ts';
@@ -61,7 +61,11 @@ export const beginHold = async (
 ): Promise<Hold> => {
   const { database, plan, files, timeoutMs } = execution;
   const sizes = paddedSizes(execution.sizes);
-  const referenceMs = OPENING_MS + worstCaseMs(job, sizes, capacity) + textsNs(job.program, execution, capacity) / 1e6;
+  const addedNs =
+    textsNs(job.program, execution, capacity) +
+    scatteredNs(job.program, sizes, capacity) +
+    searchesNs(job.program, sizes, capacity);
+  const referenceMs = OPENING_MS + worstCaseMs(job, sizes, capacity) + addedNs / 1e6;
   // Only a task's first range needs fresh pages, so the others should not be padded for them.
   if (capacity.isDirect) touchPages(run.batch.memory);
   const slowness = await machine.slowness(database);

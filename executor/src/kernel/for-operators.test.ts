@@ -5,7 +5,6 @@ import {
   addIntegers,
   double,
   fixedSize,
-  mergeSort,
   packFields,
   precedes,
   resized,
@@ -102,9 +101,9 @@ test('arrays lie side by side, and only those of one byte have no sign', () => {
 test.each([
   ['sum', [0n, 0n, 9n, 3n]],
   ['max', [0n, 0n, 1n, 2n]],
-] as const)('a fold by %s takes any place beyond its last for the last', (operation, expected) => {
+] as const)('a fold by %s has one spare place for all that it lacks', (operation, expected) => {
   const read = computed((person) => {
-    const fold = person.fold({ operation, words: 2, places: 2 });
+    const fold = person.fold({ operation, words: 2, places: 1 });
     fold.add([3, 1], 1);
     fold.add([1, 2], 2);
     fold.add([5], -1);
@@ -127,7 +126,7 @@ test.each([
 test.each([4, 37, 38, 64])('a sort by a key of %i bits keeps the order of equal keys', (bits) => {
   const keys = [5n, 2n, 9n, 2n, 0n, 5n, 3n];
   const rows = computed((person) => {
-    const { rowAt } = mergeSort(person, fixedSize(7), (row) => packFields([{ value: word.lookup(keys, row), bits }]));
+    const { rowAt } = person.sort(fixedSize(7), (row) => packFields([{ value: word.lookup(keys, row), bits }]));
     return keys.map((_, position) => rowAt(position));
   });
   expect(rows).toEqual([4n, 1n, 3n, 6n, 0n, 5n, 2n]);

@@ -5,12 +5,13 @@
  */
 import { runsOf, type KeyBits } from '@scs/protocol/sql';
 import { TEXT_WORD_BYTES } from './columns.ts';
-import type { Person, WorkArray } from './person.ts';
+import type { Person } from './person.ts';
 import type { Program } from './program.ts';
 import type { Routine } from './routine.ts';
 import type { Size } from './sizes.ts';
 import type { Entry } from './vectors.ts';
 import { add, and, double, isLess, lookup, multiply, select, shiftRight, type Word } from './words.ts';
+import type { WorkArray } from './workspace.ts';
 
 export class KeyBitTotals {
   readonly #program: Program;

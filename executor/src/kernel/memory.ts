@@ -2,7 +2,7 @@
  * Loads and stores. Only the kernel has them, and it checks each index that an operator computed.
  *
  *   regions     public tables, totals and the kernel's own scratch, at fixed addresses
- *   workspace   the arrays of one person's operators (person.ts)
+ *   workspace   the arrays of one person's operators (workspace.ts)
  *   batch       the decoded records of many people (batch.ts)
  */
 import { unsigned } from '@scs/protocol/plan';
@@ -23,9 +23,9 @@ const FILL: Instruction = {
 };
 
 /** Fills so many bytes with zeros. */
-export const wipe = (address: Word, bytes: Word, steps = FILL.steps): Access => ({
+export const wipe = (address: Word, bytes: Word): Access => ({
   kind: 'apply',
-  instruction: { ...FILL, steps },
+  instruction: FILL,
   args: [address, 0, bytes],
 });
 
@@ -72,10 +72,6 @@ export class Region {
 
   store(index: Word, value: Word): Access {
     return this.#addresses.store(multiply(index, 8), 8, value);
-  }
-
-  wipe(): Access {
-    return this.length === 1 ? this.store(0, 0) : wipe(this.#base, 8 * this.length, FILL.steps + 4 * this.length);
   }
 
   words(memory: ArrayBuffer): BigInt64Array {

@@ -3,13 +3,17 @@
  * are packed into a few unsigned words, with the key's first field in the highest bits.
  */
 import { precedes } from './integers.ts';
-import type { Person } from './person.ts';
+import type { Addresses } from './memory.ts';
+import type { RecordOrder } from './record-order.ts';
+import type { Routine } from './routine.ts';
 import type { Size } from './sizes.ts';
 import * as word from './words.ts';
 import type { Word } from './words.ts';
+import type { Workspace } from './workspace.ts';
 
 /** No workspace has room to sort more rows. */
 export const INDEX_BITS = 27;
+const INDEX_MASK = 2 ** INDEX_BITS - 1;
 
 /** The lowest so many bits of a word, from 1 to 64. */
 export interface Field {
@@ -34,43 +38,83 @@ export const packFields = (fields: readonly Field[]): PackedKey => {
   return { words, bits: total };
 };
 
-/** A position counts the rows in their sorted order. */
+/** A position counts the rows in their sorted order. Only `rowAt` observes the records' order. */
 export interface SortedKeys {
-  /** The key's words, with the row's index in the lowest bits. */
   readonly wordsAt: (position: Word) => Word[];
   readonly rowAt: (position: Word) => Word;
+  /** Computes each row's rank, which is the first position that has its key. */
+  readonly ranks: () => (row: Word) => Word;
 }
 
-export const mergeSort = (person: Person, rows: Size, keyAt: (row: Word) => PackedKey): SortedKeys => {
-  const count = rows.word;
+/**
+ * Merges each two runs of 2^pass items. Runs rise and fall in turn, so the least item of a pair is
+ * at one of its ends. `left` and `right` close in by one item in each turn, and meet in the pair's
+ * last turn. So they stay within the pair for any keys, and need no check.
+ */
+const mergeRuns = (
+  routine: Routine,
+  rows: Size,
+  parts: readonly Addresses[],
+  { pass, from, to }: Readonly<Record<'pass' | 'from' | 'to', Word>>,
+): void => {
+  const itemBytes = 8 * parts.length;
+  const pairLength = word.shiftLeft(2, pass);
+  const next = routine.variable(0);
+  routine.loop(rows, (position) => {
+    const first = word.and(position, word.subtract(0, pairLength));
+    const last = word.least(word.or(position, word.subtract(pairLength, 1)), word.subtract(rows.word, 1));
+    const remaining = word.subtract(last, position);
+    const left = word.greatest(next.get(), word.add(from, word.multiply(first, itemBytes)));
+    const right = word.add(left, word.multiply(remaining, itemBytes));
+    const a = parts.map((part) => routine.read(part.load(left, 8)));
+    const b = parts.map((part) => routine.read(part.load(right, 8)));
+    const takesLeft = precedes(a, b);
+    const rises = word.isEqual(word.and(position, pairLength), 0);
+    const target = word.add(to, word.multiply(word.select(rises, position, word.add(first, remaining)), itemBytes));
+    for (const [i, part] of parts.entries()) routine.write(part.store(target, 8, word.select(takesLeft, a[i]!, b[i]!)));
+    next.set(word.select(takesLeft, word.add(left, itemBytes), left));
+  });
+};
+
+const withoutIndex = (words: readonly Word[]): Word[] => words.with(-1, word.and(words.at(-1)!, ~INDEX_MASK));
+
+export const mergeSort = (
+  routine: Routine,
+  workspace: Workspace,
+  order: RecordOrder,
+  rows: Size,
+  keyAt: (row: Word) => PackedKey,
+): SortedKeys => {
   const length = Math.ceil((keyAt(0).bits + INDEX_BITS) / 64);
-  // Each pass reads one half of these arrays, and writes the other.
-  const arrays = Array.from({ length }, () => person.array(rows.times(2), 8));
-  const halfAfter = (passes: Word): Word => word.multiply(word.and(passes, 1), count);
-  person.loop(rows, (row) => {
+  const parts = Array.from({ length }, (_, i) => workspace.addresses(i));
+  // Each pass reads one of these arrays, and writes the other.
+  const even = workspace.reserve(rows, 8 * length);
+  const odd = workspace.reserve(rows, 8 * length);
+  const arrayAfter = (passes: Word): Word => word.select(word.and(passes, 1), odd, even);
+  const addressIn = (array: Word, index: Word): Word => word.add(array, word.multiply(index, 8 * length));
+  const { indexOf, observing } = order.derive(rows, (row, index) => {
     const { words } = keyAt(row);
-    for (const [i, array] of arrays.entries()) array.set(row, word.or(words[i] ?? 0, i === length - 1 ? row : 0));
+    const key = withoutIndex(parts.map((_, i) => words[i] ?? 0));
+    const item = key.with(-1, word.or(key.at(-1)!, index));
+    for (const [i, part] of parts.entries()) routine.write(part.store(addressIn(even, index), 8, item[i]!));
   });
-  person.loop(rows.doublings, (pass) => {
-    const from = halfAfter(pass);
-    const run = word.shiftLeft(1, pass);
-    const next = person.variable(0);
-    person.loop(rows, (position) => {
-      const start = word.and(position, word.multiply(run, -2));
-      const middle = word.add(start, run);
-      const end = word.least(word.add(middle, run), count);
-      const left = word.greatest(next.get(), start);
-      const right = word.subtract(word.add(middle, position), left);
-      const a = arrays.map((array) => array.get(word.add(from, left)));
-      const b = arrays.map((array) => array.get(word.add(from, right)));
-      const isRightDone = word.xor(word.isLess(right, end), 1);
-      const takesLeft = word.and(word.isLess(left, middle), word.or(isRightDone, precedes(a, b)));
-      const to = word.add(word.subtract(count, from), position);
-      for (const [i, array] of arrays.entries()) array.set(to, word.select(takesLeft, a[i]!, b[i]!));
-      next.set(word.add(left, takesLeft));
+  routine.loop(rows.doublings, (pass) =>
+    mergeRuns(routine, rows, parts, { pass, from: arrayAfter(pass), to: arrayAfter(word.add(pass, 1)) }),
+  );
+
+  const sorted = arrayAfter(rows.doublings.word);
+  const itemAt = (position: Word): Word[] =>
+    parts.map((part) => part.load(addressIn(sorted, workspace.clamped(position, rows)), 8));
+  const wordsAt = (position: Word): Word[] => withoutIndex(itemAt(position));
+  const indexAt = (position: Word): Word => word.and(itemAt(position).at(-1)!, INDEX_MASK);
+  const ranks: SortedKeys['ranks'] = () => {
+    const numbers = workspace.array(rows, 4);
+    const rank = routine.variable(0);
+    routine.loop(rows, (position) => {
+      rank.set(word.select(precedes(wordsAt(word.subtract(position, 1)), wordsAt(position)), position, rank.get()));
+      numbers.set(indexAt(position), rank.get());
     });
-  });
-  const wordsAt: SortedKeys['wordsAt'] = (position) =>
-    arrays.map((array) => array.at(word.add(halfAfter(rows.doublings.word), position)));
-  return { wordsAt, rowAt: (position) => word.and(wordsAt(position).at(-1)!, 2 ** INDEX_BITS - 1) };
+    return (row) => numbers.at(indexOf(row));
+  };
+  return { wordsAt, rowAt: (position) => observing(indexAt(position)), ranks };
 };

@@ -5,21 +5,14 @@
  */
 import type { PublicColumn, ScanColumn } from './columns.ts';
 import { newFold, type Fold, type FoldShape } from './folds.ts';
-import { Addresses, wipe, type Region, type Width } from './memory.ts';
+import { Addresses, type Region, type Width } from './memory.ts';
+import { mergeSort, type PackedKey, type SortedKeys } from './merge-sort.ts';
 import { RecordOrder } from './record-order.ts';
 import type { Routine, Variable } from './routine.ts';
 import { Size } from './sizes.ts';
 import * as word from './words.ts';
 import type { Word } from './words.ts';
-
-/** It begins as zeros. An index outside of it leads to some other place of the same workspace. */
-export interface WorkArray {
-  readonly set: (index: Word, value: Word) => void;
-  /** Reads at this point of the program. */
-  readonly get: (index: Word) => Word;
-  /** Reads wherever the word is first needed. It is for arrays that are complete. */
-  readonly at: (index: Word) => Word;
-}
+import { Workspace, type WorkArray } from './workspace.ts';
 
 export interface Person {
   readonly records: (table: number) => Size;
@@ -29,6 +22,9 @@ export interface Person {
   readonly array: (size: Size, width: Width) => WorkArray;
   readonly variable: (initial: Word) => Variable;
   readonly fold: (shape: FoldShape) => Fold;
+  /** Computes a number of 32 bits once for each row. Unlike an array, it observes no order. */
+  readonly computed: (rows: Size, numberAt: (row: Word) => Word) => (row: Word) => Word;
+  readonly sort: (rows: Size, keyAt: (row: Word) => PackedKey) => SortedKeys;
   readonly loop: (size: Size, build: (index: Word) => void) => void;
 }
 
@@ -45,7 +41,6 @@ export interface Layout {
   /** The region has the addresses of the column's numbers and of its flags. */
   readonly placeOf: (column: ScanColumn) => { readonly addresses: Region; readonly width: Width };
   readonly publicPlaceOf: (column: PublicColumn) => Region;
-  readonly region: (words: number) => Region;
 }
 
 const ABSOLUTE = new Addresses(() => 0);
@@ -94,9 +89,6 @@ const columnsOf = (
     }),
 });
 
-/** A word that begins at the workspace's last address ends so many bytes later at most. */
-const OVERHANG = 8;
-
 /**
  * Lets `build` write a routine for one person. Returns the bytes of its workspace, for a person who
  * has so many records in each table.
@@ -107,50 +99,45 @@ export const forOnePerson = (routine: Routine, layout: Layout, build: BuildRouti
     (_, table) => new Size(word.subtract(startOf(layout, number, table + 1), startOf(layout, number, table)), Number),
   );
   const order = new RecordOrder(routine, counts);
-  const workspace = new Addresses(() => layout.regionBytes);
-  // The workspace has a power of two of bytes, and this mask keeps every address within it.
-  const mask = routine.register(1, true);
-  const arrays: Size[] = [];
-  let end: Word = 0;
+  const workspace = new Workspace(routine, () => layout.regionBytes);
   const array: Person['array'] = (size, width) => {
-    const start = end;
-    const bytes = size.times(width);
-    arrays.push(bytes);
-    end = routine.operand(word.add(start, bytes.word));
-    const address = (index: Word): Word => word.and(word.add(start, word.shiftLeft(index, Math.log2(width))), mask);
+    const items = workspace.array(size, width);
     return {
+      ...items,
       set: (index, value) => {
         order.noteState();
-        routine.write(workspace.store(address(index), width, value));
+        items.set(index, value);
       },
-      get: (index) => routine.read(workspace.load(address(index), width)),
-      at: (index) => workspace.load(address(index), width),
     };
   };
   const variable: Person['variable'] = (initial) => {
     const { get, set } = routine.variable(initial);
+    // Each turn of the loops around a variable begins it again, so it carries nothing for those.
+    const around = order.openLoops;
     return {
       get,
       set: (value) => {
-        order.noteState();
+        order.noteState(around);
         set(value);
       },
     };
+  };
+  const computed: Person['computed'] = (rows, numberAt) => {
+    const numbers = workspace.array(rows, 4);
+    const { indexOf } = order.derive(rows, (row, index) => numbers.set(index, numberAt(row)));
+    return (row) => numbers.at(indexOf(row));
   };
   const person: Person = {
     ...columnsOf(layout, number, counts, order),
     records: (table) => counts[table]!,
     array,
     variable,
-    fold: (shape) => newFold(routine, order, (words) => layout.region(words), shape),
+    computed,
+    sort: (rows, keyAt) => mergeSort(routine, workspace, order, rows, keyAt),
+    fold: (shape) => newFold(routine, workspace, order, shape),
     loop: (size, body) => order.loop(size, (row) => body(row)),
   };
   build(person, routine, order);
-  if (arrays.length === 0) return () => 0;
-
-  const { doublings } = new Size(end, (records) => arrays.reduce((sum, bytes) => sum + bytes.at(records), 0));
-  const bytes = word.shiftLeft(1, doublings.word);
-  routine.assign(mask, word.subtract(bytes, 1), 0);
-  routine.write(wipe(layout.index.load(2), word.add(bytes, OVERHANG)), 0);
-  return (records) => 2 ** doublings.at(records) + OVERHANG;
+  workspace.wipeInPrologue(layout.index.load(2));
+  return (records) => workspace.bytesAt(records);
 };

@@ -29,8 +29,7 @@ test.each<[string, number, Operator]>([
   ['a choice', 2, computing((x) => word.select(x, 5, 6))],
   ['a choice that the plan decides', 0, computing((x) => word.select(1, word.select(0, 4, word.select(x, 5, 5)), 6))],
   ['a call', 30 + 4 + 1, computing((x) => word.call(doubled, [x]))],
-  ['wiping a fold of 50 places', 100 + 4 * 50, (person) => person.fold({ operation: 'sum', words: 1, places: 50 })],
-  ['wiping a fold of one place', 5, (person) => person.fold({ operation: 'sum', words: 1 })],
+  ['placing and wiping a fold', 9 + 100, (person) => person.fold({ operation: 'sum', words: 1, places: 50 })],
   ['ten additions', 30 + 10 * 5, (person) => person.loop(fixedSize(10), (i) => person.variable(word.add(i, 1)))],
   [
     'the same addition in ten turns',
@@ -39,10 +38,18 @@ test.each<[string, number, Operator]>([
   ],
 ])('B4: %s takes %i steps', (_, steps, operator) => expect(programOf(operator).steps(0)).toBe(4 + steps));
 
-test('B4: a workspace has a power of two of bytes and one more word, or none', () => {
+test('B4: a workspace has the bytes of its arrays, each with a spare item', () => {
   const program = programOf((person) => [person.array(person.records(0), 8), person.array(fixedSize(8), 1)]);
-  expect([0, 7, 8].flatMap((records) => program.workspaces(records))).toEqual([16, 72, 136]);
+  expect([0, 7, 8].flatMap((records) => program.workspaces(records))).toEqual([17, 73, 81]);
   expect(programOf(() => undefined).workspaces(8)).toEqual([0]);
+});
+
+test('B4: cache misses are counted in each turn, apart from the steps', () => {
+  const program = programOf((person) => person.loop(person.records(0), (row) => person.variable(word.uncached(row))));
+  expect([program.misses(7), program.steps(7)]).toEqual([
+    7,
+    programOf((person) => person.loop(person.records(0), person.variable)).steps(7),
+  ]);
 });
 
 test('B4: a routine has at most 400,000 registers', () => {
@@ -82,8 +89,8 @@ test('a column is decoded once, in whichever order its fields are given', () => 
 
 // With the bit for NULL, a day takes 33 bits of a key, an integer 65, and each list 2 or 3.
 test.each<[number, string[], number[]]>([
-  [229, ['a'], [2_056, 0]],
-  [230, ['a', 'b'], [2_056, 520, 0]],
+  [229, ['a'], [17 * (4 * 16 + 4), 0]],
+  [230, ['a', 'b'], [17 * (4 * 16 + 4), 17 * (16 + 4), 0]],
 ])('B4: a sort by %i bits has the workspace of four words at most', (_, texts, workspaces) => {
   const kinds = ['integer', 'integer', 'day', 'day'] as const;
   const columns: Decoding[] = [

@@ -7,7 +7,7 @@ import { widthOf, type PublicColumn, type ScanColumn } from './columns.ts';
 import { checkLocals, encodeModule, type Finished } from './encode.ts';
 import { Region, type Width } from './memory.ts';
 import { forOnePerson, type BuildRoutine, type Layout } from './person.ts';
-import { Routine, stepsOf, type Linker } from './routine.ts';
+import { ownMisses, Routine, stepsOf, type Linker } from './routine.ts';
 import { recordSorts } from './sort-records.ts';
 import type { Subroutine } from './words.ts';
 
@@ -20,6 +20,7 @@ const remembered = <Key, Value>(known: Map<Key, Value>, key: Key, make: () => Va
 /** The steps and the workspace are for a person who has so many records in each table. */
 interface PersonRoutine extends Finished {
   readonly steps: (records: number) => number;
+  readonly misses: (records: number) => number;
   readonly workspace: (records: number) => number;
 }
 
@@ -52,6 +53,11 @@ export class Program implements Layout, Linker {
     return this.#routines.reduce((sum, { steps }) => sum + steps(records), 0);
   }
 
+  /** The cache misses of that person's searches. */
+  misses(records: number): number {
+    return this.#routines.reduce((sum, { misses }) => sum + misses(records), 0);
+  }
+
   /** The bytes of each routine's workspace for that person. The routines share one place. */
   workspaces(records: number): readonly number[] {
     return this.#routines.map(({ workspace }) => workspace(records));
@@ -80,7 +86,7 @@ export class Program implements Layout, Linker {
     const routine = new Routine(this, 1);
     const workspace = forOnePerson(routine, this, build);
     checkLocals(routine);
-    return { routine, workspace, steps: stepsOf(routine.block) };
+    return { routine, workspace, steps: stepsOf(routine.block), misses: stepsOf(routine.block, ownMisses) };
   }
 
   /** A region has one word at least. */

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { sum } from '@scs/protocol/testing/sql/sql.ts';
 import { Batch, batchBytes, newMemory } from './batch.ts';
 import type { ScanColumn } from './columns.ts';
-import { fixedSize, word, type Person, type Word } from './for-operators.ts';
+import { fixedSize, packFields, word, type Person, type Word } from './for-operators.ts';
 import { Program } from './program.ts';
 import { addStatement } from './statements.ts';
 
@@ -28,6 +28,13 @@ const mixed = (a: Word, b: Word): Word => {
 /** A hash of all that a record has. */
 const recordAt = (person: Person, row: Word, table = 0): Word =>
   COLUMNS.flatMap((column) => Object.values(person.column({ ...column, table }, row))).reduce((a, b) => mixed(a, b));
+
+/** It reads one column, so that many records tie. */
+const wardAt = (person: Person, row: Word, table = 0): Word => person.column({ ...COLUMNS[1]!, table }, row).number;
+const byWard = (person: Person) =>
+  person.sort(person.records(0), (row) => packFields([{ value: wardAt(person, row), bits: 3 }]));
+const computedWards = (person: Person, table = 0) =>
+  person.computed(person.records(table), (row) => wardAt(person, row, table));
 
 /** Gives a number for each record of the first table. */
 type Operator = (person: Person) => (row: Word) => Word;
@@ -54,6 +61,45 @@ const SEEING: Readonly<Record<string, Operator>> = {
       return mixed(recordAt(person, row), count.get()[0]!);
     };
   },
+  'takes the first computed number': (person) => {
+    const numberAt = computedWards(person);
+    return () => numberAt(0);
+  },
+  'mixes a computed number with its row': (person) => {
+    const numberAt = computedWards(person);
+    return (row) => mixed(numberAt(row), row);
+  },
+  'hands its row on as a computed number': (person) => {
+    const numberAt = person.computed(person.records(0), (row) => row);
+    return (row) => mixed(recordAt(person, row), numberAt(row));
+  },
+  'gets its row back from numbers of no table': (person) => {
+    const numberAt = person.computed(fixedSize(40), (row) => row);
+    return (row) => mixed(recordAt(person, row), numberAt(row));
+  },
+  "reads another table's computed number": (person) => {
+    const numberAt = computedWards(person, 1);
+    return (row) => mixed(recordAt(person, row), numberAt(row));
+  },
+  'keeps the last record as a computed number': (person) => {
+    const kept: Word[] = [];
+    person.loop(person.records(0), (row) => kept.push(person.computed(fixedSize(1), () => recordAt(person, row))(0)));
+    return () => kept[0]!;
+  },
+  'keeps the last record of an inner loop': (person) => () =>
+    word.deferred(() => {
+      const last = person.variable(0);
+      person.loop(person.records(1), (row) => last.set(recordAt(person, row, 1)));
+      return last.get();
+    }),
+  'asks a sort for the row of the least key': (person) => {
+    const { rowAt } = byWard(person);
+    return () => rowAt(0);
+  },
+  "asks for the first record's rank": (person) => {
+    const rankOf = byWard(person).ranks();
+    return () => rankOf(0);
+  },
   'adds up only some records': (person) => {
     const total = person.fold({ operation: 'sum', words: 1 });
     person.loop(person.records(0).atMost(2), (row) => total.add([recordAt(person, row)]));
@@ -75,6 +121,27 @@ const folding =
   };
 const BLIND: Readonly<Record<string, Operator>> = {
   'reads each record alone': (person) => (row) => recordAt(person, row),
+  'has a variable for each record': (person) => (row) =>
+    word.deferred(() => {
+      const own = person.variable(0);
+      person.loop(fixedSize(3), () => own.set(mixed(own.get(), recordAt(person, row))));
+      return own.get();
+    }),
+  "reads its record's computed number": (person) => {
+    const numberAt = computedWards(person);
+    return (row) => mixed(recordAt(person, row), numberAt(row));
+  },
+  "reads its record's rank, and sorted keys": (person) => {
+    const { ranks, wordsAt } = byWard(person);
+    const rankOf = ranks();
+    return (row) => mixed(mixed(recordAt(person, row), rankOf(row)), wordsAt(word.add(rankOf(row), 1))[0]!);
+  },
+  'looks for computed numbers and keys beside its array': (person) => {
+    const { at } = person.array(fixedSize(1), 4);
+    computedWards(person);
+    byWard(person);
+    return () => Array.from({ length: 30 }, (_, i) => at(i)).reduce((a, b) => mixed(a, b));
+  },
   'adds up all records': folding('sum'),
   'finds the greatest record': folding('max'),
 };

@@ -5,6 +5,8 @@
  * A loop over a table's records observes no order if both hold:
  * 1. it uses its row only to read that record's columns;
  * 2. it passes nothing to its next turn, and only adds to totals that ignore the order.
+ *
+ * A number that such a loop derives from each record counts as the columns that the loop has read.
  */
 import type { ScanColumn } from './columns.ts';
 import type { Routine } from './routine.ts';
@@ -16,6 +18,14 @@ interface RecordLoop {
   readonly index: Word;
   readonly columns: Set<ScanColumn>;
   seesOrder: boolean;
+}
+
+/** The numbers that a loop has stored at its indices, where only the kernel can read them. */
+export interface Derived {
+  /** The index at which to read a row's number. */
+  readonly indexOf: (row: Word) => Word;
+  /** Wraps any other word that could show which number lies at which index. */
+  readonly observing: (word: Word) => Word;
 }
 
 export class RecordOrder {
@@ -30,6 +40,11 @@ export class RecordOrder {
   constructor(routine: Routine, counts: readonly Size[]) {
     this.#routine = routine;
     this.#counts = counts;
+  }
+
+  /** The rows of the loops over records that are being built. */
+  get openLoops(): readonly Word[] {
+    return [...this.#loops.keys()];
   }
 
   /** Operators get only `row`. It equals `index`, but computing with it is noticed. */
@@ -49,9 +64,33 @@ export class RecordOrder {
     });
   }
 
-  /** Call it where one turn of a loop could learn of another. */
-  noteState(): void {
-    for (const loop of this.#loops.values()) loop.seesOrder = true;
+  /** Like `loop`, for a `store` that writes at its index. */
+  derive(size: Size, store: (row: Word, index: Word) => void): Derived {
+    // The numbers outlast the turn of any loop around this one.
+    this.noteState();
+    let source: RecordLoop | undefined;
+    this.loop(size, (row, index) => {
+      source = this.#loops.get(row);
+      store(row, index);
+    });
+    const observing: Derived['observing'] = (word) =>
+      deferred(() => {
+        for (const column of source?.columns ?? []) this.observed.add(column);
+        return word;
+      });
+    const indexOf: Derived['indexOf'] = (row) =>
+      deferred(() => {
+        const reader = this.#loops.get(row);
+        if (!source || source.seesOrder || reader?.table !== source.table) return observing(row);
+        for (const column of source.columns) reader.columns.add(column);
+        return reader.index;
+      });
+    return { indexOf, observing };
+  }
+
+  /** Call it where one turn of a loop could learn of another, unless its row is among `except`. */
+  noteState(except: readonly Word[] = []): void {
+    for (const [row, loop] of this.#loops) if (!except.includes(row)) loop.seesOrder = true;
   }
 
   /** Call it for each read. Returns the loop's index if `row` is that of a loop over the table. */

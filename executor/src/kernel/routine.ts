@@ -5,7 +5,7 @@
 import { PlanError } from '@scs/protocol/sql';
 import type { Access, Region } from './memory.ts';
 import type { Size } from './sizes.ts';
-import { indexUpTo, type Instruction, type Register, type Subroutine, type Word } from './words.ts';
+import { indexUpTo, UNCACHED, type Instruction, type Register, type Subroutine, type Word } from './words.ts';
 
 export type Operand = bigint | Register;
 export interface Assignment {
@@ -44,10 +44,13 @@ const LOOP_STEPS = 30;
 export const ownSteps = (block: Block): number =>
   block.reduce((sum, line) => sum + ('body' in line ? LOOP_STEPS : line.instruction.steps), TURN_STEPS);
 
-/** All steps of a block, for a person who has so many records in each table. */
-export const stepsOf = (block: Block): ((records: number) => number) => {
-  const own = ownSteps(block);
-  const loops = block.filter((line) => 'body' in line).map(({ size, body }) => ({ size, turn: stepsOf(body) }));
+export const ownMisses = (block: Block): number =>
+  block.filter((line) => 'instruction' in line && line.instruction === UNCACHED).length;
+
+/** All steps or misses of a block, for a person who has so many records in each table. */
+export const stepsOf = (block: Block, count = ownSteps): ((records: number) => number) => {
+  const own = count(block);
+  const loops = block.filter((line) => 'body' in line).map(({ size, body }) => ({ size, turn: stepsOf(body, count) }));
   return (records) => loops.reduce((sum, { size, turn }) => sum + size.at(records) * turn(records), own);
 };
 

@@ -3,7 +3,7 @@
  * bit of the columns whose order operators could observe, so they can't tell tied records apart.
  */
 import { bitsOf, type ScanColumn } from './columns.ts';
-import { INDEX_BITS, mergeSort, packFields } from './merge-sort.ts';
+import { INDEX_BITS, packFields } from './merge-sort.ts';
 import { listedRecords, type BuildRoutine, type Layout } from './person.ts';
 
 /** A longer key takes several stable sorts, so that the workspace does not grow with it. */
@@ -26,7 +26,7 @@ export const recordSorts = (layout: Layout, columns: readonly ScanColumn[]): Bui
   keysOf(columns).map((key) => (person, routine) => {
     const { table } = key[0]!;
     const rows = person.records(table);
-    const { rowAt } = mergeSort(person, rows, (row) =>
+    const { rowAt } = person.sort(rows, (row) =>
       packFields(
         key.flatMap((column) => {
           const { known, number } = person.column(column, row);

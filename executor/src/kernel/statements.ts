@@ -142,12 +142,13 @@ export const addStatement = (
     });
 
     // Merging adds integers, and the norm adds exact squares, so neither shows the rows' order.
-    order.loop(rows, (row, index) => {
-      const entries = entriesAt(row);
-      for (const [i, { vector, bits }] of merged.entries())
-        if (bits) bits.keep(row, entries[i]!);
-        else vector.merge(index, entries[i]!);
-    });
+    for (const together of Map.groupBy(merged.entries(), ([i]) => samples[i]!.usesRow).values())
+      order.loop(rows, (row, index) => {
+        const entries = entriesAt(row);
+        for (const [i, { vector, bits }] of together)
+          if (bits) bits.keep(row, entries[i]!);
+          else vector.merge(index, entries[i]!);
+      });
     // No operator runs from here on.
     for (const { vector, bits } of merged) if (bits) routine.loop(rows, (row) => vector.merge(row, bits.entryAt(row)));
     output =

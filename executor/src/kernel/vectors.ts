@@ -17,6 +17,8 @@ export interface Entry {
   readonly value: Integer;
   /** Set if the value counts billionths. */
   readonly isDecimal?: boolean;
+  /** Set if it computes with its row. It gets another loop than the entries that see no order. */
+  readonly usesRow?: boolean;
   /** For a search of keys: the bytes whose bits the row adds (key-bits.ts). */
   readonly bytes?: readonly Word[];
 }

@@ -60,6 +60,10 @@ export const shiftRightSigned: Binary = define([0x87]);
 export const shiftRight: Binary = define([0x88]);
 export const leadingZeros: Unary = define([0x79]);
 
+export const UNCACHED: Instruction = { code: () => [], conversions: [], steps: 0 };
+/** The index itself. The padding counts a cache miss for it, which the next load must wait for. */
+export const uncached: Unary = (index) => ({ kind: 'apply', instruction: UNCACHED, args: [index] });
+
 /** Comparisons give a flag, which is 0 or 1. `isBelow` reads its words as unsigned. */
 export const isEqual: Binary = define([0x51, FROM_32_BITS]);
 export const isLess: Binary = define([0x53, FROM_32_BITS]);

@@ -14,11 +14,16 @@ const NS = {
 };
 
 const ROW_STEP = 2_048;
+/** A row takes at most 9 bytes in one pass, so these fit into a core's own cache of 256 KiB. */
+const CACHED_ROWS = 2 ** 14;
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
 
 const readingNs = ({ rows, bytes }: SizedFile): number =>
   NS.query + NS.row * paddedCount(rows, ROW_STEP) + NS.byte * 2 ** Math.ceil(Math.log2(Math.max(bytes, 2 ** 20)));
+
+/** The time to reach one row's place in an array. */
+const reachingNs = ({ rows }: SizedFile): number => (rows <= CACHED_ROWS ? NS.inOrder : NS.uncached);
 
 const isRanked = (column: ScanColumn): boolean => 'view' in column && column.view.kind === 'rank';
 
@@ -30,14 +35,14 @@ export const lookupsNs = (
 ): number =>
   sumOf(
     lookups.map(({ hops, values, columns }) => {
-      const followingNs = sumOf(hops.map((hop) => batches * readingNs(hop) + records * NS.uncached));
+      const followingNs = sumOf(hops.map((hop) => batches * readingNs(hop) + records * reachingNs(hop)));
       const sharedNs = followingNs + records * NS.inOrder * (2 + columns.length);
       if (!values) return sharedNs;
       // Texts are ranked among those of their person, so each record costs its own time.
       const decoded = columns.some(isRanked)
         ? records
         : Math.min(records, batches * paddedCount(values.rows, ROW_STEP));
-      const copyingNs = NS.uncached * (2 * records + columns.length * (records + decoded));
+      const copyingNs = reachingNs(values) * (2 * records + columns.length * (records + decoded));
       return sharedNs + batches * readingNs(values) + decoded * decodingNs(columns) + copyingNs;
     }),
   );

@@ -1,11 +1,11 @@
 /**
  * Gives records their linked columns (rules A2, B4). For each field:
  * 1. Follow each record's row number to the field's table.
- * 2. Choose one record for each row in use, its holder.
- * 3. Decode those rows, with the plan's patterns and lists, into their holders' places.
- * 4. Copy each holder's value to the other records of its row.
+ * 2. Mark the rows in use.
+ * 3. Decode those rows, with the plan's patterns and lists, into the first places of each column.
+ * 4. Give each record the value of its row.
  *
- * A value follows from its row alone, so it does not matter whose record holds it. No condition of
+ * A value follows from its row alone, so it does not matter who else links to it. No condition of
  * a plan changes which rows are in use, and the arrays' sizes follow from the numbers of rows.
  */
 import type { DuckDBVector } from '@duckdb/node-api';
@@ -23,8 +23,6 @@ import { lookupsOf, type SizedFile } from './lookups.ts';
 /** Copies a vector as the scan does for its own columns. */
 type Copy = (vector: DuckDBVector, into: BatchColumn, at: number) => void;
 
-/** DuckDB's vectors have at most so many items. */
-const CHUNK_ROWS = 2_048;
 const ZERO = '0'.charCodeAt(0);
 const ROW_NUMBER = `CAST(r.${ROW} AS INTEGER)`;
 
@@ -44,12 +42,12 @@ const follow = (rows: Int32Array, next: Int32Array): void => {
   for (let i = 0; i < rows.length; i++) rows[i] = next[within(rows[i]!, next.length)]!;
 };
 
-const chooseHolders = (rows: Int32Array, holders: Int32Array): void => {
-  for (let i = 0; i < rows.length; i++) holders[within(rows[i]!, holders.length)] = i;
+const markUsed = (rows: Int32Array, digits: Uint8Array): void => {
+  for (let i = 0; i < rows.length; i++) digits[within(rows[i]!, digits.length)] = ZERO + 1;
 };
 
-const markUsed = (holders: Int32Array, digits: Uint8Array): void => {
-  for (let row = 0; row < holders.length; row++) digits[row] = ZERO + 1 + (holders[row]! >> 31);
+const notePlaces = (rows: Int32Array, places: Int32Array, first: number): void => {
+  for (let i = 0; i < rows.length; i++) places[rows[i]!] = first + i;
 };
 
 /** The column is the place in a list of the one value 1, as `sql/records.ts` asks for it. */
@@ -58,20 +56,17 @@ const writeFound = (rows: Int32Array, { numbers, known }: BatchColumn): void => 
   known.set(numbers);
 };
 
+type Values = Pick<BatchColumn, 'numbers' | 'known'>;
+
 /** A value has one number or two, so its first and its last are all of them. */
-const copyValue = (source: BatchColumn, from: number, target: BatchColumn, to: number): void => {
-  const last = source.width >> 3;
-  target.known[to] = source.known[from]!;
-  target.numbers[to << last] = source.numbers[from << last]!;
-  target.numbers[(to << last) + last] = source.numbers[(from << last) + last]!;
-};
-
-const scatter = (chunk: BatchColumn, rows: Int32Array, holders: Int32Array, target: BatchColumn): void => {
-  for (let i = 0; i < rows.length; i++) copyValue(chunk, i, target, holders[rows[i]!]!);
-};
-
-const gather = (holders: Int32Array, target: BatchColumn): void => {
-  for (let i = 0; i < holders.length; i++) copyValue(target, holders[i]!, target, i);
+const gather = (places: Int32Array, from: Values, { width, numbers, known }: BatchColumn): void => {
+  const last = width >> 3;
+  for (let i = 0; i < places.length; i++) {
+    const place = places[i]!;
+    known[i] = from.known[place]!;
+    numbers[i << last] = from.numbers[place << last]!;
+    numbers[(i << last) + last] = from.numbers[(place << last) + last]!;
+  }
 };
 
 export class LinkFiller {
@@ -82,7 +77,8 @@ export class LinkFiller {
   readonly #ofRecords: Int32Array;
   readonly #ofRows: Int32Array;
   readonly #digits: Buffer;
-  readonly #chunk = { numbers: new Int32Array(2 * CHUNK_ROWS), known: new Uint8Array(CHUNK_ROWS) };
+  /** One column's values of the rows in use, from place 1 on. Place 0 is NULL. */
+  readonly #used: Values;
 
   constructor(execution: ExecutionContext, program: Program, batch: Batch, copy: Copy) {
     const lookups = lookupsOf(program);
@@ -95,6 +91,8 @@ export class LinkFiller {
     this.#ofRecords = new Int32Array(lookups.length > 0 ? batch.groups.length : 0);
     this.#ofRows = new Int32Array(mostRows);
     this.#digits = Buffer.alloc(mostRows);
+    const places = 1 + Math.min(mostRows, batch.groups.length);
+    this.#used = { numbers: new Int32Array(2 * places), known: new Uint8Array(places) };
   }
 
   /** The scan has decoded so many records. */
@@ -108,8 +106,9 @@ export class LinkFiller {
       return { column, width, numbers: own, known: known.subarray(1, records + 1) };
     };
     const lookups = lookupsOf(this.#program);
-    for (const start of new Set(lookups.map((lookup) => lookup.start)))
-      clearOthers(partOf(start), groups, this.#program.tables.length);
+    const tables = this.#program.tables.length;
+    if (tables > 1)
+      for (const start of new Set(lookups.map((lookup) => lookup.start))) clearOthers(partOf(start), groups, tables);
     for (const { start, hops, values, columns } of lookups) {
       readStarts(partOf(start), rows);
       for (const hop of hops) follow(rows, await this.#readHop(hop));
@@ -135,31 +134,32 @@ export class LinkFiller {
   /** Steps 2 to 4. They overwrite `rows`. */
   async #decode(file: SizedFile, rows: Int32Array, targets: readonly BatchColumn[]): Promise<void> {
     const { database, files, columns: types } = this.#execution;
-    const holders = this.#ofRows.subarray(0, file.rows).fill(-1);
-    chooseHolders(rows, holders);
-    markUsed(holders, this.#digits);
-    // A row that the file lacks must not show what an earlier batch has left there.
-    for (const { numbers, known } of targets) {
-      numbers.fill(0);
-      known.fill(0);
-    }
+    const digits = this.#digits.subarray(0, file.rows).fill(ZERO);
+    markUsed(rows, digits);
+    // A row that the file lacks keeps place 0.
+    const places = this.#ofRows.subarray(0, file.rows).fill(0);
 
     const sql = new ColumnSql(saltOf(this.#program));
     const expressions = targets.map(({ column }) => sql.column(column, types, areKeysNumbers(this.#program, types)));
     const selected = [ROW_NUMBER, ...new Set(expressions)];
     const path = sql.parameters.add(linkedPath(files, file.name)!);
-    const used = sql.parameters.add(this.#digits.toString('latin1', 0, file.rows));
+    const used = sql.parameters.add(digits.toString('latin1'));
     const from = `(SELECT ${ROW}, value AS ${quote(targets[0]!.column.from)} FROM read_parquet(${path}) r
       WHERE get_bit(CAST(${used} AS BIT), ${ROW_NUMBER}) = 1) r ${sql.joins.join(' ')}`;
+    let count = 0;
     await database.stream({ selected, from, parameters: sql.parameters.list }, (vectors) => {
-      for (const [i, target] of targets.entries()) {
-        const chunk = { ...target, ...this.#chunk };
-        this.#copy(vectors[selected.indexOf(expressions[i]!)]!, chunk, 0);
-        scatter(chunk, numbersOf(vectors[0]!, 1), holders, target);
-      }
+      for (const [i, target] of targets.entries())
+        this.#copy(vectors[selected.indexOf(expressions[i]!)]!, target, count);
+      notePlaces(numbersOf(vectors[0]!, 1), places, 1 + count);
+      count += vectors[0]!.itemCount;
     });
 
-    follow(rows, holders);
-    for (const target of targets) gather(rows, target);
+    follow(rows, places);
+    for (const target of targets) {
+      const perValue = target.width / 4;
+      this.#used.numbers.fill(0, 0, perValue).set(target.numbers.subarray(0, count * perValue), perValue);
+      this.#used.known.set(target.known.subarray(0, count), 1);
+      gather(rows, this.#used, target);
+    }
   }
 }

@@ -56,20 +56,11 @@ export const capacityOf = (
   }
 };
 
-/** The most batches that so many records can need. Any two in a row hold more than one could. */
+/**
+ * The most batches that so many records can need. Any two in a row hold more than one could. Each
+ * batch may decode all records, because a small segment has everybody in one row group.
+ */
 export const mostBatches = (records: number, capacity: Capacity): number =>
   records <= capacity.records
     ? 1
     : Math.ceil(records / Math.max(capacity.records - capacity.recordsPerPerson, capacity.records / 2));
-
-/** DuckDB writes row groups of so many records. */
-export const ROW_GROUP = 122_880;
-/** A Vault merges the small segments of a range that has more. */
-const USUAL_SEGMENTS = 6;
-
-/**
- * How often a record is decoded on average. A segment is sorted by table and subject, so two
- * batches share one row group of each table in each segment.
- */
-export const mostReadings = ({ tables }: Program, records: number, capacity: Capacity): number =>
-  1 + (mostBatches(records, capacity) - 1) * Math.min(1, (USUAL_SEGMENTS * tables.length * ROW_GROUP) / records);

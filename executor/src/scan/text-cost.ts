@@ -6,7 +6,7 @@
 import type { ExecutionContext } from '../execution-context.ts';
 import type { ScanColumn } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
-import { mostReadings, paddedSizes, type RunCapacity } from './capacity.ts';
+import { mostBatches, paddedSizes, type RunCapacity } from './capacity.ts';
 import { readingsOf } from './direct/cost.ts';
 import type { Chunk } from './parquet/footer.ts';
 import { storedValuesOf } from './parquet/pages.ts';
@@ -14,6 +14,8 @@ import { scannedColumns } from './reader.ts';
 
 /** To read or digest a byte, to begin a key's digest, and to search a text in a list. */
 const NS = { byte: 4, digest: 450, search: 80 };
+/** DuckDB only decompresses the texts of other batches, which takes this share of their time. */
+const PASSING_SHARE = 1 / 4;
 /** The allowance for a free text or a key. */
 const BYTES_PER_RECORD = 128;
 /** The allowance for a column with a list. It covers 5,000 values of 24 bytes in each row group. */
@@ -47,5 +49,6 @@ export const textsNs = (program: Program, execution: ExecutionContext, capacity:
   const bytesNs =
     free.length === 0 ? 0 : NS.byte * doubledUpTo(BYTES_PER_RECORD * records * mostOfOneTable(free), bytes);
   const digestsNs = NS.digest * records * mostOfOneTable(free.filter(({ kind }) => kind === 'key'));
-  return (capacity.isDirect ? mostReadings(program, records, capacity) : 1) * (sumOf(listedNs) + bytesNs + digestsNs);
+  const readings = 1 + (mostBatches(records, capacity) - 1) * (capacity.isDirect ? 1 : PASSING_SHARE);
+  return readings * (sumOf(listedNs) + bytesNs + digestsNs);
 };

@@ -27,7 +27,7 @@ import { argumentIn, type Row } from './frames.ts';
 import { viewOf } from './free-text.ts';
 import { compileRelation, type PersonPart } from './relations.ts';
 import { mapped, rankAmong } from './search.ts';
-import { onceForEach } from './sorting.ts';
+import { distinctValues, onceForEach } from './sorting.ts';
 import type { Value } from './values.ts';
 import { all, masked, totalRange, whole, wordOf } from './whole.ts';
 
@@ -65,8 +65,8 @@ const bitsOf = (of: KeyBits, text: Value): Pick<Entry, 'place' | 'bytes'> => {
   };
 };
 
-const entryOf = (of: Contribution, cell: Word, value: Value, counts: Word): Entry => {
-  if (isKeyBits(of)) return { ...bitsOf(of, value), value: [counts] };
+const entryOf = (of: Contribution, cell: Word, value: Value): Entry => {
+  const counts = value.known;
   if (of.fn === 'histogram') {
     const bin = rankAmong(value, edgeNumbers(value, of.edges));
     return { place: word.add(word.multiply(cell, binCount(of)), bin), value: [counts] };
@@ -82,19 +82,28 @@ export const statementOperators =
     const contributions = contributionsOf(statement);
     const { rows, at } = compileRelation(person, part, statement.input, [...statement.dimensions, ...contributions]);
     const cells = { low: 0n, high: BigInt(cellCount(statement)) };
-    const firsts = contributions.map((of) => {
-      if (of.fn !== 'countDistinct' && !isKeyBits(of)) return undefined;
-      return onceForEach(person, rows, (index) => ({
-        keys: [whole([cellOf(statement, at(index))], cells)],
-        value: argumentIn(at(index), of),
-      }));
+    const placedAt = (of: Contribution, index: Word) => ({
+      place: whole([cellOf(statement, at(index))], cells),
+      value: argumentIn(at(index), of),
+    });
+    const entries = contributions.map((of): ((index: Word, cell: Word) => Entry) => {
+      if (of.fn === 'countDistinct') {
+        const distinctAt = distinctValues(person, rows, (index) => placedAt(of, index));
+        return (position) => {
+          const { place, isNew } = distinctAt(position);
+          return { place, value: [isNew], usesRow: true };
+        };
+      }
+      if (!isKeyBits(of)) return (index, cell) => entryOf(of, cell, argumentIn(at(index), of));
+      const isFirst = onceForEach(person, rows, (index) => {
+        const { place, value } = placedAt(of, index);
+        return { keys: [place], value };
+      });
+      return (index) => ({ ...bitsOf(of, argumentIn(at(index), of)), value: [isFirst(index)] });
     });
     const entriesAt = (index: Word): Entry[] => {
       const cell = cellOf(statement, at(index));
-      return contributions.map((of, i) => {
-        const value = argumentIn(at(index), of);
-        return entryOf(of, cell, value, firsts[i]?.(index) ?? value.known);
-      });
+      return entries.map((entryAt) => entryAt(index, cell));
     };
     return { rows, entriesAt };
   };

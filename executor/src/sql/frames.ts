@@ -22,6 +22,8 @@ export interface Frame {
   readonly rows: Size;
   /** It only builds expressions, so `at(0)` tells the types and ranges of the columns for free. */
   readonly at: (index: Word) => Row;
+  /** Set if each row is a record in its place, and there is room to fold the rows. */
+  readonly isFoldable?: boolean | undefined;
 }
 
 export const ONE_ROW = fixedSize(1);

@@ -2,12 +2,12 @@
 import type { CarriedColumn, PartialShape } from '@scs/proto';
 import type { Aggregate } from '@scs/protocol/sql';
 import { word, type Person, type Word } from '../kernel/for-operators.ts';
-import { compileAggregate } from './aggregate.ts';
+import { compileAggregate } from './groups/aggregate.ts';
 import { indexAmong } from './expressions.ts';
 import { ONE_ROW, type Frame } from './frames.ts';
 import { column } from './lowering.ts';
 import { compileRelation, type PersonPart } from './relations.ts';
-import { total } from './totals.ts';
+import { total } from './groups/totals.ts';
 import type { Value } from './values.ts';
 import { all, clamp, HALF_WORD_MASK, isEqual, masked, not, whole, wordOf, ZERO } from './whole.ts';
 

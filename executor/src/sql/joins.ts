@@ -5,9 +5,10 @@
 import { MAX_SUBJECT_PAIRS, type Relation } from '@scs/protocol/sql';
 import { word, type Person, type Word } from '../kernel/for-operators.ts';
 import { unify } from './expressions.ts';
-import { ONE_ROW, stored, type Frame, type Row } from './frames.ts';
+import { ONE_ROW, rowArray, stored, type Frame, type Row } from './frames.ts';
 import { identityOf } from './free-text.ts';
-import { flagKey, orderKeys, sortRows } from './sorting.ts';
+import { groupedTotals, MAX_FOLDED_COLUMNS } from './groups/grouped-totals.ts';
+import { flagKey, orderKeys, sortRows, type Sorted } from './sorting.ts';
 import { boolean, sameKind, type Value } from './values.ts';
 import { all, any, choose, flag, literal, masked, minus, not, spanning, whole, ZERO, type Whole } from './whole.ts';
 
@@ -53,30 +54,44 @@ const rowOrNone = (frame: Frame, index: Word): Row => {
   return { ...row, exists, live: all(exists, row.live) };
 };
 
-/** Gives each left row the first right row with its keys, so a second match can't add a row. */
+/** Each row at the first position that has its keys. Tied rows must agree in these columns. */
+const byRank = (person: Person, frame: Frame, sorted: Sorted, names: readonly string[]): Frame => {
+  const rowAt = groupedTotals(person, frame, { count: frame.rows, of: sorted.ranks() }, names);
+  const copy = rowArray(person, frame.rows, rowAt(0));
+  person.loop(frame.rows, (position) => copy.set(position, rowAt(position)));
+  return copy;
+};
+
+/**
+ * Gives each left row the first right row with its keys, so a second match can't add a row. It
+ * observes no order of the left side. With `copied`, it brings only those columns, which the keys
+ * and `orderOf` must cover, and observes no order of the right side either.
+ */
 const firstPartners = (
   person: Person,
   on: Join['on'],
   sides: Sides,
   orderOf: (row: Row) => readonly Whole[],
+  copied?: readonly string[],
 ): ((index: Word) => Row) => {
   const { left, right } = sides;
   if (on.length === 0 && right.rows === ONE_ROW) return () => right.at(0);
   const { sorted, soughtBy } = indexed(person, on, sides, orderOf);
-  const partners = person.array(left.rows, 4);
-  person.loop(left.rows, (index) => {
+  const partners = copied ? byRank(person, right, sorted, copied) : right;
+  const partnerAt = person.computed(left.rows, (index) => {
     const row = left.at(index);
     const position = sorted.search(soughtBy(row), 'start');
     const isFound = all(canMatch(on, row), sorted.hasKeys(position, soughtBy(row)));
-    partners.set(index, word.select(isFound, sorted.rowAt(position), -1));
+    return word.select(isFound, copied ? position : sorted.rowAt(position), -1);
   });
-  return (index) => rowOrNone(right, partners.at(index));
+  return (index) => rowOrNone(partners, partnerAt(index));
 };
 
 export const compileJoin = (person: Person, { on, matched }: Join, sides: Sides): Frame => {
   const partnerOf = firstPartners(person, on, sides, ({ live }) => [flagKey(not(live))]);
   return {
     rows: sides.left.rows,
+    isFoldable: sides.left.isFoldable,
     at: (index) => {
       const row = sides.left.at(index);
       const { columns, exists, live } = partnerOf(index);
@@ -128,6 +143,7 @@ const pairOf = (left: Row, right: Row, paired: string | undefined, isPair: Word,
 /** A left row has one place for its pair, and with `paired` a second one for itself alone. */
 const productWithOne = (left: Frame, partnerOf: (index: Word) => Row, paired: string | undefined): Frame => ({
   rows: paired === undefined ? left.rows : left.rows.times(2),
+  isFoldable: paired === undefined && left.isFoldable,
   at: (place) => {
     const index = paired === undefined ? place : word.shiftRight(place, 1);
     const isPair = paired === undefined ? 1 : word.and(place, 1);
@@ -159,7 +175,13 @@ export const compileProduct = (
     return isRead && !on.some((pair) => pair.right === name);
   };
   const orderOf = (row: Row): readonly Whole[] => (limit === undefined ? [] : keptFirst(row, isCompared));
-  if (limit === 1) return productWithOne(sides.left, firstPartners(person, on, sides, orderOf), paired);
+  if (limit === 1) {
+    const read = [...columns.keys()].filter((name) => needed.has(name));
+    // A free text or a key points to its record, so copying one would observe the order too.
+    const isPlain = ties.length === 0 && !read.some((name) => columns.get(name)!.open);
+    const isCopied = sides.right.isFoldable && isPlain && read.length <= MAX_FOLDED_COLUMNS;
+    return productWithOne(sides.left, firstPartners(person, on, sides, orderOf, isCopied ? read : undefined), paired);
+  }
 
   const left = stored(person, sides.left);
   const right = stored(person, sides.right);

@@ -1,7 +1,7 @@
 /** Compiles the relations of a checked plan, for one person (rule B4, ADR 0131). */
 import type { ColumnSource, Relation } from '@scs/protocol/sql';
 import type { Person } from '../kernel/for-operators.ts';
-import { compileAggregate } from './aggregate.ts';
+import { compileAggregate } from './groups/aggregate.ts';
 import { compileCondition, compileExpression } from './expressions.ts';
 import { ONE_ROW, type Frame, type Row } from './frames.ts';
 import { compileJoin, compileProduct } from './joins.ts';
@@ -15,6 +15,8 @@ export interface PersonPart {
   readonly tables?: readonly string[];
   readonly sources: readonly ColumnSource[];
   readonly relations: readonly Relation[];
+  /** Set if groups and joins may take more memory to spare the kernel's sort of the records. */
+  readonly hasRoom?: boolean;
 }
 
 const scanned = (person: Person, part: PersonPart, scan: Extract<Relation, { op: 'scan' }>): Frame => {
@@ -22,6 +24,7 @@ const scanned = (person: Person, part: PersonPart, scan: Extract<Relation, { op:
   const sources = part.sources.filter((source) => source.table === scan.table && scan.columns.includes(source.name));
   return {
     rows: person.records(table),
+    isFoldable: part.hasRoom,
     at: (index) => {
       const columns = new Map(
         sources.map((source) => [source.name, { ...sourceValue(person, source, table, index), isAttribute: true }]),
@@ -32,8 +35,9 @@ const scanned = (person: Person, part: PersonPart, scan: Extract<Relation, { op:
   };
 };
 
-const changed = ({ rows, at }: Frame, changesOf: (row: Row) => Partial<Row>): Frame => ({
+const changed = ({ rows, isFoldable, at }: Frame, changesOf: (row: Row) => Partial<Row>): Frame => ({
   rows,
+  isFoldable,
   at: (index) => {
     const row = at(index);
     return { ...row, ...changesOf(row) };
@@ -41,7 +45,7 @@ const changed = ({ rows, at }: Frame, changesOf: (row: Row) => Partial<Row>): Fr
 });
 
 /** Keeps only what is needed, and builds the expressions of a row once. */
-const narrowed = ({ rows, at }: Frame, needed: ReadonlySet<string>): Frame => {
+const narrowed = ({ rows, isFoldable, at }: Frame, needed: ReadonlySet<string>): Frame => {
   const built = new Map<unknown, Row>();
   const narrow = (row: Row): Row => {
     const ties = needed.has(TIES) ? row.ties : [];
@@ -51,7 +55,7 @@ const narrowed = ({ rows, at }: Frame, needed: ReadonlySet<string>): Frame => {
       columns: new Map([...row.columns].filter(([name, value]) => needed.has(name) || ties.includes(value))),
     };
   };
-  return { rows, at: (index) => built.get(index) ?? built.set(index, narrow(at(index))).get(index)! };
+  return { rows, isFoldable, at: (index) => built.get(index) ?? built.set(index, narrow(at(index))).get(index)! };
 };
 
 /** The relation with the index `output`, with the columns that the readers need. */
@@ -85,11 +89,16 @@ export const compileRelation = (
           );
           return { columns: new Map(kept.map(({ name, value }) => [name, compileExpression(columns, value)])) };
         });
-      case 'aggregate':
-        return compileAggregate(person, input, {
-          ...relation,
-          aggregates: neededAggregates(relation.aggregates, needed),
-        });
+      case 'aggregate': {
+        const { keys } = relation;
+        const kept = keys.filter((name) => needed.has(name) || needed.has(TIES));
+        return compileAggregate(
+          person,
+          input,
+          { keys, aggregates: neededAggregates(relation.aggregates, needed) },
+          kept,
+        );
+      }
       case 'window':
         return compileWindow(person, relation, input);
     }

@@ -1,6 +1,6 @@
 /** Sorts one person's rows by SQL values. Groups, distinct counts, joins and windows rest on it. */
 import {
-  mergeSort,
+  INDEX_BITS,
   packFields,
   precedes,
   resized,
@@ -13,7 +13,7 @@ import {
 } from '../kernel/for-operators.ts';
 import { identityOf, orderOf } from './free-text.ts';
 import type { Value } from './values.ts';
-import { all, any, flag, literal, masked, minus, not, ZERO, type Whole } from './whole.ts';
+import { all, any, flag, literal, masked, minus, not, whole, wordOf, ZERO, type Whole } from './whole.ts';
 
 /** A flag as a key. It takes no bit if it is the same in all rows. */
 export const flagKey = (isSet: Word): Whole => (typeof isSet === 'number' ? ZERO : flag(isSet));
@@ -38,12 +38,20 @@ const fieldsOf = (key: Whole): Field[] => {
   return bits > 64 ? [{ value: upper!, bits: bits - 64 }, last] : [last];
 };
 
-const packed = (keys: readonly Whole[]): PackedKey =>
+export const packed = (keys: readonly Whole[]): PackedKey =>
   packFields(keys.filter(({ low, high }) => low < high).flatMap(fieldsOf));
+
+/** The number in the first so many bits of a packed key. They are fewer than 64. */
+export const leadingBits = (words: readonly Word[], bits: number): Whole =>
+  bits === 0 ? ZERO : whole([word.shiftRight(words[0]!, 64 - bits)], { low: 0n, high: ones(bits) });
 
 /** A position counts the rows in their sorted order. */
 export interface Sorted {
+  /** It observes the order of the records, so the kernel sorts those first. The others don't. */
   readonly rowAt: (position: Word) => Word;
+  readonly wordsAt: (position: Word) => readonly Word[];
+  /** Computes for each row the first position that has its keys. */
+  readonly ranks: () => (row: Word) => Whole;
   /** 1 unless the row before this position agrees in the first so many keys. */
   readonly startsRun: (position: Word, keys?: number) => Word;
   /** 1 if there is a row at the position, and its first keys are these. */
@@ -55,7 +63,7 @@ export interface Sorted {
 /** `keysAt` must give keys of the same ranges for each row, and so must those who search. */
 export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => readonly Whole[]): Sorted => {
   const sample = keysAt(0);
-  const { wordsAt, rowAt } = mergeSort(person, rows, (row) => packed(keysAt(row)));
+  const { wordsAt, rowAt, ranks } = person.sort(rows, (row) => packed(keysAt(row)));
   /** The words of the first so many bits of a record. */
   const prefixAt = (position: Word, bits: number): Word[] =>
     wordsAt(position)
@@ -64,6 +72,11 @@ export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => read
   const agree = (a: readonly Word[], b: readonly Word[]): Word => all(...a.map((own, i) => word.isEqual(own, b[i]!)));
   return {
     rowAt,
+    wordsAt,
+    ranks: () => {
+      const rankOf = ranks();
+      return (row) => whole([rankOf(row)], { low: 0n, high: ones(INDEX_BITS) });
+    },
     startsRun: (position, keys) => {
       const { bits } = packed(sample.slice(0, keys));
       const continues = agree(prefixAt(position, bits), prefixAt(word.subtract(position, 1), bits));
@@ -81,12 +94,31 @@ export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => read
         const before = found.get();
         const after = word.add(before, word.shiftLeft(1, word.subtract(word.subtract(halvings.word, 1), turn)));
         const last = word.subtract(after, 1);
-        const there = prefixAt(last, bits);
+        // A search for the end follows one for the start, which has cached its rows.
+        const there = prefixAt(side === 'start' ? word.uncached(last) : last, bits);
         const isPassed = side === 'start' ? precedes(there, words) : not(precedes(words, there));
         found.set(word.select(all(word.isLess(last, rows.word), isPassed), after, before));
       });
       return found.get();
     },
+  };
+};
+
+/** Each value of a place is new at one position. The range of the places must begin at 0. */
+export const distinctValues = (
+  person: Person,
+  rows: Size,
+  placedAt: (row: Word) => { readonly place: Whole; readonly value: Value },
+): ((position: Word) => { readonly place: Word; readonly isNew: Word }) => {
+  const keysAt = (row: Word): Whole[] => {
+    const { place, value } = placedAt(row);
+    return [place, flag(value.known), identityOf(value)];
+  };
+  const { wordsAt, startsRun } = sortRows(person, rows, keysAt);
+  const { bits } = packed(keysAt(0).slice(0, 2));
+  return (position) => {
+    const placeAndKnown = wordOf(leadingBits(wordsAt(position), bits));
+    return { place: word.shiftRight(placeAndKnown, 1), isNew: all(word.and(placeAndKnown, 1), startsRun(position)) };
   };
 };
 

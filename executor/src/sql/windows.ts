@@ -5,7 +5,7 @@
  */
 import type { Relation, WindowFunction } from '@scs/protocol/sql';
 import { word, type Person, type Size, type Word } from '../kernel/for-operators.ts';
-import { accumulator, counting } from './aggregate.ts';
+import { accumulator, counting } from './groups/aggregate.ts';
 import { compileExpression, extreme } from './expressions.ts';
 import { argumentIn, stored, valueArray, type Frame, type Row } from './frames.ts';
 import { flagKey, groupKeys, orderKeys, sortRows } from './sorting.ts';

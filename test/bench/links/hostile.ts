@@ -13,10 +13,11 @@ import { digits } from '../figures.ts';
 import type { BenchTable } from '../report.ts';
 
 const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: Infinity };
-/** Each table is about as large as a Vault sends, and lines link to its rows at random. */
+/** Each table is about as large as its weights allow, and lines link to its rows at random. */
 const RANGES = {
   'most rows': { records: 2 ** 20, items: 2 ** 20 - 1, prefix: 7 },
   'longest texts': { records: 2 ** 18, items: 2 ** 17 - 1, prefix: 108 },
+  'most cached rows': { records: 2 ** 20, items: 2 ** 14 - 1, prefix: 7 },
   'few records': { records: 2 ** 13, items: 2 ** 20 - 1, prefix: 7 },
 };
 

@@ -12,13 +12,17 @@ import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
 import { EXECUTOR_V8_FLAGS, slownessOf, thisMachine } from '@scs/executor/internal/machine.ts';
 import { prepare } from '@scs/executor/internal/prepare.ts';
 import { beginHold } from '@scs/executor/internal/release-time.ts';
+import { bytesOf, paddedSizes } from '@scs/executor/internal/scan/capacity.ts';
+import { footersOf, inputPaths, sizesOf } from '@scs/executor/internal/scan/files.ts';
 import { aComputePlan } from '@scs/executor/testing/compute-plans.ts';
 import { temporaryFolder, writeQuery } from '@scs/executor/testing/parquet.ts';
-import { subjectsParquet } from '@scs/proto';
+import { MAX_RANGE_SEGMENTS, subjectsParquet, type OpenedSegment } from '@scs/proto';
+import { MAX_TABLES, TABLE_COLUMN } from '@scs/protocol/sql';
 import { say } from '../../../scripts/host/progress.ts';
 import { digits, median } from '../figures.ts';
 import { processorMs } from '../machine.ts';
 import type { BenchReport } from '../report.ts';
+import { largePeople } from './large-people.ts';
 
 const LIMITS = { memoryBytes: 2 ** 29, threads: 1, timeoutMs: 600_000 };
 const PLAN = aComputePlan({
@@ -38,22 +42,32 @@ interface Case {
   readonly eligible?: number;
   /** A slow case has only this share of the records. */
   readonly size?: number;
+  /** Each table has its own columns. Each person has records in all segments. */
+  readonly tables?: number;
+  readonly segments?: number;
+  /** Set if every other segment holds tombstones. */
+  readonly hasTombstones?: boolean;
+  /** Set if a batch has room for a third of the records at most. */
+  readonly isSplit?: boolean;
 }
 
 const hex = (length: number): string => `left(repeat(md5(i::VARCHAR), ${Math.ceil(length / 32)}), ${length})`;
 const INTEGER: readonly Decoding[] = [{ kind: 'integer' }];
 const LIST: readonly Decoding[] = [{ kind: 'listed', texts: Array.from({ length: 4_000 }, (_, i) => String(i)) }];
 const KEY: readonly Decoding[] = [{ kind: 'key', steps: [], view: { kind: 'digest' } }];
+/** A free text makes DuckDB decode. */
+const TEXT: readonly Decoding[] = [{ kind: 'text', steps: [], view: { kind: 'compare', text: 'a' } }];
+const WIDE_INTEGERS = { value: 'if(hash(i, 1) % 9 = 0, NULL, hash(i % 30000) >> 1)::BIGINT', decodings: INTEGER };
+const LONG_TEXTS = { value: hex(120), decodings: TEXT };
+const SCATTERED = { tables: 3, segments: MAX_RANGE_SEGMENTS };
+const FEW = { ...SCATTERED, tables: MAX_TABLES, size: 1 / 300 };
 
 const CASES: Readonly<Record<string, Case>> = {
   'people of 100 records': {},
   'people of one record': { recordsEach: 1 },
   'people of one record, a tenth eligible': { recordsEach: 1, eligible: 0.1 },
   'people of one record, few eligible': { recordsEach: 1, eligible: 0.001 },
-  'integers of 63 bits, some NULL': {
-    value: 'if(hash(i, 1) % 9 = 0, NULL, hash(i % 30000) >> 1)::BIGINT',
-    decodings: INTEGER,
-  },
+  'integers of 63 bits, some NULL': WIDE_INTEGERS,
   'integers in a full dictionary': { value: '(hash(hash(i) % 24000) >> 9)::BIGINT', decodings: INTEGER },
   'integers in runs of four': { value: 'if(i // 4 % 2 = 0, NULL, hash(i // 4) % 9999)::BIGINT', decodings: INTEGER },
   'days that all differ': { value: "DATE '1900-01-01' + (hash(i) % 99999)::INTEGER", decodings: [{ kind: 'day' }] },
@@ -76,30 +90,68 @@ const CASES: Readonly<Record<string, Case>> = {
   'keys of 13 bytes': { value: hex(13), decodings: KEY, size: 1 / 16 },
   'keys of 127 bytes': { value: hex(127), decodings: KEY, size: 1 / 16 },
   'keys of 1,020 bytes': { value: hex(1_020), decodings: KEY, size: 1 / 64 },
+  'scattered integers': { ...WIDE_INTEGERS, ...SCATTERED, size: 1 / 2 },
+  'scattered integers, in batches': { ...WIDE_INTEGERS, ...SCATTERED, isSplit: true, size: 1 / 2 },
+  'scattered keys, in batches': { value: hex(120), decodings: KEY, ...SCATTERED, isSplit: true, size: 1 / 64 },
+  'few scattered integers': { ...WIDE_INTEGERS, ...FEW },
+  'scattered texts, in batches, through DuckDB': { ...LONG_TEXTS, ...SCATTERED, isSplit: true, size: 1 / 16 },
+  'few scattered texts, through DuckDB': { ...LONG_TEXTS, ...FEW },
+  'few scattered texts and tombstones, through DuckDB': { ...LONG_TEXTS, ...FEW, hasTombstones: true },
 };
 
-const NAMES = Array.from({ length: COPIES }, (_, i) => `c${i}`);
+const RECORD_CAP = 100;
 
-const write = async (
-  folder: string,
-  records: number,
-  { value = '0', recordsEach = 100, eligible = 1 }: Case,
-): Promise<PlanInputs> => {
-  const rows = `SELECT i // ${recordsEach} AS subject, ${NAMES.map((name) => `value AS ${name}`).join()}
-    FROM (SELECT i, ${value} AS value FROM range(${records}) t(i))`;
+const tablesOf = ({ tables = 1 }: Case): string[] => Array.from({ length: tables }, (_, table) => `t${table}`);
+const columnsOf = (table: string): string[] => Array.from({ length: COPIES }, (_, i) => `${table}_${i}`);
+
+const segmentSql = (records: number, values: Case, place: number): string => {
+  const { value = '0', recordsEach = RECORD_CAP, tables = 1, segments = 1 } = values;
+  const columns = tablesOf(values).flatMap((table) =>
+    columnsOf(table).map((name) => `if(owner = '${table}', value, NULL) AS ${name}`),
+  );
+  const rows = `SELECT i, 't' || i // ${segments} % ${tables} AS owner, ${value} AS value
+    FROM range(${place}, ${records}, ${segments}) t(i)`;
+  const selected = `SELECT i // ${recordsEach} AS subject, ${columns.join()}`;
+  return tables === 1
+    ? `${selected} FROM (${rows})`
+    : `${selected}, owner AS "${TABLE_COLUMN}" FROM (${rows}) ORDER BY owner, i`;
+};
+
+const write = async (folder: string, records: number, values: Case): Promise<PlanInputs> => {
+  const { recordsEach = RECORD_CAP, eligible = 1, segments = 1, hasTombstones = false } = values;
   const subjects = Uint32Array.from({ length: records / recordsEach }, (_, i) => i);
   const list = join(folder, 'eligible.parquet');
   writeFileSync(list, subjectsParquet(subjects.filter(() => Math.random() < eligible)));
-  return { snapshot: await writeQuery(join(folder, 'segment.parquet'), rows), eligible: list };
+  const written: OpenedSegment[] = [];
+  for (let place = 0; place < segments; place++) {
+    const removes = hasTombstones && place % 2 === 1;
+    const rows = removes ? `SELECT ${place}::BIGINT AS subject` : segmentSql(records, values, place);
+    written.push({ path: await writeQuery(join(folder, `segment-${place}.parquet`), rows), removes });
+  }
+  return { snapshot: written[0]!.path, laterSegments: written.slice(1), eligible: list };
+};
+
+const programOf = (values: Case): Program => {
+  const program = new Program(tablesOf(values));
+  for (const [table, name] of program.tables.entries())
+    for (const from of columnsOf(name))
+      for (const decoding of values.decodings ?? []) program.placeOf({ ...decoding, from, table });
+  return program;
+};
+
+const bytesForAThird = (program: Program, files: PlanInputs): number => {
+  const { records, subjects } = paddedSizes(sizesOf(footersOf(files)));
+  return bytesOf(program, { records: records / 3, people: subjects, recordsPerPerson: RECORD_CAP, isStreamed: true });
 };
 
 /** The padding is that of the reference machine. */
-const measure = async (files: PlanInputs, { decodings = [] }: Case) => {
-  const program = new Program([PLAN.domain]);
-  for (const from of NAMES) for (const decoding of decodings) program.placeOf({ ...decoding, from, table: 0 });
-  using database = await (await StartedDatabase.start()).lock([files.snapshot, files.eligible], LIMITS);
+const measure = async (files: PlanInputs, values: Case) => {
+  const program = programOf(values);
+  const memoryBytes = values.isSplit ? bytesForAThird(program, files) : LIMITS.memoryBytes;
+  using database = await (await StartedDatabase.start()).lock(inputPaths(files), LIMITS);
   const job = { program, collect: () => ({ result: () => undefined }) };
-  const prepared = await prepare({ ...LIMITS, database, plan: PLAN, files }, () => job);
+  const plan = { ...PLAN, recordCap: RECORD_CAP };
+  const prepared = await prepare({ ...LIMITS, memoryBytes, database, plan, files }, () => job);
   if (!prepared.ok) throw new Error(prepared.fault.message);
   using ready = prepared.value;
   // The work is measured in CPU time, so other load must not lengthen the padding either.
@@ -134,9 +186,10 @@ export const decoding = async (records: number, runs: number): Promise<BenchRepo
   return {
     name: 'decoding',
     work: [
-      `Up to ${records.toLocaleString('en')} records with ${COPIES} equal columns are read directly. ` +
+      `Up to ${records.toLocaleString('en')} records with ${COPIES} equal columns are read directly, unless the case names DuckDB. ` +
+        `Scattered records lie in ${SCATTERED.segments} segments and ${SCATTERED.tables} tables, or ${FEW.tables} if they are few. ` +
         `Times are CPU times for one record, as the median of ${runs}. The padding includes the machine's slowness.`,
     ],
-    tables: [{ head: ['values', 'work', 'padding', 'slowness', 'used'], rows }],
+    tables: [{ head: ['values', 'work', 'padding', 'slowness', 'used'], rows }, await largePeople(runs)],
   };
 };

@@ -4,7 +4,7 @@
  */
 import type { ScanColumn } from '../../kernel/columns.ts';
 import type { Program } from '../../kernel/program.ts';
-import { mostBatches, mostReadings, type RunCapacity } from '../capacity.ts';
+import { mostBatches, type RunCapacity } from '../capacity.ts';
 import type { RangeSizes } from '../files.ts';
 import { scannedColumns } from '../reader.ts';
 
@@ -19,8 +19,8 @@ const NS = {
   otherColumn: 2,
   /** For each record and each list of its column. */
   list: 4,
-  /** Once for each column, and for each listed text. */
-  column: 2e6,
+  /** To open a column in the most segments that a range can have, and for each listed text. */
+  column: 4e6,
   listedText: 2_500,
 };
 const VALUE_NS = { integer: 25, day: 20, identifier: 40, hashGroup: Infinity, listed: 15, text: 25, key: 25 };
@@ -51,7 +51,7 @@ export const directScanNs = (program: Program, { records, subjects }: RangeSizes
   // With several batches, a first pass counts each person's records.
   const passes = batches === 1 ? 1 : batches + 1;
   return (
-    records * (passes * ownerNs + mostReadings(program, records, capacity) * Math.max(...recordNs)) +
+    records * (passes * ownerNs + batches * Math.max(...recordNs)) +
     subjects * NS.subject +
     sumOf(
       columns,

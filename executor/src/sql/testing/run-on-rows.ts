@@ -3,6 +3,7 @@
  */
 import { join } from 'node:path';
 import { semanticHashKey, type Catalogue } from '@scs/protocol/catalogue';
+import { RECORD_CAP } from '@scs/protocol/plan';
 import {
   checkPlan,
   decodeSqlPlan,
@@ -49,7 +50,7 @@ const unboundedAnswer = (statement: Statement, unclipped: readonly number[][]): 
 export const reportOn = async ({ database, input }: LocalSnapshot, report: ResolvedSql): Promise<ReportResult> => {
   const limits = { memoryBytes: SLICE_MEMORY_BYTES, timeoutMs: Infinity };
   const given = { ...limits, database, files: input, plan: aReportPlan(report, report.domain) };
-  const outcome = await runJob(given, () => reportJob(report, { keepsUnclipped: true }));
+  const outcome = await runJob(given, () => reportJob(report, { recordCap: RECORD_CAP, keepsUnclipped: true }));
   if (!outcome.ok) throw new Error(outcome.fault.message);
   return outcome.value;
 };

@@ -1,0 +1,95 @@
+/**
+ * The arrays of one routine (rules A2, B4). They are wiped before each person. Each has one spare
+ * item at its end, to which any index outside of it leads. So no array shows another's contents.
+ */
+import { Addresses, wipe, type Width } from './memory.ts';
+import type { Routine } from './routine.ts';
+import type { Size } from './sizes.ts';
+import { add, indexUpTo, shiftLeft, type Register, type Word } from './words.ts';
+
+/** It begins as zeros. */
+export interface WorkArray {
+  readonly set: (index: Word, value: Word) => void;
+  /** Reads at this point of the program. */
+  readonly get: (index: Word) => Word;
+  /** Reads wherever the word is first needed. It is for arrays that are complete. */
+  readonly at: (index: Word) => Word;
+}
+
+/** The words of one line of the processor's cache. */
+const LINE_WORDS = 8;
+
+export class Workspace {
+  readonly #routine: Routine;
+  readonly #base: () => number;
+  readonly #addresses: Addresses[] = [];
+  readonly #reserved: Size[] = [];
+  /** The interleaved arrays that are reserved, and not yet in use. */
+  readonly #unused = new Map<Size, WorkArray[]>();
+  /** Each index depends on this 0, so that no load moves into the prologue, before the stores. */
+  readonly #afterPrologue: Register;
+  #end: Word = 0;
+
+  constructor(routine: Routine, base: () => number) {
+    this.#routine = routine;
+    this.#base = base;
+    this.#afterPrologue = routine.register(1, true);
+  }
+
+  /** Unchecked loads and stores, so many words behind an address. */
+  addresses(words = 0): Addresses {
+    this.#addresses[words] ??= new Addresses(() => this.#base() + 8 * words);
+    return this.#addresses[words];
+  }
+
+  /** Returns the address of so many items and the spare one. */
+  reserve(items: Size, itemBytes: number): Word {
+    const start = this.#end;
+    const bytes = items.plus(1).times(itemBytes);
+    this.#reserved.push(bytes);
+    this.#end = this.#routine.operand(add(start, bytes.word));
+    return start;
+  }
+
+  clamped(index: Word, items: Size): Word {
+    return indexUpTo(index, add(items.word, this.#afterPrologue));
+  }
+
+  array(items: Size, width: Width): WorkArray {
+    return this.#arrayAt(this.reserve(items, width), items, width, width, this.addresses());
+  }
+
+  /** An array of words. Those of one size lie item by item, so that they share cache misses. */
+  interleaved(items: Size): WorkArray {
+    if (!this.#unused.get(items)?.length) {
+      const start = this.reserve(items, 8 * LINE_WORDS);
+      const arrays = Array.from({ length: LINE_WORDS }, (_, i) =>
+        this.#arrayAt(start, items, 8 * LINE_WORDS, 8, this.addresses(i)),
+      );
+      this.#unused.set(items, arrays);
+    }
+    return this.#unused.get(items)!.shift()!;
+  }
+
+  #arrayAt(start: Word, items: Size, stride: number, width: Width, addresses: Addresses): WorkArray {
+    const address = (index: Word): Word => add(start, shiftLeft(this.clamped(index, items), Math.log2(stride)));
+    const at = (index: Word) => addresses.load(address(index), width);
+    return {
+      set: (index, value) => this.#routine.write(addresses.store(address(index), width, value)),
+      get: (index) => this.#routine.read(at(index)),
+      at,
+    };
+  }
+
+  /** Call it after the last array. `base` is the workspace's address. */
+  wipeInPrologue(base: Word): void {
+    if (this.#reserved.length === 0) return;
+    this.#routine.assign(this.#afterPrologue, 0, 0);
+    this.#routine.write(wipe(base, this.#end), 0);
+  }
+
+  /** The size for a person who has so many records in each table. */
+  bytesAt(records: number): number {
+    return this.#reserved.reduce((sum, bytes) => sum + bytes.at(records), 0);
+  }
+}

@@ -1,0 +1,157 @@
+/** GROUP BY within one person. Rows that don't count go the same way, and add nothing (rule B4). */
+import type { Aggregate } from '@scs/protocol/sql';
+import { word, type Person, type Size, type Word } from '../../kernel/for-operators.ts';
+import { extreme } from '../expressions.ts';
+import { argumentIn, ONE_ROW, rowArray, valueVariable, type Frame, type Row } from '../frames.ts';
+import { groupedTotals, MAX_FOLDED_COLUMNS, ONE_PLACE, placesByKeys } from './grouped-totals.ts';
+import { flagKey, groupKeys, onceForEach, sortRows } from '../sorting.ts';
+import { resultRange, type Reduction } from './totals.ts';
+import { sameKind, saturated, type Value } from '../values.ts';
+import { all, any, flag, masked, not, plus, whole, type Whole } from '../whole.ts';
+
+export interface Accumulator {
+  /** Adds a value unless it is NULL. Where `continues` is 0, it first forgets the earlier ones. */
+  readonly add: (value: Value, continues: Word) => void;
+  readonly result: () => Value;
+}
+
+/** The running sum, least or greatest of such values. A sum does not saturate yet. */
+export const accumulator = (person: Person, fn: Reduction, like: Value): Accumulator => {
+  const state = valueVariable(person, sameKind(like, whole([0], resultRange(fn, like)), 1));
+  return {
+    add: (value, continues) => {
+      const before = state.get();
+      const known = all(before.known, continues);
+      if (fn !== 'sum') return state.set(extreme(fn, [{ ...before, known }, value]));
+      const { words } = plus(masked(before, continues), masked(value, value.known));
+      return state.set({ ...before, words, known: any(known, value.known) });
+    },
+    result: state.get,
+  };
+};
+
+/** 1 or 0, so that a count is a sum. */
+export const counting = (counts: Word): Value => ({ type: 'integer', ...flag(counts), known: 1 });
+
+/** Says whether a flag is set in any row of the group so far. */
+const runningAny = (person: Person) => {
+  const { get, set } = person.variable(0);
+  return { add: (isSet: Word, continues: Word) => set(any(all(get(), continues), isSet)), get };
+};
+
+interface Grouping {
+  readonly keys: readonly string[];
+  readonly aggregates: readonly Aggregate[];
+}
+
+const valuesIn = ({ columns }: Row, names: readonly string[]): Value[] => names.map((name) => columns.get(name)!);
+
+/** Each key has the values of its range, and NULL. Rows that don't exist make one more group. */
+const mostGroups = ({ rows, at }: Frame, keys: readonly string[]): Size =>
+  rows.atMost(
+    1 + valuesIn(at(0), keys).reduce((groups, { low, high }) => Math.min(2 ** 32, groups * Number(high - low + 2n)), 1),
+  );
+
+/** Rows that don't exist come last, as one group. */
+const sortKeys = (row: Row, keys: readonly string[]): Whole[] => [
+  flagKey(not(row.exists)),
+  ...valuesIn(row, keys)
+    .flatMap(groupKeys)
+    .map((key) => masked(key, row.exists)),
+];
+
+const oneRow = (row: Row): Frame => ({ rows: ONE_ROW, at: () => row });
+
+/** The groups have only the keys that are `kept`. */
+const foldedGroups = (person: Person, input: Frame, { keys, aggregates }: Grouping, kept: readonly string[]): Frame => {
+  if (keys.length === 0) return oneRow(groupedTotals(person, input, ONE_PLACE, [], aggregates)(0));
+  const places = placesByKeys(person, input.rows, (index) => sortKeys(input.at(index), keys));
+  const groupAt = groupedTotals(person, input, places, kept, aggregates);
+  const groups = rowArray(person, mostGroups(input, keys), groupAt(0));
+  const count = person.variable(0);
+  // The next group overwrites an empty place.
+  person.loop(places.count, (place) => {
+    const group = groupAt(place);
+    const index = count.get();
+    groups.set(index, group);
+    count.set(word.add(index, group.exists));
+  });
+  return groups;
+};
+
+/** Goes through the rows in the order of their keys, with one running total for each aggregate. */
+const sortedGroups = (person: Person, input: Frame, { keys, aggregates }: Grouping): Frame => {
+  const sample = input.at(0);
+  const parts = aggregates.map((aggregate) => {
+    const { name, fn } = aggregate;
+    const isCount = fn === 'count' || fn === 'countDistinct';
+    const isFirst =
+      fn === 'countDistinct'
+        ? onceForEach(person, input.rows, (index) => {
+            const row = input.at(index);
+            return { keys: valuesIn(row, keys).flatMap(groupKeys), value: argumentIn(row, aggregate) };
+          })
+        : undefined;
+    const valueIn = (row: Row, index: Word): Value =>
+      isCount ? counting(isFirst?.(index) ?? argumentIn(row, aggregate).known) : argumentIn(row, aggregate);
+    const like = valueIn(sample, 0);
+    const running = accumulator(person, isCount ? 'sum' : fn, like);
+    const result = (): Value => {
+      const value = running.result();
+      return fn === 'min' || fn === 'max' ? value : saturated(value.type, value, isCount ? 1 : value.known);
+    };
+    return { name, valueIn, running, result };
+  });
+
+  const exists = runningAny(person);
+  const live = runningAny(person);
+  const take = (index: Word, continues: Word): Row => {
+    const row = input.at(index);
+    for (const { running, valueIn } of parts) running.add(valueIn(row, index), continues);
+    exists.add(row.exists, continues);
+    live.add(row.live, continues);
+    return row;
+  };
+  const groupOf = (row: Row): Row => ({
+    columns: new Map([
+      ...keys.map((name) => [name, row.columns.get(name)!] as const),
+      ...parts.map(({ name, result }) => [name, result()] as const),
+    ]),
+    exists: exists.get(),
+    live: live.get(),
+    ties: [],
+  });
+
+  if (keys.length === 0) {
+    person.loop(input.rows, (index) => void take(index, 1));
+    return oneRow(groupOf(sample));
+  }
+  const sorted = sortRows(person, input.rows, (index) => sortKeys(input.at(index), keys));
+  const groups = rowArray(person, mostGroups(input, keys), groupOf(sample));
+  const group = person.variable(-1);
+  person.loop(input.rows, (position) => {
+    const starts = sorted.startsRun(position);
+    group.set(word.add(group.get(), starts));
+    groups.set(group.get(), groupOf(take(sorted.rowAt(position), not(starts))));
+  });
+  return groups;
+};
+
+/**
+ * The groups come in the ascending order of their keys, unless one is a free text or a key. `kept`
+ * are the keys that are read later.
+ */
+export const compileAggregate = (person: Person, input: Frame, grouping: Grouping, kept = grouping.keys): Frame => {
+  const { keys, aggregates } = grouping;
+  const ordersTexts = aggregates.some((one) => ['min', 'max'].includes(one.fn) && argumentIn(input.at(0), one).open);
+  const sparesSort = input.isFoldable && kept.length + aggregates.length <= MAX_FOLDED_COLUMNS;
+  const isFolded = !ordersTexts && (keys.length === 0 || sparesSort);
+  const groups = isFolded ? foldedGroups(person, input, grouping, kept) : sortedGroups(person, input, grouping);
+  return {
+    rows: groups.rows,
+    at: (index) => {
+      const row = groups.at(index);
+      return { ...row, ties: valuesIn(row, kept) };
+    },
+  };
+};

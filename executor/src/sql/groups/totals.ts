@@ -1,0 +1,71 @@
+/** Aggregates of a person's rows by place. The kernel's folds spare them a sort of the records. */
+import {
+  addIntegers,
+  resized,
+  word,
+  type Integer,
+  type Person,
+  type Size,
+  type Word,
+} from '../../kernel/for-operators.ts';
+import { sameKind, type Value } from '../values.ts';
+import { literal, spanning, subtractIntegers, totalRange, whole, wordsIn, ZERO, type Range } from '../whole.ts';
+
+export type Reduction = 'sum' | 'min' | 'max';
+
+export const resultRange = (fn: Reduction, like: Value): Range => {
+  if (fn === 'sum') return totalRange(like);
+  return like.type === 'boolean' || like.texts ? spanning(like, ZERO) : like;
+};
+
+export interface Total {
+  readonly add: (value: Value, place?: Word) => void;
+  readonly result: (place?: Word) => Value;
+}
+
+/** Says whether a flag is set in any row of a place. */
+export const anyRow = (
+  person: Person,
+  places: Size | number,
+): { readonly add: (isSet: Word, place?: Word) => void; readonly get: (place?: Word) => Word } => {
+  const count = person.fold({ operation: 'sum', words: 1, places });
+  return { add: (isSet, place) => count.add([isSet], place), get: (place) => word.isLess(0, count.get(place)[0]!) };
+};
+
+/** The value in which all rows of a place agree. */
+export const commonValue = (person: Person, like: Value, places: Size): Total => {
+  const numbers = person.fold({ operation: 'max', words: like.words.length, places });
+  const known = typeof like.known === 'number' ? undefined : anyRow(person, places);
+  return {
+    add: (value, place) => {
+      numbers.add(value.words, place);
+      known?.add(value.known, place);
+    },
+    result: (place) => ({ ...like, words: numbers.get(place), known: known?.get(place) ?? like.known }),
+  };
+};
+
+/** The sum, least or greatest of the values that are not NULL. They are no free texts or keys. */
+export const total = (person: Person, fn: Reduction, like: Value, places: Size | number = 1): Total => {
+  const range = resultRange(fn, like);
+  const words = wordsIn(range);
+  // The least and the greatest value are each the farthest from the other end of the range.
+  const origin = resized(literal({ sum: 0n, min: range.high, max: range.low }[fn]).words, words);
+  const distanceOf = (number: Integer): Integer => {
+    if (fn === 'sum') return number;
+    return fn === 'min' ? subtractIntegers(origin, number) : subtractIntegers(number, origin);
+  };
+  const distances = person.fold({ operation: fn === 'sum' ? 'sum' : 'max', words, places });
+  const known = anyRow(person, places);
+  return {
+    add: (value, place) => {
+      const distance = distanceOf(resized(value.words, words)).map((part) => word.select(value.known, part, 0));
+      distances.add(distance, place);
+      known.add(value.known, place);
+    },
+    result: (place) => {
+      const number = (fn === 'min' ? subtractIntegers : addIntegers)(origin, distances.get(place));
+      return sameKind(like, whole(number, range), known.get(place));
+    },
+  };
+};
