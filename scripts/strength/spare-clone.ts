@@ -13,11 +13,7 @@ import { changedFiles, root } from '../testing/repository.ts';
 
 export const CLONE = join(cacheFolder(), 'spare-clone');
 
-const TOOLS = [
-  '@stryker-mutator/core@10.1.1',
-  '@stryker-mutator/vitest-runner@10.1.1',
-  `@vitest/coverage-v8@${manifest.devDependencies.vitest}`,
-];
+const TOOLS = ['@stryker-mutator/instrumenter@10.1.1', `@vitest/coverage-v8@${manifest.devDependencies.vitest}`];
 
 /** The command prints to the terminal. Throws if it fails. */
 export const runInClone = (command: string, args: readonly string[], variables: NodeJS.ProcessEnv = {}): void => {
@@ -34,7 +30,7 @@ export const prepareClone = async (): Promise<void> => {
   await git('reset', '--hard', 'FETCH_HEAD');
   await git('clean', '-fd');
   runInClone(process.execPath, ['scripts/host/packages.mjs', 'all']);
-  if (existsSync(join(CLONE, 'node_modules/.bin/stryker'))) return;
+  if (existsSync(join(CLONE, 'node_modules/@stryker-mutator/instrumenter'))) return;
   await step('installing StrykerJS and the coverage provider', () =>
     run('npm', ['install', '--no-save', '--ignore-scripts', '--no-audit', ...TOOLS], { cwd: CLONE }),
   );

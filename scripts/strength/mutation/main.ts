@@ -1,0 +1,89 @@
+/** Tries the chosen mutants one by one. It rewrites the sources, so it runs only in the spare clone. */
+import { appendFileSync, existsSync, readFileSync, realpathSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { allFiles } from '../../testing/repository.ts';
+import { byFolder, type FileScore } from '../by-folder.ts';
+import { sampleOf } from '../sample.ts';
+import { CLONE } from '../spare-clone.ts';
+import { filesOf, GUARDS } from '../targets.ts';
+import { batchesOf, within } from './batches.ts';
+import { tryToKill } from './kill.ts';
+import { instrument, type Mutant } from './mutants.ts';
+import { Reach, type TestReach } from './reach.ts';
+import { startRunner } from './runner.ts';
+
+type Verdict = 'killed' | 'survived' | 'survived so far' | 'not reached';
+
+/** Each line has a mutant's key and its verdict. */
+const VERDICTS = 'build/verdicts.tsv';
+const PROCESS_START_SECONDS = 2;
+
+const { values, positionals } = parseArgs({
+  options: {
+    sample: { type: 'string' },
+    seed: { type: 'string', default: '1' },
+    limit: { type: 'string', default: '20' },
+    resume: { type: 'boolean' },
+  },
+  allowPositionals: true,
+});
+for (const name of ['sample', 'limit'] as const)
+  if (!/^[1-9]\d*$/.test(values[name] ?? '1')) throw new Error(`${name.toUpperCase()} takes a whole number.`);
+if (process.cwd() !== realpathSync(CLONE)) throw new Error('Start this program with `make mutate`.');
+const guards = Object.keys(GUARDS);
+const target = filesOf(positionals.length > 0 ? positionals : guards, allFiles());
+
+console.log('instrumenting the sources');
+// All guards are instrumented, so that a test's reach is measured once for all of them.
+const instrumented = await instrument(filesOf([...guards, ...positionals], allFiles()).sources);
+const mutants = instrumented.filter(({ file }) => target.sources.includes(file));
+const keys = mutants.map(({ key }) => key);
+const drawn = new Set(sampleOf(keys, Number(values.sample ?? Infinity), values.seed));
+
+await using runner = await startRunner();
+const reach = new Reach(runner, instrumented);
+const atLoad = await reach.atLoad();
+const tests: TestReach[] = [];
+for (const file of target.tests) tests.push(...(await reach.of(file)));
+
+/** A constant may matter to any test that uses its file, or is named after it. */
+const testsOf = ({ key, file }: Mutant): TestReach[] => {
+  if (!atLoad.has(key)) return tests.filter(({ reached }) => reached.has(key));
+  const ofFile = mutants.filter((other) => other.file === file);
+  const ownTests = file.replace(/ts$/, 'test.ts');
+  return tests.filter((test) => test.file === ownTests || ofFile.some((other) => test.reached.has(other.key)));
+};
+
+const killers: string[] = [];
+const judge = async (mutant: Mutant): Promise<Verdict> => {
+  const inNewProcess = atLoad.has(mutant.key);
+  const startSeconds = inNewProcess ? PROCESS_START_SECONDS : 0;
+  const candidates = testsOf(mutant).map((test) => ({ ...test, setUpSeconds: test.setUpSeconds + startSeconds }));
+  if (candidates.length === 0) return 'not reached';
+  const batches = batchesOf(mutant.file, candidates, killers.slice(0, 3));
+  const affordable = within(Number(values.limit), batches);
+  for (const { file, testIds, cpuSeconds } of affordable) {
+    const limitSeconds = 10 + 5 * cpuSeconds;
+    const kill = await tryToKill(runner, { file, testIds, mutant: mutant.id, inNewProcess, limitSeconds });
+    if (kill?.failedTest && kill.failedTest !== killers[0]) killers.unshift(kill.failedTest);
+    if (kill) return 'killed';
+  }
+  return affordable.length < batches.length ? 'survived so far' : 'survived';
+};
+
+for (const mutant of mutants)
+  if (!drawn.has(mutant.key) && testsOf(mutant).length === 0)
+    console.log(`${mutant.description}  [not reached, outside the sample]`);
+
+const lines = values.resume && existsSync(VERDICTS) ? readFileSync(VERDICTS, 'utf8').split('\n') : [];
+const earlier = new Map(lines.map((line) => line.split('\t') as [string, Verdict]));
+const scores: FileScore[] = [];
+console.log(`trying ${drawn.size} of ${mutants.length} mutants`);
+for (const mutant of mutants.filter(({ key }) => drawn.has(key))) {
+  const verdict = earlier.get(mutant.key) === 'killed' ? 'killed' : await judge(mutant);
+  appendFileSync(VERDICTS, `${mutant.key}\t${verdict}\n`);
+  scores.push({ file: mutant.file, passed: Number(verdict === 'killed'), total: 1 });
+  if (verdict !== 'killed') console.log(`${mutant.description}  [${verdict}]`);
+  if (scores.length % 25 === 0) console.log(`tried ${scores.length} of ${drawn.size}`);
+}
+console.log(`\nKilled mutants:\n${byFolder(scores)}`);
