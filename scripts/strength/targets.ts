@@ -33,7 +33,15 @@ export const GUARDS: Readonly<Record<string, Target>> = {
   },
   noise: {
     sources: ['protocol/src/privacy/', 'executor/src/kernel/', 'enclave-sidecar/src/slice/'],
-    tests: ['protocol/src/privacy/', 'executor/src/', 'enclave-sidecar/src/', 'test/privacy/exact/'],
+    tests: [
+      'protocol/src/privacy/',
+      'executor/src/',
+      'enclave-sidecar/src/',
+      'test/privacy/exact/',
+      'test/privacy/extreme-values',
+      'test/privacy/samplers',
+      'test/privacy/shared-noise',
+    ],
   },
   money: {
     sources: ['protocol/src/rules/admission/', 'protocol/src/rules/settlement/', 'protocol/src/economy/'],

@@ -4,14 +4,14 @@
  */
 import type { Outcome, Run, Runner } from './runner.ts';
 
-const CONTROL_LIMIT_SECONDS = 120;
+const CONTROL_SECONDS = 30;
 
 const confirm = async (runner: Runner, run: Run): Promise<Outcome | undefined> => {
   const { mutant: _, ...withoutMutant } = run;
-  const control = await runner.run({ ...withoutMutant, limitSeconds: CONTROL_LIMIT_SECONDS });
+  const control = await runner.run({ ...withoutMutant, expectedSeconds: CONTROL_SECONDS });
   if (!control.passed) return undefined;
   // The limit follows the control's time, so it grows with the machine's load.
-  const outcome = await runner.run({ ...run, limitSeconds: 5 + 4 * control.seconds });
+  const outcome = await runner.run({ ...run, expectedSeconds: control.seconds });
   return outcome.passed ? undefined : outcome;
 };
 

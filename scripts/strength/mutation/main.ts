@@ -62,9 +62,8 @@ const judge = async (mutant: Mutant): Promise<Verdict> => {
   if (candidates.length === 0) return 'not reached';
   const batches = batchesOf(mutant.file, candidates, killers.slice(0, 3));
   const affordable = within(Number(values.limit), batches);
-  for (const { file, testIds, cpuSeconds } of affordable) {
-    const limitSeconds = 10 + 5 * cpuSeconds;
-    const kill = await tryToKill(runner, { file, testIds, mutant: mutant.id, inNewProcess, limitSeconds });
+  for (const { file, testIds, cpuSeconds: expectedSeconds } of affordable) {
+    const kill = await tryToKill(runner, { file, testIds, mutant: mutant.id, inNewProcess, expectedSeconds });
     if (kill?.failedTest && kill.failedTest !== killers[0]) killers.unshift(kill.failedTest);
     if (kill) return 'killed';
   }

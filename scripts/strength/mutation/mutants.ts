@@ -3,8 +3,8 @@ import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 
 export interface Mutant {
-  /** The name of its switch. */
-  readonly id: string;
+  /** The number of its switch. */
+  readonly id: number;
   /** A name that stays when other lines change. */
   readonly key: string;
   readonly file: string;
@@ -55,6 +55,11 @@ const giveArrowABlock = ({ node }: BabelPath): void => {
   node.body = block;
 };
 
+const withOwnSwitches = (code: string): string =>
+  `import { mutation } from '${import.meta.resolve('./state.ts')}';\n${code}`
+    .replaceAll(/stryMutAct_9fa48\("(\d+)"\)/g, '(mutation.active === $1 && mutation.hit())')
+    .replaceAll(/stryCov_9fa48(\(.*?\))/g, (_, ids: string) => ids.replaceAll(/"(\d+)"/g, 'mutation.reached[$1] = 1'));
+
 const shorten = (code: string): string => code.replaceAll(/\s+/g, ' ').replace(/(?<=^.{100}).+/, '…');
 
 const mutantsOf = ({ name: file, content }: Source, all: readonly StrykerMutant[]): Mutant[] => {
@@ -70,7 +75,7 @@ const mutantsOf = ({ name: file, content }: Source, all: readonly StrykerMutant[
     const occurrence = changes.filter((other) => other === change).length;
     const key = hash('sha256', `${change} ${occurrence}`, 'base64url').slice(0, 8);
     const place = `${file}:${start.line + 1}:${start.column + 1}`;
-    return { id, key, file, description: `${place}  ${shorten(original)}  →  ${shorten(replacement)}` };
+    return { id: Number(id), key, file, description: `${place}  ${shorten(original)}  →  ${shorten(replacement)}` };
   });
 };
 
@@ -79,8 +84,13 @@ export const instrument = async (names: readonly string[]): Promise<Mutant[]> =>
   const { Instrumenter } = (await import(INSTRUMENTER)) as Stryker;
   const sources = names.map((name) => ({ name, content: readFileSync(name, 'utf8'), mutate: true }));
   // An ignorer is the only hook that sees a node before it is mutated.
-  const options = { plugins: null, excludedMutations: [], ignorers: [{ shouldIgnore: giveArrowABlock }] };
+  const options = {
+    plugins: null,
+    noHeader: true,
+    excludedMutations: [],
+    ignorers: [{ shouldIgnore: giveArrowABlock }],
+  };
   const { files, mutants } = await new Instrumenter(NO_LOG).instrument(sources, options);
-  for (const { name, content } of files) writeFileSync(name, content);
+  for (const { name, content } of files) writeFileSync(name, withOwnSwitches(content));
   return sources.flatMap((source) => mutantsOf(source, mutants));
 };

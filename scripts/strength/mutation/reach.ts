@@ -26,7 +26,7 @@ const QUICK_TEST = 'scripts/testing/tally.test.ts';
 export class Reach {
   readonly #runner: Runner;
   readonly #mutants: readonly Mutant[];
-  readonly #keys: ReadonlyMap<string, string>;
+  readonly #keys: ReadonlyMap<number, string>;
 
   constructor(runner: Runner, mutants: readonly Mutant[]) {
     this.#runner = runner;
@@ -58,7 +58,7 @@ export class Reach {
 
   async #measure(file: string): Promise<TestModule | undefined> {
     const measured = [...new Set(this.#mutants.map((mutant) => resolve(mutant.file)))];
-    const { passed, module } = await this.#runner.run({ file, measured, limitSeconds: 600 });
+    const { passed, module } = await this.#runner.run({ file, measured, expectedSeconds: 120 });
     if (!passed) console.log(`${file} fails without a mutant. Only its passing tests are used.`);
     for (const { message } of module?.errors() ?? []) console.log(message);
     return module?.meta().usage ? module : undefined;
@@ -73,7 +73,7 @@ export class Reach {
     });
   }
 
-  #keysOf(ids: readonly string[] = []): string[] {
+  #keysOf(ids: readonly number[] = []): string[] {
     return ids.flatMap((id) => this.#keys.get(id) ?? []);
   }
 }

@@ -9,7 +9,6 @@ export interface Run extends Switches {
   readonly file: string;
   /** The default is all tests of the file. */
   readonly testIds?: readonly string[];
-  readonly limitSeconds: number;
   readonly inNewProcess?: boolean;
 }
 export interface Outcome {
@@ -43,12 +42,12 @@ export const startRunner = async (): Promise<Runner & AsyncDisposable> => {
   });
   const project = vitest.getRootProject();
   return {
-    async run({ file, testIds, limitSeconds, inNewProcess, ...switches }) {
+    async run({ file, testIds, inNewProcess, ...switches }) {
       worker = inNewProcess ? new KeptWorker() : kept;
       project.provide('switches', switches);
       const specification = project.createSpecification(resolve(file), testIds && { testIds: [...testIds] });
       const start = performance.now();
-      const watchdog = setTimeout(() => worker.kill(), limitSeconds * 1000);
+      const watchdog = setTimeout(() => worker.kill(), (15 + 5 * switches.expectedSeconds) * 1000);
       const { unhandledErrors } = await vitest.runTestSpecifications([specification]);
       clearTimeout(watchdog);
       if (inNewProcess) worker.kill();

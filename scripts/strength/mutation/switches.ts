@@ -1,12 +1,15 @@
 /** Runs in the worker before each test file. It switches a mutant on, or notes which ones each test reaches. */
 import { afterAll, aroundEach, beforeEach, inject } from 'vitest';
+import { cpuSeconds, mutation } from './state.ts';
 
 export interface Usage {
   readonly cpuSeconds: number;
-  readonly reached: readonly string[];
+  readonly reached: readonly number[];
 }
 export interface Switches {
-  readonly mutant?: string;
+  readonly mutant?: number;
+  /** A run fails if it takes several times as long. */
+  readonly expectedSeconds: number;
   /** The instrumented modules, if the run is to note its usage. */
   readonly measured?: readonly string[];
 }
@@ -17,47 +20,32 @@ declare module 'vitest' {
   interface TaskMeta {
     /** A file's usage is what happens outside its tests. */
     usage?: Usage;
-    reachedAtLoad?: readonly string[];
+    reachedAtLoad?: readonly number[];
   }
 }
 
-/** The instrumented code reads and writes these fields. */
-interface StrykerState {
-  activeMutant?: string | undefined;
-  currentTestId?: string;
-  readonly mutantCoverage: { perTest: Record<string, object> };
-}
-
-const scope: typeof globalThis & { __stryker__?: StrykerState } = globalThis;
-const stryker = (scope['__stryker__'] ??= { mutantCoverage: { perTest: {} } });
-const { mutant, measured } = inject('switches');
-stryker.activeMutant = mutant;
-stryker.mutantCoverage.perTest = {};
-stryker.currentTestId = 'load';
-
-const reachedBy = (id: string): string[] => Object.keys(stryker.mutantCoverage.perTest[id] ?? {});
-const cpuSeconds = (): number => {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1e6;
-};
+const { mutant = -1, expectedSeconds, measured } = inject('switches');
+mutation.active = mutant;
+mutation.cpuDeadline = cpuSeconds() + 1 + 3 * expectedSeconds;
+mutation.reached.fill(0);
 
 if (measured) {
   for (const source of measured) await import(source);
+  const reachedAtLoad = mutation.takeReached();
   const fileStart = cpuSeconds();
+  const reachedInSetUp: number[] = [];
   let inTests = 0;
-  stryker.currentTestId = 'file';
   aroundEach(async (runTest, { task }) => {
+    reachedInSetUp.push(...mutation.takeReached());
     const start = cpuSeconds();
-    stryker.currentTestId = task.id;
     await runTest();
-    stryker.currentTestId = 'file';
-    task.meta.usage = { cpuSeconds: cpuSeconds() - start, reached: reachedBy(task.id) };
+    task.meta.usage = { cpuSeconds: cpuSeconds() - start, reached: mutation.takeReached() };
     inTests += task.meta.usage.cpuSeconds;
   });
   // oxlint-disable-next-line no-empty-pattern -- Vitest reads the fixtures' names from this pattern.
   afterAll(({}, file) => {
-    file.meta.usage = { cpuSeconds: cpuSeconds() - fileStart - inTests, reached: reachedBy('file') };
-    file.meta.reachedAtLoad = reachedBy('load');
+    file.meta.usage = { cpuSeconds: cpuSeconds() - fileStart - inTests, reached: reachedInSetUp };
+    file.meta.reachedAtLoad = reachedAtLoad;
   });
 } else {
   let hasFailed = false;
