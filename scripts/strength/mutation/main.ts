@@ -54,13 +54,14 @@ const testsOf = ({ key, file }: Mutant): TestReach[] => {
   return tests.filter((test) => test.file === ownTests || ofFile.some((other) => test.reached.has(other.key)));
 };
 
-const killers: string[] = [];
+const killersBySource = new Map(target.sources.map((file): [string, string[]] => [file, []]));
 const judge = async (mutant: Mutant): Promise<Verdict> => {
   const inNewProcess = atLoad.has(mutant.key);
   const startSeconds = inNewProcess ? PROCESS_START_SECONDS : 0;
   const candidates = testsOf(mutant).map((test) => ({ ...test, setUpSeconds: test.setUpSeconds + startSeconds }));
   if (candidates.length === 0) return 'not reached';
-  const batches = batchesOf(mutant.file, candidates, killers.slice(0, 3));
+  const killers = killersBySource.get(mutant.file)!;
+  const batches = batchesOf(mutant.file, candidates, inNewProcess ? [] : killers.slice(0, 3));
   const affordable = within(Number(values.limit), batches);
   for (const { file, testIds, cpuSeconds: expectedSeconds } of affordable) {
     const kill = await tryToKill(runner, { file, testIds, mutant: mutant.id, inNewProcess, expectedSeconds });
