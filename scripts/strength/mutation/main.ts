@@ -1,5 +1,6 @@
 /** Tries the chosen mutants one by one. It rewrites the sources, so it runs only in the spare clone. */
 import { appendFileSync, existsSync, readFileSync, realpathSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
 import { allFiles } from '../../testing/repository.ts';
 import { byFolder, type FileScore } from '../by-folder.ts';
@@ -37,8 +38,10 @@ console.log('instrumenting the sources');
 // All guards are instrumented, so that a test's reach is measured once for all of them.
 const instrumented = await instrument(filesOf([...guards, ...positionals], allFiles()).sources);
 const mutants = instrumented.filter(({ file }) => target.sources.includes(file));
-const keys = mutants.map(({ key }) => key);
-const drawn = new Set(sampleOf(keys, Number(values.sample ?? Infinity), values.seed));
+const byKey = new Map(mutants.map((mutant) => [mutant.key, mutant]));
+const keys = [...byKey.keys()];
+// A sample runs in the order of its draw, so an interrupted run is a fair sample too.
+const drawn = new Set(values.sample ? sampleOf(keys, Number(values.sample), values.seed) : keys);
 
 await using runner = await startRunner();
 const reach = new Reach(runner, instrumented);
@@ -50,6 +53,8 @@ for (const file of target.tests) tests.push(...(await reach.of(file)));
 const testsOf = ({ key, file }: Mutant): TestReach[] => {
   if (!atLoad.has(key)) return tests.filter(({ reached }) => reached.has(key));
   const ofFile = mutants.filter((other) => other.file === file);
+  const hasOnlyConstants = ofFile.every((other) => atLoad.has(other.key));
+  if (hasOnlyConstants) return tests.filter((test) => dirname(test.file) === dirname(file));
   const ownTests = file.replace(/ts$/, 'test.ts');
   return tests.filter((test) => test.file === ownTests || ofFile.some((other) => test.reached.has(other.key)));
 };
@@ -79,7 +84,7 @@ const lines = values.resume && existsSync(VERDICTS) ? readFileSync(VERDICTS, 'ut
 const earlier = new Map(lines.map((line) => line.split('\t') as [string, Verdict]));
 const scores: FileScore[] = [];
 console.log(`trying ${drawn.size} of ${mutants.length} mutants`);
-for (const mutant of mutants.filter(({ key }) => drawn.has(key))) {
+for (const mutant of Array.from(drawn, (key) => byKey.get(key)!)) {
   const verdict = earlier.get(mutant.key) === 'killed' ? 'killed' : await judge(mutant);
   appendFileSync(VERDICTS, `${mutant.key}\t${verdict}\n`);
   scores.push({ file: mutant.file, passed: Number(verdict === 'killed'), total: 1 });

@@ -34,7 +34,7 @@ export const startRunner = async (): Promise<Runner & AsyncDisposable> => {
     update: 'none',
     reporters: [{}],
     pool: { name: 'kept', createPoolWorker: (options) => worker.lend(options) },
-    setupFiles: ['strength/mutation/switches', 'testing/shared-worker', 'testing/seed'].map((f) => `scripts/${f}.ts`),
+    setupFiles: ['testing/seed', 'strength/mutation/switches', 'testing/shared-worker'].map((f) => `scripts/${f}.ts`),
     hookTimeout: 600_000,
     expect: { poll: { timeout: 60_000 } },
     isolate: false,

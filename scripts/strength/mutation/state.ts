@@ -16,8 +16,8 @@ export const mutation = {
   /** The active mutant calls this. Throwing ends an endless loop without the loss of the worker. */
   hit(): true {
     this.hits += 1;
-    if (this.hits % HITS_BETWEEN_CHECKS === 0 && cpuSeconds() > this.cpuDeadline)
-      throw new Error('The mutant has used up its CPU time.');
+    const isChecked = this.hits < HITS_BETWEEN_CHECKS || this.hits % HITS_BETWEEN_CHECKS === 0;
+    if (isChecked && cpuSeconds() > this.cpuDeadline) throw new Error('The mutant has used up its CPU time.');
     return true;
   },
 

@@ -1,4 +1,5 @@
 /** Runs in the worker before each test file. It switches a mutant on, or notes which ones each test reaches. */
+import fc from 'fast-check';
 import { afterAll, aroundEach, beforeEach, inject } from 'vitest';
 import { cpuSeconds, mutation } from './state.ts';
 
@@ -27,7 +28,10 @@ declare module 'vitest' {
 const { mutant = -1, expectedSeconds, measured } = inject('switches');
 mutation.active = mutant;
 mutation.cpuDeadline = cpuSeconds() + 1 + 3 * expectedSeconds;
+mutation.hits = 0;
 mutation.reached.fill(0);
+// Shrinking a failed property takes many runs, and nobody reads the result.
+fc.configureGlobal({ ...fc.readConfigureGlobal(), endOnFailure: true });
 
 if (measured) {
   for (const source of measured) await import(source);
