@@ -25,6 +25,7 @@ const decided = (account: bigint, granted: boolean, usage = 'marketing'): Entry 
   { account, usage, granted },
 ];
 const imported = (said: string): Entry => ['consents', { said }];
+const ofKinds = (...kinds: JournalKind[]): Entry[] => kinds.map((kind) => [kind, {}]);
 const followed = async () => {
   const quick = await followDecisions(sql, 'marketing', ROLL);
   const { subjects } = await readRoll(sql, 'marketing', ROLL);
@@ -33,14 +34,10 @@ const followed = async () => {
 
 test.each<[string, Entry[], number[]]>([
   ['nothing', [], [1, 2]],
-  [
-    'records and a task',
-    [
-      ['records', {}],
-      ['reserve', {}],
-    ],
-    [1, 2],
-  ],
+  ['records', ofKinds('records', 'undo', 'document', 'subject-key'), [1, 2]],
+  ['a task', ofKinds('request', 'cohort', 'reserve', 'open', 'refresh', 'output', 'commit', 'use'), [1, 2]],
+  ['a task that fails', ofKinds('incidents', 'release'), [1, 2]],
+  ['other work', ofKinds('join', 'batch', 'activate', 'replenish', 'dividends'), [1, 2]],
   ['a grant', [decided(3n, true)], [1, 2, 3]],
   ['a revocation', [decided(1n, false)], [2]],
   ['changes of mind', [decided(1n, false), decided(3n, true), decided(1n, true), decided(3n, false)], [1, 2]],
@@ -55,7 +52,7 @@ test.each<[string, Entry[], number[]]>([
   ['imported consents, as the table has them', [imported('2 marketing true 5,7 marketing false 4')], [1, 7]],
   ['an import between decisions', [decided(1n, false), imported('7 marketing true 5'), decided(3n, true)], [2, 3, 7]],
   ['an empty import', [imported('')], [1, 2]],
-  ['an entry of another kind', [imported(''), ['incidents', {}]], RELOADED],
+  ['a loss of entries', [imported(''), ['lost', {}]], RELOADED],
 ])('C4: only a read follows %s', async (_, entries, ids) => {
   for (const entry of entries) await appendJournal(sql, ...entry);
   expect(await followed()).toEqual({ inWriter: undefined, ids });
