@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import { signStatement } from '@scs/protocol/core';
 import { decodeRangeSum, encodeRangeSum, type RangeSumStatement } from '@scs/protocol/task';
+import { chipOf } from '@scs/protocol/testing/genesis.ts';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { anEnclave, EXECUTOR, LoneSlice, OTHER, teeOf, type AttestedEnclave } from '../../testing/lone-slice.ts';
 import { rangesOf } from '../../testing/scripted-vault.ts';
 import { isPeer, openRangeSum, sealRangeSum, signRangeSum } from './sealed-sums.ts';
@@ -77,5 +80,19 @@ test.each([
     slice.showReview({ judged: { policyVersion, time: slice.record.deadline } });
     slice.stop();
     expect(await isPeer({ ...slice.session, role }, proof.attestation, proof)).toBe(accepted);
+  },
+);
+
+test.each([
+  ['birch', true],
+  ['spare', false],
+])(
+  'A1: where the enterprise lists only the chip %s, a helper on the chip birch is accepted: %s',
+  async (chip, accepted) => {
+    const slice = await LoneSlice.start();
+    const list = { number: 1, chips: [chipOf(chip).chipId] };
+    const signature = signStatement(actorKey('birch').seed, 'enterprise.chips', slice.session.genesisDigest, list);
+    slice.showPart({ enclave: { ...slice.enclave.record, signedChips: { ...list, signature } } });
+    expect(await isPeer(slice.session, slice.enclave.proof.attestation, (await anEnclave()).proof)).toBe(accepted);
   },
 );
