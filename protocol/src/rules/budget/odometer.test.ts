@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { OdometerRecord } from '../../log/state.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { aPolicy } from '../../testing/genesis.ts';
 import { BudgetState, DOMAIN } from '../../testing/privacy/budget-state.ts';
 import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
@@ -11,6 +12,7 @@ import {
   reserveOdometers,
   settleOdometers,
   subjectLimit,
+  useOf,
   wholeMicroRho,
   type OdometerUse,
 } from './odometer.ts';
@@ -85,7 +87,10 @@ describe.each([4, 5])('B4: under version %i, with 60 of 100 taken', (protocolVer
 });
 
 describe('S4: a task that reads a second domain', () => {
-  const crossing = { ...USE, plan: { ...USE.plan, crossed: [{ domain: 'retail', column: 'household.age' }] } };
+  const crossing: OdometerUse = {
+    ...USE,
+    plan: { ...USE.plan, crossed: [{ domain: 'retail', column: 'household.age' }] },
+  };
   test.each([
     [70n, 20n],
     [20n, 70n],
@@ -102,17 +107,24 @@ describe('S4: a task that reads a second domain', () => {
     expect(minHeadroom(state, crossing, 'ann', 100n, HALVES)).toEqual({ limit: 100n, left: 30n });
   });
   test.each([
-    { name: 'in both if it was admitted before version 3', use: crossing, reserved: [10n, 10n] },
-    { name: 'in its own alone', use: { ...crossing, vaultPart: 100n }, reserved: [10n, undefined] },
-  ])('is charged $name', ({ use, reserved }) => {
+    { name: 'in both if it was admitted before version 3', task: {}, reserved: [10n, 10n] },
+    { name: 'in its own alone', task: { vaultPart: 100n }, reserved: [10n, undefined] },
+  ])('is charged $name', ({ task, reserved }) => {
     const state = new BudgetState();
-    reserveOdometers(state, use, 'ann');
+    reserveOdometers(state, useOf({ ...task, plan: crossing.plan as Plan }, VAULT), 'ann');
     expect([stored(state)?.reserved, stored(state, 'retail')?.reserved]).toEqual(reserved);
   });
 });
 
 // Masters hash these records, so even an empty field more would split them.
 describe('X2: the stored record', () => {
+  test('of the first reservation', () => {
+    const state = new BudgetState();
+    reserveOdometers(state, USE, 'ann');
+    const shares = { byActor: { ann: 10n }, reservedBy: { ann: 10n } };
+    expect(stored(state)).toStrictEqual({ reserved: 10n, spent: 0n, epoch: 0, ...shares });
+  });
+
   test.each([
     { replenished: 0, after: { spent: 20n, spentIn: 0, byActor: { ann: 35n } } },
     { replenished: 1, after: { spent: 0n, replenished: 1, byActor: { ann: 15n } } },

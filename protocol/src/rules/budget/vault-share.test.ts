@@ -126,6 +126,14 @@ describe("B1: a Vault's share of a limit of 120", () => {
     expect(budgetShareOfVault(state, 'marketing', 1, policyWith(privacy))).toBe(share);
   });
 
+  test.each([
+    [2, 120n],
+    [3, 60n],
+  ])('beside one more Vault than the bound, under version %i, is %i', (protocolVersion, share) => {
+    const state = new BudgetState({ protocolVersion }).vault('alder/a').vault('birch/b');
+    expect(budgetShareOfVault(state, 'marketing', 1, policyWith())).toBe(share);
+  });
+
   test('leaves a part for each free slot', () =>
     expect(budgetShareOfVault(new BudgetState().vault('alder/a'), 'marketing', 4, policyWith())).toBe(30n));
 

@@ -49,6 +49,16 @@ test.each<[string, Reading, string | undefined]>([
   expect(aChain().read({ ...reading, partial: true })).toBe(code);
 });
 
+test.each([
+  [9n, 51, 'ReadingBehind'],
+  [11n, 49, 'ReadingBehind'],
+  [10n, 50, 'AlreadyDecided'],
+  [10n, 51, undefined],
+  [11n, 50, undefined],
+])('a reading of version %i at %i has the fault %s', (ledgerVersion, time, code) => {
+  expect(aChain().read({ ledgerVersion, time })).toBe(code);
+});
+
 test('the first reading may be of version 0', () => {
   const reading = { ledgerVersion: 0n, time: 0, escrows: [escrow], settled: [] };
   expect(new World().faultOf({ type: 'chain.observed', ...reading })).toBeUndefined();
@@ -63,6 +73,7 @@ test.each([
   draft.put('escrow', account, { ...draft.must('escrow', account), balance: before });
   expect(read({ settled: [landing(1n, landedAt)] })).toBeUndefined();
   expect(draft.get('escrow', account)).toMatchObject({ balance: after, locked: 5n });
+  expect(draft.must('task', task.uid).transaction).toEqual({ hash: `0x${tasksRoot}`, version: landedAt });
 });
 
 test('batches land without a gap, and the next one is then on its way', () => {
@@ -88,6 +99,7 @@ test('other leaves queue in the same way', () => {
   read({ economy: { ...economy, landed: { ...landed, governance: 1n } } });
   const states = numbers.map((number) => draft.must('settlement', `governance-${number}`).state);
   expect(states).toEqual(['finalized', 'finalizing', 'candidate_ready']);
+  expect(draft.must('settlement', 'governance-3')).toMatchObject({ leaf: 'governance', number: 3n, tasks: [] });
 });
 
 test.each([

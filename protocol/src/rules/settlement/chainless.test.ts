@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { decodeGenesis, encodeGenesis, Genesis } from '../../governance/genesis.ts';
+import type { Command } from '../../log/commands.ts';
+import { draftOf } from '../../testing/draft.ts';
 import { aGenesis } from '../../testing/genesis.ts';
 import { accept } from '../../testing/governance/proposals.ts';
 import { aChainlessGenesis, withoutChain } from '../../testing/pilot.ts';
@@ -13,6 +15,7 @@ import { certifiedLeaf } from '../../testing/log.ts';
 import { recoveredAt } from '../../testing/governance/recovery.ts';
 import { encodeTaskProof, useChecker } from '../uses/use-proof.ts';
 import { certifiedUse } from '../uses/vault-use.ts';
+import { chainlessFault } from './chainless.ts';
 
 const genesis = aChainlessGenesis();
 
@@ -55,6 +58,14 @@ test('N1: no master can make up a reading of a chain', () => {
   const made = world.try({ type: 'chain.observed', ledgerVersion: 1n, time: world.time, escrows: [], settled: [] });
   expect(made).toMatchObject({ fault: { code: 'NoChain' } });
 });
+
+test.each(['settlement.batch', 'vault.dividends', 'offence.report'])(
+  'A4: only a group with a chain takes %s',
+  (type) => {
+    const faultIn = (group: Genesis) => chainlessFault({ type } as Command, draftOf(new World(group)).ctx)?.code;
+    expect([genesis, aGenesis()].map(faultIn)).toEqual(['NoChain', undefined]);
+  },
+);
 
 test("N9: a line of a Vault's log still verifies after a recovery has given up its block", () => {
   const vault = 'alder/shoppers';

@@ -85,3 +85,22 @@ test('a task that pays 200 enterprises settles alone, with its last installment'
 test.each(['envelope', 'quote', 'charge'])('a task without its %s has no leaf', (field) => {
   expect(() => settlementLeafOf({ ...verified, [field]: undefined })).toThrow('no charge');
 });
+
+test.each([
+  [0n, 6_100, 'AlreadyDecided'],
+  [2n, 6_100, 'NotDue'],
+  [1n, 6_099, 'NotDue'],
+  [1n, 6_100, undefined],
+])('for a task that is ready at 100, batch %i at %i has the fault %s', (number, time, code) => {
+  const { draft, ctx } = queueOf([[0, 100]]);
+  expect(settleBatch(draft, number, { ...ctx, time })?.code).toBe(code);
+  expect(waitingCount(draft, 0)).toBe(code ? 1 : 0);
+});
+
+test('the first batch needs no reading of the chain', () => {
+  const { draft, ctx } = queueOf([[0, 100]]);
+  const { chain: _chain, ...meta } = draft.must('meta');
+  draft.put('meta', '', meta);
+  settleBatch(draft, 1n, ctx);
+  expect(draft.must('settlement', '1').state).toBe('finalizing');
+});
