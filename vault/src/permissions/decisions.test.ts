@@ -168,3 +168,10 @@ test('a note has titles only for texts that an owner has checked, and waits for 
   expect([statements[0]?.study, statements[0]?.parts[0]?.length]).toEqual([{ name: 'ages', microRho: '9' }, 10]);
   expect(await openRuleNote(actorKey('analyst').seed, OURS, rules[2]!.sealed)).toMatchObject({ statements: [] });
 });
+
+test('a Vault without rules reports none', async () => {
+  const { store, approvals } = await aVault();
+  const notes = new RuleNotes({ ...aGroup(store).context, approvals });
+  await notes.refresh();
+  expect(notes.report).toBeUndefined();
+});

@@ -1,11 +1,12 @@
 /** C4, K6: who a request is from. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { Issuer, rightsManifest, signed } from '../../testing/a-rights.ts';
 import { aFolder, openStore } from '../../testing/a-store.ts';
 import { RequestRefused } from '../problem.ts';
 import { Authenticator, type AuthenticationHooks, type Caller } from './authenticate.ts';
+import { Nonces } from './nonces.ts';
 
 const issuer = await Issuer.make();
 const { folder, remove } = await aFolder();
@@ -79,6 +80,13 @@ test('a caller who is not admitted keeps the nonce for one more try', async () =
   };
   const outcomes = [await callerOf(headers, { admit }), await callerOf(headers), await callerOf(headers)];
   expect(outcomes).toMatchObject(['Busy', { kind: 'subject' }, 'RequestReplayed']);
+});
+
+test('a request is refused as Busy while its nonce has no room', async () => {
+  // Filling the cache would take 50,000 signatures.
+  using take = vi.spyOn(Nonces.prototype, 'take');
+  take.mockReturnValue('full');
+  expect(await aService().callerOf(signedBy('auditor'))).toBe('Busy');
 });
 
 test.each([',', ', '])('a second signature behind "%s" proves its own key, once', async (comma) => {

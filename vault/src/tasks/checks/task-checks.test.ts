@@ -145,6 +145,18 @@ test.each([
   expect(taskRefusal(record, under({}, sharing))?.code).toBe(code);
 });
 
+test.each([
+  [{}, 2, /asks each Vault for the whole/],
+  [{ colludingEnterprises: 0 }, 4, /counts on 4 honest Vaults/],
+])('B9: under %j, noise that is shared among %i Vaults is too little', (privacy, honest, problem) => {
+  const group = World.ready(aGenesis({ policy: aPolicyWith({ vaultsPerPerson: 1, ...privacy }) }));
+  const record = withPlan({ sharedNoise: { honest } }, group.task(group.submit(aTask())));
+  expect(taskRefusal(record, under({}, group))).toEqual({
+    code: 'PlanMismatch',
+    message: expect.stringMatching(problem),
+  });
+});
+
 const joining = joiningWorld();
 const join = joining.task(joining.submit(aJoin()));
 
