@@ -73,7 +73,11 @@ const judge = async (mutant: Mutant): Promise<Verdict> => {
     if (kill?.failedTest && kill.failedTest !== killers[0]) killers.unshift(kill.failedTest);
     if (kill) return 'killed';
   }
-  return affordable.length < batches.length ? 'survived so far' : 'survived';
+  if (affordable.length < batches.length) return 'survived so far';
+  // A cache in the kept worker may have answered in the mutant's place.
+  const { file, testIds, cpuSeconds: expectedSeconds } = batches[0]!;
+  const kill = await tryToKill(runner, { file, testIds, mutant: mutant.id, inNewProcess: true, expectedSeconds });
+  return kill ? 'killed' : 'survived';
 };
 
 for (const mutant of mutants)
