@@ -15,8 +15,9 @@ test('A2: the folder of records is private, begins empty, and takes nothing else
   expect(readdirSync(scratch.path)).toEqual(['socket']);
 });
 
-test.runIf(process.platform === 'linux')('A2: a tmpfs is memory', async () => {
+test.runIf(process.platform === 'linux')('A2: a tmpfs is memory, and another file system is refused', async () => {
   await expect(requireMemory('/dev/shm')).resolves.toBeUndefined();
+  await expect(requireMemory('/proc')).rejects.toMatchObject({ code: 'ScratchNotMemory' });
 });
 
 const failure = (code: string): Error => Object.assign(new Error('no'), { code });

@@ -29,12 +29,12 @@ describe.each([...small, LARGE])('at $numerator/$denominator', (variance) => {
       const whole = keyedBytes('test', SEED, `${i}`, draws * DRAW_BYTES);
       if (tie) whole.set(thresholdBytes(thresholds[i % draws]!).subarray(0, 4), (i % draws) * DRAW_BYTES);
       const heads = Uint8Array.from({ length: 4 * draws }, (_, at) => whole[(at >> 2) * DRAW_BYTES + (at & 3)]!);
-      let asked = false;
-      const value = candidate(new DataView(heads.buffer), 0, () => {
-        asked = true;
+      let asked = 0;
+      const value = candidate(new DataView(heads.buffer), 0, (bytes) => {
+        asked = bytes;
         return whole.map((byte, at) => (at % DRAW_BYTES < 4 ? 0 : byte));
       });
-      expect([value, asked]).toEqual([candidateFrom(whole, variance), tie]);
+      expect([value, asked]).toEqual([candidateFrom(whole, variance), tie ? 48 * thresholds.length : 0]);
     }
   });
 });

@@ -28,3 +28,9 @@ test.each([
     expect(nonces.take(by(nonce, 200), 200_000)).toBe(status);
   },
 );
+
+test('an eviction refuses no request that expires later', () => {
+  const nonces = new Nonces(100_000, 2);
+  for (const nonce of ['a', 'b']) nonces.take(by(nonce, 200), 110_000);
+  expect(['c', 'd'].map((nonce) => nonces.take(by(nonce, 201), 200_000))).toEqual(['fresh', 'fresh']);
+});
