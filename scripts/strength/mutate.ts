@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { prepareClone, runInClone } from './spare-clone.ts';
 
 await prepareClone();
-// Killed workers leave their files behind, and each import of a test file adds to the compile cache.
+// Killed workers leave their files behind, and each run adds to the compile cache.
 using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-'));
 runInClone(process.execPath, ['scripts/strength/mutation/main.ts', ...process.argv.slice(2)], {
   TMPDIR: folder.path,

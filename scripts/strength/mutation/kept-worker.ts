@@ -1,4 +1,4 @@
-/** Vitest starts a process for each run. This one stays between runs, because imports cost more than most tests. */
+/** Keeps one Vitest worker between runs, because imports cost more than most tests. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { PoolOptions, PoolWorker } from 'vitest/node';

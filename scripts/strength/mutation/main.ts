@@ -1,4 +1,4 @@
-/** Tries the chosen mutants one by one. It rewrites the sources, so it runs only in the spare clone. */
+/** Tries the chosen mutants. It rewrites the sources, so it runs only in the spare clone. */
 import { appendFileSync, existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,4 @@
-/** The instrumented sources import this module. Stryker's own switches slow tight loops down many times. */
+/** The switches of the instrumented sources. Stryker's own are too slow for tight loops. */
 const MAX_MUTANTS = 2 ** 18;
 const HITS_BETWEEN_CHECKS = 1024;
 

@@ -99,8 +99,7 @@ test.each([
 
 test('the first batch needs no reading of the chain', () => {
   const { draft, ctx } = queueOf([[0, 100]]);
-  const { chain: _chain, ...meta } = draft.must('meta');
-  draft.put('meta', '', meta);
+  draft.put('meta', '', { ...draft.must('meta'), chain: null });
   settleBatch(draft, 1n, ctx);
   expect(draft.must('settlement', '1').state).toBe('finalizing');
 });
