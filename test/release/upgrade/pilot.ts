@@ -1,5 +1,5 @@
 /**
- * Upgrades a running pilot of release 6 with the single vote of docs/operate/upgrading.md. An
+ * Upgrades a running pilot of release 6 with the two votes of docs/operate/upgrading.md. An
  * analyst asks during each step and after it, and every answer must be near the truth.
  */
 import assert from 'node:assert/strict';
@@ -68,8 +68,10 @@ const upgrade = async (checkout: string, folder: string): Promise<void> => {
   const enact = (name: string, change: string): Promise<string> =>
     as(
       'operator',
-      `kubectl symphony propose ${name} --reason "The next release" ${change} --close-epoch --keys keys/master-0
+      `kubectl symphony propose ${name} --reason "The next release" ${change} --keys keys/master-0
       kubectl symphony vote ${name} yes --keys keys/master-1
+      kubectl symphony propose ${name}-now --reason "No need to wait" --close-epoch --keys keys/master-0
+      kubectl symphony vote ${name}-now yes --keys keys/master-1
       kubectl wait proposal/${name} '--for=jsonpath={.status.state}=enacted' --timeout=10m`,
     );
   const openVault = async (name: string): Promise<void> => {
@@ -94,11 +96,10 @@ const upgrade = async (checkout: string, folder: string): Promise<void> => {
   await whileAsking('helm upgrade scs', () =>
     helmUpgrade('scs', SYSTEM, ...images('master'), '--wait', '--wait-for-jobs', '--timeout=15m'),
   );
+  await whileAsking('the vote for the new enclaves', () => enact('enclaves', `--allow ${measurement}`));
   await whileAsking('helm upgrade scs-enterprise, twice', () => upgradeEnterprises(HOSPITALS, measurement));
   await buildPlugin(join(folder, 'bin/kubectl-symphony'), process.execPath);
-  await whileAsking('the vote for the new enclaves and version 7', () =>
-    enact('upgrade', `--allow ${measurement} --protocol 7`),
-  );
+  await whileAsking('the vote for version 7', () => enact('seventh', '--protocol 7'));
 
   await step('a regression that needs version 7', async () => {
     const fit = 'fit poisson --usage analytics --budget 30% --formula "died ~ sex" "SELECT * FROM study.patient"';
