@@ -48,6 +48,7 @@ test.each<[string, () => readonly Word[], bigint[]]>([
   ['a sum of one word wraps around', () => addIntegers([-1], [3, 9]), [2n]],
   ['a sum of two words carries', () => addIntegers([-1, 4], [3, 10]), [2n, 15n]],
   ['a sum of two words borrows', () => addIntegers([0, 4], [-1]), [-1n, 3n]],
+  ['bits combine', () => [word.and(12, 10), word.or(12, 10), word.xor(12, 10)], [8n, 14n, 6n]],
   ['the first word orders first', () => [precedes([1, 9], [2, 0]), precedes([-1, 0], [1, 9])], [1n, 0n]],
   ['the second word breaks a tie', () => [precedes([1, 2], [1, 3]), precedes([1, 2], [1, 2])], [1n, 0n]],
 ])('X3: %s', (_, words, expected) => expect(computed(words)).toEqual(expected));

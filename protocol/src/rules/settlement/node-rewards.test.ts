@@ -193,6 +193,12 @@ describe("K7: the enterprises' 60 %, where no master has its stake", () => {
     return { draft, ctx, close };
   };
 
+  test('count each task of a worker, and list the worker once', () => {
+    const { draft } = anEpoch([[1], [1, 2]]);
+    expect([1, 2].map((n) => draft.get('work', `0/${address(n)}`)?.done)).toEqual([2, 1]);
+    expect(draft.get('index', 'work/0')).toEqual([address(1), address(2)]);
+  });
+
   test('go by the work of those who have their stake, and no record of it stays', () => {
     const { draft, ctx, close } = anEpoch([[1], [1, 2, 3]]);
     draft.put('bond', `enterprise/${address(3)}`, { bonded: 4n });

@@ -32,3 +32,9 @@ test.each([
   await recordStudyTask(sql, 't1', 1);
   expect(await studyProblem(sql, { request: 1, microRho }, ask)).toEqual(rest && expect.stringContaining(rest));
 });
+
+test('C5: the keys that a Vault has stored keep their meaning', async () => {
+  const sql = await databaseWith({ ask: 10n });
+  await sql.run("INSERT INTO meta VALUES ('study-task/t1', '3'), ('study-charge/3/t0', '5')");
+  expect(await takenByStudy(sql, 3)).toBe(15n);
+});

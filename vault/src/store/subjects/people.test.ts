@@ -147,6 +147,13 @@ describe('enrolment', () => {
     expect(await temporaryTables()).toEqual([]);
   });
 
+  test.each(['ann', ' ann'])('in two parts finds %j, and gives each newcomer one account', async (known) => {
+    await addSubjects(['ann']);
+    await identify(sql, fileOf([known, 'b', 'c', 'd', 'e', 'e']), SUBJECT_KEY, 2_000_001);
+    expect(await enrol(sql, SUBJECT_KEY, 2_000_001)).toEqual({ first: 2n, last: 5n });
+    expect(await lines('SELECT subject FROM people JOIN subjects USING (id)')).toEqual(['ann', 'b', 'c', 'd', 'e']);
+  });
+
   test('is split above two million names', () => {
     expect(subjectPartitions(0, 'x')).toEqual(['true']);
     expect(subjectPartitions(2_000_000, 'x')).toEqual(['true']);
