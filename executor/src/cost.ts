@@ -184,7 +184,7 @@ export const boundOverPeople = (
   return Math.min(...bounds);
 };
 
-/** The time that joins add if a person's keys are random. A Vault refuses no plan for this time. */
+/** The time that joins add if a person's keys are random. */
 export const searchesNs = (program: Program, sizes: RangeSizes, { recordsPerPerson }: RunCapacity): number =>
   program.misses(recordsPerPerson) === 0
     ? 0

@@ -5,7 +5,7 @@
  */
 import type { Plan } from '@scs/protocol/plan';
 import type { LinkedSize } from '@scs/protocol/sql';
-import { worstCaseMs } from './cost.ts';
+import { searchesNs, worstCaseMs } from './cost.ts';
 import { jobOf } from './jobs.ts';
 import { addLookups } from './links/lookups.ts';
 import { capacityOf, paddedSizes, SLICE_MEMORY_BYTES } from './scan/capacity.ts';
@@ -24,5 +24,5 @@ export const demandedMs = (
   if (linked) addLookups(job.program, plan, linked);
   const padded = paddedSizes(sizes);
   const capacity = capacityOf(job.program, padded, SLICE_MEMORY_BYTES, plan.recordCap);
-  return capacity && worstCaseMs(job, padded, capacity);
+  return capacity && worstCaseMs(job, padded, capacity) + searchesNs(job.program, padded, capacity) / 1e6;
 };
