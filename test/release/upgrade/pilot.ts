@@ -3,12 +3,14 @@
  * analyst asks during each step and after it, and every answer must be near the truth.
  */
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PlainFit } from '@scs/client';
 import { buildPlugin } from '../../../cli/build.ts';
 import { say, step } from '../../../scripts/host/progress.ts';
 import { kubeconfigPath } from '../../cluster/cluster.ts';
 import { withDuckDb } from '../../demo/data.ts';
+import { groupFolder } from '../../demo/folders.ts';
 import { SYSTEM } from '../../demo/system.ts';
 import { admitMembers, HOSPITALS, importPatients, PATIENTS, shellsIn } from '../../group/pilot-members.ts';
 import { fromRelease6, helmUpgrade, images, loadThisRelease, upgradeEnterprises } from './releases.ts';
@@ -125,5 +127,7 @@ const upgrade = async (checkout: string, folder: string): Promise<void> => {
 
 export const tryPilotUpgrade = (folder: string): Promise<void> => {
   const checkout = join(folder, 'old');
+  // The members of an earlier run would remember its group.
+  rmSync(groupFolder('upgrade'), { recursive: true });
   return fromRelease6<string>(checkout, SET_UP, (group) => upgrade(checkout, group));
 };
