@@ -260,10 +260,11 @@ const catalogueNames = (state: State): ObjectNames => [
 export const objectsOfKey = (key: string, { state }: Pick<ProjectionSources, 'state'>): ObjectNames => {
   const slash = key.indexOf('/');
   const [kind, name] = [key.slice(0, slash), key.slice(slash + 1)];
-  // A Vault's changes to its own attributes take effect when an epoch begins (S3).
-  if (kind === 'epoch') return [['Epoch', `epoch-${name}`], ...ownNames(state)];
+  // A Vault's changes to its own attributes take effect when an epoch begins (S3). So does a new
+  // version of the protocol, which the active policy shows (X4).
+  if (kind === 'epoch')
+    return [['Epoch', `epoch-${name}`], ...ownNames(state), ...policyNames(state.must('meta').policyVersion, state)];
   if (kind === 'policy') return [...policyNames(Number(name) - 1, state), ...domainNames(state)];
-  if (kind === 'upgrade') return policyNames(state.must('meta').policyVersion, state);
   if (kind === 'own') return ownNamesOf(state, name);
   if (kind === 'settlement') return [['Settlement', `settlement-${name}`]];
   const holder = kind === 'bond' ? name.replace(/^enterprise\//, '') : name;
