@@ -13,7 +13,7 @@ import { storedValuesOf } from './parquet/pages.ts';
 import { scannedColumns } from './reader.ts';
 
 /** To read or digest a byte, to begin a key's digest, and to search a text in a list. */
-const NS = { byte: 4, digest: 450, search: 80 };
+const NS = { byte: 4, digest: 1_000, search: 80 };
 /** DuckDB only decompresses the texts of other batches, which takes this share of their time. */
 const PASSING_SHARE = 1 / 4;
 /** The allowance for a free text or a key. */
