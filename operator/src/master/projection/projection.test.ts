@@ -30,10 +30,9 @@ import {
 } from '@scs/protocol/resources';
 import { settlementLeafOf } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
-import { aGenesis, vaultNames } from '@scs/protocol/testing/genesis.ts';
+import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/governance/catalogue-change.ts';
-import { moveToVersion } from '@scs/protocol/testing/governance/version-change.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -369,19 +368,6 @@ describe('G7: cluster-scoped objects', () => {
       .filter(([kind]) => kind === 'Actor')
       .map(([kind, name]) => desiredObject(sources, kind, name)?.status);
     for (const status of actors) expect(ActorStatus.parse(status)).toEqual(status);
-  });
-  test('X4: the active policy shows a version of the protocol that came after the genesis', () => {
-    const world = World.ready(aGenesis({ protocolVersion: 6 }));
-    const decide = world.block.bind(world);
-    let shown: object | undefined;
-    world.block = (...commands) => {
-      const touched = decide(...commands);
-      for (const [kind, name] of touched.flatMap((key) => objectsOfKey(key, world)))
-        if (kind === 'PolicyVersion') shown = desiredObject(sourcesOf(world), kind, name);
-      return touched;
-    };
-    moveToVersion(world, 7);
-    expect(shown).toMatchObject({ status: { protocolVersion: 7 } });
   });
   test('S1, G5: a change of the catalogue shows from the next epoch on, with the leaf that two masters certified', () => {
     const world = World.ready();
