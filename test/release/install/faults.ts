@@ -75,13 +75,16 @@ const drainedNode = async (analyst: Party, cedar: Party, internet: Internet): Pr
   const nodeOf = (name: string): Promise<string> =>
     cedar.run(`kubectl get pods ${pods(name)} -o 'jsonpath={..nodeName}'`);
   const node = await nodeOf('scs-vault');
+  // After a cut, the agent may hear late that a Task has ended. Its Slice would pass for the next.
+  await cedar.run(
+    "while [[ $(kubectl -n cedar get slices -o 'jsonpath={..state}') =~ Pending|Attesting|Running|Released ]]; do sleep 1; done",
+  );
   // The slice's pod moves beside the Vault, so that the drain takes both.
   const others = `-l kubernetes.io/hostname!=${node}`;
   await cedar.run(`kubectl cordon ${others}
 kubectl delete pods ${pods(VAULTS_SLICE)}
 until kubectl wait pods ${pods(VAULTS_SLICE)} --for=condition=Ready 2> /dev/null; do :; done
 kubectl uncordon ${others}`);
-  // An agent that has not yet heard of the last Task's end starts its slice too.
   assert.deepEqual(new Set((await nodeOf(VAULTS_SLICE)).split(' ')), new Set([node]));
 
   const question = await interrupted('drained', analyst, cedar, internet);

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { version } from '../../../release/artefact.ts';
 import { publicAddress, type Internet } from '../../cluster/sites/internet.ts';
 import { demoFiles } from '../../demo/group.ts';
 import { assertCountNear, followPage, handOverInvitations, type Parties } from './page.ts';
@@ -32,9 +33,9 @@ const found = async (operator: Party): Promise<string> => {
 skopeo copy --all --preserve-digests oci-archive:images/scs-devnet.tar docker://$REGISTRY/scs-devnet
 kubectl symphony group new -f group.yaml --registry $REGISTRY
 kubectl apply --server-side -f demo/secrets.yaml -f demo/enterprises/alder/secrets.yaml
-helm install scs scs-[0-9]*.tgz -n scs -f demo/values.yaml
+helm install scs scs-${version}.tgz -n scs -f demo/values.yaml
 kubectl symphony group publish
-helm install scs-enterprise scs-enterprise-*.tgz -n alder -f demo/enterprises/alder/values.yaml --set slices.anyNode=true
+helm install scs-enterprise scs-enterprise-${version}.tgz -n alder -f demo/enterprises/alder/values.yaml --set slices.anyNode=true
 kubectl -n scs expose service scs-devnet --name chain --labels trial=true --type LoadBalancer --port 8080
 kubectl -n scs wait service/chain --for='jsonpath={.status.loadBalancer.ingress}' --timeout=5m`);
   return operator.run("kubectl -n scs get service/chain -o 'jsonpath=http://{..ingress[0].ip}:8080'");
@@ -74,7 +75,7 @@ kubectl config set-cluster "$(kubectl config get-clusters | tail -1)" --server h
   await cedar.run(`
 kubectl symphony join --invitation cedar.invitation --registry $REGISTRY
 kubectl apply --server-side -f kit/crds -f cedar/secrets.yaml
-helm install scs-enterprise scs-enterprise-*.tgz -n cedar -f cedar/values.yaml --set simulation=true,slices.anyNode=true`);
+helm install scs-enterprise scs-enterprise-${version}.tgz -n cedar -f cedar/values.yaml --set simulation=true,slices.anyNode=true`);
   await operator.run('kubectl symphony group admit cedar');
 
   const address = await addressOf(cedar, 'cedar/keys/enterprise-cedar');

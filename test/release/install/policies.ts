@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
+import { version } from '../../../release/artefact.ts';
 import { dnsAddress, nodeAddress } from '../../cluster/components.ts';
 import { gatewayAddress, privateAddress, publicAddress, type Internet } from '../../cluster/sites/internet.ts';
 import { runBeside, type Namespace } from '../../cluster/sites/namespace.ts';
@@ -125,7 +126,7 @@ export const tryPoliciesWithoutProxy = async (operator: Party, cedar: Party, { f
 export const tryDiagnosis = async (operator: Party, cedar: Party): Promise<void> => {
   assert.match(await operator.run('kubectl symphony masters 2>&1 || true'), /networkPolicy\.apiServerFrom/);
   await operator.run(`
-helm upgrade scs scs-[0-9]*.tgz -n scs --reset-then-reuse-values --wait --wait-for-jobs \\
+helm upgrade scs scs-${version}.tgz -n scs --reset-then-reuse-values --wait --wait-for-jobs \\
   --set 'networkPolicy.apiServerFrom[0].ipBlock.cidr=${nodeAddress}/32'
 kubectl symphony masters
 helm test scs -n scs --logs
