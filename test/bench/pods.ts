@@ -68,12 +68,15 @@ export const pods = async (records: number, repeats: number): Promise<BenchRepor
   await shop.fill(records);
   await shop.store.compact();
   const vault = cleanup.use(await aServingVault(shop.store, allowing(genesisFor(4))));
-  const task = await vault.dispatch(vault.world.submit(aTask()));
-  const { ranges } = await shop.store.snapshot((await shop.store.reservation(task))!.snapshot);
   const runs = new Map<number, Run[]>(PODS.map((count) => [count, []]));
-  for (let repeat = 0; repeat < repeats; repeat++)
+  let ranges = 0;
+  // A Vault lets a task read its records only a few times, so each repeat has its own task.
+  for (let repeat = 0; repeat < repeats; repeat++) {
+    const task = await vault.dispatch(vault.world.submit(aTask().epsilon('0.1').named(`query-${repeat}`)));
+    ranges = (await shop.store.snapshot((await shop.store.reservation(task))!.snapshot)).ranges.length;
     for (const count of PODS) runs.get(count)!.push(await runWith(vault, task, count));
-  if (new Set([...runs.values()].flat().map(({ output }) => output)).size !== 1) throw new Error('the outputs differ');
+    if (new Set([...runs.values()].map((own) => own[repeat]!.output)).size !== 1) throw new Error('the outputs differ');
+  }
 
   const figure = (count: number, of: (run: Run) => number): number => median(runs.get(count)!.map(of));
   const beside = (count: number, of: (run: Run) => number): string[] => [
@@ -83,8 +86,8 @@ export const pods = async (records: number, repeats: number): Promise<BenchRepor
   return {
     name: 'pods',
     work: [
-      `The demo's histogram over ${records.toLocaleString('en')} records in ${ranges.length} ranges, from the opening of the slice until its output reaches the Vault; the median of ${repeats}. ` +
-        'Each pod is a sidecar and an executor with one thread, as processes on this machine that have loaded their code. The CPU time is that of all pods and the Vault. Every run gave the same bytes.',
+      `The demo's histogram over ${records.toLocaleString('en')} records in ${ranges} ranges, from the opening of the slice until its output reaches the Vault; the median of ${repeats}. ` +
+        'Each pod is a sidecar and an executor with one thread, as processes on this machine that have loaded their code. The CPU time is that of all pods and the Vault. Each task gave the same bytes with any number of pods.',
     ],
     tables: [
       {
