@@ -78,7 +78,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   key-join     10 M order lines and orders, joined within a Vault, beside bare DuckDB
   tpch         the error and time of TPC-H's queries over three Vaults, beside DuckDB
   tpch-try     the CPU time of a whole try of TPC-H's Q5 and Q9, beside DuckDB on the same files
-  links        TPC-H's Q9 in a trial and in a Vault, also after an import and an erasure, beside release 6
+  links        TPC-H's Q9 in a trial and in a Vault, also after an import and an erasure, beside bare DuckDB
   sql-wait     the command sql from Enter to the answer, beside its Task (starts a new cluster)
   sql-report   twenty statements in one Task, beside one (starts a new cluster)
   joins        a lift study of a million people a side, beside DuckDB in the clear and OpenMined PSI
@@ -92,7 +92,7 @@ const usage = `node test/bench/main.ts [options] [benchmark ...]
   training     quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)
   receipts     fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER
   start        the plugin's start, beside bare Node; takes OTHER_PLUGIN=FILE, another build to compare with
-  try          from a CSV file of 100,000 and of 10 M rows to its answer, beside bare DuckDB and Node
+  try          from a CSV file of 100,000 and of 10 M rows to its answer, beside bare DuckDB
   serve        start, memory, stored and fresh results of the server for PostgreSQL's clients, beside the command sql
   consensus    decisions of the masters' log on the devnet, beside the bare transaction that orders a block
   calls        requests to the chain node for a block, a reading and an idle minute, beside a bare transaction

@@ -12,6 +12,7 @@ import { chiSquareLimit, chiSquareOf } from '@scs/protocol/testing/privacy/goodn
 import { walkBudget } from '@scs/protocol/testing/privacy/budget-walk.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { raceRevocations } from '@scs/vault/testing/revocation-race.ts';
+import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 import { leakAmong } from '../privacy/neighbours.ts';
 import { digits, perSecond, times } from './figures.ts';
@@ -107,7 +108,7 @@ const races = async (count: number): Promise<readonly string[]> => {
   const store = await openStore(folder);
   cleanup.defer(() => store.close());
   const start = processorMs();
-  const { before, after } = await raceRevocations(store, count);
+  const { before, after } = await step(`${count} races`, () => raceRevocations(store, count));
   const ms = processorMs() - start;
   const came = `revoked first in ${before.toLocaleString('en')}, released first in ${after.toLocaleString('en')}`;
   return [
@@ -120,7 +121,7 @@ const races = async (count: number): Promise<readonly string[]> => {
 /** Throws when something tells two data sets apart. */
 const neighbours = async (pairs: number): Promise<readonly string[]> => {
   const start = processorMs();
-  const told = await leakAmong(pairs);
+  const told = await step(`${pairs} pairs of data sets`, () => leakAmong(pairs));
   if (told !== undefined) throw new Error(`what leaves a Vault tells of one person: ${told}`);
   return [
     `${pairs.toLocaleString('en')} pairs of data sets that differ in one person, six whole tasks on each`,

@@ -1,4 +1,4 @@
-/** Measures `try` from a CSV file to its answer, beside bare Node and bare DuckDB. */
+/** Measures `try` from a CSV file to its answer, beside bare DuckDB. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,8 +9,6 @@ import { mebibytes, median, seconds, times } from './figures.ts';
 import type { BenchReport } from './report.ts';
 
 const QUESTION = 'SELECT sex, count(*), avg(creatinine) FROM patient GROUP BY 1';
-/** Release 4's `sql --check` took so many bare starts of Node. */
-const CHECK_IN_STARTS = 46;
 
 const ROWS_EACH = [20, 1];
 
@@ -44,16 +42,18 @@ export const trial = async (sizes: readonly number[], runs: number): Promise<Ben
   using made = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
   const at = (name: string): string => join(made.path, name);
   symlinkSync(join(import.meta.dirname, '../../node_modules'), at('node_modules'));
-  for (const [name, code] of Object.entries({ 'empty.mjs': '', 'bare.mjs': BARE, 'peak.cjs': PEAK }))
-    writeFileSync(at(name), code);
+  for (const [name, code] of Object.entries({ 'bare.mjs': BARE, 'peak.cjs': PEAK })) writeFileSync(at(name), code);
   const plugin = await buildPlugin(at('kubectl-symphony'));
   const file = at('patient.csv');
   const rows = [];
   for (const { size, each } of sizes.flatMap((count) => ROWS_EACH.map((own) => ({ size: count, each: own })))) {
     await writePatients(file, size, each);
-    const programs = [[at('empty.mjs')], [at('bare.mjs'), file], [plugin, 'try', '--data', file, QUESTION]];
+    const programs = [
+      [at('bare.mjs'), file],
+      [plugin, 'try', '--data', file, QUESTION],
+    ];
     const rounds = Array.from({ length: runs }, () => programs.map((args) => measure(made.path, args)));
-    const [start = 0, bare = 0, own = 0] = programs.map((_, i) => median(rounds.map((round) => round[i]!.ms)));
+    const [bare = 0, own = 0] = programs.map((_, i) => median(rounds.map((round) => round[i]!.ms)));
     rows.push([
       size.toLocaleString('en-US'),
       String(each),
@@ -62,26 +62,16 @@ export const trial = async (sizes: readonly number[], runs: number): Promise<Ben
       mebibytes(Math.max(...rounds.map((round) => round[2]!.peakBytes))),
       seconds(bare),
       times(own, bare),
-      times(own, CHECK_IN_STARTS * start),
     ]);
   }
   return {
     name: 'try',
     work: [
-      `The bundled plugin reads a CSV file of seven columns, and answers \`${QUESTION}\` beside the truth. Bare DuckDB reads the file into a table and answers exactly. Release 4's \`sql --check\` stands for ${CHECK_IN_STARTS} bare starts of Node. Times are medians of ${runs} runs of the whole process.`,
+      `The bundled plugin reads a CSV file of seven columns, and answers \`${QUESTION}\` beside the truth. Bare DuckDB reads the file into a table and answers exactly. Times are medians of ${runs} runs of the whole process.`,
     ],
     tables: [
       {
-        head: [
-          'rows',
-          'of each person',
-          'file',
-          'try',
-          'peak memory',
-          'bare DuckDB',
-          'try / DuckDB',
-          'try / `sql --check`',
-        ],
+        head: ['rows', 'of each person', 'file', 'try', 'peak memory', 'bare DuckDB', 'try / DuckDB'],
         rows,
       },
     ],

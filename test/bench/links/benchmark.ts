@@ -1,18 +1,15 @@
-/** Questions along links, beside release 6, which joined the linked columns into each snapshot. */
+/** Questions along links, also while the data changes, beside bare DuckDB. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempDisposableSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { EXECUTOR_V8_FLAGS } from '@scs/executor/internal/machine.ts';
-import { digits, mebibytes, seconds } from '../figures.ts';
-import { ROOT } from '../page.ts';
+import { mebibytes, seconds } from '../figures.ts';
+import { processorMs } from '../machine.ts';
 import type { BenchReport, BenchTable } from '../report.ts';
 import { generate, progress, rowsOf } from '../sql/tpch.ts';
 import type { LinkFigures, Times } from './measure.ts';
-
-const RELEASE_6 = '60317ccb';
-const MEASURE = 'test/bench/links/measure.ts';
 
 const COLUMNS = {
   customer: 'c_custkey, c_mktsegment',
@@ -23,7 +20,7 @@ const COLUMNS = {
   supplier: 's_suppkey, s_nationkey, s_acctbal',
   nation: 'n_nationkey, n_name',
 };
-/** It gains least, because it reads one number of a small table. */
+/** It reads one number of a small table. */
 const ONE_LINK = 'SELECT count(*) FROM lineitem JOIN supplier ON s_suppkey = l_suppkey WHERE s_acctbal > 0';
 const NAMES = ['Q9', 'one link'];
 
@@ -39,22 +36,8 @@ const FIGURES: readonly (readonly [string, (times: Times) => number])[] = [
   ['the snapshot after an erasure', ({ afterErasure }) => afterErasure],
 ];
 
-/** The release runs on today's packages, so that only the project's own code differs. */
-const checkOut = (folder: string): string => {
-  const modules = join(folder, 'node_modules');
-  mkdirSync(modules, { recursive: true });
-  execFileSync('git', ['-C', ROOT, 'archive', '-o', `${folder}.tar`, RELEASE_6]);
-  execFileSync('tar', ['-xf', `${folder}.tar`, '-C', folder]);
-  for (const name of readdirSync(join(ROOT, 'node_modules'))) {
-    const source = join(ROOT, 'node_modules', name);
-    if (name === '@scs') cpSync(source, join(modules, name), { recursive: true, verbatimSymlinks: true });
-    else symlinkSync(source, join(modules, name));
-  }
-  cpSync(join(ROOT, MEASURE), join(folder, MEASURE));
-  return folder;
-};
-
-const writeFiles = async (scale: number, folder: string): Promise<void> => {
+/** Returns the texts of the questions. */
+const writeFiles = async (scale: number, folder: string): Promise<readonly string[]> => {
   using stack = new DisposableStack();
   const instance = stack.adopt(await DuckDBInstance.create(), (open) => open.closeSync());
   const duckdb = stack.adopt(await instance.connect(), (open) => open.closeSync());
@@ -67,11 +50,29 @@ const writeFiles = async (scale: number, folder: string): Promise<void> => {
     duckdb,
     `SELECT query, (SELECT min(o_custkey) FROM '${folder}/north/orders.csv') FROM tpch_queries() WHERE query_nr = 9`,
   );
-  writeFileSync(join(folder, 'questions.json'), JSON.stringify({ texts: [q9, ONE_LINK], erased }));
+  const texts = [String(q9), ONE_LINK];
+  writeFileSync(join(folder, 'questions.json'), JSON.stringify({ texts, erased }));
+  return texts;
 };
 
-const measured = (root: string, folder: string): LinkFigures =>
-  JSON.parse(execFileSync(process.execPath, [MEASURE, folder], { cwd: root, encoding: 'utf8' }));
+/** Returns the CPU time of each statement, with the Vault's tables in memory. */
+const bareTimes = async (texts: readonly string[], folder: string): Promise<readonly number[]> => {
+  using stack = new DisposableStack();
+  const instance = stack.adopt(await DuckDBInstance.create(), (open) => open.closeSync());
+  const duckdb = stack.adopt(await instance.connect(), (open) => open.closeSync());
+  for (const table of Object.keys(COLUMNS))
+    await duckdb.run(`CREATE TABLE ${table} AS FROM '${folder}/north/${table}.csv'`);
+  const times: number[] = [];
+  for (const text of texts) {
+    const begun = processorMs();
+    await rowsOf(duckdb, text);
+    times.push(processorMs() - begun);
+  }
+  return times;
+};
+
+const measured = (folder: string): LinkFigures =>
+  JSON.parse(execFileSync(process.execPath, [join(import.meta.dirname, 'measure.ts'), folder], { encoding: 'utf8' }));
 
 const hostileLinks = (scale: number): BenchTable => {
   const args = [...EXECUTOR_V8_FLAGS.split(' '), join(import.meta.dirname, 'hostile.ts'), String(Math.min(scale, 1))];
@@ -81,31 +82,21 @@ const hostileLinks = (scale: number): BenchTable => {
 export const links = async (scale: number): Promise<BenchReport> => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
   progress(`Generating TPC-H at scale ${scale}`);
-  await writeFiles(scale, folder.path);
-  progress('Measuring this release');
-  const now = measured(ROOT, folder.path);
-  progress('Measuring release 6');
-  const before = measured(checkOut(join(folder.path, 'release')), folder.path);
-  const rows = NAMES.flatMap((name, i) =>
-    FIGURES.map(([figure, of]) => {
-      const own = of(now.questions[i]!);
-      const released = of(before.questions[i]!);
-      return [`${name}: ${figure}`, seconds(released), seconds(own), digits(own / released, 2)];
-    }),
-  );
-  rows.push([
-    "the Vault's volume",
-    mebibytes(before.volume),
-    mebibytes(now.volume),
-    digits(now.volume / before.volume, 2),
-  ]);
+  const texts = await writeFiles(scale, folder.path);
+  progress('Asking a trial and a Vault');
+  const { questions, volume } = measured(folder.path);
+  const bare = await bareTimes(texts, folder.path);
+  const rows = [
+    ...FIGURES.map(([figure, of]) => [figure, ...questions.map((times) => seconds(of(times)))]),
+    ['bare DuckDB, with the tables in memory', ...bare.map((ms) => seconds(ms))],
+  ];
   progress('Running the slowest linked tables');
   return {
     name: 'links',
     work: [
-      `A third of the customers of TPC-H at scale ${scale}, in one Vault, with the columns that the two questions need. Each figure covers all Tasks of a question, and is one run.`,
+      `A third of the customers of TPC-H at scale ${scale}, in one Vault, with the columns that the two questions need. Its volume has ${mebibytes(volume)}. Each figure covers all Tasks of a question, and is one run.`,
       "A wait is the timing padding on the reference machine, and the time to update the snapshot. The masters' steps are left out. All other times are CPU times. The import adds about 1 % of lines. A trial's time covers its snapshots and executors, without planning and printing. Its second question finds its table sorted by the first.",
     ],
-    tables: [{ head: ['figure', 'release 6', 'now', 'ratio'], rows }, hostileLinks(scale)],
+    tables: [{ head: ['figure', ...NAMES], rows }, hostileLinks(scale)],
   };
 };

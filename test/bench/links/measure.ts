@@ -1,9 +1,9 @@
 /**
  * Asks questions along links, of a trial and of a Vault's store. `node measure.ts <folder>` prints
- * JSON. A copy of this file runs in release 6, so it imports only what that release has.
+ * JSON.
  */
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,6 +21,7 @@ import { importRecords } from '@scs/vault/internal/import/import.ts';
 import { encodeReadSet } from '@scs/vault/internal/store/snapshots/read-set.ts';
 import type { StoredSegment } from '@scs/vault/internal/store/snapshots/segment-rows.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
+import { numberedLinks } from '@scs/vault/internal/tasks/link-form.ts';
 import { openStore } from '@scs/vault/testing/a-store.ts';
 import { plainSegment } from '@scs/vault/testing/store-contents.ts';
 import { bytesBelow } from '../living/shop.ts';
@@ -33,8 +34,6 @@ export interface LinkFigures {
 }
 
 const folder = process.argv[2]!;
-const hasRowNumbers = existsSync(join(import.meta.dirname, '../../../vault/src/tasks/link-form.ts'));
-const linkForm = hasRowNumbers ? await import('@scs/vault/internal/tasks/link-form.ts') : undefined;
 const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: 3_600_000 };
 /** DuckDB's part of a Vault's default memory. */
 const VAULT_MEMORY_BYTES = 1024 ** 3;
@@ -81,7 +80,7 @@ const bring = async (store: VaultStore, table: string, file: string): Promise<vo
 let reservations = 0;
 const reserve = async (store: VaultStore, plan: Plan) => {
   const task = `task-${++reservations}`;
-  const domain = encodeReadSet(plan, [], (await linkForm?.numberedLinks(store, plan))?.steps);
+  const domain = encodeReadSet(plan, [], (await numberedLinks(store, plan))?.steps);
   const outcome = await store.reserve({
     task,
     nonce: task,
@@ -107,7 +106,7 @@ const rangeInputs = async function* (store: VaultStore, plan: Plan, people: numb
     await writeFile(path, await plainSegment(store, segment));
     return { ...segment, path };
   };
-  const linked = hasRowNumbers ? await Promise.all(snapshot.linked.map(opened)) : [];
+  const linked = await Promise.all(snapshot.linked.map(opened));
   const eligible = join(store.folders.scratch, 'eligible.parquet');
   const everybody = Uint32Array.from({ length: people }, (_, i) => i + 1);
   for (const { from, below, segments } of snapshot.ranges) {

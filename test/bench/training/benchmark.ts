@@ -24,6 +24,8 @@ const MASKED_NUMBER_BYTES = 16;
 const budgets = EPSILONS.map((epsilon) => (epsilon === undefined ? undefined : rhoOfEpsilon(parseEpsilon(epsilon))));
 const atDelta = (microRho: bigint | undefined) =>
   microRho === undefined ? undefined : Number(epsilonOfRho(microRho, DELTA)) / 1e6;
+const roundedUp = (epsilon: number | undefined): string =>
+  epsilon === undefined ? '' : (Math.ceil(100 * epsilon) / 100).toFixed(2);
 
 type Vaults = readonly (readonly FeatureRow[])[];
 interface Split {
@@ -122,7 +124,7 @@ export const training = async (quick: boolean): Promise<BenchReport> => {
       {
         head: ['AUC at the epsilon of a Task', ...EPSILONS.map((epsilon) => epsilon ?? 'no noise')],
         rows: [
-          ['the same as epsilon at delta 10^-6', ...budgets.map((microRho) => atDelta(microRho)?.toFixed(2) ?? '')],
+          ['the same as epsilon at delta 10^-6', ...budgets.map((microRho) => roundedUp(atDelta(microRho)))],
           ...found.map(({ name, aucs }) => [
             name,
             ...aucs.map((own) => `${mean(own).toFixed(3)} (${Math.min(...own).toFixed(2)})`),
