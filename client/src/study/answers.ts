@@ -91,12 +91,13 @@ export const openStep = async (
 };
 
 export const stepResult = (
-  { name, title, where, source }: PlannedStep,
+  { name, title, where, source, warnings: planned }: PlannedStep,
   answered: StepAnswer,
   { warnings, ...paid }: Pick<StepResult, 'spent' | 'tasks' | 'warnings'>,
 ): StepResult => {
   const own = answered.kind === 'fit' ? fitWarnings(answered.answer) : answered.answer.warnings;
-  return { name, title, where, sql: source.text, ...paid, warnings: [...new Set([...warnings, ...own])], ...answered };
+  const all = [...new Set([...warnings, ...own, ...planned])];
+  return { name, title, where, sql: source.text, ...paid, warnings: all, ...answered };
 };
 
 export const studyResult = (

@@ -64,6 +64,7 @@ test.each([
   ['FROM women', "FROM study.patient GROUP BY date_trunc('year', enrolled)", /line 22, .*State the limits/],
   ['FROM women', "FROM study.patient WHERE enrolled < date_trunc('year', current_date)", /line 22, .*State the day/],
   ['steps:', 'labels: { weight: Weight }\nsteps:', /line 12, labels\.weight/],
+  ['steps:', 'labels: { Age: Years }\nsteps:', /line 12, labels\.Age: .*It has sex, age/],
 ])('%s as %s is refused with its line', (from, to, message) => {
   expect(() => planned(STUDY.replace(from, to))).toThrow(message);
 });
@@ -87,6 +88,16 @@ test.each([
   const { steps } = planned(STUDY.replace(from, to));
   const fresh = steps.filter((step) => Object.values(digestsOf(step)).every((digest) => !known.includes(digest)));
   expect(fresh.map(({ name }) => name)).toEqual(changed);
+});
+
+test.each([
+  ['kind: baseline', 'kind: baseline\n    where: least(follow_up, 90) > 30', ['table']],
+  ['budget: 30%', 'where: "least(follow_up, 90) > 30"', ['model']],
+  ["sex = 'F'", 'least(follow_up, 90) > 30', ['women']],
+  ['age >= 40', 'least(follow_up, 90) > 30', []],
+])('%s as %s gives the steps %j a warning of their own', (from, to, warned) => {
+  const { steps } = planned(STUDY.replace(from, to));
+  expect(steps.filter(({ warnings }) => warnings.length > 0).map(({ name }) => name)).toEqual(warned);
 });
 
 test('a damaged file is planned, or refused with its name', () => {

@@ -7,6 +7,7 @@ import type { VaultChoice } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
 import type { FitOptions } from '../api/options.ts';
 import { planBaseline } from '../cohort/baseline.ts';
+import { columnNamed } from '../cohort/columns.ts';
 import { planComparison } from '../cohort/comparison.ts';
 import type { BaselineTable, CohortAnalysis, Comparison } from '../cohort/model.ts';
 import { named } from '../fit/columns.ts';
@@ -73,6 +74,8 @@ export type PlannedStep = Asked &
     readonly title: string;
     readonly spec: StepSpec;
     readonly where: string | undefined;
+    /** The planner's warnings about the step's own SQL. Those about the cohort are left out. */
+    readonly warnings: readonly string[];
   };
 
 export interface PlannedStudy extends PlannedCohort {
@@ -123,7 +126,7 @@ export const planCohort = (planning: Planning): PlannedCohort => {
     const conditions = criteria.map(({ condition }) => condition);
     rows = atField(file, path, () => rowsOf(planning, filtered(sql, conditions)));
   }
-  for (const column of Object.keys(labels)) atField(file, ['labels', column], () => named(rows, column));
+  for (const column of Object.keys(labels)) atField(file, ['labels', column], () => columnNamed(rows, column, []));
   const choice = atField(file, ['vaults'], () => agreedChoice(rows, vaultsOption(vaults), '--vaults'));
   return { ...planning, sql, criteria, rows, choice };
 };
@@ -240,7 +243,10 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
   const subgroup =
     condition === undefined ? undefined : atField(file, [...path, 'where'], () => subgroupOf(cohort, condition));
   const title = spec.title ?? (spec.kind === 'sql' ? name : TITLES[spec.kind]);
-  return { ...planMethod(subgroup ?? cohort, spec, path, sites), name, title, spec, where: subgroup?.where };
+  const method = planMethod(subgroup ?? cohort, spec, path, sites);
+  const written = method.kind === 'sql' ? method.report.statements[0] : subgroup?.rows;
+  const warnings = written?.warnings.filter((warning) => !cohort.rows.warnings.includes(warning)) ?? [];
+  return { ...method, name, title, spec, where: subgroup?.where, warnings };
 };
 
 /** Throws ScsError. */

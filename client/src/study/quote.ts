@@ -129,7 +129,7 @@ const quotedStep = async (
     ...quote,
     tasks,
     precision,
-    warnings: [...rows.warnings, ...(step.analysis.warnings ?? []), ...leftOutWarnings(quoteContext)],
+    warnings: [...rows.warnings, ...step.warnings, ...(step.analysis.warnings ?? []), ...leftOutWarnings(quoteContext)],
   };
 };
 

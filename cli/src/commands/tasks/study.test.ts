@@ -34,6 +34,13 @@ test('a rehearsal has the truth, keeps to its budget, and marks each file', asyn
   expect((await symphony(['verify', '-f', folder.path])).err).toContain('has no proof');
 });
 
+test("a misspelt value in a subgroup is named before the run, and in the step's result", async () => {
+  const step = `some: { kind: baseline, variables: [age], where: "sex IN ('F', 'male')" }`;
+  const { out, err } = await study(GUIDE.replace(/^steps:.*/ms, `steps:\n  ${step}`), ...DATA, '-o', 'json');
+  expect(err).toMatch(/Warning for some: .*matches nothing/);
+  expect(JSON.parse(out).steps[0].warnings).toContainEqual(expect.stringContaining('matches nothing'));
+});
+
 test("only --out spends a group's budget, and it overwrites nobody's files", async () => {
   using folder = aFolder();
   writeFileSync(join(folder.path, 'baseline.csv'), '');
