@@ -1,5 +1,6 @@
 import { parseHTML } from 'linkedom';
 import { assert, beforeAll, describe, expect, test } from 'vitest';
+import { notesOn } from '@scs/client/fit';
 import type { BaselineTable, StepResult, StudyResult } from '@scs/client/study';
 import { withWarnings } from './csv.ts';
 import { reportFiles } from './files.ts';
@@ -57,6 +58,35 @@ test('the summary has crude and adjusted estimates, with intervals rounded outwa
     'adjusted M: Died, adjusted for Sex and M (see the warnings)',
     expect.stringMatching(/^Odds ratio \(Age, years\)\|1\.0[567].*\|<0\.001$/),
   ]);
+});
+
+test('an interaction does not pass for the effect of the exposure', () => {
+  const step = study.steps.find(({ name }) => name === 'adjusted');
+  assert(step?.kind === 'fit');
+  const columns = step.answer.fit.columns!.map((one) => (one.name === 'sex' ? { ...one, interacts: ['age'] } : one));
+  const fit = { ...step.answer.fit, columns };
+  const { coefficients } = step.answer.statistics;
+  const product = { ...coefficients[1]!, term: 'age:sex[M]' };
+  const statistics = { ...step.answer.statistics, coefficients: [...coefficients, product] };
+  const answer = { ...step.answer, fit, statistics, notes: notesOn(fit, statistics) };
+  const written = filesOf({ ...study, steps: [{ ...step, answer }] });
+  expect(rowsOf(written, 'main > figure')[2]).toContain('Ratio of odds ratios (Age, years × Sex: M vs F)|');
+  expect(written['adjusted.svg']).toContain('interacts');
+});
+
+test('an outcome that a formula spells with capitals keeps its label', () => {
+  const step = study.steps.find(({ name }) => name === 'adjusted');
+  assert(step?.kind === 'fit');
+  const answer = { ...step.answer, fit: { ...step.answer.fit, label: 'Died' } };
+  const written = filesOf({ ...study, labels: { died: 'Death' }, steps: [{ ...step, answer }] });
+  expect(written['report.html']).toContain('regression of “Death”');
+});
+
+test("a statement's figure has the notes on its numbers", () => {
+  const step = study.steps.find(({ name }) => name === 'wards');
+  assert(step?.kind === 'sql');
+  const answer = { ...step.answer, tables: step.answer.tables.map((table) => ({ ...table, notes: ['Biased.'] })) };
+  expect(filesOf({ ...study, steps: [{ ...step, answer }] })['wards.svg']).toContain('Biased.');
 });
 
 test('the methods use labels, and name a site by its owner where that is clear', () => {

@@ -21,13 +21,15 @@ export const siteName = (vault: string, vaults: readonly string[]): string =>
 
 export const namesOf = ({ labels, units, vaults }: StudyResult): Names => {
   const given = new Map(Object.entries({ vault: 'Site', ...labels }));
-  const labelOf = (column: string): string => given.get(column) ?? capitalizeFirst(humanize(column));
+  // A fit may spell a column's name with capitals.
+  const nameOf = (column: string): string => (units.has(column) || given.has(column) ? column : column.toLowerCase());
+  const labelOf = (column: string): string => given.get(nameOf(column)) ?? capitalizeFirst(humanize(column));
   const levelOf = (column: string, value: string): string => (column === 'vault' ? siteName(value, vaults) : value);
   return {
     labelOf,
     levelOf,
     quoted: (column) => `“${labelOf(column)}”`,
-    withUnit: (column, unit = units.get(column)) => {
+    withUnit: (column, unit = units.get(nameOf(column))) => {
       const label = labelOf(column);
       const words = label.toLowerCase().split(/[\s(),]/);
       return unit === undefined || words.includes(unit.toLowerCase()) ? label : `${label}, ${unit}`;

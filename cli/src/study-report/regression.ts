@@ -120,6 +120,7 @@ const forestPlots = (answer: FitAnswer, caption: string, termLabel: (term: strin
   const effects = view.effects.map((one) => ({ ...one, term: termLabel(one.term), text: withMinus(one.text) }));
   const notes = [
     'Lines are 95 % confidence intervals for sampling error and noise. Each term is adjusted for all others.',
+    ...answer.notes.filter((note) => note.startsWith('A term that interacts')),
   ];
   return [{ caption, svg: drawn({ ...view, effects }), notes }];
 };
@@ -173,6 +174,8 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
   const [exposure = '', ...covariates] = variables;
   const own = rows.filter((row) => columnsOf(row).includes(exposure));
   const interactions = own.filter((row) => columnsOf(row).length > 1);
+  const contrast = `${fit.kind === 'linear' ? 'Difference' : 'Ratio'} of ${measure.toLowerCase()}s`;
+  const shown = interactions.length > 0 ? contrast : measure;
   return {
     lead: leadOf(answer, 'The model was fitted'),
     exhibits: [
@@ -182,7 +185,7 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
     outcome,
     adjustedFor: covariates.map(labelOf),
     findings: [
-      ...(interactions.length > 0 ? interactions : own).map((row) => ({ ...row, label: `${measure} (${row.label})` })),
+      ...(interactions.length > 0 ? interactions : own).map((row) => ({ ...row, label: `${shown} (${row.label})` })),
       ...risks.slice(2).map((row) => ({ ...row, label: `${row.label} (${exposed})` })),
     ],
     methods: methodsOf(answer, variables, names),

@@ -56,7 +56,7 @@ const chartsOf = (table: AnswerTable, general: readonly string[]): Picture[] =>
     if (!kind) return [];
     const figure = figureOf(table, i, kind);
     const caption = titleOfColumns(table.columns.filter((one) => one === column || !one.noised));
-    return [{ caption, svg: drawn(figure), notes: [...figure.notes, ...general] }];
+    return [{ caption, svg: drawn(figure), notes: [...figure.notes, ...general, ...table.notes] }];
   });
 
 export const statementSection = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): Section => {
