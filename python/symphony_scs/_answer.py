@@ -57,7 +57,7 @@ class Answer(pd.DataFrame):
     def clipped_values(self) -> "Answer":
         """The numbers with each person counted only up to the bound. Their intervals rest on no model."""
         rows = [row | {name: _clipped(row[name]) for name in self.column_bounds} for row in self.json["rows"]]
-        return _answer_of(self.json | {"rows": rows}, ())
+        return _answer_of(self.json | {"rows": rows}, self.notes)
 
     def draw(self, column: str | None = None, ax: "Axes | None" = None) -> "Axes":
         """Draws a noised column, by default the first: a series with a band, and others as bars."""

@@ -102,3 +102,9 @@ def test_a_clipped_column_has_its_bound_and_its_clipped_values() -> None:
     assert frame.column_bounds == {"n": "clipped at 4 rows a person"}
     assert "n: clipped at 4 rows a person." in str(frame._repr_html_())
     assert frame.clipped_values().iloc[0].tolist() == [40, 39, 41, 9, 8, 10]
+
+
+def test_clipped_values_keep_the_warnings_of_their_answer() -> None:
+    with pytest.warns(scs.ScsWarning):
+        frame = only_answer(answers_of(report({"n": "noised"}, (around(50),)), ["A Vault is missing."]))
+    assert frame.clipped_values().notes == ("A Vault is missing.",)
