@@ -22,9 +22,9 @@ def _version_of(vault: object) -> object:
         return None
     try:
         rows = pd.util.hash_pandas_object(vault)
-    except TypeError:
-        # A cell such as a list has no hash.
-        rows = pd.util.hash_pandas_object(vault.astype(str))
+    except (TypeError, UnicodeError):
+        # A cell such as a list has no hash, and pandas decodes bytes that stand among other types.
+        rows = pd.util.hash_pandas_object(vault.map(repr).set_axis([*map(repr, vault.index)]))
     shape = [*vault.columns, *vault.index.names, *vault.dtypes]
     return repr(shape), hashlib.sha256(rows.to_numpy().tobytes()).digest()
 

@@ -12,6 +12,7 @@ import pytest
 from notebook import run_cells
 
 import symphony_scs as scs
+from symphony_scs._loaded import _version_of
 
 
 @pytest.fixture(autouse=True)
@@ -45,6 +46,14 @@ def test_a_trial_loads_once_until_a_frame_changes(temporary: Path) -> None:
         people["age"] = 50
         assert trial.ask("SELECT avg(age) FROM p", budget=90).avg_truth[0] == 50
     assert list(temporary.iterdir()) == []
+
+
+@pytest.mark.parametrize("other", [1, [1], "a"])
+def test_a_change_shows_among_bytes_that_are_no_text(other: object) -> None:
+    def version(cell: bytes) -> object:
+        return _version_of(pd.DataFrame({"mixed": [cell, other]}))
+
+    assert version(b"\xff") == version(b"\xff") != version(b"\xfe")
 
 
 def test_an_error_has_the_code_and_the_advice_of_the_plugin(temporary: Path) -> None:
