@@ -65,9 +65,9 @@ class Fit:
 
     @property
     def risks(self) -> pd.DataFrame:
-        """With the option `risks`: both adjusted risks, their difference and their ratio."""
+        """With the option `risks`: both adjusted risks, their difference and their ratio (NaN if a risk is 0)."""
         names = ["unexposed", "exposed", "difference", "ratio"] if "risks" in self.json else []
-        return pd.DataFrame([_columns("estimate", self.json["risks"][name]) for name in names], index=names)
+        return pd.DataFrame([_columns("estimate", self.json["risks"].get(name)) for name in names], index=names)
 
 
 def _number(value: float | None, infinite: float = math.inf) -> float:

@@ -30,7 +30,8 @@ export interface AdjustedRisks {
   readonly unexposed: Estimate;
   readonly exposed: Estimate;
   readonly difference: Estimate;
-  readonly ratio: Estimate;
+  /** Absent if the noise has taken a risk to zero or below. */
+  readonly ratio?: Estimate;
   /** It tests the difference. */
   readonly p: number;
 }

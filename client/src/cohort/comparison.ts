@@ -76,7 +76,7 @@ const dispersionOf = (outcome: RowColumn, time: RowColumn, inputs: readonly Nois
 
 const rateOf = (outcome: RowColumn, time: RowColumn, per: number): Measure => ({
   measure: 'rate',
-  unit: `per ${formatRoughly(per)} ${time.unit ?? time.name}`,
+  unit: `per ${per.toLocaleString('en-US', { maximumSignificantDigits: 15 })} ${time.unit ?? time.name}`,
   aggregates: [
     distancesSql(outcome),
     distancesSql(time),

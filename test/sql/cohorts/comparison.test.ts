@@ -126,6 +126,10 @@ test('a mean in a wide range gets advice', () => {
   expect(answers.mean.exact.warnings).toEqual([]);
 });
 
+test("a rate's unit has all digits of per", async () => {
+  expect((await asked(plan({ time: 'days', per: 365.25 }))).noised.unit).toBe('per 365.25 days');
+});
+
 test('a suppressed group leaves no contrast', async () => {
   const { noised } = await asked(
     plan({ by: 'ward', reference: 'eye' }, "SELECT * FROM patient WHERE ward IN ('lung', 'eye')"),

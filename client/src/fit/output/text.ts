@@ -58,16 +58,14 @@ const riskTables = ({ statistics: { risks }, withoutNoise }: FitAnswer): FitTabl
     difference: 'difference',
     ratio: 'ratio',
   };
+  const textOf = (of: typeof risks, row: keyof typeof names): string =>
+    of[row] ? estimateText(of[row], row === 'ratio') : 'not estimable';
   const column = columnsOver(['unexposed', 'exposed', 'difference', 'ratio'] as const);
   const columns = [
     ...column('adjusted risk', (row) => names[row], false),
-    ...column('estimate (95 %)', (row) => estimateText(risks[row], row === 'ratio'), false),
+    ...column('estimate (95 %)', (row) => textOf(risks, row), false),
     ...column('p', (row) => (row === 'difference' ? pText(risks.p) : '')),
-    ...column(
-      'without noise',
-      (row) => withoutNoise?.risks && estimateText(withoutNoise.risks[row], row === 'ratio'),
-      false,
-    ),
+    ...column('without noise', (row) => withoutNoise?.risks && textOf(withoutNoise.risks, row), false),
   ];
   return [{ title: 'Adjusted risks', columns, below: [] }];
 };

@@ -36,14 +36,13 @@ export const adjustedRisks = (
   const square = squaredDifference.values[0]!;
   const ofDifference = deviationOf(0, 1, square - means.difference.values[0]! ** 2);
   const ofRatio = deviationOf(1 / exposed - 1 / unexposed, 1 / exposed, square / exposed / unexposed);
-  const logRatio =
-    Math.min(exposed, unexposed) > 0 ? around(Math.log(exposed / unexposed), ofRatio) : around(0, Infinity);
+  const hasRatio = Math.min(exposed, unexposed) > 0;
   return {
     of: termName(columns.flatMap(termsOfColumn)[at]!),
     unexposed: mapped(around(unexposed, deviationOf(1, 0, unexposed * (1 - unexposed))), within(0)),
     exposed: mapped(around(exposed, deviationOf(1, 1, exposed * (1 - exposed))), within(0)),
     difference: mapped(around(difference, ofDifference), within(-1)),
-    ratio: mapped(logRatio, Math.exp),
+    ...(hasRatio && { ratio: mapped(around(Math.log(exposed / unexposed), ofRatio), Math.exp) }),
     p: chiSquareTail((difference / ofDifference) ** 2, 1),
   };
 };

@@ -4,6 +4,7 @@ import { soak } from '@scs/protocol/testing/long-run.ts';
 import type { Estimate } from '../../api/answer.ts';
 import { seededNormal, seededUniform } from '../../sql/answer/gaussian.ts';
 import { forecastOf } from '../forecast.ts';
+import { fitLines } from '../output/text.ts';
 import { sum } from '../statistics/estimates.ts';
 import { confounded } from '../testing/confounded.ts';
 import { designOf, designWith, fitRows, listed, mortality, numeric, type PlainRow } from '../testing/studies.ts';
@@ -109,9 +110,20 @@ describe('with noise', { timeout: 300_000 }, () => {
     const fits = await Promise.all(runs.map((run) => fitRows(design, mortality.sample(3000, run), HALF_YEAR, run)));
     const [women, men] = [riskIf(0), riskIf(1)];
     const held = fits.filter(
-      ({ risks }) => risks && holds(risks.difference, men - women) && holds(risks.ratio, men / women),
+      ({ risks }) => risks?.ratio && holds(risks.difference, men - women) && holds(risks.ratio, men / women),
     );
     expect(held.length / runs.length).toBeGreaterThan(soak({ short: 80, long: 92 }) / 100);
+  });
+
+  test('a noised risk of zero gives no ratio', async () => {
+    const fit = { kind: 'logistic', risks: 'treated' } as const;
+    const design = designWith(fit, listed('treated'), listed('died'));
+    const rows = repeated([490, [0, 0]], [10, [0, 1]], [400, [1, 0]], [100, [1, 1]]);
+    const fits = await Promise.all(range(20).map((run) => fitRows(design, rows, HALF_YEAR, run)));
+    const statistics = fits.find(({ risks }) => risks?.unexposed.value === 0)!;
+    expect(statistics.risks!.ratio).toBeUndefined();
+    const lines = fitLines({ sql: '', fit, statistics, notes: [], warnings: [], tasks: [] }, new Date(0));
+    expect(lines).toContainEqual(expect.stringMatching(/^ratio +not estimable/));
   });
 
   test('the answer names a skewed feature, and the weights fade as the budget grows', async () => {
