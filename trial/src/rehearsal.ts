@@ -1,7 +1,7 @@
 /** Prices and runs a study on a trial's files, with the shares that a group would use. */
 import type { Policy } from '@scs/protocol/governance';
 import type { Estimate, FitStatistics } from '@scs/client';
-import { vaultNamesOf } from '@scs/client/fit';
+import { mainTerms, vaultNamesOf, type FitAnswer } from '@scs/client/fit';
 import { loadPostgres } from '@scs/client/postgres';
 import {
   checkRunnable,
@@ -44,39 +44,47 @@ interface Effect {
   readonly drawn: readonly Conclusion[];
 }
 
+interface Rehearsed {
+  readonly answer: StepAnswer;
+  readonly effects?: readonly Effect[];
+  /** Those of its Tasks, unless the answer holds them. */
+  readonly warnings?: readonly string[];
+}
+
 const conclusionOf = (estimate: Estimate | null | undefined, neutral = 0): Conclusion => {
   if (estimate && estimate.low > neutral) return 'higher';
   return estimate && estimate.high < neutral ? 'lower' : 'inconclusive';
 };
 
-/** A formula begins with its exposure. A fit that is not trusted concludes nothing. */
-const effectOfFit = (truth: FitStatistics, drawn: readonly FitStatistics[]): Effect | undefined => {
-  const term = truth.coefficients.find((one) => one.term !== '(intercept)')?.term;
-  if (term === undefined && truth.curves.length < 2) return undefined;
-  const concluded = ({ coefficients, curves }: FitStatistics): Conclusion =>
-    term === undefined
-      ? conclusionOf(curves[1]?.hazardRatio, 1)
-      : conclusionOf(coefficients.find((one) => one.term === term));
-  return {
-    of: term ?? 'hazard ratio',
+/** A fit that is not trusted concludes nothing. */
+const effectsOfFit = ({ fit, withoutNoise }: FitAnswer, drawn: readonly FitStatistics[]): Effect[] => {
+  const truth = withoutNoise!;
+  const effectOf = (of: string, concluded: (statistics: FitStatistics) => Conclusion): Effect => ({
+    of,
     conclusion: concluded(truth),
     drawn: drawn.map((one) => (one.trusted ? concluded(one) : 'inconclusive')),
-  };
+  });
+  if (truth.curves.length > 1)
+    return [effectOf('hazard ratio', ({ curves }) => conclusionOf(curves[1]?.hazardRatio, 1))];
+  const terms = truth.coefficients.map(({ term }) => term);
+  return mainTerms(fit.columns ?? [], terms).map((term) =>
+    effectOf(term, ({ coefficients }) => conclusionOf(coefficients.find((one) => one.term === term))),
+  );
 };
 
-const repeatsOf = (effects: ReadonlyMap<string, Effect>, runs: number): Repeats => {
+const repeatsOf = (effects: readonly [step: string, Effect][], runs: number): Repeats => {
   const keptBy = (some: readonly Effect[]): number =>
     Array.from({ length: runs }).filter((_, run) => some.every(({ drawn, conclusion }) => drawn[run] === conclusion))
       .length;
   return {
     runs,
-    effects: [...effects].map(([step, effect]) => ({
+    effects: effects.map(([step, effect]) => ({
       step,
       of: effect.of,
       conclusion: effect.conclusion,
       kept: keptBy([effect]),
     })),
-    allKept: keptBy([...effects.values()]),
+    allKept: keptBy(effects.map(([, effect]) => effect)),
   };
 };
 
@@ -116,21 +124,22 @@ export class Rehearsal {
     checkRunnable(quote);
     const { study } = quote;
     const steps: StepResult[] = [];
-    const effects = new Map<string, Effect>();
+    const effects: [string, Effect][] = [];
     for (const quoted of quote.steps) {
       const { step, orders } = quoted;
       options.onProgress?.(step.name, 0);
-      const [answer, effect] = await this.#answer(quoted, options).catch(failingAt(study.file, ['steps', step.name]));
-      steps.push(stepResult(step, answer, { spent: costOfOrders(quote, orders), tasks: [], warnings: [] }));
-      if (effect) effects.set(step.name, effect);
+      const rehearsed = await this.#answer(quoted, options).catch(failingAt(study.file, ['steps', step.name]));
+      const { answer, warnings = [] } = rehearsed;
+      steps.push(stepResult(step, answer, { spent: costOfOrders(quote, orders), tasks: [], warnings }));
+      for (const effect of rehearsed.effects ?? []) effects.push([step.name, effect]);
     }
-    const repeats = options.runs && effects.size > 0 ? repeatsOf(effects, options.runs) : undefined;
+    const repeats = options.runs && effects.length > 0 ? repeatsOf(effects, options.runs) : undefined;
     const spent = { ...costOfOrders(quote, ordersOf(quote)), runs: [] };
     const unasked = unaskedWarnings(this.#records, this.#records.vaults(), study.rows.tables, quote.context);
     return studyResult(study, { steps, spent, warnings: [NOT_PRIVATE, ...unasked], rehearsal: { repeats } });
   }
 
-  async #answer({ step, orders }: StepQuote, options: RehearsalOptions): Promise<[StepAnswer, (Effect | undefined)?]> {
+  async #answer({ step, orders }: StepQuote, options: RehearsalOptions): Promise<Rehearsed> {
     const { runs, seed, signal, onProgress } = options;
     const { source, name } = step;
     const askings = orders.map((order, i) => ({
@@ -140,7 +149,7 @@ export class Rehearsal {
     }));
     const asking = askings[0]!;
     if (step.kind === 'sql')
-      return [{ kind: step.kind, answer: withoutTrialWarning(await this.#trial.ask(source, asking)) }];
+      return { answer: { kind: step.kind, answer: withoutTrialWarning(await this.#trial.ask(source, asking)) } };
     if (step.kind === 'fit') {
       const drawn: FitStatistics[] = [];
       const onRun = (statistics: FitStatistics): void => {
@@ -148,28 +157,33 @@ export class Rehearsal {
         onProgress?.(name, drawn.length);
       };
       const answer = await this.#fitter.fit(source, { ...step.options, ...asking, runs, onRun });
-      return [{ kind: step.kind, answer: withoutTrialWarning(answer) }, effectOfFit(answer.withoutNoise!, drawn)];
+      return { answer: { kind: step.kind, answer: withoutTrialWarning(answer) }, effects: effectsOfFit(answer, drawn) };
     }
     if (step.kind === 'flow') {
-      const { drawn, truth } = await this.#trial.read(source, asking, step.analysis.read);
-      return [{ kind: step.kind, answer: drawn[0]!, truth }];
+      const { drawn, truth, warnings } = await this.#trial.read(source, asking, step.analysis.read);
+      return { answer: { kind: step.kind, answer: drawn[0]!, truth }, warnings };
     }
     if (step.kind === 'comparison') {
-      const { drawn, truth } = await this.#trial.read(source, { ...asking, runs }, step.analysis.read);
+      const { drawn, truth, warnings } = await this.#trial.read(source, { ...asking, runs }, step.analysis.read);
       const conclusions = drawn.map(({ difference }) => conclusionOf(difference));
       const effect = {
         of: `${truth.measure} difference`,
         conclusion: conclusionOf(truth.difference),
         drawn: conclusions,
       };
-      return [{ kind: step.kind, answer: drawn[0]!, truth }, effect];
+      return { answer: { kind: step.kind, answer: drawn[0]!, truth }, effects: [effect], warnings };
     }
     const tables = [];
     for (const one of askings) tables.push(await this.#trial.read(source, one, step.analysis.read));
     const noised = tables.flatMap(({ drawn }) => drawn);
     const exact = tables.map(({ truth }) => truth);
-    if (step.kind === 'baseline') return [{ kind: step.kind, answer: noised[0]!, truth: exact[0]! }];
+    const warnings = tables.flatMap((table) => table.warnings);
+    if (step.kind === 'baseline')
+      return { answer: { kind: step.kind, answer: noised[0]!, truth: exact[0]! }, warnings };
     const sites = orders.flatMap(({ site }) => site ?? []);
-    return [{ kind: step.kind, answer: sitesTable(sites, noised), truth: sitesTable(sites, exact) }];
+    return {
+      answer: { kind: step.kind, answer: sitesTable(sites, noised), truth: sitesTable(sites, exact) },
+      warnings,
+    };
   }
 }

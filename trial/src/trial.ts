@@ -223,7 +223,7 @@ export class Trial {
           sums: exact[plan.statements.indexOf(answer.planned)]!.sums,
         })),
       }));
-      return { drawn, truth: reader({ statements }) };
+      return { drawn, truth: reader({ statements }), warnings: first.warnings };
     });
   }
 

@@ -1,6 +1,6 @@
 /** A regression: its forest plot, its table, and the sentences that name its estimator. */
 import type { Coefficient, Estimate, FitStatistics } from '@scs/client';
-import { summaryLines, termName, type FitAnswer } from '@scs/client/fit';
+import { mainTerms, summaryLines, termName, type FitAnswer } from '@scs/client/fit';
 import { effectsOf, RATIOS } from '../console/sql/fit-view.ts';
 import { capitalizeFirst } from '../console/titles.ts';
 import { EMPTY, inPercent, intervalCell, LIST, NOISE_AND_SAMPLING, numberText, pCell, withMinus } from './cells.ts';
@@ -78,7 +78,7 @@ const regressionData = ({
       risk_unexposed: risks?.unexposed,
       risk_exposed: risks?.exposed,
       risk_difference: risks?.difference,
-      risk_ratio: risks?.ratio,
+      risk_ratio: risks && (risks.ratio ?? null),
       risk_p: risks?.p,
     },
   ),
@@ -168,14 +168,13 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
     },
   ];
 
-  // A formula names the exposure first. If that interacts, its own row holds at one value only.
   const columnsOf = ({ key = '' }: Row): readonly string[] => terms.get(key)?.columns ?? [];
   const variables = [...new Set(rows.flatMap(columnsOf))];
-  const [exposure = '', ...covariates] = variables;
-  const own = rows.filter((row) => columnsOf(row).includes(exposure));
-  const interactions = own.filter((row) => columnsOf(row).length > 1);
+  const fitted = statistics.coefficients.map(({ term }) => term);
+  const effects = mainTerms(fit.columns ?? [], fitted);
+  const main = rows.filter(({ key = '' }) => effects.includes(key));
   const contrast = `${fit.kind === 'linear' ? 'Difference' : 'Ratio'} of ${measure.toLowerCase()}s`;
-  const shown = interactions.length > 0 ? contrast : measure;
+  const shown = main.some((row) => columnsOf(row).length > 1) ? contrast : measure;
   return {
     lead: leadOf(answer, 'The model was fitted'),
     exhibits: [
@@ -183,9 +182,9 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
       ...tables.filter((table) => table.rows.length > 0),
     ],
     outcome,
-    adjustedFor: covariates.map(labelOf),
+    adjustedFor: variables.slice(1).map(labelOf),
     findings: [
-      ...(interactions.length > 0 ? interactions : own).map((row) => ({ ...row, label: `${shown} (${row.label})` })),
+      ...main.map((row) => ({ ...row, label: `${shown} (${row.label})` })),
       ...risks.slice(2).map((row) => ({ ...row, label: `${row.label} (${exposed})` })),
     ],
     methods: methodsOf(answer, variables, names),

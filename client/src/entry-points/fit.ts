@@ -17,5 +17,5 @@ export { fitOfRows, fitSpecOf, planFit } from '../fit/plan-fit.ts';
 export { fitQuoteOf, fitTerms, vaultNamesOf, type FitQuote, type TrainingQuote } from '../fit/quote.ts';
 export { fitInProcess, withoutNoise } from '../fit/rounds.ts';
 export { fitOfProof } from '../fit/task-fit.ts';
-export { extentOf, termName } from '../fit/terms.ts';
+export { extentOf, mainTerms, termName } from '../fit/terms.ts';
 export { groupHas } from '../governance/policy.ts';

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
 import { ScsError } from '../errors.ts';
-import { fitWarnings } from '../fit/answer.ts';
+import { fitWarnings, type FitAnswer } from '../fit/answer.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
 import { openProof } from '../result/open-proof.ts';
 import type { TaskProof } from '../result/proof.ts';
@@ -19,7 +19,7 @@ import { withKeysOf } from '../sql/planner/assemble/key-searches.ts';
 import type { Report } from '../sql/planner/model.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
-import { errorAt, percentOf, percentText } from './file.ts';
+import { errorAt, percentOf, percentText, withFields } from './file.ts';
 import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import type { PaidRun, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, microRhoOf, Run } from './runs.ts';
@@ -90,11 +90,24 @@ export const openStep = async (
   return [{ kind: step.kind, answer: step.kind === 'sites' ? sitesTable(study.sites, tables) : tables[0]! }, answers];
 };
 
+const advisingFields = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] => ({
+  ...statistics,
+  problems: statistics.problems.map(withFields),
+  ...(statistics.cautions && { cautions: statistics.cautions.map(withFields) }),
+});
+
+const fitInStudy = (answer: FitAnswer): FitAnswer => ({
+  ...answer,
+  statistics: advisingFields(answer.statistics),
+  ...(answer.withoutNoise && { withoutNoise: advisingFields(answer.withoutNoise) }),
+});
+
 export const stepResult = (
   { name, title, where, source, warnings: planned }: PlannedStep,
-  answered: StepAnswer,
+  given: StepAnswer,
   { warnings, ...paid }: Pick<StepResult, 'spent' | 'tasks' | 'warnings'>,
 ): StepResult => {
+  const answered = given.kind === 'fit' ? { ...given, answer: fitInStudy(given.answer) } : given;
   const own = answered.kind === 'fit' ? fitWarnings(answered.answer) : answered.answer.warnings;
   const all = [...new Set([...warnings, ...own, ...planned])];
   return { name, title, where, sql: source.text, ...paid, warnings: all, ...answered };

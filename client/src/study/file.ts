@@ -41,6 +41,9 @@ const lineInBlock = (file: StudyFile, path: Path, before: string): number => {
 /** Advice that was written for `sql` and `fit` names their flags. A study has fields for these. */
 export const withFields = (message: string): string =>
   message
+    .replaceAll('give more --rounds', 'raise --rounds')
+    .replaceAll('Give more --rounds', 'Raise --rounds')
+    .replaceAll('a larger --budget', 'a larger budget')
     .replaceAll(/(?:--|option )(until|rounds|risks|expect|formula|vaults|usage|budget|by|time)\b/g, 'the field $1')
     .replaceAll(/(?<=\.) [^.]*(--clip|set --quorum)[^.]*\./g, '')
     .replace(/, or ask for a partial answer[^.]*/, '');
