@@ -171,7 +171,7 @@ test('a repeat is free, and the folder verifies without the cluster', async () =
   expect(await tasks()).toHaveLength(before);
   const verify =
     'KUBECONFIG=/dev/null kubectl symphony verify -f results --genesis genesis.bin --keys institute/keys/submitter-institute';
-  expect(await as('auditor', verify)).toMatch(/^ok +step adjusted [^]*^ok +files /m);
+  expect(await as('auditor', verify)).toMatch(/^ok +step adjusted [^]*^ok +files [^]*^ok +total /m);
 });
 
 const OTHER_FAMILIES = `name: families

@@ -251,7 +251,7 @@ const verified = (folder: string, ...more: string[]) =>
 test('the folder verifies without a cluster', async () => {
   const { code, out, err } = await verified('results', '--keys', system.at('roastery'));
   expect(code, out + err).toBe(0);
-  expect(out).toMatch(/^ok +step adjusted [^]*^ok +files /m);
+  expect(out).toMatch(/^ok +step adjusted [^]*^ok +files [^]*^ok +total [^]*^- +record .*prices-lines\S*bounds/m);
   expect(await verified('results')).toMatchObject({
     code: 1,
     out: expect.stringMatching(/^- +files .*NOT checked/m),

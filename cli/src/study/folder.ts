@@ -62,13 +62,16 @@ export const readRecord = async (folder: string): Promise<FolderRecord> => {
 
 const proofPath = (folder: string, task: string): string => join(folder, TASKS, `${task}.json`);
 
-/** Throws ScsError. */
-export const savedRunsIn = async (folder: string, runs: SavedRuns['runs'] = []): Promise<SavedRuns> => {
+/** Leaves out the Tasks that have no file. Throws ScsError. */
+export const proofsIn = async (folder: string, tasks: readonly string[]): Promise<SavedRuns['proofs']> => {
   const proofs = new Map<string, TaskProof>();
-  for (const { task } of runs.filter((run) => existsSync(proofPath(folder, run.task))))
+  for (const task of tasks.filter((one) => existsSync(proofPath(folder, one))))
     proofs.set(task, decodeSavedResult(await readSavedResult(proofPath(folder, task))));
-  return { runs, proofs };
+  return proofs;
 };
+
+export const tasksSavedIn = async (folder: string): Promise<string[]> =>
+  (await readdir(join(folder, TASKS)).catch(() => [])).flatMap((name) => /^(\w[\w.-]*)\.json$/.exec(name)?.[1] ?? []);
 
 const writing = <T>(path: string, work: Promise<T>): Promise<T> =>
   work.catch((cause: unknown) => Promise.reject(fileWriteError(cause, path)));
@@ -103,8 +106,10 @@ export class ResultsFolder {
     return resolve(this.#path, 'report.html');
   }
 
-  savedRuns(): Promise<SavedRuns> {
-    return savedRunsIn(this.#path, this.#record.study?.runs);
+  async savedRuns(): Promise<SavedRuns> {
+    const runs = this.#record.study?.runs ?? [];
+    const tasks = runs.map(({ task }) => task);
+    return { runs, proofs: await proofsIn(this.#path, tasks) };
   }
 
   /** Shows before anything is paid that the folder can be written. */

@@ -1,34 +1,24 @@
 /** Checks a study's folder: the steps' proofs, and that the other files follow from them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { keysIfGiven, readText, ScsError, type Settings } from '@scs/client/core';
 import { loadPostgres } from '@scs/client/postgres';
 import { catalogueOf } from '@scs/client/sql';
 import {
-  answeredBy,
-  chargeOf,
   planCohort,
   planSteps,
+  provenUnits,
   readStudy,
   resultOfRuns,
+  runProblem,
   runsAnswering,
+  totalChecks,
   type PlannedStudy,
   type SavedRuns,
-  type StudyRecord,
 } from '@scs/client/study';
-import {
-  failedChecks,
-  tryDecodeTaskRecord,
-  verifyProof,
-  type ProofCheck,
-  type TaskProof,
-  type VerifiedProof,
-} from '@scs/client/tasks';
+import { failedChecks, verifyProof, type ProofCheck, type VerifiedProof } from '@scs/client/tasks';
 import { VERSION } from '../commands/version.ts';
-import { readRecord, resultFiles, savedRunsIn, STUDY_COPY } from './folder.ts';
-
-type Run = StudyRecord['runs'][number];
+import { proofsIn, readRecord, resultFiles, STUDY_COPY, tasksSavedIn } from './folder.ts';
 
 const invalid = (message: string): ScsError => new ScsError('SavedResultInvalid', message);
 
@@ -51,18 +41,6 @@ const merged = (byTask: ReadonlyMap<string, VerifiedProof>): ProofCheck[] => {
   });
 };
 
-/** The record is not signed, so it is held against the Task that the masters certified. */
-const runProblem = (run: Run, proof: TaskProof | undefined, sites: readonly string[]): string | undefined => {
-  if (!proof) return `tasks/${run.task}.json is missing`;
-  const task = proof.training?.parent ?? proof.task;
-  if (task.metadata.name !== run.task || !isDeepStrictEqual(answeredBy(proof.task.spec), run.answers))
-    return `task/${run.task} answers another question`;
-  const answered = tryDecodeTaskRecord(proof.bundle.task)?.survivors ?? [];
-  const absent = sites.find((site) => !answered.includes(site));
-  if (absent !== undefined) return `task/${run.task} lacks the answer of ${JSON.stringify(absent)}`;
-  return chargeOf(task, [], 0n) > run.microRho ? `task/${run.task} spent more than the record says` : undefined;
-};
-
 const stepChecks = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofCheck[] =>
   study.steps.map((step) => {
     const check = {
@@ -70,11 +48,12 @@ const stepChecks = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofChec
       basis: 'recomputation',
       proves: `its Task asked what ${STUDY_COPY} says`,
     } as const;
-    const sites = step.isOnCohort && step.kind !== 'sites' ? study.sites : [];
+    const sites = step.isOnCohort && step.kind !== 'sites' ? study.sites : undefined;
     try {
-      const problems = runsAnswering(study, step, runs).flatMap(
-        (run) => runProblem(run, proofs.get(run.task), sites) ?? [],
-      );
+      const problems = runsAnswering(study, step, runs).flatMap((run) => {
+        const proof = proofs.get(run.task);
+        return proof ? (runProblem(run, proof, sites) ?? []) : `tasks/${run.task}.json is missing`;
+      });
       return { ...check, problem: problems[0] };
     } catch (error) {
       if (!(error instanceof ScsError)) throw error;
@@ -85,14 +64,8 @@ const stepChecks = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofChec
 const FILES = {
   name: 'files',
   basis: 'recomputation',
-  proves: 'the report, its tables and its figures follow from the proven results',
+  proves: 'the report, its tables and its figures follow from the proven results and the record',
 } as const;
-const TOTAL: ProofCheck = {
-  name: 'total',
-  basis: 'recomputation',
-  proves: 'the total privacy loss counts every run',
-  skipped: "only the owners' logs can show that the total counts every run",
-};
 
 const differingFiles = async (
   folder: string,
@@ -107,7 +80,10 @@ const differingFiles = async (
 export const verifyFolder = async (settings: Settings, folder: string): Promise<VerifiedProof> => {
   const { notPrivate, release = VERSION, study: record } = await readRecord(folder);
   if (notPrivate) throw invalid(`${folder} holds a rehearsal, which has no proof and is not private.`);
-  const saved = await savedRunsIn(folder, record?.runs);
+  const runs = record?.runs ?? [];
+  const listed = runs.map(({ task }) => task);
+  const unlisted = (await tasksSavedIn(folder)).filter((task) => !listed.includes(task));
+  const saved = { runs, proofs: await proofsIn(folder, [...unlisted, ...listed]) };
   const newest = [...saved.proofs.keys()].at(-1);
   if (!record || newest === undefined) throw invalid(`${folder} holds no results. Run the study again.`);
   const byTask = new Map<string, VerifiedProof>();
@@ -116,8 +92,8 @@ export const verifyFolder = async (settings: Settings, folder: string): Promise<
   // Only a text whose proofs hold is worth planning.
   if (failedChecks(verified.checks).length > 0) return verified;
   if (release !== VERSION) {
-    const skipped = `steps and numbers are NOT checked, which needs release ${release} of the plugin`;
-    return { ...verified, checks: [...verified.checks, { ...FILES, skipped }, TOTAL] };
+    const skipped = `steps, numbers and the privacy loss are NOT checked, which needs release ${release} of the plugin`;
+    return { ...verified, checks: [...verified.checks, { ...FILES, skipped }] };
   }
 
   const catalogue = catalogueOf(saved.proofs.get(newest)!.bundle, verified.genesis);
@@ -126,16 +102,23 @@ export const verifyFolder = async (settings: Settings, folder: string): Promise<
   const file = readStudy(await readText(path, 'a study'), path);
   const study = planSteps(planCohort({ file, catalogue, postgres: await loadPostgres() }), record.sites);
   const ofSteps = stepChecks(study, saved);
-  const withFiles = (outcome: Partial<ProofCheck>): VerifiedProof => ({
+  const withFiles = (outcome: Partial<ProofCheck>, ofTotal: readonly ProofCheck[] = []): VerifiedProof => ({
     ...verified,
-    checks: [...verified.checks, ...ofSteps, { ...FILES, ...outcome }, TOTAL],
+    checks: [...verified.checks, ...ofSteps, { ...FILES, ...outcome }, ...ofTotal],
   });
   const keys = keysIfGiven(settings);
   if (failedChecks(ofSteps).length > 0) return withFiles({ skipped: 'a step failed its check' });
-  if (keys === undefined) return withFiles({ skipped: "no --keys given, so the report's numbers are NOT checked" });
+  const used = study.steps
+    .flatMap((step) => runsAnswering(study, step, runs))
+    .map(({ task }) => saved.proofs.get(task)!);
+  const ofTotal = totalChecks(record, saved.proofs, provenUnits(study, verified.genesis, used));
+  if (failedChecks(ofTotal).length > 0) return withFiles({ skipped: 'the total failed its check' }, ofTotal);
+  if (keys === undefined)
+    return withFiles({ skipped: "no --keys given, so the report's numbers are NOT checked" }, ofTotal);
   const result = await resultOfRuns(study, record, {
     keys,
     proofOf: (task) => Promise.resolve(saved.proofs.get(task)!),
   });
-  return withFiles({ problem: await differingFiles(folder, await resultFiles(result, new Date(record.time))) });
+  const files = await resultFiles(result, new Date(record.time));
+  return withFiles({ problem: await differingFiles(folder, files) }, ofTotal);
 };

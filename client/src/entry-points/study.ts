@@ -8,6 +8,7 @@ export { GroupStudy, type FinishedStudy, type SavedRuns } from '../study/in-grou
 export { studyJson, studyText } from '../study/output.ts';
 export { studyToApprove } from '../study/owners-page.ts';
 export { planCohort, planSteps, type PlannedStudy } from '../study/plan.ts';
+export { provenUnits, runProblem, totalChecks } from '../study/proven.ts';
 export { checkRunnable, ordersOf, quoteStudy, type StepQuote, type StudyQuote } from '../study/quote.ts';
 export type { Conclusion, Flow, Repeats, StepAnswer, StepResult, StudyResult } from '../study/result.ts';
 export { answeredBy, chargeOf } from '../study/runs.ts';

@@ -18,7 +18,7 @@ export const BudgetUnits = z.object({
 });
 export type BudgetUnits = z.infer<typeof BudgetUnits>;
 
-export const unitsOf = ({ epochRho, policy: { privacy } }: QuoteContext): BudgetUnits => ({
+export const unitsOf = ({ epochRho, policy: { privacy } }: Pick<QuoteContext, 'epochRho' | 'policy'>): BudgetUnits => ({
   epochRho,
   deltaExponent: privacy.deltaExponent,
   vaultsPerPerson: privacy.vaultsPerPerson,

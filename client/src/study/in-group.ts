@@ -17,12 +17,13 @@ import { chainUrlOf, keysIfGiven, keysOf, withTexts, type Settings } from '../se
 import { waitForResult } from '../sql/asking/cluster-runner.ts';
 import { loadPostgres } from '../sql/postgres.ts';
 import { lockedBy } from '../task/locked-fees.ts';
-import { openStep, resultOfRuns, type Proofs, type StudyRecord } from './answers.ts';
+import { openStep, resultOfRuns, runsAnswering, type Proofs, type StudyRecord } from './answers.ts';
 import { approvalObstacles } from './approval.ts';
 import { cohortContext, unitsOf } from './budget.ts';
 import { checkEscrow, type EscrowCheck } from './escrow.ts';
 import { errorAt, type StudyFile } from './file.ts';
 import { planCohort, planSteps, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
+import { provenUnits } from './proven.ts';
 import { quotaObstacles } from './quotas.ts';
 import {
   checkRunnable,
@@ -112,6 +113,15 @@ export class GroupStudy {
       }
       if (step.kind === 'flow' && open.size > 0) await this.#checkCohort(study, step, runs, proofs);
     }
+    return this.#finished(study, runs, proofs.keys);
+  }
+
+  async #finished(study: PlannedStudy, runs: Run[], keys: string): Promise<FinishedStudy> {
+    const used: TaskProof[] = [];
+    for (const { task } of study.steps.flatMap((step) => runsAnswering(study, step, runs)))
+      used.push(await this.#proofOf(task));
+    const units = provenUnits(study, (await this.#session.rules()).genesis, used);
+    const proofs = { keys, proofOf: (task: string) => Promise.resolve(this.#proofs.get(task)!) };
     const time = this.#settings.now().toISOString();
     const record = { name: this.#file.spec.name, time, sites: [...study.sites], units, runs };
     return { result: await resultOfRuns(study, record, proofs), record, proofs: this.#proofs };

@@ -83,7 +83,7 @@ export const answeredBy = ({ sql = '', sqlPlan = '', fit, usage, coordination }:
   return foundBoundsOnly({ plan }) ? undefined : { ...digestsOfReport(sql, aggregateKeys(plan)), ...terms };
 };
 
-const stateOf = ({ status = {} }: Task): Run['state'] => {
+export const stateOf = ({ status = {} }: Task): Run['state'] => {
   const { state = '', result, training } = status;
   const wasCutShort = ['Budget', 'Deadline'].includes(training?.stoppedBy ?? '');
   if (['rejected', 'timed_out'].includes(state) || result?.invalid || wasCutShort) return 'failed';

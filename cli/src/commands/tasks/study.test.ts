@@ -2,7 +2,23 @@
 import { cpSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { loadPostgres } from '@scs/client/postgres';
+import {
+  answeredBy,
+  chargeOf,
+  planCohort,
+  planSteps,
+  readStudy,
+  resultOfRuns,
+  studyJson,
+  studyText,
+  type StudyRecord,
+} from '@scs/client/study';
+import { decodeSavedResult, readSavedResult, type TaskProof } from '@scs/client/tasks';
+import { decodeGenesis } from '@scs/protocol/governance';
+import { fileRecords, productionPolicy, Rehearsal } from '@scs/trial';
+import { ResultsFolder } from '../../study/folder.ts';
 import { symphony } from '../../testing/cli.ts';
 
 const inRepository = (file: string): string => join(import.meta.dirname, '../../../..', file);
@@ -10,6 +26,7 @@ const [, GUIDE = ''] = /^```yaml\n(.*?)^```/ms.exec(readFileSync(inRepository('d
 const FILES = ['north', 'south'].map((name) => inRepository(`examples/try/${name}.csv`));
 const DATA = FILES.map((file) => `--data=${file}`);
 const study = (input: string, ...args: string[]) => symphony(['study', '-f', '-', ...args], { input });
+const withSteps = (...steps: string[]): string => GUIDE.replace(/^steps:.*/ms, ['steps:', ...steps].join('\n  '));
 const aFolder = () => mkdtempDisposableSync(join(tmpdir(), 'scs-study-'));
 
 const includedIn = (file: string): number =>
@@ -36,9 +53,56 @@ test('a rehearsal has the truth, keeps to its budget, and marks each file', asyn
 
 test("a misspelt value in a subgroup is named before the run, and in the step's result", async () => {
   const step = `some: { kind: baseline, variables: [age], where: "sex IN ('F', 'male')" }`;
-  const { out, err } = await study(GUIDE.replace(/^steps:.*/ms, `steps:\n  ${step}`), ...DATA, '-o', 'json');
+  const { out, err } = await study(withSteps(step), ...DATA, '-o', 'json');
   expect(err).toMatch(/Warning for some: .*matches nothing/);
   expect(JSON.parse(out).steps[0].warnings).toContainEqual(expect.stringContaining('matches nothing'));
+});
+
+test("--runs judges the exposure's interaction, as the summary shows it", async () => {
+  const text = withSteps('both: { kind: linear, formula: creatinine ~ sex * smoker, rounds: 4 }');
+  const { out } = await study(text, ...DATA, '--runs=2', '-o', 'json');
+  expect(JSON.parse(out).rehearsal.repeats.effects).toMatchObject([{ step: 'both', of: 'sex[M]:smoker' }]);
+});
+
+/** Its policy leaves hardly any noise, so that one person stands out. */
+const rehearsed = async (text: string, data: string[]) => {
+  const policy = productionPolicy();
+  const ample = {
+    maxEpsilonPerTask: 10n ** 9n,
+    subjectLimitMicroRho: { ...policy.privacy.subjectLimitMicroRho, analytics: 10n ** 12n },
+  };
+  using records = await fileRecords({ data });
+  const rehearsal = new Rehearsal(records, { ...policy, privacy: { ...policy.privacy, ...ample } });
+  return await rehearsal.run(await rehearsal.quote(readStudy(text, 'a.yaml')), { seed: '1' });
+};
+
+test("a fit's advice names the study's fields", async () => {
+  const text = withSteps('split: { kind: logistic, formula: old ~ age, rounds: 4 }');
+  const result = await rehearsed(text.replace('smoker,', 'age > 60 AS old,'), FILES.slice(0, 1));
+  const out = studyText(result, new Date(0)) + studyJson(result, new Date(0));
+  expect(out).toContain('or else raise the field rounds.');
+  expect(out).not.toContain('--rounds');
+});
+
+test('B4: each step of a rehearsal warns of people beyond the record cap', async () => {
+  using folder = aFolder();
+  const path = join(folder.path, 'visit.csv');
+  const rows = Array.from({ length: 300 }, (_, i) => `${i},${i % 2 === 0},${i % 3 === 0}\n`);
+  writeFileSync(path, `subject,treated,died\n${rows.join('')}${rows[0]!.repeat(100_000)}`);
+  const text = withSteps(
+    'flow: { kind: flow }',
+    'baseline: { kind: baseline }',
+    'crude: { kind: comparison, by: treated, outcome: died }',
+  ).replace(
+    /sql: .*>= 40/s,
+    'sql: SELECT subject, bool_or(treated) AS treated, bool_or(died) AS died FROM visit GROUP BY subject',
+  );
+  const { steps } = await rehearsed(text, [path]);
+  expect(steps.map(({ warnings }) => warnings.join().includes('more than 100,000 records'))).toEqual([
+    true,
+    true,
+    true,
+  ]);
 });
 
 test("only --out spends a group's budget, and it overwrites nobody's files", async () => {
@@ -63,6 +127,73 @@ test('valid proofs beside a report that is not checked do not pass', async () =>
     symphony(['verify', '-f', path, '--genesis', inRepository('cli/src/testing/format-6/genesis.bin')]);
   expect(await verify(folder.path)).toMatchObject({ code: 1, err: expect.stringContaining('ReportNotVerified') });
   expect(await verify(proof)).toMatchObject({ code: 0 });
+});
+
+describe('a report that is written again from an edited record', () => {
+  const fixture = (name: string): string => inRepository(`cli/src/testing/format-6/${name}`);
+  const keys = fixture('keys');
+  const text = withSteps('curves: { kind: survival, time: follow_up, event: died, by: sex, until: 1800 }').replace(
+    /sql: .*>= 40/s,
+    'sql: SELECT subject, follow_up, died, sex FROM study.patient',
+  );
+  type Edit = (record: StudyRecord, proofs: ReadonlyMap<string, TaskProof>) => unknown;
+
+  /** The curves have replaced a linear fit. */
+  const verifiedAfter = async (edit: Edit) => {
+    using folder = aFolder();
+    const proofs = new Map<string, TaskProof>();
+    for (const task of ['fit-linear', 'fit-survival'])
+      proofs.set(task, decodeSavedResult(await readSavedResult(fixture(`${task}.saved`))));
+    const sites = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers'];
+    const note = { step: 'curves', attempt: '', shares: [], cohort: '', sites, created: '', vaults: [] };
+    const runs = [...proofs].map(([task, proof]) => ({
+      ...note,
+      task,
+      state: 'done' as const,
+      microRho: chargeOf(proof.training!.parent, [], 0n),
+      answers: answeredBy(proof.task.spec),
+    }));
+    const units = { epochRho: 0.359163, vaultsPerPerson: 3 };
+    const record = { name: 'kidneys', time: new Date(0).toISOString(), sites, units, runs };
+    edit(record, proofs);
+    const file = readStudy(text, 'a.yaml');
+    const { catalogue } = decodeGenesis(readFileSync(fixture('genesis.bin')));
+    const planned = planSteps(planCohort({ file, catalogue, postgres: await loadPostgres() }), record.sites);
+    const result = await resultOfRuns(planned, record, { keys, proofOf: (task) => Promise.resolve(proofs.get(task)!) });
+    await (await ResultsFolder.open(folder.path, file, false)).write({ result, record, proofs }, keys);
+    const verified = await symphony(['verify', '-f', folder.path, '--genesis', fixture('genesis.bin'), '--keys', keys]);
+    return { ...verified, epsilon: result.spent.privacyLoss.epsilon };
+  };
+
+  test('passes with the loss that the proofs show, and names a run that has no proof', async () => {
+    const { code, out, epsilon } = await verifiedAfter(() => undefined);
+    expect(code, out).toBe(0);
+    const proven = new RegExp(`^ok +total .* epsilon ${epsilon} at delta 10\\^-6 for a person in all 3 Vaults`, 'm');
+    expect(out).toMatch(proven);
+    const more = await verifiedAfter(({ runs }) => runs.push({ ...runs[0]!, task: 'lost', state: 'failed' }));
+    expect(more).toMatchObject({ code: 0, out: expect.stringMatching(proven) });
+    expect(more.out).toMatch(new RegExp(`^- +record .*task/lost.* epsilon ${more.epsilon} `, 'm'));
+  });
+
+  test.each<[string, Edit]>([
+    ['total .*deltaExponent', ({ units }) => Object.assign(units, { deltaExponent: 2 })],
+    ['total .*vaultsPerPerson', ({ units }) => Object.assign(units, { vaultsPerPerson: 1 })],
+    ['total .*epochRho', ({ units }) => Object.assign(units, { epochRho: 100 })],
+    ['total .*leaves out task/fit-linear', ({ runs }) => runs.shift()],
+    ['total .*fit-linear spent more', ({ runs }) => Object.assign(runs[0]!, { microRho: 0 })],
+    ['total .*fit-linear answers another', ({ runs }) => delete runs[0]!.answers],
+    ['step curves .*charged alder', ({ runs }) => runs.map((run) => Object.assign(run, { site: run.task }))],
+    ['step curves .*answer of cedar', ({ sites }) => sites.pop()],
+    [
+      'step curves .*spent more',
+      ({ runs }, proofs) => {
+        runs[1]!.microRho = 1;
+        proofs.get('fit-survival')!.training!.parent.status!.training!.rounds = [];
+      },
+    ],
+  ])('fails with %s', async (failure, edit) => {
+    expect(await verifiedAfter(edit)).toMatchObject({ code: 1, out: expect.stringMatching(`FAIL ${failure}`) });
+  });
 });
 
 test('the JSON Schema asks for the fields that a file needs', async () => {
