@@ -76,7 +76,7 @@ coverage: ## Branch coverage of the unit tests by folder, or of a part: ONLY=vau
 mutate: ## Mutation tests of the guards, or of a part or a sample: ONLY=budget SAMPLE=200 SEED=2
 	@$(call prepare,all,$(FOR_TESTS))
 	@node scripts/strength/mutate.ts $(ONLY) $(if $(SAMPLE),--sample $(SAMPLE)) $(if $(SEED),--seed $(SEED)) \
-		$(if $(LIMIT),--limit $(LIMIT)) $(if $(RESUME),--resume)
+		$(if $(LIMIT),--limit $(LIMIT)) $(if $(RESUME),--resume) $(if $(REFUSALS),--refusals)
 
 SEEDS ?= 1000
 START ?= 1

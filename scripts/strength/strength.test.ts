@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
+import { parseAst } from 'vitest/node';
 import { allFiles } from '../testing/repository.ts';
 import { byFolder } from './by-folder.ts';
+import { reasonsToRefuse } from './mutation/refusals.ts';
 import { sampleOf } from './sample.ts';
 import { filesOf, GUARDS } from './targets.ts';
 
@@ -29,4 +31,22 @@ test('shares are summed by folder, and rounded down', () => {
     { file: 'a/y.ts', passed: 0, total: 1 },
   ];
   expect(byFolder(scores).replaceAll(/\s+/g, ' ')).toBe(' 66 % 2 of 3 a 100 % 1 of 1 b 75 % 3 of 4 all');
+});
+
+test.each([
+  ['if (a || !b) throw error;', ['a: false', '!b: false']],
+  ["if (a && b) return fault('NotDue');", ['a && b: false']],
+  ['const fits = a && b; if (!fits) return undefined;', ['a: true', 'b: true']],
+  ["if (a <= b) return undefined; return 'too much';", ['a <= b: true']],
+  ["return isListed(a) ? undefined : { code: 'Unlisted' };", ['isListed(a): true']],
+  ['return isLate ? TASK_EXPIRED : undefined;', ['isLate: false']],
+  ['return isSigned ? caller : undefined;', ['isSigned: true']],
+  ['if (a && b) return noiseRefusal(); return NOT_ACCEPTED;', ['a: true', 'b: true']],
+  ['if (found) return found;', ['found: false']],
+  ['requireRoom(); return planRefusal() ?? other();', ['requireRoom(): undefined', 'planRefusal(): undefined']],
+  ['if (a) count(); return a < b ? a : b;', []],
+])('the refusals of `%s` are switched off by %j', (body, expected) => {
+  const source = `() => { ${body} }`;
+  const reasons = reasonsToRefuse(parseAst(source), source);
+  expect(reasons.map(([{ start, end }, off]) => `${source.slice(start, end)}: ${off}`)).toEqual(expected);
 });

@@ -24,6 +24,7 @@ const { values, positionals } = parseArgs({
     sample: { type: 'string' },
     seed: { type: 'string', default: '1' },
     limit: { type: 'string', default: '20' },
+    refusals: { type: 'boolean' },
     resume: { type: 'boolean' },
   },
   allowPositionals: true,
@@ -38,7 +39,8 @@ console.log('instrumenting the sources');
 // All guards are instrumented, so that a test's reach is measured once for all of them.
 const instrumented = await instrument(filesOf([...guards, ...positionals], allFiles()).sources);
 const mutants = instrumented.filter(({ file }) => target.sources.includes(file));
-const byKey = new Map(mutants.map((mutant) => [mutant.key, mutant]));
+const chosen = values.refusals ? mutants.filter((mutant) => mutant.switchesRefusalOff) : mutants;
+const byKey = new Map(chosen.map((mutant) => [mutant.key, mutant]));
 const keys = [...byKey.keys()];
 // A sample runs in the order of its draw, so an interrupted run is a fair sample too.
 const drawn = new Set(values.sample ? sampleOf(keys, Number(values.sample), values.seed) : keys);
@@ -80,14 +82,14 @@ const judge = async (mutant: Mutant): Promise<Verdict> => {
   return kill ? 'killed' : 'survived';
 };
 
-for (const mutant of mutants)
+for (const mutant of chosen)
   if (!drawn.has(mutant.key) && testsOf(mutant).length === 0)
     console.log(`${mutant.description}  [not reached, outside the sample]`);
 
 const lines = values.resume && existsSync(VERDICTS) ? readFileSync(VERDICTS, 'utf8').split('\n') : [];
 const earlier = new Map(lines.map((line) => line.split('\t') as [string, Verdict]));
 const scores: FileScore[] = [];
-console.log(`trying ${drawn.size} of ${mutants.length} mutants`);
+console.log(`trying ${drawn.size} of ${chosen.length} mutants`);
 for (const mutant of Array.from(drawn, (key) => byKey.get(key)!)) {
   const verdict = earlier.get(mutant.key) === 'killed' ? 'killed' : await judge(mutant);
   appendFileSync(VERDICTS, `${mutant.key}\t${verdict}\n`);

@@ -1,6 +1,7 @@
 /** StrykerJS' instrumenter writes all mutants into the sources, each behind a switch. */
 import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { RefusalMutants, type Location, type Source } from './refusal-mutants.ts';
 
 export interface Mutant {
   /** The number of its switch. */
@@ -9,22 +10,15 @@ export interface Mutant {
   readonly key: string;
   readonly file: string;
   readonly description: string;
+  readonly switchesRefusalOff: boolean;
 }
 
-interface Position {
-  readonly line: number;
-  readonly column: number;
-}
 interface StrykerMutant {
   readonly id: string;
   readonly fileName: string;
   readonly mutatorName: string;
   readonly replacement: string;
-  readonly location: { readonly start: Position; readonly end: Position };
-}
-interface Source {
-  readonly name: string;
-  readonly content: string;
+  readonly location: Location;
 }
 interface Stryker {
   readonly Instrumenter: new (logger: object) => {
@@ -62,7 +56,11 @@ const withOwnSwitches = (code: string): string =>
 
 const shorten = (code: string): string => code.replaceAll(/\s+/g, ' ').replace(/(?<=^.{100}).+/, '…');
 
-const mutantsOf = ({ name: file, content }: Source, all: readonly StrykerMutant[]): Mutant[] => {
+const mutantsOf = (
+  { name: file, content }: Source,
+  all: readonly StrykerMutant[],
+  refusals: RefusalMutants,
+): Mutant[] => {
   const lines = content.split('\n');
   const changes: string[] = [];
   return all.flatMap(({ id, fileName, mutatorName, replacement, location: { start, end } }) => {
@@ -75,7 +73,9 @@ const mutantsOf = ({ name: file, content }: Source, all: readonly StrykerMutant[
     const occurrence = changes.filter((other) => other === change).length;
     const key = hash('sha256', `${change} ${occurrence}`, 'base64url').slice(0, 8);
     const place = `${file}:${start.line + 1}:${start.column + 1}`;
-    return { id: Number(id), key, file, description: `${place}  ${shorten(original)}  →  ${shorten(replacement)}` };
+    const description = `${place}  ${shorten(original)}  →  ${shorten(replacement)}`;
+    const switchesRefusalOff = refusals.has(file, { start, end }, replacement);
+    return { id: Number(id), key, file, description, switchesRefusalOff };
   });
 };
 
@@ -83,14 +83,18 @@ const mutantsOf = ({ name: file, content }: Source, all: readonly StrykerMutant[
 export const instrument = async (names: readonly string[]): Promise<Mutant[]> => {
   const { Instrumenter } = (await import(INSTRUMENTER)) as Stryker;
   const sources = names.map((name) => ({ name, content: readFileSync(name, 'utf8'), mutate: true }));
+  const refusals = new RefusalMutants(sources);
   // An ignorer is the only hook that sees a node before it is mutated.
   const options = {
     plugins: null,
     noHeader: true,
     excludedMutations: [],
-    ignorers: [{ shouldIgnore: giveArrowABlock }],
+    ignorers: [{ shouldIgnore: giveArrowABlock }, { shouldIgnore: refusals.visit.bind(refusals) }],
   };
   const { files, mutants } = await new Instrumenter(NO_LOG).instrument(sources, options);
   for (const { name, content } of files) writeFileSync(name, withOwnSwitches(content));
-  return sources.flatMap((source) => mutantsOf(source, mutants));
+  const all = sources.flatMap((source) => mutantsOf(source, mutants, refusals));
+  const missing = refusals.size - all.filter((mutant) => mutant.switchesRefusalOff).length;
+  if (missing > 0) throw new Error(`Stryker made no mutant for ${missing} reasons to refuse.`);
+  return all;
 };
