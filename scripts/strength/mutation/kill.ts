@@ -21,6 +21,9 @@ export const tryToKill = async (runner: Runner, run: Run): Promise<Outcome | und
   if (passed) return undefined;
   const kill = await confirm(runner, failedTest ? { ...run, testIds: [failedTest] } : run);
   if (kill) return kill;
+  // A worker's first imports can use up a run's time. A restart would only repeat them.
+  const again = await runner.run(run);
+  if (again.passed) return undefined;
   // The worker may be spoilt, or the test may need those before it.
   runner.restart();
   const { testIds: _, ...wholeFile } = run;
