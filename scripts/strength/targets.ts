@@ -43,6 +43,7 @@ export const GUARDS: Readonly<Record<string, Target>> = {
       'executor/src/work',
       'enclave-sidecar/src/slice/',
       'enclave-sidecar/src/round',
+      'enclave-sidecar/src/join/joiner',
       'test/privacy/samplers',
     ],
   },

@@ -34,6 +34,12 @@ test.each([
   await expect(received(slice, [header, new Uint8Array(1), new Uint8Array(bytes - 1)])).rejects.toThrow(problem);
 });
 
+test('A3: padding that is not zeros is refused', async () => {
+  const slice = await LoneSlice.start();
+  const header = encodeSliceInput({ ...slice.vault.input, fileBytes: 3 });
+  await expect(received(slice, [header, new Uint8Array(65_536).with(3, 1)])).rejects.toThrow(/more bytes/);
+});
+
 test('A3: an empty stream is refused', async () =>
   await expect(received(await LoneSlice.start(), [])).rejects.toMatchObject({ code: 'VaultFaulty' }));
 
@@ -44,6 +50,23 @@ const checked = (slice: LoneSlice, changes: Partial<SnapshotInput>, held?: Snaps
     slice.link().expected,
     held,
   );
+
+test.each<[string, (honest: SnapshotInput) => Partial<SnapshotInput>]>([
+  ['another plan', ({ plan }) => ({ plan: { ...plan, domain: 'bank.account' } })],
+  ['a consent receipt that does not open', ({ consent }) => ({ consent: { ...consent, commitment: OTHER } })],
+  ['a snapshot that does not open', ({ snapshot }) => ({ snapshot: { ...snapshot, commitment: OTHER } })],
+  ['ranges that do not cover', ({ snapshot }) => ({ snapshot: { ...snapshot, ranges: rangesOf(2).slice(1) } })],
+])('A3: an input is refused for %s', async (problem, change) => {
+  const slice = await LoneSlice.start();
+  expect(() => checked(slice, change(slice.vault.input))).toThrow(problem);
+});
+
+test('C3: the subjects must be those of the consent receipt', async () => {
+  const slice = await LoneSlice.start();
+  const { consent } = slice.vault.input;
+  slice.vault.eligible = [1, 2, 3];
+  expect(() => checked(slice, { consent })).toThrow(/other subjects/);
+});
 
 test('A3: no range may begin with tombstones', async () => {
   const slice = await LoneSlice.start();

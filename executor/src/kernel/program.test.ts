@@ -52,6 +52,8 @@ test('B4: cache misses are counted in each turn, apart from the steps', () => {
   ]);
 });
 
+test.each([-1, 0.5, NaN])('B4: %d is no size', (count) => expect(() => fixedSize(count)).toThrow('a size is a count'));
+
 test('B4: a routine has at most 400,000 registers', () => {
   const routine = new Routine(new Program([]), 0);
   for (let i = 0; i < 400_000; i++) routine.register(0, false);

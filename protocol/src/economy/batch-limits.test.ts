@@ -58,7 +58,11 @@ test('a free task has a leaf, and no debit', () => {
   expect(buildBatch({ ...place, tasks: [paying(0)] })).toMatchObject({ taskCount: 1n, debits: [] });
 });
 
+const paidBy = (submitter: string): SettledTask => ({ ...paying(1), leaf: { ...paying(1).leaf, submitter } });
+
 test.each<[string, SettledTask[], number, number]>([
+  ['256 debits', ones(257).map(({ account }) => paidBy(account)), Infinity, 256],
+  ['as many transfers as are allowed', [paying(2), paying(3)], 3, 1],
   ['256 credits', [paying(256), paying(257)], Infinity, 1],
   ['10,000 tasks, which take no transfer if they are free', Array<SettledTask>(10_001).fill(paying(0)), 0, 10_000],
 ])('a batch ends after %s', (_, tasks, mostTransfers, count) => {

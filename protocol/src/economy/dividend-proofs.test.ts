@@ -28,6 +28,7 @@ test('K6: a file of proofs reads back as it was written', () =>
 test.each([
   ['an amount as a number', { amount: 5 }],
   ['an amount above 64 bits', { amount: '18446744073709551616' }],
+  ['a negative index', { index: -1 }],
   ['a negative amount', { amount: '-1' }],
   ['a path of something else', { path: ['xyz'] }],
   ['an amount with decimals', { amount: '1.5' }],
@@ -41,4 +42,10 @@ test.each([
 
 test.each(['0x1a', ` ${account}`, `${account}0`])('K6: the account "%s" is refused', (wrong) => {
   expect(() => parseDividendProofs({ account: wrong, claims: [] })).toThrow(z.ZodError);
+});
+
+test('K6: a file has at most 10,000 claims', () => {
+  const claims = Array.from({ length: 10_001 }, () => ({ number: '7', index: 0, amount: '5', path: [] }));
+  expect(parseDividendProofs({ account, claims: claims.slice(1) }).claims).toHaveLength(10_000);
+  expect(() => parseDividendProofs({ account, claims })).toThrow(z.ZodError);
 });

@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest';
+import { Cipheriv, createHash } from 'node:crypto';
+import { describe, expect, test, vi } from 'vitest';
 import { digitThresholds } from './laplace.ts';
 import { chiSquareLimit, chiSquareOf } from '../testing/privacy/goodness-of-fit.ts';
 import { DRAW_BYTES, keyedBytes, thresholdBytes } from './keyed-random.ts';
@@ -50,3 +51,35 @@ test('B6: the same key gives the same noise for ever, and no number repeats with
 });
 
 test('B6: a short seed is refused', () => expect(() => fastGaussian(SEED.slice(1), 0, 1, LARGE)).toThrow(/32 bytes/));
+
+describe('with a stream that hardly any seed gives', () => {
+  const cipher: { update(zeros: Uint8Array): Buffer } = Cipheriv.prototype;
+  const repeating = (heads: Uint8Array) =>
+    vi.spyOn(cipher, 'update').mockImplementation(({ length }) => Buffer.alloc(length, heads));
+  const variance = { numerator: 9n, denominator: 2n };
+
+  test('B6, B7: each candidate breaks its ties with bits of its own', () => {
+    const { scale, divisor } = rejectionParameters(variance);
+    const [first, second, ...higher] = digitThresholds(scale);
+    // The two lowest digits tie. No other digit is set, and every candidate is accepted.
+    const digits = [first!, second!, ...higher.map(() => 2n ** 384n - 1n)];
+    const draws = [...digits, ...digits, ...acceptanceThresholds(divisor).map(() => 0n)];
+    const heads = draws.map((draw) => thresholdBytes(draw).subarray(0, 4));
+    const expected = Array.from({ length: 70 }, (_, place) => {
+      const key = Buffer.concat([Buffer.from('SCS::gaussian::v2-rest|'), SEED, Buffer.from(`|5|70|9/2|${place}`)]);
+      const whole = createHash('shake256', { outputLength: 48 * heads.length })
+        .update(key)
+        .digest();
+      heads.forEach((head, i) => whole.set(head, 48 * i));
+      return candidateFrom(whole, variance);
+    });
+    using _stream = repeating(Buffer.concat(heads));
+    expect(new Set(expected).size).toBeGreaterThan(2);
+    expect(fastGaussian(SEED, 5, 70, variance)).toEqual(expected);
+  });
+
+  test('B7: no vector comes back short of noise', () => {
+    using _stream = repeating(Uint8Array.of(255));
+    expect(() => fastGaussian(SEED, 0, 1, variance)).toThrow('the candidates ran out');
+  });
+});

@@ -1,5 +1,6 @@
+import { createHash } from 'node:crypto';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { digitThresholds } from './laplace.ts';
 import { DRAW_BITS } from './keyed-random.ts';
 import { expOfMinus } from './interval-arithmetic.ts';
@@ -188,4 +189,10 @@ test.each([
   const stream = new Uint8Array(48 * 37).fill(255);
   for (let bit = 0; bit < 9; bit++) if ((candidate >> bit) & 1) stream.fill(0, 48 * bit, 48 * (bit + 1));
   expect(candidateFrom(stream, { numerator: 1n, denominator: 1n })).toBe(drawn);
+});
+
+test('B7: if every candidate is rejected, no vector comes back short of noise', () => {
+  const hashes = Object.getPrototypeOf(createHash('sha256')) as { digest(): Buffer };
+  using _draws = vi.spyOn(hashes, 'digest').mockImplementation(() => Buffer.alloc(4096, 255));
+  expect(() => discreteGaussian(seedOf(0), 0, 1, variances[0]!)).toThrow('the candidates ran out');
 });

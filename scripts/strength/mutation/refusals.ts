@@ -26,7 +26,7 @@ export type Reason = readonly [node: SyntaxNode, off: boolean | undefined];
 const REFUSALS = [
   /^throw (?!error;|new Unprepared)/,
   /^(return )?(\w*([fF]ault|[rR]efus|Unknown)\w*|forbids|\w+edBefore)\(/,
-  /^(return )?\{\s+(ok: false|code:|\.\.\.refused)/,
+  /^(return )?\{\s+(ok: false|code\b|\.\.\.refused)/,
   /^(return )?(NOT_\w+|\w+ED|'[A-Z][a-z]\w+');?$/,
   /^return (['"`]|log\.warn)/,
   /^['"`].* [a-z]+ [a-z]+ [a-z]+ [a-z]+ /,

@@ -166,7 +166,8 @@ test('a note has titles only for texts that an owner has checked, and waits for 
     undefined,
   ]);
   expect([statements[0]?.study, statements[0]?.parts[0]?.length]).toEqual([{ name: 'ages', microRho: '9' }, 10]);
-  expect(await openRuleNote(actorKey('analyst').seed, OURS, rules[2]!.sealed)).toMatchObject({ statements: [] });
+  const later = await openRuleNote(actorKey('analyst').seed, OURS, rules[2]!.sealed);
+  expect([later?.statements, later?.quotas]).toEqual([[], undefined]);
 });
 
 test('a Vault without rules reports none', async () => {

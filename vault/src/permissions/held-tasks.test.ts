@@ -87,6 +87,13 @@ test('a removed rule ends its waiting tasks, and its approvals do not come back 
   expect((await start()).approvals.of(ROASTERY)).toEqual([]);
 });
 
+test('B8: an older copy of the volume files no request', async () => {
+  const { world, approvals, submit } = await aVault();
+  world.state = world.state.put('journal', OURS, { sequence: 99n, head: 'ee'.repeat(32) });
+  await submit();
+  expect(approvals.requests).toEqual([]);
+});
+
 test('only so many tasks of a submitter wait', async () => {
   const { submit, outcomeOf } = await aVault();
   for (let i = 0; i < MAX_WAITING_TASKS; i++) expect(outcomeOf(await submit())).toBe('accepted ApprovalPending');

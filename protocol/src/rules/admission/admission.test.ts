@@ -9,6 +9,7 @@ import type { Actor, Genesis } from '../../governance/genesis.ts';
 import { draftOf } from '../../testing/draft.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { admit } from './admission.ts';
+import { specProblem } from './task-spec.ts';
 
 const genesis = aGenesis();
 const withActors = (change: (actor: Actor) => Actor): Genesis => aGenesis({ actors: genesis.actors.map(change) });
@@ -140,6 +141,12 @@ describe('N5: nonces', () => {
   });
 });
 
+test('K2: a task needs a fee unless it is said to be free', () => {
+  const { spec } = altered({ maxFee: '0' });
+  expect(specProblem(spec, genesis.policy)).toMatch(/^maxFee must be above 0/);
+  expect(specProblem(spec, genesis.policy, { isFree: true })).toBeUndefined();
+});
+
 test('a uid is decided once: again is AlreadyDecided, otherwise is Conflicts', () => {
   const world = World.ready();
   const command = aTask().signed(genesis);
@@ -225,6 +232,13 @@ describe('at the limits', () => {
     };
     expect(faultUnder(version - 1)?.message).toContain(`${field} comes with version ${version}`);
     expect(faultUnder(version)).toBeUndefined();
+  });
+
+  test('I1: a running round is not admitted again under another uid', () => {
+    const training = aWorldForTraining();
+    const round = roundCommand(training, training.submit(aTrainTask()));
+    training.submit(round);
+    expect(recordOf({ ...round, uid: 'ab' }, draftOf(training)).state).toBe('rejected');
   });
 
   test('I1: only the very next round runs on the signature of its training', () => {

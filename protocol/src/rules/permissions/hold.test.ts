@@ -201,6 +201,14 @@ test('a task is held from version 5 on, by 64 Vaults at most, and only under rul
   expect(neededOf(3, ['roastery'], 4)).toBeUndefined();
 });
 
+test('I1: a round does not wait for owners', () => {
+  const { world, uid } = aHeldTask();
+  const task = world.task(uid);
+  const round = { ...task, spec: { ...task.spec, round: { of: 'ab', number: 1 } } };
+  const held = [task, round].map((one) => heldTask(world.state, one, task.parts, { price: 1n, vaultPart: 1n }));
+  expect(held.map((one) => one?.hold.needed)).toEqual([3, undefined]);
+});
+
 test('a refusal is final, and ends no task that can do without that Vault', () => {
   const { world, uid, say, answerOf } = aHeldTask(aTask().quorum(2));
   say(ALDER, DECLINED);

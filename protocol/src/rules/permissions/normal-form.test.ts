@@ -202,3 +202,18 @@ test.each<[number[], number[]]>([
   const { release } = piecesOf(planOf([both], [], sums, { scaledDown: [{ sums: indices, weight: 1 }] })).at(-1)!;
   expect(release?.sums.flatMap(({ counted }) => counted)).toEqual(bounds);
 });
+
+test('a dimension that looks like found keys, but has no lookup, keeps its cells', () => {
+  const listed: Expression = { op: 'in', value: y, list: ['a'] };
+  const { release } = piecesOf(by(orNull(call('coalesce', listed, text('(other)'))))).at(-1)!;
+  expect(release?.dimensions[0]?.cells).toEqual(new Set(['a', '(other)']));
+});
+
+test('each histogram of norms is a release of its own', () => {
+  const histograms = [x, y].map((value) => ({ of: { fn: 'sum' as const, value }, edges: ['1'], weight: 1 }));
+  const pieces = piecesOf({
+    ...planOf([both]),
+    statements: [{ kind: 'lengths', input: 0, dimensions: [], histograms }],
+  });
+  expect(pieces.flatMap(({ release }) => release?.sums.length ?? [])).toEqual([1, 1]);
+});

@@ -157,6 +157,12 @@ const searching = (...texts: Expression[]) =>
     texts.map((value) => sum({ fn: 'sketch', value, buckets: 8 })),
   );
 const clipping = (input: number) => planOf(rowsWhere(y), [], [], { clipped: { input, weight: 1 } });
+const norms: SignedPlan = {
+  ...counting(),
+  statements: [
+    { kind: 'lengths', input: 0, dimensions: [], histograms: [{ of: { fn: 'people' }, edges: ['1'], weight: 1 }] },
+  ],
+};
 const listing = (...list: (string | null)[]) => where({ op: 'in', value: x, list });
 const except = (one: Expression, other: Expression) => where(call('and', one, call('not', other)));
 
@@ -170,6 +176,8 @@ test.each<[string, SignedPlan, SignedPlan, boolean]>([
   ['another exclusion', except(A, B), except(A, is('C')), false],
   ['one value for one hole', counting(A, A), counting(B, B), true],
   ['two values for one hole', counting(A, A), counting(B, A), false],
+  ['the norms of an approved sum', counting(), norms, true],
+  ['a sum of which only the norms are approved', norms, counting(), false],
   ['one sum twice', counting(y), counting(y, y), false],
   ['an audience within the limits', audience(A), audience(B), true],
   ['an audience beyond them', audience(A), audience(is('D')), false],

@@ -86,6 +86,16 @@ test('batches land without a gap, and the next one is then on its way', () => {
   expect(draft.must('meta').chain).toEqual({ ledgerVersion: 12n, time: 50, settled: 2n });
 });
 
+test('no batch lands before it is decided', () => {
+  expect(aChain().read({ settled: [1n, 2n, 3n, 4n].map((batch) => landing(batch)) })).toBe('BatchMismatch');
+});
+
+test('a part of a reading does not make the whole one newer', () => {
+  const { draft, read } = aChain();
+  expect(read({ time: 60, escrows: [{ ...escrow, balance: 7n }], partial: true })).toBeUndefined();
+  expect(draft.must('meta').chain).toEqual({ ledgerVersion: 10n, time: 50, settled: 0n });
+});
+
 test('a batch that still collects tasks is not sent when the one before it lands', () => {
   const { draft, read } = aChain();
   draft.put('settlement', '2', { number: 2n, epoch: 0, tasks: [], state: 'collecting' });

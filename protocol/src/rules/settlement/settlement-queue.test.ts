@@ -103,3 +103,8 @@ test('the first batch needs no reading of the chain', () => {
   settleBatch(draft, 1n, ctx);
   expect(draft.must('settlement', '1').state).toBe('finalizing');
 });
+
+test('no batch is due while nothing waits', () => {
+  const { draft, ctx } = queueOf([]);
+  expect(settleBatch(draft, 1n, ctx)?.code).toBe('NotDue');
+});

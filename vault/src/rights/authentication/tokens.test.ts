@@ -100,6 +100,9 @@ const readAtNow = (jwks: string, token: string) =>
 test.each<[string, object, boolean]>([
   ['an expiry 4 s ago', { exp: NOW - 4 }, true],
   ['an expiry 5 s ago', { exp: NOW - 5 }, false],
+  ['another issuer', { iss: 'https://other.example' }, false],
+  ['another audience', { aud: 'other' }, false],
+  ['no time of issue', { iat: undefined }, false],
   ['no expiry', { exp: undefined }, false],
   ['an age of a day', { iat: NOW - 86_400 }, true],
   ['an age above a day', { iat: NOW - 86_406 }, false],

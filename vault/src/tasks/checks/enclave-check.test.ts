@@ -34,6 +34,7 @@ test.each<[string, TaskRecord, string | undefined]>([
   ['a ready part', withPart({ state: 'ready' }), undefined],
   ['a released part', withPart({ state: 'released' }), undefined],
   ['a late part', withPart({ state: 'late' }), 'TooLate'],
+  ['a task that has timed out', { ...withPart({}), state: 'timed_out' }, 'TooLate'],
   ['no part', { ...task, parts: [] }, 'TooLate'],
   ['no enclave', task, 'EnclaveMissing'],
   ['a later enclave', withPart({ enclave: enclaveOf('slice', OURS, 1) }), 'EnclaveReplaced'],

@@ -6,13 +6,14 @@ import { computing, offerCompute } from '@scs/protocol/testing/compute.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aJoin, BIRCH, joiningWorld, matchingOf } from '@scs/protocol/testing/joins.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { aPilot } from '@scs/protocol/testing/pilot.ts';
 import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '@scs/protocol/testing/rounds.ts';
 import { BRAND, EMAIL } from '@scs/protocol/testing/sql/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { manifestOf, OURS, ROASTERY } from '../../testing/a-group.ts';
+import { manifestOf, mastersOf, OURS, ROASTERY } from '../../testing/a-group.ts';
 import {
   authorizationRefusal,
   heldTaskRefusal,
@@ -41,6 +42,7 @@ const under = (manifest: object = {}, { genesis, genesisDigest } = world) => ({
 const ruled = (rule: object) => under({ actors: [], rules: [{ actor: ROASTERY, ...rule }] });
 const NONCE = 'ab'.repeat(16);
 const query = world.task(world.submit(aTask().epsilon('0.1').nonce(NONCE)));
+const { plan: _plan, ...unresolved } = query;
 const withSpec = (spec: object, record = query): TaskRecord => ({ ...record, spec: { ...record.spec, ...spec } });
 const withPlan = (plan: object, record = query): TaskRecord => ({ ...record, plan: { ...record.plan!, ...plan } });
 
@@ -54,6 +56,16 @@ test.each([
   const terms = { genesis: world.genesisDigest, chainId: 4, namespace, name, spec, nonce: NONCE, expiryMs: 1000n };
   const authorization = { publicKey, nonce: NONCE, expiry, signature: sign(seed, authorizationMessage(terms)) };
   expect(authorizationRefusal(withSpec({ authorization }), under())?.code).toBe(code);
+});
+
+test.each<[string, TaskRecord, object, string]>([
+  ['no plan', unresolved, {}, 'PlanMissing'],
+  ['a changed fee', withSpec({ maxFee: '99' }), {}, 'SignatureInvalid'],
+  ['an unknown policy', { ...query, policyVersion: 9 }, {}, 'PolicyUnknown'],
+  ['a submitter who is not listed', query, { actors: [] }, 'ActorNotPermitted'],
+  ['a rule that has ended', query, { actors: [], rules: [{ actor: ROASTERY, until: '2020-01-01' }] }, 'RuleEnded'],
+])('a task with %s is refused', (_, record, manifest, code) => {
+  expect(taskRefusal(record, under(manifest))?.code).toBe(code);
 });
 
 const ABC = 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad';
@@ -70,6 +82,14 @@ test.each([
 ])("a submitter's own program under %j: %s", (programs, code) => {
   expect(taskRefusal(computed, under({ programs }))?.code).toBe(code);
   expect(heldTaskRefusal(computed, computed.plan!, under({ programs }))?.code).toBe(code);
+});
+
+test("A4: a pilot's Vault runs no program, whatever its manifest allows", () => {
+  const pilot = new World(aPilot());
+  const { name, spec } = computing({ program, output: { vector: { length: 3, bound: 10 } } }).signed(pilot.genesis);
+  expect(taskRefusal({ ...computed, name, spec }, under({ programs: { allow: 'all' } }, pilot))?.code).toBe(
+    'NotInPilot',
+  );
 });
 
 const admittedAt = (time: number): TaskRecord => ({ ...query, history: [{ state: 'accepted', height: 1n, time }] });
@@ -160,6 +180,16 @@ test.each([
 const joining = joiningWorld();
 const join = joining.task(joining.submit(aJoin()));
 
+test('J2: a join must name this Vault, even if all its Vaults are partners', () => {
+  const partners = join.plan!.join!.vaults.map(({ vault }) => vault);
+  const outsider = { ...under({ matching: matchingOf({ partners }) }), store: { vault: 'alder/other' } };
+  expect(joinRefusal(join, outsider)?.code).toBe('PlanMismatch');
+});
+
+test('J2: a Vault that offers no matching refuses a join', () => {
+  expect(taskRefusal(join, under({}, joining))?.code).toBe('MatchingNotOffered');
+});
+
 test('J2: a join must name a host', () => {
   const { joinHosts: _hosts, ...unhosted } = join;
   for (const record of [unhosted, { ...join, joinHosts: [] }])
@@ -174,6 +204,15 @@ test.each([
   const domains = [BRAND, DOMAIN, 'bank.account'].map(offered);
   const context = under({ domains, matching: matchingOf({ identifiersIn }) }, joining);
   expect([readingOf(join.plan!, context).crossed, taskRefusal(join, context)?.code]).toEqual([crossed, code]);
+});
+
+test.each([
+  [3, 'ProtocolVersionOld'],
+  [4, undefined],
+])('X4: under version %i, a task that keeps features gets %s', async (protocolVersion, code) => {
+  const { plan } = withPlan({ compute: { output: { kind: 'features' } } });
+  const masters = mastersOf(World.ready(aGenesis({ protocolVersion })));
+  expect((await versionRefusal(plan!, masters))?.code).toBe(code);
 });
 
 test('X4: no features are kept while the masters show no version', async () => {
