@@ -48,3 +48,6 @@ test.each([
 ])('X4: an attempt with %s keeps the stored commitment', (_, receipt, stored) =>
   expect(snapshotOfAttempt(attemptWith(receipt), stored)).toEqual(stored),
 );
+
+test('C3: a receipt with a malformed mark is not read', () =>
+  expect(() => consentMarkOf(attemptWith('{"consenting":{"digest":"44"}}'))).toThrow(/below/));

@@ -30,6 +30,12 @@ test("J6: a join must be bound if it has been, or if it was reserved after the V
   expect([await must(1n), await must(2n), await must(3n), await must(4n)]).toEqual([false, true, false, true]);
 });
 
+test('J6, X4: the stored mark of a first binding holds after an upgrade', async () => {
+  const sql = await databaseWith();
+  await sql.run("INSERT INTO meta VALUES ('joins/bound-after', encode('3'))");
+  expect(await mustBind(sql, { id: 4n, task: 't4' })).toBe(true);
+});
+
 test.each(['a'.repeat(63), 'a'.repeat(65), 'g'.repeat(64)])('J6: %s is no binding', (binding) =>
   expect(JoinBinding.safeParse({ ...aBinding('t1'), binding }).success).toBe(false),
 );
