@@ -34,7 +34,7 @@ test('shares are summed by folder, and rounded down', () => {
 });
 
 test.each([
-  ['if (a || !b) throw error;', ['a: false', '!b: false']],
+  ['if (a || !b) throw new RangeError();', ['a: false', '!b: false']],
   ["if (a && b) return fault('NotDue');", ['a && b: false']],
   ['const fits = a && b; if (!fits) return undefined;', ['a: true', 'b: true']],
   ["if (a <= b) return undefined; return 'too much';", ['a <= b: true']],
@@ -44,6 +44,7 @@ test.each([
   ['if (a && b) return noiseRefusal(); return NOT_ACCEPTED;', ['a: true', 'b: true']],
   ['if (found) return found;', ['found: false']],
   ['requireRoom(); return planRefusal() ?? other();', ['requireRoom(): undefined', 'planRefusal(): undefined']],
+  ['if (isUnexpected) throw error;', []],
   ['if (a) count(); return a < b ? a : b;', []],
 ])('the refusals of `%s` are switched off by %j', (body, expected) => {
   const source = `() => { ${body} }`;
