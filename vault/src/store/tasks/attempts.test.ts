@@ -123,6 +123,7 @@ test.each([
 });
 
 test.each([
+  { parts: [], turns: 0 },
   { parts: [[1, 2]], turns: 0 },
   { parts: [[1, 2], [40], [70]], turns: 1 },
 ])("B5: a cohort gains $parts part by part, in $turns of the ledger's turns", async ({ parts, turns }) => {
