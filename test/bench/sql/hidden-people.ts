@@ -56,6 +56,13 @@ const CASES: readonly Case[] = [
     statements: [SMALL_CELL],
   },
   { name: '1 to 5 rows', people: 400, values: (person, u) => repeated(1 + (person % 5), 0.5 + u), statements: [SUM] },
+  {
+    name: 'Pareto index 1.2, and one person holds a quarter',
+    people: 3000,
+    // The others are the law's quantiles, which add up to about 13,200.
+    values: (person) => [person === 0 ? 4400 : (3000 / (person + 0.5)) ** (1 / 1.2)],
+    statements: [SUM],
+  },
 ];
 
 const runs = Number(process.argv[2] ?? 100);
