@@ -12,9 +12,9 @@ Visitor.prototype.visitStatement = function (statement) {
   return statement;
 };
 
-const tests = '(\\.test\\.ts$|/testing/|^test/|^contracts/devnet/bench\\.ts$)';
+const tests = '(\\.test\\.ts$|/testing/|^test/|^tools/(bench|cluster|demo)/|^contracts/devnet/bench\\.ts$)';
 const programs = 'operator|vault|enclave-sidecar|executor|cli';
-const libraries = 'proto|runtime|ingest';
+const libraries = 'proto|packages/runtime|packages/ingest';
 /** The folders of protocol/src, from the ground up. Each imports only those before it. */
 const layers = [
   'core',
@@ -32,7 +32,7 @@ const layers = [
 ];
 /** The phases of the SQL planner, in their order. Each imports only those before it. */
 const phases = ['parse', 'bind', 'lower', 'split', 'assemble'];
-const planner = '^client/src/sql/planner/';
+const planner = '^packages/client/src/sql/planner/';
 const pure = { path: '^protocol/src/', pathNot: tests };
 /** Where the protocol may use node:crypto (ADR 0002): hashing, signatures, certificates, keyed noise. */
 const cryptography = '^protocol/src/(core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts$';
@@ -40,7 +40,7 @@ const cryptography = '^protocol/src/(core/encoding/hash|core/keys|attestation/x5
 const usersOfSpecQuery = [
   '^protocol/src/rules/(index|classes/query)\\.ts$',
   '^executor/src/jobs\\.ts$',
-  '^client/src/(session|entry-points/query)\\.ts$',
+  '^packages/client/src/(session|entry-points/query)\\.ts$',
   '^cli/src/(commands/tasks/result|task/(expected-error|resolve-task|task-summary))\\.ts$',
   '^cli/src/console/(console|result-view)\\.ts$',
 ];
@@ -84,7 +84,7 @@ module.exports = {
     {
       name: 'libraries-by-their-entry-points',
       severity: 'error',
-      from: { path: '^([^/]+)/' },
+      from: { path: '^(packages/[^/]+|[^/]+)/' },
       to: { path: `^(protocol|${libraries})/src/`, pathNot: '^$1/|/testing/|/(index|protocol-version)\\.ts$' },
     },
     ...phases.slice(0, -1).map((phase, i) => ({
@@ -106,49 +106,55 @@ module.exports = {
       severity: 'error',
       from: { path: planner, pathNot: tests },
       to: {
-        path: '^client/',
-        pathNot: `${planner}|^client/src/(errors|remembered|fit/(model-file|score-sql)|sql/(cell-weights|centring|find-table|found-keys|names|periods|postgres|presentation/format|row-limit|syntax-tree|tuning))\\.ts$`,
+        path: '^packages/client/',
+        pathNot: `${planner}|^packages/client/src/(errors|remembered|fit/(model-file|score-sql)|sql/(cell-weights|centring|find-table|found-keys|names|periods|postgres|presentation/format|row-limit|syntax-tree|tuning))\\.ts$`,
       },
     },
     {
       name: 'printing-needs-no-planner',
       comment: 'A result must open after the planner has changed (ADR 0093).',
       severity: 'error',
-      from: { path: '^client/src/sql/(answer/|output/|legacy/|presentation/(format|printable))', pathNot: tests },
-      to: { path: `${planner}|^client/src/sql/asking/(budget/split|present)\\.ts$` },
+      from: {
+        path: '^packages/client/src/sql/(answer/|output/|legacy/|presentation/(format|printable))',
+        pathNot: tests,
+      },
+      to: { path: `${planner}|^packages/client/src/sql/asking/(budget/split|present)\\.ts$` },
     },
     {
       name: 'the-client-by-its-entry-points',
       comment: '@scs/client/internal/* is for tests.',
       severity: 'error',
-      from: { path: '^(cli/(src|page)|trial)/', pathNot: tests },
-      to: { path: '^client/', pathNot: '^client/src/(index\\.ts|entry-points/|sql/syntax-tree\\.ts)' },
+      from: { path: '^(cli/(src|page)|packages/trial)/', pathNot: tests },
+      to: {
+        path: '^packages/client/',
+        pathNot: '^packages/client/src/(index\\.ts|entry-points/|sql/syntax-tree\\.ts)',
+      },
     },
     {
       name: 'only-the-engine-of-serve-reads-syntax-trees',
       comment: 'It rewrites what clients of PostgreSQL send. Other commands hand the planner a text.',
       severity: 'error',
       from: { path: '^cli/', pathNot: '^cli/src/serve/engine/' },
-      to: { path: '^client/src/sql/syntax-tree\\.ts$' },
+      to: { path: '^packages/client/src/sql/syntax-tree\\.ts$' },
     },
     {
       name: 'spec-query-gets-no-new-user',
       comment: '`spec.query` is the older way to ask. New features build on SQL.',
       severity: 'error',
       from: { pathNot: [tests, '/spec-query/', ...usersOfSpecQuery] },
-      to: { path: '/spec-query/|^client/src/entry-points/query\\.ts$' },
+      to: { path: '/spec-query/|^packages/client/src/entry-points/query\\.ts$' },
     },
     {
       name: 'runtime-stands-alone',
       severity: 'error',
-      from: { path: '^runtime/' },
-      to: { path: '^(protocol|proto|ingest)/' },
+      from: { path: '^packages/runtime/' },
+      to: { path: '^(protocol|proto|packages/ingest)/' },
     },
     {
       name: 'releases-need-no-test-code',
       severity: 'error',
-      from: { path: '^(images|release|scripts/host)/', pathNot: tests },
-      to: { path: '^test/' },
+      from: { path: '^tools/(images|release|scripts/host)/', pathNot: tests },
+      to: { path: '^(test|tools/(bench|cluster|demo))/' },
     },
     {
       name: 'protocol-uses-no-node',
@@ -167,14 +173,14 @@ module.exports = {
       name: 'protocol-imports-no-workspace',
       severity: 'error',
       from: { path: '^protocol/' },
-      to: { path: `^(${libraries}|${programs}|contracts|charts|test)/` },
+      to: { path: `^(${libraries}|${programs}|contracts|charts|test|tools/(bench|cluster|demo))/` },
     },
     {
       name: 'libraries-import-no-program',
       comment: 'ADR 0005',
       severity: 'error',
       from: { path: `^(${libraries})/` },
-      to: { path: `^(${programs}|contracts|charts|test)/` },
+      to: { path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/` },
     },
     {
       name: 'programs-share-libraries-only',
@@ -183,7 +189,7 @@ module.exports = {
       severity: 'error',
       from: { path: `^(${programs})/` },
       to: {
-        path: `^(${programs}|contracts|charts|test)/`,
+        path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/`,
         pathNot: '^$1/|^(executor/src/demands|contracts/(initialize|packages|toolchain/own-writes))\\.ts$',
       },
     },
@@ -209,36 +215,36 @@ module.exports = {
     {
       name: 'the-client-imports-no-program',
       severity: 'error',
-      from: { path: '^client/' },
-      to: { path: `^(${programs}|contracts|charts|test)/` },
+      from: { path: '^packages/client/' },
+      to: { path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/` },
     },
     {
       name: 'only-the-plugin-imports-the-client',
       severity: 'error',
       from: { path: `^(protocol|${libraries}|${programs}|contracts)/`, pathNot: '^cli/' },
-      to: { path: '^client/' },
+      to: { path: '^packages/client/' },
     },
     {
       name: 'the-trial-borrows-computation',
       comment: 'It runs only the executor, the sidecar and the import, through their entry points (ADR 0117).',
       severity: 'error',
-      from: { path: '^trial/', pathNot: tests },
+      from: { path: '^packages/trial/', pathNot: tests },
       to: {
-        path: `^(${programs}|contracts|charts|test)/`,
+        path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/`,
         pathNot: '^((executor|enclave-sidecar)/src|vault/src/import)/index\\.ts$',
       },
     },
     {
       name: 'only-the-plugin-imports-the-trial',
       severity: 'error',
-      from: { pathNot: '^(trial|cli|test)/' },
-      to: { path: '^trial/' },
+      from: { pathNot: '^(packages/trial|cli|test|tools/(bench|demo))/' },
+      to: { path: '^packages/trial/' },
     },
     {
       name: 'contracts-stand-alone',
       severity: 'error',
       from: { path: '^contracts/', pathNot: '\\.test\\.ts$' },
-      to: { path: `^(${libraries}|${programs}|charts|test)/` },
+      to: { path: `^(${libraries}|${programs}|charts|test|tools/(bench|cluster|demo))/` },
     },
     {
       name: 'two-trust-domains',
@@ -271,7 +277,7 @@ module.exports = {
       name: 'no-tests-in-programs',
       comment: 'What ships imports no test and no test builder.',
       severity: 'error',
-      from: { path: `^(protocol|${libraries}|client|trial|${programs}|contracts)/`, pathNot: tests },
+      from: { path: `^(protocol|${libraries}|packages/[^/]+|${programs}|contracts)/`, pathNot: tests },
       to: { path: '(\\.test\\.ts$|/testing/|^test/)' },
     },
     {
@@ -279,7 +285,7 @@ module.exports = {
       comment:
         'BUSL packages (Move compiler and VM, and their loader) are for contracts/ and test/ only: they are in no production image.',
       severity: 'error',
-      from: { pathNot: '^(contracts|test)/' },
+      from: { pathNot: '^(contracts|test|tools/cluster)/' },
       to: { path: '^node_modules/(@initia/|koffi)' },
     },
     {
@@ -292,7 +298,7 @@ module.exports = {
     {
       name: 'no-development-packages-in-programs',
       severity: 'error',
-      from: { path: `^(protocol|${libraries}|client|trial|${programs})/src/`, pathNot: tests },
+      from: { path: `^(protocol|${libraries}|packages/[^/]+|${programs})/src/`, pathNot: tests },
       to: { dependencyTypes: ['npm-dev'], dependencyTypesNot: ['type-only'] },
     },
   ],

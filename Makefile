@@ -15,11 +15,11 @@ help: ## This list
 # Targets share node_modules and the embedded cluster.
 .NOTPARALLEL:
 
-# $(call needs,NEED...) stops unless the machine has these. scripts/host/needs.mjs names them.
+# $(call needs,NEED...) stops unless the machine has these. tools/scripts/host/needs.mjs names them.
 needs = type node >/dev/null 2>&1 || { echo "There is no node on the PATH. Install Node 20.16 or later, with npm." >&2; exit 1; }; \
-	node scripts/host/needs.mjs $(1)
+	node tools/scripts/host/needs.mjs $(1)
 # $(call prepare,PART,NEED...) then installs npm's packages: all, or those of the demo.
-prepare = $(call needs,$(2)) && node scripts/host/packages.mjs $(1)
+prepare = $(call needs,$(2)) && node tools/scripts/host/packages.mjs $(1)
 FOR_TESTS = python-3.11 git
 FOR_DEMO = python linux-x64 $(if $(CONTEXT),"context=$(CONTEXT)",root)
 
@@ -31,26 +31,26 @@ node_modules:
 demo: ## The main job: a report over three Vaults on a real cluster, beside the truth
 	@$(call needs,$(FOR_DEMO))
 	@# npm leaves a core idle, so the cluster's programs are fetched meanwhile.
-	@$(if $(CONTEXT),,node test/demo/prefetch.mjs &) node scripts/host/packages.mjs demo; code=$$?; wait; exit $$code
-	@node test/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
+	@$(if $(CONTEXT),,node tools/demo/prefetch.mjs &) node tools/scripts/host/packages.mjs demo; code=$$?; wait; exit $$code
+	@node tools/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
 tour: ## The scenarios after the demo: settlement, joins across Vaults, a new member, refusals
 	@$(call prepare,all,$(FOR_DEMO))
-	@node test/demo/main.ts --tour $(if $(CONTEXT),--context $(CONTEXT))
+	@node tools/demo/main.ts --tour $(if $(CONTEXT),--context $(CONTEXT))
 
 .PHONY: quick
 quick: ## The checks, and the unit tests nearest to what is not pushed yet (or changed SINCE=commit)
 	@$(call prepare,all,$(FOR_TESTS))
-	@SCS_TEST_SINCE="$(SINCE)" node scripts/test.ts quick
+	@SCS_TEST_SINCE="$(SINCE)" node tools/scripts/test.ts quick
 
 .PHONY: test
 test: ## The checks, and the short tests of every kind that this machine can run
 	@$(call prepare,all,$(FOR_TESTS))
-	@node scripts/test.ts
+	@node tools/scripts/test.ts
 
 .PHONY: test-long
 test-long: ## All tests at full length, or one shard of about 15 minutes: SHARD=3
 	@$(call prepare,all,$(FOR_TESTS))
-	@SCS_TEST_SHARD="$(SHARD)" SCS_TEST_LONG=1 node scripts/test.ts
+	@SCS_TEST_SHARD="$(SHARD)" SCS_TEST_LONG=1 node tools/scripts/test.ts
 
 .PHONY: test-aptos
 test-aptos: ## Publish the contracts and settle a Task on a fresh `aptos node run-localnet`, which you start
@@ -60,22 +60,22 @@ test-aptos: ## Publish the contracts and settle a Task on a fresh `aptos node ru
 .PHONY: verify
 verify: ## The checks alone: format, types, lint, imports, Python, generated files, rule map
 	@$(call prepare,all,$(FOR_TESTS))
-	@node scripts/test.ts checks
+	@node tools/scripts/test.ts checks
 
 FOR_integration = linux-x64
 FOR_e2e = linux-x64 root
 .PHONY: unit contracts integration e2e
 unit contracts integration e2e: ## One kind of test
 	@$(call prepare,all,$(FOR_TESTS) $(FOR_$@))
-	@node scripts/test.ts $@
+	@node tools/scripts/test.ts $@
 
 .PHONY: coverage mutate
 coverage: ## Branch coverage of the unit tests by folder, or of a part: ONLY=vault/src/tasks
 	@$(call prepare,all,$(FOR_TESTS))
-	@node scripts/strength/coverage.ts $(ONLY)
+	@node tools/scripts/strength/coverage.ts $(ONLY)
 mutate: ## Mutation tests of the guards, or of a part or a sample: ONLY=budget SAMPLE=200 SEED=2
 	@$(call prepare,all,$(FOR_TESTS))
-	@node scripts/strength/mutate.ts $(ONLY) $(if $(SAMPLE),--sample $(SAMPLE)) $(if $(SEED),--seed $(SEED)) \
+	@node tools/scripts/strength/mutate.ts $(ONLY) $(if $(SAMPLE),--sample $(SAMPLE)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(LIMIT),--limit $(LIMIT)) $(if $(RESUME),--resume) $(if $(REFUSALS),--refusals)
 
 SEEDS ?= 1000
@@ -89,26 +89,26 @@ simulate: ## The masters' log under SEEDS seeds of faults and lies, from START, 
 .PHONY: bench
 bench: ## Figures beside their baselines, into docs/reference/benchmarks.md
 	@$(call prepare,all,python linux-x64)
-	@node test/bench/main.ts
+	@node tools/bench/main.ts
 
 .PHONY: plugin
 plugin: ## The kubectl plugin as one file, and the TypeScript library, in cli/build
 	@$(if $(wildcard node_modules),$(call prepare,demo),$(call needs))
-	@node release/light-build.mjs
+	@node tools/release/light-build.mjs
 
 .PHONY: docs
 docs: ## The manual as a site with navigation and search, in build/site
 	@$(call prepare,demo,python)
-	@node scripts/site/build.ts
+	@node tools/scripts/site/build.ts
 
 DIST ?= dist
 .PHONY: release images release-test
 release: ## Plugin, wheels, charts, images, bill of materials and provenance, into dist (docs/operate/releases.md)
 	@$(call prepare,all,python-3.11 linux-x64)
-	@node release/main.ts all --out "$(DIST)" $(if $(URL),--url "$(URL)") $(if $(KEY),--key "$(KEY)")
+	@node tools/release/main.ts all --out "$(DIST)" $(if $(URL),--url "$(URL)") $(if $(KEY),--key "$(KEY)")
 images: ## The images alone, or those in IMAGES, into dist/images
 	@$(call prepare,all,python linux-x64)
-	@node release/main.ts images --out "$(DIST)" $(IMAGES)
+	@node tools/release/main.ts images --out "$(DIST)" $(IMAGES)
 release-test: ## test-long; then build the last commit twice and compare, install it on two fresh clusters, and upgrade to it
 	@$(call needs,$(FOR_TESTS) linux-x64 root)
 	@$(MAKE) --no-print-directory release test-long
@@ -133,13 +133,13 @@ generate: ## Regenerate protobuf code, CRDs, the page of rules, references, char
 .PHONY: cluster-up cluster-down
 cluster-up: ## The embedded cluster alone
 	@$(call prepare,demo,python linux-x64 root)
-	@node test/cluster/cluster.ts up
+	@node tools/cluster/cluster.ts up
 cluster-down: ## Stop it; it keeps its caches
 	@$(call prepare,demo)
-	@node test/cluster/cluster.ts down
+	@node tools/cluster/cluster.ts down
 
 .PHONY: clean-cluster
 clean-cluster: ## Remove the cluster and the demo's keys (the tool cache stays: rm -r ~/.cache/symphony-scs)
 	@$(call prepare,demo)
-	@node test/cluster/cluster.ts down --purge --all
-	@node test/demo/clean.ts
+	@node tools/cluster/cluster.ts down --purge --all
+	@node tools/demo/clean.ts

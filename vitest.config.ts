@@ -1,20 +1,20 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { LONG_RUN } from './protocol/src/testing/long-run.ts';
-import { isolateEnvironment } from './scripts/testing/test-environment.ts';
-import { LongestFirst } from './scripts/testing/longest-first.ts';
-import { FILES, LONG_FILES } from './scripts/testing/projects.ts';
+import { isolateEnvironment } from './tools/scripts/testing/test-environment.ts';
+import { LongestFirst } from './tools/scripts/testing/longest-first.ts';
+import { FILES, LONG_FILES } from './tools/scripts/testing/projects.ts';
 
 // The workers of every project inherit this process' environment.
 isolateEnvironment(process.env);
 
-const PROCESSOR_TIME = 'scripts/testing/processor-time.ts';
+const PROCESSOR_TIME = 'tools/scripts/testing/processor-time.ts';
 /** Node imports the sources itself, as in the programs. Vite's copies load and run more slowly. */
 const NATIVE_IMPORTS = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 const SHARED_WORKERS = {
   ...NATIVE_IMPORTS,
   isolate: false,
-  setupFiles: [PROCESSOR_TIME, 'scripts/testing/shared-worker.ts', 'scripts/testing/seed.ts'],
+  setupFiles: [PROCESSOR_TIME, 'tools/scripts/testing/shared-worker.ts', 'tools/scripts/testing/seed.ts'],
 };
 
 /**

@@ -19,8 +19,8 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
-import { fetchPackage } from '../scripts/host/npm-package.mjs';
-import { toolsFolder } from '../scripts/host/paths.ts';
+import { fetchPackage } from '../tools/scripts/host/npm-package.mjs';
+import { toolsFolder } from '../tools/scripts/host/paths.ts';
 import { buildPlugin, shebangFor } from './build.ts';
 import { NODE_20 } from './src/testing/node-20.ts';
 

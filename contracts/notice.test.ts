@@ -4,8 +4,8 @@ import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import * as z from 'zod';
-import { imageNames, imageSpec } from '../images/specs.ts';
-import { bundleProgram, packageEntries } from '../images/oci/build-image.ts';
+import { imageNames, imageSpec } from '../tools/images/specs.ts';
+import { bundleProgram, packageEntries } from '../tools/images/oci/build-image.ts';
 
 const repository = path.join(import.meta.dirname, '..');
 const read = (file: string): string => readFileSync(path.join(repository, file), 'utf8');
@@ -47,7 +47,7 @@ describe('NOTICE', () => {
     expect(paths.filter((file) => /libcompiler/.test(file))).toEqual([]);
     expect(paths).toContain('/app/NOTICE');
     expect(await tracesOf('scs-devnet')).toContain('devnet, not Aptos');
-    expect(read('images/scs-devnet.Dockerfile')).toContain('DEVELOPMENT AND TESTS ONLY');
+    expect(read('tools/images/scs-devnet.Dockerfile')).toContain('DEVELOPMENT AND TESTS ONLY');
   });
 
   test.each(['node_modules/@initia/builder.js', 'node_modules/koffi'])('%s is for development only', (name) => {

@@ -140,7 +140,7 @@ N9:
     - contracts/scs/sources/recovery.move#open
     - protocol/src/log/recovery.ts#recoveryMessage
     - protocol/src/log/succession.ts#applySuccession
-    - client/src/masters/recovery.ts#newClaim
+    - packages/client/src/masters/recovery.ts#newClaim
   test:
     - contracts/order/order.test.ts
     - test/integration/agreement.long.test.ts
@@ -317,7 +317,7 @@ S1:
   code:
     - vault/src/tasks/supply.ts#unsuppliedFor
     - protocol/src/catalogue/tables/change.ts#withTable
-    - client/src/tables/table-file.ts#parseTableFile
+    - packages/client/src/tables/table-file.ts#parseTableFile
     - protocol/src/catalogue/catalogue-change.ts#applyCatalogueChanges
     - protocol/src/catalogue/catalogue-problem.ts#catalogueFaults
     - protocol/src/rules/governance/catalogue-versions.ts#changeCatalogue
@@ -364,7 +364,7 @@ S3:
     - protocol/src/rules/members/own-attributes.test.ts
     - operator/src/agent/vaults/decide-vault.test.ts
     - operator/src/master/projection/projection.test.ts
-    - client/src/verify/verify-task.test.ts
+    - packages/client/src/verify/verify-task.test.ts
 S4:
   says: >-
     Domains form a tree, and a query uses the attributes of its own domain and of the domains above
@@ -412,7 +412,7 @@ S6:
   test:
     - protocol/src/rules/resolution/derivation.test.ts
     - protocol/src/rules/governance/catalogue-versions.test.ts
-    - client/src/verify/verify-task.test.ts
+    - packages/client/src/verify/verify-task.test.ts
     - protocol/src/rules/resolution/sql-plan.test.ts
 S7:
   says: >-
@@ -751,13 +751,13 @@ A2:
     - enclave-sidecar/src/slice/helper.ts#runHelper
     - enclave-sidecar/src/warm/turns.ts#Turns
     - executor/src/warm-work.ts#workInWarmPod
-    - runtime/src/fresh-process.ts#FreshProcesses
+    - packages/runtime/src/fresh-process.ts#FreshProcesses
   test:
     - enclave-sidecar/src/warm/turns.test.ts
     - vault/src/store/snapshots/snapshots.test.ts
     - vault/src/store/snapshots/compaction-crash.long.test.ts
     - executor/src/warm-work.test.ts
-    - runtime/src/fresh-process.test.ts
+    - packages/runtime/src/fresh-process.test.ts
     - protocol/src/attestation/verify-attestation.test.ts
     - enclave-sidecar/src/enclave.test.ts
     - vault/src/tasks/slice-life.test.ts
@@ -853,7 +853,7 @@ M3:
     - protocol/src/task/masked-sums/opening.test.ts
     - protocol/src/rules/execution/mask-set.test.ts
     - enclave-sidecar/src/aggregator/masked-sum.test.ts
-    - client/src/verify/verify-task.test.ts
+    - packages/client/src/verify/verify-task.test.ts
 M4:
   says: >-
     A stage ends when all Vaults asked have answered, or at its deadline with at least the quorum.
@@ -885,11 +885,11 @@ M5:
     To prove it false, the submitter may disclose one result to them (H3).
   code:
     - proto/src/sealing.ts#seal
-    - client/src/result/open-result.ts#openResult
+    - packages/client/src/result/open-result.ts#openResult
   test:
     - proto/src/sealing.test.ts
     - enclave-sidecar/src/enclave.test.ts
-    - client/src/result/open-result.test.ts
+    - packages/client/src/result/open-result.test.ts
 
 J1:
   says: >-
@@ -937,7 +937,7 @@ J4:
   code:
     - protocol/src/task/join.ts#joinedResult
     - protocol/src/rules/joins/join-reviews.ts#joinStep
-    - client/src/verify/join.ts#joinChecks
+    - packages/client/src/verify/join.ts#joinChecks
     - enclave-sidecar/src/join/join-review.ts#runJoinReview
   test:
     - enclave-sidecar/src/join/joiner.test.ts

@@ -98,7 +98,7 @@ jobs:
       - run: make node_modules
       - id: list
         run: |
-          numbers=$(node_modules/.bin/node scripts/test.ts shards)
+          numbers=$(node_modules/.bin/node tools/scripts/test.ts shards)
           echo "numbers=$numbers" >> "$GITHUB_OUTPUT"
 
   test-long:

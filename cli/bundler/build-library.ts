@@ -1,4 +1,6 @@
-/** Builds the library of client/ as the files of an npm package (docs/guides/library.md). */
+/**
+ * Builds the library of packages/client as the files of an npm package (docs/guides/library.md).
+ */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
@@ -13,7 +15,7 @@ export type ScsError = CodedError;
 export declare const ScsError: abstract new (code: string, message: string) => ScsError;
 `;
 
-const API = join(import.meta.dirname, '../../client/src/api');
+const API = join(import.meta.dirname, '../../packages/client/src/api');
 const HEADING_AND_IMPORTS = /^\/\*\*.*\*\/\n(import type \{[^}]*\} from '\.\/[\w-]+\.ts';\n)*/;
 
 /** These files hold only types and import only each other, so they join into one. */
@@ -34,7 +36,7 @@ export const libraryManifest = {
 
 /** The library has no package that the plugin lacks, so the plugin's licence files cover it. */
 export const libraryFiles = async (): Promise<Readonly<Record<string, string>>> => ({
-  'index.mjs': await bundleModule('client/src/index.ts'),
+  'index.mjs': await bundleModule('packages/client/src/index.ts'),
   'index.d.mts': libraryTypes() + DECLARATIONS,
 });
 

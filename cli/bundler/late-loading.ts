@@ -81,7 +81,7 @@ const API_METHOD =
 export const namedApiMethods: Plugin = {
   name: 'named API methods',
   setup: (bundle) => {
-    const sources = globSync('../../{cli,client}/src/**/*.ts', { cwd: import.meta.dirname });
+    const sources = globSync('../../{cli,packages/*}/src/**/*.ts', { cwd: import.meta.dirname });
     const words = new Set(
       sources.flatMap((file) =>
         readFileSync(join(import.meta.dirname, file), 'utf8')

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { until } from '../cluster/api.ts';
+import { until } from '../../tools/cluster/api.ts';
 import {
   type Cluster,
   down,
@@ -13,18 +13,18 @@ import {
   stopProgram,
   up,
   userKubeconfig,
-} from '../cluster/cluster.ts';
-import { dnsAddress } from '../cluster/components.ts';
-import { processOf } from '../cluster/containers.ts';
-import { programStates } from '../cluster/full-cluster.ts';
-import { IN_OWN_NETWORK } from '../cluster/own-network.ts';
-import { runBeside } from '../cluster/sites/namespace.ts';
-import { buildImage, type Image, userId } from '../../images/oci/build-image.ts';
-import { buildNodeImage } from '../cluster/system-images.ts';
-import { type Kubectl, kubectlOf } from '../cluster/kubectl.ts';
-import { importImages } from '../cluster/load.ts';
-import { duckdbParts, moveParts } from '../../images/oci/native-parts.ts';
-import { run } from '../../scripts/host/run.ts';
+} from '../../tools/cluster/cluster.ts';
+import { dnsAddress } from '../../tools/cluster/components.ts';
+import { processOf } from '../../tools/cluster/containers.ts';
+import { programStates } from '../../tools/cluster/full-cluster.ts';
+import { IN_OWN_NETWORK } from '../../tools/cluster/own-network.ts';
+import { runBeside } from '../../tools/cluster/sites/namespace.ts';
+import { buildImage, type Image, userId } from '../../tools/images/oci/build-image.ts';
+import { buildNodeImage } from '../../tools/cluster/system-images.ts';
+import { type Kubectl, kubectlOf } from '../../tools/cluster/kubectl.ts';
+import { importImages } from '../../tools/cluster/load.ts';
+import { duckdbParts, moveParts } from '../../tools/images/oci/native-parts.ts';
+import { run } from '../../tools/scripts/host/run.ts';
 import { CLUSTER, SECOND_CLUSTER } from './names.ts';
 import { useOwnCluster } from './own-cluster.ts';
 
@@ -198,11 +198,11 @@ const container = (built: Image): object => ({ name: 'main', image: built.ref, i
 test('images of ours run native add-ons: DuckDB on a volume, the Move VM', async () => {
   const duckdb = await buildImage({
     name: 'probe-duckdb',
-    entry: 'test/cluster/probes/duckdb.ts',
+    entry: 'tools/cluster/probes/duckdb.ts',
     args: ['/data/probe.duckdb'],
     ...duckdbParts,
   });
-  const move = await buildImage({ name: 'probe-move', entry: 'test/cluster/probes/move.ts', ...moveParts });
+  const move = await buildImage({ name: 'probe-move', entry: 'tools/cluster/probes/move.ts', ...moveParts });
   await importImages(cluster.folder, [duckdb, move]);
   expect(await importImages(cluster.folder, [duckdb, move])).toEqual([]);
   await kubectl.apply({
@@ -304,7 +304,7 @@ test('two clusters start and end beside each other, and neither loses a pod or i
   expect(first).toBeDefined();
   const command = [
     process.execPath,
-    join(import.meta.dirname, '../cluster/cluster.ts'),
+    join(import.meta.dirname, '../../tools/cluster/cluster.ts'),
     'up',
     '--name',
     SECOND_CLUSTER,

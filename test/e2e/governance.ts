@@ -1,7 +1,7 @@
 /** Makes decisions of two masters through the plugin, as their operators would (rule G5). */
 import { writeFile } from 'node:fs/promises';
-import type { DemoScenario } from '../demo/scenario.ts';
-import { forward, SYSTEM } from '../demo/system.ts';
+import type { DemoScenario } from '../../tools/demo/scenario.ts';
+import { forward, SYSTEM } from '../../tools/demo/system.ts';
 
 /**
  * Returns the value for --masters. The three ports stay reachable until `signal`, even while a

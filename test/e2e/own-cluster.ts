@@ -1,7 +1,7 @@
 /** The tests' cluster. It shares no name, folder, control group or network with the demo's. */
 import { afterAll, beforeAll } from 'vitest';
-import { down } from '../cluster/cluster.ts';
-import { currentNetwork } from '../cluster/own-network.ts';
+import { down } from '../../tools/cluster/cluster.ts';
+import { currentNetwork } from '../../tools/cluster/own-network.ts';
 import { CLUSTER, NETWORK_VARIABLE } from './names.ts';
 
 const MINUTES = 60_000;

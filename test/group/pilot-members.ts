@@ -1,9 +1,9 @@
 /** The members of a pilot on the embedded cluster, who type the commands of the manual. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { run } from '../../scripts/host/run.ts';
-import { ensureHelm, ensureKubectl } from '../cluster/cluster.ts';
-import { IMAGES } from '../demo/cluster-under-test.ts';
+import { run } from '../../tools/scripts/host/run.ts';
+import { ensureHelm, ensureKubectl } from '../../tools/cluster/cluster.ts';
+import { IMAGES } from '../../tools/demo/cluster-under-test.ts';
 
 export const HOSPITALS = ['alder', 'birch'];
 export const PATIENTS = 8000;

@@ -1,7 +1,7 @@
 /** Runs the commands of a page of the manual, as a reader pastes them. */
 import { readFile } from 'node:fs/promises';
 import { expect } from 'vitest';
-import { tryRun } from '../../scripts/host/run.ts';
+import { tryRun } from '../../tools/scripts/host/run.ts';
 
 export interface Shell {
   readonly cwd: string;

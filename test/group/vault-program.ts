@@ -1,7 +1,7 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bundleProgram } from '../../images/oci/build-image.ts';
-import { imageSpec } from '../../images/specs.ts';
+import { bundleProgram } from '../../tools/images/oci/build-image.ts';
+import { imageSpec } from '../../tools/images/specs.ts';
 
 /**
  * Writes the Vault's program into `folder` as its image has it, and returns its path. It starts

@@ -15,7 +15,7 @@ import { socketPath, startAdmin } from '@scs/vault/internal/admin/socket.ts';
 import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';
 import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
-import { kubectlOf } from '../cluster/kubectl.ts';
+import { kubectlOf } from '../../tools/cluster/kubectl.ts';
 import { offerNotes, type VaultContext } from '../group/enterprise.ts';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { apiOf } from '../cluster/api.ts';
-import { startControlPlane } from '../cluster/control-plane.ts';
-import { readAccess } from '../cluster/pki/kubeconfig.ts';
+import { apiOf } from '../../tools/cluster/api.ts';
+import { startControlPlane } from '../../tools/cluster/control-plane.ts';
+import { readAccess } from '../../tools/cluster/pki/kubeconfig.ts';
 
 test('two control planes side by side answer their administrators and users, and leave nothing', async () => {
   const [one, two] = await Promise.all([

@@ -11,9 +11,9 @@ import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { writeStatus } from '@scs/operator/internal/master/projection/write-object.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from '../cluster/api.ts';
-import { type ControlPlane, startControlPlane } from '../cluster/control-plane.ts';
-import { type Kubectl, kubectlOf } from '../cluster/kubectl.ts';
+import { until } from '../../tools/cluster/api.ts';
+import { type ControlPlane, startControlPlane } from '../../tools/cluster/control-plane.ts';
+import { type Kubectl, kubectlOf } from '../../tools/cluster/kubectl.ts';
 
 const apiVersion = 'scp.symphony.foundation/v1alpha1';
 const address = `0x${'a'.repeat(64)}`;

@@ -3,18 +3,18 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { tryRun, type RunResult } from '../../scripts/host/run.ts';
-import { startControlPlane, type ControlPlane } from '../cluster/cluster.ts';
-import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
-import { repository } from '../demo/folders.ts';
+import { tryRun, type RunResult } from '../../tools/scripts/host/run.ts';
+import { startControlPlane, type ControlPlane } from '../../tools/cluster/cluster.ts';
+import { kubectlOf, type Kubectl } from '../../tools/cluster/kubectl.ts';
+import { repository } from '../../tools/demo/folders.ts';
 import {
   assertNamesFree,
   assertOnlyDemo,
   assertOnlyDemoVaults,
   labelDefinitions,
   removeDemo,
-} from '../demo/ownership.ts';
-import { namespaceObject, NAMESPACES } from '../demo/system.ts';
+} from '../../tools/demo/ownership.ts';
+import { namespaceObject, NAMESPACES } from '../../tools/demo/system.ts';
 
 const CONTEXT = 'kind-mine';
 let plane: ControlPlane;
@@ -32,7 +32,7 @@ afterAll(async () => {
 });
 
 const demo = (context: string): Promise<RunResult> =>
-  tryRun(process.execPath, [join(repository, 'test/demo/main.ts'), '--context', context], {
+  tryRun(process.execPath, [join(repository, 'tools/demo/main.ts'), '--context', context], {
     env: { ...process.env, KUBECONFIG: plane.kubeconfig, XDG_STATE_HOME: state },
   });
 const namespaces = (): Promise<string> => kubectl('get', 'namespaces', '-o', 'jsonpath={.items[*].metadata}');

@@ -13,9 +13,9 @@ import { encodeGenesis, type Amendment } from '@scs/protocol/governance';
 import { API_VERSION, registrationName, type RegistrationSpec } from '@scs/protocol/resources';
 import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
-import { run } from '../../scripts/host/run.ts';
-import { ensureHelm, ensureKubectl } from '../cluster/cluster.ts';
-import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
+import { run } from '../../tools/scripts/host/run.ts';
+import { ensureHelm, ensureKubectl } from '../../tools/cluster/cluster.ts';
+import { kubectlOf, type Kubectl } from '../../tools/cluster/kubectl.ts';
 import { InProcessGroup, until } from './masters/group.ts';
 
 let group: InProcessGroup;

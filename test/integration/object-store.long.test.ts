@@ -30,7 +30,7 @@ import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { liftPlan } from '@scs/protocol/testing/sql/sql-join.ts';
 import * as joins from '@scs/enclave-sidecar/testing/join-group.ts';
 import { PART_BYTES, S3Bucket, type Bucket } from '@scs/runtime/cloud';
-import { SEAWEED_KEYS, startSeaweed } from '../cluster/seaweed.ts';
+import { SEAWEED_KEYS, startSeaweed } from '../../tools/cluster/seaweed.ts';
 
 interface Store {
   readonly origin: string;

@@ -25,7 +25,7 @@ import { socketPath, startAdmin, type AdminServices } from '@scs/vault/internal/
 import { peekNextJournalHead } from '@scs/vault/internal/tasks/checks/rollback-check.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
-import { ensureKubectl } from '../cluster/cluster.ts';
+import { ensureKubectl } from '../../tools/cluster/cluster.ts';
 import { serveEnterprise, type ServingOptions } from '../group/enterprise.ts';
 import { expectOwnDataPageWorks, PAGE } from '../group/own-data-page.ts';
 import { runBlock, shellBlocksOf } from '../group/shell-blocks.ts';

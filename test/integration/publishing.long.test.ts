@@ -13,7 +13,7 @@ import { chainOf, genesisDigest } from '@scs/protocol/governance';
 import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { PACKAGES, PLACEHOLDER_ADDRESS } from '../../contracts/packages.ts';
 import { compileForRelease, payloadOf } from '../../contracts/publish.ts';
-import { repository } from '../demo/folders.ts';
+import { repository } from '../../tools/demo/folders.ts';
 
 const FAKE_CLI = `#!/bin/sh -e
 [ "$1" != --version ] || exec echo aptos ${APTOS.cli}

@@ -12,7 +12,7 @@ import { aCannedReader, aReadingVault } from '@scs/vault/testing/a-reading-vault
 import { openRights } from '@scs/vault/testing/a-rights.ts';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { issue, newAuthority } from '../cluster/pki/certificates.ts';
+import { issue, newAuthority } from '../../tools/cluster/pki/certificates.ts';
 import { accessibilityViolations } from './browser/accessibility.ts';
 import { activate } from './browser/activate.ts';
 import { openBrowser } from './browser/chromium.ts';

@@ -13,17 +13,17 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { setUp } from '../../contracts/set-up.ts';
-import { imageNames } from '../../images/specs.ts';
-import { repository, version } from '../../release/artefact.ts';
-import { chartNames, releaseChart } from '../../release/charts.ts';
-import { releaseImage } from '../../release/images.ts';
-import { releaseKit } from '../../release/kit.ts';
-import { signAdHoc } from '../../release/mach-o.ts';
-import { releasePackage } from '../../release/plugin.ts';
-import { writeRecords } from '../../release/records.ts';
-import { buildNodeImage } from '../cluster/system-images.ts';
-import { run } from '../../scripts/host/run.ts';
-import { ensureHelm } from '../cluster/tools/tools.ts';
+import { imageNames } from '../../tools/images/specs.ts';
+import { repository, version } from '../../tools/release/artefact.ts';
+import { chartNames, releaseChart } from '../../tools/release/charts.ts';
+import { releaseImage } from '../../tools/release/images.ts';
+import { releaseKit } from '../../tools/release/kit.ts';
+import { signAdHoc } from '../../tools/release/mach-o.ts';
+import { releasePackage } from '../../tools/release/plugin.ts';
+import { writeRecords } from '../../tools/release/records.ts';
+import { buildNodeImage } from '../../tools/cluster/system-images.ts';
+import { run } from '../../tools/scripts/host/run.ts';
+import { ensureHelm } from '../../tools/cluster/tools/tools.ts';
 
 const out = mkdtempSync(join(tmpdir(), 'scs-release-'));
 afterAll(() => rmSync(out, { recursive: true }));
@@ -104,7 +104,7 @@ if (LONG_RUN)
     });
   });
 
-test('the layer under all images is the same on every machine; only Node, images/system.lock or the tar writer change it', async () =>
+test('the layer under all images is the same on every machine; only Node, tools/images/system.lock or the tar writer change it', async () =>
   expect((await buildNodeImage()).blobs[0]?.digest).toBe(
     'sha256:3483a87dfbb8f303cdb51482424b6b0cccf2f94618937f21d5785df29cef94af',
   ));
@@ -150,7 +150,7 @@ if (LONG_RUN)
     [['all', '--key=genesis.bin'], 'genesis.bin is no private Ed25519 key'],
   ])('%j is refused', (args, words) =>
     expect(
-      there(join(repository, 'node_modules/.bin/node'), join(repository, 'release/main.ts'), ...args),
+      there(join(repository, 'node_modules/.bin/node'), join(repository, 'tools/release/main.ts'), ...args),
     ).rejects.toThrow(words),
   );
 

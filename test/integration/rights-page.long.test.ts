@@ -17,7 +17,7 @@ import { openRights, rightsManifest, send } from '@scs/vault/testing/a-rights.ts
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { issue, newAuthority } from '../cluster/pki/certificates.ts';
+import { issue, newAuthority } from '../../tools/cluster/pki/certificates.ts';
 import { accessibilityViolations } from './browser/accessibility.ts';
 import { activate } from './browser/activate.ts';
 import { openBrowser } from './browser/chromium.ts';

@@ -3,11 +3,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import { tryRun } from '../../scripts/host/run.ts';
-import { repository } from '../demo/folders.ts';
+import { tryRun } from '../../tools/scripts/host/run.ts';
+import { repository } from '../../tools/demo/folders.ts';
 import { pythonEnvironment } from './environment.ts';
 
-const FOLDER = 'python/tests';
+const FOLDER = 'packages/python/tests';
 /** These plan and answer SQL in the plugin, which takes most of the time. */
 const SLOW = /test_the_notebook_tries|test_a_trial_/;
 const all = readdirSync(join(repository, FOLDER))

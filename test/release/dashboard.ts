@@ -8,7 +8,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { PRODUCER } from '@scs/vault/testing/a-store.ts';
-import { say, step } from '../../scripts/host/progress.ts';
+import { say, step } from '../../tools/scripts/host/progress.ts';
 import { openBrowser } from '../integration/browser/chromium.ts';
 import { startSystem } from '../integration/console/system.ts';
 import { until } from '../integration/masters/group.ts';

@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { freePort } from '@scs/runtime/testing/ports.ts';
-import { say, step } from '../../scripts/host/progress.ts';
-import { run } from '../../scripts/host/run.ts';
-import { installPythonPackages } from '../bench/python.ts';
+import { say, step } from '../../tools/scripts/host/progress.ts';
+import { run } from '../../tools/scripts/host/run.ts';
+import { installPythonPackages } from '../../tools/bench/python.ts';
 
 const PASSWORD = randomBytes(12).toString('hex');
 /** Each command of Superset takes many seconds to load, so one process does all of this. */

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
-import { prepareData, withDuckDb } from '../demo/data.ts';
-import { repository } from '../demo/folders.ts';
+import { prepareData, withDuckDb } from '../../tools/demo/data.ts';
+import { repository } from '../../tools/demo/folders.ts';
 
 const inExamples = (file: string): string => join(repository, 'examples', file);
 

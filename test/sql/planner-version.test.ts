@@ -93,8 +93,8 @@ test.each(savedFiles)('each statement of %s is planned alone as it is in its rep
     expect(await plannedAs(statement.presented.text, catalogue)).toEqual([statement]);
 });
 
-test("release 4's planner is the bundle that client/freeze-planner.ts builds", () => {
-  const bundle = readFileSync(inRepository('client/src/sql/legacy/gen/release-4-planner.js'));
+test("release 4's planner is the bundle that packages/client/freeze-planner.ts builds", () => {
+  const bundle = readFileSync(inRepository('packages/client/src/sql/legacy/gen/release-4-planner.js'));
   expect(hash('sha256', bundle)).toBe('2678fc0466be1bb1e535c958bf48048cbd2ce2df95a8a3ad4583ac4a4897836f');
 });
 

@@ -9,7 +9,7 @@ import { formatDay, parseDay } from '@scs/protocol/sql';
 import { aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { LocalGroup, type LocalVault } from '@scs/trial';
 import { LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
-import { postgresFile } from '../../client/postgres-files.ts';
+import { postgresFile } from '../../packages/client/postgres-files.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 
 export interface Random {

@@ -47,7 +47,7 @@ const titleOfOwnSql = ({ metadata, spec }: Task): string | undefined => {
   );
 };
 
-/** Reverses the naming of client/src/sql/asking/cluster-runner.ts. */
+/** Reverses the naming of packages/client/src/sql/asking/cluster-runner.ts. */
 const preparedBy = ({ metadata, spec }: Task): string | undefined => {
   const [, name, suffix] = /^(.+)-([0-9a-f]{8})-(?:bounds|keys|sketch)$/.exec(metadata.name) ?? [];
   if (spec.sql === undefined) return undefined;

@@ -1,8 +1,8 @@
 /** The masters' chart, as the scenarios upgrade it. */
-import { tally } from '../../../scripts/testing/tally.ts';
-import type { DemoGroup } from '../../demo/group.ts';
-import type { DemoScenario } from '../../demo/scenario.ts';
-import { installMasters, until } from '../../demo/system.ts';
+import { tally } from '../../../tools/scripts/testing/tally.ts';
+import type { DemoGroup } from '../../../tools/demo/group.ts';
+import type { DemoScenario } from '../../../tools/demo/scenario.ts';
+import { installMasters, until } from '../../../tools/demo/system.ts';
 
 /**
  * Also reverts changes made outside Helm. The chain's clock is adjustable, so that no test waits

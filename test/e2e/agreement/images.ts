@@ -2,8 +2,8 @@
  * Images of masters for tests: one that lies, and one that is the same program under another
  * digest.
  */
-import { imageSpec } from '../../../images/specs.ts';
-import { buildImage, type Image } from '../../../images/oci/build-image.ts';
+import { imageSpec } from '../../../tools/images/specs.ts';
+import { buildImage, type Image } from '../../../tools/images/oci/build-image.ts';
 
 const LOG = 'operator/src/master/log';
 /**

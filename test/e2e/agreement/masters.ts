@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type GroupSummary, groupLines, type MasterSummary } from '../../../cli/src/masters/status-table.ts';
-import { run } from '../../../scripts/host/run.ts';
-import { ensureKubectl } from '../../cluster/cluster.ts';
-import { signalContainer } from '../../cluster/containers.ts';
-import { healPods, partitionPods } from '../../cluster/network.ts';
-import type { DemoScenario } from '../../demo/scenario.ts';
-import { deletePods, SYSTEM, until, waitForPod } from '../../demo/system.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
+import { signalContainer } from '../../../tools/cluster/containers.ts';
+import { healPods, partitionPods } from '../../../tools/cluster/network.ts';
+import type { DemoScenario } from '../../../tools/demo/scenario.ts';
+import { deletePods, SYSTEM, until, waitForPod } from '../../../tools/demo/system.ts';
 import { CLUSTER } from '../names.ts';
 
 export const indexes = [0, 1, 2] as const;

@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { chainOf } from '@scs/protocol/governance';
 import { advanceTime } from '../../../contracts/devnet/testing/devnet.ts';
-import type { DemoGroup } from '../../demo/group.ts';
-import type { DemoScenario } from '../../demo/scenario.ts';
-import { SYSTEM, waitForPod } from '../../demo/system.ts';
+import type { DemoGroup } from '../../../tools/demo/group.ts';
+import type { DemoScenario } from '../../../tools/demo/scenario.ts';
+import { SYSTEM, waitForPod } from '../../../tools/demo/system.ts';
 import { upgradeChart } from './chart.ts';
 import { indexes, type MastersUnderTest } from './masters.ts';
 

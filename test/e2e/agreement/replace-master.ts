@@ -4,11 +4,11 @@
  */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { tally } from '../../../scripts/testing/tally.ts';
-import { publicFile, type DemoGroup } from '../../demo/group.ts';
-import type { DemoScenario } from '../../demo/scenario.ts';
-import { enterprises } from '../../demo/data.ts';
-import { faucet, installEnterprise, SYSTEM } from '../../demo/system.ts';
+import { tally } from '../../../tools/scripts/testing/tally.ts';
+import { publicFile, type DemoGroup } from '../../../tools/demo/group.ts';
+import type { DemoScenario } from '../../../tools/demo/scenario.ts';
+import { enterprises } from '../../../tools/demo/data.ts';
+import { faucet, installEnterprise, SYSTEM } from '../../../tools/demo/system.ts';
 import { approve, publicPorts } from '../governance.ts';
 import { upgradeChart } from './chart.ts';
 import { indexes, type MastersUnderTest } from './masters.ts';

@@ -2,8 +2,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { ensureKubectl } from '../../cluster/cluster.ts';
-import { campaign, submit, type DemoScenario } from '../../demo/scenario.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
+import { campaign, submit, type DemoScenario } from '../../../tools/demo/scenario.ts';
 
 const NAMESPACE = 'roastery';
 const ENDED = new Set(['completed', 'rejected', 'timed_out']);

@@ -1,8 +1,8 @@
 /** Describes how to run a Task manifest of examples/ and compare its result with the truth. */
 import { expect } from 'vitest';
 import type { Task } from '@scs/protocol/resources';
-import type { Enterprise } from '../../demo/data.ts';
-import type { DemoScenario } from '../../demo/scenario.ts';
+import type { Enterprise } from '../../../tools/demo/data.ts';
+import type { DemoScenario } from '../../../tools/demo/scenario.ts';
 
 export interface ExampleRun<Data> {
   readonly scenario: DemoScenario<Data>;

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { repository } from '../../demo/folders.ts';
-import { compareOnTables, type ComparedNumber, type SqlAnswer } from '../../demo/truth.ts';
+import { repository } from '../../../tools/demo/folders.ts';
+import { compareOnTables, type ComparedNumber, type SqlAnswer } from '../../../tools/demo/truth.ts';
 
 const inExamples = (file: string): string => join(repository, 'examples', file);
 export const README = inExamples('hospitals/README.md');

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Lookalike } from '@scs/client';
-import { withDuckDb, type DemoData } from '../../demo/data.ts';
-import { repository } from '../../demo/folders.ts';
-import { consentingSql, joinedTables } from '../../demo/truth.ts';
+import { withDuckDb, type DemoData } from '../../../tools/demo/data.ts';
+import { repository } from '../../../tools/demo/folders.ts';
+import { consentingSql, joinedTables } from '../../../tools/demo/truth.ts';
 
 export const LOOKALIKE = join(repository, 'examples/campaign-lift/lookalike.sql');
 export const AUDIENCE = join(repository, 'examples/campaign-lift/audience.sql');

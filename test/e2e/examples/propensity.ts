@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { scorer, TrainedModel } from '@scs/protocol/plan';
 import { exactAuc, trainOn } from '@scs/protocol/testing/training.ts';
-import { enterprises, type DemoData } from '../../demo/data.ts';
-import { households, propensity } from '../../demo/households.ts';
+import { enterprises, type DemoData } from '../../../tools/demo/data.ts';
+import { households, propensity } from '../../../tools/demo/households.ts';
 import { expectCounts, type CompletedExample, type Examples, type ExampleRun } from './example.ts';
 
 const SHIFT_DAYS = 184;

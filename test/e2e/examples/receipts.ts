@@ -1,5 +1,5 @@
 /** The examples that ask for receipts, as examples/retail/catalogue.yaml defines them. */
-import { enterprises, type DemoData } from '../../demo/data.ts';
+import { enterprises, type DemoData } from '../../../tools/demo/data.ts';
 import { people, trueAudience, trueCoffeeBuyers } from '../installation/people.ts';
 import { expectCounts, type Examples } from './example.ts';
 

@@ -1,7 +1,7 @@
 /** Holds answers to SQL against their truth. */
 import { expect } from 'vitest';
-import type { DemoData } from '../../demo/data.ts';
-import { compareWithTruth, type SqlAnswer, type TruthTables } from '../../demo/truth.ts';
+import type { DemoData } from '../../../tools/demo/data.ts';
+import { compareWithTruth, type SqlAnswer, type TruthTables } from '../../../tools/demo/truth.ts';
 
 /**
  * Gaussian noise exceeds three half widths once in 10^8 times. The doubt about the heaviest people

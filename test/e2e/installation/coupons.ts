@@ -3,11 +3,11 @@
  * to the cluster's Services from it.
  */
 import { randomBytes } from 'node:crypto';
-import { issue, newAuthority } from '../../cluster/pki/certificates.ts';
-import { userId } from '../../../images/oci/build-image.ts';
-import { buildNodeImage } from '../../cluster/system-images.ts';
-import type { Kubectl } from '../../cluster/kubectl.ts';
-import type { DemoScenario } from '../../demo/scenario.ts';
+import { issue, newAuthority } from '../../../tools/cluster/pki/certificates.ts';
+import { userId } from '../../../tools/images/oci/build-image.ts';
+import { buildNodeImage } from '../../../tools/cluster/system-images.ts';
+import type { Kubectl } from '../../../tools/cluster/kubectl.ts';
+import type { DemoScenario } from '../../../tools/demo/scenario.ts';
 
 const NAMESPACE = 'roastery';
 export const authority = newAuthority('e2e-ca');

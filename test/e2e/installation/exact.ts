@@ -1,6 +1,6 @@
 /** Tasks of the small installation, whose budgets pay for nearly exact answers. */
-import { asRoastery } from '../../demo/report.ts';
-import type { TaskManifest } from '../../demo/scenario.ts';
+import { asRoastery } from '../../../tools/demo/report.ts';
+import type { TaskManifest } from '../../../tools/demo/scenario.ts';
 import type { CountResult } from '../examples/example.ts';
 import { EXACT_EPSILON, FEWEST_PEOPLE } from './script.ts';
 import { system } from './system.ts';

@@ -4,8 +4,8 @@
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { enterprises, withDuckDb, type Enterprise } from '../../demo/data.ts';
-import { dataFolder } from '../../demo/folders.ts';
+import { enterprises, withDuckDb, type Enterprise } from '../../../tools/demo/data.ts';
+import { dataFolder } from '../../../tools/demo/folders.ts';
 
 export const RECEIPTS = 'retail.receipt';
 /**

@@ -3,8 +3,8 @@ import { copyFile, mkdtemp, symlink } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Task } from '@scs/protocol/resources';
-import { ensureKubectl } from '../../cluster/cluster.ts';
-import { followToEnd } from '../../demo/scenario.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
+import { followToEnd } from '../../../tools/demo/scenario.ts';
 import type { Shell } from '../../group/shell-blocks.ts';
 import { PATIENCE_MS, system } from './system.ts';
 

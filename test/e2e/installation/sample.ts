@@ -1,9 +1,9 @@
 /** A fifth of the demo's households, with all of their records and consents. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { drawSql } from '../../demo/club-data.ts';
-import { enterprises, withDuckDb, type DemoData } from '../../demo/data.ts';
-import { dataFolder } from '../../demo/folders.ts';
+import { drawSql } from '../../../tools/demo/club-data.ts';
+import { enterprises, withDuckDb, type DemoData } from '../../../tools/demo/data.ts';
+import { dataFolder } from '../../../tools/demo/folders.ts';
 
 /** The address decides, so that a person stays in both of their Vaults. */
 const IS_CHOSEN = `${drawSql('coalesce(lower("person.email"), subject)', "'sample'")} < 20`;

@@ -3,7 +3,7 @@
  * what it needs and fixes what it breaks. So it also runs alone (`-t`), or after another failed.
  */
 import { beforeEach, describe } from 'vitest';
-import { diagnose } from '../../demo/system.ts';
+import { diagnose } from '../../../tools/demo/system.ts';
 import { system } from './system.ts';
 
 export type Scenario = () => void;

@@ -1,6 +1,6 @@
 /** Data subjects' requests to their Vault, over HTTPS in the cluster. */
 import { expect } from 'vitest';
-import { withDuckDb, type Enterprise } from '../../demo/data.ts';
+import { withDuckDb, type Enterprise } from '../../../tools/demo/data.ts';
 import { requestFromCluster, type InClusterRequest } from './coupons.ts';
 import { issuer } from './script.ts';
 import { system } from './system.ts';

@@ -2,11 +2,11 @@
 import { dirname } from 'node:path';
 import { expect } from 'vitest';
 import type { Task } from '@scs/protocol/resources';
-import { tally } from '../../../scripts/testing/tally.ts';
-import { ensureKubectl } from '../../cluster/cluster.ts';
-import { enterprises, type DemoData, type Enterprise } from '../../demo/data.ts';
-import { setUp, type DemoScenario, type ScenarioScript } from '../../demo/scenario.ts';
-import { installEnterprise, type Images } from '../../demo/system.ts';
+import { tally } from '../../../tools/scripts/testing/tally.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
+import { enterprises, type DemoData, type Enterprise } from '../../../tools/demo/data.ts';
+import { setUp, type DemoScenario, type ScenarioScript } from '../../../tools/demo/scenario.ts';
+import { installEnterprise, type Images } from '../../../tools/demo/system.ts';
 import { CLUSTER } from '../names.ts';
 import { useOwnCluster } from '../own-cluster.ts';
 import { startCoupons } from './coupons.ts';

@@ -3,8 +3,8 @@
  */
 import { expect } from 'vitest';
 import type { Task } from '@scs/protocol/resources';
-import { campaign, example, followTo, submit, type TaskManifest } from '../../demo/scenario.ts';
-import { until } from '../../demo/system.ts';
+import { campaign, example, followTo, submit, type TaskManifest } from '../../../tools/demo/scenario.ts';
+import { until } from '../../../tools/demo/system.ts';
 import { PATIENCE_MS, system } from './system.ts';
 
 /** A cheap count of purchases. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { signatureOf } from '@scs/vault/internal/activation/webhook.ts';
-import { enterprises } from '../../demo/data.ts';
-import { example } from '../../demo/scenario.ts';
-import { until } from '../../demo/system.ts';
+import { enterprises } from '../../../tools/demo/data.ts';
+import { example } from '../../../tools/demo/scenario.ts';
+import { until } from '../../../tools/demo/system.ts';
 import { activatedFor, activationKey, activations } from '../installation/coupons.ts';
 import { NAMED, people, trueAudience } from '../installation/people.ts';
 import { scenario } from '../installation/scenario.ts';

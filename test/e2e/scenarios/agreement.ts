@@ -1,6 +1,6 @@
 /** The masters' consensus under a stream of tasks. runbooks.long.test.ts has the other faults. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { asRoastery } from '../../demo/report.ts';
+import { asRoastery } from '../../../tools/demo/report.ts';
 import { liarImage } from '../agreement/images.ts';
 import { indexes, MastersUnderTest } from '../agreement/masters.ts';
 import { TaskStream } from '../agreement/task-stream.ts';

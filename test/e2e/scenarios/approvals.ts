@@ -4,9 +4,9 @@
 import { dirname } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Task, Vault } from '@scs/protocol/resources';
-import { ensureKubectl } from '../../cluster/cluster.ts';
-import { asRoastery } from '../../demo/report.ts';
-import { until } from '../../demo/system.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
+import { asRoastery } from '../../../tools/demo/report.ts';
+import { until } from '../../../tools/demo/system.ts';
 import { scenario } from '../installation/scenario.ts';
 import { PATIENCE_MS, system } from '../installation/system.ts';
 

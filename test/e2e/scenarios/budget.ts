@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { decide } from '../../demo/joining.ts';
-import { followToEnd, manifestFile } from '../../demo/scenario.ts';
-import { until } from '../../demo/system.ts';
+import { decide } from '../../../tools/demo/joining.ts';
+import { followToEnd, manifestFile } from '../../../tools/demo/scenario.ts';
+import { until } from '../../../tools/demo/system.ts';
 import { approve, publicPorts } from '../governance.ts';
 import { scenario } from '../installation/scenario.ts';
 import { TRAINING_TASKS } from '../installation/script.ts';

@@ -1,11 +1,11 @@
 /** examples/campaign-lift: the club opens its Vault, and the roastery asks four questions. */
 import { beforeAll, expect, test } from 'vitest';
-import { askJoined, JOINED_QUESTIONS, openClub, type JoinedQuestion } from '../../demo/campaign-lift.ts';
-import { releasedBy } from '../../demo/joining.ts';
-import { asRoastery, sqlAnswersOf } from '../../demo/report.ts';
-import { followToEnd } from '../../demo/scenario.ts';
-import { CLUB, until } from '../../demo/system.ts';
-import { joinedTables } from '../../demo/truth.ts';
+import { askJoined, JOINED_QUESTIONS, openClub, type JoinedQuestion } from '../../../tools/demo/campaign-lift.ts';
+import { releasedBy } from '../../../tools/demo/joining.ts';
+import { asRoastery, sqlAnswersOf } from '../../../tools/demo/report.ts';
+import { followToEnd } from '../../../tools/demo/scenario.ts';
+import { CLUB, until } from '../../../tools/demo/system.ts';
+import { joinedTables } from '../../../tools/demo/truth.ts';
 import { expectNearTruth } from '../examples/sql.ts';
 import { scenario } from '../installation/scenario.ts';
 import { shopperWho } from '../installation/subjects.ts';

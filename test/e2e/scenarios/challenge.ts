@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
-import { followToEnd } from '../../demo/scenario.ts';
-import { until } from '../../demo/system.ts';
+import { followToEnd } from '../../../tools/demo/scenario.ts';
+import { until } from '../../../tools/demo/system.ts';
 import { scenario } from '../installation/scenario.ts';
 import { configure, onChain, PATIENCE_MS, system } from '../installation/system.ts';
 import { ask, coffees } from '../installation/tasks.ts';

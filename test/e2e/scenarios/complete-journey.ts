@@ -6,8 +6,8 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { withDuckDb } from '../../demo/data.ts';
-import { repository } from '../../demo/folders.ts';
+import { withDuckDb } from '../../../tools/demo/data.ts';
+import { repository } from '../../../tools/demo/folders.ts';
 import { scenario } from '../installation/scenario.ts';
 import { system } from '../installation/system.ts';
 

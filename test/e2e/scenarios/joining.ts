@@ -1,7 +1,7 @@
 /** N3 on the cluster: an enterprise that the genesis does not know joins, serves and leaves. */
 import { beforeAll, expect, test } from 'vitest';
-import { asNewcomer, joinByVote, leaveInOrder, releasedBy, type JoiningScenario } from '../../demo/joining.ts';
-import { NEWCOMER } from '../../demo/system.ts';
+import { asNewcomer, joinByVote, leaveInOrder, releasedBy, type JoiningScenario } from '../../../tools/demo/joining.ts';
+import { NEWCOMER } from '../../../tools/demo/system.ts';
 import { people } from '../installation/people.ts';
 import { scenario } from '../installation/scenario.ts';
 import { configure, system } from '../installation/system.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Task } from '@scs/protocol/resources';
-import { enterprises } from '../../demo/data.ts';
-import { campaign, followToEnd } from '../../demo/scenario.ts';
-import { until } from '../../demo/system.ts';
+import { enterprises } from '../../../tools/demo/data.ts';
+import { campaign, followToEnd } from '../../../tools/demo/scenario.ts';
+import { until } from '../../../tools/demo/system.ts';
 import { coffeeBuyers, trueCountsByAge } from '../examples/purchases.ts';
 import { countsOf, exact } from '../installation/exact.ts';
 import { scenario } from '../installation/scenario.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { asRoastery } from '../../demo/report.ts';
-import { example } from '../../demo/scenario.ts';
+import { asRoastery } from '../../../tools/demo/report.ts';
+import { example } from '../../../tools/demo/scenario.ts';
 import { people, trueSpending } from '../installation/people.ts';
 import { scenario } from '../installation/scenario.ts';
 import { system } from '../installation/system.ts';

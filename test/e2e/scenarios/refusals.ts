@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { refusals } from '../../demo/refusals.ts';
+import { refusals } from '../../../tools/demo/refusals.ts';
 import { scenario } from '../installation/scenario.ts';
 import { system } from '../installation/system.ts';
 import { ask, coffees, resultOf } from '../installation/tasks.ts';

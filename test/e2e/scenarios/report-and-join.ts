@@ -1,9 +1,9 @@
 /** SQL on the small installation. */
 import { expect, test } from 'vitest';
-import { releasedBy } from '../../demo/joining.ts';
-import { asRoastery, REPORT_FILE, sqlAnswersOf } from '../../demo/report.ts';
-import { followToEnd } from '../../demo/scenario.ts';
-import { joinedTables } from '../../demo/truth.ts';
+import { releasedBy } from '../../../tools/demo/joining.ts';
+import { asRoastery, REPORT_FILE, sqlAnswersOf } from '../../../tools/demo/report.ts';
+import { followToEnd } from '../../../tools/demo/scenario.ts';
+import { joinedTables } from '../../../tools/demo/truth.ts';
 import { expectNearTruth } from '../examples/sql.ts';
 import { scenario } from '../installation/scenario.ts';
 import { EXACT_EPSILON } from '../installation/script.ts';

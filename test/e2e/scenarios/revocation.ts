@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Kubectl } from '../../cluster/kubectl.ts';
-import { COLD, followTo } from '../../demo/scenario.ts';
-import { until } from '../../demo/system.ts';
+import type { Kubectl } from '../../../tools/cluster/kubectl.ts';
+import { COLD, followTo } from '../../../tools/demo/scenario.ts';
+import { until } from '../../../tools/demo/system.ts';
 import { scenario } from '../installation/scenario.ts';
 import { revoke, shopperWho, spent, usesOf } from '../installation/subjects.ts';
 import { configure, PATIENCE_MS, system } from '../installation/system.ts';

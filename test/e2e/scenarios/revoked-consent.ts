@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { campaign } from '../../demo/scenario.ts';
+import { campaign } from '../../../tools/demo/scenario.ts';
 import { trueCountsByAge } from '../examples/purchases.ts';
 import { countsOf, exact } from '../installation/exact.ts';
 import { scenario } from '../installation/scenario.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { enterprises } from '../../demo/data.ts';
-import { SYSTEM } from '../../demo/system.ts';
+import { enterprises } from '../../../tools/demo/data.ts';
+import { SYSTEM } from '../../../tools/demo/system.ts';
 import { scenario } from '../installation/scenario.ts';
 import { system } from '../installation/system.ts';
 

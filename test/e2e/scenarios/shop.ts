@@ -2,10 +2,10 @@
 import { copyFile, readFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { repository } from '../../demo/folders.ts';
-import { sqlAnswersOf } from '../../demo/report.ts';
-import { followToEnd } from '../../demo/scenario.ts';
-import { compareOnTables } from '../../demo/truth.ts';
+import { repository } from '../../../tools/demo/folders.ts';
+import { sqlAnswersOf } from '../../../tools/demo/report.ts';
+import { followToEnd } from '../../../tools/demo/scenario.ts';
+import { compareOnTables } from '../../../tools/demo/truth.ts';
 import { runBlock, shellBlocksOf, type Shell } from '../../group/shell-blocks.ts';
 import { aReadersShell, closeVaults } from '../installation/reader.ts';
 import { scenario } from '../installation/scenario.ts';

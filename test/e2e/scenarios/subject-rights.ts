@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from 'vitest';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { signed } from '@scs/vault/testing/a-rights.ts';
-import type { Enterprise } from '../../demo/data.ts';
-import { importFile } from '../../demo/system.ts';
+import type { Enterprise } from '../../../tools/demo/data.ts';
+import { importFile } from '../../../tools/demo/system.ts';
 import { requestFromCluster } from '../installation/coupons.ts';
 import { NAMED, people, RECEIPTS } from '../installation/people.ts';
 import { scenario } from '../installation/scenario.ts';

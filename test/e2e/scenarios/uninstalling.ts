@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { enterprises } from '../../demo/data.ts';
-import { slicePods } from '../../demo/scenario.ts';
-import { CLUB, SYSTEM, uninstall, until } from '../../demo/system.ts';
+import { enterprises } from '../../../tools/demo/data.ts';
+import { slicePods } from '../../../tools/demo/scenario.ts';
+import { CLUB, SYSTEM, uninstall, until } from '../../../tools/demo/system.ts';
 import { scenario } from '../installation/scenario.ts';
 import { PATIENCE_MS, system } from '../installation/system.ts';
 import { ask, small } from '../installation/tasks.ts';

@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest';
-import { enterprises } from '../../demo/data.ts';
-import { followTo, slicePods } from '../../demo/scenario.ts';
-import { until } from '../../demo/system.ts';
+import { enterprises } from '../../../tools/demo/data.ts';
+import { followTo, slicePods } from '../../../tools/demo/scenario.ts';
+import { until } from '../../../tools/demo/system.ts';
 import { scenario } from '../installation/scenario.ts';
 import { asOperator, configure, PATIENCE_MS, system } from '../installation/system.ts';
 import { ask, small, wholeResultOf } from '../installation/tasks.ts';

@@ -1,10 +1,10 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { chromium, type Browser } from 'playwright-core';
-import { step } from '../../../scripts/host/progress.ts';
-import { findIn, pathFolders } from '../../../scripts/host/programs.ts';
-import { run } from '../../../scripts/host/run.ts';
-import { ensureUnpacked, librariesIn } from '../../cluster/tools/unpack.ts';
+import { step } from '../../../tools/scripts/host/progress.ts';
+import { findIn, pathFolders } from '../../../tools/scripts/host/programs.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
+import { ensureUnpacked, librariesIn } from '../../../tools/cluster/tools/unpack.ts';
 
 /** The shell has no windows that could hide a page, and costs far less than the full browser. */
 const SHELL = 'chromium-headless-shell';

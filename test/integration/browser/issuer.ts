@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import https from 'node:https';
 import Provider from 'oidc-provider';
 import { close, listen } from '@scs/runtime';
-import type { Certificate } from '../../cluster/pki/certificates.ts';
+import type { Certificate } from '../../../tools/cluster/pki/certificates.ts';
 
 export const PUBLIC_CLIENT = 'vault-page';
 /** Like Google's and Entra's clients for the web, this one gets no token without its secret. */

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { buildSite } from '../../../scripts/site/build.ts';
-import { repository } from '../../demo/folders.ts';
+import { buildSite } from '../../../tools/scripts/site/build.ts';
+import { repository } from '../../../tools/demo/folders.ts';
 import { activate } from './activate.ts';
 import { openBrowser } from './chromium.ts';
 

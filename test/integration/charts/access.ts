@@ -1,5 +1,5 @@
 /** Asks the API server which actions a user is allowed. */
-import type { Api } from '../../cluster/api.ts';
+import type { Api } from '../../../tools/cluster/api.ts';
 
 export type AccessSubject = { readonly user: string; readonly groups: readonly string[] };
 export type AccessAttempt = {

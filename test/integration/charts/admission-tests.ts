@@ -13,8 +13,8 @@ import { roundObject } from '@scs/operator/internal/master/projection/training.t
 import { writeStatus } from '@scs/operator/internal/master/projection/write-object.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../../cluster/api.ts';
-import { kubectlOf } from '../../cluster/kubectl.ts';
+import { until } from '../../../tools/cluster/api.ts';
+import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { clusterOf, scp, scsValues, SUBMITTERS } from './installed.ts';
 import { installed } from './rig.ts';
 

@@ -8,8 +8,8 @@ import { parseAllDocuments } from 'yaml';
 import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { tally } from '../../../scripts/testing/tally.ts';
-import { ensureHelm } from '../../cluster/tools/tools.ts';
+import { tally } from '../../../tools/scripts/testing/tally.ts';
+import { ensureHelm } from '../../../tools/cluster/tools/tools.ts';
 
 export type Chart = 'scs' | 'scs-enterprise';
 /** An object as Helm writes it. */

@@ -4,10 +4,10 @@ import { type Cluster, createCluster } from '@scs/operator/internal/kube/client.
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import type { Genesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { type Api, apiOf } from '../../cluster/api.ts';
-import { type ControlPlane, startControlPlane } from '../../cluster/control-plane.ts';
-import { readAccess } from '../../cluster/pki/kubeconfig.ts';
-import { type Kubectl, kubectlOf } from '../../cluster/kubectl.ts';
+import { type Api, apiOf } from '../../../tools/cluster/api.ts';
+import { type ControlPlane, startControlPlane } from '../../../tools/cluster/control-plane.ts';
+import { readAccess } from '../../../tools/cluster/pki/kubeconfig.ts';
+import { type Kubectl, kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { untilStamped } from '../crds/stamped.ts';
 import { type Helm, openHelm, type Rendered } from './helm.ts';
 

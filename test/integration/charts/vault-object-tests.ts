@@ -15,7 +15,7 @@ import type {
 import { ownerReference } from '@scs/operator/internal/kube/owner.ts';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { beforeAll, expect, test } from 'vitest';
-import { until as untilWithin } from '../../cluster/api.ts';
+import { until as untilWithin } from '../../../tools/cluster/api.ts';
 import { clusterOf } from './installed.ts';
 import { installed } from './rig.ts';
 

@@ -6,7 +6,7 @@ import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { httpWebhook, webhookUrl, type WebhookBatch } from '@scs/vault/internal/activation/webhook.ts';
-import { issue, newAuthority } from '../../cluster/pki/certificates.ts';
+import { issue, newAuthority } from '../../../tools/cluster/pki/certificates.ts';
 
 const authority = newAuthority('coupons-ca');
 const key = new Uint8Array(32).fill(7);

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
-import { kubectlOf } from '../../cluster/kubectl.ts';
+import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { activate } from '../browser/activate.ts';
 import { openBrowser } from '../browser/chromium.ts';
 import { accessibilityViolationsOn } from './screen-checks.ts';

@@ -7,7 +7,7 @@ import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { beforeAll, expect, test } from 'vitest';
 import { installed } from '../charts/rig.ts';
-import { type Kubectl, kubectlOf } from '../../cluster/kubectl.ts';
+import { type Kubectl, kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { clusterOf } from '../charts/installed.ts';
 import { apiVersion, aSlice, aTask, failureOf } from './objects.ts';
 

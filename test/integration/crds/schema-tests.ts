@@ -11,7 +11,7 @@ import { CustomResourceDefinition, scpKind, type ScpKind } from '@scs/operator/i
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { installed } from '../charts/rig.ts';
-import { type Kubectl, kubectlOf } from '../../cluster/kubectl.ts';
+import { type Kubectl, kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { clusterOf } from '../charts/installed.ts';
 import type { Crd } from './installed.ts';
 import {

@@ -1,7 +1,7 @@
 import { SUBMITTED_BY } from '@scs/protocol/resources';
 import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { until } from '../../cluster/api.ts';
+import { until } from '../../../tools/cluster/api.ts';
 import { aTask } from './objects.ts';
 
 /**

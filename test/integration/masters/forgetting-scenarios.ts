@@ -17,7 +17,7 @@ import { Dividends } from '@scs/vault/internal/dividends/dividends.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { certifiedEnvelope, certifiedTask } from '@scs/vault/internal/tasks/certified.ts';
 import { PRODUCER } from '@scs/vault/testing/a-store.ts';
-import { SEAWEED_KEYS, startSeaweed } from '../../cluster/seaweed.ts';
+import { SEAWEED_KEYS, startSeaweed } from '../../../tools/cluster/seaweed.ts';
 import { until, type InProcessGroup } from './group.ts';
 
 interface Stage {

@@ -44,8 +44,8 @@ import {
 import { openStorage, type StorageOptions } from '@scs/operator/internal/master/storage.ts';
 import { withoutChain } from '@scs/protocol/testing/pilot.ts';
 import { orderingInCluster } from '@scs/operator/internal/master/startup/ordering.ts';
-import { type ControlPlane, startControlPlane } from '../../cluster/control-plane.ts';
-import { freePorts } from '../../cluster/ports.ts';
+import { type ControlPlane, startControlPlane } from '../../../tools/cluster/control-plane.ts';
+import { freePorts } from '../../../tools/cluster/ports.ts';
 import { untilStamped } from '../crds/stamped.ts';
 import { stampPolicies } from './policies.ts';
 import { openHelm } from '../charts/helm.ts';

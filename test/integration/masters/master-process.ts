@@ -3,8 +3,8 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { imageSpec } from '../../../images/specs.ts';
-import { bundleProgram } from '../../../images/oci/build-image.ts';
+import { imageSpec } from '../../../tools/images/specs.ts';
+import { bundleProgram } from '../../../tools/images/oci/build-image.ts';
 
 /**
  * The program of the master's image in one file; `newest`: version of the protocol that this build

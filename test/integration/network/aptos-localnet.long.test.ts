@@ -24,8 +24,8 @@ import { call, sdkFor, startDevnet } from '../../../contracts/devnet/testing/dev
 import { contractGenesisOf, initializeScs, publishCode, startOrder } from '../../../contracts/initialize.ts';
 import { PACKAGES } from '../../../contracts/packages.ts';
 import { publishScs } from '../../../contracts/publish.ts';
-import { run } from '../../../scripts/host/run.ts';
-import { repository } from '../../demo/folders.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
+import { repository } from '../../../tools/demo/folders.ts';
 
 const IS_LOCALNET = Boolean(process.env['SCS_TEST_APTOS_LOCALNET']);
 const DEPOSIT = parseSym('100');

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { symphony } from '../../../cli/src/testing/cli.ts';
-import { ensureKubectl } from '../../cluster/cluster.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
 
 const folder = mkdtempSync(join(tmpdir(), "scs completion's-"));
 let lines: string;

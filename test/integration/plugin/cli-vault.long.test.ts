@@ -21,7 +21,7 @@ import { aFolder, bought, DOMAIN, fill, openStore, PRODUCER, VAULT } from '@scs/
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
 import { forbidden, notFound, testApiServer } from '@scs/client/testing/api-server.ts';
 import { symphony, type RunOptions } from '../../../cli/src/testing/cli.ts';
-import { ensureKubectl } from '../../cluster/cluster.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
 import { bundleVault } from '../../group/vault-program.ts';
 
 const cleanup = new AsyncDisposableStack();

@@ -29,7 +29,7 @@ import { settledTask, submitterFolder, type SettledTask } from '@scs/client/test
 import { NOW, symphony, type CliRun } from '../../../cli/src/testing/cli.ts';
 import { startDevnet, type TestDevnet } from '../../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../../contracts/publish.ts';
-import { type ControlPlane, startControlPlane } from '../../cluster/control-plane.ts';
+import { type ControlPlane, startControlPlane } from '../../../tools/cluster/control-plane.ts';
 import { installCrds } from '../crds/installed.ts';
 
 let controlPlane: ControlPlane;

@@ -7,9 +7,9 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bundlePlugin, linkDuckDb } from '../../../cli/build.ts';
 import { NODE_20 } from '../../../cli/src/testing/node-20.ts';
-import { buildExecutable } from '../../../release/executables.ts';
-import { fetchPackage } from '../../../scripts/host/npm-package.mjs';
-import { toolsFolder } from '../../../scripts/host/paths.ts';
+import { buildExecutable } from '../../../tools/release/executables.ts';
+import { fetchPackage } from '../../../tools/scripts/host/npm-package.mjs';
+import { toolsFolder } from '../../../tools/scripts/host/paths.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-packed-'));
 const at = (name: string): string => join(folder, name);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { starters } from '../../../cli/src/program/starter.ts';
 import { symphony } from '../../../cli/src/testing/cli.ts';
-import { run } from '../../../scripts/host/run.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
 
 test.each((process.env['SCS_STARTERS'] ?? 'assemblyscript').split(','))(
   'a new project in %s finds two regulars',

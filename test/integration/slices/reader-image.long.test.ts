@@ -9,10 +9,10 @@ import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { aMadeUpReceipt } from '../../../executor/src/testing/made-up-receipts.ts';
 import { pdfOf } from '../../../executor/src/testing/receipt-pictures.ts';
-import { layOut } from '../../../images/lay-out.ts';
-import { imageSpec } from '../../../images/specs.ts';
-import { buildImage, bundleProgram, type ImageSpec } from '../../../images/oci/build-image.ts';
-import { blobFile } from '../../../images/oci/oci.ts';
+import { layOut } from '../../../tools/images/lay-out.ts';
+import { imageSpec } from '../../../tools/images/specs.ts';
+import { buildImage, bundleProgram, type ImageSpec } from '../../../tools/images/oci/build-image.ts';
+import { blobFile } from '../../../tools/images/oci/oci.ts';
 
 /**
  * Each fills a folder, and says what `unshare` runs there. The first has no /proc, of which ONNX

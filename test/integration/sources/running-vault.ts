@@ -18,9 +18,9 @@ import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, StatefulSet } from '@scs/operator/internal/kube/objects.ts';
 import { startAzurite } from '@scs/vault/testing/cloud/azurite.ts';
-import { run } from '../../../scripts/host/run.ts';
-import { freePorts } from '../../cluster/ports.ts';
-import { SEAWEED_KEYS } from '../../cluster/seaweed.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
+import { freePorts } from '../../../tools/cluster/ports.ts';
+import { SEAWEED_KEYS } from '../../../tools/cluster/seaweed.ts';
 import { bundleVault } from '../../group/vault-program.ts';
 import { InProcessGroup } from '../masters/group.ts';
 import { PASSWORD, type Sources } from './system.ts';

@@ -12,9 +12,9 @@ import { SourceLoader, type ReadRequest } from '@scs/vault/internal/loading.ts';
 import { importSources } from '@scs/vault/testing/import-sources.ts';
 import { aFolder, DOMAIN, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { extensionsFolder } from '../../../vault/scripts/fetch-extensions.ts';
-import { installPythonPackages } from '../../bench/python.ts';
-import { startPostgres } from '../../cluster/postgres.ts';
-import { SEAWEED_KEYS, startSeaweed } from '../../cluster/seaweed.ts';
+import { installPythonPackages } from '../../../tools/bench/python.ts';
+import { startPostgres } from '../../../tools/cluster/postgres.ts';
+import { SEAWEED_KEYS, startSeaweed } from '../../../tools/cluster/seaweed.ts';
 
 export const CATALOGUE_FILE = join(import.meta.dirname, '../../../examples/demo/catalogue.yaml');
 export const PASSWORD = "hunter2 'with\\ quotes";

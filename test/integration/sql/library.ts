@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { connect, ScsError, type ConnectOptions, type Estimate } from '@scs/client';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { buildLibrary } from '../../../cli/bundler/build-library.ts';
-import { run } from '../../../scripts/host/run.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
 import type { ConsoleSystem } from '../console/system.ts';
 
 const repository = join(import.meta.dirname, '../../..');

@@ -3,18 +3,18 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseSym } from '@scs/protocol/core';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { tryRun } from '../../../scripts/host/run.ts';
-import { repository } from '../../demo/folders.ts';
+import { tryRun } from '../../../tools/scripts/host/run.ts';
+import { repository } from '../../../tools/demo/folders.ts';
 import { pythonEnvironment } from '../../python/environment.ts';
 import type { ConsoleSystem } from '../console/system.ts';
 
-/** Runs a file of python/tests, and returns what pytest printed if it fails. */
+/** Runs a file of packages/python/tests, and returns what pytest printed if it fails. */
 export const pythonFailure = async (system: ConsoleSystem, name: string): Promise<string | undefined> => {
   const { at, kubeconfig } = system;
   system.group.chain.deposit(actorKey('roastery').address, parseSym('50'));
   const group = { KUBECONFIG: kubeconfig, SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
   const env = { ...(await pythonEnvironment(at('kubectl-symphony'))), ...group };
-  const file = join(repository, 'python/tests', name);
+  const file = join(repository, 'packages/python/tests', name);
   const { code, stdout, stderr } = await tryRun('python3', ['-m', 'pytest', '--quiet', file], {
     cwd: repository,
     env,

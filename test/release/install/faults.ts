@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Task } from '@scs/protocol/resources';
-import { step } from '../../../scripts/host/progress.ts';
-import type { Internet } from '../../cluster/sites/internet.ts';
+import { step } from '../../../tools/scripts/host/progress.ts';
+import type { Internet } from '../../../tools/cluster/sites/internet.ts';
 import { assertCountNear } from './page.ts';
 import type { Party } from './party.ts';
 import { VAULTS_SLICE } from './policies.ts';

@@ -1,9 +1,9 @@
 /** Does what the guide leaves to the network's administrators: proxies, names and the firewall. */
 import { join } from 'node:path';
-import { nodeAddress } from '../../cluster/components.ts';
-import { gatewayAddress, publicAddress, type Internet } from '../../cluster/sites/internet.ts';
-import type { Namespace } from '../../cluster/sites/namespace.ts';
-import { haproxyCommand, proxyUrl, squidCommand } from '../../cluster/sites/proxies.ts';
+import { nodeAddress } from '../../../tools/cluster/components.ts';
+import { gatewayAddress, publicAddress, type Internet } from '../../../tools/cluster/sites/internet.ts';
+import type { Namespace } from '../../../tools/cluster/sites/namespace.ts';
+import { haproxyCommand, proxyUrl, squidCommand } from '../../../tools/cluster/sites/proxies.ts';
 import type { Parties } from './page.ts';
 import type { Party } from './party.ts';
 

@@ -4,9 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
-import { run } from '../../../scripts/host/run.ts';
-import { ensureHelm, ensureKubectl } from '../../cluster/cluster.ts';
-import type { Site } from '../../cluster/sites/site.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
+import { ensureHelm, ensureKubectl } from '../../../tools/cluster/cluster.ts';
+import type { Site } from '../../../tools/cluster/sites/site.ts';
 import { registryUser } from './registry.ts';
 
 const SCRIPT_MS = 20 * 60_000;

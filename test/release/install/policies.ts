@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
-import { version } from '../../../release/artefact.ts';
-import { dnsAddress, nodeAddress } from '../../cluster/components.ts';
-import { gatewayAddress, privateAddress, publicAddress, type Internet } from '../../cluster/sites/internet.ts';
-import { runBeside, type Namespace } from '../../cluster/sites/namespace.ts';
+import { version } from '../../../tools/release/artefact.ts';
+import { dnsAddress, nodeAddress } from '../../../tools/cluster/components.ts';
+import { gatewayAddress, privateAddress, publicAddress, type Internet } from '../../../tools/cluster/sites/internet.ts';
+import { runBeside, type Namespace } from '../../../tools/cluster/sites/namespace.ts';
 import { PROXIES } from './one-port.ts';
 import type { Party } from './party.ts';
 

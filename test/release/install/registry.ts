@@ -5,10 +5,10 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { toolsFolder } from '../../../scripts/host/paths.ts';
-import { findIn, pathFolders } from '../../../scripts/host/programs.ts';
-import type { Site } from '../../cluster/sites/site.ts';
-import { unpackDebian } from '../../cluster/tools/unpack.ts';
+import { toolsFolder } from '../../../tools/scripts/host/paths.ts';
+import { findIn, pathFolders } from '../../../tools/scripts/host/programs.ts';
+import type { Site } from '../../../tools/cluster/sites/site.ts';
+import { unpackDebian } from '../../../tools/cluster/tools/unpack.ts';
 
 const ADDRESS = '127.0.0.1:5000';
 

@@ -2,11 +2,11 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { say, step } from '../../../scripts/host/progress.ts';
-import { connect, type Internet } from '../../cluster/sites/internet.ts';
-import { ensureSiteTools, Site } from '../../cluster/sites/site.ts';
-import { VERSION_VARIABLE } from '../../cluster/tools/version.ts';
-import { diagnose } from '../../demo/system.ts';
+import { say, step } from '../../../tools/scripts/host/progress.ts';
+import { connect, type Internet } from '../../../tools/cluster/sites/internet.ts';
+import { ensureSiteTools, Site } from '../../../tools/cluster/sites/site.ts';
+import { VERSION_VARIABLE } from '../../../tools/cluster/tools/version.ts';
+import { diagnose } from '../../../tools/demo/system.ts';
 import { tryFaults } from './faults.ts';
 import { putBehindProxies, startHaproxy } from './one-port.ts';
 import { assertStudyNearTruth, followPage, type Parties } from './page.ts';

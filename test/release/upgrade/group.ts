@@ -8,13 +8,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildPlugin } from '../../../cli/build.ts';
-import { say, step } from '../../../scripts/host/progress.ts';
-import { run } from '../../../scripts/host/run.ts';
-import { clusterTimeOf } from '../../bench/cluster-time.ts';
-import { seconds, times } from '../../bench/figures.ts';
-import { ensureKubectl } from '../../cluster/cluster.ts';
-import { enterprises, withDuckDb, type DemoData } from '../../demo/data.ts';
-import { SYSTEM, until } from '../../demo/system.ts';
+import { say, step } from '../../../tools/scripts/host/progress.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
+import { clusterTimeOf } from '../../../tools/bench/cluster-time.ts';
+import { seconds, times } from '../../../tools/bench/figures.ts';
+import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
+import { enterprises, withDuckDb, type DemoData } from '../../../tools/demo/data.ts';
+import { SYSTEM, until } from '../../../tools/demo/system.ts';
 import {
   fromRelease6,
   helmUpgrade,

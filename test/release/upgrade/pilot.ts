@@ -7,11 +7,11 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PlainFit } from '@scs/client';
 import { buildPlugin } from '../../../cli/build.ts';
-import { say, step } from '../../../scripts/host/progress.ts';
-import { kubeconfigPath } from '../../cluster/cluster.ts';
-import { withDuckDb } from '../../demo/data.ts';
-import { groupFolder } from '../../demo/folders.ts';
-import { SYSTEM } from '../../demo/system.ts';
+import { say, step } from '../../../tools/scripts/host/progress.ts';
+import { kubeconfigPath } from '../../../tools/cluster/cluster.ts';
+import { withDuckDb } from '../../../tools/demo/data.ts';
+import { groupFolder } from '../../../tools/demo/folders.ts';
+import { SYSTEM } from '../../../tools/demo/system.ts';
 import { admitMembers, HOSPITALS, importPatients, PATIENTS, shellsIn } from '../../group/pilot-members.ts';
 import { fromRelease6, helmUpgrade, images, loadThisRelease, upgradeEnterprises } from './releases.ts';
 

@@ -1,15 +1,15 @@
 /** The two releases of an upgrade: release 6 from Git's history, and this checkout. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { buildImage, bundleProgram } from '../../../images/oci/build-image.ts';
-import { imageSpec } from '../../../images/specs.ts';
-import { repository } from '../../../release/artefact.ts';
-import { say, step } from '../../../scripts/host/progress.ts';
-import { run } from '../../../scripts/host/run.ts';
-import { down, ensureHelm, kubeconfigPath, loadImages } from '../../cluster/cluster.ts';
-import { kubectlOf } from '../../cluster/kubectl.ts';
-import { assertNoDemo } from '../../demo/resume.ts';
-import { diagnose, until } from '../../demo/system.ts';
+import { buildImage, bundleProgram } from '../../../tools/images/oci/build-image.ts';
+import { imageSpec } from '../../../tools/images/specs.ts';
+import { repository } from '../../../tools/release/artefact.ts';
+import { say, step } from '../../../tools/scripts/host/progress.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
+import { down, ensureHelm, kubeconfigPath, loadImages } from '../../../tools/cluster/cluster.ts';
+import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
+import { assertNoDemo } from '../../../tools/demo/resume.ts';
+import { diagnose, until } from '../../../tools/demo/system.ts';
 
 const RELEASE_6 = '60317ccb';
 export const MINUTES = 60_000;

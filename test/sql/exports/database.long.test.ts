@@ -9,7 +9,7 @@ import { withTableFile } from '@scs/client/tables';
 import { aFolder, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { importSources } from '@scs/vault/testing/import-sources.ts';
 import { extensionsFolder } from '../../../vault/scripts/fetch-extensions.ts';
-import { startPostgres } from '../../cluster/postgres.ts';
+import { startPostgres } from '../../../tools/cluster/postgres.ts';
 import { put, tried } from './tried.ts';
 
 const { folder, remove } = await aFolder();

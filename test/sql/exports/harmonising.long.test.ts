@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
-import { installPythonPackages } from '../../bench/python.ts';
+import { installPythonPackages } from '../../../tools/bench/python.ts';
 import { csv, put, tried } from './tried.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-exports-'));

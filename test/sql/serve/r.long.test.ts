@@ -3,7 +3,7 @@ import { mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { repository } from '../../demo/folders.ts';
+import { repository } from '../../../tools/demo/folders.ts';
 import { pythonEnvironment } from '../../python/environment.ts';
 import { cleanEnvironment } from './clients/programs.ts';
 import { runR } from './clients/r.ts';

@@ -10,7 +10,7 @@ import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.t
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { LocalGroup, LocalSnapshot } from '@scs/trial';
-import { postgresFile } from '../../../client/postgres-files.ts';
+import { postgresFile } from '../../../packages/client/postgres-files.ts';
 import { aHospitalCatalogue, COLUMNS, someRows, writeTable, type TableName } from './hospital.ts';
 
 const catalogue = aHospitalCatalogue();

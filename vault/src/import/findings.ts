@@ -1,4 +1,7 @@
-/** Counts the values that questions will not see as they are stored (`ingest/src/findings.ts`). */
+/**
+ * Counts the values that questions will not see as they are stored
+ * (`packages/ingest/src/findings.ts`).
+ */
 import {
   COMMONEST_VALUES,
   foldValue,

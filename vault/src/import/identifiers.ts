@@ -1,6 +1,7 @@
 /**
  * Reads a file's identifiers as digests (ADR 0080). The rules exist once, in JavaScript
- * (`ingest/src/identifiers.ts`). SQL hashes the cells that are plainly in their normal form.
+ * (`packages/ingest/src/identifiers.ts`). SQL hashes the cells that are plainly in their normal
+ * form.
  */
 import {
   formerIdentifier,

@@ -219,7 +219,7 @@ describe('files', { timeout: 30_000 }, () => {
 
   if (LONG_RUN)
     test('a process that is killed leaves no folder', async () => {
-      const program = `import { privateFolder } from ${JSON.stringify(join(root, 'trial/src/files/private-folder.ts'))};
+      const program = `import { privateFolder } from ${JSON.stringify(join(root, 'packages/trial/src/files/private-folder.ts'))};
       console.log(privateFolder().path); setInterval(() => {}, 1000);`;
       const child = spawn(process.execPath, ['--input-type=module', '-e', program]);
       const path = String(await once(child.stdout, 'data')).trim();

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
-import { asRoastery } from '../../../demo/report.ts';
-import { campaign, followTo, followToEnd } from '../../../demo/scenario.ts';
-import { SYSTEM } from '../../../demo/system.ts';
+import { asRoastery } from '../../../../tools/demo/report.ts';
+import { campaign, followTo, followToEnd } from '../../../../tools/demo/scenario.ts';
+import { SYSTEM } from '../../../../tools/demo/system.ts';
 import { indexes, MastersUnderTest } from '../../agreement/masters.ts';
 import { coffeeBuyers, trueCountsByAge } from '../../examples/purchases.ts';
 import { countsOf, exact } from '../../installation/exact.ts';

@@ -1,7 +1,7 @@
 import { beforeAll, test } from 'vitest';
 import type { TaskState } from '@scs/protocol/resources';
-import { CLUB, until } from '../../../demo/system.ts';
-import { COLD, followTo, mastersReady, slicePods } from '../../../demo/scenario.ts';
+import { CLUB, until } from '../../../../tools/demo/system.ts';
+import { COLD, followTo, mastersReady, slicePods } from '../../../../tools/demo/scenario.ts';
 import { untilChainAnswers } from '../../agreement/chart.ts';
 import { scenario } from '../../installation/scenario.ts';
 import { configure, PATIENCE_MS, system } from '../../installation/system.ts';

@@ -4,11 +4,11 @@
  */
 import { beforeAll, expect, test } from 'vitest';
 import type { AccountOutput } from '@scs/cli/internal/money/account-view.ts';
-import { imageSpec } from '../../../../images/specs.ts';
-import { buildImage } from '../../../../images/oci/build-image.ts';
-import { enterprises, type Enterprise } from '../../../demo/data.ts';
-import { COLD, followToEnd } from '../../../demo/scenario.ts';
-import { until } from '../../../demo/system.ts';
+import { imageSpec } from '../../../../tools/images/specs.ts';
+import { buildImage } from '../../../../tools/images/oci/build-image.ts';
+import { enterprises, type Enterprise } from '../../../../tools/demo/data.ts';
+import { COLD, followToEnd } from '../../../../tools/demo/scenario.ts';
+import { until } from '../../../../tools/demo/system.ts';
 import { scenario } from '../../installation/scenario.ts';
 import { configure, onChain, PATIENCE_MS, system } from '../../installation/system.ts';
 import { ask, coffees } from '../../installation/tasks.ts';

@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { startProgram, stopProgram } from '../../../cluster/cluster.ts';
-import { kubectlOf } from '../../../cluster/kubectl.ts';
-import { enterprises } from '../../../demo/data.ts';
-import { COLD, signedManifest, slicePods, type ObservedPod } from '../../../demo/scenario.ts';
-import { TEE_LABEL, until } from '../../../demo/system.ts';
+import { startProgram, stopProgram } from '../../../../tools/cluster/cluster.ts';
+import { kubectlOf } from '../../../../tools/cluster/kubectl.ts';
+import { enterprises } from '../../../../tools/demo/data.ts';
+import { COLD, signedManifest, slicePods, type ObservedPod } from '../../../../tools/demo/scenario.ts';
+import { TEE_LABEL, until } from '../../../../tools/demo/system.ts';
 import { scenario } from '../../installation/scenario.ts';
 import { configure, PATIENCE_MS, system } from '../../installation/system.ts';
 import { ask, sliceSays, small, wholeResultOf } from '../../installation/tasks.ts';

@@ -3,8 +3,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { Vault } from '@scs/protocol/resources';
-import type { Enterprise } from '../../../demo/data.ts';
-import { until } from '../../../demo/system.ts';
+import type { Enterprise } from '../../../../tools/demo/data.ts';
+import { until } from '../../../../tools/demo/system.ts';
 import { scenario } from '../../installation/scenario.ts';
 import { inVault, PATIENCE_MS, system } from '../../installation/system.ts';
 

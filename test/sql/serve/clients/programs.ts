@@ -1,14 +1,14 @@
 /** Real clients of PostgreSQL. Each is fetched into the tool cache where the machine lacks it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { installPackages } from '../../../../scripts/host/conda.ts';
-import { withLock } from '../../../../scripts/host/lock.ts';
-import { toolsFolder } from '../../../../scripts/host/paths.ts';
-import { step } from '../../../../scripts/host/progress.ts';
-import { run, tryRun, type RunResult } from '../../../../scripts/host/run.ts';
-import { installPythonPackages } from '../../../bench/python.ts';
-import { postgresProgram } from '../../../cluster/postgres.ts';
-import { ensureUnpacked, librariesIn, starts } from '../../../cluster/tools/unpack.ts';
+import { installPackages } from '../../../../tools/scripts/host/conda.ts';
+import { withLock } from '../../../../tools/scripts/host/lock.ts';
+import { toolsFolder } from '../../../../tools/scripts/host/paths.ts';
+import { step } from '../../../../tools/scripts/host/progress.ts';
+import { run, tryRun, type RunResult } from '../../../../tools/scripts/host/run.ts';
+import { installPythonPackages } from '../../../../tools/bench/python.ts';
+import { postgresProgram } from '../../../../tools/cluster/postgres.ts';
+import { ensureUnpacked, librariesIn, starts } from '../../../../tools/cluster/tools/unpack.ts';
 
 const JDBC_VERSION = '42.7.8';
 const COPY_ARTIFACT = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy';

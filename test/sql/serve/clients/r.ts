@@ -1,8 +1,8 @@
 /** Runs Debian's R from the tool cache, with DBI's driver and reticulate. */
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../../../../scripts/host/run.ts';
-import { ensureUnpacked, librariesIn } from '../../../cluster/tools/unpack.ts';
+import { run } from '../../../../tools/scripts/host/run.ts';
+import { ensureUnpacked, librariesIn } from '../../../../tools/cluster/tools/unpack.ts';
 
 /** Gives what the script prints. `folder` is its working folder and its home. */
 export const runR = async (script: string, folder: string, environment: NodeJS.ProcessEnv): Promise<string> => {

@@ -5,7 +5,7 @@ import { aStore } from '../../testing/store-for-test.ts';
 
 /**
  * 110 races start the revocation once at each turn.
- * `node test/bench/main.ts privacy` runs 10,000.
+ * `node tools/bench/main.ts privacy` runs 10,000.
  */
 const RACES = soak({ short: 60, long: 300 });
 

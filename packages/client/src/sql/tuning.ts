@@ -1,0 +1,261 @@
+/**
+ * The estimator's tuned constants. Privacy depends on none of them. Each group names its evidence,
+ * and `node tools/bench/main.ts NAME` runs such a benchmark.
+ */
+
+/** The first Task. Evidence: sql-coverage. Its share gives the answer 12 % more noise. */
+export const BOUND_SEARCH = {
+  /** Its part of a question's budget. */
+  share: 0.2,
+  /** A histogram that chooses no shown sum's bound gets less. */
+  weights: { main: 10, side: 1 },
+  /** A stored histogram is used up to this many times the noise of a new one. */
+  staleNoise: 2,
+  /**
+   * A declared range is searched if it ends at this many times its start, and at this or more. In
+   * sql-studies, flchain's means have the same error with 4, and 2.5 to 5 times as much with 64.
+   */
+  wideRange: 16,
+};
+
+/** Evidence: sql-coverage, and sql-breakdowns for the count that suppresses. */
+export const BOUND_CHOICE = {
+  /** The answer's norm over the sum of people's norms. It is 1 if all add to the same cells. */
+  alignment: 0.6,
+  /** A series loses about this many times the share that its norms do. Set on grocery sales. */
+  widerSpread: 1.2,
+  /** Bounds are tried up to this many bins above the last visible one. */
+  binsAbove: { linear: 2, square: 1 },
+  /** The count that suppresses is bounded for a cell with this many times the minimum of people. */
+  wantedCell: 4,
+  /** An empty cell should lie this many deviations below the minimum. */
+  suppressionMargin: 2.5,
+};
+
+/** A table's `maxRows` as a bound. Evidence: tools/bench/sql/row-limits.ts. */
+export const ROW_LIMIT = {
+  /** It bounds a count if the question's budget then gives this error or less. */
+  affordable: 0.2,
+  /** It replaces any bound that it exceeds by this factor at most, or a count's guessed one. */
+  near: { found: 1.5, guessed: 4 },
+  /** An answer warns if the limit is this many times its bound. */
+  far: 4,
+  /** People are clearly beyond it if their count has so many deviations. */
+  exceeded: 4,
+};
+
+/** Clipping within a declared range. Evidence: sql-studies, without its held-out half. */
+export const RANGE_CHOICE = {
+  /**
+   * The whole range's interval rests on no model, so clipping must narrow it by this factor. From 1
+   * to 2.5, the error of PSID1976's mean doubles, and that of the made-up lab values halves.
+   */
+  leastGain: 1.3,
+  /** The same for a sum's own bound over the one from its rows. From 1 to 8, it matters little. */
+  leastGainOverRows: 2,
+  /**
+   * A few outliers can hold most of a variance, so its interval takes them as this much likelier.
+   * With 1, CPS1988's deviation has a coverage of 75 % under the policy for a study.
+   */
+  outliersInSquares: 20,
+};
+
+/**
+ * Evidence: the large sales of sql-studies. Odds of 3, 5 and 7 stop 69, 57 and 41 of 100 hopeless
+ * sums of 30 people, but also 26, 15 and 5 usable ones of 300 people.
+ */
+export const ALL_NOISE = {
+  /** A histogram shows nobody if it is this many times as likely without people as with some. */
+  odds: 6,
+};
+
+/** Each is relative to the budget of the shown sums. Evidence: sql-coverage and sql-breakdowns. */
+export const BUDGET_SPLIT = {
+  suppression: 0.1,
+  /** Where most cells may be empty, the count must tell the others from them more surely. */
+  largeTable: { cells: 100, suppression: 0.3 },
+  clippedPeople: 0.03,
+  /** With squares, that count is the best sign of outliers which the histogram hides. */
+  clippedPeopleWithSquares: 0.15,
+  /** A sample's squares only widen an interval. */
+  sampleSquares: 0.3,
+};
+
+/** The size of cells before any answer shows it. Evidence: sql-year, with nothing held out. */
+export const CELL_SIZE = {
+  /**
+   * A typical cell is the amount over the cells to this power. The power is 1/2 where everybody
+   * adds to all cells alike, and 1 where each person adds to one of several equal cells.
+   */
+  spread: 0.75,
+  /** Where a few cells hold most, a typical cell is this times the amount over the cells' root. */
+  bestAlignment: 0.7,
+  /** A bound is about this many times what a typical person adds. */
+  boundToTypical: 2.5,
+  /** People come back, so a period that is n times as long has n to this power as many. */
+  newPeople: 0.6,
+};
+
+/** Evidence: sql-year, with nothing held out. */
+export const TARGET_ERROR = {
+  /** A stored answer may have this many times the target. Nobody pays to gain less. */
+  stored: { byDefault: 2, required: 1.05 },
+  /** Counting people first pays off where the size bands promise the target over this. */
+  worthSizing: 20,
+  /** The noise of a histogram's bins should be below this share of its people. */
+  histogramNoise: 0.001,
+  /** An earlier histogram may have this many times the noise of the best that a limit buys. */
+  stillClear: 2.5,
+  /** An earlier result is of other days, so it must be this far off to refuse a question. */
+  refusalMargin: 1.15,
+  /** A note comes above so many times the target. In sql-studies, pricing alone errs up to 1.3. */
+  missed: 1.4,
+  /**
+   * Its advice counts a half width up to this many times the interval's shorter side. Not tuned.
+   */
+  mostSkew: 1.5,
+};
+
+/** Budget pacing with `--questions`. Evidence: sql-year, with nothing held out. */
+export const PACING = {
+  /** In even shares: the most for a question, for the target, and for a new question's search. */
+  shares: { most: 4, target: 1 / 3, search: 1.6 },
+  /** A question that needs more than the target's share settles for this many times the target. */
+  stillUseful: 1.6,
+  /** It is refused above so many times the target. A paid histogram should seldom refuse it. */
+  useless: { byForecast: 2.5, byHistogram: 2.75 },
+};
+
+/**
+ * The alternatives that an interval allows for. Evidence: test/sql/minority.long.test.ts, and
+ * sql-studies without its held-out half.
+ */
+export const HIDDEN_PEOPLE = {
+  /**
+   * An alternative is ruled out if so many deviations of its people are missing. A minority without
+   * a limit has many places to pass in. With 2.3 there, a sum of 1,000 people is ten times as wide.
+   */
+  ruledOut: { alone: 2.3, amongMany: 1.3 },
+  /** A minority has this share of the people, and up to so many times the mean value or rows. */
+  share: 0.05,
+  timesMean: 36,
+  /** If it has many rows, their values are up to so many times the others'. */
+  unlikeValues: 3,
+  /** It may lie further out if so many deviations of its people are seen. */
+  standsOut: { timesMean: 1000, deviations: 3 },
+  paretoIndices: Array.from({ length: 15 }, (_, i) => 1.1 + 0.05 * i),
+  /** A power law starts at the last bin with so many deviations of people. */
+  clear: 6,
+  /** It ends where a bin expects fewer people than this. */
+  fewest: 0.05,
+  /** This quantile of the fitted losses may be spread evenly over the cells. Set on CDNOW. */
+  evenLoss: 0.9,
+  /**
+   * The heaviest is in the draws above this z, which are a few more than an interval leaves out.
+   */
+  drawsAbove: 1.75,
+};
+
+/**
+ * A percentile's end this many times beyond its estimate is one of the grid, and so is left open.
+ */
+export const OPEN_PERCENTILE = 100;
+
+/**
+ * In deviations, the bins that stand out. Evidence: sql-coverage. Older results' estimates rest on
+ * them.
+ */
+export const VISIBLE = {
+  /** Noise alone fills a window this far about once in a thousand histograms. */
+  certain: 4.6,
+  /** Adding back people who are only noise would ruin an answer, so far bins must be clearer. */
+  certainFarAway: 5.6,
+  nearBins: 4,
+  /** Beside bins that hold people, this much is enough. */
+  likely: 1.5,
+  windows: [1, 2, 4, 8],
+};
+
+/** The heaviest people. Evidence: sql-coverage. Older results' estimates rest on these too. */
+export const TAIL = {
+  /** A few outliers can hold most of a sum of squares, so more is allowed for there. */
+  outlierChance: { linear: 0.01, square: 0.2 },
+  /** A visible tail that ends below `longTail` times the mean may hide such a minority. */
+  minority: { chance: 0.3, longTail: 4, share: [0.003, 0.02], timesMean: [4, 10] } as const,
+  /** This share of the tails has a step, as where most people have one row and a few have more. */
+  stepShare: 0.2,
+  /** The lognormal populations that are tried where no bin stands out. */
+  faint: {
+    /** Standard deviations, in bins. */
+    widths: [0.6, 1.2, 2, 3, 4.2],
+    /**
+     * In units of the histogram's noise. Fewer give no answer under any bound, and more stand out.
+     */
+    people: Array.from({ length: 14 }, (_, i) => 3 * 1.25 ** i),
+    /** The median norm's prior lies around so many rows, half of a row's limit, or else 1. */
+    rows: 4,
+    /** The prior's standard deviation, in bins. */
+    prior: { limited: 5, unlimited: 20 },
+    /** One bound serves the populations whose medians lie within this many bins of it. */
+    near: 3,
+  },
+  /** By this share a bin may differ from a smooth tail. */
+  misfit: 0.15,
+  /** By this share of a bin's width, its people's norms may differ from the typical one. */
+  misplaced: 0.12,
+};
+
+/** The part that clipping takes. Evidence: sql-coverage. */
+export const LOSS = {
+  /** A count this many deviations above every draw means that the histogram misses people. */
+  unexplained: 3,
+  /** In two sums with a shared factor, up to this share of the heavy people are not the same. */
+  otherPeople: 0.4,
+  /** This share of the outcomes fades to no loss at all. */
+  fading: 0.15,
+  /** By this share, a cell's part of the loss may differ from its part of the answer. */
+  uneven: 0.4,
+  /** The correlation of those differences between sums that lose the same people. */
+  alike: 0.75,
+  /** By this share, a sum's loss may differ from what its group's histograms suggest. */
+  mismatched: 0.25,
+  /** Norms are only known by bin, so cells may add up to this much less without cancelling. */
+  normTolerance: 0.8,
+  /** The odds that a heavy person's row is below the percentile differ by up to this factor. */
+  unlikeOdds: 9,
+};
+
+/** Evidence: sql-breakdowns. */
+export const CELL_WEIGHTS = {
+  most: 8,
+  /** Weights are used if they divide the noise of the middle cell by at least this. */
+  worthwhile: 1.5,
+  /** A sum is drowned if at least this share of the parts that are shown is mostly noise. */
+  drownedShare: 0.25,
+};
+
+/** When an answer gets a note or a wider interval. These are conventions, and were not measured. */
+export const NOTABLE = {
+  /** A loss is worth a note if it is likely to be at least this share, and surely half of that. */
+  share: 0.01,
+  /** Outliers are worth a note if they may add this share to a sum of squares. */
+  outliers: 0.5,
+  /** In other sums, outliers are worth a note if they may add this share beyond any smooth tail. */
+  minority: 0.02,
+  /** Clipping matters if it clearly happened, or may have happened to this share of the people. */
+  clipped: 0.05,
+  /** A table shows the clipped values too if the estimates' intervals are this much wider. */
+  wider: 2,
+  /** With this share of the draws on one side of the answer, chance is no explanation. */
+  biasedDraws: 0.65,
+};
+
+/** The weights of a percentile's bins. Evidence: ten columns of RHC; sql-studies is held out. */
+export const BIN_DAMPING = {
+  /** A bin is judged with so many neighbours on each side, but with no more than a part of all. */
+  reach: { near: 2, wide: 8, partOfBins: 0.1 },
+  /** Bins are dropped if they lie far outside of all that stand out by so many deviations. */
+  clear: 4,
+  /** A bin that stands out by so many deviations counts half. */
+  halved: 2,
+};

@@ -1,0 +1,123 @@
+import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { tablesOf } from '@scs/protocol/sql';
+import { ScsError } from '../errors.ts';
+import { nameQuoter } from '../sql/names.ts';
+import { loadPostgres } from '../sql/postgres.ts';
+import { withTableFile } from '../tables/table-file.ts';
+import { readStudy } from './file.ts';
+import { planCohort, planSteps } from './plan.ts';
+import { digestsOf } from './runs.ts';
+import { studyStarter } from './starter.ts';
+
+const tables = readFileSync(new URL('../../../../examples/hospitals/tables.yaml', import.meta.url), 'utf8');
+const catalogue = withTableFile(tables, 'tables.yaml', 'CatalogueInvalid');
+const postgres = await loadPostgres();
+const planned = (text: string) => planSteps(planCohort({ file: readStudy(text, 'a.yaml'), catalogue, postgres }), []);
+
+const STUDY = `name: deaths
+title: Deaths
+purpose: Who dies?
+budget: 50%
+cohort:
+  sql: |
+    SELECT subject, sex, age, -- größer
+      died, follow_up
+    FROM study.patient;
+  criteria:
+    Adults: age >= 40
+steps:
+  table:
+    kind: baseline
+    variables:
+      - sex
+      - age
+  model: { kind: logistic, formula: died ~ sex, budget: 30% }
+  curves: { kind: survival, time: follow_up, event: died }
+  women:
+    kind: sql
+    sql: >
+      WITH women AS (SELECT * FROM cohort WHERE sex = 'F')
+      SELECT count(*)
+      FROM women
+`;
+
+test.each([
+  ['purpose:', 'porpose:', /"porpose"\n.*line 3/],
+  ['50%', '50', /such as 20%\n.*line 4/],
+  ['  table:', '  Table 1:', /lowercase letters.*\n.*line 1[34]/],
+  ['kind: baseline', 'kind: table', /one kind: flow.*\n.*line 14/],
+  ['variables:', 'columns:', /"columns"\n.*line 15/],
+  ['30%', '51%', /line 18, steps\.model\.budget: .*add up to 51%/],
+  ['died, follow_up', 'dead, follow_up', /line 8, cohort\.sql: .*dead/],
+  ['age >= 40', 'years >= 40', /line 11, cohort\.criteria\.Adults: .*years/],
+  ['age >= 40', 'age >= 40) OR (true', /line 11, .*parentheses/],
+  ['age >= 40', `"'a' = 'a'--' AND age >= 40\\n''"`, /line 11, .*on one line/],
+  ['- age', '- weight', /line 17, steps\.table\.variables: .*weight/],
+  ['~ sex', '~ sex + weight', /line 18, steps\.model\.formula: .*weight/],
+  ['budget: 30%', 'where: weight > 1', /line 18, steps\.model\.where: .*weight/],
+  ['event: died', 'event: dead', /line 19, steps\.curves\.event: .*dead/],
+  ['count(*)', 'avg(weight)', /line 24, steps\.women\.sql: .*weight/],
+  ['FROM women', 'FROM women; SELECT 1', /line 22, .*one statement/],
+  ['FROM women', 'FROM women WHERE age > (SELECT avg(age) FROM cohort)', /line 22, .*State a number/],
+  ['FROM women', "FROM study.patient GROUP BY date_trunc('year', enrolled)", /line 22, .*State the limits/],
+  ['FROM women', "FROM study.patient WHERE enrolled < date_trunc('year', current_date)", /line 22, .*State the day/],
+  ['steps:', 'labels: { weight: Weight }\nsteps:', /line 12, labels\.weight/],
+  ['steps:', 'labels: { Age: Years }\nsteps:', /line 12, labels\.Age: .*It has sex, age/],
+])('%s as %s is refused with its line', (from, to, message) => {
+  expect(() => planned(STUDY.replace(from, to))).toThrow(message);
+});
+
+test('a step is planned once it states the limits that its refusal asks for', () => {
+  const limited =
+    "FROM study.patient WHERE enrolled BETWEEN '2019-01-01' AND '2021-12-31' GROUP BY date_trunc('year', enrolled)";
+  expect(planned(STUDY.replace('FROM women', limited)).steps).toHaveLength(4);
+});
+
+test.each([
+  ['größer', 'a comment', []],
+  ['subject, sex', 'subject, smoker, sex', []],
+  ['count(*)', 'count(*) AS people', []],
+  ['~ sex', '~ sex + age', ['model']],
+  ['event: died', 'event: died, until: 900', ['curves']],
+  ['- age', '- died', ['table']],
+  ['>= 40', '>= 41', ['table', 'model', 'curves', 'women']],
+])('%s as %s changes the steps %j', (from, to, changed) => {
+  const known = planned(STUDY).steps.flatMap((step) => Object.values(digestsOf(step)));
+  const { steps } = planned(STUDY.replace(from, to));
+  const fresh = steps.filter((step) => Object.values(digestsOf(step)).every((digest) => !known.includes(digest)));
+  expect(fresh.map(({ name }) => name)).toEqual(changed);
+});
+
+test.each([
+  ['kind: baseline', 'kind: baseline\n    where: least(follow_up, 90) > 30', ['table']],
+  ['budget: 30%', 'where: "least(follow_up, 90) > 30"', ['model']],
+  ["sex = 'F'", 'least(follow_up, 90) > 30', ['women']],
+  ['age >= 40', 'least(follow_up, 90) > 30', []],
+])('%s as %s gives the steps %j a warning of their own', (from, to, warned) => {
+  const { steps } = planned(STUDY.replace(from, to));
+  expect(steps.filter(({ warnings }) => warnings.length > 0).map(({ name }) => name)).toEqual(warned);
+});
+
+test('a damaged file is planned, or refused with its name', () => {
+  const junk = fc.constantFrom('', "'", '"', '(', ')', ';', '--', '/*', ':', '\n', '#', 'é', '\0', '*', '$$');
+  fc.assert(
+    fc.property(fc.nat(STUDY.length), fc.nat(6), junk, (at, cut, text) => {
+      try {
+        return planned(STUDY.slice(0, at) + text + STUDY.slice(at + cut)).steps.length > 0;
+      } catch (error) {
+        return error instanceof ScsError && error.message.startsWith('a.yaml');
+      }
+    }),
+    { numRuns: 60 },
+  );
+});
+
+test.each([
+  [undefined, ['flow', 'baseline', 'crude', 'adjusted']],
+  ['study.visit', ['flow', 'baseline']],
+])('the starter for %s can be planned', async (table, names) => {
+  const { steps } = planned(studyStarter(tablesOf(catalogue), table, await nameQuoter()));
+  expect(steps.map(({ name }) => name)).toEqual(names);
+});

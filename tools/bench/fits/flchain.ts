@@ -1,0 +1,171 @@
+/** A published study of survival, repeated in three Vaults within one year of the policy study. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { DuckDBInstance } from '@duckdb/node-api';
+import type { Estimate, FitOptions, FitStatistics } from '@scs/client';
+import { fileRecords, privateFolder, studyPolicy, Trial, trialFitter, type FileRecords } from '@scs/trial';
+import { step } from '../../scripts/host/progress.ts';
+import { publicDataSet } from '../public-data.ts';
+import type { BenchReport } from '../report.ts';
+import { peerFits } from './peers.ts';
+
+const BUDGETS = { cohort: 15, curves: 15, hazards: 70 };
+const COHORT = `SELECT flc_grp = 10 AS high, count(*) AS people, avg(age) AS age,
+  avg((sex = 'M')::int) AS men, avg(death) AS died FROM person GROUP BY 1`;
+const CURVES = 'futime AS t, flc_grp = 10 AS high, death AS e';
+const DAYS = [1000, 2500, 4000];
+const HAZARDS = "age, sex = 'M' AS male, flc_grp = 10 AS high, futime AS t, death AS e";
+
+/** No constant of the estimator was chosen on these. */
+const OTHER_STUDIES = [
+  ['survival/nafld1', 'age, male = 1 AS man, futime AS t, status AS e'],
+  ['survival/rotterdam', 'age, nodes > 0 AS spread, grade = 3 AS grade_3, dtime AS t, death AS e'],
+  ['Ecdat/UnempDur', "age, ui = 'yes' AS insured, spell AS t, censor1 AS e"],
+] as const;
+
+/** Deals the lines to three Vaults. The caller closes the records. */
+const inThreeVaults = async (file: string): Promise<FileRecords> => {
+  using folder = privateFolder();
+  const [header, ...lines] = (await readFile(file, 'utf8')).trim().split('\n');
+  const data = ['alder', 'birch', 'cedar'].map((name) => join(folder.path, `${name}.csv`));
+  for (const [i, path] of data.entries())
+    await writeFile(path, [header, ...lines.filter((_, n) => n % 3 === i)].join('\n'));
+  return await fileRecords({ data, subject: 'id' });
+};
+
+/** DuckDB reads the undivided file for lifelines. */
+const lifelinesFit = async (file: string, kind: string, columns: string) => {
+  const duckdb = await DuckDBInstance.create();
+  const source = `read_csv($1, auto_type_candidates = ['DOUBLE', 'VARCHAR'])`;
+  const sql = `SELECT ${columns.replace('flc_grp', '"flc.grp"')} FROM ${source}`;
+  const rows = (await (await duckdb.connect()).runAndReadAll(sql, [file])).getRows().map((row) => row.map(Number));
+  duckdb.closeSync();
+  return (await peerFits([{ kind, rows, times: DAYS }]))[0]!.numbers;
+};
+
+const privateFits = async (records: FileRecords, columns: string, options: FitOptions, runs: number) => {
+  const source = { name: 'The statement', text: `SELECT subject, ${columns} FROM person` };
+  const drawn: FitStatistics[] = [];
+  const { fit } = trialFitter(records, studyPolicy());
+  const { withoutNoise, trial } = await fit(source, {
+    ...options,
+    time: 't',
+    event: 'e',
+    seed: 1,
+    runs,
+    onRun: (one) => drawn.push(one),
+  });
+  return { drawn, exact: withoutNoise!, budget: trial!.budget };
+};
+
+const holds = ({ low, high }: Estimate, value: number): boolean => low <= value && value <= high;
+const textOf = ({ value, low, high }: Estimate): string =>
+  low > 0 && high < Infinity ? `${value.toFixed(3)} (${low.toFixed(3)} to ${high.toFixed(3)})` : 'unbounded';
+
+/** A missing or unbounded interval is a miss. */
+const comparedRow = (
+  name: string,
+  truth: Estimate,
+  { drawn, exact }: Awaited<ReturnType<typeof privateFits>>,
+  pick: (fit: FitStatistics) => Estimate | undefined,
+  isRatio = true,
+): string[] => {
+  const all = drawn.map((fit) => pick(fit) ?? { value: truth.value, low: 0, high: Infinity });
+  const median = (key: 'value' | 'low' | 'high'): number =>
+    Float64Array.from(all, (one) => one[key]).toSorted()[all.length >> 1]!;
+  const held = all.filter((one) => one.low > 0 && one.high < Infinity && holds(one, truth.value));
+  return [
+    name,
+    textOf(truth),
+    textOf(pick(exact)!),
+    textOf({ value: median('value'), low: median('low'), high: median('high') }),
+    `${drawn.filter(({ trusted }) => trusted).length} of ${all.length}`,
+    String(held.length),
+    isRatio ? String(held.filter((one) => !holds(one, 1)).length) : '',
+  ];
+};
+
+const hazardRows = async (name: string, file: string, records: FileRecords, columns: string, runs: number) => {
+  const truths = (await lifelinesFit(file, 'cox', columns))['hazard ratios']!;
+  const fits = await step(`${name}: ${runs} Cox models`, () =>
+    privateFits(records, columns, { kind: 'cox', budget: BUDGETS.hazards }, runs),
+  );
+  const rows = fits.exact.coefficients.map(({ term }, i) =>
+    comparedRow(`${name}: hazard ratio of ${term}`, truths[i]!, fits, (fit) => fit.coefficients[i]?.hazardRatio),
+  );
+  return { rows, budget: fits.budget };
+};
+
+const curveRows = async (file: string, records: FileRecords, runs: number) => {
+  const truths = (await lifelinesFit(file, 'survival', CURVES))['curves']!;
+  const fits = await privateFits(records, CURVES, { kind: 'survival', by: 'high', budget: BUDGETS.curves }, runs);
+  const rows = ['false', 'true'].flatMap((high, g) =>
+    DAYS.map((day, i) => {
+      const pick = ({ curves }: FitStatistics) =>
+        curves.find(({ group }) => group === high)?.points.find(({ time }) => time === day);
+      return comparedRow(
+        `flchain: survival at day ${day}, high ${high}`,
+        truths[g * DAYS.length + i]!,
+        fits,
+        pick,
+        false,
+      );
+    }),
+  );
+  return { rows, budget: fits.budget };
+};
+
+const cohortRows = async (records: FileRecords, runs: number) => {
+  const source = { name: 'The cohort', text: COHORT };
+  const { tables, trial } = await new Trial(records, studyPolicy()).ask(source, {
+    budget: BUDGETS.cohort,
+    runs,
+    seed: 1,
+  });
+  const { columns, rows: cells } = tables[0]!.result;
+  const rows = cells.flatMap(([high, ...numbers]) =>
+    numbers.map(({ trial: { truth, typicalError, coverage = 0 } = {} }, i) => [
+      `${columns[i + 1]!.name}, high ${high!.text === 't'}`,
+      truth?.toPrecision(4) ?? '',
+      typicalError?.toPrecision(2) ?? '',
+      `${Math.floor(100 * coverage + 1e-9)} %`,
+    ]),
+  );
+  return { rows, budget: trial!.budget };
+};
+
+export const flchain = async (runs: number): Promise<BenchReport> => {
+  const file = await publicDataSet('survival/flchain');
+  using records = await inThreeVaults(file);
+  const cohort = await step("flchain: the cohort's table", () => cohortRows(records, runs));
+  const curves = await step('flchain: survival curves', () => curveRows(file, records, runs));
+  const hazards = await hazardRows('flchain', file, records, HAZARDS, runs);
+  const others: string[][] = [];
+  for (const [name, columns] of OTHER_STUDIES) {
+    const path = await publicDataSet(name);
+    using own = await inThreeVaults(path);
+    others.push(...(await hazardRows(name.split('/')[1]!, path, own, columns, Math.ceil(runs / 5))).rows);
+  }
+  return {
+    name: 'flchain',
+    work: [
+      `flchain has 7,874 people of Olmsted County (Dispenzieri and others 2012). "High" is the top tenth of free light chains. A trial deals the people to three Vaults, infers all ranges, and answers ${runs} times under the policy study. The cohort's table takes ${cohort.budget} of the year, the curves ${curves.budget}, and the Cox model ${hazards.budget}.`,
+      'The rule for the bounds of a Cox model was chosen after runs on flchain and on made-up data. Nothing was tuned on the other three data sets, which get the same budget. All runs have the same people, so they test the noise and not sampling. A missing or unbounded interval is a miss.',
+    ],
+    tables: [
+      {
+        head: [
+          'number',
+          'lifelines',
+          'without noise',
+          'medians of the runs',
+          'trusted',
+          "hold lifelines' value",
+          'and exclude 1',
+        ],
+        rows: [...hazards.rows, ...curves.rows, ...others],
+      },
+      { head: ["flchain's cohort", 'plain SQL', 'typical error', 'coverage'], rows: cohort.rows },
+    ],
+  };
+};

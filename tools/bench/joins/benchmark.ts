@@ -1,0 +1,142 @@
+/** A lift study over two Vaults, beside DuckDB in the clear and OpenMined PSI (ADR 0079). */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
+import { build } from 'esbuild';
+import { outputVectors, unitsOf } from '@scs/protocol/sql';
+import { ARMS, EMAIL, liftPlan } from '@scs/protocol/testing/sql/sql-join.ts';
+import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
+import { run } from '../../scripts/host/run.ts';
+import { mebibytes, seconds, times } from '../figures.ts';
+import { processorMs } from '../machine.ts';
+import { installPythonPackages } from '../python.ts';
+import type { BenchReport } from '../report.ts';
+import type { Step, StepReport } from './step.ts';
+
+const PSI = 'openmined-psi==2.0.6';
+const SHARED = 0.3;
+/** A Vault ends a range at 16 MiB, which holds about so many of these records. */
+const PER_RANGE = 500_000;
+/** A slice holds all its rows, so wide ones are measured up to this size. */
+const MOST_WITH_WIDE_ROWS = 1_000_000;
+const WIDE_DAYS = 16;
+
+const count = (number: number): string => number.toLocaleString('en-US');
+
+const writeSides = async (database: DuckDBConnection, folder: string, people: number): Promise<void> => {
+  const sides = [
+    {
+      first: 0,
+      values: `'spring' AS "contact.campaign", ['${ARMS.join("', '")}'][1 + i % 2] AS "contact.arm",
+        DATE '2017-03-01' + CAST(i % 61 AS INTEGER) AS "contact.day"`,
+    },
+    {
+      first: people - Math.round(SHARED * people),
+      values: `DATE '2017-03-01' + CAST(i % 89 AS INTEGER) AS "purchase.day", i % 5003 AS "purchase.cents"`,
+    },
+  ];
+  for (const [side, { first, values }] of sides.entries())
+    for (let from = 0; from < people; from += PER_RANGE) {
+      const rows = `SELECT i AS subject, CAST(md5(CAST(${first} + i AS VARCHAR)) AS UUID) AS "${EMAIL}", ${values}
+        FROM range(${from}, ${Math.min(people, from + PER_RANGE)}) t(i)`;
+      const path = join(folder, `${side}-${from / PER_RANGE}.parquet`);
+      await database.run(`COPY (${rows}) TO '${path}' (PARQUET_VERSION 'V2', COMPRESSION zstd, COMPRESSION_LEVEL 1)`);
+    }
+};
+
+/** People, buyers and spend of each arm, in the order of the plan's output. */
+const inTheClear = async (database: DuckDBConnection, folder: string) => {
+  const began = processorMs();
+  const result = await database.runAndReadAll(
+    `SELECT count(*), count(*) FILTER (bought), sum(cents) FILTER (bought) FROM (
+       SELECT "contact.arm" AS arm, "purchase.cents" AS cents, "purchase.day" - "contact.day" BETWEEN 0 AND 13 AS bought
+       FROM '${folder}/0-*.parquet' LEFT JOIN '${folder}/1-*.parquet' USING ("${EMAIL}")
+       WHERE "contact.campaign" = 'spring') GROUP BY arm ORDER BY arm DESC`,
+  );
+  return { ms: processorMs() - began, numbers: result.getColumns().flat().map(Number) };
+};
+
+const programIn = (folder: string): string => join(folder, 'step.mjs');
+/**
+ * The product's programs are bundles too. Sources would take more memory, and longer to collect.
+ */
+const bundleStep = async (folder: string): Promise<void> => {
+  const duckdb = import.meta.resolve('@duckdb/node-api');
+  await build({
+    entryPoints: [join(import.meta.dirname, 'step.ts')],
+    outfile: programIn(folder),
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    alias: { '@duckdb/node-api': duckdb },
+    external: [duckdb],
+    banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);" },
+  });
+};
+
+const stepOf = async (step: Step): Promise<StepReport> =>
+  JSON.parse(
+    await run(process.execPath, [programIn(step.folder), JSON.stringify(step)], { timeoutMs: 600_000 }),
+  ) as StepReport;
+
+const ours = async (settings: Omit<Step, 'role' | 'side'>) => {
+  const roles: StepReport[][] = [];
+  for (const role of ['executor', 'sidecar', 'joiner'] as const) {
+    const steps: StepReport[] = [];
+    for (const side of role === 'joiner' ? [0] : [0, 1]) steps.push(await stepOf({ ...settings, role, side }));
+    roles.push(steps);
+  }
+  const { numbers } = roles.at(-1)![0]!;
+  return {
+    ms: roles.map((steps) => steps.reduce((sum, step) => sum + step.processorMs, 0)),
+    peaks: roles.map((steps) => Math.max(...steps.map(({ peakBytes }) => peakBytes))),
+    numbers: outputVectors(liftPlan()).flatMap(({ offset, size, length }) =>
+      numbers.slice(offset, offset + size).map((number) => Number(number) / 2 ** unitsOf(length).shift),
+    ),
+  };
+};
+
+const psiMs = async (people: number): Promise<number> => {
+  const script = [join(import.meta.dirname, 'psi.py'), String(people), String(SHARED * people)];
+  return Number(await run('env', [`PYTHONPATH=${await installPythonPackages(PSI)}`, 'python3', ...script]));
+};
+
+export const joins = async (sizes: readonly number[], quick: boolean): Promise<BenchReport> => {
+  const psiPeople = quick ? 500 : 20_000;
+  const psi = await psiMs(psiPeople);
+  const [timeRows, memoryRows]: [string[][], string[][]] = [[], []];
+  for (const people of sizes) {
+    using folder = temporaryFolder();
+    await bundleStep(folder.path);
+    const instance = await DuckDBInstance.create(':memory:', { threads: '1' });
+    const database = await instance.connect();
+    await writeSides(database, folder.path, people);
+    const clear = await inTheClear(database, folder.path);
+    database.closeSync();
+    instance.closeSync();
+    for (const days of people <= MOST_WITH_WIDE_ROWS && !quick ? [1, WIDE_DAYS] : [1]) {
+      const name = days === 1 ? `${count(people)} people` : `${count(people)}, with room for ${days} days`;
+      process.stderr.write(`joining ${name}\n`);
+      const { ms, peaks, numbers } = await ours({ folder: folder.path, people, perRange: PER_RANGE, days });
+      assert.deepEqual(numbers, clear.numbers);
+      const all = ms.reduce((a, b) => a + b);
+      const beside = [seconds(clear.ms), times(all, clear.ms), seconds((psi * people) / psiPeople)];
+      timeRows.push([name, ...[...ms, all].map(seconds), ...beside]);
+      memoryRows.push([name, ...peaks.map(mebibytes)]);
+    }
+  }
+  return {
+    name: 'joins',
+    work: [
+      `A lift study counts people, buyers and spend by arm. Two Vaults have one record for each person, and ${100 * SHARED} % of the people are in both. Executors, sidecars and the joiner are processes of their own with the product's code: they read Parquet, make rows, commit to them, sort, pad and seal them, and open and join them. Files stand in for gRPC and the bucket, and no segment is decrypted. Times are CPU time without the start of Node. The answer has no noise, and equals that of DuckDB, which joins the same files in the clear on one thread.`,
+      `OpenMined PSI (${PSI}) needs no enclave, and only counts the matches. It took ${seconds(psi)} for ${count(psiPeople)} people a side; its column is that time scaled in proportion, and was not measured.`,
+    ],
+    tables: [
+      {
+        head: ['a side', 'two executors', 'two sidecars', 'joiner', 'together', 'DuckDB', 'ratio', 'PSI, scaled'],
+        rows: timeRows,
+      },
+      { head: ['peak memory', 'an executor', 'a sidecar', 'the joiner'], rows: memoryRows },
+    ],
+  };
+};

@@ -1,0 +1,242 @@
+/**
+ * Measures the time from apply to the opened result and to completion, for the demo's task on the
+ * embedded cluster. The baseline is a bare Job of three pods on the same cluster.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { parse } from 'yaml';
+import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
+import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
+import { decodeGenesis } from '@scs/protocol/governance';
+import type { Task } from '@scs/protocol/resources';
+import { isTerminal } from '@scs/protocol/rules';
+import { kubeconfigPath, loadImages, userKubeconfig } from '../cluster/cluster.ts';
+import { buildNodeImage } from '../cluster/system-images.ts';
+import { kubectlOf } from '../cluster/kubectl.ts';
+import { step } from '../scripts/host/progress.ts';
+import { makeGroup, type DemoGroup } from '../demo/group.ts';
+import { groupFolder, repository } from '../demo/folders.ts';
+import { assertNoDemo } from '../demo/resume.ts';
+import { demoScript, setUp } from '../demo/scenario.ts';
+import { openSystem } from '../demo/system.ts';
+import { clusterTimeOf, PROGRAMS, type ClusterTime } from './cluster-time.ts';
+import { digits, median, milliseconds, seconds, times } from './figures.ts';
+import type { BenchReport, BenchTable } from './report.ts';
+import { bareJob, isComplete, Job, type JobObject } from './throughput/jobs.ts';
+import { watched, type Watched } from './watched.ts';
+
+const EPSILON = '0.02';
+const JOBS = 3;
+const IDLE_MS = 15_000;
+/** The demo's refusals use up the budget of the campaign's own. */
+export const USAGE = 'analytics';
+
+interface Stage {
+  readonly kubeconfig: string;
+  readonly submitter: string;
+  readonly group: DemoGroup;
+  readonly stop: () => void;
+}
+/** With `attach`, the demo that already runs; else a demo's cluster made again. */
+export const stageOf = async (attach: boolean): Promise<Stage> => {
+  if (!attach) {
+    await assertNoDemo();
+    const scenario = await setUp('bench', undefined, demoScript);
+    return {
+      kubeconfig: scenario.kubeconfig,
+      submitter: scenario.as.roastery,
+      group: scenario.group,
+      stop: scenario.stop,
+    };
+  }
+  const measurement =
+    decodeGenesis(readFileSync(join(groupFolder('demo'), 'genesis.bin'))).policy.enclave.measurements[0] ?? '';
+  const group = await makeGroup('demo', measurement, false);
+  return { kubeconfig: kubeconfigPath(), submitter: userKubeconfig('roastery'), group, stop: () => undefined };
+};
+
+interface Measured {
+  readonly ms: number;
+  /** Until the plugin has opened the result. */
+  readonly openedMs: number;
+  /** Milliseconds in each state. */
+  readonly states: readonly { readonly state: string; readonly ms: number }[];
+}
+
+type TaskObject = KubeObject & Pick<Task, 'spec' | 'status'>;
+type Tasks = Watched<TaskObject>;
+
+/** Signed by the plugin before the clock starts. */
+const signedTask = async ({ group }: Stage, name: string): Promise<TaskObject> => {
+  const file = join(group.folder, 'bench-task.yaml');
+  const text = readFileSync(join(repository, 'examples/campaign/task.yaml'), 'utf8').replace(
+    /epsilon: .*/,
+    `epsilon: "${EPSILON}"`,
+  );
+  // The demo's genesis has room for more Vaults than it runs.
+  writeFileSync(file, text.replace(/usage: .*/, `usage: ${USAGE}`).replace('quorum: all', 'quorum: 3'));
+  return parse(
+    await group.symphony('sign', '-f', file, '--name', name, '--keys', group.keys('submitter-roastery')),
+  ) as TaskObject;
+};
+
+const hasEnded = ({ status }: TaskObject): boolean => status?.state !== undefined && isTerminal(status.state);
+
+/** Applies the task, and opens its result. */
+const ask = async (tasks: Tasks, { group, submitter }: Stage, signed: TaskObject): Promise<void> => {
+  const { name } = (await tasks.create(signed)).metadata;
+  const { status } = await tasks.until(name, (task) => task.status?.result !== undefined || hasEnded(task));
+  if (!status?.result) throw new Error(`the task ended ${status?.state}: ${status?.message}`);
+  await group.symphony(
+    'result',
+    `task/${name}`,
+    '-n',
+    'roastery',
+    '--keys',
+    group.keys('submitter-roastery'),
+    '--kubeconfig',
+    submitter,
+  );
+};
+
+/** Each running task locks its `maxFee`, so the demo's escrow is too small for many. */
+const fund = async ({ kubeconfig, group }: Stage, tasks: number): Promise<void> => {
+  const { chainUrl, stop } = await openSystem(kubeconfig, group);
+  const where = ['--keys', group.keys('submitter-roastery'), '--chain-url', `${chainUrl}/v1`];
+  await group.symphony('fund', String(10 * tasks), ...where).finally(stop);
+};
+
+/** Returns the time until all results are opened, and the cluster's until all tasks have ended. */
+const atOnce = async (
+  tasks: Tasks,
+  stage: Stage,
+  names: readonly string[],
+): Promise<{ openedMs: number; time: ClusterTime }> => {
+  const signed: TaskObject[] = [];
+  for (const name of names) signed.push(await signedTask(stage, name));
+  let openedMs = 0;
+  const { time } = await clusterTimeOf(async () => {
+    const start = Date.now();
+    await Promise.all(signed.map((task) => ask(tasks, stage, task)));
+    openedMs = Date.now() - start;
+    for (const name of names) await tasks.until(name, hasEnded);
+  });
+  return { openedMs, time };
+};
+
+/** Each column is a heading, the cluster's time, and the number by which that is divided. */
+const timeTable = (columns: readonly (readonly [string, ClusterTime, number])[]): BenchTable => {
+  const row = (title: string, programs: readonly (typeof PROGRAMS)[number][]): string[] => [
+    title,
+    ...columns.map(([, time, count]) => milliseconds(programs.reduce((ms, p) => ms + (time.get(p) ?? 0), 0) / count)),
+  ];
+  return {
+    head: ['CPU time', ...columns.map(([heading]) => heading)],
+    rows: [...PROGRAMS.map((program) => row(program, [program])), row('the whole cluster', PROGRAMS)],
+  };
+};
+
+/** Resolves when the result is opened. `settled` follows when the task is completed. */
+const oneTask = async (tasks: Tasks, stage: Stage, name: string): Promise<{ readonly settled: Promise<Measured> }> => {
+  const signed = await signedTask(stage, name);
+  const start = Date.now();
+  await ask(tasks, stage, signed);
+  return { settled: untilSettled(tasks, name, start) };
+};
+
+const untilSettled = async (tasks: Tasks, name: string, start: number): Promise<Measured> => {
+  const openedMs = Date.now() - start;
+  const ended = await tasks.until(name, hasEnded);
+  const end = Date.now();
+  if (ended.status?.state !== 'completed')
+    throw new Error(`the task ended ${ended.status?.state}: ${ended.status?.message}`);
+  const history = ended.status.history ?? [];
+  const at = history.map(({ time }) => Date.parse(time));
+  const states = history.map(({ state }, i) =>
+    at[i + 1] === undefined
+      ? { state: `${state}, until seen in the status`, ms: end - at[i]! }
+      : { state, ms: at[i + 1]! - at[i]! },
+  );
+  return { ms: end - start, openedMs, states: [{ state: 'create to accepted', ms: at[0]! - start }, ...states] };
+};
+
+const oneJob = async (jobs: Watched<JobObject>, name: string, image: string): Promise<number> => {
+  const container = { name: 'node', image, imagePullPolicy: 'IfNotPresent', args: ['-e', '0'] };
+  const start = Date.now();
+  await jobs.create(bareJob({ name, namespace: 'default' }, 3, container));
+  await jobs.until(name, isComplete);
+  return Date.now() - start;
+};
+
+const stateRows = (runs: readonly Measured[]): string[][] =>
+  (runs[0]?.states ?? []).map(({ state }, i) => {
+    const values = runs.map(({ states }) => states[i]?.ms ?? 0);
+    return [state, milliseconds(median(values)), milliseconds(Math.min(...values)), milliseconds(Math.max(...values))];
+  });
+
+export const latency = async (quick: boolean, attach: boolean): Promise<BenchReport> => {
+  const [runs, bursts] = quick ? [2, [4]] : [9, [10, 50]];
+  const image = await buildNodeImage();
+  const stage = await stageOf(attach);
+  const mark = Date.now().toString(36);
+  try {
+    await using submitter = await watched<TaskObject>(stage.submitter, scpKind('Task'), 'roastery');
+    await using admin = await watched<JobObject>(stage.kubeconfig, Job, 'default');
+    await loadImages([image]);
+    await fund(stage, Math.max(...bursts) + 2 * runs);
+    await step('a first task, which is not counted', () => oneTask(submitter, stage, `bench-${mark}-first`));
+    const [asked, jobs]: [{ readonly settled: Promise<Measured> }[], number[]] = [[], []];
+    for (let i = 0; i < runs; i++)
+      asked.push(await step(`task ${i + 1} of ${runs}`, () => oneTask(submitter, stage, `bench-${mark}-${i}`)));
+    for (let i = 0; i < JOBS; i++)
+      jobs.push(await step(`bare Job ${i + 1} of ${JOBS}`, () => oneJob(admin, `bench-${mark}-${i}`, image.ref)));
+    const tasks = await step('their settlement', () => Promise.all(asked.map(({ settled }) => settled)));
+    const together = [];
+    for (const count of bursts) {
+      const names = Array.from({ length: count }, (_, i) => `bench-${mark}-${count}-at-once-${i}`);
+      together.push({ count, ...(await step(`${count} tasks at once`, () => atOnce(submitter, stage, names))) });
+    }
+    const idle = await step('the idle system', () => clusterTimeOf(() => setTimeout(IDLE_MS)));
+    const opened = tasks.map(({ openedMs }) => openedMs);
+    const kubectl = await kubectlOf(stage.kubeconfig);
+    for (let i = 0; i < JOBS; i++) await kubectl('delete', 'job', '-n', 'default', `bench-${mark}-${i}`);
+    const [task, job] = [median(tasks.map(({ ms }) => ms)), median(jobs)];
+    const spread = (values: readonly number[]): string =>
+      `${digits(Math.min(...values) / 1000)} to ${seconds(Math.max(...values))}`;
+    return {
+      name: 'latency',
+      work: [
+        `The embedded cluster with the demo's system and data. ${runs} tasks (the campaign's query, epsilon ${EPSILON}), each applied when the one before has its result, so that they share settlement batches. Then ${JOBS} bare Jobs, each of three pods of a Node image that end at once. Both run from the POST of a ready manifest until a watch shows the end. The plugin opens the result in the benchmark's process, so its own start is left out. CPU time is that of the cluster's processes, without the plugin. For the tasks at once it counts until the last is settled.`,
+      ],
+      tables: [
+        {
+          head: ['from apply', 'median', 'range', 'times'],
+          rows: [
+            [
+              'task in 4 warm pods, to the opened result',
+              seconds(median(opened)),
+              spread(opened),
+              times(median(opened), job),
+            ],
+            ['the same task, to completed', seconds(task), spread(tasks.map(({ ms }) => ms)), times(task, job)],
+            ['bare Job, 3 pods', seconds(job), spread(jobs), '1'],
+            ...together.map(({ count, openedMs }) => [
+              `${count} tasks at once, to the last opened result`,
+              seconds(openedMs),
+              '',
+              '',
+            ]),
+          ],
+        },
+        { head: ['the task by state (log time)', 'median', 'least', 'most'], rows: stateRows(tasks) },
+        timeTable([
+          ...together.map(({ count, time }) => [`each of ${count} tasks at once`, time, count] as const),
+          ['an idle second', idle.time, idle.ms / 1000],
+        ]),
+      ],
+    };
+  } finally {
+    stage.stop();
+  }
+};

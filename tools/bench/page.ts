@@ -1,0 +1,62 @@
+/**
+ * Fills the manual's page of benchmarks from the recorded results, so that the two always agree.
+ * A table's header row on that page chooses the table and its columns. Run this file after you
+ * change one.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { wrapped } from '../../protocol/scripts/wrapped.ts';
+import { blockOf, markdownTable, type BenchTable } from './report.ts';
+
+export const ROOT = join(import.meta.dirname, '../..');
+export const MANUAL_PAGE = 'docs/reference/benchmarks.md';
+export const RESULTS_PAGE = 'tools/bench/results.md';
+export const UNTIMED = 'These figures depend on neither the machine nor its load.';
+
+const { version }: { version: string } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+/** Release 6 has the version 0.6.x. */
+export const RELEASE = Number(version.split('.')[1]);
+
+const cellsOf = (line: string): string[] =>
+  line
+    .split('|')
+    .slice(1, -1)
+    .map((cell) => cell.trim());
+
+const tablesOf = (text: string): BenchTable[] =>
+  (text.match(/(?:^\|.*\n?)+/gm) ?? []).map((table) => {
+    const [head = [], , ...rows] = table.trim().split('\n').map(cellsOf);
+    return { head, rows };
+  });
+
+/** A heading may end in a measured remark in brackets, which differs from run to run. */
+const columnOf = ({ head }: BenchTable, title: string): number =>
+  head.findIndex((heading) => heading === title || heading.startsWith(`${title} (`));
+
+const excerptOf = (block: string, head: readonly string[]): BenchTable => {
+  const table = tablesOf(block).find((candidate) => head.every((title) => columnOf(candidate, title) >= 0));
+  if (!table) return { head, rows: [['not measured']] };
+  return { head, rows: table.rows.map((row) => head.map((title) => row[columnOf(table, title)] ?? '')) };
+};
+
+const captionOf = (name: string, block: string): string => {
+  const text = block.replaceAll('\n', ' ');
+  const [, release = 'unknown', load = ''] = /\*\*Release (\d+)(, under load)?/.exec(text) ?? [];
+  const machine = text.includes(UNTIMED) ? 'any machine' : /\d+ cores \(.+?\), \d+ GiB/.exec(text)?.[0];
+  const age = Number(release) === RELEASE ? '' : ` **Last measured with release ${release}.**`;
+  return wrapped(`\`node tools/bench/main.ts ${name}\` on ${machine ?? 'an unknown machine'}${load}.${age}`);
+};
+
+export const withFigures = (page: string, results: string): string =>
+  page.replaceAll(/<!-- table: (\S+) -->\n([^]*?)<!-- end -->/g, (_, name: string, shown: string) => {
+    const block = blockOf(results, name);
+    const tables = tablesOf(shown).map(({ head }) => markdownTable(excerptOf(block, head)));
+    return `<!-- table: ${name} -->\n${[...tables, captionOf(name, block)].join('\n\n')}\n<!-- end -->`;
+  });
+
+export const refreshPage = (root: string): void => {
+  const read = (page: string): string => readFileSync(join(root, page), 'utf8');
+  writeFileSync(join(root, MANUAL_PAGE), withFigures(read(MANUAL_PAGE), read(RESULTS_PAGE)));
+};
+
+if (import.meta.main) refreshPage(ROOT);

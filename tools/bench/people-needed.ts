@@ -1,0 +1,186 @@
+/**
+ * `node tools/bench/people-needed.ts` draws docs/guides/sample-size.svg, and prints its numbers.
+ * Trials on made-up patients give the intervals of the count and the mean. Those of the regression
+ * come from a fit's real rounds.
+ */
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as Plot from '@observablehq/plot';
+import { markup } from '@scs/cli/internal/study-report/markup.ts';
+import { plotted, svgFile, WIDTH } from '@scs/cli/internal/study-report/svg.ts';
+import { designOf, fitRows, listed, numeric, type PlainRow } from '@scs/client/internal/fit/testing/studies.ts';
+import { seededNormal, seededUniform, Z95 } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { fileRecords, studyPolicy, Trial } from '@scs/trial';
+import { COLOURS, legend } from '../../cli/page/answer/plot-parts.ts';
+import { repository } from '../demo/folders.ts';
+
+const SIZES = [500, 1000, 2000, 5000, 10_000, 20_000, 50_000];
+/** In percent of the year. */
+const BUDGETS = [1, 10, 50];
+const SITES = ['alder', 'birch', 'cedar'];
+const FITS = 9;
+const TREATED = 0.3;
+const AGE_DEVIATION = 15;
+const DESIGN = designOf(
+  'logistic',
+  listed('treated'),
+  numeric('age', 18, 100),
+  listed('male'),
+  listed('smoker'),
+  numeric('pressure', 70, 200),
+  listed('died'),
+);
+
+const patients = (people: number): PlainRow[] => {
+  const uniform = seededUniform(1);
+  const normal = seededNormal(2);
+  const draw = (share: number): number => Number(uniform() < share);
+  return Array.from({ length: people }, () => {
+    const treated = draw(TREATED);
+    const age = Math.min(100, Math.max(18, Math.round(60 + AGE_DEVIATION * normal())));
+    const pressure = Math.min(200, Math.max(70, 130 + 18 * normal()));
+    const risk = 1 / (1 + Math.exp(1.6 - 0.4 * treated - 0.04 * (age - 60)));
+    return [treated, age, draw(0.5), draw(0.25), pressure, draw(risk)];
+  });
+};
+
+/** Each is half the width of an interval. A budget of null stands for sampling alone. */
+interface Widths {
+  readonly people: number;
+  readonly budget: number | null;
+  readonly count: number;
+  readonly mean: number;
+  readonly regression: number;
+}
+
+const halfWidth = (interval: { readonly low: number; readonly high: number } | undefined): number =>
+  interval ? (interval.high - interval.low) / 2 : Infinity;
+
+const medianFitWidth = async (rows: readonly PlainRow[], rho: number): Promise<number> => {
+  const fits = await Promise.all(Array.from({ length: FITS }, (_, seed) => fitRows(DESIGN, rows, rho, seed)));
+  const widths = fits.map(({ trusted, coefficients }) => (trusted ? halfWidth(coefficients[1]) : Infinity));
+  return widths.toSorted((a, b) => a - b)[(FITS - 1) / 2]!;
+};
+
+const widthsFor = async (people: number): Promise<Widths[]> => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-people-'));
+  const rows = patients(people);
+  const lines = rows.map(([treated, age], id) => `p${id},${treated === 1},${age}`);
+  const data = SITES.map((site) => join(folder.path, `${site}.csv`));
+  for (const [site, file] of data.entries())
+    writeFileSync(file, ['subject,treated,age', ...lines.filter((_, id) => id % SITES.length === site)].join('\n'));
+  using records = await fileRecords({ data });
+  const trial = new Trial(records, studyPolicy());
+  const counting = { name: 'count', text: 'SELECT count(*) FROM patient WHERE treated' };
+  const averaging = { name: 'mean', text: 'SELECT avg(age) FROM patient WHERE age BETWEEN 18 AND 100' };
+  const { epochRho } = (await trial.quote(counting)).quoteContext;
+  const sampling = {
+    people,
+    budget: null,
+    count: 100 * Z95 * Math.sqrt((1 - TREATED) / (TREATED * people)),
+    mean: (Z95 * AGE_DEVIATION) / Math.sqrt(people),
+    regression: halfWidth((await fitRows(DESIGN, rows)).coefficients[1]),
+  };
+  const widths: Widths[] = [sampling];
+  for (const budget of BUDGETS) {
+    const noiseOf = async (source: typeof counting): Promise<number> =>
+      halfWidth((await trial.ask(source, { budget, seed: 1 })).tables[0]!.result.rows[0]?.[0]?.interval);
+    widths.push({
+      people,
+      budget,
+      count: Math.hypot(sampling.count, (100 * (await noiseOf(counting))) / (TREATED * people)),
+      mean: Math.hypot(sampling.mean, await noiseOf(averaging)),
+      regression: await medianFitWidth(rows, (epochRho * budget) / 100),
+    });
+  }
+  return widths;
+};
+
+const PANELS = [
+  { field: 'count', title: 'A count', unit: 'in % of the count', ticks: [1, 2, 5, 10, 20, 50] },
+  { field: 'mean', title: 'A mean', unit: 'in years of age', ticks: [0.1, 0.2, 0.5, 1, 2, 5, 10] },
+  {
+    field: 'regression',
+    title: 'A regression',
+    unit: 'in the log of an odds ratio',
+    ticks: [0.05, 0.1, 0.2, 0.5, 1, 2],
+  },
+] as const;
+const LINES = [
+  ...BUDGETS.map((budget, i) => ({ budget, label: `${budget} %`, fill: COLOURS[i]!, dashes: 'none' })),
+  { budget: null, label: 'no noise', fill: 'currentColor', dashes: '3 4' },
+];
+const PANEL = {
+  width: WIDTH / PANELS.length,
+  height: 330,
+  marginTop: 50,
+  marginLeft: 46,
+  marginRight: 28,
+  marginBottom: 44,
+};
+
+const panelOf = (widths: readonly Widths[], { field, title, unit, ticks }: (typeof PANELS)[number]) => {
+  const bounded = widths.filter((one) => one[field] < Infinity);
+  const values = [...ticks, ...bounded.map((one) => one[field])];
+  return plotted({
+    ...PANEL,
+    grid: true,
+    x: {
+      type: 'log',
+      ticks: [500, 5000, 50_000],
+      tickFormat: ',',
+      label: 'people',
+      labelAnchor: 'center',
+      labelArrow: 'none',
+    },
+    y: {
+      type: 'log',
+      domain: [Math.min(...values), Math.max(...values)],
+      ticks,
+      tickFormat: (tick) => `±${tick}`,
+      tickSize: 0,
+      label: null,
+    },
+    marks: [
+      Plot.text([title], { frameAnchor: 'top-left', dy: -44, fontWeight: 600 }),
+      Plot.text([unit], { frameAnchor: 'top-left', dy: -27 }),
+      ...LINES.flatMap(({ budget, fill, dashes }) => {
+        const own = bounded.filter((one) => one.budget === budget);
+        const line = Plot.line(own, {
+          x: 'people',
+          y: field,
+          stroke: fill,
+          strokeDasharray: dashes,
+          strokeWidth: budget ? 2 : 1,
+        });
+        return budget ? [line, Plot.dot(own, { x: 'people', y: field, fill, r: 2.5 })] : [line];
+      }),
+    ],
+  });
+};
+
+const widths: Widths[] = [];
+for (const people of SIZES) {
+  console.error(`Measuring ${people} people.`);
+  widths.push(...(await widthsFor(people)));
+}
+console.table(widths);
+const swatches = LINES.map(({ label, fill, dashes }) => ({ label, fill, dashes }));
+const key = legend("Share of a year's budget", swatches, WIDTH, 0);
+const content = [
+  plotted({ width: WIDTH, height: 2 * key.height, marginTop: key.height, marginLeft: 0, marks: key.marks }).content,
+  PANELS.map(
+    (panel, i) =>
+      markup`<g transform="translate(${i * PANEL.width},${key.height})">${panelOf(widths, panel).content}</g>`,
+  ),
+];
+const frame = {
+  title: 'The 95 % confidence interval, with sampling error and noise',
+  warnings: [],
+  notes: ["Three sites under the policy study. A regression's line begins where most fits can be trusted."],
+};
+writeFileSync(
+  join(repository, 'docs/guides/sample-size.svg'),
+  svgFile({ height: key.height + PANEL.height, content }, frame),
+);

@@ -1,0 +1,82 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { MANUAL_PAGE, RELEASE, RESULTS_PAGE, withFigures } from './page.ts';
+import { manual, printOnly, record, recordUntimed } from './record.ts';
+import { blockOf, type BenchReport } from './report.ts';
+
+const pagesIn = (folder: string): string[] =>
+  [MANUAL_PAGE, RESULTS_PAGE].map((page) => readFileSync(join(folder, page), 'utf8'));
+const sqlWait = async (): Promise<BenchReport> => ({
+  name: 'sql-wait',
+  work: ['One question.'],
+  tables: [
+    {
+      head: ['wait', 'at rest', 'times the Task', 'after a change'],
+      rows: [['from Enter to the answer', '1.01 s', '2 x', '1.23 s']],
+    },
+  ],
+});
+/** A copy of the pages, on a machine whose load takes these values and stays at the last. */
+const aRecorder = (...shares: number[]) => {
+  const folder = mkdtempSync(join(tmpdir(), 'scs-bench-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const page of [MANUAL_PAGE, RESULTS_PAGE]) cpSync(join(manual.folder, page), join(folder, page));
+  const printed: string[] = [];
+  const probe = async () => (shares.length > 1 ? shares.shift()! : shares[0]!);
+  return { folder, probe, printed, print: (text: string) => void printed.push(text) };
+};
+
+test.each([
+  ['before the run', [0.9]],
+  ['after the run', [0.05, 0.9]],
+])('no figure is written when the machine is busy %s', async (when, shares) => {
+  const recorder = aRecorder(...shares);
+  await expect(record(sqlWait, recorder)).rejects.toThrow(`other work uses 90 % of the cores ${when}`);
+  expect(pagesIn(recorder.folder)).toEqual(pagesIn(manual.folder));
+});
+
+test('once the machine is idle, both pages get the figures', async () => {
+  const recorder = aRecorder(0.9, 0.6, 0.05);
+  await record(sqlWait, recorder);
+  const [page, results] = pagesIn(recorder.folder);
+  expect(page).toMatch(/answer \| 1\.01 s \| 1\.23 s \|\n\n`node \S+ sql-wait` on \d+ cores [^*]+GiB\.\n<!--/);
+  expect(blockOf(results!, 'sql-wait')).toMatch(/Other\s+work\s+used\s+5\s+%.*1\.23 s/s);
+});
+
+test('figures can be printed under load, and then say so', async () => {
+  const recorder = aRecorder(0.9);
+  await printOnly(sqlWait, recorder);
+  expect(recorder.printed.join('\n')).toMatch(/Other work used 90 %.*1\.23 s/s);
+  expect(pagesIn(recorder.folder)).toEqual(pagesIn(manual.folder));
+});
+
+test('figures that are no times are written under load, and name no hardware', async () => {
+  const recorder = aRecorder(0.9);
+  await recordUntimed(sqlWait, recorder);
+  expect(pagesIn(recorder.folder)[0]).toContain('1.23 s |\n\n`node tools/bench/main.ts sql-wait` on any machine.\n');
+});
+
+test('the manual has the recorded figures, each with its machine and release', () => {
+  const [page, results] = pagesIn(manual.folder);
+  expect(page, 'Run: node tools/bench/page.ts').toBe(withFigures(page!, results!));
+  expect(page).not.toMatch(/\| not measured|unknown\s+machine|release\s+unknown/);
+});
+
+const shown = (recorded: string): string =>
+  withFigures(
+    '<!-- table: a -->\n| 100 records | time |\n<!-- end -->',
+    `<!-- figures: a -->\n${recorded}\n<!-- end: a -->`,
+  ).replaceAll('\n', ' ');
+
+test('only the figures of an older release are marked', () => {
+  expect(shown('**Release 4, under load.**')).toContain('under load. **Last measured with release 4.**');
+  expect(shown(`**Release ${RELEASE}.**`)).not.toContain('Last measured');
+});
+
+test('a table that names a size takes no figures of another size', () => {
+  const rest = '| time |\n| --- | --- |\n| import | 3 s |';
+  expect(shown(`| 100 records (in 5 MiB) ${rest}`)).toContain('| import | 3 s |');
+  expect(shown(`| 1,100 records ${rest}`)).toContain('| not measured |');
+});

@@ -1,0 +1,197 @@
+/** The error of five tables over The Complete Journey, beside SmartNoise SQL and PipelineDP. */
+import { join } from 'node:path';
+import type { DuckDBConnection } from '@duckdb/node-api';
+import * as z from 'zod';
+import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
+import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { lossText, privacyLoss } from '@scs/protocol/privacy';
+import { LocalSnapshot, type LocalGroup } from '@scs/trial';
+import { step } from '../../scripts/host/progress.ts';
+import { run } from '../../scripts/host/run.ts';
+import { withDuckDb } from '../../demo/data.ts';
+import { groupOf } from '../../../test/sql/purchases.ts';
+import { digits, median, quantile } from '../figures.ts';
+import { installPythonPackages } from '../python.ts';
+import type { BenchReport, BenchTable } from '../report.ts';
+import { createPurchaseView, purchases } from './data.ts';
+
+const PACKAGES = ['smartnoise-sql==1.0.10', 'pipeline-dp==0.3.1'];
+/** In the order of the output of peers.py. */
+const PEERS = ['SmartNoise SQL', 'PipelineDP, sums', 'PipelineDP, vector'];
+const RHO = 0.125;
+/** A minimum of one person is multiplied by the number of Vaults that may hold a person (B1). */
+const SETTING = { draws: 3, threshold: 3 };
+const LOSS = privacyLoss({ microRho: BigInt(RHO * 1_000_000), vaults: 1 });
+
+interface Question {
+  readonly label: string;
+  readonly keys: string;
+  readonly value: string;
+  readonly where: string;
+}
+
+const [WEEK, MONTH] = ["date_trunc('week', purchase_day)", "date_trunc('month', purchase_day)"];
+const YEAR = "purchase_day BETWEEN '2017-01-02' AND '2017-12-31'";
+const COFFEE = `category = 'COFFEE' AND ${YEAR}`;
+const QUESTIONS: readonly Question[] = [
+  { label: 'spend by week', keys: WEEK, value: 'sum(spend)', where: YEAR },
+  { label: 'coffee spend by month', keys: MONTH, value: 'sum(spend)', where: COFFEE },
+  { label: 'coffee spend by week', keys: WEEK, value: 'sum(spend)', where: COFFEE },
+  {
+    label: 'buyers by category',
+    keys: 'category',
+    value: 'count(DISTINCT subject)',
+    where: 'category IS NOT NULL',
+  },
+  {
+    label: 'baskets by month and age',
+    keys: `${MONTH}, age_band`,
+    value: 'count(DISTINCT basket)',
+    where: YEAR,
+  },
+];
+
+const statementOf = ({ keys, value, where }: Question, groups = keys): string =>
+  `SELECT ${groups}, ${value} FROM retail.purchase WHERE ${where} GROUP BY ${groups}`;
+
+/** The value of each cell by its keys. A missing cell counts as zero. */
+type Cells = ReadonlyMap<string, number>;
+
+/** PostgreSQL and DuckDB print the start of a period differently after its day. */
+const keyOf = (keys: readonly unknown[]): string => keys.map((key) => String(key).replace(/ 00:00:00.*/, '')).join('|');
+const cellsOf = (rows: readonly (readonly unknown[])[]): Cells =>
+  new Map(rows.map((row) => [keyOf(row.slice(0, -1)), Number(row.at(-1))]));
+const cellsOfResult = ({ rows }: StatementResult): Cells => cellsOf(rows.map((row) => row.map(({ text }) => text)));
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+/** The root mean square error of a cell over all answers, in percent of the mean true cell. */
+const errorOf = (answers: readonly Cells[], truth: Cells): number => {
+  const squares = answers.flatMap((answer) =>
+    [...new Set([...truth.keys(), ...answer.keys()])].map(
+      (key) => ((answer.get(key) ?? 0) - (truth.get(key) ?? 0)) ** 2,
+    ),
+  );
+  return (100 * Math.sqrt(sum(squares) / (answers.length * truth.size))) / (sum([...truth.values()]) / truth.size);
+};
+
+interface Outcome {
+  readonly error: number;
+  readonly bounds: string;
+}
+interface Scenario {
+  readonly db: DuckDBConnection;
+  readonly catalogue: Catalogue;
+  readonly group: LocalGroup;
+  readonly runs: number;
+  /** The peers are slow, so each runs until it has given this many cells. */
+  readonly peerCells: number;
+  readonly pythonPath: string;
+}
+
+/** Every run starts without earlier Tasks, so it pays for its own bounds. */
+const askScs = async (
+  text: string,
+  truth: Cells,
+  { catalogue, group, runs }: Scenario,
+): Promise<Outcome & { readonly tail: number }> => {
+  const postgres = await loadPostgres();
+  const report = planReport({ text, name: 'table' }, catalogue, postgres);
+  if (errorOf((await group.truth(report, postgres)).map(cellsOfResult), truth) !== 0)
+    throw new Error(`Without noise and bounds, SCS and DuckDB differ on: ${text}`);
+  const answers: Cells[] = [];
+  const lengths: number[] = [];
+  for (let seed = 1; seed <= runs; seed++) {
+    const vaults = group.runner({ seed });
+    const preparation = await prepare(report, { rho: RHO, maxRho: RHO, fresh: false }, SETTING, vaults);
+    const statement = (await ask(preparation, vaults, postgres)).statements[0]!;
+    const spent = sum(vaults.requests.map(({ epsilon }) => rhoFor(epsilon)));
+    if (spent > RHO + 1e-9) throw new Error(`SCS spent a rho of ${spent} on: ${text}`);
+    answers.push(cellsOfResult(statement.result));
+    lengths.push(statement.answers[0]!.bounds.at(-1)!);
+  }
+  const tail = quantile(
+    answers.map((answer) => errorOf([answer], truth)),
+    0.95,
+  );
+  return { error: errorOf(answers, truth), tail, bounds: `norm ${digits(median(lengths))}` };
+};
+
+const PeerOutput = z.array(z.object({ bounds: z.array(z.number()), tables: z.array(z.array(z.number())) }));
+
+const askPeers = async (
+  question: Question,
+  truth: Cells,
+  { db, peerCells, pythonPath }: Scenario,
+): Promise<Outcome[]> => {
+  const keys = [...truth.keys()];
+  const indexes = new Map(keys.map((key, index) => [key, index]));
+  const totals = await db.runAndReadAll(statementOf(question, `subject, ${question.keys}`));
+  const input = JSON.stringify({
+    rows: totals.getRows().map((row) => [Number(row[0]), indexes.get(keyOf(row.slice(1, -1))), Number(row.at(-1))]),
+    cells: keys.length,
+    vaults: SETTING.draws,
+    epsilon: Number(LOSS.epsilon),
+    delta: LOSS.delta,
+    runs: Math.ceil(peerCells / keys.length),
+  });
+  const env = { ...process.env, PYTHONPATH: pythonPath, OPENBLAS_NUM_THREADS: '1' };
+  const output = await run('python3', [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 1_800_000 });
+  return PeerOutput.parse(JSON.parse(output)).map(({ bounds: [first, second], tables }) => ({
+    error: errorOf(
+      tables.map((table) => new Map(keys.map((key, i) => [key, table[i]!]))),
+      truth,
+    ),
+    bounds: second === undefined ? `norm ${digits(first!)}` : `${first} cells of ${second.toLocaleString('en')}`,
+  }));
+};
+
+const percent = (value: number): string => `${value.toFixed(1)} %`;
+
+const measure = async (scenario: Scenario): Promise<BenchTable[]> => {
+  const errors: string[][] = [];
+  const bounds: string[][] = [];
+  for (const question of QUESTIONS) {
+    const { label } = question;
+    const text = statementOf(question);
+    const truth = cellsOf((await scenario.db.runAndReadAll(text)).getRows());
+    const scs = await step(`SCS: ${label}`, () => askScs(text, truth, scenario));
+    const peers = await step(`Peers: ${label}`, () => askPeers(question, truth, scenario));
+    const figures = [scs.error, scs.tail, ...peers.map(({ error }) => error)];
+    errors.push([label, String(truth.size), ...figures.map(percent)]);
+    bounds.push([label, ...[scs, ...peers].map((outcome) => outcome.bounds)]);
+  }
+  return [
+    { head: ['error', 'cells', 'SCS', 'SCS, 95th percentile of runs', ...PEERS], rows: errors },
+    {
+      head: ['bounds for a household', 'found by SCS, median', ...PEERS.map((peer) => `given to ${peer}`)],
+      rows: bounds,
+    },
+  ];
+};
+
+export const sqlAccuracy = async (quick: boolean): Promise<BenchReport> => {
+  const [runs, peerCells] = quick ? [3, 12] : [200, 1_000];
+  const pythonPath = await installPythonPackages(...PACKAGES);
+  const data = await purchases();
+  using snapshot = await LocalSnapshot.open(data.snapshot);
+  const group = groupOf(data.catalogue, snapshot, 1);
+  const tables = await withDuckDb(async (db) => {
+    await createPurchaseView(db, data);
+    return measure({ db, catalogue: data.catalogue, group, runs, peerCells, pythonPath });
+  });
+  return {
+    name: 'sql-accuracy',
+    work: [
+      `All ${data.households.toLocaleString('en')} households of The Complete Journey, each in one of ${SETTING.draws} Vaults. ` +
+        `Each table costs rho ${RHO} in each Vault, which is ${lossText(LOSS)}. The minimum is one person, and a suppressed cell counts as zero. ` +
+        `The error is the root mean square over cells and runs, bias included, as a share of the mean true cell.`,
+      `SCS runs ${runs} times. Each peer runs until it has given ${peerCells.toLocaleString('en')} cells ` +
+        `(${PACKAGES.map((name) => name.replace('==', ' ')).join(', ')}).`,
+    ],
+    tables,
+  };
+};

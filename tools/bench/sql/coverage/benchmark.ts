@@ -1,0 +1,147 @@
+/** How often the intervals of SQL hold the true value (ADR 0096). */
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
+import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { step } from '../../../scripts/host/progress.ts';
+import { withDuckDb } from '../../../demo/data.ts';
+import { compared, coverageOf, type Compared } from '../../../../test/sql/coverage.ts';
+import { median } from '../../figures.ts';
+import type { BenchReport } from '../../report.ts';
+import { dominantCell } from './dominant-cell.ts';
+import { demoTables, healthTables, joinedTables, musicTables, type MeasuredTable } from './tables.ts';
+
+/** The cost of one statement in each Vault. The demo's statements take the last. */
+const RHOS = [0.005, 0.025, 0.1];
+
+/** Error and width are shares of the mean true number. */
+interface Score {
+  readonly coverage: number;
+  readonly error: number;
+  readonly width: number;
+  readonly noiseOnly: number;
+}
+
+interface Row extends Score {
+  readonly name: string;
+  readonly rho: number;
+}
+
+interface Effort {
+  readonly draws: number;
+  readonly noise: true | 'normal';
+}
+
+const mean = (numbers: readonly number[]): number => total(numbers) / numbers.length;
+
+const scoreOf = (numbers: readonly Compared[]): Score => {
+  const size = mean(numbers.map(({ truth }) => Math.abs(truth)));
+  return {
+    coverage: coverageOf(numbers),
+    error: Math.sqrt(mean(numbers.map(({ value, truth }) => (value - truth) ** 2))) / size,
+    width: median(numbers.map(({ low, high }) => high - low)) / size,
+    noiseOnly: mean(numbers.map(({ noiseOnly }) => Number(noiseOnly))),
+  };
+};
+
+/** One row for each statement and rho. The group keeps the exact sums of each bound. */
+const measure = async ({ name, sql, catalogue, open }: MeasuredTable, { draws, noise }: Effort): Promise<Row[]> => {
+  const postgres = await loadPostgres();
+  await using ending = new AsyncDisposableStack();
+  const group = await open(ending);
+  const report = planReport({ text: sql, name }, catalogue, postgres);
+  const setting = group.settingOf(report);
+  const truths = await group.truth(report, postgres);
+  const rows: Row[] = [];
+  for (const rho of RHOS) {
+    const budget = rho * truths.length;
+    const preparation = await prepare(report, { rho: budget, maxRho: budget, fresh: true }, setting, group.runner());
+    const numbers = truths.map((): Compared[] => []);
+    for (let draw = 0; draw < draws; draw++) {
+      const { statements } = await ask(preparation, group.runner({ seed: `${name} ${rho} ${draw}`, noise }), postgres);
+      for (const [i, { result }] of statements.entries()) numbers[i]!.push(...compared(result, truths[i]!));
+    }
+    // An open interval would always hold, so the closed one counts.
+    for (const [i, { title = name }] of report.statements.entries())
+      rows.push({ name: title, rho, ...scoreOf(numbers[i]!.map((one) => ({ ...one, ...one.unbiased }))) });
+  }
+  return rows;
+};
+
+const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
+const rough = (share: number): string => (Number.isFinite(share) ? percent(share) : 'unbounded');
+
+const summaryRow = (set: string, rows: readonly Row[]): string[] => [
+  set,
+  percent(mean(rows.map(({ coverage }) => coverage))),
+  percent(median(rows.map(({ error }) => error))),
+  rough(median(rows.map(({ width }) => width))),
+  percent(mean(rows.map(({ noiseOnly }) => noiseOnly))),
+];
+
+const worstRow = (set: string, rows: readonly Row[]): string[] => {
+  const { name, rho, coverage } = rows.toSorted((a, b) => a.coverage - b.coverage)[0]!;
+  return [set, name, String(rho), percent(coverage)];
+};
+
+const detailRow = ({ name, coverage, error, width }: Row): string[] => [name, ...[coverage, error, width].map(rough)];
+
+export const sqlCoverage = async (categories: number, draws: number): Promise<BenchReport> => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-coverage-'));
+  const { report, ofCategories, departments, joined, music, health } = await step('Preparing the tables', () =>
+    withDuckDb(async (db) => ({
+      ...(await demoTables(db, folder.path, categories)),
+      joined: await joinedTables(db),
+      music: await musicTables(db, folder.path),
+      health: await healthTables(db, folder.path),
+    })),
+  );
+  const fewer = Math.ceil(draws / 4);
+  const measureAll = async (tables: readonly MeasuredTable[], given: Partial<Effort> = {}) => {
+    const effort: Effort = { draws, noise: 'normal', ...given };
+    const rows: Row[] = [];
+    for (const table of tables) rows.push(...(await step(table.name, () => measure(table, effort))));
+    return rows;
+  };
+  const ofDemo = await measureAll([report], { noise: true });
+  const ofMusic = await measureAll(music);
+  // Its statistics have many bounds, so most draws run the executor again.
+  const ofHealth = await measureAll(health, { draws: fewer });
+  const ofJoins = await measureAll(joined);
+  const isAsInDemo = ({ rho }: Row): boolean => rho === RHOS.at(-1);
+  const isFirst = ({ name }: Row): boolean => name === ofDemo[0]!.name;
+  const sets = Object.entries({
+    "the demo's first answer": ofDemo.filter((row) => isFirst(row) && isAsInDemo(row)),
+    'the same with less budget': ofDemo.filter((row) => isFirst(row) && !isAsInDemo(row)),
+    "the demo's second answer": ofDemo.filter((row) => !isFirst(row)),
+    [`${categories} categories`]: await measureAll(ofCategories),
+    CDNOW: ofMusic,
+    flchain: ofHealth,
+    joins: ofJoins,
+  });
+  return {
+    name: 'sql-coverage',
+    work: [
+      `Each statement is asked ${draws} times at each rho of ${RHOS.join(', ')} in each of three Vaults. Those on flchain and on departments are asked ${fewer} times. ` +
+        'Coverage is the mean over tables and budgets. A table has the root mean square of its errors and the median of its widths. A set of tables has the medians of both.',
+    ],
+    tables: [
+      {
+        head: ['tables', 'coverage', 'median error', 'median width', 'may be biased'],
+        rows: sets.map(([set, rows]) => summaryRow(set, rows)),
+      },
+      {
+        head: ['worst of', 'table', 'rho', 'its coverage'],
+        rows: sets.map(([set, rows]) => worstRow(set, rows)),
+      },
+      {
+        head: [`at rho ${RHOS.at(-1)}`, 'coverage', 'error', 'width'],
+        rows: [...ofDemo, ...ofMusic, ...ofHealth, ...ofJoins].filter(isAsInDemo).map(detailRow),
+      },
+      await step(departments.name, () => dominantCell(departments, RHOS.slice(1), fewer)),
+    ],
+  };
+};

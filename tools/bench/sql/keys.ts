@@ -1,0 +1,63 @@
+/** How many of the commonest values of a free text a private search finds (ADR 0115). */
+import { searchesKeys } from '@scs/protocol/sql';
+import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { findingsIn } from '@scs/client/internal/sql/asking/keys/search.ts';
+import { OTHER_KEY } from '@scs/client/internal/sql/found-keys.ts';
+import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
+import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import type { StatementResult } from '@scs/client/sql';
+import { step } from '../../scripts/host/progress.ts';
+import { catalogue, groupOf } from '../../../test/sql/text/diagnoses.ts';
+import { diagnosesOf, type Population } from '../../../test/sql/text/people.ts';
+import { median } from '../figures.ts';
+import type { BenchReport } from '../report.ts';
+
+const RHO = 0.02;
+const CODES = 5000;
+const TOP_TEN = 'SELECT code, count(DISTINCT subject) FROM diagnosis GROUP BY 1 ORDER BY 2 DESC LIMIT 10';
+const TITLES = { codes: 'codes of 5 bytes', names: 'names of 27 to 46 bytes' };
+
+const keysOf = ({ rows }: StatementResult) => rows.map(([key]) => key!.text).filter((key) => key !== OTHER_KEY);
+
+const measure = async (population: Population, runs: number): Promise<string[]> => {
+  const postgres = await loadPostgres();
+  using snapshot = await diagnosesOf(population);
+  const group = groupOf(snapshot);
+  const report = planReport({ text: TOP_TEN, name: 'report' }, catalogue, postgres);
+  const [truth] = await group.truth(report, postgres);
+  const rows = await snapshot.database.rows({
+    sql: "SELECT DISTINCT COLUMNS('code') FROM read_parquet($1)",
+    parameters: [snapshot.input.snapshot],
+  });
+  const present = new Set(rows.flat());
+  const hits: number[] = [];
+  const found: (readonly unknown[])[] = [];
+  for (let seed = 1; seed <= runs; seed++) {
+    const runner = group.runner({ seed, noise: 'normal' });
+    const request = { rho: RHO, maxRho: RHO, fresh: true };
+    const answer = await ask(await prepare(report, request, group.settingOf(report), runner), runner, postgres);
+    const { result } = answer.statements[0]!;
+    hits.push(keysOf(result).filter((key) => keysOf(truth!).includes(key)).length);
+    const searches = answer.paid.filter(({ plan }) => plan.statements.some(searchesKeys));
+    found.push(searches.flatMap(findingsIn).flatMap(({ keys }) => keys ?? []));
+  }
+  const madeUp = found.flat().filter((key) => !present.has(key));
+  const figures = [median(hits), Math.min(...hits), median(found.map(({ length }) => length)), madeUp.length];
+  return [TITLES[population.spelling], population.people.toLocaleString('en-US'), ...figures.map(String)];
+};
+
+export const sqlKeys = async (runs: number): Promise<BenchReport> => {
+  const rows: string[][] = [];
+  for (const people of [100_000, 20_000])
+    for (const spelling of ['codes', 'names'] as const)
+      rows.push(await step(`Asking for ${spelling}`, () => measure({ people, codes: CODES, spelling }, runs)));
+  return {
+    name: 'sql-keys',
+    work: [
+      `The ten commonest of 5,000 values are asked ${runs} times, at rho ${RHO} for all four Tasks. Three Vaults each add their whole noise. A person has one to seven records, whose values follow Zipf's law.`,
+    ],
+    tables: [
+      { head: ['values', 'people', 'of the true ten, median', 'least', 'keys found, median', 'keys made up'], rows },
+    ],
+  };
+};

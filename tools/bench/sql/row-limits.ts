@@ -1,0 +1,126 @@
+/**
+ * Measures answers with and without the row limit that inference proposes, on made-up people.
+ *
+ *   node tools/bench/sql/row-limits.ts [RUNS] [PATTERN] [none,own,other]
+ */
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { quantilesOf } from '@scs/client/internal/sql/answer/clipping/restored-sum.ts';
+import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { fileRecords, productionPolicy, studyPolicy } from '@scs/trial';
+import { compared, coverageOf, holds } from '../../../test/sql/coverage.ts';
+import { redraws, type Redraw } from './redraws.ts';
+
+interface Case {
+  readonly people: number;
+  /** A person's rows, from their number, a uniform draw and a normal one. */
+  readonly rows: (person: number, u: number, z: number) => number;
+  readonly sql?: string;
+  readonly vaults?: number;
+  readonly isStudy?: boolean;
+}
+
+const COUNT = 'SELECT count(*) FROM visit';
+const BY_WARD = 'SELECT ward, count(*) FROM visit GROUP BY 1';
+const frequent: Case['rows'] = (person) => (person % 100 === 0 ? 15 : 1 + Number(person % 8 === 0));
+const lognormal =
+  (median: number, spread: number): Case['rows'] =>
+  (_person, _u, z) =>
+    Math.ceil(median * Math.exp(spread * z));
+const geometric: Case['rows'] = (_, u) => Math.ceil(-2.5 * Math.log(u));
+
+const CASES: Readonly<Record<string, Case>> = {
+  'heavy: 1 % have 15 rows': { people: 5000, rows: frequent },
+  'heavy: the same, by ward': { people: 5000, rows: frequent, sql: BY_WARD },
+  'heavy: 40 have 150 rows, by ward': {
+    people: 5040,
+    rows: (person) => (person % 126 === 0 ? 150 : 1 + (person % 5)),
+    sql: BY_WARD,
+  },
+  'heavy: Pareto index 1.3': { people: 5000, rows: (_, u) => Math.floor(u ** (-1 / 1.3)) },
+  'ordinary: 500 people, study': { people: 500, rows: lognormal(20, 0.6), vaults: 3, isStudy: true },
+  'ordinary: geometric': { people: 5000, rows: geometric, vaults: 2 },
+  'ordinary: geometric, by ward': { people: 5000, rows: geometric, vaults: 2, sql: BY_WARD },
+  'ordinary: lognormal, by ward': { people: 5000, rows: lognormal(3, 0.8), vaults: 2, sql: BY_WARD },
+  'mean: 800 people, 1 to 3 rows': {
+    people: 800,
+    rows: (person) => 1 + (person % 3),
+    vaults: 2,
+    sql: 'SELECT avg(cost) FROM visit',
+  },
+  'difference of two means': {
+    people: 5000,
+    rows: geometric,
+    isStudy: true,
+    sql: 'SELECT avg(cost) FILTER (WHERE cost > 100) - avg(cost) FILTER (WHERE cost <= 100) FROM visit',
+  },
+  'difference of two counts': {
+    people: 5000,
+    rows: lognormal(3, 0.8),
+    sql: 'SELECT count(*) FILTER (WHERE cost > 80) - count(*) FILTER (WHERE cost <= 80) FROM visit',
+  },
+};
+const WARDS = ['heart', 'eye', 'lung', 'skin'];
+
+const sampleIn = (folder: string, { people, rows, vaults = 1 }: Case, seed: number): string[] => {
+  const uniform = seededUniform(seed);
+  const normal = seededNormal(-seed);
+  return Array.from({ length: vaults }, (_, vault) => {
+    const lines = ['subject,ward,cost'];
+    for (let person = vault + 1; person <= people; person += vaults)
+      for (let row = rows(person, uniform(), normal()); row > 0; row--)
+        lines.push(`${person},${WARDS[person % 4]},${Math.round(100 * Math.exp(0.4 * normal()))}`);
+    const site = join(folder, `site-${seed}-${vault}`);
+    mkdirSync(site);
+    writeFileSync(join(site, 'visit.csv'), lines.join('\n'));
+    return site;
+  });
+};
+
+const percent = (share: number): string => (100 * share).toFixed(1);
+const isWarned = ({ answer }: Redraw): boolean =>
+  answer.tables[0]!.notes.some((note) => note.includes('may be higher'));
+
+const figuresOf = (draws: readonly Redraw[]): string[] => {
+  const numbers = draws.flatMap((draw) =>
+    compared(draw.result, draw.truth).map((one) => ({ ...one, isWarned: isWarned(draw) })),
+  );
+  const clipped = draws.flatMap(({ result, clipped: truth }) =>
+    compared({ ...result, rows: result.rows.map((row) => row.map((value) => value.clipped ?? value)) }, truth),
+  );
+  const errors = numbers.map(({ value, truth }) => Math.abs(value / truth - 1));
+  return [
+    coverageOf(numbers),
+    draws.filter(isWarned).length / draws.length,
+    numbers.filter((one) => one.isWarned || holds(one)).length / numbers.length,
+    quantilesOf(errors, Number)(0.5),
+    Math.hypot(...errors) / Math.sqrt(errors.length),
+    quantilesOf(numbers, ({ low, high, truth }) => (high - low) / 2 / Math.abs(truth))(0.5),
+    coverageOf(clipped),
+  ].map(percent);
+};
+
+const [runs = '200', pattern = '', kinds = 'none,own,other'] = process.argv.slice(2);
+console.log(
+  'case | maxRows | answers | coverage | warned | either | median error | typical error | half width | clipped coverage',
+);
+for (const [name, one] of Object.entries(CASES).filter(([key]) => new RegExp(pattern).test(key))) {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'row-limits-'));
+  const data = sampleIn(folder.path, one, 1);
+  using own = await fileRecords({ data });
+  using other = await fileRecords({ data: sampleIn(folder.path, { ...one, people: one.people / 2 }, 2) });
+  // The limits are none, the table's own, and that of another sample of half as many people.
+  const proposed = [own, other].map(({ catalogue }) => catalogue.domains.find((domain) => domain.maxRows)?.maxRows);
+  const limits = kinds.split(',').map((kind) => proposed[['own', 'other'].indexOf(kind)]);
+  for (const maxRows of new Set(limits)) {
+    const domains = own.catalogue.domains.map(({ maxRows: had, ...domain }) => ({
+      ...domain,
+      ...(had && maxRows && { maxRows }),
+    }));
+    const records = { ...own, catalogue: { ...own.catalogue, domains } };
+    const policy = one.isStudy ? studyPolicy() : productionPolicy();
+    const draws = await redraws(records, policy, one.sql ?? COUNT, {}, Number(runs));
+    console.log([name, maxRows ?? 'none', draws.length, ...figuresOf(draws)].join(' | '));
+  }
+}

@@ -1,0 +1,103 @@
+/** The wait for `sql` from Enter to the answer, beside its Task's time, on the demo's cluster. */
+import assert from 'node:assert/strict';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
+import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
+import type { Task } from '@scs/protocol/resources';
+import { step } from '../../scripts/host/progress.ts';
+import { kubectlOf } from '../../cluster/kubectl.ts';
+import { DOMAIN, enterprises, prepareData, withDuckDb } from '../../demo/data.ts';
+import { importFile } from '../../demo/system.ts';
+import { median, seconds, times } from '../figures.ts';
+import { stageOf, USAGE } from '../latency.ts';
+import type { BenchReport } from '../report.ts';
+import { watched } from '../watched.ts';
+
+/** A count of people needs no bounds, so it is one Task. */
+const QUESTION = "SELECT count(DISTINCT subject) FROM retail.purchase WHERE category = 'COFFEE'";
+const PARTS = {
+  before: 'from Enter until the Task exists',
+  task: 'the Task, to its result',
+  after: 'from the result to the answer',
+  whole: 'from Enter to the answer',
+};
+type Part = keyof typeof PARTS;
+type Sample = Record<Part, number>;
+
+const NEW_RECORDS = 1000;
+/** Each Vault gets copies of some of its records, and one of its people revokes. */
+const changeVaults = async (kubeconfig: string, round: number): Promise<void> => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
+  const file = join(folder.path, 'delivery.parquet');
+  const kubectl = await kubectlOf(kubeconfig);
+  const { records, consents } = await prepareData();
+  for (const name of enterprises) {
+    const deliver = async (rows: string, ...options: string[]): Promise<void> => {
+      await withDuckDb((db) => db.run(`COPY (${rows}) TO '${file}'`));
+      await importFile(kubectl, name, file, options);
+    };
+    await deliver(`FROM '${records[name]}' USING SAMPLE ${NEW_RECORDS}`, '--domain', DOMAIN);
+    await deliver(
+      `SELECT subject, usage, 'revoked' AS state, now() AS time FROM '${consents[name]}' WHERE usage = '${USAGE}'
+        GROUP BY subject, usage HAVING bool_and(state = 'granted') ORDER BY subject LIMIT 1 OFFSET ${round}`,
+      '--consents',
+    );
+  }
+};
+
+export const sqlWait = async (quick: boolean, attach: boolean): Promise<BenchReport> => {
+  const runs = quick ? 1 : 5;
+  const { group, kubeconfig, submitter, stop } = await stageOf(attach);
+  const who = ['-n', 'roastery', '--keys', group.keys('submitter-roastery'), '--kubeconfig', submitter];
+  const ask = async (name: string): Promise<void> => {
+    const terms = ['--name', name, '--fresh', '--budget', '2%', '--usage', USAGE];
+    const { code, stderr } = await group.trySymphony(['sql', QUESTION, ...terms, ...who]);
+    assert.equal(code, 0, stderr);
+  };
+  try {
+    await using tasks = await watched<KubeObject & Pick<Task, 'status'>>(submitter, scpKind('Task'), 'roastery');
+    const timed = async (): Promise<Sample> => {
+      const entered = Date.now();
+      const name = `wait-${entered.toString(36)}`;
+      const [created, answered, printed] = await Promise.all([
+        tasks.until(name, () => true).then(Date.now),
+        tasks.until(name, ({ status }) => status?.result !== undefined).then(Date.now),
+        ask(name).then(Date.now),
+      ]);
+      return {
+        before: created - entered,
+        task: answered - created,
+        after: printed - answered,
+        whole: printed - entered,
+      };
+    };
+    const atRest: Sample[] = [];
+    const changing: Sample[] = [];
+    await step('a first question, which is not counted', timed);
+    for (let round = 0; round < runs; round++)
+      await step(`round ${round + 1} of ${runs}`, async () => {
+        atRest.push(await timed());
+        await changeVaults(kubeconfig, round);
+        changing.push(await timed());
+      });
+    const ms = (samples: readonly Sample[], part: Part): number => median(samples.map((sample) => sample[part]));
+    const rows = (Object.keys(PARTS) as Part[]).map((part) => [
+      PARTS[part],
+      ...[atRest, changing].flatMap((samples) => [
+        seconds(ms(samples, part)),
+        times(ms(samples, part), ms(samples, 'task')),
+      ]),
+    ]);
+    return {
+      name: 'sql-wait',
+      work: [
+        `The embedded cluster with the demo's system and data. The bundled plugin counts the buyers of coffee, each time as a new process with a new Task. Before every other question, each Vault imports ${NEW_RECORDS} records and a revocation. A figure is the median of ${runs}. A question whose bounds must be found takes a second Task.`,
+      ],
+      tables: [{ head: ['wait', 'at rest', 'times the Task', 'after a change', 'times the Task'], rows }],
+    };
+  } finally {
+    stop();
+  }
+};

@@ -1,0 +1,266 @@
+/**
+ * The system as processes of this machine: three masters and three agents as shipped, the devnet,
+ * and this process for Vaults and sidecars.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createMasters, enterpriseIdentity, type MastersPort } from '@scs/proto';
+import { startInformer, type Informer } from '@scs/operator/internal/kube/informer.ts';
+import * as kinds from '@scs/operator/internal/kube/kinds.ts';
+import type { Pod } from '@scs/operator/internal/kube/objects.ts';
+import { enterprises } from '@scs/protocol/testing/genesis.ts';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { imageSpec } from '../../images/specs.ts';
+import { until } from '../../cluster/api.ts';
+import {
+  isAlive,
+  logTail,
+  recordedProcesses,
+  startDaemon,
+  stopProcess,
+  type ProcessRecord,
+} from '../../cluster/daemon.ts';
+import { bundleProgram } from '../../images/oci/build-image.ts';
+import { freePorts } from '../../cluster/ports.ts';
+import { step } from '../../scripts/host/progress.ts';
+import { repository } from '../../demo/folders.ts';
+import { startBenchCluster, SYSTEM, type BenchCluster } from './cluster.ts';
+import { settleBenchChain } from './chain.ts';
+import { BenchEnterprise } from './enterprise.ts';
+import { makeBenchGroup, shopsOf, SUBMITTER, type BenchGroup, type GroupShape } from './group.ts';
+import { playWarmPods, vaultObject, WARM_PODS } from './warm-pods.ts';
+
+const TASK_LABEL = 'scp.symphony.foundation/task-uid';
+const ROLE_LABEL = 'app.kubernetes.io/component';
+const READY_MS = 120_000;
+
+export interface BenchSystem extends BenchCluster {
+  readonly group: BenchGroup;
+  readonly chainUrl: string;
+  readonly enterprises: readonly BenchEnterprise[];
+  /** Everything that works for the system, by name; `harness` is this process. */
+  readonly processes: () => readonly { readonly name: string; readonly pid: number }[];
+  /** Throws with the log's end when one of ours has died. */
+  readonly mustLive: () => void;
+}
+
+interface Ports {
+  readonly chain: number;
+  readonly peers: readonly number[];
+  readonly public: readonly number[];
+  readonly health: readonly number[];
+}
+const choosePorts = async (): Promise<Ports> => {
+  const ports = await freePorts(10);
+  return {
+    chain: ports[0]!,
+    peers: ports.slice(1, 4),
+    public: ports.slice(4, 7),
+    health: ports.slice(7, 10),
+  };
+};
+const local = (ports: readonly number[]): string => ports.map((port) => `127.0.0.1:${port}`).join(',');
+
+/** The program of an image, in one file. */
+const bundled = async (folder: string, image: string): Promise<string> => {
+  const file = join(folder, `${image}.mjs`);
+  writeFileSync(file, await bundleProgram(await imageSpec(image)));
+  return file;
+};
+const own = (): NodeJS.ProcessEnv => ({ PATH: process.env['PATH'], HOME: process.env['HOME'], NODE_ENV: 'production' });
+
+const startMaster = (
+  base: BenchCluster,
+  group: BenchGroup,
+  program: string,
+  ports: Ports,
+  index: number,
+): Promise<ProcessRecord> =>
+  startDaemon(
+    base.plane.folder,
+    {
+      name: `master-${index}`,
+      command: process.execPath,
+      args: [program],
+      env: {
+        ...own(),
+        // To look inside: SCS_BENCH_NODE_OPTIONS='--cpu-prof --cpu-prof-dir=...' writes a profile
+        // of each master and agent.
+        NODE_OPTIONS: process.env['SCS_BENCH_NODE_OPTIONS'] ?? '',
+        KUBECONFIG: base.asServiceAccount(SYSTEM, `scs-master-${index}`),
+        SCS_MASTER_INDEX: String(index),
+        SCS_GENESIS: group.genesisFile,
+        SCS_KEYS: group.masterKeys(index),
+        SCS_TLS: group.masterKeys(index),
+        SCS_DATA: join(base.plane.folder, `data-${index}`),
+        SCS_PEERS: local(ports.peers),
+        SCS_CHAIN_URL: `http://127.0.0.1:${ports.chain}/v1`,
+        SCS_NAMESPACES: SUBMITTER,
+        SCS_NAMESPACE: SYSTEM,
+        SCS_PEERS_LISTEN: `127.0.0.1:${ports.peers[index]}`,
+        SCS_LISTEN: `127.0.0.1:${ports.public[index]}`,
+        SCS_HEALTH_LISTEN: `127.0.0.1:${ports.health[index]}`,
+        SCS_LOG_LEVEL: process.env['SCS_LOG_LEVEL'] ?? 'warn',
+      },
+    },
+    true,
+  );
+
+const startAgent = (
+  base: BenchCluster,
+  group: BenchGroup,
+  program: string,
+  ports: Ports,
+  name: string,
+): Promise<ProcessRecord> =>
+  startDaemon(
+    base.plane.folder,
+    {
+      name: `agent-${name}`,
+      command: process.execPath,
+      args: [program],
+      env: {
+        ...own(),
+        NODE_OPTIONS: process.env['SCS_BENCH_NODE_OPTIONS'] ?? '',
+        KUBECONFIG: base.asServiceAccount(name, 'scs-agent'),
+        SCS_NAMESPACE: name,
+        SCS_GENESIS: group.genesisFile,
+        SCS_KEYS: group.enterpriseKeys(name),
+        SCS_TLS: group.enterpriseKeys(name),
+        SCS_MASTERS: local(ports.public),
+        SCS_IMAGE_VAULT: 'scs.local/none',
+        SCS_IMAGE_SIDECAR: 'scs.local/none',
+        SCS_IMAGE_EXECUTOR: 'scs.local/none',
+        SCS_HEALTH_PORT: '0',
+        SCS_WARM_LEAST: String(WARM_PODS),
+        SCS_WARM_MOST: String(WARM_PODS),
+        SCS_LOG_LEVEL: process.env['SCS_LOG_LEVEL'] ?? 'warn',
+      },
+    },
+    true,
+  );
+
+const mastersOf = (group: BenchGroup, ports: Ports, name: string): MastersPort =>
+  createMasters({
+    addresses: local(ports.public).split(','),
+    tls: group.tls(enterpriseIdentity(actorKey(name).address)),
+    genesis: group.genesis,
+    genesisDigest: group.genesisDigest,
+    // The stream is left where it is: nobody lies here, and a change lists all tasks again.
+    rotateMs: 3_600_000,
+    reading: { vaults: [`${name}/*`], attestations: true, set: true },
+  });
+
+const followPods = (base: BenchCluster, enterprise: BenchEnterprise, signal: AbortSignal): Informer<Pod> =>
+  startInformer<Pod>({
+    logger: console,
+    cluster: base.cluster,
+    kind: kinds.Pod,
+    namespace: enterprise.name,
+    labelSelector: 'app.kubernetes.io/name=scs-slice',
+    signal,
+    onChange: ({ type, object: { metadata, status } }) => {
+      const [uid, role] = [metadata.labels?.[TASK_LABEL], metadata.labels?.[ROLE_LABEL]];
+      if (type === 'deleted' || status?.phase !== 'Running' || uid === undefined) return;
+      if (role === 'slice' || role === 'aggregator') enterprise.podRuns(uid, role);
+    },
+  });
+
+/** Starts everything again; `escrow` in SYM. */
+export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): Promise<BenchSystem> => {
+  const ports = await choosePorts();
+  const hasAgents = shape.vaults === undefined;
+  const keys = mkdtempSync(join(tmpdir(), 'scs-bench-'));
+  const removeKeys = (): void => rmSync(keys, { recursive: true, force: true });
+  process.once('exit', removeKeys);
+  const group = await step('group: keys, TLS certificates, genesis', () => makeBenchGroup(keys, shape));
+  const base = await step(
+    `etcd, API server${hasAgents ? ', controllers, scheduler, kwok' : ''}; CRDs, rights and admission policies of the charts`,
+    () => startBenchCluster(group, hasAgents),
+  );
+  const { folder } = base.plane;
+  const stopping = new AbortController();
+  const clients: MastersPort[] = [];
+  const ours: ProcessRecord[] = [];
+  const stop = async (): Promise<void> => {
+    stopping.abort();
+    for (const client of clients) client.close();
+    for (const record of ours.toReversed()) await stopProcess(folder, record, 3_000);
+    await base.stop();
+    removeKeys();
+    process.off('exit', removeKeys);
+  };
+  const mustLive = (): void => {
+    for (const record of ours)
+      if (!isAlive(record)) throw new Error(`${record.name} ended:\n${logTail(folder, record.name)}`);
+  };
+  try {
+    await step('devnet: contracts, escrow', async () => {
+      const args = [
+        'contracts/devnet/main.ts',
+        '--listen',
+        `127.0.0.1:${ports.chain}`,
+        '--data',
+        join(folder, 'devnet'),
+        '--chain-id',
+        '4',
+      ];
+      const command = {
+        name: 'devnet',
+        command: process.execPath,
+        args: [join(repository, args[0]!), ...args.slice(1)],
+        env: own(),
+      };
+      ours.push(await startDaemon(folder, command, true));
+      await settleBenchChain(`http://127.0.0.1:${ports.chain}`, group, escrow);
+    });
+    await step('three masters', async () => {
+      const program = await bundled(folder, 'scs-master');
+      for (const i of [0, 1, 2]) ours.push(await startMaster(base, group, program, ports, i));
+      const ready = async (port: number): Promise<true | undefined> => {
+        mustLive();
+        return (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined;
+      };
+      for (const port of ports.health)
+        await until('a master to be ready', () => ready(port), { timeoutMs: READY_MS, everyMs: 200 });
+    });
+    const playerOf = (name: string): BenchEnterprise => {
+      const client = mastersOf(group, ports, name);
+      clients.push(client);
+      return new BenchEnterprise(name, client, group.genesis);
+    };
+    const all = [...enterprises, ...shopsOf(shape)].map(playerOf);
+    const [players, shops] = hasAgents ? [all, []] : [[], all];
+    await Promise.all(shops.map((shop) => shop.register()));
+    for (const shop of shops) void shop.follow(['slice', 'aggregator']);
+    if (hasAgents)
+      await step('three agents; Vaults register', async () => {
+        const program = await bundled(folder, 'scs-agent');
+        for (const player of players) {
+          await player.register();
+          await base.cluster.create(vaultObject(player.name));
+          ours.push(await startAgent(base, group, program, ports, player.name));
+          void player.follow();
+          await followPods(base, player, stopping.signal).hasSynced();
+        }
+      });
+    if (hasAgents)
+      await step('warm pods', () =>
+        Promise.all(players.map((player) => playWarmPods(base.cluster, group, player, stopping.signal))),
+      );
+    stopping.signal.addEventListener('abort', () => all.forEach((player) => player.stop()));
+    return {
+      ...base,
+      group,
+      chainUrl: `http://127.0.0.1:${ports.chain}/v1`,
+      enterprises: all,
+      mustLive,
+      processes: () => [{ name: 'harness', pid: process.pid }, ...recordedProcesses(folder)],
+      stop,
+    };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+};

@@ -1,0 +1,63 @@
+/** Whether a clock tells neighbouring data apart, and how long the recipes wait for that. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { say } from '../../scripts/host/progress.ts';
+import type { BenchReport } from '../report.ts';
+import { KNOWN_STATEMENTS, PAIRS } from './hostile.ts';
+import type { Observation, Observed } from './observer.ts';
+import { recipeWaits } from './waits.ts';
+
+const EXECUTORS: readonly (Pick<Observation, 'isHeld' | 'channel'> & { readonly label: string })[] = [
+  { label: 'as it is', isHeld: true },
+  { label: 'not held', isHeld: false },
+  { label: 'not held, with a planted slow path', isHeld: false, channel: 'slowPath' },
+];
+/** Chance alone gives so many deviations in one of 1,000 statements. */
+const TELLING_DEVIATIONS = 3.3;
+
+/** How often a run with Ann's large purchases took longer than one without: a half, by chance. */
+const rightShare = ([without, large]: readonly (readonly number[])[]): number =>
+  large!.reduce((right, ms) => right + without!.filter((other) => other < ms).length, 0) /
+  (large!.length * without!.length);
+/** The standard deviation of that share by chance, as in the test of Mann and Whitney. */
+const deviationOf = (runs: number): number => Math.sqrt((2 * runs + 1) / 12) / runs;
+const percent = (share: number): string => `${Math.round(100 * share)} %`;
+
+const observe = async (observation: Observation): Promise<Observed> => {
+  const script = join(import.meta.dirname, 'observer.ts');
+  const { stdout } = await promisify(execFile)(process.execPath, [script, JSON.stringify(observation)]);
+  return JSON.parse(stdout) as Observed;
+};
+
+/** Throws if the executor tells the data apart, or if a channel that was planted is not found. */
+export const timing = async (quick: boolean): Promise<BenchReport> => {
+  const size = quick ? { statements: 9, records: 20_000, runs: 12 } : { statements: 14, records: 20_000, runs: 12 };
+  const deviation = deviationOf(size.runs);
+  const rows: string[][] = [];
+  for (const { label, ...executor } of EXECUTORS) {
+    const statements = executor.channel ? KNOWN_STATEMENTS : size.statements;
+    const { times, overruns } = await observe({ ...size, ...executor, statements });
+    const shares = times.map(rightShare);
+    const told = shares.filter((share) => Math.abs(share - 0.5) > TELLING_DEVIATIONS * deviation).length;
+    const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;
+    say(`    ${label}: ${shares.map(percent).join(', ')}`);
+    const isBeyondChance = Math.abs(mean - 0.5) > (TELLING_DEVIATIONS * deviation) / Math.sqrt(shares.length);
+    if (executor.isHeld && (told > 0 || isBeyondChance))
+      throw new Error(`The clock tells neighbouring data apart, with ${overruns} overruns.`);
+    if (executor.channel && told === 0) throw new Error(`The channel was not found: ${label}. Is the machine busy?`);
+    const late = executor.isHeld ? `${overruns} of ${2 * size.runs * size.statements}` : '';
+    rows.push([label, `${told} of ${statements}`, percent(mean), percent(Math.max(...shares)), late]);
+  }
+  const waits = await recipeWaits(quick ? 490_000 : 2_000_000, quick ? 1 : 3);
+  return {
+    name: 'timing',
+    work: [
+      `${size.statements} hostile statements, each ${size.runs} times on two data sets of ${size.records.toLocaleString('en')} records, with a real clock. ` +
+        `They differ in one person, who either ${PAIRS.outlier}, or ${PAIRS.heavy}. ` +
+        'An observer guesses that the longer of two runs had the large purchases. Chance is right in 50 %.',
+      waits.work,
+    ],
+    tables: [{ head: ['executor', 'statements that tell', 'guessed right', 'at best', 'overruns'], rows }, waits.table],
+  };
+};

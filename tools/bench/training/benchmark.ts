@@ -1,0 +1,147 @@
+/**
+ * How good a private model is, and what a round costs, beside Opacus and Flower on the same rows.
+ */
+import { join } from 'node:path';
+import * as z from 'zod';
+import { parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
+import { epsilonOfRho } from '@scs/protocol/privacy';
+import { ONE, range, roundOf, scaleOf, type FeatureRow, type LearnerTraining } from '@scs/protocol/plan';
+import { exactAuc, trainOn } from '@scs/protocol/testing/training.ts';
+import { freePorts } from '../../cluster/ports.ts';
+import { step } from '../../scripts/host/progress.ts';
+import { run } from '../../scripts/host/run.ts';
+import { enterprises, prepareData } from '../../demo/data.ts';
+import { households, propensity } from '../../demo/households.ts';
+import { digits, milliseconds } from '../figures.ts';
+import { processorMs } from '../machine.ts';
+import { installPythonPackages } from '../python.ts';
+import type { BenchReport } from '../report.ts';
+
+const PEERS = ['opacus==1.6.0', 'flwr==1.42.0', 'torch==2.16.0'];
+const EPSILONS = [undefined, '2', '1', '0.2', '0.1'];
+const DELTA = { numerator: 1n, denominator: 1_000_000n };
+const MASKED_NUMBER_BYTES = 16;
+const budgets = EPSILONS.map((epsilon) => (epsilon === undefined ? undefined : rhoOfEpsilon(parseEpsilon(epsilon))));
+const atDelta = (microRho: bigint | undefined) =>
+  microRho === undefined ? undefined : Number(epsilonOfRho(microRho, DELTA)) / 1e6;
+const roundedUp = (epsilon: number | undefined): string =>
+  epsilon === undefined ? '' : (Math.ceil(100 * epsilon) / 100).toFixed(2);
+
+type Vaults = readonly (readonly FeatureRow[])[];
+interface Split {
+  readonly vaults: Vaults;
+  readonly unseen: readonly FeatureRow[];
+}
+interface Learned {
+  readonly name: string;
+  /** By epsilon, then by split. */
+  readonly aucs: readonly (readonly number[])[];
+  readonly rounds: number;
+  readonly roundMs: number;
+  readonly bytes: number;
+}
+
+const ours = (
+  name: string,
+  plan: LearnerTraining,
+  splits: readonly Split[],
+  choose = (vaults: Vaults) => vaults,
+): Learned => {
+  const begun = processorMs();
+  const states = budgets.map((microRho) =>
+    splits.map(({ vaults }, seed) => trainOn(plan, choose(vaults), microRho, seed)),
+  );
+  const ms = processorMs() - begun;
+  return {
+    name,
+    aucs: states.map((own) => own.map(({ parameters }, i) => exactAuc(plan, parameters, splits[i]!.unseen))),
+    rounds: plan.rounds,
+    roundMs: ms / states.flat().reduce((sum, { rounds }) => sum + rounds, 0),
+    bytes: MASKED_NUMBER_BYTES * Math.max(...range(plan.rounds).map((round) => roundOf(plan, round).length)),
+  };
+};
+
+const Peer = z.object({ weights: z.array(z.array(z.number())), seconds: z.number() });
+const Peers = z.object({ rounds: z.number(), bytes: z.number(), opacus: Peer, flower: Peer });
+const theirs = async (splits: readonly Split[]): Promise<Learned[]> => {
+  const scales = propensity.features.map(scaleOf);
+  const scaled = (row: FeatureRow) => [...scales.map((scale, i) => scale(row[i]!) / ONE - 0.5), row[scales.length]];
+  const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PEERS) };
+  const input = JSON.stringify({
+    splits: splits.map(({ vaults }) => vaults.map((rows) => rows.map(scaled))),
+    epsilons: budgets.map(atDelta),
+    delta: Number(DELTA.numerator) / Number(DELTA.denominator),
+    port: (await freePorts(1))[0],
+  });
+  const script = join(import.meta.dirname, 'peers.py');
+  const printed = await step('Opacus and Flower train', () =>
+    run('python3', [script], { env, input, timeoutMs: 1_800_000 }),
+  );
+  const { opacus, flower, ...cost } = Peers.parse(JSON.parse(printed));
+  const learned = (name: string, { weights, seconds }: z.infer<typeof Peer>): Learned => {
+    const models = weights.map((own) => [0, ...own.map((weight) => Math.round(weight * ONE))]);
+    const aucs = budgets.map((_, e) =>
+      splits.map(({ unseen }, i) => exactAuc(propensity, models[e * splits.length + i]!, unseen)),
+    );
+    return { name, aucs, ...cost, roundMs: 1000 * seconds };
+  };
+  return [learned('Flower with Opacus, three clients', flower), learned('Opacus, pooled', opacus)];
+};
+
+const mean = (values: readonly number[]): number => values.reduce((a, b) => a + b) / values.length;
+
+/** `quick` leaves out the peers, whose packages take gigabytes. */
+export const training = async (quick: boolean): Promise<BenchReport> => {
+  const data = await step('the demo’s records', prepareData);
+  const all = await Promise.all(enterprises.map(async (name) => (await households(data, name)).map(({ row }) => row)));
+  const splits = range(quick ? 2 : 10).map((shift): Split => {
+    const part = (unseen: boolean) => all.map((rows) => rows.filter((_, i) => (i + shift) % 10 < 3 === unseen));
+    return { vaults: part(false), unseen: part(true).flat() };
+  });
+  const found = [
+    ours('logistic, pooled', propensity, splits, (vaults) => [vaults.flat()]),
+    ours('logistic, one Vault alone', propensity, splits, (vaults) => vaults.slice(0, 1)),
+    ours('logistic, three Vaults', propensity, splits),
+    ours('logistic, three Vaults, one round', { ...propensity, rounds: 1 }, splits),
+    ours('trees, three Vaults', { ...propensity, kind: 'trees', rounds: 6 }, splits),
+    ...(quick ? [] : await theirs(splits)),
+  ];
+  const alone = propensity.features.map((_, only) => [
+    0,
+    0,
+    ...propensity.features.map((__, i) => (i === only ? ONE : 0)),
+  ]);
+  const best = Math.max(
+    ...alone.map((parameters) => mean(splits.map(({ unseen }) => exactAuc(propensity, parameters, unseen)))),
+  );
+  return {
+    name: 'training',
+    work: [
+      `The model of examples/propensity on all ${digits(all.flat().length, 4)} households of The Complete Journey. Each of ${splits.length} splits trains on 70 % and takes the AUC of the other 30 %; the table has the mean and, in brackets, the worst. The best single feature gives ${best.toFixed(3)}.`,
+      `The peers (${PEERS.join(', ')}) get the same scaled rows and the same epsilon at delta 10^-6. Time is CPU time of all parties for sums, noise and step, without SQL, pods or settlement; Flower's includes its gRPC. Bytes are the numbers that one party sends in its largest round.`,
+    ],
+    tables: [
+      {
+        head: ['AUC at the epsilon of a Task', ...EPSILONS.map((epsilon) => epsilon ?? 'no noise')],
+        rows: [
+          ['the same as epsilon at delta 10^-6', ...budgets.map((microRho) => roundedUp(atDelta(microRho)))],
+          ...found.map(({ name, aucs }) => [
+            name,
+            ...aucs.map((own) => `${mean(own).toFixed(3)} (${Math.min(...own).toFixed(2)})`),
+          ]),
+        ],
+      },
+      {
+        head: ['cost', 'rounds', 'time a round', 'bytes a round'],
+        rows: found
+          .filter(({ name }) => name.includes('three'))
+          .map(({ name, rounds, roundMs, bytes }) => [
+            name,
+            String(rounds),
+            milliseconds(roundMs),
+            bytes.toLocaleString('en-US'),
+          ]),
+      },
+    ],
+  };
+};

@@ -1,0 +1,146 @@
+/**
+ * The Vault beside bare DuckDB: growth from one to ten million records, durable reservations, one
+ * query from request to sealed output.
+ */
+import { join } from 'node:path';
+import { run } from '../../scripts/host/run.ts';
+import { digits, median, mebibytes, milliseconds, perSecond, quantile, times } from '../figures.ts';
+import type { BenchReport, BenchTable } from '../report.ts';
+import type { TimingPair, Timing } from './measure.ts';
+import type { NightTiming } from './night.ts';
+
+interface Large {
+  readonly pairs: readonly TimingPair[];
+  /** Until the Vault has imported all; and until the end, with bare DuckDB in the same process. */
+  readonly importPeakBytes: number;
+  readonly peakBytes: number;
+}
+interface Small {
+  readonly tasks: number;
+  readonly reservations: Readonly<Record<'vault' | 'together' | 'committed' | 'bare', Timing>>;
+  readonly queries: { readonly whole: readonly Timing[]; readonly steps: Readonly<Record<string, Timing>> };
+  /** Milliseconds of CPU time. */
+  readonly spared: Readonly<Record<string, number>>;
+  readonly fsyncMs: number;
+}
+const child = async <T>(script: string, ...sizes: readonly number[]): Promise<T> =>
+  JSON.parse(
+    await run(process.execPath, [join(import.meta.dirname, script), ...sizes.map(String)], { timeoutMs: 3_600_000 }),
+  ) as T;
+
+const amount = ({ count }: TimingPair, { wallMs }: Timing): string =>
+  count === 1 ? milliseconds(wallMs) : perSecond(count, wallMs);
+const growth = (records: number, { pairs, importPeakBytes, peakBytes }: Large): BenchTable => ({
+  head: [
+    `${records.toLocaleString('en-US')} records (memory at most: import ${mebibytes(importPeakBytes)}, all ${mebibytes(peakBytes)})`,
+    'Vault',
+    'bare DuckDB',
+    'times',
+    'by CPU time',
+  ],
+  rows: pairs.map((pair) => {
+    const { what, vault, bare } = pair;
+    if (!bare) return [what, amount(pair, vault), '', '', ''];
+    return [
+      what,
+      amount(pair, vault),
+      amount(pair, bare),
+      times(vault.wallMs, bare.wallMs),
+      times(vault.processorMs, bare.processorMs),
+    ];
+  }),
+});
+
+export const vault = async (quick: boolean, sizes: readonly number[]): Promise<BenchReport> => {
+  const small = await child<Small>('small.ts', quick ? 20 : 300);
+  const tables: BenchTable[] = [];
+  for (const size of sizes) tables.push(growth(size, await child<Large>('large.ts', size)));
+  const { reservations, queries, fsyncMs, tasks } = small;
+  const { bare } = reservations;
+  const durable = (what: string, count: number, { wallMs, processorMs }: Timing): readonly string[] => [
+    what,
+    perSecond(count, wallMs),
+    `${digits(processorMs / count)} ms`,
+    times(wallMs / count, bare.wallMs / tasks),
+    times(processorMs / count, bare.processorMs / tasks),
+  ];
+  const spent = (of: (all: readonly number[]) => number): readonly string[] => [
+    `${digits(of(queries.whole.map(({ wallMs }) => wallMs)))} ms`,
+    `${digits(of(queries.whole.map(({ processorMs }) => processorMs)))} ms`,
+  ];
+  return {
+    name: 'vault',
+    work: [
+      `Each size in a process of its own, two threads, 1 GiB for DuckDB; ten records a subject, all of whom consent. The Vault encrypts, checks each cell, numbers subjects by keyed hash, keeps journal and consents; bare DuckDB runs the statement alone on a plain file. One fsync of 512 bytes took ${digits(fsyncMs)} ms.`,
+    ],
+    tables: [
+      {
+        head: ['durable, each over 100 subjects', 'rate', 'CPU time each', 'times', 'by CPU time'],
+        rows: [
+          durable(`Vault, ${tasks} reservations one after the other`, tasks, reservations.vault),
+          durable(`Vault, ${3 * tasks} reservations, 32 at a time`, 3 * tasks, reservations.together),
+          durable(`Vault, ${tasks} commits one after the other`, tasks, reservations.committed),
+          durable('the two statements of a reservation in bare DuckDB', tasks, reservations.bare),
+        ],
+      },
+      {
+        head: [
+          'what the writer’s memory spares each reservation',
+          'CPU time, at best',
+          'beside a whole one of 32 at a time',
+        ],
+        rows: Object.entries(small.spared).map(([what, ms]) => [
+          what,
+          `${digits(ms)} ms`,
+          times(ms, reservations.together.processorMs / (3 * tasks)),
+        ]),
+      },
+      {
+        head: ['one query in 1,000 records, request to sealed output, without the masters', 'time', 'CPU time'],
+        rows: [
+          ['median', ...spent((all) => median(all))],
+          ['90 %', ...spent((all) => quantile(all, 0.9))],
+          ...Object.entries(queries.steps).map(([name, { wallMs, processorMs }]) => [
+            `of it, on average: ${name}`,
+            `${digits(wallMs)} ms`,
+            `${digits(processorMs)} ms`,
+          ]),
+        ],
+      },
+      ...tables,
+    ],
+  };
+};
+
+const took = ({ wallMs, processorMs }: Timing): readonly string[] => [milliseconds(wallMs), milliseconds(processorMs)];
+export const delivery = async (records: number): Promise<BenchReport> => {
+  const rows = Math.min(100_000, records / 10);
+  const nights = await child<readonly NightTiming[]>('night.ts', records, rows);
+  const [held, delivered] = [records, rows].map((count) => count.toLocaleString('en-US'));
+  return {
+    name: 'delivery',
+    work: [
+      `A Parquet file of ${delivered} sales goes into a Vault of ${held} records, and into an empty one. The large Vault has ten records a subject, named by e-mail address, and one subject is erased. One sale in twenty is a new customer's; to the empty Vault all are new. Receipt numbers count up. Two threads, 1 GiB for DuckDB; the better of two runs by CPU time. The earlier records are written by SQL, as their imports would have left them.`,
+    ],
+    tables: [
+      {
+        head: [
+          "a night's delivery",
+          'large Vault',
+          'CPU time, large',
+          'empty Vault',
+          'CPU time, empty',
+          'times',
+          'by CPU time',
+        ],
+        rows: nights.map(({ what, large, empty }) => [
+          what,
+          ...took(large),
+          ...took(empty),
+          times(large.wallMs, empty.wallMs),
+          times(large.processorMs, empty.processorMs),
+        ]),
+      },
+    ],
+  };
+};

@@ -1,0 +1,141 @@
+/** The programs of one node: containerd, the kubelet and kube-proxy. */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { tryRun } from '../scripts/host/run.ts';
+import { until } from './api.ts';
+import { isAlive, logTail, startDaemon, type DaemonSpec, type ProcessRecord } from './daemon.ts';
+import { cgroupRoots } from './leftovers.ts';
+import { importImages } from './load.ts';
+import {
+  cgroupOf,
+  containerdConfig,
+  containerdSocket,
+  kubeletConfig,
+  kubeletFlags,
+  kubeProxyConfig,
+  networkConfig,
+  type NodeIdentity,
+  type NodePaths,
+} from './node-config.ts';
+import { writeKubeconfig, writeServingPair, type Pki } from './pki/pki.ts';
+import { buildCorednsImage, buildPauseImage } from './system-images.ts';
+import { pluginFolder } from './tools/debian.ts';
+import type { Tools } from './tools/tools.ts';
+
+/** Empties a node's folder but for its images, and makes its control group. */
+export const prepareNode = async (node: NodeIdentity, folder: string, pki: string): Promise<NodePaths> => {
+  mkdirSync(folder, { recursive: true, mode: 0o711 });
+  // etcd starts empty, so the old state of pods and containers is useless.
+  for (const part of ['etcd', 'kubelet', 'cni', 'volumes', 'pod-logs', 'logs', 'pids', 'containerd/state'])
+    rmSync(join(folder, part), { recursive: true, force: true });
+  const hierarchies = cgroupRoots().filter((root) => existsSync(join(root, 'cgroup.procs')));
+  const isUnified = hierarchies[0] === cgroupRoots()[0];
+  for (const root of isUnified ? hierarchies.slice(0, 1) : hierarchies)
+    mkdirSync(join(root, cgroupOf(folder)), { recursive: true });
+  if (cgroupOf(folder) !== '/') {
+    if (isUnified) delegateControllers(hierarchies[0]!);
+    else weighLikeKubepods(folder);
+  }
+  return { node, folder, pki, plugins: pluginFolder(), snapshotter: await snapshotterFor(folder) };
+};
+
+/** With cgroup v2, the kubelet refuses a control group that lacks one of these controllers. */
+const delegateControllers = (root: string): void => {
+  const available = readFileSync(join(root, 'cgroup.controllers'), 'utf8').trim().split(' ');
+  for (const controller of ['cpu', 'cpuset', 'memory', 'hugetlb', 'pids'])
+    if (available.includes(controller)) writeFileSync(join(root, 'cgroup.subtree_control'), `+${controller}`);
+};
+
+/** With cgroup v1, all of the node's pods together would else get the CPU time of one process. */
+const weighLikeKubepods = (folder: string): void => {
+  const shares = join('/sys/fs/cgroup/cpu', cgroupOf(folder), 'cpu.shares');
+  if (existsSync(shares)) writeFileSync(shares, String(1024 * availableParallelism()));
+};
+
+/** overlayfs where the file system below can carry it, else plain copies. */
+const snapshotterFor = async (folder: string): Promise<NodePaths['snapshotter']> => {
+  const trial = join(folder, 'overlay-trial');
+  const part = (name: string): string => join(trial, name);
+  ['lower', 'upper', 'work', 'merged'].forEach((name) => mkdirSync(part(name), { recursive: true }));
+  const options = `lowerdir=${part('lower')},upperdir=${part('upper')},workdir=${part('work')}`;
+  const mounted = (await tryRun('mount', ['-t', 'overlay', 'overlay', '-o', options, part('merged')])).code === 0;
+  if (mounted) await tryRun('umount', [part('merged')]);
+  rmSync(trial, { recursive: true, force: true });
+  return mounted ? 'overlayfs' : 'native';
+};
+
+export const containerdProgram = (folder: string): DaemonSpec => ({
+  name: 'containerd',
+  command: 'containerd',
+  args: ['--config', join(folder, 'containerd.toml')],
+});
+
+export const startContainerd = async (paths: NodePaths, coredns: string): Promise<void> => {
+  const { folder } = paths;
+  mkdirSync(join(folder, 'cni', 'conf'), { recursive: true });
+  mkdirSync(join(folder, 'containerd'), { recursive: true });
+  writeFileSync(join(folder, 'containerd.toml'), containerdConfig(paths));
+  writeFileSync(join(folder, 'cni', 'conf', '10-pods.conflist'), networkConfig(paths));
+  const record = await startDaemon(folder, containerdProgram(folder), false);
+  const [images] = await Promise.all([
+    Promise.all([buildPauseImage(), buildCorednsImage(coredns)]),
+    containerdReady(folder, record),
+  ]);
+  await importImages(folder, images);
+};
+
+export const containerdReady = (folder: string, record: ProcessRecord): Promise<true> =>
+  until(
+    'containerd ready',
+    async () =>
+      (await tryRun('ctr', ['--address', containerdSocket(folder), 'version'])).code === 0 ? true : undefined,
+    { timeoutMs: 120_000, failed: () => endOf(folder, record) },
+  );
+
+export const endOf = (folder: string, record: ProcessRecord): string | undefined =>
+  isAlive(record) ? undefined : `${record.name} ended:\n${logTail(folder, record.name)}`;
+
+const resolvConf = (): string =>
+  existsSync('/run/systemd/resolve/resolv.conf') ? '/run/systemd/resolve/resolv.conf' : '/etc/resolv.conf';
+
+export const writeNodeFiles = (paths: NodePaths, pki: Pki, server: string): void => {
+  const { folder, node } = paths;
+  const subject = { user: `system:node:${node.name}`, groups: ['system:nodes'] };
+  writeServingPair(pki, node.name, subject, [node.address]);
+  writeKubeconfig(pki, join(folder, 'kubelet.kubeconfig'), node.name, server, subject);
+  writeKubeconfig(pki, join(folder, 'kube-proxy.kubeconfig'), node.name, server, { user: 'system:kube-proxy' });
+  writeFileSync(join(folder, 'kubelet.yaml'), kubeletConfig(paths, resolvConf()));
+  writeFileSync(join(folder, 'kube-proxy.yaml'), kubeProxyConfig(paths));
+};
+
+export const nodePrograms = (folder: string, node: NodeIdentity, tools: Tools): DaemonSpec[] => [
+  { name: 'kubelet', command: tools.path('kubelet'), args: kubeletFlags(folder, node) },
+  { name: 'kube-proxy', command: tools.path('kube-proxy'), args: [`--config=${folder}/kube-proxy.yaml`] },
+];
+
+const kubeletHealth = 'http://127.0.0.1:10248/healthz';
+const kubeletStarts = 10;
+/**
+ * Starts the kubelet, and restarts it if it exits because containerd's CRI service is not ready
+ * yet.
+ */
+export const startKubelet = async (folder: string, program: DaemonSpec): Promise<void> => {
+  for (let starts = 1; ; starts += 1) {
+    const record = await startDaemon(folder, program, false);
+    const found = await until(
+      'kubelet healthy',
+      async () => (isAlive(record) ? ((await answers(kubeletHealth)) ? 'healthy' : undefined) : 'ended'),
+      { timeoutMs: 60_000, everyMs: 200 },
+    );
+    if (found === 'healthy') return;
+    if (starts === kubeletStarts) throw new Error(endOf(folder, record));
+  }
+};
+const answers = async (url: string): Promise<boolean> => {
+  try {
+    return (await fetch(url, { signal: AbortSignal.timeout(2_000) })).ok;
+  } catch {
+    return false; // not listening yet
+  }
+};

@@ -1,0 +1,52 @@
+/**
+ * The demo's last output: a block of shell commands with which readers submit their own question.
+ */
+import { copyFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ensureKubectl } from '../cluster/cluster.ts';
+import { run } from '../scripts/host/run.ts';
+import type { DemoScenario } from './scenario.ts';
+import { SYSTEM } from './system.ts';
+
+/** It differs from the tutorial's, which would otherwise get a stored answer and no Task. */
+const QUESTION = `SELECT age_group, count(DISTINCT subject) AS households
+  FROM retail.purchase WHERE category = 'SOFT DRINKS' GROUP BY 1`;
+
+const FORWARDED_PORT = 18_080;
+
+/**
+ * The demo's port-forward ends with the demo. The embedded cluster's Services are reachable from
+ * this machine, but any other cluster needs a new port-forward.
+ */
+const chainAccess = async (
+  { kubectl, kubeconfig }: Pick<DemoScenario, 'kubectl' | 'kubeconfig'>,
+  isEmbedded: boolean,
+): Promise<string> => {
+  if (isEmbedded)
+    return `SCS_CHAIN_URL=http://${await kubectl('get', 'service', 'scs-devnet', '-n', SYSTEM, '-o', 'jsonpath={.spec.clusterIP}')}:8080/v1`;
+  const forward = `kubectl --kubeconfig ${kubeconfig} -n ${SYSTEM} port-forward service/scs-devnet ${FORWARDED_PORT}:8080`;
+  return `SCS_CHAIN_URL=http://127.0.0.1:${FORWARDED_PORT}/v1; ${forward} >/dev/null 2>&1 &`;
+};
+
+/**
+ * The block works in any shell, because it names the cluster, user, namespace, chain, keys and
+ * programs. Pasting the same question again shows the stored answer.
+ */
+export const ownQuestion = async (
+  scenario: Pick<DemoScenario, 'group' | 'as' | 'kubectl' | 'kubeconfig'>,
+  isEmbedded = true,
+): Promise<string> => {
+  const { group, as } = scenario;
+  const [kubectl, kubeconfig] = [await ensureKubectl(), join(group.folder, 'roastery.kubeconfig')];
+  copyFileSync(as.roastery, kubeconfig);
+  copyFileSync(as.stranger, join(group.folder, 'stranger.kubeconfig'));
+  await run(kubectl, ['--kubeconfig', kubeconfig, 'config', 'set-context', '--current', '--namespace=roastery']);
+  return `cd ${group.folder}
+export PATH=$PWD/bin:${dirname(kubectl)}:$PATH
+export KUBECONFIG=$PWD/roastery.kubeconfig SCS_GENESIS=$PWD/genesis.bin SCS_KEYS=$PWD/keys/submitter-roastery ${await chainAccess(scenario, isEmbedded)}
+question="${QUESTION}"
+kubectl symphony tables
+kubectl symphony sql --explain "$question"
+kubectl symphony sql "$question"
+kubectl symphony account`;
+};

@@ -1,0 +1,59 @@
+/** Finds the system that `make demo` left, so that the tour can go on with it. */
+import { readFileSync } from 'node:fs';
+import { step } from '../scripts/host/progress.ts';
+import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
+import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
+import { embeddedCluster, IMAGES, namedCluster } from './cluster-under-test.ts';
+import { prepareData } from './data.ts';
+import { existingGroup, type DemoGroup } from './group.ts';
+import { assertNamesFree } from './ownership.ts';
+import { REPORT_TASK } from './report.ts';
+import { fundAll, submittersOf, type DemoScenario } from './scenario.ts';
+import { CLUB, NAMESPACES, openSystem, SYSTEM } from './system.ts';
+
+/** Benchmarks install other groups on the same cluster. */
+const runsGroup = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
+  const genesis = await kubectl.attempt(
+    'get',
+    'configmap',
+    'scs-genesis',
+    '-n',
+    SYSTEM,
+    '-o',
+    'jsonpath={.data.genesis\\.bin}',
+  );
+  return genesis.stdout.trim() === readFileSync(group.genesisFile, 'utf8').trim();
+};
+
+/** For programs that empty the embedded cluster. Throws if the demo runs there. */
+export const assertNoDemo = async (): Promise<void> => {
+  const group = existingGroup('demo');
+  if (group && isRunning('default') && (await runsGroup(await kubectlOf(kubeconfigPath()), group)))
+    throw new Error("This would replace the demo that is running. If you don't need it, run make clean-cluster first.");
+};
+
+/** A tour's votes can't be cast twice. */
+const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
+  const [isOurGroup, report, club] = await Promise.all([
+    runsGroup(kubectl, group),
+    kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery'),
+    kubectl.attempt('get', 'namespace', CLUB),
+  ]);
+  return isOurGroup && report.code === 0 && club.code !== 0;
+};
+
+/** Returns undefined unless the demo has asked its report there, and no tour has followed. */
+export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScenario | undefined> => {
+  const group = existingGroup(name);
+  if (!group || (!context && !isRunning('default'))) return undefined;
+  const cluster = await (context ? namedCluster(context, group.folder) : embeddedCluster(false));
+  const kubectl = await kubectlOf(cluster.kubeconfig);
+  await assertNamesFree(kubectl, NAMESPACES);
+  if (!(await awaitsTour(kubectl, group))) return undefined;
+  return step("going on with the demo's group", async () => {
+    const system = await openSystem(cluster.kubeconfig, group);
+    // The reader's own questions may have emptied the escrow.
+    await fundAll(system);
+    return { ...system, cluster, data: await prepareData(), images: IMAGES, as: await submittersOf(cluster) };
+  });
+};

@@ -1,0 +1,351 @@
+/** The main job as steps that the demo narrates and e2e asserts. */
+import { readFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parse, stringify } from 'yaml';
+import { loadPostgres } from '@scs/client/postgres';
+import * as kinds from '@scs/operator/internal/kube/kinds.ts';
+import type { Pod } from '@scs/operator/internal/kube/objects.ts';
+import type { Task, TaskState, TaskStatus } from '@scs/protocol/resources';
+import { defaultName } from '../scripts/testing/cluster-folders.ts';
+import { isRunning, kubeconfigPath } from '../cluster/cluster.ts';
+import { kubectlOf, type Kubectl } from '../cluster/kubectl.ts';
+import type { Image } from '../images/oci/build-image.ts';
+import { step } from '../scripts/host/progress.ts';
+import { buildImages, embeddedCluster, IMAGES, namedCluster, type ClusterUnderTest } from './cluster-under-test.ts';
+import { enterprises, prepareData, type DemoData, type Enterprise } from './data.ts';
+import { groupFolder, repository } from './folders.ts';
+import { compileContracts, demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
+import { objectReaderFor } from './object-reader.ts';
+import { assertNamesFree, assertOnlyDemo, assertOnlyDemoVaults, labelDefinitions, removeDemo } from './ownership.ts';
+import {
+  applySecrets,
+  diagnose,
+  installEnterprise,
+  installMasters,
+  loadRecords,
+  NAMESPACES,
+  openSystem,
+  submitterNamespaces,
+  SYSTEM,
+  TEE_LABEL,
+  until,
+  vaultManifest,
+  waitForPod,
+  waitForVault,
+  type Images,
+  type DemoSystem,
+} from './system.ts';
+
+/**
+ * The settings that differ between scenarios: the group's files, its Vault manifests and their
+ * records.
+ */
+export interface ScenarioScript<Data> {
+  /** A description that is shown while the records are prepared. */
+  readonly records: string;
+  readonly prepare: () => Promise<Data>;
+  readonly files: GroupFiles;
+  /** Additional Helm arguments for each enterprise. */
+  readonly enterpriseValues: readonly string[];
+  /** Images that no pod of the scenario runs. They are neither built nor loaded. */
+  readonly unusedImages?: readonly string[];
+  /** Leaves `installPlugin` to the caller, because that build takes long. */
+  readonly withoutPlugin?: boolean;
+  /** The embedded cluster's name, if it is not the demo's. */
+  readonly clusterName?: string;
+  /** Returns the YAML of the Vault and of the objects that it needs to start. */
+  readonly manifest: (group: DemoGroup, enterprise: Enterprise) => string;
+  readonly load: (kubectl: DemoSystem['kubectl'], enterprise: Enterprise, data: Data) => Promise<void>;
+}
+export const demoScript: ScenarioScript<DemoData> = {
+  records: 'records: The Complete Journey, 1,469,307 grocery transactions, split over three Vaults',
+  prepare: prepareData,
+  files: demoFiles,
+  enterpriseValues: [],
+  manifest: vaultManifest,
+  load: loadRecords,
+};
+
+/** Helm arguments with which each task gets pods of its own, named after it. */
+export const COLD = ['--set', 'slices.warm.least=0'];
+
+export interface DemoScenario<Data = DemoData> extends DemoSystem {
+  readonly cluster: ClusterUnderTest;
+  readonly data: Data;
+  readonly images: Images;
+  /** The kubeconfig of each submitter. */
+  readonly as: Readonly<Record<'roastery' | 'stranger', string>>;
+}
+export const ESCROW = '200';
+
+/**
+ * Sets everything up until a submitter can submit. It replaces the demo that ran on the cluster
+ * before, and throws before any change if that would remove something else.
+ */
+export const setUp = async <Data>(
+  name: string,
+  context: string | undefined,
+  script: ScenarioScript<Data>,
+): Promise<DemoScenario<Data>> => {
+  const named = context === undefined ? undefined : await namedCluster(context, groupFolder(name));
+  if (named || script.clusterName === undefined) await assertReplaceable(named);
+  // Each step starts as soon as it can, to keep all cores busy.
+  const starting = named ?? embeddedCluster(true, script.clusterName);
+  const building = step('images of the programs, without Docker', () => buildImages(script.unusedImages));
+  const keying = building.then(({ measurement }) =>
+    step('kubectl symphony group new: keys, genesis, Secrets and values', () =>
+      makeGroup(name, measurement, true, script.files),
+    ),
+  );
+  const preparing = step(script.records, script.prepare);
+  const installing = Promise.all([starting, building]).then(async ([cluster, { images }]) => {
+    const isForMasters = ({ ref }: Image): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
+    await Promise.all([
+      step("the masters' images into the cluster", () => cluster.load(images.filter(isForMasters))),
+      keying.then((group) => openNamespaces(cluster, group, named !== undefined)),
+    ]);
+    const loading = step('the other images into the cluster', () =>
+      cluster.load(images.filter((image) => !isForMasters(image))),
+    );
+    const [scenario] = await Promise.all([
+      keying.then((group) => install(cluster, group, script, preparing, loading)),
+      loading,
+    ]);
+    return scenario;
+  });
+  const [scenario] = await Promise.all([
+    installing,
+    preparing,
+    // The first question needs both, and a core is idle while the images load and Helm installs.
+    keying.then((group) => Promise.all([loadPostgres(), group.symphony('sql', '--help')])),
+    script.withoutPlugin ? undefined : step('the plugin', () => installPlugin(name)),
+  ]);
+  return scenario;
+};
+
+const assertReplaceable = async (named: ClusterUnderTest | undefined): Promise<void> => {
+  if (!named && !isRunning(defaultName)) return;
+  const kubectl = await kubectlOf(named?.kubeconfig ?? kubeconfigPath());
+  await (named ? assertNamesFree(kubectl, NAMESPACES) : assertOnlyDemo(kubectl));
+  await assertOnlyDemoVaults(kubectl);
+};
+
+const openNamespaces = ({ kubeconfig }: ClusterUnderTest, group: DemoGroup, isUsed: boolean): Promise<void> =>
+  step('namespaces and Secrets', async () => {
+    const kubectl = await kubectlOf(kubeconfig);
+    if (isUsed) await removeDemo(kubectl, NAMESPACES);
+    await Promise.all([
+      applySecrets(kubectl, group, SYSTEM, ...enterprises),
+      kubectl('label', 'nodes', '--all', '--overwrite', `${TEE_LABEL}=true`),
+    ]);
+  });
+
+const install = async <Data>(
+  cluster: ClusterUnderTest,
+  group: DemoGroup,
+  script: ScenarioScript<Data>,
+  data: Promise<Data>,
+  loading: Promise<void>,
+): Promise<DemoScenario<Data>> => {
+  const { kubeconfig } = cluster;
+  const kubectl = await kubectlOf(kubeconfig);
+  await step('helm install scs: three masters, admission policies, the embedded devnet (not Aptos)', async () => {
+    try {
+      await installMasters(kubeconfig, group, IMAGES);
+    } finally {
+      await labelDefinitions(kubectl);
+    }
+  });
+  const opening = waitForPod(kubectl, SYSTEM, 'scs-devnet-0').then(() => openSystem(kubeconfig, group));
+  try {
+    const [system] = await Promise.all([
+      step('kubectl symphony group publish, and deposits into the escrows', async () => {
+        const [opened] = await Promise.all([opening, compileContracts(group)]);
+        await group.symphony('group', 'publish', '--release', group.folder, '--chain-url', `${opened.chainUrl}/v1`);
+        await fundAll(opened);
+        return opened;
+      }),
+      step('masters agree, and refuse a forged submitter', () => opening.then(mastersReady)),
+      step('helm install scs-enterprise, and a Vault with records and consents, three times', async () => {
+        await loading;
+        await Promise.all(enterprises.map((enterprise) => openEnterprise(kubectl, group, script, enterprise, data)));
+      }),
+    ]);
+    await step('Vaults register with the masters', () => vaultsReady(system));
+    return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };
+  } catch (cause) {
+    process.stderr.write(`${await diagnose(kubeconfig)}\n`);
+    opening.then(({ stop }) => stop()).catch(() => undefined);
+    throw cause;
+  }
+};
+
+export const submittersOf = async (cluster: ClusterUnderTest): Promise<DemoScenario['as']> => ({
+  roastery: await cluster.userKubeconfig('roastery'),
+  stranger: await cluster.userKubeconfig('stranger'),
+});
+
+export const fundAll = async ({ group, chainUrl }: DemoSystem): Promise<void> => {
+  for (const submitter of submitterNamespaces)
+    await group.symphony(
+      'fund',
+      ESCROW,
+      '--keys',
+      group.keys(`submitter-${submitter}`),
+      '--chain-url',
+      `${chainUrl}/v1`,
+    );
+};
+
+const openEnterprise = async <Data>(
+  kubectl: Kubectl,
+  group: DemoGroup,
+  script: ScenarioScript<Data>,
+  enterprise: Enterprise,
+  data: Promise<Data>,
+): Promise<void> => {
+  await installEnterprise(kubectl.kubeconfig, group, IMAGES, enterprise, script.enterpriseValues);
+  await kubectl.applyText(script.manifest(group, enterprise));
+  await waitForVault(kubectl, enterprise);
+  await script.load(kubectl, enterprise, await data);
+};
+
+export const mastersReady = ({ kubectl }: Pick<DemoSystem, 'kubectl'>): Promise<unknown> =>
+  kubectl(
+    'wait',
+    '-n',
+    SYSTEM,
+    'pod',
+    '-l',
+    'app.kubernetes.io/name=scs-master',
+    '--for=condition=Ready',
+    '--timeout=300s',
+  );
+const vaultsReady = ({ kubectl }: DemoSystem): Promise<unknown> =>
+  Promise.all(
+    enterprises.map((name) => kubectl('wait', '-n', name, 'vault/shoppers', '--for=condition=Ready', '--timeout=300s')),
+  );
+
+/** Loads a task from examples/, with optional changes. */
+export const example = (file: string, change?: (spec: TaskManifest['spec']) => void): TaskManifest => {
+  const manifest = parse(readFileSync(join(repository, 'examples', file), 'utf8')) as TaskManifest;
+  // Tests that change an example also stop Vaults, and continue without them.
+  if (change) manifest.spec.coordination = { quorum: 2 };
+  change?.(manifest.spec);
+  return manifest;
+};
+/** Loads the campaign's task. */
+export const campaign = (change?: (spec: TaskManifest['spec']) => void): TaskManifest =>
+  example('campaign/task.yaml', change);
+export interface TaskManifest {
+  readonly metadata: { name: string; namespace: string };
+  readonly spec: {
+    submitter?: string;
+    usage: string;
+    maxFee: string;
+    query: {
+      domain: string;
+      where: { attribute: string; in?: string[]; from?: string; until?: string }[];
+      groupBy?: string;
+      measures?: { kind: 'sum' | 'mean' | 'quantile'; attribute: string; clipAt?: number; rank?: string }[];
+    };
+    privacy: { epsilon: string; minimumResultCardinality: number };
+    coordination?: { quorum: number | 'all' };
+    deadlineSeconds?: number;
+  };
+}
+
+type Submitter = 'roastery' | 'stranger';
+type Stage = Pick<DemoScenario, 'group' | 'as'>;
+/** Writes the manifest of task `name` and returns its path. */
+export const manifestFile = async (
+  scenario: Pick<Stage, 'group'>,
+  name: string,
+  manifest: TaskManifest,
+): Promise<string> => {
+  const file = join(scenario.group.folder, `task-${name}.yaml`);
+  await writeFile(file, stringify({ ...manifest, metadata: { ...manifest.metadata, name } }));
+  return file;
+};
+/**
+ * Signs with `keys` and creates as Kubernetes user `as`. Resolves with exit code and both streams.
+ */
+export const submit = async (scenario: Stage, name: string, manifest: TaskManifest, as: Submitter = 'roastery') => {
+  const file = await manifestFile(scenario, name, manifest);
+  return scenario.group.symphonyAs(
+    scenario.as[as],
+    'submit',
+    '-f',
+    file,
+    '--keys',
+    scenario.group.keys(`submitter-${as}`),
+  );
+};
+/** Signed, as text for kubectl apply. */
+export const signedManifest = async (
+  scenario: Stage,
+  name: string,
+  manifest: TaskManifest,
+  keys: Submitter = 'roastery',
+): Promise<string> =>
+  scenario.group.symphony(
+    'sign',
+    '-f',
+    await manifestFile(scenario, name, manifest),
+    '--keys',
+    scenario.group.keys(`submitter-${keys}`),
+  );
+
+/** Waits until a task has reached `state` or has ended. */
+export const followTo = (
+  scenario: Pick<DemoSystem, 'tasks'>,
+  name: string,
+  state: TaskState,
+  timeoutMs: number,
+): Promise<Task> =>
+  until(`task ${name} to be ${state}`, timeoutMs, async () => {
+    const task = scenario.tasks.get('roastery', name);
+    return ENDED.has(task?.status?.state) || task?.status?.history?.some((entry) => entry.state === state)
+      ? task
+      : undefined;
+  });
+
+const ENDED = new Set<string | undefined>(['completed', 'rejected', 'timed_out']);
+/** Follows a task to its end, and calls `onChange` once per transition. */
+export const followToEnd = async (
+  scenario: DemoSystem,
+  name: string,
+  timeoutMs: number,
+  onChange: (entry: NonNullable<TaskStatus['history']>[number]) => void = () => undefined,
+  namespace = 'roastery',
+): Promise<Task> => {
+  let seen = 0;
+  return until(`task ${name} to end`, timeoutMs, async () => {
+    const task = scenario.tasks.get(namespace, name);
+    for (const entry of task?.status?.history?.slice(seen) ?? []) {
+      seen += 1;
+      onChange(entry);
+    }
+    return ENDED.has(task?.status?.state) ? task : undefined;
+  });
+};
+
+export interface ObservedPod {
+  readonly namespace: string;
+  readonly name: string;
+  readonly role: string;
+  readonly containers: readonly string[];
+}
+/** Lists the current pods of slices. A reader of receipts is left out: it stays with its Vault. */
+export const slicePods = async ({ kubectl }: DemoSystem): Promise<ObservedPod[]> => {
+  const { items } = await objectReaderFor(kubectl).list<Pod>(kinds.Pod, {
+    labelSelector: 'app.kubernetes.io/name=scs-slice,app.kubernetes.io/component!=reader',
+  });
+  return items.map(({ metadata, spec }) => ({
+    namespace: metadata.namespace ?? '',
+    name: metadata.name,
+    role: metadata.labels?.['app.kubernetes.io/component'] ?? '',
+    containers: [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map((c) => c.name),
+  }));
+};

@@ -1,0 +1,99 @@
+/** The demo's narration: it installs a group, asks the report, and hands over to the reader. */
+import { readFileSync } from 'node:fs';
+import type { ProofCheck } from '@scs/client/tasks';
+import { step } from '../scripts/host/progress.ts';
+import { withClub } from './campaign-lift.ts';
+import type { DemoData } from './data.ts';
+import { hasPlugin, installPlugin } from './group.ts';
+import { withFreePlace } from './joining.ts';
+import { say, title } from './narration.ts';
+import { ownQuestion } from './own-question.ts';
+import { proofSummary } from './proof-summary.ts';
+import { asRoastery, besideTruth, REPORT_BUDGET, REPORT_FILE, REPORT_TASK } from './report.ts';
+import { resumeDemo } from './resume.ts';
+import { demoScript, setUp, type DemoScenario } from './scenario.ts';
+import { NAMESPACES, TEE_LABEL } from './system.ts';
+import { TOUR } from './tour.ts';
+import { purchaseView } from './truth.ts';
+
+/** Each cluster has its own keys, so a demo on one leaves the demo on another usable. */
+const groupOf = (context: string | undefined): string => (context ? `demo-${encodeURIComponent(context)}` : 'demo');
+
+const announceChanges = (context: string): void => {
+  say(`The demo takes any cluster of kind that has no other installation of SCS. In ${context} it will:`);
+  say(`- make the namespaces ${NAMESPACES.join(', ')}, replacing only those of an earlier demo;`);
+  say("- add SCS's resource definitions, cluster roles and admission policies;");
+  say(`- load its images onto every node, and label the nodes ${TEE_LABEL}=true.`);
+  say('All of that stays until you delete the cluster.');
+};
+
+/** The genesis has room for the enterprises that the tour adds. */
+const install = async (context: string | undefined, records: Promise<unknown>): Promise<DemoScenario> => {
+  if (context) announceChanges(context);
+  const files = withClub(await withFreePlace());
+  const prepare = (): Promise<DemoData> => records.then(demoScript.prepare);
+  return setUp(groupOf(context), context, {
+    ...demoScript,
+    prepare,
+    files,
+    unusedImages: ['scs-reader'],
+    withoutPlugin: true,
+  });
+};
+
+const askReport = async (scenario: DemoScenario): Promise<void> => {
+  title(`kubectl symphony sql -f examples/sql/report.sql ${REPORT_BUDGET.join(' ')}: two questions in one Task`);
+  say(readFileSync(REPORT_FILE, 'utf8'));
+  const json = await step('a small Task finds the bounds, and a second one answers', () =>
+    asRoastery(scenario, 'sql', '-f', REPORT_FILE, ...REPORT_BUDGET, '--name', REPORT_TASK, '-o', 'json'),
+  );
+  const text = await besideTruth(scenario, json, purchaseView);
+  title('The answer, which only the submitter can open, beside the truth');
+  say('The truth is the same SQL on the raw files, with the same consents. In a real group nobody sees it.\n');
+  say(text);
+};
+
+/** `verify` fails, and the demo with it, if any check does. */
+const summarizeProof = async (scenario: DemoScenario): Promise<void> => {
+  title(`kubectl symphony verify task/${REPORT_TASK}: the proof in short, without waiting for the chain`);
+  const printed = await asRoastery(scenario, 'verify', `task/${REPORT_TASK}`, '-o', 'json');
+  say(proofSummary((JSON.parse(printed) as { checks: ProofCheck[] }).checks));
+};
+
+const announceTour = (context: string | undefined): void => {
+  title(`\`make tour${context ? ` CONTEXT=${context}` : ''}\` goes on from here, and shows:`);
+  for (const { about } of TOUR) say(`- ${about}`);
+};
+
+const handOver = async (scenario: DemoScenario, context: string | undefined): Promise<void> => {
+  const removal = context ? `kind delete cluster --name ${context.slice('kind-'.length)}` : 'make clean-cluster';
+  title(`Done. The cluster goes on until \`${removal}\` removes it.`);
+  say(`To look around as its administrator: kubectl --kubeconfig ${scenario.kubeconfig} get scp -A`);
+  title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
+  say(await ownQuestion(scenario, context === undefined));
+};
+
+/** `records` ends when another process has prepared the records, or has failed to. */
+export const showDemo = async (
+  context: string | undefined,
+  tour: boolean,
+  records: Promise<unknown>,
+): Promise<void> => {
+  if (tour) await records;
+  const resumed = tour ? await resumeDemo(groupOf(context), context) : undefined;
+  if (tour && !resumed) title('The tour needs a demo that has had no tour yet, so it starts a new one.');
+  const scenario = resumed ?? (await install(context, records));
+  try {
+    if (!resumed) await askReport(scenario);
+    if (!tour) await summarizeProof(scenario);
+    if (!resumed || !hasPlugin(scenario.group)) {
+      say();
+      await step('the plugin kubectl-symphony, for your own questions', () => installPlugin(groupOf(context)));
+    }
+    if (tour) for (const { show } of TOUR) await show(scenario);
+    else announceTour(context);
+    await handOver(scenario, context);
+  } finally {
+    scenario.stop();
+  }
+};

@@ -1,0 +1,62 @@
+/**
+ * Builds the plugin in a clone that may have no packages: `node tools/release/light-build.mjs [FILE]`.
+ * It then fetches only those that the build reads, and removes them afterwards. FILE is another
+ * name for the plugin in cli/build. Node 20 runs this file.
+ */
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { fetchPackage } from '../scripts/host/npm-package.mjs';
+import { installPart, npmInstall } from '../scripts/host/packages.mjs';
+
+const clone = join(import.meta.dirname, '../..');
+const modules = join(clone, 'node_modules');
+const read = (...path) => JSON.parse(fs.readFileSync(join(clone, ...path), 'utf8'));
+
+/** npm hides the output of a package's script, but the script can still open the user's terminal. */
+const progressOutput = () => {
+  const { npm_lifecycle_event: script, npm_config_loglevel: level } = process.env;
+  try {
+    return script && level !== 'silent' ? fs.openSync('/dev/tty', 'w') : process.stderr.fd;
+  } catch {
+    return process.stderr.fd;
+  }
+};
+const progress = progressOutput();
+
+const step = (title, work) => {
+  // The carriage return moves back over npm's spinner.
+  fs.writeSync(progress, `\rkubectl symphony: ${title} ...\n`);
+  return work();
+};
+
+/** esbuild's program is the only optional package that the build runs. */
+const fetchPackages = () => {
+  const bundler = { [`@esbuild/${process.platform}-${process.arch}`]: read('package.json').devDependencies.esbuild };
+  return installPart(['cli'], { dependencies: bundler, flags: ['--omit=optional'] });
+};
+
+/** The build runs TypeScript, so an older Node borrows the one that a release's executables have. */
+const builder = () => {
+  if (import.meta.main && process.features.typescript) return process.execPath;
+  const pins = read('tools/release/pins.json');
+  const name = Object.keys(pins).find((one) => one.endsWith(`-${process.platform}-${process.arch}`));
+  if (!name) throw new Error(`On this platform, the build needs Node 24.2 or later; this is ${process.version}.`);
+  const folder = step('fetching Node 24 for the build', () => fetchPackage(name, pins[name], join(modules, '.cache')));
+  return join(folder, 'bin/node');
+};
+
+const [file] = process.argv.slice(2);
+const isBare = !fs.existsSync(join(modules, 'esbuild'));
+try {
+  if (isBare) await step('fetching the packages that the build needs', fetchPackages);
+  const node = builder();
+  const args = [join(clone, 'cli/build.ts'), ...(file ? [file] : [])];
+  step('building the plugin and the library', () => execFileSync(node, args, { stdio: 'inherit' }));
+  // The plugin finds DuckDB in a whole checkout. A package from a git URL has to carry it, because
+  // npm drops that package's dependencies in a global install.
+  const duckdb = `@duckdb/node-bindings@${read('cli/package.json').devDependencies['@duckdb/node-api']}`;
+  if (isBare || file) await step('fetching DuckDB', () => npmInstall(join(clone, 'cli/build'), duckdb));
+} finally {
+  if (isBare) fs.rmSync(modules, { recursive: true, force: true });
+}

@@ -1,0 +1,101 @@
+/**
+ * `node tools/scripts/host/needs.mjs NEED...` says which of these the machine lacks, and then exits with
+ * 1. Each make target runs it before npm installs anything, so old versions of Node must parse it.
+ */
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+/** Returns the program's output, or undefined if it is missing or fails. */
+const outputOf = (program, ...args) => {
+  const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', timeout: 30_000 });
+  return status === 0 ? stdout.trim() : undefined;
+};
+
+const isAtLeast = (version, major, minor) => {
+  const parts = version.split('.').map(Number);
+  return parts[0] > major || (parts[0] === major && parts[1] >= minor);
+};
+
+const node = () => {
+  const version = process.versions.node;
+  if (!isAtLeast(version, 20, 16)) return `Node is at version ${version}. Install Node 20.16 or later, with npm.`;
+};
+
+const python = (minor = 0) => {
+  const probe = 'import sys, importlib.util as u; print("%d.%d" % sys.version_info[:2], bool(u.find_spec("pip")))';
+  const [version, hasPip] = (outputOf('python3', '-c', probe) || '').split(' ');
+  const remedy = "Install Python 3.11 or later with pip, such as Debian's python3-pip or Homebrew's python.";
+  if (!version) return `There is no working python3 on the PATH. ${remedy}`;
+  if (!isAtLeast(version, 3, minor)) return `python3 is at version ${version}. ${remedy}`;
+  if (hasPip !== 'True') return `python3 has no pip. ${remedy}`;
+};
+
+const git = () => {
+  if (outputOf('git', '--version') === undefined) return 'There is no working git on the PATH. Install git.';
+};
+
+const linuxX64 = () => {
+  if (process.platform === 'linux' && process.arch === 'x64') return undefined;
+  return (
+    `The cluster's programs and the images need Linux on x86-64, and this is ${process.platform} on ${process.arch}. ` +
+    'Use such a machine or virtual machine. make plugin and make quick work here.'
+  );
+};
+
+const root = () => {
+  if (process.getuid && process.getuid() === 0) return undefined;
+  return (
+    'The embedded cluster runs containers, which needs root. Run the command as root. ' +
+    'The demo also runs without root on a kind cluster: make demo CONTEXT=kind-NAME.'
+  );
+};
+
+/** The kubelet exits on a line without six fields. Docker Desktop on WSL2 makes one. */
+const mounts = () => {
+  const lines = fs.existsSync('/proc/mounts') ? fs.readFileSync('/proc/mounts', 'utf8').trim().split('\n') : [];
+  const odd = lines.map((line) => line.trim().split(/ +/)).find((fields) => fields.length > 6);
+  if (odd === undefined) return undefined;
+  return (
+    `The embedded cluster's kubelet can't read the line of ${odd[1]} in /proc/mounts, as with Docker Desktop on WSL2. ` +
+    'Unmount it, or run the demo on a kind cluster: make demo CONTEXT=kind-NAME.'
+  );
+};
+
+const kindCluster = (context) => {
+  if (!context.startsWith('kind-'))
+    return (
+      `The context ${context} is not kind's, and the demo can load its images only into kind. ` +
+      'Give CONTEXT=kind-NAME, or install a release as docs/operate/install.md says.'
+    );
+  if (outputOf('kind', 'version') === undefined) return 'There is no kind on the PATH. Install kind.';
+  const clusters = outputOf('kind', 'get', 'clusters');
+  if (clusters === undefined) return '`kind get clusters` fails. Start Docker or Podman, and let this user reach it.';
+  const name = context.slice('kind-'.length);
+  if (!clusters.split('\n').includes(name))
+    return `kind has no cluster named ${name}. Create it: kind create cluster --name ${name}`;
+};
+
+const CHECKS = {
+  node,
+  python,
+  // The Python package and its pinned tools need a newer version than the cluster's installers.
+  'python-3.11': () => python(11),
+  git,
+  'linux-x64': linuxX64,
+  // Only the embedded cluster's node needs root.
+  root: () => root() || mounts(),
+};
+
+/** Returns why the machine doesn't meet `need`, and the way that works. */
+export const unmet = (need) => {
+  if (need.startsWith('context=')) return kindCluster(need.slice('context='.length));
+  if (!(need in CHECKS)) throw new Error(`There is no need ${need}. There are ${Object.keys(CHECKS).join(', ')}.`);
+  return CHECKS[need]();
+};
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const reasons = ['node', ...process.argv.slice(2)].map(unmet).filter(Boolean);
+  for (const reason of reasons) console.error(reason);
+  if (reasons.length > 0) process.exitCode = 1;
+}

@@ -1,0 +1,70 @@
+/** The manual's indexes are complete, and every link that a program prints leads to its text. */
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+
+const root = join(import.meta.dirname, '../..');
+const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+const anchorOf = (heading: string): string =>
+  heading
+    .toLowerCase()
+    .replaceAll(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
+const leadsSomewhere = (link: string): boolean => {
+  const [page = '', anchor] = link.split('#');
+  if (!existsSync(join(root, page))) return false;
+  const anchors = [...read(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => anchorOf(heading));
+  return anchor === undefined || anchors.includes(anchor) || read(page).includes(`<a id="${anchor}">`);
+};
+
+/**
+ * Finds `docs/a.md`, `docs/a.md#b`, `docs/a.md, "Heading"`, `Code in docs/a.md` and an alert's
+ * runbook.
+ */
+const linksIn = (text: string): string[] =>
+  [
+    ...text
+      .replaceAll('{{ $runbook }}', 'docs/troubleshooting.md')
+      .matchAll(/(?:See (\w+) in )?(docs\/[\w/-]+\.md)(?:#([\w-]+)|, "([^"\n]+)")?/g),
+  ].map(([, code, page = '', anchor, quoted]) => {
+    const heading = code ?? anchor ?? quoted;
+    return heading === undefined ? page : `${page}#${anchorOf(heading)}`;
+  });
+
+const files = globSync('*/**/*.{ts,tsx,yaml,json,txt,wat,move,proto}', {
+  cwd: root,
+  exclude: (path) => /(^|\/)(node_modules|build|dist|docs|onnx)$|\.test\.ts$/.test(path),
+});
+
+test('each page and heading that a program, a chart or an example names exists', () => {
+  const links = files.flatMap((file) => linksIn(read(file)).map((link) => ({ file, link })));
+  expect(links.map(({ link }) => link)).toEqual(
+    expect.arrayContaining(['docs/troubleshooting.md#agentdown', 'docs/troubleshooting.md#mastervotedtwice']),
+  );
+  expect(links.filter(({ link }) => !leadsSomewhere(link))).toEqual([]);
+});
+
+test('each link that a released program or an installed alert prints still leads somewhere', () => {
+  const links = read('tools/scripts/released-links.txt').trim().split('\n');
+  expect(links.filter((link) => !leadsSomewhere(link))).toEqual([]);
+});
+
+test('the index lists every page', () => {
+  const pages = globSync('*/*.md', { cwd: join(root, 'docs') }).filter((page) => !page.startsWith('design/'));
+  expect(pages).toContain('concepts/privacy.md');
+  expect(pages.filter((page) => !read('docs/README.md').includes(`(${page})`))).toEqual([]);
+});
+
+const designIndex = read('docs/adr/README.md');
+
+test('the design index lists every design page', () => {
+  const pages = globSync('design/*.md', { cwd: join(root, 'docs') });
+  expect(pages).toContain('design/joins.md');
+  expect(pages.filter((page) => !designIndex.includes(`(../${page})`))).toEqual([]);
+});
+
+test('the design index has each decision that the code cites by number', () => {
+  const cited = files.flatMap((file) => read(file).match(/(?<=ADR )\d{4}/g) ?? []);
+  expect(cited).toContain('0074');
+  expect(cited.filter((number) => !designIndex.includes(`- ${number}: [`))).toEqual([]);
+});

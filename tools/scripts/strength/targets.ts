@@ -1,0 +1,80 @@
+/** Chooses the sources to measure, and the tests that answer for them. */
+import { dirname } from 'node:path';
+
+interface Target {
+  readonly sources: readonly string[];
+  readonly tests: readonly string[];
+}
+
+/** A fault in a guard costs somebody privacy or money. Each entry is the start of a path. */
+export const GUARDS: Readonly<Record<string, Target>> = {
+  budget: {
+    sources: ['protocol/src/rules/budget/', 'vault/src/store/budget/', 'vault/src/store/tasks/'],
+    tests: ['protocol/src/rules/', 'vault/src/store/', 'vault/src/tasks/'],
+  },
+  authorisation: {
+    sources: [
+      'protocol/src/rules/permissions/',
+      'vault/src/permissions/',
+      'vault/src/tasks/checks/',
+      'vault/src/rights/authentication/',
+    ],
+    tests: [
+      'protocol/src/rules/',
+      'vault/src/permissions/',
+      'vault/src/tasks/',
+      'vault/src/rights/',
+      'test/sql/approvals/',
+    ],
+  },
+  consent: {
+    sources: ['vault/src/store/subjects/', 'vault/src/import/delivery/consent'],
+    tests: ['vault/src/store/', 'vault/src/import/delivery/', 'vault/src/rights/'],
+  },
+  noise: {
+    sources: ['protocol/src/privacy/', 'executor/src/kernel/', 'enclave-sidecar/src/slice/'],
+    tests: [
+      'protocol/src/privacy/',
+      'executor/src/kernel/',
+      'executor/src/compute/',
+      'executor/src/sql/',
+      'executor/src/measures',
+      'executor/src/same-work',
+      'executor/src/work',
+      'enclave-sidecar/src/slice/',
+      'enclave-sidecar/src/round',
+      'enclave-sidecar/src/join/joiner',
+      'test/privacy/samplers',
+    ],
+  },
+  money: {
+    sources: ['protocol/src/rules/admission/', 'protocol/src/rules/settlement/', 'protocol/src/economy/'],
+    tests: ['protocol/src/rules/', 'protocol/src/economy/', 'protocol/src/vectors.test.ts'],
+  },
+};
+
+export const isSource = (file: string): boolean =>
+  /^(packages\/)?[\w-]+\/src\/.*\.ts$/.test(file) && !/\.(test|d)\.ts$|\/(testing|gen)\//.test(file);
+const isShortTest = (file: string): boolean => /(?<!\.long)\.test\.ts$/.test(file);
+
+const targetOf = (name: string): Target => {
+  const guard = GUARDS[name];
+  if (guard) return guard;
+  if (name.endsWith('.ts')) return { sources: [name], tests: [`${dirname(name)}/`] };
+  const folder = name.replace(/\/?$/, '/');
+  return { sources: [folder], tests: [folder] };
+};
+
+/** Each name is a guard, a folder or a file. Throws if one has no source. */
+export const filesOf = (names: readonly string[], files: readonly string[]): Target => {
+  const under = (starts: readonly string[]): string[] =>
+    files.filter((file) => starts.some((start) => file.startsWith(start)));
+  const unknown = names.find((name) => !under(targetOf(name).sources).some(isSource));
+  if (unknown !== undefined)
+    throw new Error(`${unknown} has no source. Give a folder, a file, or one of ${Object.keys(GUARDS).join(', ')}.`);
+  const targets = names.map(targetOf);
+  return {
+    sources: under(targets.flatMap(({ sources }) => sources)).filter(isSource),
+    tests: under(targets.flatMap(({ tests }) => tests)).filter(isShortTest),
+  };
+};

@@ -1,0 +1,27 @@
+/** The files of each kind of test. */
+import { matchesGlob } from 'node:path';
+import { LONG_RUN } from '../../../protocol/src/testing/long-run.ts';
+import { allFiles } from './repository.ts';
+
+export const FILES = {
+  unit: '{protocol,proto,operator,vault,enclave-sidecar,executor,cli,packages,tools,test/group,test/kata,test/privacy,test/python,test/simulation,test/sql,charts}/**/*.test.ts',
+  contracts: 'contracts/**/*.test.ts',
+  integration: 'test/integration/**/*.test.ts',
+  e2e: 'test/e2e/**/*.test.ts',
+} as const;
+export type Project = keyof typeof FILES;
+
+/** Only `make test-long` runs these. */
+export const LONG_FILES = '**/*.long.test.ts';
+
+/** Throws for a test file in a folder that no project has, since it would never run. */
+export const projectOf = (file: string): Project => {
+  const project = (Object.keys(FILES) as Project[]).find((name) => matchesGlob(file, FILES[name]));
+  if (project === undefined)
+    throw new Error(`No kind of test has ${file}. Add its folder to tools/scripts/testing/projects.ts.`);
+  return project;
+};
+
+/** Lists the test files of `make test`, or of `make test-long`. */
+export const testFiles = (isLongRun = LONG_RUN): string[] =>
+  allFiles().filter((file) => file.endsWith('.test.ts') && (isLongRun || !file.endsWith('.long.test.ts')));

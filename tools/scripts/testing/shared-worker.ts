@@ -1,0 +1,24 @@
+/**
+ * Runs before each file of unit and contract tests. The files share their worker process and its
+ * modules (ADR 0094), so this also undoes what a file may have changed in that process.
+ */
+import { flushCompileCache } from 'node:module';
+import { relative } from 'node:path';
+import { afterAll, beforeAll, expect, vi } from 'vitest';
+import { restartTaskNames } from '../../../protocol/src/testing/task-names.ts';
+import { root } from './repository.ts';
+import { limitSecondsOf } from './time-limits.ts';
+
+const file = relative(root, expect.getState().testPath ?? '');
+vi.setConfig({ testTimeout: limitSecondsOf(file) * 1000 });
+restartTaskNames();
+
+// Node writes its cache at a normal exit, which neither a worker nor a killed child has.
+beforeAll(() => flushCompileCache());
+
+afterAll(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  vi.unstubAllGlobals();
+});

@@ -1,0 +1,44 @@
+/** The time after which a unit or contract test fails. It also hints at its file's length. */
+import { matchesGlob } from 'node:path';
+
+export const DEFAULT_LIMIT_SECONDS = 10;
+
+const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
+  // These run hundreds of crashes, races or random steps on a real database.
+  ['vault/src/{crash,main,store/subjects/revocation-race,store/budget/budget-walk,store/budget/ledger}.test.ts', 600],
+  ['vault/src/store/snapshots/{snapshots,compaction-crash}.test.ts', 600],
+  ['test/privacy/{neighbours,noninterference/noninterference}.test.ts', 600],
+  ['test/simulation/year.test.ts', 900],
+  // These use real databases, processes and servers, which a fresh machine must download first.
+  [
+    '{vault,executor,contracts,packages/trial,test,charts,tools/{bench,cluster,demo,images,scripts/host,scripts/testing}}/**',
+    180,
+  ],
+  ['cli/build.test.ts', 180],
+  ['enclave-sidecar/src/{enclave,aggregator/masked-sum,join/**/*,slice/review,slice/kept-features}.test.ts', 60],
+  ['proto/src/{connection,masters-*}.test.ts', 60],
+  ['operator/src/master/projection/odometers.test.ts', 60],
+  ['operator/src/master/{api,forgetting,log,settlement}/**', 60],
+  [
+    'cli/{src/console/*,src/study-report/*,src/source/*,src/model/onnx,src/commands/tasks/{sql,study},src/task/interval-coverage,src/format-[4-6],src/sql/manifest}.test.ts',
+    60,
+  ],
+  ['packages/client/src/{*,fit/**/*,sql/**/*,study/*,verify/*}.test.ts', 60],
+  // These check statistics, or properties over many generated cases.
+  [
+    'protocol/src/{attestation/*,log/wide-task,privacy/*,plan/fits/*,plan/output-noise,plan/spending,sql/**/*,plan/programs/sandbox}.test.ts',
+    120,
+  ],
+  [
+    'protocol/src/rules/*/{challenges,challenge-money,evidence-size,nothing-stuck,replace-master,replenishment,schedule,width}.test.ts',
+    60,
+  ],
+  [
+    'protocol/src/rules/**/{apply,budget-walk,compute,earlier-versions,forget,hostile,interrupted-rounds,mask-set,properties,slots,training,vault-share}.test.ts',
+    120,
+  ],
+];
+
+/** `file` is relative to the repository. The table names a long file without `.long`. */
+export const limitSecondsOf = (file: string): number =>
+  LIMITS.find(([files]) => matchesGlob(file.replace('.long.test', '.test'), files))?.[1] ?? DEFAULT_LIMIT_SECONDS;
