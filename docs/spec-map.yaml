@@ -391,11 +391,11 @@ S5:
     are suppressed pays and spends like any other.
   code:
     - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
-    - enclave-sidecar/src/aggregator/combine.ts#isSuppressed
+    - enclave-sidecar/src/combine.ts#isSuppressed
     - protocol/src/sql/mechanism.ts#suppressCells
   test:
     - protocol/src/rules/spec-query/query-plan.test.ts
-    - enclave-sidecar/src/aggregator/combine.test.ts
+    - enclave-sidecar/src/combine.test.ts
     - protocol/src/sql/mechanism.test.ts
 S6:
   says: >-

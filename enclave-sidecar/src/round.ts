@@ -19,7 +19,7 @@ import {
   type SlicePayload,
   type TaskResult,
 } from '@scs/protocol/task';
-import { combine, isSuppressed } from './aggregator/combine.ts';
+import { combine, isSuppressed } from './combine.ts';
 import { EnclaveFault } from './fault.ts';
 import { readLeaf } from './read-leaf.ts';
 import { openModel, sealModel, type ModelKeys } from './sealed-model.ts';

@@ -7,7 +7,7 @@ import type { Plan } from '@scs/protocol/plan';
 import type { LinkedSize } from '@scs/protocol/sql';
 import { searchesNs, worstCaseMs } from './cost.ts';
 import { jobOf } from './jobs.ts';
-import { addLookups } from './links/lookups.ts';
+import { addLookups } from './scan/links/lookups.ts';
 import { capacityOf, paddedSizes, SLICE_MEMORY_BYTES } from './scan/capacity.ts';
 import type { RangeSizes } from './scan/files.ts';
 

@@ -5,7 +5,7 @@ import { Program } from './kernel/program.ts';
 import { addRows } from './kernel/rows.ts';
 import { contributionsOf } from './kernel/statements.ts';
 import { select, type Word } from './kernel/words.ts';
-import { linkedValuesSql } from './links/files.ts';
+import { linkedValuesSql } from './scan/links/files.ts';
 import { ColumnSql, withSteps } from './scan/column-sql.ts';
 import { segmentPaths } from './scan/files.ts';
 import { argumentIn } from './sql/frames.ts';

@@ -29,7 +29,7 @@ import {
 } from '@scs/protocol/task';
 import { packSealed, seal } from '@scs/proto';
 import { collectPart } from './legacy/collect-unmasked.ts';
-import { sumOutputs } from './combine.ts';
+import { sumOutputs } from '../combine.ts';
 import { reportOnSet, sumOfSet, type SetSum } from './masked-sum.ts';
 import { joinSet } from '../join/joiner.ts';
 import { withPartsOf } from '../read-leaf.ts';

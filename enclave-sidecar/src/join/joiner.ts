@@ -20,7 +20,7 @@ import {
   type TaskResult,
 } from '@scs/protocol/task';
 import { open, unpackSealed } from '@scs/proto';
-import { combine } from '../aggregator/combine.ts';
+import { combine } from '../combine.ts';
 import { EnclaveFault } from '../fault.ts';
 import type { EnclaveSession } from '../session.ts';
 import { bindingOf, sideHash } from './binding.ts';

@@ -19,7 +19,7 @@ import { seal } from '@scs/proto';
 import { errorCode, monotonic } from '@scs/runtime';
 import { backOff } from '../back-off.ts';
 import { EnclaveFault } from '../fault.ts';
-import type { ReleasedRows } from '../join/send-rows.ts';
+import type { ReleasedRows } from './send-rows.ts';
 import { outputOf, type ReleasedOutput } from './output.ts';
 import { countSnapshot, subtractRevoked } from './ranges/count-snapshot.ts';
 import { RangeCounter } from './ranges/range-counter.ts';

@@ -22,7 +22,7 @@ import {
 } from '@scs/protocol/task';
 import { paddedDurationMs } from '@scs/protocol/core';
 import { monotonic } from '@scs/runtime';
-import { sendRows, type ReleasedRows } from '../join/send-rows.ts';
+import { sendRows, type ReleasedRows } from './send-rows.ts';
 import { becomeReady, forEachMailbox, reportReplay, runWhile, type EnclaveEnding } from '../session.ts';
 import { outputOf } from './output.ts';
 import { countSnapshot } from './ranges/count-snapshot.ts';

@@ -16,7 +16,7 @@ import { sliceEvidenceDigest, type SlicePayload, type TaskRecord, type VaultPart
 import { errorCode } from '@scs/runtime';
 import { deliver } from './deliver.ts';
 import { EnclaveFault } from '../fault.ts';
-import { sendRows } from '../join/send-rows.ts';
+import { sendRows } from './send-rows.ts';
 import { produce, type Produced } from './produce.ts';
 import {
   becomeReady,

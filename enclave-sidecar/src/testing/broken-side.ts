@@ -1,7 +1,7 @@
 /** For tests: a join's slice or reviewer whose host has broken it, and sends rows of its choice. */
 import { joinRowBytes, runningReview, type TaskRecord } from '@scs/protocol/task';
 import type { MastersPort } from '@scs/proto';
-import { sendRows } from '../join/send-rows.ts';
+import { sendRows } from '../slice/send-rows.ts';
 import { fieldCount } from '../join/side.ts';
 import { SubjectRows } from '../join/subject-rows.ts';
 import { becomeReady, forEachMailbox, submitUntilDecided } from '../session.ts';

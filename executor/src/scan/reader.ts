@@ -2,7 +2,7 @@
 import type { Batch, BatchColumn } from '../kernel/batch.ts';
 import type { ScanColumn } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
-import { lookupsOf } from '../links/lookups.ts';
+import { lookupsOf } from './links/lookups.ts';
 import type { Columns } from '../statement.ts';
 
 /** The places from `first` up to, but without, `end`, except those that are skipped. */

@@ -5,7 +5,7 @@ import type { Collector, ExecutionContext } from '../execution-context.ts';
 import { Batch, type BatchColumn, type Memory } from '../kernel/batch.ts';
 import { widthOf, type PublicColumn, type ScanColumn } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
-import { LinkFiller } from '../links/fill.ts';
+import { LinkFiller } from './links/fill.ts';
 import type { RunCapacity } from './capacity.ts';
 import { ColumnSql, saltOf, withSteps } from './column-sql.ts';
 import { bufferSizesOf, DirectReader } from './direct/direct-reader.ts';

@@ -13,7 +13,7 @@ import {
 import { call, column, filter, planOf, scan, sum, text } from '@scs/protocol/testing/sql/sql.ts';
 import { segmentFormat } from '@scs/proto';
 import type { PlanInputs } from '../execution-context.ts';
-import { ROW } from '../links/files.ts';
+import { ROW } from '../scan/links/files.ts';
 import { aReportPlan } from './join-plans.ts';
 import { writeQuery } from './parquet.ts';
 

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { unitsOf, type JoinPlan } from '@scs/protocol/sql';
 import { BRAND, EMAIL, sideOf } from '@scs/protocol/testing/sql/sql-join.ts';
 import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
-import { addNumbers } from '@scs/enclave-sidecar/internal/aggregator/combine.ts';
+import { addNumbers } from '@scs/enclave-sidecar/internal/combine.ts';
 import { joinedVaults } from '@scs/enclave-sidecar/testing/join-group.ts';
 import { differenceOf, exactLoss, rhoOf } from '../exact/exact-loss.ts';
 import { realJoin } from './real-join.ts';

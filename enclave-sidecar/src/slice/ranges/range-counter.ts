@@ -9,7 +9,7 @@ import { encodePlan, outputLength, planOfVault } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import { joinRowBytes } from '@scs/protocol/task';
 import { subjectsParquet, type OpenedSegment } from '@scs/proto';
-import { addNumbers } from '../../aggregator/combine.ts';
+import { addNumbers } from '../../combine.ts';
 import { EnclaveFault } from '../../fault.ts';
 import { fieldCount } from '../../join/side.ts';
 import { fetchModule } from '../../read-leaf.ts';

@@ -18,16 +18,16 @@ import {
 } from '@scs/protocol/task';
 import { packSealed, seal } from '@scs/proto';
 import { EnclaveFault } from '../fault.ts';
-import { VaultFault } from '../slice/sealed-input.ts';
-import { VaultLink, type SliceSession } from '../slice/vault-link.ts';
-import { bindingOf, hashedInto, sideHash } from './binding.ts';
-import { putObject } from './bucket.ts';
-import { exchange, keyWith, putBlob } from './exchange.ts';
-import { encodeHead, isAttested, persist, sizeOf, type Joining } from './join-set.ts';
-import { pseudonymousRanges } from './pseudonyms.ts';
-import { partCount, sealedParts } from './sealed-parts.ts';
-import { poolingOf } from './side.ts';
-import type { SubjectRows } from './subject-rows.ts';
+import { VaultFault } from './sealed-input.ts';
+import { VaultLink, type SliceSession } from './vault-link.ts';
+import { bindingOf, hashedInto, sideHash } from '../join/binding.ts';
+import { putObject } from '../join/bucket.ts';
+import { exchange, keyWith, putBlob } from '../join/exchange.ts';
+import { encodeHead, isAttested, persist, sizeOf, type Joining } from '../join/join-set.ts';
+import { pseudonymousRanges } from '../join/pseudonyms.ts';
+import { partCount, sealedParts } from '../join/sealed-parts.ts';
+import { poolingOf } from '../join/side.ts';
+import type { SubjectRows } from '../join/subject-rows.ts';
 
 type Sending = Joining<SliceSession>;
 type JoinInput = Pick<SnapshotInput, 'envelope' | 'plan' | 'noiseSeed' | 'joinerMeasurements' | 'bindsJoin'>;

@@ -1,6 +1,6 @@
 /** The longest that `fill.ts` takes on the reference machine, in nanoseconds (rule B4). */
 import { paddedCount } from '@scs/protocol/core';
-import type { ScanColumn } from '../kernel/columns.ts';
+import type { ScanColumn } from '../../kernel/columns.ts';
 import type { Lookup, SizedFile } from './lookups.ts';
 
 const NS = {

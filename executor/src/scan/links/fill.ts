@@ -9,14 +9,14 @@
  * a plan changes which rows are in use, and the arrays' sizes follow from the numbers of rows.
  */
 import type { DuckDBVector } from '@duckdb/node-api';
-import type { ExecutionContext } from '../execution-context.ts';
-import type { Batch, BatchColumn } from '../kernel/batch.ts';
-import type { ScanColumn } from '../kernel/columns.ts';
-import type { Program } from '../kernel/program.ts';
-import { ColumnSql, saltOf } from '../scan/column-sql.ts';
-import { areKeysNumbers } from '../scan/reader.ts';
-import { numbersOf } from '../scan/vectors.ts';
-import { quote } from '../statement.ts';
+import type { ExecutionContext } from '../../execution-context.ts';
+import type { Batch, BatchColumn } from '../../kernel/batch.ts';
+import type { ScanColumn } from '../../kernel/columns.ts';
+import type { Program } from '../../kernel/program.ts';
+import { ColumnSql, saltOf } from '../column-sql.ts';
+import { areKeysNumbers } from '../reader.ts';
+import { numbersOf } from '../vectors.ts';
+import { quote } from '../../statement.ts';
 import { linkedPath, ROW } from './files.ts';
 import { lookupsOf, type SizedFile } from './lookups.ts';
 

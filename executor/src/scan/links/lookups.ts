@@ -4,8 +4,8 @@
  */
 import { linkedSources, type Plan } from '@scs/protocol/plan';
 import { hopFiles, linkedField, rowField, valueFile, type LinkedSize } from '@scs/protocol/sql';
-import type { ScanColumn } from '../kernel/columns.ts';
-import type { Program } from '../kernel/program.ts';
+import type { ScanColumn } from '../../kernel/columns.ts';
+import type { Program } from '../../kernel/program.ts';
 
 export interface SizedFile extends LinkedSize {
   readonly name: string;

@@ -1,14 +1,14 @@
 import { afterAll, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
-import type { PlanInputs } from '../execution-context.ts';
-import { jobOf } from '../jobs.ts';
-import { StartedDatabase } from '../locked-database.ts';
-import { prepare } from '../prepare.ts';
-import { beginHold } from '../release-time.ts';
-import { bytesOf, SLICE_MEMORY_BYTES } from '../scan/capacity.ts';
-import { inputPaths } from '../scan/files.ts';
-import { joinedSegment, LINKED_PLANS, numberedRange } from '../testing/linked-range.ts';
-import { temporaryFolder } from '../testing/parquet.ts';
+import type { PlanInputs } from '../../execution-context.ts';
+import { jobOf } from '../../jobs.ts';
+import { StartedDatabase } from '../../locked-database.ts';
+import { prepare } from '../../prepare.ts';
+import { beginHold } from '../../release-time.ts';
+import { bytesOf, SLICE_MEMORY_BYTES } from '../capacity.ts';
+import { inputPaths } from '../files.ts';
+import { joinedSegment, LINKED_PLANS, numberedRange } from '../../testing/linked-range.ts';
+import { temporaryFolder } from '../../testing/parquet.ts';
 
 const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: 60_000 };
 /** Some lines have no item, and some have a number outside the table. */

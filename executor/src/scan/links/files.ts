@@ -1,9 +1,9 @@
 /** Reads the types and sizes of a plan's linked files, before any record. */
 import { linkedSources } from '@scs/protocol/plan';
 import { linkedField, linkedFiles, ROW_FIELD, rowField, valueFile, type LinkedSize } from '@scs/protocol/sql';
-import type { ExecutionContext } from '../execution-context.ts';
-import type { Input } from '../scan/files.ts';
-import { quote, type Columns } from '../statement.ts';
+import type { ExecutionContext } from '../../execution-context.ts';
+import type { Input } from '../files.ts';
+import { quote, type Columns } from '../../statement.ts';
 
 export const ROW = quote(ROW_FIELD);
 
