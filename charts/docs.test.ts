@@ -10,6 +10,7 @@ const root = join(import.meta.dirname, '..');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const documents = [
   'README.md',
+  ...globSync('{*,packages/*}/README.md', { cwd: root, exclude: ['docs/*'] }),
   ...globSync('docs/**/*.md', { cwd: root }),
   'charts/scs/README.md',
   'charts/scs-enterprise/README.md',

@@ -11,7 +11,8 @@ type Summary = Readonly<Record<string, { readonly branches: { readonly covered: 
 const REPORTS = join(CLONE, 'build/coverage');
 
 const names = process.argv.slice(2);
-const { sources, tests } = names.length > 0 ? filesOf(names, allFiles()) : { sources: ['{*,packages/*}/src/**/*.ts'], tests: [] };
+const { sources, tests } =
+  names.length > 0 ? filesOf(names, allFiles()) : { sources: ['{*,packages/*}/src/**/*.ts'], tests: [] };
 
 await prepareClone();
 runInClone('vitest', [
