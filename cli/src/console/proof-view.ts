@@ -2,15 +2,18 @@
 import { connect } from '@scs/client/cluster';
 import { withTexts } from '@scs/client/core';
 import { Session, withPrinted } from '@scs/client/sql';
-import { readProof, savedResultText } from '@scs/client/tasks';
+import { readProof, savedResultText, type TaskProof } from '@scs/client/tasks';
 import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
 import { keysIfGiven } from '../shell/options.ts';
 import type { ProofView, TaskName } from './api.ts';
 import { problemOf, valueOf, type ConsoleSources } from './sources.ts';
 
-export const sealedResult = async ({ invocation }: ConsoleSources, { namespace, name }: TaskName): Promise<string> => {
-  const proof = await readProof(connect(withTexts(invocation, { namespace })), name, invocation.signal);
-  return savedResultText(await withPrinted(proof, keysIfGiven(invocation)));
+export const proofOf = ({ invocation }: ConsoleSources, { namespace, name }: TaskName): Promise<TaskProof> =>
+  readProof(connect(withTexts(invocation, { namespace })), name, invocation.signal);
+
+export const sealedResult = async (sources: ConsoleSources, named: TaskName): Promise<string> => {
+  const proof = await proofOf(sources, named);
+  return savedResultText(await withPrinted(proof, keysIfGiven(sources.invocation)));
 };
 
 /** If the chain is unreachable, all other checks still run. */

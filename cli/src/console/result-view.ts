@@ -2,10 +2,14 @@
 import type { TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan } from '@scs/protocol/sql';
 import { coverageWarning } from '@scs/protocol/task';
-import { ScsError } from '@scs/client/core';
+import { ScsError, keysOf } from '@scs/client/core';
 import { lookalikeOf } from '@scs/client/fit';
 import { foundBoundsOnly } from '@scs/client/sql';
-import { result } from '../commands/tasks/result.ts';
+import { tryFindGenesis } from '@scs/client/cluster';
+import { openProof } from '@scs/client/tasks';
+import { cardOfResult } from '../model/show.ts';
+import { resultFileOf } from '../sql/print-result.ts';
+import { proofOf } from './proof-view.ts';
 import { factRows, modelRows, reachRows } from '../model/card-lines.ts';
 import type { ModelCard } from '../model/card.ts';
 import type { AnswerTable } from './api-sql.ts';
@@ -52,10 +56,12 @@ const ownSpec = async (sources: ConsoleSources, { name, namespace }: TaskName): 
 export const resultFile = async (
   sources: ConsoleSources,
   named: TaskName,
-  output: ModelFormat | 'csv',
+  format: ModelFormat | 'csv',
 ): Promise<Buffer> => {
   await ownSpec(sources, named);
-  return sources.commandOutput(result, named, { output });
+  const { invocation } = sources;
+  const options = { format, keys: keysOf(invocation), findGenesis: () => tryFindGenesis(invocation) };
+  return (await resultFileOf(await proofOf(sources, named), options, invocation.now())).content;
 };
 
 const FOUND_BOUNDS = 'This task only found the bounds or keys for a question in SQL. Another task has the answer.';
@@ -70,8 +76,8 @@ export const openResultView = async (sources: ConsoleSources, named: TaskName): 
     return { warnings: answer.warnings, series: [], answer };
   }
   if (train) {
-    const json = await sources.commandOutput(result, named, { output: 'json' });
-    const card = JSON.parse(json.toString()) as ModelCard;
+    const proof = await proofOf(sources, named);
+    const card = cardOfResult(proof, (await openProof(proof, keysOf(invocation))).result);
     return { warnings: [coverageWarning(card.coverage) ?? []].flat(), series: modelSeries(card), card: cardView(card) };
   }
   if (sqlPlan !== undefined && !audience && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))

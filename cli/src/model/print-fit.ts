@@ -2,7 +2,7 @@
 import type { FitSpec } from '@scs/protocol/plan';
 import { ScsError, UsageError } from '@scs/client/errors';
 import { fitCsv, fitLines, fitWarnings, parseFormula, plainFit, type FitAnswer } from '@scs/client/fit';
-import type { Invocation } from '../shell/command.ts';
+import type { Printer } from '../sql/printer.ts';
 import { fittedOnnx } from './onnx.ts';
 
 export const FIT_FORMATS = ['text', 'json', 'csv', 'model', 'onnx'] as const;
@@ -23,11 +23,7 @@ export const checkFitFormat = ({ kind, formula }: FitSpec, format: FitFormat): v
 };
 
 /** Throws ScsError. */
-export const printFit = (
-  { out, outBytes, err, now }: Pick<Invocation, 'out' | 'outBytes' | 'err' | 'now'>,
-  format: FitFormat,
-  answer: FitAnswer,
-): void => {
+export const printFit = ({ out, outBytes, err, now }: Printer, format: FitFormat, answer: FitAnswer): void => {
   checkFitFormat(answer.fit, format);
   if (format === 'text') return out(fitLines(answer, now()).join('\n'));
   const plain = plainFit(answer, now());

@@ -1,4 +1,4 @@
-/** Prints a training's result for the `result` command. */
+/** Prints a training's result. */
 import { coverageWarning, unansweredWarning, type TaskResult } from '@scs/protocol/task';
 import { hasLearner, trainingOf } from '@scs/protocol/plan';
 import { ScsError } from '@scs/client/core';
@@ -9,9 +9,9 @@ import {
   tryDecodeTaskRecord,
   type TaskProof,
 } from '@scs/client/tasks';
-import type { Invocation } from '../shell/command.ts';
+import type { Printer } from '../sql/printer.ts';
 import { cardLines } from './card-lines.ts';
-import { modelCardOf, type TrainingOutcome } from './card.ts';
+import { modelCardOf, type ModelCard, type TrainingOutcome } from './card.ts';
 import { toScoringModel } from './for-scoring.ts';
 import { onnxOf } from './onnx.ts';
 
@@ -55,20 +55,29 @@ const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutc
 };
 
 /** Throws ScsError when the result holds no model. */
+export const cardOfResult = (proof: TaskProof, opened: TaskResult): ModelCard => modelCardOf(trainedOf(proof, opened));
+
+/** These shape the format `model`. */
+export interface ScoringOptions {
+  readonly item?: string | undefined;
+  readonly shiftDays?: string | undefined;
+}
+
+/** Throws ScsError when the result holds no model. */
 export const showModel = (
-  invocation: Invocation<'item' | 'shift-days'>,
+  printer: Printer,
   format: 'text' | 'json' | 'model' | 'onnx',
   proof: TaskProof,
   opened: TaskResult,
+  { item, shiftDays }: ScoringOptions,
 ): void => {
   const trained = trainedOf(proof, opened);
   const card = modelCardOf(trained);
-  if (format === 'text') return invocation.out(cardLines(card).join('\n'));
-  if (format === 'json') return invocation.out(JSON.stringify(card, null, 2));
+  if (format === 'text') return printer.out(cardLines(card).join('\n'));
+  if (format === 'json') return printer.out(JSON.stringify(card, null, 2));
   const incomplete = coverageWarning(card.coverage);
-  if (incomplete) invocation.err(incomplete);
-  if (format === 'onnx')
-    invocation.outBytes(onnxOf({ ...trained.training, parameters: trained.state.parameters }, card));
-  else invocation.out(JSON.stringify(toScoringModel(trained, invocation.text('item'), invocation.text('shift-days'))));
-  for (const { code, message } of card.warnings) invocation.err(`${message} (${code})`);
+  if (incomplete) printer.err(incomplete);
+  if (format === 'onnx') printer.outBytes(onnxOf({ ...trained.training, parameters: trained.state.parameters }, card));
+  else printer.out(JSON.stringify(toScoringModel(trained, item, shiftDays)));
+  for (const { code, message } of card.warnings) printer.err(`${message} (${code})`);
 };

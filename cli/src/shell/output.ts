@@ -3,6 +3,8 @@ import { printYaml } from '@scs/client/core';
 import type { Invocation } from './command.ts';
 import { formatOf } from './output-format.ts';
 
+export { alignColumns } from './align-columns.ts';
+
 /**
  * Returns a printer for JSON, YAML or the lines of `text`. It validates `-o` before anything is
  * sent.
@@ -17,17 +19,4 @@ export const printerOf = <T>(
   return (value) => {
     for (const line of text(value)) invocation.out(line);
   };
-};
-
-/** Aligns rows by padding every column except the last. */
-export const alignColumns = (rows: readonly (readonly string[])[]): string[] => {
-  const widths: number[] = [];
-  for (const row of rows)
-    for (const [i, cell] of row.slice(0, -1).entries()) widths[i] = Math.max(widths[i] ?? 0, cell.length);
-  return rows.map((row) =>
-    row
-      .map((cell, i) => (i === row.length - 1 ? cell : cell.padEnd(widths[i]!)))
-      .join('  ')
-      .trimEnd(),
-  );
 };

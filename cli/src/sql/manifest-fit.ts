@@ -6,19 +6,17 @@ import { isOffline, tryCluster } from '@scs/client/cluster';
 import { groupHas, planFit, quoteInGroup } from '@scs/client/fit';
 import { planRows, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import type { Invocation } from '../shell/command.ts';
-import { keysIfGiven } from '../shell/options.ts';
-import { todayOption } from './options.ts';
+import { keysIfGiven, type Settings } from '@scs/client/core';
 
 /** Throws ScsError. */
 export const planManifestFit = async (
-  invocation: Invocation<'today'>,
+  settings: Settings,
   source: SqlSource,
   { fit, usage, privacy, coordination, maxFee }: TaskSpec & { readonly fit: FitSpec },
   rules: Pick<Genesis, 'catalogue' | 'policy'> & { readonly genesis: Genesis },
+  today: string,
 ): Promise<ReturnType<typeof planFit>> => {
   const postgres = await loadPostgres();
-  const today = todayOption(invocation);
   // A manifest that was planned before stays the same fit.
   if (fit.columns || fit.kind === 'trees' || fit.kind === 'survival')
     return planFit(source, fit, rules.catalogue, postgres, today);
@@ -27,10 +25,10 @@ export const planManifestFit = async (
   const options = { ...fit, usage, maxFee, vaults, epsilon: privacy.epsilon, fresh: true };
   const quoteWith = async (kube: Parameters<typeof quoteInGroup>[3]['kube']) => {
     const hasWeightedFits =
-      fit.method !== undefined || (await groupHas(kube && invocation, rules.genesis, 'weightedFits'));
-    const keys = kube && keysIfGiven(invocation);
-    return quoteInGroup(rows, options, { ...rules, hasWeightedFits }, { kube, keys, now: invocation.now() });
+      fit.method !== undefined || (await groupHas(kube && settings, rules.genesis, 'weightedFits'));
+    const keys = kube && keysIfGiven(settings);
+    return quoteInGroup(rows, options, { ...rules, hasWeightedFits }, { kube, keys, now: settings.now() });
   };
-  const seen = isOffline(invocation) ? undefined : await tryCluster(invocation, quoteWith);
+  const seen = isOffline(settings) ? undefined : await tryCluster(settings, quoteWith);
   return (seen ?? (await quoteWith(undefined))).planned;
 };

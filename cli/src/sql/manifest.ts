@@ -6,7 +6,7 @@ import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import { connect, isOffline, tryCluster } from '@scs/client/cluster';
-import { ScsError, UsageError, withTexts } from '@scs/client/core';
+import { ScsError, UsageError, withTexts, keysIfGiven, keysOf, type Settings } from '@scs/client/core';
 import {
   agreedChoice,
   withTargetError,
@@ -36,19 +36,17 @@ import {
   planAudience,
   planMismatch,
   planReport,
+  todayOf,
   withKeysOf,
   type Report,
   type SqlSource,
 } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import type { CompletedSpec } from '@scs/client/tasks';
-import { rulesWithOverride } from '../genesis/catalogue-file.ts';
-import type { Invocation } from '../shell/command.ts';
-import { keysIfGiven, keysOf } from '../shell/options.ts';
 import { submitterOf } from '../task/cluster-state.ts';
 import { refuse } from '../task/resolve-task.ts';
 import { planManifestFit } from './manifest-fit.ts';
-import { accuracyOf, boundsOption, progressPrinter, todayOption } from './options.ts';
+import { rulesFor, type PlanOptions } from '../task/plan-options.ts';
 
 export interface SqlManifest {
   readonly spec: TaskSpec;
@@ -87,7 +85,7 @@ const termsOf = ({ spec, asksAll }: SqlManifest, genesis: Genesis): Terms => ({
  * The manifest's epsilon and fee cover both Tasks, so the answering one gets what the first leaves.
  */
 const withBoundsFound = async (
-  invocation: Invocation,
+  settings: Settings,
   spec: TaskSpec,
   preparation: Preparation,
   quoteContext: QuoteContext,
@@ -129,9 +127,9 @@ const withBoundsFound = async (
     (preparation.search ?? preparation.preliminary)
       ? `Other Tasks ${preparation.search ? 'find the keys' : 'run'}`
       : 'A Task finds the bounds';
-  invocation.err(`${first} first, out of the manifest's budget${price > 0n ? ` and ${amount} of its maxFee` : ''}.`);
+  settings.err(`${first} first, out of the manifest's budget${price > 0n ? ` and ${amount} of its maxFee` : ''}.`);
   const { bounded } = await findBounds(preparation, runner);
-  for (const warning of guessedWarning(faintSums(bounded))) invocation.err(warning);
+  for (const warning of guessedWarning(faintSums(bounded))) settings.err(warning);
   const { text, plan, presentation, epsilon, histograms } = requestFor(bounded)!;
   const maxFee = formatSym(parseSym(spec.maxFee) - price);
   const privacy = { ...spec.privacy, epsilon: formatEpsilon(epsilon) };
@@ -147,8 +145,7 @@ const withBoundsKnown = (spec: TaskSpec, preparation: Preparation): CompletedSpe
 };
 
 /** A manifest spends its epsilon, unless an option makes that a limit. Throws UsageError. */
-const budgetOf = (rho: number, invocation: Invocation<'within' | 'questions'>, quoteContext: QuoteContext) => {
-  const { within, questions } = accuracyOf(invocation);
+const budgetOf = (rho: number, { within, questions }: PlanOptions, quoteContext: QuoteContext) => {
   if (typeof within === 'number') throw new UsageError('With a manifest, --within takes a share, such as 5%.');
   if (within === undefined && questions === undefined) return { rho, maxRho: rho };
   return withTargetError(rho, { within, questions }, quoteContext);
@@ -178,30 +175,33 @@ const asJoin = (manifest: SqlManifest, { source }: Report): SqlManifest => {
 
 /** Throws ScsError. */
 export const planManifest = async (
-  given: Invocation<'catalogue' | 'today' | 'within' | 'questions' | 'bound'>,
+  given: Settings,
   manifest: SqlManifest,
   genesis: Genesis,
   missingBounds: MissingBounds,
+  options: PlanOptions,
 ): Promise<PlannedManifest> => {
   const { spec: written, file } = manifest;
   const signs = missingBounds !== 'stand-in';
   if (written.sql === undefined) return { spec: written };
-  const invocation = isOffline(given) ? given : withTexts(given, { namespace: manifest.namespace });
-  const [{ catalogue, policy }, postgres] = await Promise.all([rulesWithOverride(given, genesis), loadPostgres()]);
+  const settings = isOffline(given) ? given : withTexts(given, { namespace: manifest.namespace });
+  const [{ catalogue, policy }, postgres] = await Promise.all([rulesFor(given, genesis, options), loadPostgres()]);
+  const today = todayOf(options.today, given.now());
   const source = { text: written.sql, name: `spec.sql of ${file}`, models: manifest.models };
   if (written.audience) {
-    const audience = planAudience(source, written.audience, catalogue, postgres, todayOption(given));
+    const audience = planAudience(source, written.audience, catalogue, postgres, today);
     for (const warning of audience.warnings) given.err(`Warning: ${warning}`);
     return { spec: { ...withSignedText(manifest, audience), sqlPlan: audience.sqlPlan } };
   }
-  const lookalike = written.fit && planLookalike(source, written.fit, catalogue, postgres, todayOption(given));
-  if (lookalike) return planManifest(given, asJoin(manifest, lookalike), genesis, missingBounds);
+  const lookalike = written.fit && planLookalike(source, written.fit, catalogue, postgres, today);
+  if (lookalike) return planManifest(given, asJoin(manifest, lookalike), genesis, missingBounds, options);
   if (written.fit) {
     const { fit, plan, warnings, ...text } = await planManifestFit(
-      invocation,
+      settings,
       source,
       { ...written, fit: written.fit },
       { catalogue, policy, genesis },
+      today,
     );
     for (const warning of warnings) given.err(`Warning: ${warning}`);
     return { spec: { ...withSignedText(manifest, text), fit, sqlPlan: encodeSqlPlan(plan) } };
@@ -210,7 +210,7 @@ export const planManifest = async (
     throw invalid(`${file}: SQL of class train needs a model. Add spec.fit: { kind: logistic, label: COLUMN }.`);
   if (written.class === 'compute')
     throw invalid(`${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`);
-  const report = planReport({ ...source, lookalike: manifest.lookalike }, catalogue, postgres, todayOption(given));
+  const report = planReport({ ...source, lookalike: manifest.lookalike }, catalogue, postgres, today);
   // `resolve` shows these in its forecast.
   if (signs)
     for (const warning of new Set(report.statements.flatMap(({ warnings }) => warnings)))
@@ -223,7 +223,7 @@ export const planManifest = async (
     const plan = decodeReportPlan(spec.sqlPlan ?? '');
     return { spec, presentation: presentationOf(withKeysOf(nextToAsk(report), plan).statements, plan) };
   };
-  const { within, questions } = accuracyOf(given);
+  const { within, questions } = options;
   if (isPlanned && (!report.join || chosen.join) && (within ?? questions) !== undefined)
     throw new UsageError(
       `${file} has spec.sqlPlan, so its budget is split already. Remove that field to use --within or --questions.`,
@@ -237,14 +237,14 @@ export const planManifest = async (
   const keys = signs ? keysOf(given) : keysIfGiven(given);
   const seen = isOffline(given)
     ? undefined
-    : await tryCluster(invocation, (kube) => reportQuoteContext(report, policy, terms, kube));
+    : await tryCluster(settings, (kube) => reportQuoteContext(report, policy, terms, kube));
   const quoteContext = seen ?? (await reportQuoteContext(report, policy, terms, undefined));
   const spec = report.join ? withJoined(chosen, quoteContext.terms.joined, file) : chosen;
-  const { signal, now } = invocation;
+  const { signal, now } = settings;
   const runner =
     quoteContext.availability && keys
       ? clusterRunner(
-          { kube: connect(invocation), genesis, catalogue, keys, signal, now, onProgress: progressPrinter(invocation) },
+          { kube: connect(settings), genesis, catalogue, keys, signal, now, onProgress: options.onProgress },
           quoteContext,
           manifest.name,
         )
@@ -254,10 +254,10 @@ export const planManifest = async (
   if (rho > quoteContext.taskRho)
     refuse({ code: 'EpsilonAboveMaximum', asked, maximum: policy.privacy.maxEpsilonPerTask });
   const budgetRequest = {
-    ...budgetOf(rho, given, quoteContext),
+    ...budgetOf(rho, options, quoteContext),
     fresh: true,
     keepsBounds: true,
-    bounds: boundsOption(invocation),
+    bounds: options.bounds ?? new Map<string, number>(),
   };
   const preparation = await prepare(
     report,
@@ -267,7 +267,7 @@ export const planManifest = async (
   );
   const planned =
     signs && needsEarlierTasks(preparation)
-      ? await withBoundsFound(invocation, spec, preparation, quoteContext, runner, missingBounds)
+      ? await withBoundsFound(settings, spec, preparation, quoteContext, runner, missingBounds)
       : withBoundsKnown(spec, preparation);
   return { ...planned, sql: { preparation, quoteContext } };
 };

@@ -1,11 +1,11 @@
 /** Prints an answer in the format that `-o` names. */
 import { answerCsv, answerJson, answerLines, taskNotes, type PrintableAnswer } from '@scs/client/sql';
-import type { Invocation } from '../shell/command.ts';
+import type { Printer } from './printer.ts';
 
 export const FORMATS = ['text', 'csv', 'json'] as const;
 
 export const printAnswer = (
-  { out, err, now }: Invocation,
+  { out, err, now }: Printer,
   format: (typeof FORMATS)[number],
   answer: PrintableAnswer,
 ): void => {

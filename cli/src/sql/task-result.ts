@@ -19,11 +19,10 @@ import {
 } from '@scs/client/sql';
 import type { TaskProof } from '@scs/client/tasks';
 import { printFit, type FitFormat } from '../model/print-fit.ts';
-import type { Invocation } from '../shell/command.ts';
-import { keysOf } from '../shell/options.ts';
+import type { Printer } from './printer.ts';
 import { FORMATS, printAnswer } from './print.ts';
 
-const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, labels: readonly string[]): void => {
+const printNorms = ({ out }: Printer, format: string, release: ReleasedTask, labels: readonly string[]): void => {
   const histograms = histogramsByIndex(release).map((histogram, i) => ({ sum: labels[i], ...histogram }));
   if (format === 'json') return out(JSON.stringify({ histograms }, null, 2));
   if (format === 'csv') throw new UsageError('This Task found bounds for another. Use -o text or json.');
@@ -42,7 +41,7 @@ const printNorms = ({ out }: Invocation, format: string, release: ReleasedTask, 
   }
 };
 
-const printKeys = ({ out }: Invocation, format: string, release: ReleasedTask): void => {
+const printKeys = ({ out }: Printer, format: string, release: ReleasedTask): void => {
   const searches = findingsIn(release).map(({ fingerprints, keys }) => (keys ? { keys } : { fingerprints }));
   if (format === 'json') return out(JSON.stringify({ searches }, null, 2));
   if (format === 'csv') throw new UsageError('This Task searched for the keys of another. Use -o text or json.');
@@ -63,10 +62,11 @@ const tableFormat = (given: FitFormat): (typeof FORMATS)[number] => {
 
 /** `findCatalogue` gives the one that the Task was resolved by. Throws ScsError. */
 export const printSqlResult = async (
-  invocation: Invocation,
+  printer: Printer,
   given: FitFormat,
   proof: TaskProof,
   release: ReleasedTask,
+  keys: string,
   findCatalogue: () => Promise<Catalogue | undefined>,
 ): Promise<void> => {
   const { task } = proof;
@@ -78,14 +78,14 @@ export const printSqlResult = async (
       "The answer to SQL is read with the group's catalogue. Give its genesis with --genesis FILE.",
     );
   });
-  const warning = await uncheckedWarning(task, keysOf(invocation), findCatalogue);
+  const warning = await uncheckedWarning(task, keys, findCatalogue);
   if (foundBoundsOnly(release)) {
-    if (warning) invocation.err(warning);
-    if (release.plan.statements.some(searchesKeys)) return printKeys(invocation, tableFormat(given), release);
-    return printNorms(invocation, tableFormat(given), release, presentation.histogramLabels);
+    if (warning) printer.err(warning);
+    if (release.plan.statements.some(searchesKeys)) return printKeys(printer, tableFormat(given), release);
+    return printNorms(printer, tableFormat(given), release, presentation.histogramLabels);
   }
-  const answer = await answerOfProof(proof, presentation, release, keysOf(invocation));
+  const answer = await answerOfProof(proof, presentation, release, keys);
   const fit = warning === undefined && lookalikeOf(answer);
-  if (fit) return printFit(invocation, given, fit);
-  printAnswer(invocation, tableFormat(given), warning === undefined ? answer : withPlanForText(answer, task, warning));
+  if (fit) return printFit(printer, given, fit);
+  printAnswer(printer, tableFormat(given), warning === undefined ? answer : withPlanForText(answer, task, warning));
 };

@@ -6,7 +6,7 @@ import type { Genesis, Policy } from '@scs/protocol/governance';
 import { domainsRead, featuresToKeep, type Plan } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { vaultLimit } from '@scs/protocol/rules';
-import { ScsError } from '@scs/client/core';
+import { ScsError, type Settings } from '@scs/client/core';
 import {
   availabilityOf,
   domainOf,
@@ -20,7 +20,6 @@ import {
   type VaultRequirements,
 } from '@scs/client/tasks';
 import { certifiedPolicy, tryCluster, type KubeAccess } from '@scs/client/cluster';
-import type { Invocation } from '../shell/command.ts';
 import type { ResolvedTask } from './resolve-task.ts';
 
 /** Placeholders for values from the key folder. Neither the plan nor the price depends on them. */
@@ -100,11 +99,11 @@ export const budgetOf = async (
  * Vaults.
  */
 export const fetchAvailability = (
-  invocation: Invocation,
+  settings: Settings,
   spec: TaskSpec,
   resolved?: ResolvedTask,
 ): Promise<VaultAvailability | undefined> =>
-  tryCluster(invocation, async (kube) => {
+  tryCluster(settings, async (kube) => {
     const domains = resolved ? domainsRead(resolved.plan) : [domainOf(spec)];
     const places = await inEachDomain(spec, domains, (domain) => kube.vaultSlots(objectName(domain)));
     return availabilityOf(
@@ -118,8 +117,8 @@ export const fetchAvailability = (
  * Returns undefined unless a cluster shows the policy in force, because a vote may have lowered the
  * limit of the genesis.
  */
-export const fetchLongestDeadline = async (invocation: Invocation, genesis: Genesis): Promise<number | undefined> => {
-  const signal = AbortSignal.any([invocation.signal, AbortSignal.timeout(POLICY_TIMEOUT_MS)]);
-  const record = await tryCluster(invocation, () => certifiedPolicy({ ...invocation, signal }, genesis));
+export const fetchLongestDeadline = async (settings: Settings, genesis: Genesis): Promise<number | undefined> => {
+  const signal = AbortSignal.any([settings.signal, AbortSignal.timeout(POLICY_TIMEOUT_MS)]);
+  const record = await tryCluster(settings, () => certifiedPolicy({ ...settings, signal }, genesis));
   return record && longestDeadline(record.policy);
 };

@@ -1,15 +1,12 @@
-/**
- * Resolves a manifest from options that `resolve` and `submit --dry-run` share, so that they agree.
- */
+/** The options that `resolve`, `sign` and `submit` share, so that they agree. */
 import * as z from 'zod';
 import { OwnAttribute, ownOfManifest, type OwnAttributesOf } from '@scs/protocol/catalogue';
-import type { Genesis } from '@scs/protocol/governance';
-import type { TaskSpec } from '@scs/protocol/resources';
 import { parseYamlWithSchema, readText, UsageError } from '@scs/client/core';
-import { withCatalogueHint } from '@scs/client/cluster';
 import { CATALOGUE_OPTION, rulesWithOverride } from '../genesis/catalogue-file.ts';
 import type { Invocation, Options } from '../shell/command.ts';
-import { resolveTask, type ResolvedTask } from './resolve-task.ts';
+import { progressPrinter } from '../sql/options.ts';
+import { accuracyOf, boundsOption } from '../sql/text-options.ts';
+import type { PlanOptions } from './plan-options.ts';
 
 export const RESOLUTION_OPTIONS = {
   ...CATALOGUE_OPTION,
@@ -44,18 +41,23 @@ const ownAttributes = async (invocation: Invocation<'vault-manifest'>): Promise<
   return (vault) => (vault === `${metadata.namespace}/${metadata.name}` ? own : undefined);
 };
 
-/**
- * Throws UsageError at once. If the masters would reject the task, the returned function throws
- * ScsError with their message.
- */
-export const resolver = (
-  invocation: Invocation<'vaults' | 'catalogue' | 'vault-manifest'>,
-): ((spec: TaskSpec, genesis: Genesis) => Promise<ResolvedTask>) => {
-  const sizeBands = sizeBandsOf(invocation);
-  return async (spec, genesis) => {
-    const [rules, own] = [await rulesWithOverride(invocation, genesis), await ownAttributes(invocation)];
-    return withCatalogueHint(rules, () =>
-      resolveTask(spec, { ...genesis, policy: rules.policy, catalogue: rules.catalogue }, sizeBands, own),
-    );
-  };
-};
+/** Throws UsageError. */
+export const planOptions = (
+  invocation: Invocation<'vaults' | 'catalogue' | 'vault-manifest' | 'today' | 'within' | 'questions' | 'bound'>,
+): PlanOptions => ({
+  sizeBands: sizeBandsOf(invocation),
+  rules: (genesis) => rulesWithOverride(invocation, genesis),
+  ownAttributes: () => ownAttributes(invocation),
+  onProgress: progressPrinter(invocation),
+  today: invocation.text('today'),
+  // These are parsed on use, because a manifest without SQL ignores them.
+  get within() {
+    return accuracyOf(invocation).within;
+  },
+  get questions() {
+    return accuracyOf(invocation).questions;
+  },
+  get bounds() {
+    return boundsOption(invocation);
+  },
+});

@@ -18,10 +18,11 @@ import { fetchAvailability, budgetOf, fetchLongestDeadline, PLACEHOLDER_SUBMITTE
 import { defineCommand, outputOption } from '../../shell/command.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
 import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
-import { RESOLUTION_OPTIONS, resolver } from '../../task/resolver.ts';
+import { RESOLUTION_OPTIONS, planOptions } from '../../task/resolver.ts';
 import { resolvedJson, resolvedLines, withAvailability } from '../../task/resolve-task.ts';
 import { planManifest } from '../../sql/manifest.ts';
 import { BOUND_OPTIONS, MANIFEST_ACCURACY_OPTIONS } from '../../sql/options.ts';
+import { resolveSpec } from '../../task/plan-options.ts';
 
 export const resolve = defineCommand({
   usage: 'kubectl symphony resolve -f task.yaml [--vaults BAND,BAND,...] [--budget] [--keys FOLDER]',
@@ -47,7 +48,7 @@ catalogue and policy are those of that file.`,
   },
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
-    const resolveTask = resolver(invocation);
+    const options = planOptions(invocation);
     const { file, yaml } = await readManifestFile(invocation);
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const manifest = readManifest(yaml, file);
@@ -70,8 +71,8 @@ catalogue and policy are those of that file.`,
       asksAll: asksAllVaults(manifest.spec),
       models: modelsOfManifest(manifest.spec, file),
     };
-    const { spec, sql } = await planManifest(invocation, about, genesis, 'stand-in');
-    const planned = await resolveTask(spec, genesis);
+    const { spec, sql } = await planManifest(invocation, about, genesis, 'stand-in', options);
+    const planned = await resolveSpec(invocation, spec, genesis, options);
     const asks = !invocation.text('vaults') && !isOffline(invocation);
     const vaults = asks ? await fetchAvailability(invocation, spec, planned) : undefined;
     const quorum = asksAllVaults(manifest.spec) ? vaults && quorumOfAll(vaults) : spec.coordination.quorum;

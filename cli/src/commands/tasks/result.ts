@@ -1,20 +1,14 @@
 /** `result` decrypts a result with the submitter's key, and can save it to a file. */
-import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { coverageOf, coverageWarning } from '@scs/protocol/task';
 import { UsageError } from '@scs/client/core';
 import { hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
-import { openProof, saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
-import { fitOfProof } from '@scs/client/fit';
-import { queryAnswer } from '@scs/client/query';
-import { PROVISIONAL, releaseOf, withPrinted } from '@scs/client/sql';
-import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
+import { saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
+import { withPrinted } from '@scs/client/sql';
+import type { Genesis } from '@scs/protocol/governance';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
-import { printFit } from '../../model/print-fit.ts';
-import { showModel } from '../../model/show.ts';
 import { formatOf, GENESIS_OPTIONS, keysIfGiven, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
-import { printAnswer } from '../../sql/print.ts';
-import { printSqlResult } from '../../sql/task-result.ts';
 import { proofLoader, SAVED_OPTION } from '../../task/proof-option.ts';
+import { printResult } from '../../sql/print-result.ts';
 
 /** Messages go to standard error, because standard output carries the result. */
 const save = async (invocation: Invocation, path: string, proof: TaskProof): Promise<void> => {
@@ -28,17 +22,9 @@ const save = async (invocation: Invocation, path: string, proof: TaskProof): Pro
     );
 };
 
-/**
- * Finds the catalogue for the labels and units of measures. A result carries its catalogue unless
- * it is the one in the genesis. A saved result never causes a request to a cluster.
- */
-const catalogueFor = async (invocation: Invocation<'file'>, { bundle }: TaskProof): Promise<Catalogue | undefined> => {
-  if (bundle.catalogue && semanticVersion(bundle.catalogue) === tryDecodeTaskRecord(bundle.task)?.semanticVersion)
-    return bundle.catalogue;
-  return invocation.text('file') === undefined || hasGenesisOption(invocation)
-    ? (await tryFindGenesis(invocation))?.catalogue
-    : undefined;
-};
+/** A saved result never causes a request to a cluster. */
+const genesisFor = async (invocation: Invocation<'file'>): Promise<Genesis | undefined> =>
+  invocation.text('file') === undefined || hasGenesisOption(invocation) ? tryFindGenesis(invocation) : undefined;
 
 export const result = defineCommand({
   usage: `kubectl symphony result task/NAME --keys FOLDER [--save FILE]
@@ -70,21 +56,12 @@ With --keys it is opened, and an answer to SQL keeps its printed numbers.`,
     if (incomplete) invocation.err(incomplete);
     if (path !== undefined) await save(invocation, path, await withPrinted(proof, keys));
     if (keys === undefined) return;
-    const { task } = proof;
-    const openedProof = await openProof(proof, keys);
-    const opened = openedProof.result;
-    if (task.spec.fit) return printFit(invocation, format, fitOfProof(proof, openedProof));
-    if (task.spec.sql !== undefined && task.spec.class === 'query') {
-      const release = releaseOf(task, openedProof);
-      return printSqlResult(invocation, format, proof, release, () => catalogueFor(invocation, proof));
-    }
-    if (!task.spec.train && format !== 'model' && format !== 'onnx') {
-      const catalogue = opened.measures && (await catalogueFor(invocation, proof));
-      return printAnswer(invocation, format, queryAnswer(task, record, opened, catalogue));
-    }
-    if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
-    showModel(invocation, format, proof, opened);
-    if (record && isPilot(record)) invocation.err(PILOT_CAVEAT);
-    else if (format === 'text' && task.status?.result?.provisional) invocation.out(PROVISIONAL);
+    await printResult(invocation, proof, {
+      format,
+      keys,
+      findGenesis: () => genesisFor(invocation),
+      item: invocation.text('item'),
+      shiftDays: invocation.text('shift-days'),
+    });
   },
 });

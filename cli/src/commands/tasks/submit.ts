@@ -1,29 +1,16 @@
 /** `sign` signs a Task manifest, and `submit` also creates the Task. */
-import { type Genesis } from '@scs/protocol/governance';
-import type { Task, TaskSpec } from '@scs/protocol/resources';
-import { printYaml, ScsError, UsageError } from '@scs/client/core';
+import type { Genesis } from '@scs/protocol/governance';
+import { printYaml, UsageError } from '@scs/client/core';
 import { connect, findGenesis, type KubeAccess } from '@scs/client/cluster';
-import {
-  asksAllVaults,
-  checkQuorum,
-  quorumOfAll,
-  fitsKubectlApply,
-  modelsOfManifest,
-  readManifest,
-  signTask,
-  vaultsByGenesis,
-  type VaultAvailability,
-} from '@scs/client/tasks';
-import { fetchAvailability, fetchLongestDeadline } from '../../task/cluster-state.ts';
-import { defineCommand, lacking, type InvocationOf, type Invocation, type Options } from '../../shell/command.ts';
+import { fitsKubectlApply } from '@scs/client/tasks';
+import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
 import { GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
-import { RESOLUTION_OPTIONS, resolver } from '../../task/resolver.ts';
-import { withAvailability, type ResolvedTask } from '../../task/resolve-task.ts';
-import { createOrReplace } from '../../task/reuse-name.ts';
-import { planManifest, type MissingBounds } from '../../sql/manifest.ts';
+import { RESOLUTION_OPTIONS, planOptions } from '../../task/resolver.ts';
+import type { MissingBounds } from '../../sql/manifest.ts';
 import { BOUND_OPTIONS, MANIFEST_ACCURACY_OPTIONS } from '../../sql/options.ts';
+import { signManifest, submitSigned, type SignedManifest } from '../../task/submit-manifest.ts';
 
 const VALID_SECONDS = 900;
 const SIGN_OPTIONS = {
@@ -37,77 +24,27 @@ const SIGN_OPTIONS = {
   ...KUBE_OPTIONS,
 } satisfies Options;
 
-interface SubmitPreview {
-  readonly resolved?: ResolvedTask;
-  readonly refusal?: ScsError;
-  readonly vaults: VaultAvailability | undefined;
-}
-const previewSubmission = async (
-  invocation: Invocation,
-  spec: TaskSpec,
-  resolving: Promise<ResolvedTask>,
-): Promise<SubmitPreview> => {
-  try {
-    const resolved = await resolving;
-    return { resolved, vaults: await fetchAvailability(invocation, spec, resolved) };
-  } catch (cause) {
-    if (!(cause instanceof ScsError) || cause.code === 'Interrupted') throw cause;
-    return { refusal: cause, vaults: await fetchAvailability(invocation, spec) };
-  }
-};
-
-const countQuorumVaults = (
-  { err }: Invocation,
-  { resolved, refusal, vaults }: SubmitPreview,
-  spec: TaskSpec,
-  genesis: Genesis,
-): number => {
-  if (vaults) return quorumOfAll(vaults);
-  if (resolved?.plan.vault !== undefined) return 1;
-  const guess = vaultsByGenesis(genesis, spec);
-  if (!refusal)
-    err(`Warning: no cluster shows the Vaults, so "quorum: all" is ${guess}, by the enterprises of the genesis.`);
-  return guess;
-};
-
-/**
- * Signs the manifest. The returned `preview` resolves the task and reads its Vaults at most once.
- */
-const signManifest = async (
+const signFile = async (
   invocation: InvocationOf<typeof SIGN_OPTIONS & typeof RESOLUTION_OPTIONS>,
   kube: () => KubeAccess,
   missingBounds: MissingBounds,
-): Promise<{ readonly task: Task; readonly genesis: Genesis; readonly preview: () => Promise<SubmitPreview> }> => {
-  const resolve = resolver(invocation);
+): Promise<SignedManifest & { readonly genesis: Genesis }> => {
+  const options = planOptions(invocation);
+  // A forgotten option is reported before the cluster is asked.
   invocation.required('file');
-  const keys = keysOf(invocation);
+  keysOf(invocation);
   const validSeconds = Number(invocation.text('valid-for') ?? VALID_SECONDS);
   if (!Number.isInteger(validSeconds) || validSeconds < 1 || validSeconds > 86_400)
     throw new UsageError('--valid-for takes 1 to 86400 seconds.');
   const { genesis } = await findGenesis(invocation, kube);
-  let seen: Promise<SubmitPreview> | undefined;
-  const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
-    (seen ??= previewSubmission(invocation, spec, resolve(spec, genesis)));
-  const manifest = await readManifestFile(invocation);
-  const { spec: written, metadata: named } = readManifest(manifest.yaml, manifest.file);
-  const asksAll = asksAllVaults(written);
-  const models = modelsOfManifest(written, manifest.file);
-  const task = await signTask({
-    ...manifest,
-    keys,
-    genesis,
-    // The kubeconfig is needed only if nothing else names the namespace.
-    namespace: invocation.text('namespace') ?? named.namespace ?? kube().namespace,
-    explicitNamespace: invocation.text('namespace'),
-    now: invocation.now(),
-    validSeconds,
+  const manifest = {
+    ...(await readManifestFile(invocation)),
+    mayNameFiles: true,
     name: invocation.text('name'),
-    deadlineSeconds: await fetchLongestDeadline(invocation, genesis),
-    complete: (spec, metadata) =>
-      planManifest(invocation, { ...metadata, spec, file: manifest.file, asksAll, models }, genesis, missingBounds),
-    countVaults: async (spec) => countQuorumVaults(invocation, await preview(spec), spec, genesis),
-  });
-  return { task, genesis, preview: () => preview(task.spec) };
+    validSeconds,
+    missingBounds,
+  };
+  return { ...(await signManifest(invocation, manifest, genesis, options)), genesis };
 };
 
 export const sign = defineCommand({
@@ -123,7 +60,7 @@ the number of Vaults that take the task. For spec.sql it fills in spec.sqlPlan. 
   },
   run: async (invocation) => {
     const missingBounds = invocation.flag('find-bounds') ? 'find' : 'refuse';
-    const { task } = await signManifest(
+    const { task } = await signFile(
       lacking(invocation, 'catalogue', 'vaults', 'vault-manifest'),
       () => connect(invocation),
       missingBounds,
@@ -147,16 +84,8 @@ For spec.sql it first runs a small Task where bounds are missing, out of the man
   run: async (invocation) => {
     const dryRun = invocation.flag('dry-run');
     const kube = connect(invocation);
-    const { task, genesis, preview } = await signManifest(invocation, () => kube, dryRun ? 'stand-in' : 'find');
-    const { resolved, refusal, vaults } = await preview();
-    // The masters may have a newer catalogue, so a real submission is left for them to judge. A bad
-    // module is the exception: the masters don't inspect it, and it would waste privacy budget.
-    if (refusal && (dryRun || refusal.code === 'ProgramRefused')) throw refusal;
-    const { quorum } = task.spec.coordination;
-    if (dryRun && resolved && vaults) checkQuorum(vaults, quorum, resolved.plan);
-    const { suppression, warnings = [] } =
-      (resolved && vaults ? withAvailability(resolved, vaults, quorum) : resolved) ?? {};
-    const { created, replaced } = await createOrReplace(kube, task, dryRun);
+    const { genesis, ...signed } = await signFile(invocation, () => kube, dryRun ? 'stand-in' : 'find');
+    const { created, replaced, warnings } = await submitSigned(kube, signed, { dryRun });
     const { metadata, spec } = created;
     const done = dryRun ? 'would be submitted' : 'submitted';
     invocation.out(
@@ -164,7 +93,6 @@ For spec.sql it first runs a small Task where bounds are missing, out of the man
     );
     if (replaced)
       invocation.out(`It replaces a task of that name that failed (${replaced.status?.reason}) and cost nothing.`);
-    if (suppression?.why !== undefined) invocation.out(suppression.why);
     for (const warning of warnings) invocation.out(warning);
     if (invocation.flag('wait') && !dryRun)
       await followTaskToEnd(invocation, () => kube.task(metadata.name, metadata.namespace));

@@ -70,6 +70,14 @@ const withoutModels = (spec: Fields): Fields => {
   return models ? { ...spec, audience } : spec;
 };
 
+/** The paths that `withFiles` and `modelsOfManifest` would read. */
+export const filesNamedBy = (spec: Fields): string[] =>
+  [
+    WithProgram.safeParse(spec[String(spec['class'])]).data?.program.file,
+    WithScore.safeParse(spec['compute']).data?.score.file,
+    ...Object.values(WithModels.safeParse(spec['audience']).data?.models ?? {}),
+  ].filter((path) => path !== undefined);
+
 /** Throws ScsError. */
 export const withFiles = (spec: Fields, manifest: string): Fields =>
   withoutModels(withModel(withModule(spec, dirname(manifest)), dirname(manifest)));
