@@ -41,7 +41,7 @@ const usersOfSpecQuery = [
   '^protocol/src/rules/(index|classes/query)\\.ts$',
   '^executor/src/jobs\\.ts$',
   '^packages/client/src/(session|entry-points/query)\\.ts$',
-  '^cli/src/(sql/print-result|task/(expected-error|resolve-task|task-summary))\\.ts$',
+  '^packages/client/src/(printing/print-result|submit/(expected-error|resolve-task)|status/task-summary)\\.ts$',
   '^cli/src/console/(console|result-view)\\.ts$',
 ];
 

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { privacyOf } from '@scs/cli/internal/genesis/build.ts';
 import { GenesisConfig } from '@scs/cli/internal/genesis/config.ts';
-import { maxStarterEpsilon } from '@scs/cli/internal/task/starter-epsilon.ts';
+import { maxStarterEpsilon } from '@scs/client/internal/submit/starter-epsilon.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { policyInForce, vaultLimit } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';

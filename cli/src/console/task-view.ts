@@ -6,7 +6,7 @@ import { printYaml } from '@scs/client/core';
 import { fitTitle } from '@scs/client/fit';
 import { describePlan } from '@scs/client/sql';
 import { PRESENTATION, unverifiedPresentation } from '@scs/client/tasks';
-import { coverageNote, coverageOfStatus, STAGES, taskSummary } from '../task/task-summary.ts';
+import { coverageNote, coverageOfStatus, STAGES, taskSummary } from '@scs/client/status';
 import type { StatusTone, TaskRow, TaskView } from './api.ts';
 import { capitalizeFirst, firstComment, titleOfColumns } from './titles.ts';
 

@@ -2,10 +2,10 @@
 import type { Progress } from '@scs/client';
 import { readText, UsageError } from '@scs/client/core';
 import type { SqlSource } from '@scs/client/planner';
+import { option, whole } from '@scs/client/sql';
 import type { Invocation, Options } from '../shell/command.ts';
-import { option, whole } from './text-options.ts';
 
-export { askOptions, option, percentOption, todayOption, whole } from './text-options.ts';
+export { askOptions, option, percentOption, todayOption, whole } from '@scs/client/sql';
 
 export const BOUND_OPTIONS = {
   bound: {

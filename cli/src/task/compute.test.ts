@@ -12,7 +12,7 @@ import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts'
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { resultJson } from '@scs/client/internal/spec-query/json.ts';
-import { expectedError } from './expected-error.ts';
+import { expectedError } from '@scs/client/internal/submit/expected-error.ts';
 import { symphony } from '../testing/cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-compute-'));

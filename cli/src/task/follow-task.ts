@@ -4,8 +4,8 @@ import { coverageWarning } from '@scs/protocol/task';
 import { sleep } from '@scs/runtime';
 import { relayedError, ScsError } from '@scs/client/core';
 import { approvalError, waitsForOwners } from '@scs/client/tasks';
+import { coverageOfStatus } from '@scs/client/status';
 import type { Invocation } from '../shell/command.ts';
-import { coverageOfStatus } from './task-summary.ts';
 
 const POLL_MS = 500;
 const ENDED = new Set(['completed', 'rejected', 'timed_out']);

@@ -1,6 +1,6 @@
 /** Formats tasks as a table, oldest first, with a training's rounds beneath it. */
 import type { Task } from '@scs/protocol/resources';
-import { coverageNote, taskSummary } from './task-summary.ts';
+import { coverageNote, taskSummary } from '@scs/client/status';
 
 export interface ListedTask {
   readonly task: Task;

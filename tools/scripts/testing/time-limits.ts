@@ -20,10 +20,10 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['operator/src/master/projection/odometers.test.ts', 60],
   ['operator/src/master/{api,forgetting,log,settlement}/**', 60],
   [
-    'cli/{src/console/*,src/study-report/*,src/source/*,src/model/onnx,src/commands/tasks/{sql,study},src/task/interval-coverage,src/format-[4-6],src/sql/manifest}.test.ts',
+    'cli/{src/console/*,src/study-report/*,src/source/*,src/commands/tasks/{sql,study},src/format-[4-6],src/task/sql-manifest}.test.ts',
     60,
   ],
-  ['packages/client/src/{*,fit/**/*,sql/**/*,study/*,verify/*}.test.ts', 60],
+  ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,study/*,submit/*,verify/*}.test.ts', 60],
   // These check statistics, or properties over many generated cases.
   [
     'protocol/src/{attestation/*,log/wide-task,privacy/*,plan/fits/*,plan/output-noise,plan/spending,sql/**/*,plan/programs/sandbox}.test.ts',

@@ -15,9 +15,20 @@ import {
   epsilonFor,
   Session,
   vaultsOption,
+  FORMATS,
+  printAnswer,
   type PrintableAnswer,
 } from '@scs/client/sql';
 import { checkQuorum, longestDeadline, quorumOfAll, signTask, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
+import {
+  fetchAvailability,
+  PLACEHOLDER_SUBMITTER,
+  resolvedJson,
+  resolvedLines,
+  resolveTask,
+  withAvailability,
+  createOrReplace,
+} from '@scs/client/submit';
 import {
   defineCommand,
   lacking,
@@ -38,10 +49,6 @@ import {
   todayOption,
   whole,
 } from '../../sql/options.ts';
-import { FORMATS, printAnswer } from '../../sql/print.ts';
-import { fetchAvailability, PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
-import { resolvedJson, resolvedLines, resolveTask, withAvailability } from '../../task/resolve-task.ts';
-import { createOrReplace } from '../../task/reuse-name.ts';
 
 const USAGE = 'marketing';
 const DEFAULT_DAYS = 7;

@@ -6,7 +6,7 @@ import { UsageError } from '@scs/client/errors';
 import { fitExplainLines, fitExplanationOf, fitSpecOf, type FitQuote } from '@scs/client/fit';
 import type { SqlSource } from '@scs/client/planner';
 import { DEFAULT_BUDGET_PERCENT, Session } from '@scs/client/sql';
-import { checkFitFormat, FIT_FORMATS, printFit, type FitFormat } from '../../model/print-fit.ts';
+import { checkFitFormat, FIT_FORMATS, printFit, type FitFormat } from '@scs/client/results';
 import {
   defineCommand,
   lacking,

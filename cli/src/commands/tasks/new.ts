@@ -1,6 +1,14 @@
 /** `new` prints a commented starter manifest or study, or the statements of a join or a cohort. */
 import { tablesOf } from '@scs/protocol/sql';
-import { cohortStarter, doubtsIn, JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '@scs/client/sql';
+import {
+  cohortStarter,
+  doubtsIn,
+  JOIN_QUESTIONS,
+  JOIN_STARTERS,
+  joinStarter,
+  maxStarterEpsilon,
+  type JoinStarter,
+} from '@scs/client/sql';
 import { studyJsonSchema, studyStarter } from '@scs/client/study';
 import { nameQuoter } from '@scs/client/postgres';
 import { ScsError, UsageError } from '@scs/client/core';
@@ -9,7 +17,6 @@ import { CATALOGUE_OPTION, catalogueOption } from '../../genesis/catalogue-file.
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
 import { catalogueInUse, withVaults } from '../../sql/catalogue-in-use.ts';
-import { maxStarterEpsilon } from '../../task/starter-epsilon.ts';
 import { starters, starterTask, type Starter } from '../../task/starter-task.ts';
 
 const KINDS = Object.keys(starters);

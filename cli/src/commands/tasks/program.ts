@@ -7,13 +7,13 @@ import { dirname, join } from 'node:path';
 import { fileWriteError, readText, ScsError, UsageError } from '@scs/client/core';
 import { codeProblem, computeProblem, moduleBytes } from '@scs/protocol/rules';
 import { completeSpec, readManifest } from '@scs/client/tasks';
+import { PLACEHOLDER_SUBMITTER } from '@scs/client/submit';
 import { defineCommand, outputOption } from '../../shell/command.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
 import { formatOf } from '../../shell/options.ts';
 import { readSample } from '../../program/sample.ts';
 import { filesOf, starters } from '../../program/starter.ts';
 import { trialLines, tryProgram } from '../../program/trial.ts';
-import { PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
 
 const LANGUAGES = [...starters.keys()];
 

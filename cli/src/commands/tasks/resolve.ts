@@ -14,15 +14,22 @@ import {
 import { connect, findGenesis, isOffline } from '@scs/client/cluster';
 import { readPublicFile } from '@scs/client/core';
 import { explainJson, manifestLines } from '@scs/client/sql';
-import { fetchAvailability, budgetOf, fetchLongestDeadline, PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
+import {
+  fetchAvailability,
+  budgetOf,
+  fetchLongestDeadline,
+  PLACEHOLDER_SUBMITTER,
+  resolvedJson,
+  resolvedLines,
+  withAvailability,
+  planManifest,
+  resolveSpec,
+} from '@scs/client/submit';
 import { defineCommand, outputOption } from '../../shell/command.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
 import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
-import { RESOLUTION_OPTIONS, planOptions } from '../../task/resolver.ts';
-import { resolvedJson, resolvedLines, withAvailability } from '../../task/resolve-task.ts';
-import { planManifest } from '../../sql/manifest.ts';
+import { RESOLUTION_OPTIONS, planOptions } from '../../task/manifest-options.ts';
 import { BOUND_OPTIONS, MANIFEST_ACCURACY_OPTIONS } from '../../sql/options.ts';
-import { resolveSpec } from '../../task/plan-options.ts';
 
 export const resolve = defineCommand({
   usage: 'kubectl symphony resolve -f task.yaml [--vaults BAND,BAND,...] [--budget] [--keys FOLDER]',

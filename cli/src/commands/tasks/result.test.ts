@@ -8,8 +8,8 @@ import type { TaskResult } from '@scs/protocol/task';
 import { saveResult } from '@scs/client/internal/result/saved-result.ts';
 import { notFound, testApiServer, type TestApiServer } from '@scs/client/testing/api-server.ts';
 import { settledTask, submitterFolder, type SettledTask } from '@scs/client/testing/settled-task.ts';
+import { summaryLines, taskSummary } from '@scs/client/internal/status/task-summary.ts';
 import { listRows, taskTree } from '../../task/task-list.ts';
-import { summaryLines, taskSummary } from '../../task/task-summary.ts';
 import { symphony, type CliRun } from '../../testing/cli.ts';
 
 let folder: string;

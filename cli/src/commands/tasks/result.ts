@@ -5,10 +5,10 @@ import { hasGenesisOption, tryFindGenesis } from '@scs/client/cluster';
 import { saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { withPrinted } from '@scs/client/sql';
 import type { Genesis } from '@scs/protocol/governance';
+import { printResult } from '@scs/client/results';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_OPTIONS, keysIfGiven, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
 import { proofLoader, SAVED_OPTION } from '../../task/proof-option.ts';
-import { printResult } from '../../sql/print-result.ts';
 
 /** Messages go to standard error, because standard output carries the result. */
 const save = async (invocation: Invocation, path: string, proof: TaskProof): Promise<void> => {

@@ -10,6 +10,8 @@ import {
   explanationOf,
   Session,
   termsOf,
+  FORMATS,
+  printAnswer,
   type Quote,
 } from '@scs/client/sql';
 import { planReport, type SqlSource } from '@scs/client/planner';
@@ -29,7 +31,6 @@ import {
   TASK_OPTIONS,
   todayOption,
 } from '../../sql/options.ts';
-import { FORMATS, printAnswer } from '../../sql/print.ts';
 
 const OPTIONS = {
   file: { short: 'f', value: 'FILE', help: 'statements, separated by semicolons; - reads standard input' },

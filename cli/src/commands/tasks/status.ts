@@ -3,13 +3,13 @@ import type { Task } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
 import { ScsError, UsageError } from '@scs/client/core';
 import { connect, MAX_TASKS, taskName, tryCluster, type KubeAccess } from '@scs/client/cluster';
+import { planOf, summaryLines, taskSummary } from '@scs/client/status';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { onErrorCode } from '../../shell/errors.ts';
 import { alignColumns, printerOf } from '../../shell/output.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { KUBE_OPTIONS } from '../../shell/options.ts';
 import { listRows, listTable, taskTree } from '../../task/task-list.ts';
-import { planOf, summaryLines, taskSummary } from '../../task/task-summary.ts';
 
 /** If the task was deleted while it ran, the error says what it cost. */
 const readTask = (invocation: Invocation, kube: KubeAccess, name: string): Promise<Task> =>

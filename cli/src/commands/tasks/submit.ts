@@ -3,14 +3,13 @@ import type { Genesis } from '@scs/protocol/governance';
 import { printYaml, UsageError } from '@scs/client/core';
 import { connect, findGenesis, type KubeAccess } from '@scs/client/cluster';
 import { fitsKubectlApply } from '@scs/client/tasks';
+import { signManifest, submitSigned, type MissingBounds, type SignedManifest } from '@scs/client/submit';
 import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
 import { GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
-import { RESOLUTION_OPTIONS, planOptions } from '../../task/resolver.ts';
-import type { MissingBounds } from '../../sql/manifest.ts';
+import { RESOLUTION_OPTIONS, planOptions } from '../../task/manifest-options.ts';
 import { BOUND_OPTIONS, MANIFEST_ACCURACY_OPTIONS } from '../../sql/options.ts';
-import { signManifest, submitSigned, type SignedManifest } from '../../task/submit-manifest.ts';
 
 const VALID_SECONDS = 900;
 const SIGN_OPTIONS = {

@@ -3,7 +3,7 @@ import { formatEpsilon } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { groupNames, isWithoutPeople, lineageOf, type QueryAttribute } from '@scs/protocol/catalogue';
 import { MAX_CELLS } from '@scs/protocol/plan';
-import { maxStarterEpsilon } from '../../task/starter-epsilon.ts';
+import { maxStarterEpsilon } from '@scs/client/sql';
 import type { AttributeChoice, Choices } from '../api.ts';
 import type { ConsoleGroupView } from '../in-force.ts';
 

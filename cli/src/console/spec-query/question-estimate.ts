@@ -2,8 +2,7 @@
 import { domainsRead } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { availabilityOf, quorumOfAll, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
-import { vaultRequirementsOf, budgetFrom } from '../../task/cluster-state.ts';
-import { resolveTask, withAvailability, type ResolvedTask } from '../../task/resolve-task.ts';
+import { vaultRequirementsOf, budgetFrom, resolveTask, withAvailability, type ResolvedTask } from '@scs/client/submit';
 import type { BudgetView, QuestionEstimate } from '../api.ts';
 import { returnOf } from '../budget-view.ts';
 import { lossView, priceText } from '../cost-view.ts';

@@ -15,7 +15,7 @@ import {
   withQuorum,
 } from '@scs/client/tasks';
 import { nameQuoter } from '@scs/client/postgres';
-import { PLACEHOLDER_SUBMITTER } from '../../task/cluster-state.ts';
+import { PLACEHOLDER_SUBMITTER } from '@scs/client/submit';
 import { keysOf } from '../../shell/options.ts';
 import type { TaskName, Preview, ConsoleQuestion } from '../api.ts';
 import { sqlOfQuestion } from './form-sql.ts';

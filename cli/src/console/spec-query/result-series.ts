@@ -6,7 +6,7 @@ import { personLossText } from '@scs/protocol/privacy';
 import type { MeasureDisplay } from '@scs/client/query';
 import { nearestPossible, plusOrMinus } from '@scs/client/sql';
 import type { ResultFacts } from '@scs/client/tasks';
-import type { ModelCard } from '../../model/card.ts';
+import type { ModelCard } from '@scs/client/results';
 import type { ChartPoint, ChartSeries, ResultView } from '../api.ts';
 import type { UnitReader } from '../sql/sql-view.ts';
 

@@ -10,7 +10,7 @@ import {
   type FitAnswer,
   type FitQuote,
 } from '@scs/client/fit';
-import { printFit } from '../../model/print-fit.ts';
+import { printFit } from '@scs/client/results';
 import type { Invocation } from '../../shell/command.ts';
 import type { CurveView, EffectsView, FitView, TextTable } from '../api-fit.ts';
 import type { AnswerView, SqlEstimate } from '../api-sql.ts';

@@ -21,3 +21,4 @@ export {
   type SettingName,
   type Settings,
 } from '../settings.ts';
+export { alignColumns } from '../align-columns.ts';

@@ -89,3 +89,6 @@ export {
 export { boundLines, boundPhrase, CLIPPED_COLUMN, showsClipped } from '../sql/output/bounds.ts';
 export { histogramEdges } from '../sql/answer/clipping/histogram.ts';
 export { takesBound } from '../sql/asking/bounds/sum-bound.ts';
+export { FORMATS, printAnswer } from '../printing/print-answer.ts';
+export { maxStarterEpsilon } from '../submit/starter-epsilon.ts';
+export { accuracyOf, askOptions, boundsOption, option, percentOption, todayOption, whole } from '../text-options.ts';

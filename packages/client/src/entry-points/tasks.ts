@@ -26,7 +26,7 @@ export {
   withQuorum,
   type CompletedSpec,
 } from '../task/sign-task.ts';
-export { filesNamedBy, modelsOfManifest, readFittedModel } from '../task/task-files.ts';
+export { modelsOfManifest, readFittedModel } from '../task/task-files.ts';
 export {
   availabilityOf,
   availabilityWarnings,

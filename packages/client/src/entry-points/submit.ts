@@ -1,0 +1,20 @@
+/** Resolving, planning, signing and submitting a Task manifest. */
+export {
+  budgetFrom,
+  budgetOf,
+  fetchAvailability,
+  fetchLongestDeadline,
+  PLACEHOLDER_SUBMITTER,
+  vaultRequirementsOf,
+} from '../submit/cluster-state.ts';
+export { planManifest, type MissingBounds } from '../submit/plan-manifest.ts';
+export { resolveSpec, type PlanOptions } from '../submit/plan-options.ts';
+export {
+  resolvedJson,
+  resolvedLines,
+  resolveTask,
+  withAvailability,
+  type ResolvedTask,
+} from '../submit/resolve-task.ts';
+export { createOrReplace } from '../submit/reuse-name.ts';
+export { signManifest, submitSigned, type SignedManifest } from '../submit/submit-manifest.ts';

@@ -1,0 +1,59 @@
+/** ONNX Runtime, which shares no code with us, gives the scores that a Vault gives. */
+import { env, InferenceSession, Tensor } from 'onnxruntime-web';
+import { expect, test } from 'vitest';
+import { inner, itemWeights, ONE, scorer, type PlanModel } from '@scs/protocol/plan';
+import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
+import type { ModelTree } from '../fit/model-file.ts';
+import { designOf, fitRows, mortality, type PlainRow } from '../fit/testing/studies.ts';
+import { fittedOnnx, onnxOf } from './onnx.ts';
+
+env.wasm.numThreads = 1;
+const trained = (kind: PlanModel['kind'], rows: number[][]): PlanModel => {
+  const training = aTraining(kind);
+  return { kind, features: training.features, parameters: trainOn(training, [rows]).parameters };
+};
+const infer = async (file: Uint8Array, width: number, rows: readonly PlainRow[], output: string): Promise<number[]> => {
+  const session = await InferenceSession.create(file);
+  const values = rows.flatMap((row) => row.slice(0, width));
+  const outputs = await session.run({ features: new Tensor('float32', values, [rows.length, width]) });
+  await session.release();
+  return [...outputs[output]!.data].map(Number);
+};
+const run = (model: PlanModel, rows: number[][], output: string) =>
+  infer(onnxOf(model, {}), model.features.length, rows, output);
+
+test.each(['logistic', 'trees'] as const)('%s: score and chance, also of values beyond the bounds', async (kind) => {
+  const rows = labelledRows(300).map(([a, b, c, , label]) => [a!, c!, b!, 1000 * a!, label!]);
+  const model = trained(kind, rows);
+  const wanted = [...rows, [100, 0, 0, 100_000]].map((row) => scorer(model)(row) / ONE);
+  const given = [...rows, [900, -5, -5, 1e9]];
+  expect(await run(model, given, 'score')).toEqual(wanted.map((score) => expect.closeTo(score, 2)));
+  expect(await run(model, given, 'chance')).toEqual(
+    wanted.map((score) => expect.closeTo(1 / (1 + Math.exp(-score)), 3)),
+  );
+});
+
+test('items: a score for each item', async () => {
+  const rows = itemRows(100);
+  const model = trained('items', rows);
+  const scorers = itemWeights(12, model.parameters).map((parameters) => scorer({ ...model, parameters }));
+  expect(await run(model, rows, 'score')).toEqual(rows.flatMap((row) => scorers.map((scoreOf) => scoreOf(row) / ONE)));
+});
+
+const leafOf = (tree: ModelTree, row: PlainRow): number =>
+  typeof tree === 'number' ? tree : leafOf(row[tree.term]! > tree.above ? tree.yes : tree.no, row);
+
+test.each(['linear', 'logistic', 'trees'] as const)('a fit of kind %s scores as its model file says', async (kind) => {
+  const rows = mortality.sample(2000, 1);
+  const model = (await fitRows(designOf(kind, ...mortality.design.columns), rows)).model!;
+  const scoreOf = (row: PlainRow): number =>
+    model.intercept +
+    (model.kind === 'trees'
+      ? model.trees.reduce((sum: number, tree) => sum + leafOf(tree, row), 0)
+      : inner(model.coefficients, row));
+  const some = rows.slice(0, 50);
+  expect(await infer(fittedOnnx(model, {}), 3, [...some, [140, 1, 0]], 'score')).toEqual(
+    [...some, [100, 1, 0.4]].map((row) => expect.closeTo(scoreOf(row), 3)),
+  );
+  expect(scoreOf([90, 1, 2])).toBeGreaterThan(scoreOf([30, 0, 0.7]) + 0.4);
+});

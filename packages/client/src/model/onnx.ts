@@ -1,0 +1,129 @@
+/**
+ * Converts a model into an ONNX graph of standard operators. The graph takes raw features, and
+ * clips and scales them itself.
+ */
+import { unitsOf, type PlanFeature, type PlanModel, type Tree } from '@scs/protocol/plan';
+import { extentOf, termName } from '../fit/terms.ts';
+import type { FittedModel, ModelTree } from '../fit/model-file.ts';
+import { ELEMENT, onnxFile, type OnnxGraph, type OnnxTensor } from './onnx-file.ts';
+import { weightsOf, type Weights } from './weights.ts';
+
+/** The part of the graph from the tensor "bounded" to "score". */
+type Body = Pick<OnnxGraph, 'constants' | 'nodes'>;
+type Of<K> = Extract<Weights, { kind: K }>;
+const list = (values: readonly number[]): OnnxTensor => ({ shape: [values.length], values });
+const table = (rows: readonly (readonly number[])[]): OnnxTensor => ({
+  shape: [rows.length, rows[0]!.length],
+  values: rows.flat(),
+});
+
+const logistic = (features: readonly PlanFeature[], { intercept, weights }: Of<'logistic'>): Body => ({
+  constants: {
+    one: list([1]),
+    intercept: list([intercept]),
+    unit: list(features.map(({ most }) => most / unitsOf(most))),
+    linear_weights: table(features.map(({ scale, most }, i) => [scale === 'linear' ? weights[i]! / most : 0])),
+    log_weights: table(
+      features.map(({ scale, most }, i) => [scale === 'log' ? weights[i]! / Math.log1p(unitsOf(most)) : 0]),
+    ),
+  },
+  nodes: [
+    ['units', 'Div', ['bounded', 'unit']],
+    ['units_and_one', 'Add', ['units', 'one']],
+    ['logs', 'Log', ['units_and_one']],
+    ['linear_part', 'Gemm', ['bounded', 'linear_weights', 'intercept']],
+    ['score', 'Gemm', ['logs', 'log_weights', 'linear_part']],
+  ],
+});
+
+const forest = ({ intercept, trees }: Of<'trees'>): Body => ({
+  constants: {
+    intercept: list([intercept]),
+    split_features: { ...table(trees.map(({ splits }) => splits.map(({ feature }) => feature))), element: 'int64' },
+    thresholds: table(trees.map(({ splits }) => splits.map(({ threshold }) => threshold))),
+    powers: list(trees[0]!.splits.map((_, i) => 2 ** i)),
+    first_leaves: list(trees.map(({ leaves }, i) => i * leaves.length)),
+    leaves: list(trees.flatMap(({ leaves }) => leaves)),
+    ones: table(trees.map(() => [1])),
+  },
+  nodes: [
+    ['compared', 'Gather', ['bounded', 'split_features'], { axis: 1 }],
+    ['reached', 'GreaterOrEqual', ['compared', 'thresholds']],
+    ['bits', 'Cast', ['reached'], { to: ELEMENT.float }],
+    ['in_tree', 'MatMul', ['bits', 'powers']],
+    ['in_all', 'Add', ['in_tree', 'first_leaves']],
+    ['places', 'Cast', ['in_all'], { to: ELEMENT.int64 }],
+    ['found', 'Gather', ['leaves', 'places']],
+    ['score', 'Gemm', ['found', 'ones', 'intercept']],
+  ],
+});
+
+type Scoring = Body & Pick<OnnxGraph, 'outputs'>;
+const withChance = ({ constants, nodes }: Body): Scoring => ({
+  constants,
+  nodes: [...nodes, ['chance', 'Sigmoid', ['score']]],
+  outputs: { score: 1, chance: 1 },
+});
+
+const bodyOf = (model: PlanModel): Scoring => {
+  const weights = weightsOf(model);
+  if (weights.kind === 'items')
+    return {
+      constants: { towards: table(weights.towards) },
+      nodes: [['score', 'Gemm', ['bounded', 'towards'], { transB: 1 }]],
+      outputs: { score: model.features.length },
+    };
+  return withChance(weights.kind === 'trees' ? forest(weights) : logistic(model.features, weights));
+};
+
+export const onnxOf = (model: PlanModel, card: object): Uint8Array => {
+  const { constants, nodes, outputs } = bodyOf(model);
+  const graph: OnnxGraph = {
+    inputs: { features: model.features.length },
+    outputs,
+    constants: { zero: list([0]), most: list(model.features.map(({ most }) => most)), ...constants },
+    nodes: [['positive', 'Max', ['features', 'zero']], ['bounded', 'Min', ['positive', 'most']], ...nodes],
+  };
+  return onnxFile(model.kind, graph, {
+    features: JSON.stringify(model.features.map(({ name }) => name)),
+    card: JSON.stringify(card),
+  });
+};
+
+/** All nodes of a level share their split, and the first split gives the lowest bit of a leaf. */
+const levelled = (tree: ModelTree): Tree => {
+  if (typeof tree === 'number') return { splits: [], leaves: [tree] };
+  const no = levelled(tree.no);
+  const yes = levelled(tree.yes);
+  return {
+    splits: [{ feature: tree.term, threshold: tree.above }, ...no.splits],
+    leaves: no.leaves.flatMap((leaf, i) => [leaf, yes.leaves[i]!]),
+  };
+};
+
+const fittedBody = (model: FittedModel): Scoring => {
+  if (model.kind === 'trees') return withChance(forest({ ...model, trees: model.trees.map(levelled) }));
+  const body: Body = {
+    constants: { intercept: list([model.intercept]), weights: table(model.coefficients.map((value) => [value])) },
+    nodes: [['score', 'Gemm', ['bounded', 'weights', 'intercept']]],
+  };
+  return model.kind === 'linear' ? { ...body, outputs: { score: 1 } } : withChance(body);
+};
+
+/** The input has a number for each term, so a listed column comes as its indicators. */
+export const fittedOnnx = (model: FittedModel, card: object): Uint8Array => {
+  const { constants, nodes, outputs } = fittedBody(model);
+  const extents = model.terms.map(extentOf);
+  const least = list(extents.map(({ low }) => low));
+  const most = list(extents.map(({ low, width }) => low + width));
+  const graph: OnnxGraph = {
+    inputs: { features: extents.length },
+    outputs,
+    constants: { least, most, ...constants },
+    nodes: [['raised', 'Max', ['features', 'least']], ['bounded', 'Min', ['raised', 'most']], ...nodes],
+  };
+  return onnxFile(model.kind, graph, {
+    features: JSON.stringify(model.terms.map(termName)),
+    card: JSON.stringify(card),
+  });
+};

@@ -1,0 +1,22 @@
+/** Prints an answer in the format that `-o` names. */
+import { answerCsv } from '../sql/output/csv.ts';
+import { answerJson } from '../sql/output/json.ts';
+import { answerLines } from '../sql/output/text.ts';
+import { taskNotes } from '../sql/output/notes.ts';
+import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
+import type { Printer } from './printer.ts';
+
+export const FORMATS = ['text', 'csv', 'json'] as const;
+
+export const printAnswer = (
+  { out, err, now }: Printer,
+  format: (typeof FORMATS)[number],
+  answer: PrintableAnswer,
+): void => {
+  if (format === 'json') return out(answerJson(answer, now()));
+  if (format === 'text') return out(answerLines(answer, now()).join('\n'));
+  // A sentence above the header would break the programs that read CSV.
+  for (const line of [...answer.warnings, ...answer.tables.flatMap(({ notes }) => notes), ...taskNotes(answer, now())])
+    err(line);
+  out(answerCsv(answer));
+};

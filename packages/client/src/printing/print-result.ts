@@ -1,0 +1,76 @@
+/**
+ * Opens the result of any kind of Task, and writes it in one format. It does not verify the proof.
+ */
+import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import { isPilot, PILOT_CAVEAT, type Genesis } from '@scs/protocol/governance';
+import { UsageError } from '../errors.ts';
+import { openProof } from '../result/open-proof.ts';
+import { tryDecodeTaskRecord } from '../verify/task-record.ts';
+import type { TaskProof } from '../result/proof.ts';
+import { fitOfProof } from '../fit/task-fit.ts';
+import { queryAnswer } from '../spec-query/answer.ts';
+import { PROVISIONAL } from '../sql/output/notes.ts';
+import { releaseOf } from '../sql/asking/cluster-runner.ts';
+import { printFit, type FitFormat } from './print-fit.ts';
+import { showModel, type ScoringOptions } from './print-model.ts';
+import { printAnswer } from './print-answer.ts';
+import { printSqlResult } from './print-sql-result.ts';
+import type { Printer } from './printer.ts';
+
+export interface ResultOptions extends ScoringOptions {
+  readonly format: FitFormat;
+  /** The submitter's key folder. */
+  readonly keys: string;
+  /** It is called only if the genesis' catalogue is needed. */
+  readonly findGenesis: () => Promise<Genesis | undefined>;
+}
+
+export interface ResultFile {
+  /** Text has no final newline. */
+  readonly content: Buffer;
+  /** The warnings and notes for which the format has no place. They may quote the answer. */
+  readonly notes: readonly string[];
+}
+
+/** A result carries its catalogue, unless it is the one in the genesis. */
+const catalogueFor = async ({ bundle }: TaskProof, { findGenesis }: ResultOptions): Promise<Catalogue | undefined> => {
+  if (bundle.catalogue && semanticVersion(bundle.catalogue) === tryDecodeTaskRecord(bundle.task)?.semanticVersion)
+    return bundle.catalogue;
+  return (await findGenesis())?.catalogue;
+};
+
+/** Throws ScsError, and UsageError if such a result lacks the format. */
+export const printResult = async (printer: Printer, proof: TaskProof, options: ResultOptions): Promise<void> => {
+  const { format, keys } = options;
+  const record = tryDecodeTaskRecord(proof.bundle.task);
+  const { task } = proof;
+  const openedProof = await openProof(proof, keys);
+  const opened = openedProof.result;
+  if (task.spec.fit) return printFit(printer, format, fitOfProof(proof, openedProof));
+  if (task.spec.sql !== undefined && task.spec.class === 'query') {
+    const release = releaseOf(task, openedProof);
+    return printSqlResult(printer, format, proof, release, keys, () => catalogueFor(proof, options));
+  }
+  if (!task.spec.train && format !== 'model' && format !== 'onnx') {
+    const catalogue = opened.measures && (await catalogueFor(proof, options));
+    return printAnswer(printer, format, queryAnswer(task, record, opened, catalogue));
+  }
+  if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
+  showModel(printer, format, proof, opened, options);
+  if (record && isPilot(record)) printer.err(PILOT_CAVEAT);
+  else if (format === 'text' && task.status?.result?.provisional) printer.out(PROVISIONAL);
+};
+
+/** Returns what `printResult` prints, and throws as it does. */
+export const resultFileOf = async (proof: TaskProof, options: ResultOptions, now: Date): Promise<ResultFile> => {
+  const parts: Uint8Array[] = [];
+  const notes: string[] = [];
+  const printer: Printer = {
+    out: (line) => parts.push(Buffer.from(parts.length > 0 ? `\n${line}` : line)),
+    outBytes: (bytes) => parts.push(bytes),
+    err: (line) => notes.push(line),
+    now: () => now,
+  };
+  await printResult(printer, proof, options);
+  return { content: Buffer.concat(parts), notes };
+};

@@ -1,0 +1,167 @@
+/** Tests the output of `status` at each stage of a task. */
+import { describe, expect, test } from 'vitest';
+import { encodeCanonical, hex } from '@scs/protocol/core';
+import { API_VERSION, type Task, type TaskStatus } from '@scs/protocol/resources';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { World } from '@scs/protocol/testing/world.ts';
+import type { TaskEvent } from '../kube/objects.ts';
+import { summaryLines, taskSummary } from './task-summary.ts';
+
+const aStatus = (status?: TaskStatus): Task => ({
+  apiVersion: API_VERSION,
+  kind: 'Task',
+  metadata: { name: 'coffee', namespace: 'roastery', uid: '1' },
+  spec: aTask().spec(),
+  ...(status && { status }),
+});
+const condition = (type: string, status: 'True' | 'False', message: string) => ({
+  type,
+  status,
+  reason: type,
+  message,
+  lastTransitionTime: '2026-01-01T00:00:00Z',
+});
+const proofOf = (record: unknown): NonNullable<TaskStatus['proof']> => ({
+  key: 'task/1',
+  value: hex(encodeCanonical(record)),
+  siblings: [],
+  head: { genesis: 'ab'.repeat(32), generation: '0', height: '1', stateRoot: 'ab'.repeat(32), block: 'ab'.repeat(32) },
+  votes: [],
+});
+const lines = (task: Task, events?: readonly TaskEvent[]) => summaryLines(taskSummary(task, events));
+
+test('not seen by the masters yet', () => {
+  expect(lines(aStatus())).toEqual([
+    'task          roastery/coffee',
+    'state         not admitted yet',
+    'waiting for   The masters have not decided on it yet.',
+  ]);
+});
+
+test('under way: what is waited for, deadlines from the record beside it, the Vaults, the fee', () => {
+  const world = World.ready();
+  const record = world.runTo(world.submit(aTask()), 'dispatched');
+  const shown = lines(
+    aStatus({
+      state: 'dispatched',
+      fee: { maximum: '10', locked: '5.25', quoted: '5.25' },
+      conditions: [
+        condition('Accepted', 'True', 'fits'),
+        condition('Completed', 'False', 'The steps before it come first.'),
+        condition('Dispatched', 'True', 'sealed'),
+        condition('Resolved', 'True', 'has a plan'),
+        condition('Verified', 'False', 'No attested enclave yet for alder/shoppers.'),
+      ],
+      vaults: [
+        { vault: 'alder/shoppers', state: 'reserved' },
+        { vault: 'birch/shoppers-two', state: 'refused', reason: 'VaultBusy', message: 'not now' },
+      ],
+      aggregator: '0xabc',
+      history: [
+        { state: 'accepted', height: 5, time: '2026-01-01T00:00:00.000Z' },
+        { state: 'resolving', height: 6, time: '2026-01-01T00:00:00.300Z' },
+        { state: 'dispatched', height: 9, time: '2026-01-01T00:00:12.000Z' },
+      ],
+      proof: proofOf(record),
+    }),
+    [
+      { time: '2026-01-01T00:00:12Z', type: 'Normal', reason: 'Dispatched', message: 'dispatched at height 9' },
+      { time: '2026-01-01T00:00:13Z', type: 'Warning', reason: 'ResultNameTaken', message: 'Rename it.' },
+    ],
+  );
+  expect(shown).toEqual([
+    'task          roastery/coffee',
+    'state         dispatched',
+    'waiting for   No attested enclave yet for alder/shoppers.',
+    `until         ${new Date(record.deadline).toISOString()}`,
+    `ends by       ${new Date(record.finalDeadline).toISOString()}`,
+    'fee (SYM)     maximum 10, locked 5.25, quoted 5.25',
+    'Vault         alder/shoppers      reserved',
+    'Vault         birch/shoppers-two  refused (VaultBusy: not now)',
+    'aggregator    0xabc',
+    "minimum       Cells below 60 are suppressed, though the task's minimum is 20: up to 3 Vaults may count the same person, so the minimum is multiplied by 3.",
+    'steps         Accepted    done     fits',
+    '              Resolved    done     has a plan',
+    '              Dispatched  done     sealed',
+    '              Verified    waiting  No attested enclave yet for alder/shoppers.',
+    '              Completed   -',
+    'history            0.0 s  accepted, height 5',
+    '                   0.3 s  resolving, height 6',
+    '                  12.0 s  dispatched, height 9',
+    'events        2026-01-01T00:00:12Z  Dispatched: dispatched at height 9',
+    '              2026-01-01T00:00:13Z  Warning: ResultNameTaken: Rename it.',
+  ]);
+});
+
+test('rejected: why, what to change, and what was charged', () => {
+  expect(
+    lines(
+      aStatus({
+        state: 'rejected',
+        reason: 'FeeAboveMaximum',
+        message: 'The quote is 5 SYM, above spec.maxFee 1 SYM. Raise maxFee or ask fewer Vaults.',
+        fee: { maximum: '1', locked: '0', charged: '0', freed: '1' },
+      }),
+    ),
+  ).toEqual([
+    'task          roastery/coffee',
+    'state         rejected (FeeAboveMaximum)',
+    'why           The quote is 5 SYM, above spec.maxFee 1 SYM. Raise maxFee or ask fewer Vaults.',
+    'fee (SYM)     maximum 1, locked 0, charged 0, freed 1',
+  ]);
+});
+
+test('completed: result and settlement', () => {
+  const shown = lines(
+    aStatus({
+      state: 'completed',
+      result: { configMap: 'coffee-result', digest: 'ab'.repeat(32), provisional: false },
+      settlement: { batch: 3, transaction: '0xdef' },
+    }),
+  );
+  expect(shown).toContain('result        ConfigMap coffee-result');
+  expect(shown.join()).toContain(
+    'kubectl symphony result task/coffee -n roastery --keys FOLDER --save FILE opens it and keeps it',
+  );
+  expect(shown).toContain('settlement    batch 3, transaction 0xdef');
+  expect(shown.join()).not.toContain('waiting');
+});
+
+test("for scripts: conditions in the order of a task's life", () => {
+  const conditions = ['Accepted', 'AwaitingSettlement', 'Completed', 'Dispatched', 'Resolved', 'Verified'].map((type) =>
+    condition(type, 'True', type),
+  );
+  expect(taskSummary(aStatus({ conditions })).conditions.map(({ type }) => type)).toEqual([
+    'Accepted',
+    'Resolved',
+    'Dispatched',
+    'Verified',
+    'AwaitingSettlement',
+    'Completed',
+  ]);
+});
+test('T7: when the masters delete the Task, and its result with it', () => {
+  const task = aStatus({
+    state: 'completed',
+    history: [{ state: 'completed', height: 1, time: '2026-01-01T00:00:00Z' }],
+  });
+  const lasting = { ...task, spec: { ...task.spec, ttlSecondsAfterFinished: 60 } };
+  expect(lines(lasting)).toContain(
+    'deleted at    2026-01-01T00:01:00.000Z, its result too (spec.ttlSecondsAfterFinished)',
+  );
+  expect(taskSummary(task).deletedAt).toBeUndefined();
+});
+
+describe('without a readable record', () => {
+  const history = [{ state: 'accepted' as const, height: 1, time: '2026-01-01T00:00:00Z' }];
+  test('the end follows from admission and the spec', () => {
+    expect(taskSummary(aStatus({ state: 'accepted', history }))).toMatchObject({
+      finalDeadline: '2026-01-01T00:10:00.000Z',
+    });
+  });
+  test('a record that is none is left aside', () => {
+    const summary = taskSummary(aStatus({ state: 'accepted', history, proof: { ...proofOf({ a: 1 }) } }));
+    expect(summary.finalDeadline).toBe('2026-01-01T00:10:00.000Z');
+    expect(summary.deadline).toBeUndefined();
+  });
+});

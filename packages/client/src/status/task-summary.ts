@@ -1,0 +1,217 @@
+/**
+ * Summarizes a task's status for the user: state, Vaults, fee and result. Nothing here is verified.
+ */
+import type { Task, TaskStatus } from '@scs/protocol/resources';
+import { coverageFrom, coverageWarning, unsuppliedText, type Coverage } from '@scs/protocol/task';
+import type { TaskEvent } from '../kube/objects.ts';
+import { suppressionOf, type Suppression } from '../spec-query/suppression.ts';
+import { describePlan } from '../sql/output/plan-text.ts';
+import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/older-status.ts';
+
+/**
+ * The conditions in lifecycle order. The first one that is not true explains the wait or the
+ * failure.
+ */
+export const STAGES = ['Accepted', 'Resolved', 'Dispatched', 'Verified', 'Completed'];
+/** Masters of an older build sort the conditions by name, so they are sorted again here. */
+const ORDER = [...STAGES.slice(0, -1), 'AwaitingSettlement', ...STAGES.slice(-1)];
+const UNDECIDED = 'The masters have not decided on it yet.';
+const ENDED: readonly (string | undefined)[] = ['completed', 'rejected', 'timed_out'];
+
+type FromStatus = Pick<TaskStatus, 'reason' | 'message' | 'fee' | 'training' | 'aggregator' | 'result' | 'settlement'>;
+export interface TaskSummary extends Readonly<FromStatus> {
+  /** Present once there is a result. */
+  readonly coverage?: Coverage;
+  readonly task: string;
+  readonly state: string;
+  /** Absent once the task has ended. */
+  readonly waitingFor?: string;
+  /** The deadlines of the current state and of the whole task, in RFC 3339. */
+  readonly deadline?: string;
+  readonly finalDeadline?: string;
+  readonly vaults: NonNullable<TaskStatus['vaults']>;
+  /** The time at which the masters delete the Task and its result, in RFC 3339 (T7). */
+  readonly deletedAt?: string;
+  readonly suppression?: Suppression;
+  /** The plan of a SQL Task. A list of tasks leaves it out. */
+  readonly plan?: readonly string[];
+  /** In lifecycle order. */
+  readonly conditions: Conditions;
+  readonly history: NonNullable<TaskStatus['history']>;
+  /** Oldest first. Absent if the API server doesn't return them. */
+  readonly events?: readonly TaskEvent[];
+}
+type Conditions = NonNullable<TaskStatus['conditions']>;
+
+const lifecycleIndexOf = ({ type }: Conditions[number]): number =>
+  ORDER.includes(type) ? ORDER.indexOf(type) : ORDER.length;
+const inOrder = ({ conditions = [] }: TaskStatus): Conditions =>
+  conditions.toSorted((a, b) => lifecycleIndexOf(a) - lifecycleIndexOf(b));
+
+const waitingFor = ({ conditions }: TaskStatus): string => {
+  const pending = STAGES.map((type) => conditions?.find((c) => c.type === type)).find((c) => c && c.status !== 'True');
+  return pending?.message ?? UNDECIDED;
+};
+
+const deletedAt = ({ spec }: Task, { state, history }: TaskStatus): string | undefined => {
+  const ended = ENDED.includes(state) ? Date.parse(history?.at(-1)?.time ?? '') : NaN;
+  const at = ended + (spec.ttlSecondsAfterFinished ?? NaN) * 1000;
+  return Number.isFinite(at) ? new Date(at).toISOString() : undefined;
+};
+
+const deadlines = (task: Task, status: TaskStatus): Pick<TaskSummary, 'deadline' | 'finalDeadline'> => {
+  const { deadline, finalDeadline } = status;
+  return deadline && finalDeadline ? { deadline, finalDeadline } : derivedDeadlines(task, status);
+};
+
+export const coverageOfStatus = (status: TaskStatus = {}): Coverage | undefined =>
+  status.coverage
+    ? coverageFrom(status.coverage.answered, status.coverage.missing, status.coverage.unsupplied)
+    : derivedCoverage(status);
+
+/** Returns the short form of the coverage warning, for a row of a list. */
+export const coverageNote = (coverage: Coverage | undefined): string | undefined => {
+  if (!coverage || coverage.complete) return undefined;
+  if (coverage.missing.length === 0) return `Incomplete: not supplied by ${unsuppliedText(coverage.unsupplied ?? [])}.`;
+  const [first, ...others] = coverage.missing.map(({ vault }) => vault);
+  return `Incomplete: ${coverage.answered} of ${coverage.total} Vaults answered, without ${first}${others.length > 0 ? ` and ${others.length} more` : ''}.`;
+};
+
+export const taskSummary = (task: Task, events?: readonly TaskEvent[]): TaskSummary => {
+  const status = task.status ?? {};
+  const plan = status.suppression ?? embeddedRecord(status)?.plan;
+  const goes = deletedAt(task, status);
+  const { state, reason, message, fee, aggregator, result, settlement } = status;
+  const coverage = coverageOfStatus(status);
+  return {
+    ...(coverage && { coverage }),
+    task: `${task.metadata.namespace}/${task.metadata.name}`,
+    state: state ?? 'not admitted yet',
+    ...(reason && { reason }),
+    ...(message && { message }),
+    ...(!ENDED.includes(state) && { waitingFor: waitingFor(status), ...deadlines(task, status) }),
+    ...(fee && { fee }),
+    vaults: status.vaults ?? [],
+    ...(status.training && { training: status.training }),
+    ...(aggregator && { aggregator }),
+    ...(result && { result }),
+    ...(settlement && { settlement }),
+    ...(goes && { deletedAt: goes }),
+    ...(plan && { suppression: suppressionOf(task.spec, plan) }),
+    conditions: inOrder(status),
+    history: status.history ?? [],
+    ...(events && { events }),
+  };
+};
+
+/** Only the signed plan says what a SQL Task runs. Its text may say anything. */
+export const planOf = ({ spec: { sqlPlan } }: Task): Pick<TaskSummary, 'plan'> => {
+  if (sqlPlan === undefined) return {};
+  const { summary, lines } = describePlan(sqlPlan);
+  return { plan: [summary, ...lines] };
+};
+
+const FEES = ['maximum', 'locked', 'quoted', 'charged', 'freed'] as const;
+const line = (name: string, value: string): string => `${name.padEnd(12)}  ${value}`;
+const optional = (name: string, value: string | undefined): string[] =>
+  value === undefined ? [] : [line(name, value)];
+/** Formats the seconds between two times. The result is empty if a time can't be parsed. */
+const elapsed = (since: string, time: string): string => {
+  const seconds = (Date.parse(time) - Date.parse(since)) / 1000;
+  return Number.isFinite(seconds) ? `${seconds.toFixed(1).padStart(8)} s` : '';
+};
+
+/** Puts the title beside the first line. */
+const titled = (name: string, values: readonly string[]): string[] =>
+  values.map((value, i) => line(i === 0 ? name : '', value));
+/** Among the pending steps, only the next one has a useful message. */
+const stepLines = (conditions: Conditions, live: boolean): string[] => {
+  const steps = STAGES.flatMap((type) => conditions.find((condition) => condition.type === type) ?? []);
+  const next = steps.find(({ status }) => status !== 'True');
+  return steps.map((step) => {
+    const name = step.type.padEnd(10);
+    if (step.status === 'True') return `${name}  done     ${step.message}`;
+    return step === next ? `${name}  ${live ? 'waiting' : 'failed '}  ${step.message}` : `${name}  -`;
+  });
+};
+const resultLines = (
+  task: string,
+  { configMap, provisional, invalid }: NonNullable<TaskSummary['result']>,
+): string[] => {
+  if (invalid) return [`ConfigMap ${configMap}, invalid: a challenge was confirmed`];
+  const [namespace, name] = task.split('/');
+  return [
+    `ConfigMap ${configMap}${provisional ? ', provisional' : ''}`,
+    `kubectl symphony result task/${name} -n ${namespace} --keys FOLDER --save FILE opens it and keeps it: it goes with the Task`,
+  ];
+};
+const roundLines = ({ training }: TaskSummary): string[] => [
+  ...optional('round', training?.round.replace('/', ' of ')),
+  ...titled(
+    'rounds',
+    training?.rounds?.map(
+      ({ task, outcome, charged }) => `${task}  ${outcome}${charged ? `, charged ${charged} SYM` : ''}`,
+    ) ?? [],
+  ),
+  ...titled(
+    'outages',
+    training?.interrupted?.map(
+      ({ task, spentBudget }) => `${task}  interrupted, ${spentBudget ? 'its' : 'no'} budget is spent`,
+    ) ?? [],
+  ),
+];
+const MAX_EVENTS = 10;
+const eventLines = (events: readonly TaskEvent[]): string[] =>
+  events
+    .slice(-MAX_EVENTS)
+    .map(({ time, type, reason, message }) => `${time}  ${type === 'Warning' ? 'Warning: ' : ''}${reason}: ${message}`);
+
+const MAX_VAULT_LINES = 20;
+/** A long list is cut to a count of each state, and the first Vaults with something to explain. */
+const vaultLines = (vaults: TaskSummary['vaults']): string[] => {
+  const isShort = vaults.length <= MAX_VAULT_LINES;
+  const shown = isShort ? vaults : vaults.filter((v) => v.reason ?? v.message).slice(0, MAX_VAULT_LINES);
+  const width = Math.max(0, ...shown.map((v) => v.vault.length));
+  const counts = [...Map.groupBy(vaults, (v) => v.state)].map(([state, own]) => `${own.length} ${state}`);
+  return [
+    ...(isShort ? [] : [line('Vaults', `${counts.join(', ')}; -o json lists them all`)]),
+    ...shown.map(({ vault, state, reason, message }) => {
+      const why = [reason, message].filter(Boolean).join(': ');
+      return line('Vault', `${vault.padEnd(width)}  ${state}${why && ` (${why})`}`);
+    }),
+  ];
+};
+
+export const summaryLines = (summary: TaskSummary): string[] => {
+  const { task, state, reason, message, fee, result, settlement, deletedAt: goes, history } = summary;
+  const amounts = fee && FEES.flatMap((name) => (fee[name] === undefined ? [] : [`${name} ${fee[name]}`]));
+  const transaction = settlement?.transaction ? `, transaction ${settlement.transaction}` : '';
+  const start = history[0]?.time ?? '';
+  const incomplete = coverageWarning(summary.coverage);
+  return [
+    ...(incomplete ? [incomplete] : []),
+    line('task', task),
+    line('state', reason ? `${state} (${reason})` : state),
+    ...optional('why', message?.replace(incomplete ?? '', '').trim() || undefined),
+    ...optional('waiting for', summary.waitingFor),
+    ...optional('until', summary.deadline),
+    ...optional('ends by', summary.finalDeadline),
+    ...optional('fee (SYM)', amounts?.join(', ')),
+    ...vaultLines(summary.vaults),
+    ...roundLines(summary),
+    ...optional('aggregator', summary.aggregator),
+    ...(result ? titled('result', resultLines(task, result)) : []),
+    ...optional('deleted at', goes && `${goes}, its result too (spec.ttlSecondsAfterFinished)`),
+    ...optional('minimum', summary.suppression?.why),
+    ...optional('settlement', settlement && `batch ${settlement.batch}${transaction}`),
+    ...titled('plan', summary.plan ?? []),
+    ...titled('steps', stepLines(summary.conditions, summary.waitingFor !== undefined)),
+    ...titled(
+      'history',
+      history.map(
+        (h) => `${elapsed(start, h.time)}  ${h.state}, height ${h.height}${h.reason ? ` (${h.reason})` : ''}`,
+      ),
+    ),
+    ...titled('events', eventLines(summary.events ?? [])),
+  ];
+};

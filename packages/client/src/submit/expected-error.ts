@@ -1,0 +1,161 @@
+/** Predicts an answer's noise from the plan alone, for `resolve` and the console. */
+import {
+  hasThreshold,
+  reportOf,
+  trainingOf,
+  vectorOf,
+  type NoisedSum,
+  type Plan,
+  type PlanMeasure,
+  type PlanVector,
+} from '@scs/protocol/plan';
+import { clippingNote, featureBounds } from '../spec-query/vector.ts';
+import {
+  countHalfWidth,
+  rankHalfWidth,
+  sumHalfWidth,
+  vectorHalfWidth,
+  type NoiseParameters,
+} from '../spec-query/interval.ts';
+import { measureName } from '../spec-query/measures.ts';
+
+export interface ExpectedError {
+  /** The half width of the 95 % interval, such as "±10". */
+  readonly figure: string;
+  readonly meaning: string;
+}
+interface NumberError extends ExpectedError {
+  readonly name: string;
+  /** The noise equals the maximum contribution of this many subjects. */
+  readonly subjects: number;
+  readonly advice: string;
+}
+
+/** Noise that equals fewer subjects than this causes no warning. */
+const MIN_DROWNED_SUBJECTS = 100;
+/**
+ * There is no warning either if a cell may hold this many times more subjects than the noise
+ * equals.
+ */
+const AMPLE_FACTOR = 1000;
+/** A threshold that works with this many subjects per Vault causes no warning. */
+const MIN_VAULT_SUBJECTS = 500;
+const MAX_NAMED = 4;
+const RAISE_EPSILON = 'Raise epsilon';
+
+const grouped = (n: number): string => Math.ceil(n).toLocaleString('en-US');
+
+const measureError = (measure: PlanMeasure, of: NoiseParameters): NumberError => {
+  const name = `the ${measureName(measure)}`;
+  const advice = `${RAISE_EPSILON}, or ask for fewer measures`;
+  if (measure.kind === 'quantile') {
+    const subjects = rankHalfWidth(measure, of);
+    const meaning = `subjects in the rank of ${name}: ±${(subjects / 1000).toFixed(3)} over 1,000 subjects`;
+    return { name, subjects, advice, figure: `±${grouped(subjects)}`, meaning };
+  }
+  const width = sumHalfWidth(measure, of);
+  const meaning = `on each total of ${measure.column}: about ±${grouped(width / 1000)} on an average over 1,000 subjects`;
+  return {
+    name,
+    subjects: width / Math.max(1, -measure.low, measure.high),
+    advice,
+    figure: `±${grouped(width)}`,
+    meaning,
+  };
+};
+
+/** Every number of a vector gets the same noise, which depends on the vector's bound. */
+const vectorErrors = (vector: PlanVector, plan: Plan, sum: NoisedSum): NumberError[] => {
+  const width = vectorHalfWidth(vector, sum);
+  const shared = { figure: `±${grouped(width)}`, meaning: 'on each sum of the vector, in 95 of 100 cases' };
+  const bounds = featureBounds(plan) ?? [];
+  if (bounds.length < 2)
+    return [{ ...shared, name: 'each sum', subjects: width / vector.bound, advice: RAISE_EPSILON }];
+  const largest = Math.max(...bounds);
+  const nameOf = (i: number): string => vector.names?.[i] ?? `number ${i}`;
+  const apart = `The noise follows ${nameOf(bounds.indexOf(largest))}, of up to ${grouped(largest)} a subject: lower its "most", or ask for it in a task of its own`;
+  return bounds.map((most, i) => ({
+    ...shared,
+    name: nameOf(i),
+    subjects: width / Math.min(most, vector.bound),
+    advice: largest > 2 * most ? apart : `${RAISE_EPSILON}, or ask for fewer features`,
+  }));
+};
+
+const errorsOf = (plan: Plan, sum: NoisedSum): NumberError[] => {
+  const vector = vectorOf(plan);
+  const noised = { ...plan, ...sum, vector, threshold: hasThreshold(plan) };
+  const width = countHalfWidth(noised);
+  const meaning = 'on each count, in 95 of 100 cases';
+  return [
+    { name: 'each count', subjects: width, advice: RAISE_EPSILON, figure: `±${grouped(width)}`, meaning },
+    ...(plan.measures ?? []).map((measure) => measureError(measure, noised)),
+    ...(vector ? vectorErrors(vector, plan, sum) : []),
+  ];
+};
+
+const drowningWarnings = (drowned: readonly NumberError[]): string[] =>
+  [...Map.groupBy(drowned, ({ advice }) => advice)].map(([advice, errors]) => {
+    const names = errors.slice(0, MAX_NAMED).map(({ name }) => name);
+    const more = errors.length > names.length ? ` and ${errors.length - names.length} more` : '';
+    const subjects = grouped(Math.min(...errors.map((error) => error.subjects)));
+    return `Noise will drown ${names.join(', ')}${more}, unless far more than ${subjects} subjects stand behind the number. ${advice}.`;
+  });
+
+/**
+ * A noised threshold is off by about `misses` / epsilon subjects. It takes `needs` / epsilon
+ * subjects to select any (ADR 0058).
+ */
+const THRESHOLD = { misses: 5, needs: 15, instead: 'chance or a rule' };
+/** The scores of SQL lie far apart, so a threshold leans toward the edge of a tie (ADR 0124). */
+const THRESHOLD_IN_SQL = { misses: 15, needs: 20, instead: 'WHERE' };
+const thresholdForecast = (
+  { compute, epsilon, sql }: Plan,
+  subjectsInVault: number,
+): { errors: ExpectedError[]; warnings: string[] } => {
+  const bestPerMillion = compute?.output.kind === 'audience' ? compute.output.bestPerMillion : undefined;
+  if (bestPerMillion === undefined) return { errors: [], warnings: [] };
+  const { misses, needs, instead } = sql ? THRESHOLD_IN_SQL : THRESHOLD;
+  const overEpsilon = (subjects: number): number => (subjects * 1e6) / Number(epsilon);
+  const needed = (overEpsilon(needs) * 1e6) / bestPerMillion;
+  const warning = `A Vault in which fewer than ${grouped(needed)} subjects take part will often select nobody. Raise best or epsilon, or select by ${instead}.`;
+  return {
+    errors: [
+      {
+        figure: `±${grouped(overEpsilon(misses))}`,
+        meaning: "subjects in the size of each Vault's audience, as a rule",
+      },
+    ],
+    warnings: needed > Math.max(MIN_VAULT_SUBJECTS, subjectsInVault / 10) ? [warning] : [],
+  };
+};
+
+/**
+ * Returns nothing for a training, which has its own forecast. `subjectsAtMost` comes from the size
+ * bands, if they are known.
+ */
+export const expectedError = (
+  plan: Plan,
+  sum: NoisedSum,
+  subjectsAtMost = 0,
+): { readonly errors: readonly ExpectedError[]; readonly warnings: readonly string[] } => {
+  if (reportOf(plan) || trainingOf(plan.compute)) return { errors: [], warnings: [] };
+  const errors = errorsOf(plan, sum);
+  const inCell = subjectsAtMost / plan.group.cells.length;
+  const drowned = errors.filter(({ subjects }) => subjects >= MIN_DROWNED_SUBJECTS && AMPLE_FACTOR * subjects > inCell);
+  const vector = vectorOf(plan);
+  const clipping = vector && featureBounds(plan) && clippingNote(vector.bound, plan);
+  const threshold = thresholdForecast(plan, subjectsAtMost / sum.vaults);
+  return {
+    errors: [
+      ...new Map(
+        [...errors, ...threshold.errors].map(({ figure, meaning }) => [figure + meaning, { figure, meaning }]),
+      ).values(),
+    ],
+    warnings: [
+      ...drowningWarnings(drowned),
+      ...threshold.warnings,
+      ...(clipping ? [`The sums may be too low: ${clipping}. Leave bound out to avoid that.`] : []),
+    ],
+  };
+};

@@ -1,0 +1,37 @@
+/** Plans a manifest's `spec.fit`, with the method that `fit` would choose. */
+import type { Genesis } from '@scs/protocol/governance';
+import type { FitSpec } from '@scs/protocol/plan';
+import { vaultChoiceText, type TaskSpec } from '@scs/protocol/resources';
+import { isOffline, tryCluster } from '../kube/optional-cluster.ts';
+import { groupHas } from '../governance/policy.ts';
+import { planFit } from '../fit/plan-fit.ts';
+import { quoteInGroup } from '../fit/in-group.ts';
+import { planRows } from '../sql/planner/plan-rows.ts';
+import type { SqlSource } from '../sql/planner/refusal.ts';
+import { loadPostgres } from '../sql/postgres.ts';
+import { keysIfGiven, type Settings } from '../settings.ts';
+
+/** Throws ScsError. */
+export const planManifestFit = async (
+  settings: Settings,
+  source: SqlSource,
+  { fit, usage, privacy, coordination, maxFee }: TaskSpec & { readonly fit: FitSpec },
+  rules: Pick<Genesis, 'catalogue' | 'policy'> & { readonly genesis: Genesis },
+  today: string,
+): Promise<ReturnType<typeof planFit>> => {
+  const postgres = await loadPostgres();
+  // A manifest that was planned before stays the same fit.
+  if (fit.columns || fit.kind === 'trees' || fit.kind === 'survival')
+    return planFit(source, fit, rules.catalogue, postgres, today);
+  const rows = planRows(source, rules.catalogue, postgres, today);
+  const vaults = coordination.vaults && vaultChoiceText(coordination.vaults);
+  const options = { ...fit, usage, maxFee, vaults, epsilon: privacy.epsilon, fresh: true };
+  const quoteWith = async (kube: Parameters<typeof quoteInGroup>[3]['kube']) => {
+    const hasWeightedFits =
+      fit.method !== undefined || (await groupHas(kube && settings, rules.genesis, 'weightedFits'));
+    const keys = kube && keysIfGiven(settings);
+    return quoteInGroup(rows, options, { ...rules, hasWeightedFits }, { kube, keys, now: settings.now() });
+  };
+  const seen = isOffline(settings) ? undefined : await tryCluster(settings, quoteWith);
+  return (seen ?? (await quoteWith(undefined))).planned;
+};

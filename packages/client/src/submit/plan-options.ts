@@ -1,0 +1,36 @@
+/** The choices in planning and resolving a manifest that the manifest itself does not hold. */
+import type { OwnAttributesOf } from '@scs/protocol/catalogue';
+import type { Genesis } from '@scs/protocol/governance';
+import type { TaskSpec } from '@scs/protocol/resources';
+import type { AskOptions } from '../api/options.ts';
+import { rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
+import type { Settings } from '../settings.ts';
+import { resolveTask, type ResolvedTask } from './resolve-task.ts';
+
+export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'questions' | 'onProgress'> {
+  /** The most that one person adds to each of these sums. */
+  readonly bounds?: ReadonlyMap<string, number>;
+  /** Replaces the rules in force. */
+  readonly rules?: (genesis: Genesis) => Promise<RulesInForce>;
+  /** The public size band of each Vault that would be asked. */
+  readonly sizeBands?: readonly number[] | undefined;
+  /** Gives the Vaults' own attributes (S3). */
+  readonly ownAttributes?: () => Promise<OwnAttributesOf | undefined>;
+}
+
+export const rulesFor = (settings: Settings, genesis: Genesis, { rules }: PlanOptions): Promise<RulesInForce> =>
+  rules ? rules(genesis) : rulesInForce(settings, genesis);
+
+/** If the masters would reject the task, this throws ScsError with their message. */
+export const resolveSpec = async (
+  settings: Settings,
+  spec: TaskSpec,
+  genesis: Genesis,
+  options: PlanOptions,
+): Promise<ResolvedTask> => {
+  const rules = await rulesFor(settings, genesis, options);
+  const own = await options.ownAttributes?.();
+  return withCatalogueHint(rules, () =>
+    resolveTask(spec, { ...genesis, policy: rules.policy, catalogue: rules.catalogue }, options.sizeBands, own),
+  );
+};

@@ -1,0 +1,137 @@
+/** Checks and describes a task's program and output, for `resolve` and `submit`. */
+import {
+  keptColumn,
+  moduleProblem,
+  programMs,
+  roundOf,
+  rowLength,
+  trainingOf,
+  trainingStep,
+  type ModelState,
+  type PlanCompute,
+  type PlanFeature,
+  type PlanInput,
+  type PlanOutput,
+  type PlanPredicate,
+  type PlanProgram,
+  type PlanTraining,
+} from '@scs/protocol/plan';
+import type { TaskSpec } from '@scs/protocol/resources';
+import { moduleBytes } from '@scs/protocol/rules';
+import { ScsError } from '../errors.ts';
+import { KIND_NAMES } from '../model/card-lines.ts';
+
+/**
+ * Returns a module's parameters and output length in each round. Sums of zero are enough for this,
+ * because they give a model with the same number of parameters.
+ */
+const runsOf = (training: PlanTraining): { outputs: number; parameters: number[] }[] => {
+  const { targetAuc: _, ...unstopped } = training;
+  let model: ModelState | undefined;
+  return Array.from({ length: training.rounds }, (__, round) => {
+    const parameters = [round, ...(model?.parameters ?? [])];
+    const sums = Array.from({ length: roundOf(unstopped, round).length }, () => 0n);
+    const { stop: _stop, ...next } = trainingStep(unstopped, model, { sums, vaults: 1, microRho: 1n });
+    model = next;
+    return { outputs: roundOf(training, round).length, parameters };
+  });
+};
+
+/** Throws ScsError for a module that the slices would refuse. */
+export const checkModule = ({ module: code }: TaskSpec, compute: PlanCompute): void => {
+  const { program } = compute;
+  if (program.kind !== 'module' || code === undefined) return;
+  const runs = compute.training
+    ? runsOf(compute.training)
+    : [{ outputs: rowLength(compute), parameters: program.parameters }];
+  for (const { outputs, parameters } of runs) {
+    const shape = { ...program, columns: program.inputs.length, outputs, parameters: parameters.length };
+    const problem = moduleProblem(moduleBytes(code), shape, parameters);
+    if (problem !== undefined) throw new ScsError('ProgramRefused', problem);
+  }
+};
+
+type Line = readonly [name: string, value: string];
+/** Describes a list of alternative predicates in words. */
+type DescribePredicates = (alternatives: readonly PlanPredicate[]) => string;
+
+const inputLines = (input: PlanInput, place: number, words: DescribePredicates): Line[] => {
+  const name = `input ${place}`;
+  if (input.kind === 'group') return input.groups.map((group, i) => [i === 0 ? name : '', `${i}: ${words(group)}`]);
+  if (input.kind === 'day') return [[name, `${input.column} as days since 1970, in steps of ${input.step}`]];
+  return [[name, `${input.column}, clipped to ${input.low}..${input.high}`]];
+};
+
+/** A plan encodes a rule on a kept feature as a feature with that single condition. */
+const readsKept = ({ where }: PlanFeature): boolean =>
+  where.flat().some(({ column }) => column.startsWith(keptColumn('')));
+
+const programLines = (program: PlanProgram, words: DescribePredicates): Line[] => {
+  if (program.kind === 'module') {
+    const { digest, fuel, pages, mostRecords, inputs } = program;
+    return [
+      ['program', `module ${digest}`],
+      ['each subject', `${fuel} fuel, ${64 * pages} KiB of memory, ${mostRecords} records at most`],
+      [
+        'time',
+        `${Math.ceil(programMs(program, 1_000_000) / 1000)} s for a million subjects, whatever the program does`,
+      ],
+      ...inputs.flatMap((input, place) => inputLines(input, place, words)),
+    ];
+  }
+  if (program.kind === 'training') return [];
+  if (program.kind === 'score')
+    return [
+      ['program', `score by a model of kind ${program.model.kind} with ${program.model.features.length} features`],
+    ];
+  const features = program.features
+    .filter((feature) => !readsKept(feature))
+    .map(({ name, kind, column, where, most }): Line => {
+      const conditions = where.length === 0 ? '' : ` where ${where.map(words).join(' and ')}`;
+      return ['feature', `${name}: ${kind} of ${column ?? 'records'}${conditions}, at most ${most}`];
+    });
+  const ranges = program.kind === 'rule' ? program.ranges : [];
+  return [
+    ...features,
+    ...ranges.map(({ feature: place, ...range }): Line => {
+      const feature = program.features[place]!;
+      return [
+        'rule',
+        words(readsKept(feature) ? feature.where.flat() : [{ op: 'range', column: feature.name, ...range }]),
+      ];
+    }),
+  ];
+};
+
+const outputText = (output: PlanOutput): string => {
+  if (output.kind === 'features')
+    return `${output.names.join(', ')}, kept by each Vault as ${output.name} for ${output.expiresSeconds} s`;
+  if (output.kind === 'vector') return `a vector of ${output.length}, each subject's clipped to length ${output.bound}`;
+  const { atLeast, bestPerMillion } = output;
+  const who =
+    bestPerMillion === undefined ? 'subjects' : `about the best ${bestPerMillion / 10_000} % of each Vault's subjects`;
+  return atLeast === undefined ? who : `${who} whose number is at least ${atLeast}`;
+};
+
+const trainingLines = ({ kind, features, label, known, rounds }: PlanTraining, words: DescribePredicates): Line[] => {
+  const model: Line = ['model', `${KIND_NAMES[kind]}, in ${rounds === 1 ? 'one round' : `at most ${rounds} rounds`}`];
+  if (!label) return [model, ['items', features.map(({ name }) => name).join(', ')]];
+  if (label.kind === 'column')
+    return [model, ['columns', [...new Set([...features, label].map(({ name }) => name))].join(', ')]];
+  const record = ({ where }: PlanFeature): string => `a record where ${where.map(words).join(' and ')}`;
+  return [
+    model,
+    ...programLines({ kind: 'features', features }, words),
+    ['label', `yes with ${record(label)}${known ? `; missing without ${record(known)}` : ''}`],
+  ];
+};
+
+export const computeLines = (compute: PlanCompute, words: DescribePredicates): Line[] => {
+  const { program, output, kept } = compute;
+  const training = trainingOf(compute);
+  return [
+    ...(kept ? [['reads', `${kept.names.join(', ')} of the kept features ${kept.name}`] as const] : []),
+    ...programLines(program, words),
+    ...(training ? trainingLines(training, words) : [['output', outputText(output)] as const]),
+  ];
+};

@@ -1,0 +1,460 @@
+/**
+ * Predicts how the masters would resolve a manifest, before it is signed (rules S6, K1, B4). It
+ * uses only the genesis and public figures, so it charges nothing and sends nothing.
+ */
+import { semanticVersion, type OwnAttributesOf } from '@scs/protocol/catalogue';
+import {
+  explain,
+  formatEpsilon,
+  formatSym,
+  NEWEST_PROTOCOL,
+  percentText,
+  parseEpsilon,
+  parseSym,
+  versionHas,
+  type Rejection,
+} from '@scs/protocol/core';
+import { affiliationInGenesis, isPilot, needsCoins, type Genesis, type Policy } from '@scs/protocol/governance';
+import {
+  domainsRead,
+  epsilonShare,
+  noiseSharesText,
+  planDigest,
+  sharedNoiseOf,
+  spendingOf,
+  featuresToKeep,
+  trainingOf,
+  withRecordCap,
+  type NoiseShares,
+  type Plan,
+  type PlanMeasure,
+} from '@scs/protocol/plan';
+import { lossText, personLossText, privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
+import type { TaskSpec } from '@scs/protocol/resources';
+import {
+  bandSubjects,
+  isServed,
+  costRejection,
+  loadRejection,
+  withPriceFactor,
+  priceOf,
+  resolveTerms,
+  singleVaultMessage,
+  specProblem,
+  vaultLimit,
+} from '@scs/protocol/rules';
+import { termsOf } from '@scs/protocol/task';
+import { ScsError } from '../errors.ts';
+import { measureName } from '../spec-query/measures.ts';
+import { suppressionOf, type Suppression } from '../spec-query/suppression.ts';
+import {
+  availabilityWarnings,
+  expectedShares,
+  mostVaults,
+  ownProgram,
+  PROGRAM_WARNING,
+  VERSION_WARNING,
+  type VaultAvailability,
+} from '../task/vault-availability.ts';
+import { expectedError, type ExpectedError } from './expected-error.ts';
+import { forecastOf, forecastText, forecastWarnings, type Forecast } from '../model/forecast.ts';
+import { checkModule, computeLines } from './resolve-compute.ts';
+
+export interface PriceQuote {
+  /** A description of the Vaults that the price assumes. */
+  readonly over: string;
+  /** The price in base units of SYM. */
+  readonly amount: bigint;
+}
+/** The noise and the privacy loss grow with the number of Vaults that answer. */
+export interface ExpectedAccuracy {
+  readonly vaults: number;
+  /** Set if the cluster shows that the Vaults will share their noise. */
+  readonly noiseShares?: NoiseShares | undefined;
+  /** Set if no cluster shows the Vaults, and so many might share it. */
+  readonly mayShareNoise?: true;
+  readonly errors: readonly ExpectedError[];
+  readonly privacyLoss: PrivacyLoss;
+  /** These also appear among the task's warnings. */
+  readonly warnings: readonly string[];
+}
+export interface ResolvedTask {
+  readonly expected: ExpectedAccuracy;
+  /** The number of Vaults that must answer. Undefined if all must and their number is unknown. */
+  readonly quorum: number | undefined;
+  readonly submitter: string;
+  readonly affiliation?: string | undefined;
+  readonly plan: Plan;
+  readonly digest: string;
+  readonly semanticVersion: string;
+  readonly policy: Policy;
+  readonly policyVersion: number;
+  readonly warnings: readonly string[];
+  /** Present for a training. */
+  readonly forecast?: Forecast;
+  readonly suppression: Suppression;
+  /**
+   * Maximum prices: for the named Vaults, or else for the cheapest and the most expensive possible
+   * set.
+   */
+  readonly quotes: readonly PriceQuote[];
+  /** Present if the cluster shows the Vaults that would be asked. */
+  readonly price?: { readonly amount: bigint; readonly vaults: readonly string[] } | undefined;
+  readonly maxFee: bigint;
+  /**
+   * A subject's privacy budget for this usage until replenishment, and its epsilon at the policy's
+   * delta (B1, B7).
+   */
+  readonly limit: { readonly microRho: bigint; readonly epsilon?: string; readonly deltaExponent?: number };
+  /** The micro-rho that one submitter may use of each Vault's budget, at most (B4). */
+  readonly share: { readonly microRho: bigint; readonly basisPoints: number };
+  /**
+   * How often the budget is replenished. Absent if two masters must approve each replenishment
+   * (B2).
+   */
+  readonly replenishment?: { readonly epochs: number; readonly epochMs: number };
+}
+
+export const refuse = (rejection: Rejection): never => {
+  throw new ScsError(rejection.code, explain(rejection));
+};
+
+/**
+ * `sizeBands` has the public size band of each Vault that would be asked, if known. `own` looks up
+ * the Vaults' own attributes (S3). Throws ScsError with the code and message with which the masters
+ * would reject the task.
+ */
+export const resolveTask = (
+  spec: TaskSpec,
+  genesis: Genesis,
+  sizeBands: readonly number[] | undefined,
+  own: OwnAttributesOf = () => undefined,
+): ResolvedTask => {
+  const { policy, catalogue } = genesis;
+  if (!isServed(spec.class, NEWEST_PROTOCOL)) refuse({ code: 'ClassNotSupported', class: spec.class });
+  const problem = specProblem(spec, policy, { isFree: isPilot(genesis) });
+  if (problem !== undefined) refuse({ code: 'SpecInvalid', problem });
+  const asked = parseEpsilon(spec.privacy.epsilon);
+  const maximum = policy.privacy.maxEpsilonPerTask;
+  if (asked > maximum) refuse({ code: 'EpsilonAboveMaximum', asked, maximum });
+  const resolution = resolveTerms(termsOf(spec), catalogue, policy, ANY_EPOCH, own);
+  if (!resolution.ok) return refuse(resolution.rejection);
+  const { warnings } = resolution.value;
+  const priced = withPriceFactor(resolution.value.plan);
+  const plan = versionHas(genesis.protocolVersion, 'recordCap') ? withRecordCap(priced) : priced;
+  const { quorum } = spec.coordination;
+  if (plan.vault !== undefined && quorum > 1)
+    refuse({ code: 'QuorumUnreachable', quorum, possible: 1, why: singleVaultMessage(plan.vault) });
+  const most = largestBands(spec, genesis, plan);
+  const quotes = quotesOf(spec, genesis, plan, sizeBands);
+  if (plan.compute) checkModule(spec, plan.compute);
+  const tooMuch = costRejection(plan) ?? loadRejection(plan, sizeBands ?? [0], spec.deadlineSeconds, policy);
+  if (tooMuch) refuse(tooMuch);
+  const maxFee = parseSym(spec.maxFee);
+  const least = quotes[0]!.amount;
+  if (least > maxFee) refuse({ code: 'FeeAboveMaximum', quote: least, maximum: maxFee });
+  const forecast = forecastOf(plan, policy, sizeBands ?? most);
+  const expected = expectedOf(plan, policy, sizeBands, most.length, 'unknown');
+  const share = shareOf(policy, plan);
+  return {
+    expected,
+    quorum,
+    submitter: spec.submitter,
+    affiliation: affiliationInGenesis(genesis, spec.submitter),
+    plan,
+    digest: planDigest(plan),
+    semanticVersion: semanticVersion(catalogue),
+    policy,
+    policyVersion: policy.version,
+    warnings: [
+      ...warnings,
+      ...(forecast ? forecastWarnings(forecast, plan.epsilon) : []),
+      ...(plan.microRho > share.microRho && !trainingOf(plan.compute) ? [aboveShareWarning(plan, share)] : []),
+      ...expected.warnings,
+      ...(ownProgram(plan) ? [PROGRAM_WARNING] : []),
+      ...(featuresToKeep(plan) && !versionHas(genesis.protocolVersion, 'keptFeatureEvidence') ? [VERSION_WARNING] : []),
+    ],
+    ...(forecast && { forecast }),
+    suppression: suppressionOf(spec, plan),
+    quotes,
+    maxFee,
+    limit: limitOf(policy, plan.usage),
+    share,
+    ...(policy.privacy.replenishEpochs && {
+      replenishment: { epochs: policy.privacy.replenishEpochs, epochMs: policy.epoch.lengthMs },
+    }),
+  };
+};
+
+/** Whether the policy lets so many Vaults share their noise, if each has its own enterprise. */
+const canShare = (plan: Plan, count: number, policy: Policy): boolean => {
+  const vaults = Array.from({ length: count }, (_, i) => ({ vault: `${i}`, enterprise: `${i}`, sharesNoise: true }));
+  return sharedNoiseOf(plan, { vaults, quorum: count, submitter: undefined }, policy) !== undefined;
+};
+
+/** With unknown shares, the error is that of whole noise, and the loss that of shared noise. */
+const expectedOf = (
+  plan: Plan,
+  policy: Policy,
+  sizeBands: readonly number[] | undefined,
+  most: number,
+  shares: NoiseShares | 'unknown' | undefined,
+): ExpectedAccuracy => {
+  const vaults = sizeBands?.length ?? most;
+  const noiseShares = shares === 'unknown' ? undefined : shares;
+  const mayShareNoise = shares === 'unknown' && canShare(plan, vaults, policy);
+  const subjectsAtMost = sizeBands?.reduce((sum, band) => sum + bandSubjects(policy, band), 0);
+  const { pureEpsilon, ...spending } = spendingOf(plan, vaults);
+  const loss = privacyLoss(
+    { ...spending, pureEpsilon: noiseShares || mayShareNoise ? undefined : pureEpsilon },
+    policy.privacy.deltaExponent,
+  );
+  const sum = { vaults, ...(noiseShares && { noiseShares }) };
+  return {
+    ...sum,
+    ...(mayShareNoise && { mayShareNoise }),
+    ...expectedError(plan, sum, subjectsAtMost),
+    privacyLoss: loss,
+  };
+};
+
+/** Refines the estimate with the Vaults that the cluster shows, in place of the worst case. */
+export const withAvailability = (
+  resolved: ResolvedTask,
+  availability: VaultAvailability,
+  quorum: number,
+): ResolvedTask => {
+  const { plan, policy, submitter, affiliation } = resolved;
+  const { able, asked } = availability;
+  const answering = asked.length >= quorum ? asked : able;
+  const bands = answering.map(({ sizeBand }) => sizeBand);
+  const shares = expectedShares(plan, answering, { quorum, submitter, affiliation }, policy);
+  const expected = bands.length > 0 ? expectedOf(plan, policy, bands, bands.length, shares) : resolved.expected;
+  const superseded = [
+    PROGRAM_WARNING,
+    ...(availability.isVersionKnown ? [VERSION_WARNING] : []),
+    ...resolved.expected.warnings,
+  ];
+  const others = resolved.warnings.filter((warning) => !superseded.includes(warning));
+  return {
+    ...resolved,
+    expected,
+    quorum,
+    price:
+      asked.length >= quorum
+        ? { amount: priceOf(policy, asked, plan), vaults: asked.map(({ vault }) => vault) }
+        : undefined,
+    warnings: [...availabilityWarnings(availability, quorum), ...others, ...expected.warnings],
+  };
+};
+
+const limitOf = ({ privacy }: Policy, usage: Plan['usage']): ResolvedTask['limit'] => {
+  const { deltaExponent, subjectLimitMicroRho } = privacy;
+  const microRho = subjectLimitMicroRho[usage] ?? 0n;
+  if (deltaExponent === undefined) return { microRho };
+  return { microRho, epsilon: privacyLoss({ microRho, vaults: 1 }, deltaExponent).epsilon, deltaExponent };
+};
+
+const shareOf = (policy: Policy, { usage, overlapBound }: Plan): ResolvedTask['share'] => {
+  const basisPoints = policy.privacy.actorShareBasisPoints;
+  return { microRho: (vaultLimit(policy, usage, overlapBound) * BigInt(basisPoints)) / 10_000n, basisPoints };
+};
+const aboveShareWarning = ({ microRho }: Plan, share: ResolvedTask['share']): string =>
+  `The task will be rejected: it takes ${percentText(microRho, share.microRho)} of your share. Lower epsilon.`;
+
+/** Returns the size bands of the largest set of Vaults that could be asked. */
+const largestBands = ({ coordination }: TaskSpec, { policy, catalogue }: Genesis, plan: Plan): number[] => {
+  const read = catalogue.domains.filter(({ name }) => domainsRead(plan).includes(name));
+  const places = mostVaults(coordination.vaults, Math.max(...read.map(({ overlapBound }) => overlapBound)));
+  return Array.from(
+    { length: plan.join?.vaults.length ?? (plan.vault === undefined ? Math.max(coordination.quorum, places) : 1) },
+    () => policy.fees.query.perSizeBand.length - 1,
+  );
+};
+
+const quotesOf = (
+  spec: TaskSpec,
+  genesis: Genesis,
+  plan: Plan,
+  sizeBands: readonly number[] | undefined,
+): PriceQuote[] => {
+  const [{ quorum }, { policy }] = [spec.coordination, genesis];
+  const bands = policy.fees.query.perSizeBand.length;
+  const price = (of: readonly number[]): bigint =>
+    priceOf(
+      policy,
+      of.map((sizeBand) => ({ sizeBand })),
+      plan,
+    );
+  if (sizeBands) {
+    const unpriced = sizeBands.find((band) => band >= bands);
+    if (unpriced !== undefined)
+      throw new ScsError(
+        'SizeBandUnknown',
+        `Size band ${unpriced} has no price; the policy has bands 0 to ${bands - 1}.`,
+      );
+    if (sizeBands.length < quorum)
+      refuse({
+        code: 'QuorumUnreachable',
+        quorum,
+        possible: sizeBands.length,
+        why: 'no more Vaults were given in --vaults',
+      });
+    return [{ over: `${sizeBands.length} Vaults of size bands ${sizeBands.join(', ')}`, amount: price(sizeBands) }];
+  }
+  if (plan.vault !== undefined)
+    return [{ over: `Vault ${plan.vault}, at the largest size band`, amount: price([bands - 1]) }];
+  const most = largestBands(spec, genesis, plan);
+  return [
+    {
+      over: `${quorum === 1 ? '1 Vault' : `${quorum} Vaults`} of the smallest size band`,
+      amount: price(Array.from({ length: quorum }, () => 0)),
+    },
+    { over: `${most.length} Vaults of the largest size band`, amount: price(most) },
+  ];
+};
+
+const SHOWN_VALUES = 6;
+/** Only hashed attributes depend on the epoch, and they are shown the same way in every epoch. */
+const ANY_EPOCH = 0;
+const listed = (values: readonly string[]): string =>
+  values.length > SHOWN_VALUES
+    ? `${values.slice(0, SHOWN_VALUES).join(', ')} and ${values.length - SHOWN_VALUES} more`
+    : values.join(', ');
+const predicateText = (predicate: Plan['where'][number][number]): string => {
+  if (predicate.op === 'days') return `${predicate.column} from ${predicate.from} until before ${predicate.until}`;
+  if (predicate.op === 'range') {
+    const bounds = [
+      ...(predicate.atLeast === undefined ? [] : [`at least ${predicate.atLeast}`]),
+      ...(predicate.below === undefined ? [] : [`below ${predicate.below}`]),
+    ];
+    return `${predicate.column} ${bounds.join(' and ') || 'of any number'}`;
+  }
+  if (predicate.op === 'hash')
+    return `${predicate.column} in ${predicate.in.length} of ${predicate.groups} hash groups, by the key of the epoch of admission`;
+  const values = listed(predicate.values);
+  return predicate.op === 'in'
+    ? `${predicate.column} in (${values})`
+    : `${predicate.column} missing or not in (${values})`;
+};
+const conditionText = (alternatives: Readonly<Plan['where'][number]>): string =>
+  alternatives.map(predicateText).join(' or ');
+const cellText = ({ label, values }: Plan['group']['cells'][number], column: string | undefined): string => {
+  if (column === undefined) return `${label}: all subjects`;
+  return `${label}: ${values ? `${column} in (${listed(values)})` : `any other ${column}`}`;
+};
+
+const measureText = (measure: PlanMeasure): string =>
+  measure.kind === 'quantile'
+    ? `${measureName(measure)}, by the grid ${measure.grid.join(', ')}`
+    : `${measureName(measure)}, each subject's total clipped to ${measure.low}..${measure.high}`;
+
+const describeReplenishment = ({ replenishment, policy }: ResolvedTask): string => {
+  if (policy.privacy.yearlyLimit?.schedule) return 'what is spent comes back on 1 January';
+  if (policy.privacy.yearlyLimit) return 'what is spent comes back with each quarter of the year';
+  return replenishment
+    ? `what is spent comes back every ${replenishment.epochs === 1 ? 'epoch' : `${replenishment.epochs} epochs`} of ${replenishment.epochMs / 60_000} min`
+    : 'what is spent comes back only when two masters approve it';
+};
+
+const shareText = ({ share: { microRho, basisPoints }, plan }: ResolvedTask): string =>
+  `${basisPoints / 100} % of each Vault's budget; this task takes ${percentText(plan.microRho, microRho)} of that`;
+
+/** Twice the Vaults lose twice the rho, or four times where the noise is shared (B1, B9). */
+const beyondLines = ({ plan, policy, expected: { vaults, noiseShares, mayShareNoise } }: ResolvedTask): string[] => {
+  const [most, more] = [plan.overlapBound, Math.min(vaults, 2 * plan.overlapBound)];
+  if (more <= most) return [];
+  const { pureEpsilon, microRho } = spendingOf(plan, more);
+  const spending =
+    noiseShares || mayShareNoise
+      ? { microRho: (microRho * BigInt(more) + BigInt(most - 1)) / BigInt(most), vaults: more }
+      : { microRho, pureEpsilon, vaults: more };
+  return [line('', `at most ${lossText(privacyLoss(spending, policy.privacy.deltaExponent))} for a person in ${more}`)];
+};
+
+const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
+const countedLines = (plan: Plan): string[] => [
+  line('count', plan.count),
+  ...plan.where.map((alternatives) => line('where', conditionText(alternatives))),
+  ...(plan.compute
+    ? computeLines(plan.compute, conditionText).map((said) => line(...said))
+    : plan.group.cells.map((cell) => line('cell', cellText(cell, plan.group.column)))),
+];
+const limitLines = ({ epsilon, deltaExponent }: ResolvedTask['limit']): string[] => {
+  if (epsilon === undefined) return [];
+  const loss = lossText({ epsilon, delta: Number(`1e-${deltaExponent}`) });
+  return [line('limit', `${loss} a subject until replenishment, of all tasks and Vaults together`)];
+};
+const priceLines = ({ price, quotes, maxFee }: ResolvedTask): string[] => {
+  const isFeeLow = (price ? [price] : quotes).some(({ amount }) => amount > maxFee);
+  return [
+    ...(price
+      ? [line('price', `${formatSym(price.amount)} SYM if ${listed(price.vaults)} deliver`)]
+      : quotes.map(({ over, amount }) => line('price at most', `${formatSym(amount)} SYM for ${over}`))),
+    line('maxFee', `${formatSym(maxFee)} SYM${isFeeLow ? ': may be too low' : ''}`),
+  ];
+};
+export const resolvedLines = (resolved: ResolvedTask): string[] => {
+  const { plan, warnings, suppression, limit, expected } = resolved;
+  const domains = new Set((plan.join?.vaults ?? [plan]).map(({ domain }) => domain));
+  return [
+    line('plan', resolved.digest),
+    line('semantic version', resolved.semanticVersion),
+    line('policy version', String(resolved.policyVersion)),
+    line('domain', `${[...domains].join(' and ')}, for ${plan.usage}`),
+    ...(plan.join
+      ? [line('join', `${plan.join.vaults.map(({ vault }) => vault).join(', ')}, by ${plan.join.identifier}`)]
+      : []),
+    ...(plan.vault === undefined ? [] : [line('vault', `${plan.vault} alone, of whose own the query asks`)]),
+    ...(plan.crossed ?? []).map(({ column, domain }) =>
+      line('across', `${column}, from the subject's records of ${domain}`),
+    ),
+    ...(plan.sql && !trainingOf(plan.compute) ? [] : countedLines(plan)),
+    ...(plan.measures ?? []).map((measure) => line('measure', measureText(measure))),
+    ...(plan.audience
+      ? [line('audience', `kept by each Vault for ${plan.audience.expiresSeconds} s, for its operator alone`)]
+      : []),
+    ...(plan.cellsPerSubject > 1 ? [line('cells a subject', `${plan.cellsPerSubject}: noise grows with it`)] : []),
+    line(
+      'epsilon',
+      `${formatEpsilon(plan.epsilon)} a Vault${plan.measures ? `, ${formatEpsilon(epsilonShare(plan))} for the count and for each measure` : ''}`,
+    ),
+    ...(expected.noiseShares ? [line('shared noise', noiseSharesText(expected.noiseShares, expected.vaults))] : []),
+    ...(expected.mayShareNoise ? [line('shared noise', 'if the Vaults allow it; the error may then be smaller')] : []),
+    line('privacy loss', personLossText(expected.privacyLoss, expected.vaults)),
+    ...beyondLines(resolved),
+    ...limitLines(limit),
+    line('budget', describeReplenishment(resolved)),
+    line('your share', shareText(resolved)),
+    line(
+      'suppressed',
+      `cells whose noisy count is below ${plan.minimumResultCardinality * plan.overlapBound} (${plan.minimumResultCardinality} times overlap bound ${plan.overlapBound})`,
+    ),
+    ...expected.errors.map(({ figure, meaning }) => line('expected error', `${figure} ${meaning}`)),
+    line('quorum', resolved.quorum === undefined ? 'all Vaults must answer' : `${resolved.quorum} must answer`),
+    ...(resolved.forecast ? [line('quality', forecastText(resolved.forecast, resolved.quotes.at(-1)!.over))] : []),
+    ...(needsCoins(resolved.policy) ? priceLines(resolved) : []),
+    ...(suppression.why === undefined ? [] : [line('note', suppression.why)]),
+    ...warnings.map((warning) => line('warning', warning)),
+  ];
+};
+
+/** Amounts are in SYM, and epsilon is a decimal. */
+export const resolvedJson = (resolved: ResolvedTask, budget?: object): string => {
+  const { policy: _, submitter: _submitter, affiliation: _affiliation, ...shown } = resolved;
+  const { plan, quotes, price, maxFee, limit, share, ...rest } = shown;
+  return JSON.stringify(
+    {
+      ...rest,
+      plan: { ...plan, epsilon: formatEpsilon(plan.epsilon), microRho: Number(plan.microRho) },
+      quotes: quotes.map(({ over, amount }) => ({ over, amount: formatSym(amount) })),
+      ...(price && { price: { ...price, amount: formatSym(price.amount) } }),
+      maxFee: formatSym(maxFee),
+      limit: { ...limit, microRho: String(limit.microRho) },
+      share: { ...share, microRho: String(share.microRho) },
+      ...(budget && { budget }),
+    },
+    (_name, value: unknown) => (typeof value === 'bigint' ? Number(value) : value),
+    2,
+  );
+};

@@ -1,0 +1,135 @@
+/**
+ * Plans, signs and submits a Task manifest. A caller may record the signed Task before it submits.
+ */
+import type { Genesis } from '@scs/protocol/governance';
+import type { Task, TaskSpec } from '@scs/protocol/resources';
+import { ScsError } from '../errors.ts';
+import { keysOf, type Settings } from '../settings.ts';
+import { connect, type KubeAccess } from '../kube/client.ts';
+import { asksAllVaults, readManifest, signTask, vaultsByGenesis } from '../task/sign-task.ts';
+import { checkQuorum, quorumOfAll, type VaultAvailability } from '../task/vault-availability.ts';
+import { modelsOfManifest, filesNamedBy } from '../task/task-files.ts';
+import { fetchAvailability, fetchLongestDeadline } from './cluster-state.ts';
+import { withAvailability, type ResolvedTask } from './resolve-task.ts';
+import { createOrReplace } from './reuse-name.ts';
+import { planManifest, type MissingBounds } from './plan-manifest.ts';
+import { resolveSpec, type PlanOptions } from './plan-options.ts';
+
+export interface ManifestToSign {
+  /** YAML or JSON. */
+  readonly yaml: string;
+  /** Its name in messages. Paths in the manifest are relative to it. */
+  readonly file: string;
+  /** Without this, a manifest that names a file is refused, and the file is not read. */
+  readonly mayNameFiles?: boolean;
+  /** Overrides the manifest's name. */
+  readonly name?: string | undefined;
+  /** How long the signature may be presented. */
+  readonly validSeconds: number;
+  readonly missingBounds: MissingBounds;
+}
+
+export interface SignedManifest {
+  readonly task: Task;
+  /** Resolves the task and reads its Vaults, at most once. */
+  readonly preview: () => Promise<SubmitPreview>;
+}
+
+export interface Submission {
+  readonly created: Task;
+  /** A Task of the same name that had failed at no cost. */
+  readonly replaced?: Task;
+  readonly warnings: readonly string[];
+}
+
+interface SubmitPreview {
+  readonly resolved?: ResolvedTask;
+  readonly refusal?: ScsError;
+  readonly vaults: VaultAvailability | undefined;
+}
+const previewSubmission = async (
+  settings: Settings,
+  spec: TaskSpec,
+  resolving: Promise<ResolvedTask>,
+): Promise<SubmitPreview> => {
+  try {
+    const resolved = await resolving;
+    return { resolved, vaults: await fetchAvailability(settings, spec, resolved) };
+  } catch (cause) {
+    if (!(cause instanceof ScsError) || cause.code === 'Interrupted') throw cause;
+    return { refusal: cause, vaults: await fetchAvailability(settings, spec) };
+  }
+};
+
+const countQuorumVaults = (
+  { err }: Settings,
+  { resolved, refusal, vaults }: SubmitPreview,
+  spec: TaskSpec,
+  genesis: Genesis,
+): number => {
+  if (vaults) return quorumOfAll(vaults);
+  if (resolved?.plan.vault !== undefined) return 1;
+  const guess = vaultsByGenesis(genesis, spec);
+  if (!refusal)
+    err(`Warning: no cluster shows the Vaults, so "quorum: all" is ${guess}, by the enterprises of the genesis.`);
+  return guess;
+};
+
+/** With `missingBounds: 'find'`, this may run and pay for earlier Tasks. Throws ScsError. */
+export const signManifest = async (
+  settings: Settings,
+  manifest: ManifestToSign,
+  genesis: Genesis,
+  options: PlanOptions = {},
+): Promise<SignedManifest> => {
+  const { yaml, file, name, validSeconds, missingBounds } = manifest;
+  const { spec: written, metadata: named } = readManifest(yaml, file);
+  const [path] = filesNamedBy(written);
+  if (path !== undefined && !manifest.mayNameFiles)
+    throw new ScsError(
+      'ManifestInvalid',
+      `${file} names the file ${path}, which can't be read here. Use kubectl symphony submit.`,
+    );
+  const asksAll = asksAllVaults(written);
+  const models = modelsOfManifest(written, file);
+  let seen: Promise<SubmitPreview> | undefined;
+  const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
+    (seen ??= previewSubmission(settings, spec, resolveSpec(settings, spec, genesis, options)));
+  const task = await signTask({
+    yaml,
+    file,
+    name,
+    validSeconds,
+    genesis,
+    keys: keysOf(settings),
+    // The kubeconfig is needed only if nothing else names the namespace.
+    namespace: settings.text('namespace') ?? named.namespace ?? connect(settings).namespace,
+    explicitNamespace: settings.text('namespace'),
+    now: settings.now(),
+    deadlineSeconds: await fetchLongestDeadline(settings, genesis),
+    complete: (spec, metadata) =>
+      planManifest(settings, { ...metadata, spec, file, asksAll, models }, genesis, missingBounds, options),
+    countVaults: async (spec) => countQuorumVaults(settings, await preview(spec), spec, genesis),
+  });
+  return { task, preview: () => preview(task.spec) };
+};
+
+/** Throws ScsError. */
+export const submitSigned = async (
+  kube: KubeAccess,
+  { task, preview }: SignedManifest,
+  { dryRun = false } = {},
+): Promise<Submission> => {
+  const { resolved, refusal, vaults } = await preview();
+  // The masters may have a newer catalogue, so a real submission is left for them to judge. A bad
+  // module is the exception: the masters don't inspect it, and it would waste privacy budget.
+  if (refusal && (dryRun || refusal.code === 'ProgramRefused')) throw refusal;
+  const { quorum } = task.spec.coordination;
+  if (dryRun && resolved && vaults) checkQuorum(vaults, quorum, resolved.plan);
+  const { suppression, warnings = [] } =
+    (resolved && vaults ? withAvailability(resolved, vaults, quorum) : resolved) ?? {};
+  return {
+    ...(await createOrReplace(kube, task, dryRun)),
+    warnings: suppression?.why === undefined ? warnings : [suppression.why, ...warnings],
+  };
+};
