@@ -470,6 +470,11 @@ topics:
           A pilot's Vault counts the year over all tables and usages, so it may have less left than the masters show.
           It also lets slices read it at most 10,000 times a year.
         fix: Wait until 1 January. If only the budget is short, a smaller epsilon may still fit.
+      CatalogueMismatch:
+        cause: |-
+          An approval was planned with another definition of a table than the Vault serves, so its text could count other
+          people there. Either the table has changed since the review, or an older plugin did not name its tables.
+        fix: Review and approve it again, with the plugin of the Vault's release. In the console, reload the page first.
       CatalogueNotAccepted:
         cause: A vote has added or changed a table, and the Vault serves only the tables that its owner has accepted.
         fix: The owner [reads and accepts the change](guides/table-changes.md#accept-the-change) with `vault accept-tables`.

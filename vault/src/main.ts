@@ -11,7 +11,7 @@
  *   log [--query <filters as JSON>]
  *   decide  < an owner's decision on a statement, as JSON
  *   resume [--submitter <address>]
- *   tables
+ *   tables | catalogue
  *   consent --subject <s> --usage <u> --state granted|revoked
  *   erase | subject | documents --subject <s>
  *   document --subject <s> --name <file name> [--domain <d> --record <key>]  < file
@@ -159,6 +159,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     case 'requests':
     case 'summary':
     case 'tables':
+    case 'catalogue':
       return call();
     case 'log':
       return printLog(data, JSON.parse(values.query) as object, say);
@@ -194,7 +195,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     }
     default:
       throw new ConfigError(
-        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary, tables`,
+        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary, tables, catalogue`,
       );
   }
 };

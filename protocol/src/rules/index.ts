@@ -66,6 +66,7 @@ export {
   type Standing,
 } from './permissions/requests.ts';
 export { boundOnGrid, STEPS_PER_DOUBLING } from './permissions/bound-grid.ts';
+export { CataloguePin, cataloguePin, tablesDiffering } from './permissions/catalogue-pin.ts';
 export type { Parameter } from './permissions/parameter.ts';
 export { oddBounds, Template } from './permissions/template.ts';
 export { lastMissedIndex } from './uses/missed-tasks.ts';

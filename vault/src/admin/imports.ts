@@ -108,7 +108,9 @@ const groundOf = ({ grant, basis = '' }: z.infer<typeof FileQuery>): Ground | un
 
 export interface ImportServices {
   readonly store: VaultStore;
-  readonly catalogues?: Pick<Catalogues, 'learnInForce' | 'problemWith' | 'waitingCatalogue'> | undefined;
+  readonly catalogues?:
+    | Pick<Catalogues, 'followsVotes' | 'learnInForce' | 'problemWith' | 'waitingCatalogue'>
+    | undefined;
   readonly tables?: (() => Promise<TablesReport>) | undefined;
 }
 

@@ -19,6 +19,7 @@
  *   POST /requests, /decide {a Decision}
  *   POST /resume[?submitter=<address>]   without a submitter, it lists the waiting incidents
  *   POST /tables   gives the catalogue that it serves, and one that waits for the owner
+ *   POST /catalogue   gives only the first, even while no master answers
  *   POST /log {a UseQuery}, /summary
  *   PUT /documents?subject=<s>&name=<n>[&domain=<d>&record=<key>]   the body is the document
  *   GET /documents?subject=<s>
@@ -122,6 +123,15 @@ const readSources = async (
   return failures.length === 0 ? { ok: true } : failedOutcome('SourceFailed', failures.join('\n'));
 };
 
+/** While no master answers, the Vault goes on serving the catalogue that it has. */
+const learnLatestVote = async (catalogues: ImportServices['catalogues']): Promise<void> => {
+  try {
+    if (catalogues?.followsVotes) await catalogues.learnInForce();
+  } catch (error) {
+    if (!(error instanceof MastersUnavailable)) throw error;
+  }
+};
+
 export interface AdminServices extends ImportServices {
   readonly upkeep: Maintenance;
   readonly activation: ActivationCommands;
@@ -195,7 +205,8 @@ const answer = async (
     case 'POST /decide': {
       const decision = Decision.parse(await bodyOf(request, MAX_DECISION_BYTES));
       if (!approvals) return failedOutcome('RequestUnknown', 'this Vault keeps no requests');
-      say(JSON.stringify(await approvals.decide(decision)));
+      // An older plugin plans with the masters' catalogue, which is right if the Vault follows it.
+      say(JSON.stringify(await approvals.decide(decision, { needsPin: !catalogues?.followsVotes })));
       return { ok: true };
     }
     case 'POST /resume': {
@@ -221,6 +232,10 @@ const answer = async (
       say(JSON.stringify({ served: store.catalogue, waiting, awaited: (await tables?.())?.awaited ?? [] }));
       return { ok: true };
     }
+    case 'POST /catalogue':
+      await learnLatestVote(catalogues);
+      say(JSON.stringify({ served: store.catalogue }));
+      return { ok: true };
     case 'POST /key':
       return changeKey(store, Key.parse(await bodyOf(request)));
     default:

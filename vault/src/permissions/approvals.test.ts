@@ -1,6 +1,7 @@
 /** C5: the Vault enforces a submitter's rule, whatever the masters certify. */
 import { describe, expect, test } from 'vitest';
 import type { SubmitterRule } from '@scs/protocol/resources';
+import { cataloguePin } from '@scs/protocol/rules';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { aJoin, ALDER, joiningWorld, matchingOf } from '@scs/protocol/testing/joins.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -14,12 +15,13 @@ import { journalAfter } from '../store/journaling/table.ts';
 import { TaskFollower } from '../tasks/follower.ts';
 import { taskRefusal } from '../tasks/checks/task-checks.ts';
 import { aGroup, manifestOf, OURS, ROASTERY } from '../testing/a-group.ts';
-import { bought, DOMAIN, granted } from '../testing/a-store.ts';
+import { bought, CATALOGUE, DOMAIN, granted } from '../testing/a-store.ts';
 import { aFilledStore } from '../testing/store-for-test.ts';
 import { Approvals } from './approvals.ts';
 import { RuleNotes } from './rule-notes.ts';
 
 const DAY_MS = 86_400_000;
+const catalogue = cataloguePin(CATALOGUE, [], [DOMAIN]);
 const ruled = (rule: Partial<SubmitterRule>, more: object = {}) =>
   manifestOf({ actors: [], rules: [{ actor: ROASTERY, ...rule }], ...more });
 
@@ -135,7 +137,7 @@ describe('with approved statements only', () => {
     const { approvals, answerTo } = await aVault({ statements: 'approved' });
     const plan = planOf([scan('age_group')]);
     await answerTo(coffee().sql(plan));
-    const planned = { sql: 'SELECT', sqlPlan: encodeSqlPlan(plan) };
+    const planned = { sql: 'SELECT', sqlPlan: encodeSqlPlan(plan), catalogue };
     await approvals.decide({ kind: 'add', submitter: ROASTERY, usage: 'marketing', parameters: [], planned });
     expect([approvals.waiting, await answerTo(coffee().sql(plan))]).toEqual([0, 'reserved']);
     await approvals.decide({ kind: 'decline', number: 2, reason: 'No more.' });
@@ -145,7 +147,7 @@ describe('with approved statements only', () => {
   test('a decision that does not fit is refused, and a Vault that takes no requests keeps none', async () => {
     const { approvals, answerTo } = await aVault({ statements: 'approved', waitDays: 0 });
     expect(await answerTo(coffee())).toMatch(/^StatementNotApproved: /);
-    const planned = { sql: 'SELECT', sqlPlan: encodeSqlPlan(planOf([scan('age_group')])) };
+    const planned = { sql: 'SELECT', sqlPlan: encodeSqlPlan(planOf([scan('age_group')])), catalogue };
     const added = { kind: 'add', submitter: ROASTERY, usage: 'marketing', parameters: [], planned } as const;
     const refusalOf = (changes: object) => approvals.decide({ ...added, parameters: [], ...changes }).catch(String);
     expect(await refusalOf({ kind: 'approve', number: 1 })).toMatch(/no request 1/);
@@ -195,7 +197,11 @@ describe('with an approved study', () => {
   const common = { submitter: ROASTERY, usage: 'marketing' } as const;
   const aStudy = (name: string, microRho: number, ...groups: string[]) => {
     const steps = groups.map((group) => ({ name: group, sqlPlan: encodeSqlPlan(planFor(group)) }));
-    return { ...common, kind: 'study' as const, study: { name, microRho: String(microRho), page: [], steps } };
+    return {
+      ...common,
+      kind: 'study' as const,
+      study: { name, microRho: String(microRho), page: [], steps, catalogue },
+    };
   };
 
   test('its steps share one total, which only a released reservation or the owners raise', async () => {
@@ -231,7 +237,7 @@ describe('with an approved study', () => {
       { request: 2 },
       { request: 2 },
     ]);
-    await approvals.decide({ ...common, kind: 'add', parameters: [], planned: { sql: '', sqlPlan } });
+    await approvals.decide({ ...common, kind: 'add', parameters: [], planned: { sql: '', sqlPlan, catalogue } });
     expect(totalFor('first-a')).toBeUndefined();
   });
 });

@@ -32,9 +32,10 @@ import { takenByStudy, type StudyTotal } from '../store/budget/study-totals.ts';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { refusal, type Refusal } from '../tasks/refusal.ts';
+import { catalogueProblem } from './catalogue-check.ts';
 
 /** Its message quotes nothing but the owner's own decision. */
-export class DecisionError extends CodedError<'RequestUnknown' | 'DecisionInvalid'> {}
+export class DecisionError extends CodedError<'RequestUnknown' | 'DecisionInvalid' | 'CatalogueMismatch'> {}
 
 export type NewRequest = Omit<StatementRequest, 'number' | 'state' | 'time' | 'deadline' | 'parameters'>;
 type KnownRequest = StatementRequest & { readonly patterns: readonly Pattern[] };
@@ -198,12 +199,14 @@ export class Approvals {
     });
   }
 
-  /** Throws DecisionError and StoreError. */
-  decide(decision: Decision): Promise<StatementRequest> {
+  /** Without `needsPin`, a decision may omit its catalogue. Throws DecisionError and StoreError. */
+  decide(decision: Decision, { needsPin = true } = {}): Promise<StatementRequest> {
     return this.#changes.run(async () => {
       try {
         const request = { ...this.#decided(decision), decidedAt: this.#now() };
         checkParameters(request);
+        const problem = catalogueProblem(decision, this.#store.catalogue, needsPin);
+        if (problem !== undefined) throw new DecisionError('CatalogueMismatch', problem);
         await this.#save(request);
         await this.#endNeedless(request.submitter);
         this.onDecision?.();
@@ -240,14 +243,16 @@ export class Approvals {
     // The task that asked may only have sought bounds. The owner's plan has the whole statement.
     if (!hasSumsOf({ ...request, ...planned }, request))
       throw new DecisionError('DecisionInvalid', `request ${request.number} asks for more than that text does`);
-    return { ...approved, ...planned, isTextChecked: true, ...scannedBy(planned.sqlPlan, this.#manifest) };
+    const { sql, sqlPlan } = planned;
+    return { ...approved, sql, sqlPlan, isTextChecked: true, ...scannedBy(sqlPlan, this.#manifest) };
   }
 
   #added({ submitter, usage, parameters, planned }: Extract<Decision, { kind: 'add' }>): StatementRequest {
     this.#checkRule(submitter);
     return {
       ...this.#next(),
-      ...planned,
+      sql: planned.sql,
+      sqlPlan: planned.sqlPlan,
       ...scannedBy(planned.sqlPlan, this.#manifest),
       submitter,
       state: 'approved',
@@ -260,7 +265,8 @@ export class Approvals {
   }
 
   /** An edited study keeps its request, so all that it has spent counts towards its new total. */
-  #approvedStudy({ submitter, usage, study }: Extract<Decision, { kind: 'study' }>): StatementRequest {
+  #approvedStudy({ submitter, usage, study: pinned }: Extract<Decision, { kind: 'study' }>): StatementRequest {
+    const { catalogue: _pin, ...study } = pinned;
     this.#checkRule(submitter);
     const scanned = study.steps.map(({ sqlPlan }) => scannedHere(sqlPlan, this.#manifest));
     const tables = [...new Set(scanned.flatMap((one) => one.tables))];

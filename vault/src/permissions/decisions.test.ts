@@ -1,6 +1,6 @@
 /** C5: what each decision of the owners does to their requests, and what the submitter is told. */
 import { expect, test } from 'vitest';
-import type { Decision } from '@scs/protocol/rules';
+import { cataloguePin, type Decision } from '@scs/protocol/rules';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { aRegistration } from '@scs/protocol/testing/governance/joining.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -8,6 +8,7 @@ import { overlapPlan } from '@scs/protocol/testing/sql/sql-join.ts';
 import { call, column, DOMAIN, filter, planOf, scan, text } from '@scs/protocol/testing/sql/sql.ts';
 import { openRuleNote } from '@scs/proto';
 import { aGroup, manifestOf, OURS, ROASTERY } from '../testing/a-group.ts';
+import { CATALOGUE } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
 import { Approvals } from './approvals.ts';
 import { RuleNotes } from './rule-notes.ts';
@@ -25,6 +26,7 @@ const aged = (age: string, ...more: string[]): string =>
   encodeSqlPlan(planOf([scan('age', ...more), filter(0, call('eq', column('age'), text(age)))]));
 const OLD = aged('old');
 const ELSEWHERE = encodeSqlPlan({ ...planOf([scan()]), domain: 'bank.account' });
+const catalogue = cataloguePin(CATALOGUE, [OLD, ELSEWHERE, encodeSqlPlan(overlapPlan())]);
 const common = { submitter: ROASTERY, usage: 'marketing' } as const;
 const question = (sqlPlan: string) => ({ ...common, partners: [], sqlPlan });
 const reading = (...columns: string[]) => ({
@@ -35,14 +37,14 @@ const add = (sqlPlan: string, sql = 'SELECT') => ({
   ...common,
   kind: 'add' as const,
   parameters: [],
-  planned: { sql, sqlPlan },
+  planned: { sql, sqlPlan, catalogue },
 });
 const approve = (number: number) => ({ kind: 'approve' as const, number, parameters: [] });
 const decline = (number: number): Decision => ({ kind: 'decline', number, reason: 'No.' });
 const study = (name: string, ...plans: string[]) => ({
   ...common,
   kind: 'study' as const,
-  study: { name, microRho: '9', page: [], steps: plans.map((sqlPlan) => ({ name: 'step', sqlPlan })) },
+  study: { name, microRho: '9', page: [], catalogue, steps: plans.map((sqlPlan) => ({ name: 'step', sqlPlan })) },
 });
 
 const aVault = async () => {
@@ -92,8 +94,14 @@ test("the owner's plan replaces the submitter's, and a renewal replaces that", a
   const { approvals, ask } = await aVault();
   await ask(OLD);
   const { planned } = add(aged('old', 'day'));
-  expect(await approvals.decide({ ...approve(1), planned })).toMatchObject({ ...planned, ...reading('age', 'day') });
-  expect(await approvals.decide({ kind: 'renew', number: 1, sqlPlan: aged('young') })).toMatchObject(reading('age'));
+  expect(await approvals.decide({ ...approve(1), planned })).toMatchObject({
+    sql: planned.sql,
+    sqlPlan: planned.sqlPlan,
+    ...reading('age', 'day'),
+  });
+  expect(await approvals.decide({ kind: 'renew', number: 1, sqlPlan: aged('young'), catalogue })).toMatchObject(
+    reading('age'),
+  );
   const codes = [OLD, aged('young')].map((plan) => approvals.refusalOf(ROASTERY, question(plan))?.code);
   expect(codes).toEqual(['StatementNotApproved', undefined]);
 });

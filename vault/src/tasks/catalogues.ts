@@ -58,6 +58,11 @@ export class Catalogues {
     return this.#known.get(this.#accepted ?? version);
   }
 
+  /** Whether each vote applies here without the owner's acceptance. */
+  get followsVotes(): boolean {
+    return this.#accepted === undefined;
+  }
+
   /** The version in force, if the owner has accepted another. */
   get waiting(): string | undefined {
     return this.#accepted && this.#accepted !== this.#voted ? this.#voted : undefined;

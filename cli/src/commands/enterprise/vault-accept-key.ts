@@ -7,7 +7,7 @@ import { missingKeyChanges, servedKeys } from '../../joining/new-key.ts';
 import { defineCommand } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { forwardedArguments, kubectl } from '../../shell/programs.ts';
-import { ownersView } from '../../vault/log/read-log.ts';
+import { membersBesideVault } from '../../vault/log/read-log.ts';
 import { vaultName } from '../../vault/verb.ts';
 
 const VaultObject = z.object({
@@ -38,7 +38,7 @@ suspension. Get the address from the analyst in person or by telephone. Without 
   run: async (invocation) => {
     const { out, positionals } = invocation;
     const name = vaultName(positionals[0]);
-    const { members } = await ownersView(invocation);
+    const members = await membersBesideVault(invocation);
     const object = [`vaults.${GROUP}`, name, ...forwardedArguments(invocation, ['namespace'])];
     const vault = VaultObject.parse(JSON.parse(await kubectl(invocation, ['get', ...object, '--output=json'])));
     const served = servedKeys(vault).map(({ address }) => address);

@@ -60,7 +60,7 @@ A text is shown only if this machine's planner finds that it is what ran. Otherw
     const vault = vaultName(invocation.positionals[0]);
     const filter = filterOf(invocation);
     const limit = limitOption(invocation) ?? (format === 'text' ? TEXT_LIMIT : undefined);
-    const view = await ownersView(invocation);
+    const view = await ownersView(invocation, vault);
     const submitter = addressOf(invocation.text('submitter'), view.members);
     const former = view.members.find(({ successor }) => submitter !== undefined && successor === submitter);
     if (former)

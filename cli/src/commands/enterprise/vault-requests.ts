@@ -2,7 +2,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
 import { isCovered, partsOf, stateAt, type Parameter, type StatementRequest } from '@scs/protocol/rules';
-import { besideVault, connect, findGenesis, rulesInForce } from '@scs/client/cluster';
+import { besideVault, connect, findGenesis, policyInForce } from '@scs/client/cluster';
 import { readText, ScsError, UsageError } from '@scs/client/core';
 import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -16,15 +16,17 @@ import { lookupsOption } from '../../sql/lookups.ts';
 import { TODAY_OPTION, todayOption } from '../../sql/options.ts';
 import { reviewStudy, type StudyReview } from '../../study/review.ts';
 import { addressOf } from '../../vault/log/read-log.ts';
+import { catalogueOfVault } from '../../vault/own-catalogue.ts';
 import { factLines, requestLines } from '../../vault/request-lines.ts';
 import { approveRequest, decide, listRequests, stillAllowing } from '../../vault/requests.ts';
 import { vaultName } from '../../vault/verb.ts';
 
-const groupOf = async (given: Invocation) => {
+const groupOf = async (given: Invocation, vault: string) => {
   const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
-  const [{ catalogue, policy }, members] = await Promise.all([
-    rulesInForce(invocation, genesis),
+  const [catalogue, policy, members] = await Promise.all([
+    catalogueOfVault(given, vault, genesis),
+    policyInForce(invocation, genesis),
     membersOf(invocation, genesis),
   ]);
   const nameOf = (address: string): string => {
@@ -76,7 +78,7 @@ const studyPage = ({ decision: { study, submitter }, facts }: StudyReview, vault
   [inOneLine(`The study ${study.name} of ${nameOf(submitter)}, for Vault ${vault}`), ...factLines(facts)].join('\n');
 
 const showStudy = async (invocation: Invocation<'for'>, vault: string, file: string, format: string): Promise<void> => {
-  const group = await groupOf(invocation);
+  const group = await groupOf(invocation, vault);
   const submitter = addressOf(invocation.required('for'), group.members);
   const source = { text: await textOf(invocation, file), name: file };
   const review = await reviewStudy(invocation, source, { ...group, vault, submitter });
@@ -136,10 +138,10 @@ const renewAll = async (invocation: Invocation, vault: string, { catalogue }: Gr
   for (const request of approved) {
     const { number, sql: text = '' } = request;
     try {
-      const { sqlPlan } = await plannedText({ text, name: `Request ${number}` }, request, catalogue);
+      const { sqlPlan, catalogue: pin } = await plannedText({ text, name: `Request ${number}` }, request, catalogue);
       const exact = { ...request, parameters: [] };
       const isCurrent = isCovered({ ...exact, sqlPlan }, [{ ...exact, parts: partsOf(exact) }]);
-      if (!isCurrent) await decide(invocation, vault, { kind: 'renew', number, sqlPlan });
+      if (!isCurrent) await decide(invocation, vault, { kind: 'renew', number, sqlPlan, catalogue: pin });
       invocation.out(`Request ${number} ${isCurrent ? 'holds as it is' : "has this release's plan now"}.`);
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
@@ -172,7 +174,7 @@ A text is shown only if this machine's planner finds that it is what would run. 
     if (invocation.text('for') !== undefined) throw new UsageError('--for goes with -f.');
     const [requests, { catalogue, linesOf }] = await Promise.all([
       listRequests(invocation, vault),
-      groupOf(invocation),
+      groupOf(invocation, vault),
     ]);
     const now = invocation.now().getTime();
     const listed = requests.filter((request) => invocation.flag('all') || stateAt(request, now) === 'waiting');
@@ -226,7 +228,7 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
     if (file === undefined && (invocation.text('for') ?? invocation.text('usage')) !== undefined)
       throw new UsageError('--for and --usage go with -f. A request has its own submitter and usage.');
     if (file === undefined && invocation.text('digest') !== undefined) throw new UsageError(DIGEST_NEEDS_STUDY);
-    const group = await groupOf(invocation);
+    const group = await groupOf(invocation, vault);
     if (invocation.flag('renew')) return renewAll(invocation, vault, group);
     const approveNumber = async (): Promise<StatementRequest> => {
       const reviewed = await reviewRequest(

@@ -20,7 +20,7 @@ Without --submitter, this shows those Tasks and changes nothing.`,
   run: async (invocation) => {
     const { out } = invocation;
     const vault = vaultName(invocation.positionals[0]);
-    const view = await ownersView(invocation);
+    const view = await ownersView(invocation, vault);
     const nameOf = namesOf(view.members);
     const resumed = addressOf(invocation.text('submitter'), view.members);
     const incidents: Incident[] = [];

@@ -63,7 +63,7 @@ const backupOf = async (sources: ConsoleSources, vault: string): Promise<HealthS
 
 const routesOf = (sources: ConsoleSources, vault: string): RoutesOf<OwnerApi> => {
   const { invocation } = sources;
-  const view = cachedFor(60_000, () => ownersView(invocation));
+  const view = cachedFor(60_000, () => ownersView(invocation, vault));
   const now = (): number => invocation.now().getTime();
   const lines = async (query: UseQuery): Promise<ShownUse[]> => {
     const found: ShownUse[] = [];

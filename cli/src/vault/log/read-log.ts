@@ -6,33 +6,43 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatSym } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { CPU_OVERRUN, ListedUse, useChecker, type Incident, type UseQuery } from '@scs/protocol/rules';
-import { besideVault, connect, findGenesis, rulesInForce, withCurrentMasters } from '@scs/client/cluster';
+import { besideVault, connect, findGenesis, policyInForce, withCurrentMasters } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import { describePlan, inOneLine, reviewRequest, useOfRows } from '@scs/client/sql';
 import { membersOf, type Member } from '../../governance/members.ts';
 import type { Invocation } from '../../shell/command.ts';
 import { execInVault } from '../exec.ts';
+import { catalogueOfVault } from '../own-catalogue.ts';
 import type { ShownUse } from './shown-use.ts';
 
-/** The public facts by which an owner reads a Vault's log and requests. */
+/** The facts by which an owner reads a Vault's log and requests. */
 export interface OwnersView {
   readonly namespace: string;
   readonly genesis: Genesis;
+  /** The Vault's own, whatever the masters show. */
   readonly catalogue: Catalogue;
   readonly policy: Policy;
   readonly members: readonly Member[];
 }
 
-export const ownersView = async (given: Invocation): Promise<OwnersView> => {
+export const ownersView = async (given: Invocation, vault: string): Promise<OwnersView> => {
   const invocation = besideVault(given);
   const kube = connect(invocation);
   const found = await findGenesis(invocation, () => kube);
-  const [genesis, { catalogue, policy }, members] = await Promise.all([
+  const [genesis, catalogue, policy, members] = await Promise.all([
     withCurrentMasters(invocation, found.genesis),
-    rulesInForce(invocation, found.genesis),
+    catalogueOfVault(given, vault, found.genesis),
+    policyInForce(invocation, found.genesis),
     membersOf(invocation, found.genesis),
   ]);
   return { namespace: kube.namespace, genesis, catalogue, policy, members: members.all };
+};
+
+/** Asks only the cluster, so it works while the Vault is down. */
+export const membersBesideVault = async (given: Invocation): Promise<readonly Member[]> => {
+  const invocation = besideVault(given);
+  const { genesis } = await findGenesis(invocation, () => connect(invocation));
+  return (await membersOf(invocation, genesis)).all;
 };
 
 /** Actors choose their names, so a name that two of them have gets the start of the address. */

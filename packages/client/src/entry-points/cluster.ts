@@ -11,7 +11,7 @@ export {
   type SettledBatch,
 } from '../chain/ledger.ts';
 export { findGenesis, loadGenesis, type FoundGenesis } from '../genesis/find-genesis.ts';
-export { rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
+export { policyInForce, rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
 export { certifiedPolicy, checkCertified } from '../governance/policy.ts';
 export { describeCause } from '../kube/api-errors.ts';
 export { apiCaller, connect, MAX_TASKS, requestClusterObject, taskName, type KubeAccess } from '../kube/client.ts';

@@ -91,15 +91,18 @@ const asProblem =
     throw cause;
   };
 
-/** Returns the rules in force, or those of the genesis if no cluster shows them. */
-export const rulesInForce = async (settings: Settings, genesis: Genesis): Promise<RulesInForce> => {
+const readRules = async (
+  settings: Settings,
+  genesis: Genesis,
+  readCatalogue: typeof certifiedCatalogue,
+): Promise<RulesInForce> => {
   const first = { catalogue: genesis.catalogue, policy: genesis.policy, isCurrent: false };
   if (isOffline(settings)) return first;
   // A cluster that the user did not name may be slow or unreachable.
   const brief = hasGenesisOption(settings) && !hasClusterOption(settings) ? withShortTimeout(settings) : settings;
   const [record, catalogue] = await Promise.all([
     certifiedPolicy(brief, genesis).catch(asProblem(settings)),
-    certifiedCatalogue(brief, genesis).catch(asProblem(settings)),
+    readCatalogue(brief, genesis).catch(asProblem(settings)),
   ]);
   const [noPolicy, noCatalogue] = [record instanceof ScsError, catalogue instanceof ScsError];
   const problem = [record, catalogue].find((found) => found instanceof ScsError);
@@ -114,6 +117,14 @@ export const rulesInForce = async (settings: Settings, genesis: Genesis): Promis
     isCurrent: !noCatalogue,
   };
 };
+
+/** Returns the rules in force, or those of the genesis if no cluster shows them. */
+export const rulesInForce = (settings: Settings, genesis: Genesis): Promise<RulesInForce> =>
+  readRules(settings, genesis, certifiedCatalogue);
+
+/** The same for the policy alone. */
+export const policyInForce = async (settings: Settings, genesis: Genesis): Promise<Genesis['policy']> =>
+  (await readRules(settings, genesis, () => Promise.resolve(genesis.catalogue))).policy;
 
 const UNKNOWN_NAME = /^(Unknown(Attribute|Domain)|(Attribute|Domain)Unknown)$/;
 /** A name that the genesis lacks may have been added since. */

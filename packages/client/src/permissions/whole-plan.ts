@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { hasSumsOf, isCovered, partsOf, type StatementRequest } from '@scs/protocol/rules';
+import { hasSumsOf, isCovered, partsOf, type CataloguePin, type StatementRequest } from '@scs/protocol/rules';
 import { encodeSqlPlan, tablesOf, type ReportPlan } from '@scs/protocol/sql';
 import { TaskSpec } from '@scs/protocol/resources';
 import type { FitSpec } from '@scs/protocol/plan';
@@ -16,6 +16,7 @@ import { planReport } from '../sql/planner/plan-report.ts';
 import { SqlError, type SqlSource } from '../sql/planner/refusal.ts';
 import { loadPostgres, type Postgres } from '../sql/postgres.ts';
 import { inOneLine } from './own-rules.ts';
+import { pinOf, type PlannedText } from './pin.ts';
 import { planAudience } from '../sql/planner/plan-audience.ts';
 import { hasFindings } from '../sql/planner/parse/findings.ts';
 
@@ -41,7 +42,7 @@ export interface ReviewedRequest extends StatementRequest {
   /** The reason why the text is not shown. */
   readonly problem?: string;
   /** The plan that was made here from the text. An approval is of this one. */
-  readonly planned?: { readonly sql: string; readonly sqlPlan: string; readonly isPreliminary?: true };
+  readonly planned?: PlannedText & { readonly catalogue: CataloguePin; readonly isPreliminary?: true };
   /** The description of what an approval allows. */
   readonly summary: string;
   readonly plan: readonly string[];
@@ -65,21 +66,26 @@ export const plannedForApproval = (
   today?: string,
 ): ReviewedRequest['planned'] => {
   const { audience, fit } = RowsTerms.parse(JSON.parse(terms));
+  const pinned = (sql: string, sqlPlan: string) => ({
+    sql,
+    sqlPlan,
+    catalogue: pinOf([{ sql, sqlPlan }], catalogue, postgres),
+  });
   if (audience) {
     const rows = planAudience(source, audience, catalogue, postgres, today);
-    return { sql: rows.source.text, sqlPlan: rows.sqlPlan };
+    return pinned(rows.source.text, rows.sqlPlan);
   }
   if (fit) {
     const rows = planFit(source, fit, catalogue, postgres, today);
     if (!isDeepStrictEqual(rows.columns, fit.columns))
       throw new SqlError('SqlInvalid', 'It has other columns than the fit states.', source, 0);
-    return { sql: rows.source.text, sqlPlan: encodeSqlPlan(rows.plan) };
+    return pinned(rows.source.text, encodeSqlPlan(rows.plan));
   }
   const final = planReport(source, catalogue, postgres, today);
   const report = nextToAsk(final);
   const plan = wholePlan(report);
   return (
-    plan && { sql: report.source.text, sqlPlan: encodeSqlPlan(plan), ...(report !== final && { isPreliminary: true }) }
+    plan && { ...pinned(report.source.text, encodeSqlPlan(plan)), ...(report !== final && { isPreliminary: true }) }
   );
 };
 

@@ -4,9 +4,10 @@
  */
 import { overlapOf } from '@scs/protocol/governance';
 import { bestFactGuessPercent, lossText } from '@scs/protocol/privacy';
-import type { ApprovedStudy } from '@scs/protocol/rules';
+import type { ApprovedStudy, CataloguePin } from '@scs/protocol/rules';
 import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
 import { inOneLine } from '../permissions/own-rules.ts';
+import { pinOf } from '../permissions/pin.ts';
 import { useIn } from '../permissions/ruled-quote.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import { inMicroRho, spendingOf, unitsOf } from './budget.ts';
@@ -65,8 +66,8 @@ export const studyToApprove = (
   study: PlannedStudy,
   context: QuoteContext,
   { allows, limits }: Readonly<Record<'allows' | 'limits', readonly string[]>>,
-): ApprovedStudy => {
-  const { file, sql, criteria, steps } = study;
+): ApprovedStudy & { readonly catalogue: CataloguePin } => {
+  const { file, sql, criteria, steps, catalogue, postgres } = study;
   const { name, title, purpose, budget } = file.spec;
   const microRho = inMicroRho(percentOf(budget), unitsOf(context));
   const page: ApprovedStudy['page'] = [
@@ -82,10 +83,12 @@ export const studyToApprove = (
     ['also allows', [FREEDOM, ...allows]],
     ['file', [`SHA-256 ${file.digest}`]],
   ];
+  const texts = steps.map(({ source, question }) => ({ sql: source.text, sqlPlan: question.sqlPlan }));
   return {
     name,
     microRho: String(microRho),
     page: page.map(([heading, lines]) => [heading, lines.map(inOneLine)]),
     steps: steps.map((step) => ({ name: step.name, ...step.question })),
+    catalogue: pinOf(texts, catalogue, postgres),
   };
 };

@@ -83,6 +83,7 @@ export type ErrorCode =
   | 'CapReached'
   | 'CatalogRefused'
   | 'CatalogueInvalid'
+  | 'CatalogueMismatch'
   | 'CatalogueNotAccepted'
   | 'CatalogueUnknown'
   | 'CertificateExpired'

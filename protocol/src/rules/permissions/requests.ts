@@ -9,6 +9,7 @@ import { decodeSignedPlan } from '../../sql/encoding.ts';
 import { MAX_PLAN_BYTES, MAX_SQL_TEXT_LENGTH } from '../../sql/plan.ts';
 import type { Table } from '../../sql/tables.ts';
 import { rowsSectionOf } from '../classes/task-classes.ts';
+import { CataloguePin } from './catalogue-pin.ts';
 import { normalFormOf } from './normal-form.ts';
 import { Parameter } from './parameter.ts';
 import { Template } from './template.ts';
@@ -76,14 +77,21 @@ export const StatementRequest = z.object({
 });
 export type StatementRequest = z.infer<typeof StatementRequest>;
 
+/** The Vault checks it once, and does not store it. Plugins up to release 7 send none. */
+const catalogue = CataloguePin.optional();
 /** A text, and the plan that the owner's own planner made of it. */
-const planned = z.object({ sql, sqlPlan });
+const planned = z.object({ sql, sqlPlan, catalogue });
 export const Decision = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('approve'), number: z.int(), parameters, planned: planned.optional() }),
   z.object({ kind: z.literal('decline'), number: z.int(), reason }),
   z.object({ kind: z.literal('add'), submitter: Address, usage: z.enum(usages), parameters, planned }),
-  z.object({ kind: z.literal('renew'), number: z.int(), sqlPlan }),
-  z.object({ kind: z.literal('study'), submitter: Address, usage: z.enum(usages), study: ApprovedStudy }),
+  z.object({ kind: z.literal('renew'), number: z.int(), sqlPlan, catalogue }),
+  z.object({
+    kind: z.literal('study'),
+    submitter: Address,
+    usage: z.enum(usages),
+    study: ApprovedStudy.extend({ catalogue }),
+  }),
 ]);
 export type Decision = z.infer<typeof Decision>;
 

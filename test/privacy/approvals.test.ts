@@ -1,0 +1,95 @@
+/** C5: a Vault counts the people whom the text that its owner approved describes. */
+import { expect, test } from 'vitest';
+import { aPilot } from '@scs/protocol/testing/pilot.ts';
+import { loadPostgres } from '@scs/client/postgres';
+import { cohortContext, planCohort, planSteps, readStudy, studyToApprove } from '@scs/client/study';
+import { Approvals } from '@scs/vault/internal/permissions/approvals.ts';
+import { ROASTERY } from '@scs/vault/testing/a-group.ts';
+import { aHospital, hospitalTables, patients, plannedText } from './hospital.ts';
+
+const PEOPLE = [
+  ...patients(200, 'living'),
+  ...patients(30, 'late', { died: true }),
+  ...patients(5, 'treated', { drug: 'sertraline' }),
+];
+const MANIFEST = { actors: [], rules: [{ actor: ROASTERY, statements: 'approved' }] };
+const FOR = { submitter: ROASTERY, usage: 'training' } as const;
+const adding = (planned: { sql: string; sqlPlan: string }) => ({
+  ...FOR,
+  kind: 'add' as const,
+  parameters: [],
+  planned,
+});
+
+const aStudy = async (cohort: object, catalogue = hospitalTables()) => {
+  const steps = { size: { kind: 'sql', sql: 'SELECT count(DISTINCT subject) FROM cohort' } };
+  const spec = { name: 'drugs', title: 'Drugs', purpose: 'Research', budget: '20%', usage: FOR.usage, cohort, steps };
+  const file = readStudy(JSON.stringify(spec), 'study.yaml');
+  const planned = planSteps(planCohort({ file, catalogue, postgres: await loadPostgres() }), []);
+  const context = await cohortContext(planned, aPilot({ catalogue }).policy, undefined, ROASTERY);
+  const study = studyToApprove(planned, context, { allows: [], limits: [] });
+  const { source, question } = planned.steps[0]!;
+  return {
+    decision: { ...FOR, kind: 'study', study } as const,
+    page: Object.fromEntries(study.page),
+    size: { sql: source.text, ...question },
+  };
+};
+
+const ROWS = "FROM study.prescription WHERE drug NOT LIKE 'para%'";
+const COUNT = `SELECT count(DISTINCT subject) ${ROWS}`;
+/** Under these tables, that pattern selects the five patients on an antidepressant. */
+const ONE_DRUG = hospitalTables((text) => text.replace(/drug: \[.*\]/, 'drug: [sertraline]'));
+const MISMATCH = {
+  code: 'CatalogueMismatch',
+  message: expect.stringContaining('of study.prescription than') as unknown,
+};
+
+test("a study is approved only as planned with the Vault's tables", async () => {
+  const { approvals, exactCount } = await aHospital(PEOPLE, MANIFEST);
+  const cohort = { sql: `SELECT subject, count(*) > 1 AS several ${ROWS} GROUP BY 1` };
+  const [own, other] = [await aStudy(cohort), await aStudy(cohort, ONE_DRUG)];
+  await approvals.decide(own.decision);
+  await expect(approvals.decide(other.decision)).rejects.toMatchObject(MISMATCH);
+  expect([await exactCount(own.size), await exactCount(other.size)]).toEqual([235, 'ApprovalPending']);
+});
+
+test("a text is added, approved and renewed only as planned with the Vault's tables", async () => {
+  const { approvals, exactCount } = await aHospital(PEOPLE, MANIFEST);
+  const [own, other] = [await plannedText(COUNT), await plannedText(COUNT, ONE_DRUG)];
+  await approvals.decide(adding(own));
+  expect(await exactCount(other)).toBe('ApprovalPending');
+  const before = approvals.requests;
+  const renewal = { kind: 'renew', number: 1, sqlPlan: other.sqlPlan } as const;
+  for (const decision of [
+    adding(other),
+    { kind: 'approve' as const, number: 2, parameters: [], planned: other },
+    { ...renewal, catalogue: other.catalogue },
+    { ...renewal, catalogue: {} },
+  ])
+    await expect(approvals.decide(decision, { needsPin: false })).rejects.toMatchObject(MISMATCH);
+  await expect(approvals.decide(renewal)).rejects.toThrow('Upgrade the plugin');
+  expect([approvals.requests, await exactCount(own)]).toEqual([before, 235]);
+});
+
+test('a change of another table stops no decision, and a new column voids no approval', async () => {
+  const { store, context, approvals } = await aHospital(PEOPLE, MANIFEST);
+  const planned = await plannedText(COUNT);
+  const weighed = (text: string) => text.replace(/( +)smoker:/, '$1obese: boolean\n$&');
+  await store.learn(hospitalTables(weighed), true);
+  await approvals.decide(adding(planned));
+  await store.learn(
+    hospitalTables((text) => weighed(text).replace(/( +)drug: \[/, '$1generic: boolean\n$&')),
+    true,
+  );
+  await expect(approvals.decide(adding(planned))).rejects.toMatchObject(MISMATCH);
+
+  const restarted = await Approvals.open(store, context.manifest, Date.now);
+  const { sqlPlan } = await plannedText(COUNT, store.catalogue);
+  expect(restarted.refusalOf(ROASTERY, { ...FOR, partners: [], sqlPlan })).toBeUndefined();
+});
+
+test('the pin has a table that the text names and the plan does not read', async () => {
+  const { catalogue } = await plannedText(`WITH unused AS (SELECT subject FROM study.patient) ${COUNT}`);
+  expect(Object.keys(catalogue)).toEqual(['study.patient', 'study.prescription']);
+});
