@@ -51,7 +51,7 @@ const admit = async (store: VaultStore, people: readonly Patient[]): Promise<voi
     await writeFile(path, [`subject,${header}`, ...people.map((one) => `${one.name},${cells(one)}`)].join('\n'));
     return { path, format: 'csv' as const };
   };
-  const mapping = { subject: 'subject', producerColumn: 'subject', attributes: [], unmatched: 'refuse' as const };
+  const mapping = { subject: 'subject', producerColumn: 'producer', attributes: [], unmatched: 'refuse' as const };
   const load: (...file: Parameters<typeof csv>) => Promise<unknown> = async (table, header, cells) =>
     importRecords(store, table, await csv(table, header, cells), () => undefined, { mapping });
   await load(
