@@ -107,7 +107,7 @@ module.exports = {
       from: { path: planner, pathNot: tests },
       to: {
         path: '^packages/client/',
-        pathNot: `${planner}|^packages/client/src/(errors|remembered|fit/(model-file|score-sql)|sql/(cell-weights|centring|find-table|found-keys|names|periods|postgres|presentation/format|row-limit|syntax-tree|tuning))\\.ts$`,
+        pathNot: `${planner}|^packages/client/src/(user-errors|remembered|fit/(model-file|score-sql)|sql/(cell-weights|centring|find-table|found-keys|names|periods|postgres|presentation/format|row-limit|syntax-tree|tuning))\\.ts$`,
       },
     },
     {
@@ -127,7 +127,7 @@ module.exports = {
       from: { path: '^(cli/(src|page)|packages/trial)/', pathNot: tests },
       to: {
         path: '^packages/client/',
-        pathNot: '^packages/client/src/(index\\.ts|entry-points/|sql/syntax-tree\\.ts)',
+        pathNot: '^packages/client/src/(index\\.ts|entry-points/)',
       },
     },
     {
@@ -135,7 +135,7 @@ module.exports = {
       comment: 'It rewrites what clients of PostgreSQL send. Other commands hand the planner a text.',
       severity: 'error',
       from: { path: '^cli/', pathNot: '^cli/src/serve/engine/' },
-      to: { path: '^packages/client/src/sql/syntax-tree\\.ts$' },
+      to: { path: '^packages/client/src/entry-points/syntax-tree\\.ts$' },
     },
     {
       name: 'spec-query-gets-no-new-user',

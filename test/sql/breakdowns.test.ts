@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
 import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
-import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
+import { total } from '@scs/client/internal/sql/answer/total.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';

@@ -17,7 +17,7 @@ import { replanAsRelease4 } from '@scs/client/internal/sql/legacy/release-4.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { PLANNER_VERSION } from '@scs/client/internal/sql/planner/version.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
-import { catalogueOf } from '@scs/client/internal/sql/task-answer.ts';
+import { catalogueOf } from '@scs/client/internal/result/bundle.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { decodeGenesis } from '@scs/protocol/governance';

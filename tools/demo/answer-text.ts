@@ -1,7 +1,8 @@
 /** Prints an answer with the truth beside each number, and cents as dollars. */
 import type { AnsweringTask } from '@scs/client/internal/api/answer.ts';
 import { tableLines, type TextColumn } from '@scs/client/internal/sql/output/text.ts';
-import { figuresOf, formatNumber } from '@scs/client/internal/sql/output/values.ts';
+import { figuresOf } from '@scs/client/internal/sql/output/values.ts';
+import { formatNumber } from '@scs/client/internal/sql/output/number-text.ts';
 import { cellName, type ComparedNumber, type SqlAnswer } from './truth.ts';
 
 type Statement = SqlAnswer & { readonly notes: readonly string[] };

@@ -1,28 +1,19 @@
 /** The library that programs import as `kubectl-symphony` (docs/guides/library.md). */
-export type {
-  Answer,
-  AnsweringTask,
-  Estimate,
-  Key,
-  PlainAnswer,
-  PrivacyLoss,
-  Row,
-  Statement,
-  TrialFacts,
-} from './api/answer.ts';
-export type { Client, CodedError, ProofCheck, TaskReference, Verification } from './api/client.ts';
-export type { ExpectedError, Explanation, FitExplanation } from './api/explanation.ts';
+export type { Answer, AnsweringTask, Key, PlainAnswer, PrivacyLoss, Row, Statement } from './api/answer.ts';
 export type {
   AdjustedRisks,
   Coefficient,
-  Fit,
+  Estimate,
   FitStatistics,
   JointTest,
   Lookalike,
-  PlainFit,
   SurvivalCurve,
+  TrialFacts,
   Weighting,
-} from './api/fit.ts';
+} from './api/estimates.ts';
+export type { Client, CodedError, ProofCheck, TaskReference, Verification } from './api/client.ts';
+export type { ExpectedError, Explanation, FitExplanation } from './api/explanation.ts';
+export type { Fit, PlainFit } from './api/fit.ts';
 export type { AskOptions, ConnectOptions, FitOptions, Progress, Spending, WaitOptions } from './api/options.ts';
 export type { Table } from './api/table.ts';
 export { connect } from './client.ts';

@@ -59,7 +59,8 @@ import { planReport } from './sql/planner/plan-report.ts';
 import { todayOf } from './sql/planner/parse/today.ts';
 import { loadPostgres } from './sql/postgres.ts';
 import { uncheckedWarning, withPlanForText } from './sql/foreign-answer.ts';
-import { answerOfProof, catalogueOf, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
+import { answerOfProof, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
+import { catalogueOf } from './result/bundle.ts';
 import { verifyProof, type VerifiedProof } from './verify/verify-proof.ts';
 
 export interface SessionOptions {

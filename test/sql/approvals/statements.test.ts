@@ -8,7 +8,7 @@ import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
-import { catalogueOf } from '@scs/client/internal/sql/task-answer.ts';
+import { catalogueOf } from '@scs/client/internal/result/bundle.ts';
 import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
 import { decodeGenesis } from '@scs/protocol/governance';
 import { isCovered, partsOf, type Parameter, type Question } from '@scs/protocol/rules';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import type { Estimate } from '@scs/client/internal/api/answer.ts';
+import type { Estimate } from '@scs/client/internal/api/estimates.ts';
 import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';

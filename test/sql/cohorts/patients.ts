@@ -1,6 +1,6 @@
 /** Made-up patients, and a group that answers analyses of them. */
 import { expect } from 'vitest';
-import type { CohortAnalysis } from '@scs/client/internal/cohort/model.ts';
+import type { CohortAnalysis } from '@scs/client/internal/cohort/analysis.ts';
 import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { planRows } from '@scs/client/internal/sql/planner/plan-rows.ts';

@@ -2,7 +2,7 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { reviewRequest } from '@scs/client/internal/permissions/whole-plan.ts';
 import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
+import { total } from '@scs/client/internal/sql/answer/total.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { expectedMiss } from '@scs/client/internal/sql/asking/budget/missed-target.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';

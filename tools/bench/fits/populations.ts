@@ -1,7 +1,7 @@
 /** The populations from which the benchmark of fits draws its samples. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FitDesign } from '@scs/client/internal/fit/rounds.ts';
+import type { FitDesign } from '@scs/client/internal/fit/design.ts';
 import {
   bloodPressure,
   designOf,

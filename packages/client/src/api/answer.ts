@@ -1,31 +1,5 @@
 /** The library's answer to a question. */
-
-/** The facts about a noised number that only `kubectl symphony try` knows. */
-export interface TrialFacts {
-  /** The number that plain SQL gives. Null if that is NULL, or has no such row. */
-  readonly truth: number | null;
-  /** The root of the mean squared error over the runs. */
-  readonly typicalError?: number;
-  /** The median over the runs of the interval's whole width. Infinite if most are open. */
-  readonly typicalWidth?: number;
-  /** The share of the runs whose interval held the truth, from 0 to 1. */
-  readonly coverage?: number;
-}
-
-/** A number with the 95 % interval of its true value. An open end is infinite. */
-export interface Estimate extends Partial<TrialFacts> {
-  readonly value: number;
-  readonly low: number;
-  readonly high: number;
-  /** Present if the interval can't tell the number from zero. */
-  readonly mostlyNoise?: true;
-  /** Present if the number may be biased. The notes say why, and SQL leaves that side open. */
-  readonly noiseOnly?: true;
-  /** Where a side is open for that reason, the interval that holds if there is no bias. */
-  readonly unbiased?: { readonly low: number; readonly high: number };
-  /** The number with each person cut to the column's `bound`. Its interval rests on no model. */
-  readonly clipped?: { readonly value: number; readonly low: number; readonly high: number };
-}
+import type { Estimate } from './estimates.ts';
 
 /** A day is a text such as '2017-01-31'. */
 export type Key = string | number | boolean | null;

@@ -1,10 +1,10 @@
 /** A cohort's baseline table, as one report. docs/design/cohorts.md explains the estimators. */
 import { MAX_SUMS } from '@scs/protocol/sql';
-import { total } from '../sql/answer/clipping/histogram.ts';
+import { total } from '../sql/answer/total.ts';
 import { Z95 } from '../sql/answer/gaussian.ts';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
-import { formatRoughly } from '../sql/output/values.ts';
+import { formatRoughly } from '../sql/output/number-text.ts';
 import { isNumber } from '../sql/planner/algebra/value.ts';
 import type { RowColumn } from '../sql/planner/plan-rows.ts';
 import { COARSE_BINS } from '../sql/planner/split/percentile-grid.ts';
@@ -19,9 +19,10 @@ import {
   type Cohort,
   type Group,
 } from './columns.ts';
-import type { BaselineSpec, BaselineTable, CohortAnalysis } from './model.ts';
-import { computed, countOf, pooled } from './noised.ts';
-import { groupWarnings, sumsIn, type ReadSum } from './sums.ts';
+import type { BaselineSpec, BaselineTable } from './model.ts';
+import type { CohortAnalysis } from './analysis.ts';
+import { computed, countOf, pooled, type ReadSum } from './noised.ts';
+import { groupWarnings, sumsIn } from './sums.ts';
 import { inEach, meanVariable, medianVariable, sharesVariable, type Variable } from './variables.ts';
 
 const MAX_GROUPS = 8;

@@ -3,7 +3,7 @@ import { Z95 } from '../sql/answer/gaussian.ts';
 import { NOT_NEGATIVE } from '../sql/answer/intervals/possible.ts';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import { centringOf } from '../sql/centring.ts';
-import { formatRoughly } from '../sql/output/values.ts';
+import { formatRoughly } from '../sql/output/number-text.ts';
 import { mapped } from '../fit/statistics/estimates.ts';
 import type { RowColumn } from '../sql/planner/plan-rows.ts';
 import {
@@ -17,7 +17,8 @@ import {
   type Group,
 } from './columns.ts';
 import { contrastOf, scored, type Quotient, type Scored } from './contrasts.ts';
-import type { CohortAnalysis, ComparedGroup, Comparison, ComparisonSpec, ExpectedSetting } from './model.ts';
+import type { ComparedGroup, Comparison, ComparisonSpec } from './model.ts';
+import type { CohortAnalysis, ExpectedSetting } from './analysis.ts';
 import { computed, countOf, figureOf, SHARES, valuesOf, type Formula, type Noised } from './noised.ts';
 import { distancesSql, groupWarnings, plainTotal, productsSql, scatterOf, squaresSql, sumsIn } from './sums.ts';
 

@@ -3,7 +3,7 @@
  * Fieller's for a ratio. The method of variance estimates recovery (MOVER) joins the two intervals.
  */
 import { chiSquareTail } from '../fit/statistics/estimates.ts';
-import { total } from '../sql/answer/clipping/histogram.ts';
+import { total } from '../sql/answer/total.ts';
 import { clamp, Z95, type Interval } from '../sql/answer/gaussian.ts';
 import type { Comparison, Figure } from './model.ts';
 import { effectsOn, valuesOf, type Formula, type Noised } from './noised.ts';

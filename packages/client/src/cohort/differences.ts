@@ -1,5 +1,5 @@
 /** Standardised differences of a second group from a first. Null where nothing varies in either. */
-import { total } from '../sql/answer/clipping/histogram.ts';
+import { total } from '../sql/answer/total.ts';
 import { clamp } from '../sql/answer/gaussian.ts';
 import type { Figure } from './model.ts';
 import { computed, figureOfTwo, SHARES, type Noised } from './noised.ts';

@@ -1,5 +1,5 @@
 /** A variable's histogram in one group. Everybody is in one bin, so all have one total. */
-import { total } from '../sql/answer/clipping/histogram.ts';
+import { total } from '../sql/answer/total.ts';
 import { binWeights } from '../sql/answer/estimate/damped-bins.ts';
 import { ontoSimplex } from '../sql/answer/intervals/possible.ts';
 import type { Proportion } from './model.ts';
@@ -13,8 +13,8 @@ import {
   withValue,
   type Formula,
   type Noised,
+  type ReadSum,
 } from './noised.ts';
-import type { ReadSum } from './sums.ts';
 
 export const sharesOf = (counts: readonly number[]): number[] => {
   const all = total(counts);

@@ -1,5 +1,4 @@
 /** The specs and the results of a cohort's two analyses: a baseline table and a comparison. */
-import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 
 /** All names are columns of the cohort. */
 export interface BaselineSpec {
@@ -114,28 +113,4 @@ export interface Comparison extends CohortResult {
   readonly ratio: Figure | null;
   /** Two-sided, for the hypothesis that the groups are equal. It agrees with both intervals. */
   readonly pValue: number | null;
-}
-
-/** The budget of an analysis, and the guessed size of its cohort. */
-export interface ExpectedSetting {
-  readonly rho: number;
-  /** The noise equals that of this many Vaults. */
-  readonly draws: number;
-  readonly people?: number | undefined;
-}
-
-/** It follows from the spec, the cohort and the catalogue alone, and never from the budget. */
-export interface CohortAnalysis<Result> {
-  /** An ordinary report, which one Task answers without any earlier one. */
-  readonly sql: string;
-  /** Its need for budget, where a comparison of risks has 1. */
-  readonly weight: number;
-  /** Says in plain words what is released. */
-  readonly outputs: readonly string[];
-  /** These are known before asking. The result repeats them. */
-  readonly warnings?: readonly string[];
-  /** One line on the expected noise. */
-  readonly precision: (setting: ExpectedSetting) => string;
-  /** Reads the answer to `sql`. Without noise, a median is still interpolated. */
-  readonly read: (answer: Pick<ReportAnswer, 'statements'>) => Result;
 }

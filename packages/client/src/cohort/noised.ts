@@ -1,5 +1,5 @@
 /** Carries the Gaussian noise of independent sums into the numbers that are computed from them. */
-import { total } from '../sql/answer/clipping/histogram.ts';
+import { total } from '../sql/answer/total.ts';
 import { clamp, UNBOUNDED, Z95, type Interval } from '../sql/answer/gaussian.ts';
 import { nearestPossible, plusOrMinus, widened } from '../sql/answer/intervals/possible.ts';
 import type { Figure } from './model.ts';
@@ -65,3 +65,11 @@ export const figureOfTwo = (a: Noised, b: Noised, formula: (a: number, b: number
   );
   return { value, ...widened(plusOrMinus(value, 0), shifts) };
 };
+
+/** One aggregate in one group. */
+export interface ReadSum {
+  /** A histogram has one for each bin. */
+  readonly numbers: readonly Noised[];
+  /** The boundaries of a histogram's bins, with both outer ends. */
+  readonly edges: readonly number[];
+}

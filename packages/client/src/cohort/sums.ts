@@ -9,7 +9,7 @@ import { decimalText } from '../sql/planner/algebra/value.ts';
 import type { RowColumn } from '../sql/planner/plan-rows.ts';
 import type { Group } from './columns.ts';
 import type { CohortGroup } from './model.ts';
-import type { Noised } from './noised.ts';
+import type { ReadSum } from './noised.ts';
 
 /** A distance from the middle of the range needs half of the noise that the value would. */
 const distanceSql = ({ name, type, values }: RowColumn): string =>
@@ -37,14 +37,6 @@ export const plainTotal = ({ values }: RowColumn, people: number, distances: num
 /** The sum of squared distances from the mean. Noise can make it negative. */
 export const scatterOf = ({ values }: RowColumn, people: number, distances: number, squares: number): number =>
   squares + centringOf(values).middleOfSquares * people - distances ** 2 / people;
-
-/** One aggregate in one group. */
-export interface ReadSum {
-  /** A histogram has one for each bin. */
-  readonly numbers: readonly Noised[];
-  /** The boundaries of a histogram's bins, with both outer ends. */
-  readonly edges: readonly number[];
-}
 
 /** The people and the aggregates of a statement of `groupedSql`. Null for a suppressed group. */
 export const sumsIn = ({ statement, answers }: AnsweredStatement, group: Group): ReadSum[] | null => {

@@ -2,7 +2,7 @@
 import { countText, estimateText, pText } from '../fit/output/figures.ts';
 import { mapped } from '../fit/statistics/estimates.ts';
 import { tableLines } from '../sql/output/text.ts';
-import { formatNumber, formatRoughly } from '../sql/output/values.ts';
+import { formatNumber, formatRoughly } from '../sql/output/number-text.ts';
 import type { BaselineTable, BaselineVariable, ByGroup, Comparison, Figure, Proportion } from './model.ts';
 
 /** The first row has the headings, and the first cell of each row its label. */

@@ -1,6 +1,6 @@
 /** The three kinds of variable in a baseline table: the aggregates of each, and its estimates. */
 import { mapped } from '../fit/statistics/estimates.ts';
-import { total } from '../sql/answer/clipping/histogram.ts';
+import { total } from '../sql/answer/total.ts';
 import { binWeights } from '../sql/answer/estimate/damped-bins.ts';
 import { quantileEstimate, quantileInterval } from '../sql/answer/estimate/quantile.ts';
 import { clamp } from '../sql/answer/gaussian.ts';
@@ -19,8 +19,18 @@ import {
 } from './differences.ts';
 import { Histogram, sharesOf } from './histogram.ts';
 import type { BaselineVariable, ByGroup, Figure, Proportion, VariableSummary } from './model.ts';
-import { computed, countOf, figureOf, figureOfTwo, SHARES, standsOut, valuesOf, type Noised } from './noised.ts';
-import { distancesSql, plainTotal, scatterOf, squaresSql, type ReadSum } from './sums.ts';
+import {
+  computed,
+  countOf,
+  figureOf,
+  figureOfTwo,
+  SHARES,
+  standsOut,
+  valuesOf,
+  type Noised,
+  type ReadSum,
+} from './noised.ts';
+import { distancesSql, plainTotal, scatterOf, squaresSql } from './sums.ts';
 
 /** A variable's aggregates in one group, and the group's size by all other sums. */
 export interface VariableSums {

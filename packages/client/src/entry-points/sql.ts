@@ -23,7 +23,7 @@ export {
   termsOf,
   vaultsOption,
 } from '../sql/asking/budget-request.ts';
-export type { Setting } from '../sql/asking/bounds/sum-bound.ts';
+export { takesBound, type Setting } from '../sql/asking/bounds/sum-bound.ts';
 export { clusterRunner, releaseOf } from '../sql/asking/cluster-runner.ts';
 export { forecastIn } from '../sql/asking/forecast.ts';
 export { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
@@ -63,17 +63,12 @@ export {
   type ShownTable,
 } from '../sql/output/tables.ts';
 export { answerLines, tableLines } from '../sql/output/text.ts';
-export { figuresOf, formatNumber, formatRoughly, isMarked, plainText, typeName } from '../sql/output/values.ts';
+export { figuresOf, isMarked, plainText, typeName } from '../sql/output/values.ts';
+export { formatNumber, formatRoughly } from '../sql/output/number-text.ts';
 export { cohortStarter } from '../sql/cohort-starter.ts';
 export { doubtsIn, JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
-export {
-  answerOfProof,
-  answerOfTask,
-  catalogueOf,
-  foundBoundsOnly,
-  presentationOfTask,
-  withPrinted,
-} from '../sql/task-answer.ts';
+export { answerOfProof, answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';
+export { catalogueOf } from '../result/bundle.ts';
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
@@ -88,7 +83,6 @@ export {
 } from '../permissions/whole-plan.ts';
 export { boundLines, boundPhrase, CLIPPED_COLUMN, showsClipped } from '../sql/output/bounds.ts';
 export { histogramEdges } from '../sql/answer/clipping/histogram.ts';
-export { takesBound } from '../sql/asking/bounds/sum-bound.ts';
 export { FORMATS, printAnswer } from '../printing/print-answer.ts';
 export { maxStarterEpsilon } from '../submit/starter-epsilon.ts';
 export { accuracyOf, askOptions, boundsOption, option, percentOption, todayOption, whole } from '../text-options.ts';

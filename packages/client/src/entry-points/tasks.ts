@@ -11,8 +11,8 @@ export {
   estimateLines,
   tightestOdometers,
   type BudgetEstimate,
-  type PublicOdometer,
 } from '../task/budget-estimate.ts';
+export type { PublicOdometer } from '../kube/objects.ts';
 export { lockedBy, lockedText, type LockedFees } from '../task/locked-fees.ts';
 export {
   asksAllVaults,

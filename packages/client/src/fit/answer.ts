@@ -1,10 +1,10 @@
 /** A fit with all that its reader needs: warnings, notes, and the Task behind it. */
 import type { FitSpec } from '@scs/protocol/plan';
-import type { Estimate } from '../api/answer.ts';
-import type { PlainFit, Weighting } from '../api/fit.ts';
+import type { Estimate, Weighting } from '../api/estimates.ts';
+import type { PlainFit } from '../api/fit.ts';
 import { answerOf } from '../sql/output/json.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
-import { formatRoughly } from '../sql/output/values.ts';
+import { formatRoughly } from '../sql/output/number-text.ts';
 import type { ModelStatistics } from './statistics/statistics.ts';
 
 export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial'>, Pick<PlainFit, 'runs'> {

@@ -23,6 +23,7 @@ import { columnsUsed } from './formula-columns.ts';
 import { parseFormula } from './formula.ts';
 import { fitSpecOf, type planFit } from './plan-fit.ts';
 import type { FitQuote } from './quote.ts';
+import { WIDE_RANGE } from '../sql/planner/algebra/declared-ranges.ts';
 
 interface Fitter {
   quote(source: SqlSource, options: AskOptions): Promise<{ readonly preparation: Preparation }>;
@@ -37,7 +38,7 @@ const SEARCH_SHARE = 0.15;
 /** Sizes count from the point of the range that is nearest to zero. A report skips short ranges. */
 const measureOf = ({ values: { low, high } }: RowColumn) => ({
   origin: Math.min(Math.max(0, low), high),
-  factor: 10 ** Math.max(0, Math.ceil(Math.log10((2 * BOUND_SEARCH.wideRange) / (high - low)))),
+  factor: 10 ** Math.max(0, Math.ceil(Math.log10((2 * WIDE_RANGE) / (high - low)))),
 });
 
 const rangeAt = (column: RowColumn, limit: number): [low: number, high: number] => {

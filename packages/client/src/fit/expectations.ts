@@ -3,7 +3,7 @@ import { range, STEP_PARTS, stepsOf, RANGE_PARTS, type FitColumn } from '@scs/pr
 import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import { evenNormals, shuffled, SIMULATIONS } from '../sql/answer/gaussian.ts';
-import type { FitDesign } from './rounds.ts';
+import type { FitDesign } from './design.ts';
 import { sum } from './statistics/estimates.ts';
 import { termName } from './terms.ts';
 

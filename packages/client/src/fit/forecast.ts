@@ -3,11 +3,11 @@
  * made-up rows, each of which stands for many people.
  */
 import { noiseDraws, stepsOf } from '@scs/protocol/plan';
-import type { Estimate } from '../api/answer.ts';
+import type { Estimate, FitStatistics } from '../api/estimates.ts';
 import type { FitExplanation } from '../api/explanation.ts';
-import type { FitStatistics } from '../api/fit.ts';
 import { assumptionsOf, madeUpPeople, type Expectations } from './expectations.ts';
-import { fitInProcess, totalsOfRows, withoutNoise, type FitDesign, type FitNoise, type RoundTotals } from './rounds.ts';
+import { fitInProcess, totalsOfRows, withoutNoise, type FitNoise, type RoundTotals } from './rounds.ts';
+import type { FitDesign } from './design.ts';
 
 export type FitForecast = Pick<FitExplanation, 'peopleNeeded' | 'forecasts' | 'assumes'>;
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { UsageError } from '../errors.ts';
+import { UsageError } from '../user-errors.ts';
 import { parseFormula } from './formula.ts';
 
 test.each([

@@ -8,7 +8,7 @@
  *   atom      name | C(name) | C(name, ref = value) | (sum)
  */
 import type { FitSpec } from '@scs/protocol/plan';
-import { UsageError } from '../errors.ts';
+import { UsageError } from '../user-errors.ts';
 
 export interface Formula {
   readonly roles: Pick<FitSpec, 'label' | 'time' | 'event'>;

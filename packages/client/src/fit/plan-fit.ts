@@ -4,7 +4,7 @@ import { explain } from '@scs/protocol/core';
 import { FitSpec, MAX_FEATURES } from '@scs/protocol/plan';
 import { fitOptionsProblem, fitTraining } from '@scs/protocol/rules';
 import type { RowsPlan } from '@scs/protocol/sql';
-import { UsageError } from '../errors.ts';
+import { UsageError } from '../user-errors.ts';
 import { and, isNotNull } from '../sql/planner/algebra/value.ts';
 import { planRows, type PlannedRows, type RowColumn } from '../sql/planner/plan-rows.ts';
 import type { SqlSource } from '../sql/planner/refusal.ts';
@@ -24,7 +24,7 @@ import {
 import { columnsUsed, formulaColumns } from './formula-columns.ts';
 import { parseFormula } from './formula.ts';
 import { withNewestMethod } from './method.ts';
-import type { FitDesign } from './rounds.ts';
+import type { FitDesign } from './design.ts';
 
 export interface PlannedFit
   extends FitDesign, Pick<PlannedRows, 'source' | 'today' | 'tables' | 'vaults' | 'warnings'> {

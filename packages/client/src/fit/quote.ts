@@ -17,7 +17,7 @@ import {
   type QuoteContext,
   type Terms,
 } from '../sql/asking/quote-context.ts';
-import { formatNumber } from '../sql/output/values.ts';
+import { formatNumber } from '../sql/output/number-text.ts';
 import { expectedPeople } from './expectations.ts';
 import { forecastOf, type FitForecast } from './forecast.ts';
 import type { PlannedFit } from './plan-fit.ts';

@@ -1,22 +1,16 @@
 /** The rounds of a fit in one process, for forecasts, trials and tests. */
 import {
+  noiseDraws,
   roundRho,
   roundSums,
   trainingStep,
   type FeatureRow,
-  type FitColumn,
   type ModelState,
   type NoisedSum,
   type PlanTraining,
-  noiseDraws,
 } from '@scs/protocol/plan';
-import type { FitOutcome } from './statistics/findings.ts';
 import { statisticsOf, type ModelStatistics } from './statistics/statistics.ts';
-
-export interface FitDesign extends Pick<FitOutcome, 'hasLegacyCurves'> {
-  readonly columns: readonly FitColumn[];
-  readonly training: PlanTraining;
-}
+import type { FitDesign } from './design.ts';
 
 export interface FitNoise extends NoisedSum {
   /** The cost of all rounds in each Vault. */

@@ -6,16 +6,16 @@ import { GROUP, SUBMITTED_BY, VERSION, type Task } from '@scs/protocol/resources
 import { parseAs } from '../files/yaml-file.ts';
 import type { Settings } from '../settings.ts';
 import { ignoring, ScsError, UsageError } from '../errors.ts';
-import type { PublicOdometer } from '../task/budget-estimate.ts';
 import {
-  eventsFrom,
   configMapFiles,
-  odometersFrom,
   domainSlotsFrom,
+  eventsFrom,
+  odometersFrom,
   secretFiles,
   settlementFrom,
   taskFrom,
   tasksFrom,
+  type PublicOdometer,
   type PublishedSlot,
   type SettlementObject,
   type TaskEvent,

@@ -12,7 +12,6 @@ import {
 } from '@scs/protocol/resources';
 
 import { parseAs } from '../files/yaml-file.ts';
-import type { PublicOdometer } from '../task/budget-estimate.ts';
 
 const SERVER = "The API server's answer";
 const TaskObject = z.object({
@@ -105,3 +104,5 @@ export const leafOf = ({ key, value, siblings, head, votes }: z.infer<typeof Pro
   siblings,
   certificate: { head: { ...head, generation: BigInt(head.generation), height: BigInt(head.height) }, votes },
 });
+
+export type PublicOdometer = NonNullable<z.infer<typeof DomainStatus>['odometers']>[number];

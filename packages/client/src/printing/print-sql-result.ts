@@ -5,7 +5,7 @@ import { ScsError, UsageError } from '../errors.ts';
 import { lookalikeOf } from '../fit/joined/answer.ts';
 import { answerOfProof, foundBoundsOnly, presentationOfTask } from '../sql/task-answer.ts';
 import { findingsIn } from '../sql/asking/keys/search.ts';
-import { formatNumber, formatRoughly } from '../sql/output/values.ts';
+import { formatNumber, formatRoughly } from '../sql/output/number-text.ts';
 import { histogramsByIndex } from '../sql/asking/stored/reuse.ts';
 import { tableLines } from '../sql/output/text.ts';
 import { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';

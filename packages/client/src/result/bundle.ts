@@ -18,14 +18,15 @@
  * JSON files and leaves use the canonical encoding.
  */
 import * as z from 'zod';
-import { Catalogue } from '@scs/protocol/catalogue';
+import { Catalogue, semanticVersion } from '@scs/protocol/catalogue';
 import { decodeCanonical, type CertifiedLeaf } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { SignedAggregateEvidence, SignedSliceEvidence } from '@scs/protocol/task';
 import { joinPages, PAGE_INDEX, pageKey, pageName, pagesIn, type Page } from '@scs/proto';
+import type { Genesis } from '@scs/protocol/governance';
 import { messageOf, ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
-import { digest, signature, u64, type ProvenRecord } from '../verify/task-record.ts';
+import { digest, signature, tryDecodeTaskRecord, u64, type ProvenRecord } from '../verify/task-record.ts';
 
 /** A ConfigMap holds at most 1 MiB, so a larger file did not come from one. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -147,4 +148,10 @@ const decoding = <T>(name: string, decode: () => T): T => {
     const why = cause instanceof z.ZodError ? z.prettifyError(cause) : messageOf(cause);
     throw new ScsError('ProofMalformed', `${name} of the result's ConfigMap is malformed: ${why.slice(0, 300)}`);
   }
+};
+
+/** A proof carries the catalogue that its Task was resolved by, unless that is the genesis'. */
+export const catalogueOf = (bundle: ProofBundle, genesis: Genesis, wanted?: string): Catalogue | undefined => {
+  const version = wanted ?? tryDecodeTaskRecord(bundle.task)?.semanticVersion;
+  return [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
 };

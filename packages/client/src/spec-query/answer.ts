@@ -17,12 +17,18 @@ import type { Interval } from '../sql/answer/gaussian.ts';
 import type { ResultColumn, ResultValue } from '../sql/answer/result.ts';
 import { suppressedCellsNote } from '../sql/output/notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from '../sql/output/printable-answer.ts';
-import { formatNumber } from '../sql/output/values.ts';
+import { formatNumber } from '../sql/output/number-text.ts';
 import { resultCsv } from './csv.ts';
 import { countHalfWidth, vectorHalfWidth } from './interval.ts';
 import { resultJson } from './json.ts';
-import { clippingOf, displayCount, displayMeasure, measureName, measureWords } from './measures.ts';
-import type { MeasureDisplay } from './measures.ts';
+import {
+  clippingOf,
+  displayCount,
+  displayMeasure,
+  measureName,
+  measureWords,
+  type MeasureDisplay,
+} from './measures.ts';
 import { suppressionOf } from './suppression.ts';
 import { clippingNote, vectorSums } from './vector.ts';
 import { resultWarnings } from './warnings.ts';

@@ -1,14 +1,7 @@
 /** Turns the tables' row limits into the most that one person counts for in a sum. */
 import type { NormHistogram } from './answer/clipping/histogram.ts';
-import type { PresentedSum } from './presentation/format.ts';
+import type { PresentedSum, WithLimit } from './presentation/format.ts';
 import { ROW_LIMIT } from './tuning.ts';
-
-export interface WithLimit {
-  /** Nobody counts for more than this norm, and nothing is added back beyond it. */
-  readonly limit?: number;
-  /** Set in a join, where several subjects may share an identifier and so pass the limit. */
-  readonly isLimitAssumed?: boolean;
-}
 
 export interface JoinSize {
   readonly vaults: number;

@@ -1,15 +1,12 @@
 /** Reads a SQL Task that has run, by the presentation that it carries (ADR 0093). */
-import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
-import type { Genesis } from '@scs/protocol/governance';
+import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
 import { searchesKeys } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
 import { readSeed } from '../keys/key-folder.ts';
-import type { ProofBundle } from '../result/bundle.ts';
 import { openProof } from '../result/open-proof.ts';
 import { asPrinted, openPrinted, printedOf, sealPrinted } from '../result/printed.ts';
 import type { TaskProof } from '../result/proof.ts';
-import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import { formatOf, type Presentation } from './presentation/format.ts';
 import { itemAt, printableStatement } from './presentation/printable.ts';
 import { statementResult } from './answer/result.ts';
@@ -21,12 +18,6 @@ import { replanAsRelease4 } from './legacy/release-4.ts';
 import { loadPostgres, readOnly } from './postgres.ts';
 import { PRESENTATION, presentationIn } from './presentation/annotation.ts';
 import { replan, type Replanned } from './replanning.ts';
-
-/** A proof carries the catalogue that its Task was resolved by, unless that is the genesis'. */
-export const catalogueOf = (bundle: ProofBundle, genesis: Genesis, wanted?: string): Catalogue | undefined => {
-  const version = wanted ?? tryDecodeTaskRecord(bundle.task)?.semanticVersion;
-  return [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);
-};
 
 /** Whether the Task found bounds or keys for another, and so holds no answer. */
 export const foundBoundsOnly = ({ plan }: Pick<ReleasedTask, 'plan'>): boolean =>

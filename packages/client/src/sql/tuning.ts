@@ -11,11 +11,6 @@ export const BOUND_SEARCH = {
   weights: { main: 10, side: 1 },
   /** A stored histogram is used up to this many times the noise of a new one. */
   staleNoise: 2,
-  /**
-   * A declared range is searched if it ends at this many times its start, and at this or more. In
-   * sql-studies, flchain's means have the same error with 4, and 2.5 to 5 times as much with 64.
-   */
-  wideRange: 16,
 };
 
 /** Evidence: sql-coverage, and sql-breakdowns for the count that suppresses. */

@@ -1,9 +1,10 @@
 /** Counts the people whom each criterion excludes. Each person is in exactly one count. */
-import type { CohortAnalysis, Figure } from '../cohort/model.ts';
+import type { Figure } from '../cohort/model.ts';
+import type { CohortAnalysis } from '../cohort/analysis.ts';
 import { Z95 } from '../sql/answer/gaussian.ts';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import { quoteAlways } from '../sql/names.ts';
-import { formatRoughly } from '../sql/output/values.ts';
+import { formatRoughly } from '../sql/output/number-text.ts';
 import type { Flow, FlowStage } from './result.ts';
 
 export type Criterion = Pick<FlowStage, 'label' | 'condition'>;

@@ -7,7 +7,7 @@ import { fitLines } from '../fit/output/text.ts';
 import { inOneLine } from '../permissions/own-rules.ts';
 import { answerOf } from '../sql/output/json.ts';
 import { answerLines, tableLines } from '../sql/output/text.ts';
-import { formatNumber } from '../sql/output/values.ts';
+import { formatNumber } from '../sql/output/number-text.ts';
 import { percentText } from './file.ts';
 import type { Flow, Repeats, StepResult, StudyResult } from './result.ts';
 

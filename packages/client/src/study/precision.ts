@@ -4,7 +4,7 @@ import type { FitQuote } from '../fit/quote.ts';
 import { forecastIn } from '../sql/asking/forecast.ts';
 import type { Quote } from '../sql/asking/quote.ts';
 import { errorText } from '../sql/output/explain.ts';
-import { formatNumber } from '../sql/output/values.ts';
+import { formatNumber } from '../sql/output/number-text.ts';
 
 export const sqlPrecision = ({ preparation, quoteContext }: Quote): string[] => {
   const columns = forecastIn(preparation, quoteContext).flatMap((statement) => statement.columns);

@@ -6,7 +6,7 @@ import type { Usage } from '@scs/protocol/governance';
 import type { Quota, Task } from '@scs/protocol/resources';
 import { ScsError } from '../errors.ts';
 import type { OwnRule } from '../permissions/own-rules.ts';
-import { total } from '../sql/answer/clipping/histogram.ts';
+import { total } from '../sql/answer/total.ts';
 import type { Order } from './quote.ts';
 import { ownChargeOf } from './runs.ts';
 

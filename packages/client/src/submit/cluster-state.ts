@@ -15,12 +15,8 @@ import {
   type VaultRequirements,
 } from '../task/vault-availability.ts';
 import { domainOf, longestDeadline } from '../task/sign-task.ts';
-import {
-  estimateBudget,
-  tightestOdometers,
-  type BudgetEstimate,
-  type PublicOdometer,
-} from '../task/budget-estimate.ts';
+import { estimateBudget, tightestOdometers, type BudgetEstimate } from '../task/budget-estimate.ts';
+import type { PublicOdometer } from '../kube/objects.ts';
 import { certifiedPolicy } from '../governance/policy.ts';
 import { tryCluster } from '../kube/optional-cluster.ts';
 import type { KubeAccess } from '../kube/client.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { estimateBudget, estimateLines, tightestOdometers, type PublicOdometer } from './budget-estimate.ts';
+import { estimateBudget, estimateLines, tightestOdometers } from './budget-estimate.ts';
+import type { PublicOdometer } from '../kube/objects.ts';
 
 const odometer = (vault: string, spent: string, changes: Partial<PublicOdometer> = {}): PublicOdometer => ({
   vault,

@@ -3,10 +3,8 @@
  * charges nothing.
  */
 import type { Plan } from '@scs/protocol/plan';
-import type { DomainStatus } from '@scs/protocol/resources';
-import type { z } from 'zod';
+import type { PublicOdometer } from '../kube/objects.ts';
 
-export type PublicOdometer = NonNullable<z.infer<typeof DomainStatus>['odometers']>[number];
 export interface BudgetEstimate {
   /** The number of tasks for which at least a quorum of Vaults has budget. */
   readonly tasks: bigint;

@@ -9,7 +9,7 @@ import { latestGeneration, withMastersOf } from '../masters/current-masters.ts';
 import { openWithFolder } from '../result/open-result.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { chainUrlOf, keysIfGiven, type Settings } from '../settings.ts';
-import { catalogueOf } from '../sql/task-answer.ts';
+import { catalogueOf } from '../result/bundle.ts';
 import { failedChecks, type ProofCheck } from './check.ts';
 import type { ChainFacts, ResultOpening, VerifyInput } from './context.ts';
 import { verifyTraining } from './rounds.ts';

@@ -2,7 +2,7 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
+import { total } from '@scs/client/internal/sql/answer/total.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
 import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { AskOptions } from '@scs/client';
 import { evenNormals } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { total } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
+import { total } from '@scs/client/internal/sql/answer/total.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { ask, type StatementResult } from '@scs/client/sql';
 import type { Policy } from '@scs/protocol/governance';

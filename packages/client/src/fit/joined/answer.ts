@@ -1,6 +1,6 @@
 /** Turns the answer of a lookalike's join into the fit that is printed, with its model file. */
 import { inner } from '@scs/protocol/plan';
-import type { Estimate } from '../../api/answer.ts';
+import type { Estimate } from '../../api/estimates.ts';
 import { designInComment } from '../../sql/legacy/release-5.ts';
 import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
 import type { FitAnswer } from '../answer.ts';

@@ -3,7 +3,7 @@
  * Its score is the label's log-odds if both groups are normal, with one covariance.
  */
 import { eigenpairs, inner, times, withEigenvalues } from '@scs/protocol/plan';
-import { total } from '../../sql/answer/clipping/histogram.ts';
+import { total } from '../../sql/answer/total.ts';
 
 export interface Noised {
   readonly value: number;

@@ -18,7 +18,7 @@ import {
   type NewtonSums,
   type Vector,
 } from '@scs/protocol/plan';
-import type { Estimate } from '../../api/answer.ts';
+import type { Estimate } from '../../api/estimates.ts';
 import { Z95 } from '../../sql/answer/gaussian.ts';
 import { chiSquareTail, sum } from '../statistics/estimates.ts';
 

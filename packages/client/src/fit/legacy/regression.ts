@@ -1,6 +1,6 @@
 /** A regression's table, in the units of its columns. */
 import { fromParameters, regressionSums, type Standardization } from '@scs/protocol/plan';
-import type { Coefficient } from '../../api/fit.ts';
+import type { Coefficient } from '../../api/estimates.ts';
 import { Z95 } from '../../sql/answer/gaussian.ts';
 import type { ModelTerm } from '../model-file.ts';
 import { extentOf, featureTerms, INTERCEPT, termName, termsOfColumn } from '../terms.ts';

@@ -6,7 +6,7 @@ import type { FitExplanation } from '../../api/explanation.ts';
 import { percentOfEpoch } from '../../sql/asking/quote-context.ts';
 import { line, vaultsLine } from '../../sql/output/explain.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
-import { formatNumber } from '../../sql/output/values.ts';
+import { formatNumber } from '../../sql/output/number-text.ts';
 import type { FitForecast } from '../forecast.ts';
 import type { FitQuote } from '../quote.ts';
 

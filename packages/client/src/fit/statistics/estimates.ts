@@ -1,6 +1,6 @@
 /** Intervals and p-values from the normal distribution. */
 import type { Measured } from '@scs/protocol/plan';
-import type { Estimate } from '../../api/answer.ts';
+import type { Estimate } from '../../api/estimates.ts';
 import { Z95 } from '../../sql/answer/gaussian.ts';
 import { noisedCount } from '../../sql/answer/intervals/possible.ts';
 

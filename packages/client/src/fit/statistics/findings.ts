@@ -1,19 +1,15 @@
 /** The input and the output of each kind's statistics. */
-import type { FitColumn, ModelState, PlanTraining } from '@scs/protocol/plan';
-import type { Estimate } from '../../api/answer.ts';
-import type { FitStatistics } from '../../api/fit.ts';
+import type { ModelState } from '@scs/protocol/plan';
+import type { Estimate, FitStatistics } from '../../api/estimates.ts';
+import type { FitDesign } from '../design.ts';
 import type { FittedModel } from '../model-file.ts';
 
-export interface FitOutcome {
-  readonly columns: readonly FitColumn[];
-  readonly training: PlanTraining;
+export interface FitOutcome extends FitDesign {
   readonly state: ModelState;
   /** No number is shown about fewer people. */
   readonly threshold: number;
   /** The deviation of the noise that a count would have if it took the fit's whole budget. */
   readonly countNoise: number;
-  /** Curves of protocol versions up to 6 keep the figures that their release printed. */
-  readonly hasLegacyCurves?: boolean;
 }
 
 export interface FitFindings extends Partial<Omit<FitStatistics, 'trusted'>> {

@@ -13,8 +13,7 @@ import {
   type Symmetric,
   type Vector,
 } from '@scs/protocol/plan';
-import type { Estimate } from '../../api/answer.ts';
-import type { FitStatistics } from '../../api/fit.ts';
+import type { Estimate, FitStatistics } from '../../api/estimates.ts';
 import { around, chiSquareTail, mapped, sum } from './estimates.ts';
 import { visibleTimes } from './kaplan-meier.ts';
 

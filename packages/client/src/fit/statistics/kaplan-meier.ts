@@ -3,8 +3,7 @@
  * zero would bias the curve.
  */
 import { atRiskOf, type LifeTable, type Vector } from '@scs/protocol/plan';
-import type { Estimate } from '../../api/answer.ts';
-import type { SurvivalCurve } from '../../api/fit.ts';
+import type { Estimate, SurvivalCurve } from '../../api/estimates.ts';
 import { Z95 } from '../../sql/answer/gaussian.ts';
 import { around, mapped, noisedCount, sum } from './estimates.ts';
 

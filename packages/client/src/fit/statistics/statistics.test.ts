@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { inner, range, type FitColumn } from '@scs/protocol/plan';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import type { Estimate } from '../../api/answer.ts';
+import type { Estimate } from '../../api/estimates.ts';
 import { seededNormal, seededUniform } from '../../sql/answer/gaussian.ts';
 import { forecastOf } from '../forecast.ts';
 import {

@@ -1,6 +1,6 @@
 /** Turns the last round of a fit into its numbers, and says whether they can be trusted. */
 import type { ModelState } from '@scs/protocol/plan';
-import type { FitStatistics } from '../../api/fit.ts';
+import type { FitStatistics } from '../../api/estimates.ts';
 import { coxFindings } from '../legacy/cox.ts';
 import { regressionFindings } from '../legacy/regression.ts';
 import type { FittedModel } from '../model-file.ts';

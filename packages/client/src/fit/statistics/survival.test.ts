@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { range } from '@scs/protocol/plan';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import type { Estimate } from '../../api/answer.ts';
-import type { SurvivalCurve } from '../../api/fit.ts';
+import type { Estimate, SurvivalCurve } from '../../api/estimates.ts';
 import { seededUniform } from '../../sql/answer/gaussian.ts';
 import { designOf, duration, fitRows, listed } from '../testing/studies.ts';
 

@@ -9,8 +9,8 @@ import {
   type LifeTables,
   type Measured,
 } from '@scs/protocol/plan';
-import type { SurvivalCurve } from '../../api/fit.ts';
-import { formatNumber } from '../../sql/output/values.ts';
+import type { SurvivalCurve } from '../../api/estimates.ts';
+import { formatNumber } from '../../sql/output/number-text.ts';
 import { noisedCount, sum } from './estimates.ts';
 import type { FitFindings, FitOutcome } from './findings.ts';
 import { comparedTimes, hazardRatios, logRankTest } from './hazards.ts';

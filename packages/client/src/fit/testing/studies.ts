@@ -3,7 +3,8 @@ import { RANGE_PARTS, roundOf, roundRho, STEP_PARTS, type FitColumn, type FitSpe
 import { fitTraining } from '@scs/protocol/rules';
 import { seededNormal, seededUniform } from '../../sql/answer/gaussian.ts';
 import { withNewestMethod } from '../method.ts';
-import { fitInProcess, totalsOfRows, withoutNoise, type FitDesign } from '../rounds.ts';
+import { fitInProcess, totalsOfRows, withoutNoise } from '../rounds.ts';
+import type { FitDesign } from '../design.ts';
 import type { ModelStatistics } from '../statistics/statistics.ts';
 
 /** A number, or the index of a listed value, for each column. NaN stands for NULL. */

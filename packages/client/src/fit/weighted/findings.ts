@@ -14,8 +14,8 @@ import {
   type Vector,
   type WeightedModel,
 } from '@scs/protocol/plan';
-import type { Coefficient, JointTest } from '../../api/fit.ts';
-import { formatNumber } from '../../sql/output/values.ts';
+import type { Coefficient, JointTest } from '../../api/estimates.ts';
+import { formatNumber } from '../../sql/output/number-text.ts';
 import type { ModelTerm } from '../model-file.ts';
 import { around, chiSquareTail, countedPeople, mapped, noisedCount, sum } from '../statistics/estimates.ts';
 import type { FitFindings, FitOutcome } from '../statistics/findings.ts';

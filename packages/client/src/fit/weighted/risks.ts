@@ -1,6 +1,6 @@
 /** The adjusted risk difference and ratio of a logistic fit, with the delta method's intervals. */
 import { inner, meanRisks, quadraticForm, type WeightedModel, type WeightedSums } from '@scs/protocol/plan';
-import type { AdjustedRisks } from '../../api/fit.ts';
+import type { AdjustedRisks } from '../../api/estimates.ts';
 import { around, chiSquareTail, mapped } from '../statistics/estimates.ts';
 import type { FitOutcome } from '../statistics/findings.ts';
 import { termName, termsOfColumn } from '../terms.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { range, roundRho, type FitSpec } from '@scs/protocol/plan';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import type { Estimate } from '../../api/answer.ts';
+import type { Estimate } from '../../api/estimates.ts';
 import { seededNormal, seededUniform } from '../../sql/answer/gaussian.ts';
 import { forecastOf } from '../forecast.ts';
 import { fitLines } from '../output/text.ts';

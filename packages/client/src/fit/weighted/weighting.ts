@@ -7,9 +7,8 @@ import {
   type WeightedModel,
   type WeightedSums,
 } from '@scs/protocol/plan';
-import type { Estimate } from '../../api/answer.ts';
-import type { Weighting } from '../../api/fit.ts';
-import { formatRoughly } from '../../sql/output/values.ts';
+import type { Estimate, Weighting } from '../../api/estimates.ts';
+import { formatRoughly } from '../../sql/output/number-text.ts';
 import type { ModelTerm } from '../model-file.ts';
 import { around, mapped } from '../statistics/estimates.ts';
 import type { FitOutcome } from '../statistics/findings.ts';

@@ -7,8 +7,8 @@
  *   intervals/    gives each number its confidence interval, and finds the uncertain ranks
  */
 import type { Constant, Estimate } from '@scs/protocol/sql';
-import type { TrialFacts } from '../../api/answer.ts';
-import { ScsError } from '../../errors.ts';
+import type { TrialFacts } from '../../api/estimates.ts';
+import { ScsError } from '../../user-errors.ts';
 import { PostgresError, type Postgres, type Rows } from '../postgres.ts';
 import { estimateAggregates, type StatementAnswers } from './estimate/aggregates.ts';
 import { cellsJson, cellsOf, type Cell } from './estimate/cells.ts';

@@ -4,7 +4,8 @@ import type { ShownValue } from '../answer/intervals/columns.ts';
 import type { ResultColumn, StatementResult } from '../answer/result.ts';
 import { NOTABLE } from '../tuning.ts';
 import { peopleText } from './clipping-notes.ts';
-import { distinctNames, formatRoughly } from './values.ts';
+import { distinctNames } from './values.ts';
+import { formatRoughly } from './number-text.ts';
 
 const listed = (texts: readonly string[]): string => [...new Set(texts)].join(' and ');
 const counted = (number: number, thing: string): string =>

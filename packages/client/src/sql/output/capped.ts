@@ -4,7 +4,7 @@ import { readCapped, type Estimate } from '@scs/protocol/sql';
 import { mostPeople, type People } from '../answer/result.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import { peopleText } from './clipping-notes.ts';
-import { formatNumber } from './values.ts';
+import { formatNumber } from './number-text.ts';
 
 /** Noise alone passes so many standard deviations in one Task of a billion. */
 const CLEAR_DEVIATIONS = 6;

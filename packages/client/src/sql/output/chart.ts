@@ -1,7 +1,8 @@
 /** Draws a series in the terminal. Suppressed cells are gaps. */
 import { isNumberColumn } from '../answer/result.ts';
 import type { PrintableTable } from './printable-answer.ts';
-import { formatRoughly, plainText, seriesColumn } from './values.ts';
+import { plainText, seriesColumn } from './values.ts';
+import { formatRoughly } from './number-text.ts';
 
 const EIGHTHS = ' ▁▂▃▄▅▆▇█';
 const HEIGHT = 6;

@@ -2,7 +2,7 @@
 import type { People, StatementResult } from '../answer/result.ts';
 import type { AddedBack } from '../answer/clipping/report.ts';
 import type { NoEstimate } from '../answer/sums.ts';
-import { formatNumber } from './values.ts';
+import { formatNumber } from './number-text.ts';
 
 export const peopleText = ({ value, interval }: People): string =>
   interval.low > 0

@@ -13,7 +13,7 @@ import type { Quote } from '../asking/quote.ts';
 import { plannedRequests } from '../asking/tasks.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
-import { formatRoughly } from './values.ts';
+import { formatRoughly } from './number-text.ts';
 
 export const errorText = ({ halfWidth, timesBound, bound, unit, percent }: ExpectedError): string => {
   const share = percent === undefined ? '' : ` (about ${formatRoughly(percent)}% of a typical cell)`;

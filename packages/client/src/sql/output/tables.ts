@@ -6,7 +6,7 @@ import { isTime, tableOf, type Table, type TableColumn } from '@scs/protocol/sql
 import type { Table as PlainTable } from '../../api/table.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { tableLines } from './text.ts';
-import { formatNumber } from './values.ts';
+import { formatNumber } from './number-text.ts';
 import { quoteLiteral } from '../names.ts';
 
 export interface ShownTable extends Pick<PlainTable, 'forbidden' | 'rules'> {

@@ -1,21 +1,12 @@
 /** An answer for the terminal. */
-import type { TrialFacts } from '../../api/answer.ts';
+import type { TrialFacts } from '../../api/estimates.ts';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
 import { boundLines, CLIPPED_COLUMN, showsClipped } from './bounds.ts';
 import { chartLines } from './chart.ts';
 import { taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
-import {
-  clippedFigures,
-  figuresOf,
-  formatNumber,
-  formatRoughly,
-  isMarked,
-  plainText,
-  shownRows,
-  type Figures,
-  type ShownRow,
-} from './values.ts';
+import { clippedFigures, figuresOf, isMarked, plainText, shownRows, type Figures, type ShownRow } from './values.ts';
+import { formatNumber, formatRoughly } from './number-text.ts';
 
 export interface TextColumn {
   readonly cells: readonly string[];

@@ -53,13 +53,6 @@ export const figuresOf = (text: string, interval: ShownInterval): Figures => {
 export const clippedFigures = ({ clipped }: ResultValue): Figures | undefined =>
   clipped?.interval && clipped.text !== null ? figuresOf(clipped.text, clipped.interval) : undefined;
 
-export const formatNumber = (value: number, decimals = 0): string =>
-  value.toLocaleString('en-US', { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
-
-/** Three significant digits, and all digits before the point. */
-export const formatRoughly = (value: number): string =>
-  Math.abs(value) >= 100 ? formatNumber(value) : value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
-
 /** Two columns may have one name. Later ones get a number. */
 export const distinctNames = (columns: readonly ResultColumn[]): string[] =>
   columns.map(({ name }, i) => {

@@ -2,8 +2,13 @@
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
-import type { CutEffect, PresentedMeasure, PresentedStatement, PresentedSum } from '../presentation/format.ts';
-import type { WithLimit } from '../row-limit.ts';
+import type {
+  CutEffect,
+  PresentedMeasure,
+  PresentedStatement,
+  PresentedSum,
+  WithLimit,
+} from '../presentation/format.ts';
 import type { SqlSource } from './refusal.ts';
 import type { RelationTree } from './algebra/relation.ts';
 import type { SqlType } from './algebra/value.ts';

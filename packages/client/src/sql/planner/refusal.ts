@@ -1,5 +1,5 @@
 /** Why a statement can't be asked, and where in the text the cause lies. */
-import { ScsError } from '../../errors.ts';
+import { ScsError } from '../../user-errors.ts';
 import type { FittedModel, LookalikeDesign } from '../../fit/model-file.ts';
 import { locationOf } from '../syntax-tree.ts';
 

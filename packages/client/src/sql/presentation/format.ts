@@ -192,3 +192,10 @@ export const formatOf = ({ statements }: Presentation): number => {
 /** The stored form of a presentation, of one of its statements, or of printed numbers. */
 export const presentationJson = (presented: object): string =>
   JSON.stringify(presented, (_, value: unknown) => (value === Infinity || value === -Infinity ? String(value) : value));
+
+export interface WithLimit {
+  /** Nobody counts for more than this norm, and nothing is added back beyond it. */
+  readonly limit?: number;
+  /** Set in a join, where several subjects may share an identifier and so pass the limit. */
+  readonly isLimitAssumed?: boolean;
+}

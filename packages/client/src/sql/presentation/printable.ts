@@ -4,11 +4,11 @@
  * depends on the planner.
  */
 import type { Contribution, Dimension, SumsStatement } from '@scs/protocol/sql';
-import { ScsError } from '../../errors.ts';
+import { ScsError } from '../../user-errors.ts';
 import type { NormHistogram } from '../answer/clipping/histogram.ts';
-import { limitUnder, withLimit, type JoinSize, type WithLimit } from '../row-limit.ts';
+import { limitUnder, withLimit, type JoinSize } from '../row-limit.ts';
+import type { PresentedMeasure, PresentedStatement, PresentedSum, Statistic, WithLimit } from './format.ts';
 import { withoutWeights } from '../cell-weights.ts';
-import type { PresentedMeasure, PresentedStatement, PresentedSum, Statistic } from './format.ts';
 
 export type { Statistic };
 export type PrintableMeasure = PresentedMeasure;

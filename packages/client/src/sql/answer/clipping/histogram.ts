@@ -47,8 +47,6 @@ export const typicalNorms = (edges: readonly number[], limit = Infinity): number
   );
 };
 
-export const total = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
-
 export interface VisibleBins {
   readonly first: number;
   readonly last: number;

@@ -2,7 +2,7 @@
 import type { Estimate } from '@scs/protocol/sql';
 import { LOSS } from '../../tuning.ts';
 import { SIMULATIONS } from '../gaussian.ts';
-import { total } from './histogram.ts';
+import { total } from '../total.ts';
 import { resample, type Population, type TrueHistogram } from './tail.ts';
 
 export interface BoundedSum {

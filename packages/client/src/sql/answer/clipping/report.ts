@@ -3,7 +3,7 @@ import type { Estimate } from '@scs/protocol/sql';
 import { NOTABLE, ROW_LIMIT } from '../../tuning.ts';
 import { Z95 } from '../gaussian.ts';
 import type { PrintableSum } from '../../presentation/printable.ts';
-import { total } from './histogram.ts';
+import { total } from '../total.ts';
 import { cancellation, estimateFraction, lostShares, quantilesOf } from './restored-sum.ts';
 import type { Loss } from './loss.ts';
 import type { Population } from './tail.ts';

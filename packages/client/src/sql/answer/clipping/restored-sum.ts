@@ -6,7 +6,7 @@ import type { Estimate } from '@scs/protocol/sql';
 import { LOSS } from '../../tuning.ts';
 import { clamp, evenNormals, seededNormal, shuffled, SIMULATIONS, Z95, type Interval } from '../gaussian.ts';
 import { remembered } from '../../../remembered.ts';
-import { total } from './histogram.ts';
+import { total } from '../total.ts';
 import type { Loss } from './loss.ts';
 
 export interface TrueSum {

@@ -7,11 +7,12 @@
  *   noise -#-#-#-#-#- - - - - -
  *        # # # # # # ? ? ? ?      norm
  */
-import { limitUnder, type WithLimit } from '../../row-limit.ts';
+import { limitUnder } from '../../row-limit.ts';
+import type { PresentedSum, WithLimit } from '../../presentation/format.ts';
 import { TAIL } from '../../tuning.ts';
 import { seededNormal, seededUniform, type Normal, type Uniform } from '../gaussian.ts';
-import type { PresentedSum } from '../../presentation/format.ts';
-import { total, typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
+import { typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
+import { total } from '../total.ts';
 import { bellAround, FITTED_BINS, HORIZON, minorityGroups, outlierGroups, tailShapes } from './tail-shapes.ts';
 
 /** A histogram as it could be without noise. */

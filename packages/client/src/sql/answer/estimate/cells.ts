@@ -11,7 +11,7 @@ import type {
   PrintableStatement,
 } from '../../presentation/printable.ts';
 import type { EstimatedAggregate } from '../sums.ts';
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import { isAdditive, noisedValue, rangeOf, type NoisedValue } from './statistics.ts';
 
 export interface Cell {

@@ -2,7 +2,7 @@
  * Damps the bins of a histogram that hold little but noise. A range is mostly wider than its
  * values, and each empty bin would add its noise to a percentile's rank.
  */
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import { BIN_DAMPING } from '../../tuning.ts';
 
 /** The people around a bin, under triangular weights that leave the noise of one bin. */

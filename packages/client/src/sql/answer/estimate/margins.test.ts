@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seededNormal } from '../gaussian.ts';
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import { equationsOf, leastSquares, roundedTogether, type Table } from './margins.ts';
 
 const SIZES: Readonly<Record<string, number>> = { a: 3, b: 4, c: 2 };

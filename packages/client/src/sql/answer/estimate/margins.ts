@@ -3,7 +3,7 @@
  * age, the brands of each age then add up to that age's cell. A margin with a suppressed cell is
  * left alone, because that cell may hold any amount.
  */
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 
 export interface Table {
   /** Dimensions with equal names have the same cells. */

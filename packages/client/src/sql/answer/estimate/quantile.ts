@@ -5,7 +5,7 @@
 import { LOSS } from '../../tuning.ts';
 import type { Statistic } from '../../presentation/printable.ts';
 import { Z95, type Interval } from '../gaussian.ts';
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import { binWeights } from './damped-bins.ts';
 
 type Quantile = Extract<Statistic, { kind: 'quantile' }>;

@@ -1,6 +1,6 @@
 /** Estimates of one sum in several tables that add up, with intervals that follow (ADR 0098). */
 import { SIMULATIONS } from '../gaussian.ts';
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import type { EstimatedSum } from '../sums.ts';
 import { equationsOf, leastSquares, roundedTogether, type Table } from './margins.ts';
 

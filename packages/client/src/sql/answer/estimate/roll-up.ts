@@ -5,7 +5,7 @@
 import { weightAt } from '../../cell-weights.ts';
 import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../gaussian.ts';
 import type { PrintableAggregate } from '../../presentation/printable.ts';
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import { normalsOf } from '../clipping/restored-sum.ts';
 import type { AggregateAnswer, EstimatedSum } from '../sums.ts';
 import { trueSumsOf } from './true-sums.ts';

@@ -7,7 +7,7 @@ import type { Estimate } from '@scs/protocol/sql';
 import { Z95 } from '../gaussian.ts';
 import { widened } from '../intervals/possible.ts';
 import type { DerivableAnswer } from './roll-up.ts';
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import type { AggregateAnswer, EstimatedSum } from '../sums.ts';
 
 /** The chance that a normal draw is above `z` (Abramowitz and Stegun, 26.2.17). */

@@ -6,7 +6,8 @@
 import { weightAt } from '../../cell-weights.ts';
 import { HIDDEN_PEOPLE } from '../../tuning.ts';
 import { clamp, evenNormals, type Interval } from '../gaussian.ts';
-import { total, typicalNorms } from '../clipping/histogram.ts';
+import { typicalNorms } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import { populationOf } from '../clipping/tail.ts';
 import { amountOf, lostShares, partOfEvenSpread, quantilesOf } from '../clipping/restored-sum.ts';
 import { isScaledWith, type EstimatedAggregate, type EstimatedSum } from '../sums.ts';

@@ -1,7 +1,7 @@
 /** Keeps numbers among their possible values. This is the only rule for a negative count. */
 import { clamp, Z95, type Interval } from '../gaussian.ts';
 import { once, remembered } from '../../../remembered.ts';
-import { total } from '../clipping/histogram.ts';
+import { total } from '../total.ts';
 import type { NoisedValue } from '../estimate/statistics.ts';
 
 export const NOT_NEGATIVE: Interval = { low: 0, high: Infinity };

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { seededNormal } from '../../answer/gaussian.ts';
 import { chooseBound } from './choose-bound.ts';
-import { histogramEdges, total, visibleBins } from '../../answer/clipping/histogram.ts';
+import { histogramEdges, visibleBins } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 
 const edges = histogramEdges('integer', Infinity).map(Number);
 /** The deviations of a histogram and of a sum of bound one, with three Vaults at rho 0.125. */

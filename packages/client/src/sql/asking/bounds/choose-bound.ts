@@ -3,7 +3,8 @@
  * one more doubt about what must be added back.
  */
 import { Z95 } from '../../answer/gaussian.ts';
-import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import { typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 import { lossesWithMinority, roughLosses, type Loss } from '../../answer/clipping/loss.ts';
 import { populationOf, squaredPopulation, type Population, type SumLimits } from '../../answer/clipping/tail.ts';
 import { lostShares, quantilesOf } from '../../answer/clipping/restored-sum.ts';

@@ -9,7 +9,7 @@ import { CELL_WEIGHTS } from '../../tuning.ts';
 import { takesWeights, weightAt, weightsAlong } from '../../cell-weights.ts';
 import type { PrintableAggregate } from '../../presentation/printable.ts';
 import type { DerivableAnswer } from '../../answer/estimate/roll-up.ts';
-import { total } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 import type { AggregateAnswer } from '../../answer/sums.ts';
 
 /** A noised sum for one value of a dimension, over all values of the others. */

@@ -13,7 +13,7 @@ import { centringOf, momentsAt, rangeWithin, recentred, type Moments, type Value
 import { hasKnownBound, isMeasured, sizedAs } from '../../planner/assemble/sums-statements.ts';
 import type { PrivateAggregate, PrivateSum, Report } from '../../planner/model.ts';
 import { limitUnder } from '../../row-limit.ts';
-import { BOUND_CHOICE, BOUND_SEARCH, CELL_SIZE, RANGE_CHOICE, ROW_LIMIT } from '../../tuning.ts';
+import { BOUND_CHOICE, CELL_SIZE, RANGE_CHOICE, ROW_LIMIT } from '../../tuning.ts';
 import {
   choiceNear,
   chooseBound,
@@ -23,6 +23,7 @@ import {
   peopleBound,
   type BoundChoice,
 } from './choose-bound.ts';
+import { WIDE_RANGE } from '../../planner/algebra/declared-ranges.ts';
 
 const MAX_BOUND = 1e18;
 
@@ -145,7 +146,7 @@ const takesLimit = (bounding: Bounding, index: number, histogram: NormHistogram,
   const limit = limitUnder(sum, histogram);
   if (!sum.declared || limit > MAX_BOUND) return false;
   // Hardly anybody has all their rows at the end of a wide range.
-  const followsRows = sum.declared.norm < BOUND_SEARCH.wideRange * sum.declared.rows;
+  const followsRows = sum.declared.norm < WIDE_RANGE * sum.declared.rows;
   if (limit <= found.bound * ROW_LIMIT.near[found.isFaint && followsRows ? 'guessed' : 'found']) return true;
   // A mean loses little when its count and its sum are clipped together.
   const isTotal = aggregate.block.measures.some((measure) => isAdditive(measure) && measure.sums[0] === index);

@@ -4,7 +4,8 @@
  */
 import { Z95, type Interval } from '../../answer/gaussian.ts';
 import { estimatedSums } from '../../answer/estimate/roll-up.ts';
-import { total, typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import { typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 import type { EstimatedSum } from '../../answer/sums.ts';
 import { centringOf, momentsAt, type Moments } from '../../centring.ts';
 import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';

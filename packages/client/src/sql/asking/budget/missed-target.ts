@@ -6,7 +6,7 @@ import { ScsError } from '../../../errors.ts';
 import { populationOf } from '../../answer/clipping/tail.ts';
 import { Z95 } from '../../answer/gaussian.ts';
 import type { StatementResult } from '../../answer/result.ts';
-import { total } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 import { sizedAs } from '../../planner/assemble/sums-statements.ts';
 import type { PlannedStatement } from '../../planner/model.ts';
 import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';

@@ -1,7 +1,8 @@
 /** Splits one privacy budget among the sums of a report, and builds the plan that answers it. */
 import { MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { Z95 } from '../../answer/gaussian.ts';
-import { boundText, total } from '../../answer/clipping/histogram.ts';
+import { boundText } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 import { isScaledWith } from '../../answer/sums.ts';
 import { assemble, type Over } from '../../planner/assemble/assemble.ts';
 import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';

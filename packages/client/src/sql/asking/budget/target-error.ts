@@ -6,7 +6,7 @@
  *   pricingFor       decides what the first Task buys, from earlier results and size bands
  *   pricedBudgets    prices the answer, from all that is known by then
  */
-import { total } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 import { isMeasured } from '../../planner/assemble/sums-statements.ts';
 import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';
 import { BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';

@@ -6,7 +6,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseDay, type Constant, type Contribution, type Expression, type Relation } from '@scs/protocol/sql';
 import { factorsFor, isListed, partsAlong, type Part } from '../bounds/dominant-cell.ts';
-import { total, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import type { NormHistogram } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 import { weighted, weightsAlong, withoutWeights, type CellWeights } from '../../cell-weights.ts';
 import type { RelationTree } from '../../planner/algebra/relation.ts';
 import { operandsOf } from '../../planner/algebra/value.ts';

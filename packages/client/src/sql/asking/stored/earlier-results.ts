@@ -4,7 +4,8 @@
  */
 import { encodeSqlPlan, isJoin, parseDay, type ReportPlan } from '@scs/protocol/sql';
 import { ScsError } from '../../../errors.ts';
-import { total, type NormHistogram } from '../../answer/clipping/histogram.ts';
+import type { NormHistogram } from '../../answer/clipping/histogram.ts';
+import { total } from '../../answer/total.ts';
 import type { AggregateAnswer } from '../../answer/sums.ts';
 import { noiseKept, weightAt } from '../../cell-weights.ts';
 import { assemble, sumPlan } from '../../planner/assemble/assemble.ts';

@@ -1,11 +1,16 @@
 /** The ranges that a catalogue declares, around whose middle values are added up (ADR 0114). */
 import type { Expression } from '@scs/protocol/sql';
 import { centringOf, type Centring, type ValueRange } from '../../centring.ts';
-import { BOUND_SEARCH } from '../../tuning.ts';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import type { ValueSet } from './value-set.ts';
 import { call, constant, decimalText, literal, operandsOf, type Value } from './value.ts';
+
+/**
+ * A declared range is searched if it ends at this many times its start, and at this or more. In
+ * sql-studies, flchain's means have the same error with 4, and 2.5 to 5 times as much with 64.
+ */
+export const WIDE_RANGE = 16;
 
 /** The square of half of it is the largest number of a plan. */
 const MAX_WIDTH = 2e9;
@@ -34,7 +39,7 @@ const isCentredByHand = (of: Expression, { low, high }: ValueSet): boolean =>
 /** Whether most values may lie far below the range's end. A limit by `least` is the user's. */
 export const isWideRange = (of: Expression, set: ValueSet, relation: PersonRelation): boolean =>
   isDeclaredRange(set, relation) &&
-  Math.max(-set.low, set.high) >= BOUND_SEARCH.wideRange * Math.max(1, set.low, -set.high) &&
+  Math.max(-set.low, set.high) >= WIDE_RANGE * Math.max(1, set.low, -set.high) &&
   !hasOwnLimit(of) &&
   !isCentredByHand(of, set);
 

@@ -3,11 +3,9 @@
  * so nothing here may change a plan's rows or cells. It only serves bounds and intervals.
  */
 import type { Aggregate, Contribution } from '@scs/protocol/sql';
-import type { PrivateSum } from '../model.ts';
 import { isDoubled } from './copies.ts';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { isPerPerson, type PersonRelation } from './relation.ts';
-import { relationsIn } from './tables-read.ts';
 import { within, type ValueSet } from './value-set.ts';
 import { column, keyOf, TRUE } from './value.ts';
 
@@ -68,21 +66,10 @@ const limited = (relation: PersonRelation): Limited => {
 /** The most rows of a person in one Vault. Infinite if the tables declare no limit. */
 export const mostRows = (relation: PersonRelation): number => limited(relation).rows;
 
-const largestNorm = (of: Contribution, input: Limited): number => {
+export const largestNorm = (of: Contribution, relation: PersonRelation): number => {
+  const input = limited(relation);
   if (of.fn === 'people') return Math.sqrt(input.rows);
   if (of.fn !== 'sum') return input.rows;
   const { low, high } = aggregated(of, input);
   return Math.max(-low, high);
-};
-
-/** Gives `declared` to the sums that the row limits bound more tightly than the statement does. */
-export const withDeclaredLimits = (sums: readonly PrivateSum[], relation: PersonRelation): readonly PrivateSum[] => {
-  const scans = relationsIn([relation]).filter(({ operator }) => operator.op === 'scan');
-  const rows = Math.max(0, ...scans.map(({ maxRows = 0 }) => maxRows));
-  if (rows === 0) return sums;
-  return sums.map((sum) => {
-    const norm = largestNorm(sum.of, limited(relation));
-    const isTighter = norm > 0 && norm < sum.maxNorm && !sum.isCentred;
-    return isTighter ? { ...sum, declared: { norm, rows, tables: scans.length } } : sum;
-  });
 };

@@ -4,7 +4,7 @@
  */
 import type { ScanToken } from 'libpg-query';
 import { formatDay, parseDay } from '@scs/protocol/sql';
-import { UsageError } from '../../../errors.ts';
+import { UsageError } from '../../../user-errors.ts';
 import type { Postgres } from '../../postgres.ts';
 import { as, findAll, functionName, walk } from '../../syntax-tree.ts';
 import { edited, type Edit, type EditedText } from './edits.ts';

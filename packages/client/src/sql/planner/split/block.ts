@@ -58,7 +58,7 @@ import { foundLabels, labelledKey, MAX_LABELLED_VALUES } from './key-labels.ts';
 import { tableOfValue } from '../bind/links.ts';
 import { MAX_FOUND_KEYS } from '../../found-keys.ts';
 import { describedCuts } from '../algebra/cuts.ts';
-import { withDeclaredLimits } from '../algebra/row-limits.ts';
+import { withDeclaredLimits } from './declared-limits.ts';
 import { inWholeNumbers } from './federated/whole-numbers.ts';
 
 export interface Aggregation {

@@ -1,0 +1,26 @@
+/** An analysis of a cohort: the SQL that it asks, and how it reads the answer. */
+import type { ReportAnswer } from '../sql/asking/report-answer.ts';
+
+/** The budget of an analysis, and the guessed size of its cohort. */
+export interface ExpectedSetting {
+  readonly rho: number;
+  /** The noise equals that of this many Vaults. */
+  readonly draws: number;
+  readonly people?: number | undefined;
+}
+
+/** It follows from the spec, the cohort and the catalogue alone, and never from the budget. */
+export interface CohortAnalysis<Result> {
+  /** An ordinary report, which one Task answers without any earlier one. */
+  readonly sql: string;
+  /** Its need for budget, where a comparison of risks has 1. */
+  readonly weight: number;
+  /** Says in plain words what is released. */
+  readonly outputs: readonly string[];
+  /** These are known before asking. The result repeats them. */
+  readonly warnings?: readonly string[];
+  /** One line on the expected noise. */
+  readonly precision: (setting: ExpectedSetting) => string;
+  /** Reads the answer to `sql`. Without noise, a median is still interpolated. */
+  readonly read: (answer: Pick<ReportAnswer, 'statements'>) => Result;
+}
