@@ -32,7 +32,9 @@ const layers = [
 ];
 /** The phases of the SQL planner, in their order. Each imports only those before it. */
 const phases = ['parse', 'bind', 'lower', 'split', 'assemble'];
-const planner = '^packages/client/src/sql/planner/';
+const planner = '^packages/planner/src/';
+/** The parts of the planner that the reader of a result needs too. */
+const sharedByPlanner = `${planner}(entry-points/|)(errors|formats|postgres)[/.]`;
 const pure = { path: '^protocol/src/', pathNot: tests };
 /** Where the protocol may use node:crypto (ADR 0002): hashing, signatures, certificates, keyed noise. */
 const cryptography = '^protocol/src/(core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts$';
@@ -105,20 +107,39 @@ module.exports = {
       comment: 'A plan follows from the text and the catalogue alone.',
       severity: 'error',
       from: { path: planner, pathNot: tests },
-      to: {
-        path: '^packages/client/',
-        pathNot: `${planner}|^packages/client/src/(user-errors|remembered|fit/(model-file|score-sql)|sql/(cell-weights|centring|find-table|found-keys|names|periods|postgres|presentation/format|row-limit|syntax-tree|tuning))\\.ts$`,
-      },
+      to: { pathNot: '^(packages/planner|protocol|node_modules)/', dependencyTypesNot: ['core'] },
+    },
+    {
+      name: 'what-the-planner-shares-imports-no-phase',
+      severity: 'error',
+      from: { path: sharedByPlanner, pathNot: tests },
+      to: { path: planner, pathNot: sharedByPlanner },
+    },
+    {
+      name: 'statistics-know-no-cluster-and-no-phase',
+      severity: 'error',
+      from: { path: '^packages/statistics/', pathNot: tests },
+      to: { pathNot: ['^(packages/statistics|protocol)/', sharedByPlanner], dependencyTypesNot: ['core'] },
     },
     {
       name: 'printing-needs-no-planner',
       comment: 'A result must open after the planner has changed (ADR 0093).',
       severity: 'error',
-      from: {
-        path: '^packages/client/src/sql/(answer/|output/|legacy/|presentation/(format|printable))',
-        pathNot: tests,
+      from: { path: '^packages/client/src/sql/(output|legacy)/', pathNot: tests },
+      to: {
+        path: `${planner}|^packages/client/src/sql/asking/(budget/split|present)\\.ts$`,
+        pathNot: sharedByPlanner,
       },
-      to: { path: `${planner}|^packages/client/src/sql/asking/(budget/split|present)\\.ts$` },
+    },
+    {
+      name: 'planner-and-statistics-by-their-entry-points',
+      comment: 'Their internal/* is for tests and benchmarks.',
+      severity: 'error',
+      from: { path: '^(packages/[^/]+|cli)/', pathNot: tests },
+      to: {
+        path: '^packages/(planner|statistics)/src/',
+        pathNot: '^$1/|/src/(entry-points/|(errors|estimates|tuning)\\.ts$)',
+      },
     },
     {
       name: 'the-client-by-its-entry-points',
@@ -215,14 +236,14 @@ module.exports = {
     {
       name: 'the-client-imports-no-program',
       severity: 'error',
-      from: { path: '^packages/client/' },
+      from: { path: '^packages/(planner|statistics|client)/' },
       to: { path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/` },
     },
     {
       name: 'only-the-plugin-imports-the-client',
       severity: 'error',
       from: { path: `^(protocol|${libraries}|${programs}|contracts)/`, pathNot: '^cli/' },
-      to: { path: '^packages/client/' },
+      to: { path: '^packages/(planner|statistics|client)/' },
     },
     {
       name: 'the-trial-borrows-computation',

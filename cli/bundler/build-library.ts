@@ -16,13 +16,14 @@ export declare const ScsError: abstract new (code: string, message: string) => S
 `;
 
 const API = join(import.meta.dirname, '../../packages/client/src/api');
-const HEADING_AND_IMPORTS = /^\/\*\*.*\*\/\n(import type \{[^}]*\} from '\.\/[\w-]+\.ts';\n)*/;
+const ESTIMATES = join(import.meta.dirname, '../../packages/statistics/src/estimates.ts');
+const HEADING_AND_IMPORTS = /^\/\*\*.*\*\/\n(import type \{[^}]*\} from '[^']+';\n)*/;
 
 /** These files hold only types and import only each other, so they join into one. */
 const libraryTypes = (): string =>
-  readdirSync(API)
+  [ESTIMATES, ...readdirSync(API).map((name) => join(API, name))]
     .toSorted()
-    .map((name) => readFileSync(join(API, name), 'utf8').replace(HEADING_AND_IMPORTS, ''))
+    .map((file) => readFileSync(file, 'utf8').replace(HEADING_AND_IMPORTS, ''))
     .join('');
 
 /** The fields of a package.json beside the library's files. */

@@ -1,7 +1,7 @@
 /** Bundles the plugin or the library into one file of code. Only DuckDB stays outside. */
 import { resolve } from 'node:path';
 import { build, type BuildOptions, type Metafile, type OutputFile } from 'esbuild';
-import { embeddedPostgres } from '../../packages/client/postgres-files.ts';
+import { embeddedPostgres } from '../../packages/planner/postgres-files.ts';
 import { FIRST_CHUNK, packChunks } from './chunks.ts';
 import { foundDuckDb } from './duckdb-binding.ts';
 import { embeddedEngine } from './engine-thread.ts';

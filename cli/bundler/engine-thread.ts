@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { zstdCompressSync } from 'node:zlib';
 import { build, type Plugin } from 'esbuild';
-import { embeddedPostgres } from '../../packages/client/postgres-files.ts';
+import { embeddedPostgres } from '../../packages/planner/postgres-files.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
 
@@ -18,7 +18,7 @@ export const startEngineThread = (): Promise<Worker> => Promise.resolve(new Work
 const handedFiles: Plugin = {
   name: 'handed files',
   setup: (bundle) =>
-    bundle.onLoad({ filter: /\/client\/postgres-files\.ts$/ }, () => ({
+    bundle.onLoad({ filter: /\/planner\/postgres-files\.ts$/ }, () => ({
       contents: `import { workerData } from 'node:worker_threads';
         export const postgresFile = async (name) => { const file = workerData[name]; delete workerData[name]; return file; };`,
     })),
@@ -41,7 +41,7 @@ const embedded = async (): Promise<string> => {
   });
   return `import { Worker } from 'node:worker_threads';
     import zlib from 'node:zlib';
-    import { postgresFile } from '../../packages/client/postgres-files.ts';
+    import { postgresFile } from '../../packages/planner/postgres-files.ts';
     export const startEngineThread = async () => {
       const code = zlib.zstdDecompressSync(Buffer.from('${zstdCompressSync(outputFiles[0]!.contents).toString('base64')}', 'base64'));
       const workerData = {};

@@ -4,7 +4,7 @@
  * be updated by a release. All others must pass as they are.
  */
 import { expect, test } from 'vitest';
-import { PLANNER_VERSION } from '@scs/client/internal/sql/planner/version.ts';
+import { PLANNER_VERSION } from '@scs/planner/internal/version.ts';
 import {
   savedResults,
   testChecks,

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { readPublicFile } from '@scs/client/core';
-import { PLANNER_VERSION } from '@scs/client/internal/sql/planner/version.ts';
+import { PLANNER_VERSION } from '@scs/planner/internal/version.ts';
 import { genesisDigest } from '@scs/protocol/governance';
 import { secretsOf } from './commands/group/secrets.ts';
 import { readInvitation } from './joining/invitation.ts';

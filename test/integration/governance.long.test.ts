@@ -13,7 +13,7 @@ import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
 import { anOffer } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { generateSealKey } from '@scs/proto';
-import { decodeBundle } from '@scs/client/internal/result/bundle.ts';
+import { decodeBundle } from '@scs/client/internal/verify/bundle.ts';
 import { writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
 import { openWithFolder } from '@scs/client/internal/result/open-result.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';

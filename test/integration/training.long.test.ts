@@ -13,7 +13,7 @@ import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTrainTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
 import { generateSealKey } from '@scs/proto';
-import { decodeBundle } from '@scs/client/internal/result/bundle.ts';
+import { decodeBundle } from '@scs/client/internal/verify/bundle.ts';
 import { writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
 import { openWithFolder } from '@scs/client/internal/result/open-result.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';

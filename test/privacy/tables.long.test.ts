@@ -5,7 +5,7 @@ import { resolveTerms } from '@scs/protocol/rules';
 import { decodeSignedPlan, type SqlPlan } from '@scs/protocol/sql';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
-import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
+import { SqlError } from '@scs/planner/internal/refusal.ts';
 import { assemble, overOf, planAudience, planReport, sumsStatement } from '@scs/client/planner';
 import { loadPostgres, type Postgres } from '@scs/client/postgres';
 import { statementOver } from '../sql/tables/generate.ts';

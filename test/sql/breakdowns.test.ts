@@ -1,14 +1,14 @@
 /** Ranks, suppression and totals don't mislead, on generated visits to a clinic (ADR 0098). */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
-import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
-import { total } from '@scs/client/internal/sql/answer/total.ts';
+import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
+import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
+import { total } from '@scs/statistics/internal/numbers/total.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { answerOfTask } from '@scs/client/internal/sql/task-answer.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';

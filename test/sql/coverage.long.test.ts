@@ -1,13 +1,13 @@
 /** Intervals hold the true value, on generated patients with long tails (ADR 0096). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { answerOfTask } from '@scs/client/internal/sql/task-answer.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { LocalGroup, LocalRunner } from '@scs/trial';

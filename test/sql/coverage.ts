@@ -1,6 +1,6 @@
 /** Holds answers against the truth, for the tests and the benchmark of intervals (ADR 0096). */
 import type { Catalogue, QueryAttribute } from '@scs/protocol/catalogue';
-import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
+import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
 
 /** A noised number beside its truth. */
 export interface Compared {

@@ -1,13 +1,13 @@
 /** A stored table tells how to weigh cells, and which questions are not worth asking (ADR 0099). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
-import { planMismatch } from '@scs/client/internal/sql/planner/assemble/plan-mismatch.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { planMismatch } from '@scs/planner/internal/assemble/plan-mismatch.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { answerOfTask } from '@scs/client/internal/sql/task-answer.ts';
-import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';

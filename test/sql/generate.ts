@@ -1,5 +1,5 @@
 /** Seeded statements of the kinds that an analyst writes. */
-import { LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { LISTS } from '@scs/planner/internal/testing/catalogue.ts';
 import { seededRandom, type Random } from './purchases.ts';
 
 /** The expressions that a FROM offers. */

@@ -5,12 +5,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { presentationJson, PresentedStatement } from '@scs/client/internal/sql/presentation/format.ts';
+import { presentationJson, PresentedStatement } from '@scs/planner/internal/formats/presentation.ts';
 import { presentedStatement } from '@scs/client/internal/sql/asking/present.ts';
-import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
-import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { SqlError } from '@scs/planner/internal/refusal.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { generatedStatement } from './generate.ts';
 import { allRecipes, recipes } from './recipes.ts';

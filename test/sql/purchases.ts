@@ -8,9 +8,9 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { formatDay, parseDay } from '@scs/protocol/sql';
 import { aPolicy, vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { LocalGroup, type LocalVault } from '@scs/trial';
-import { LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
-import { postgresFile } from '../../packages/client/postgres-files.ts';
+import { LISTS } from '@scs/planner/internal/testing/catalogue.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { postgresFile } from '../../packages/planner/postgres-files.ts';
 
 export interface Random {
   /** A whole number from `low` to `high`. */

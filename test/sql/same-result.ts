@@ -1,6 +1,6 @@
 /** Holds a result without noise and bounds against that of PostgreSQL. */
 import { expect } from 'vitest';
-import { isNumberColumn } from '@scs/client/internal/sql/answer/result.ts';
+import { isNumberColumn } from '@scs/statistics/internal/answer/result.ts';
 import type { LocalGroup } from '@scs/trial';
 import type { Reference } from './purchases.ts';
 

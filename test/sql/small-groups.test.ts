@@ -1,8 +1,8 @@
 /** Bounds, intervals and suppression where noise hides much of the data (ADR 0096, ADR 0098). */
 import { expect, test } from 'vitest';
-import { afterSelection, levelsOf, withoutFaintCells } from '@scs/client/internal/sql/answer/estimate/suppression.ts';
-import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { noisedSum } from '@scs/client/internal/sql/answer/clipping/restored-sum.ts';
+import { afterSelection, levelsOf, withoutFaintCells } from '@scs/statistics/internal/answer/estimate/suppression.ts';
+import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
+import { noisedSum } from '@scs/statistics/internal/answer/clipping/restored-sum.ts';
 import { askedOften, labCatalogue, labSnapshot } from './types/lab-values.ts';
 
 test.each([

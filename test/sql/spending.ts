@@ -7,7 +7,7 @@ import { costOf, obstacleTo, quoteContextOf } from '@scs/client/internal/sql/ask
 import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import type { StoredTask, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
-import type { Report } from '@scs/client/internal/sql/planner/model.ts';
+import type { Report } from '@scs/planner/internal/model.ts';
 import type { Policy } from '@scs/protocol/governance';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import type { LocalSnapshot, LocalVault } from '@scs/trial';

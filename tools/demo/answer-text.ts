@@ -2,7 +2,7 @@
 import type { AnsweringTask } from '@scs/client/internal/api/answer.ts';
 import { tableLines, type TextColumn } from '@scs/client/internal/sql/output/text.ts';
 import { figuresOf } from '@scs/client/internal/sql/output/values.ts';
-import { formatNumber } from '@scs/client/internal/sql/output/number-text.ts';
+import { formatNumber } from '@scs/statistics/internal/numbers/number-text.ts';
 import { cellName, type ComparedNumber, type SqlAnswer } from './truth.ts';
 
 type Statement = SqlAnswer & { readonly notes: readonly string[] };

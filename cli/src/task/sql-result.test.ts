@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { sealPrinted } from '@scs/client/internal/result/printed.ts';
+import { sealPrinted } from '@scs/client/internal/sql/printed.ts';
 import { withPrinted } from '@scs/client/sql';
 import { decodeSavedResult, saveResult } from '@scs/client/tasks';
 import { settledTask, submitterFolder } from '@scs/client/testing/settled-task.ts';

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { FitSpec } from '@scs/protocol/plan';
+import type { SqlSource } from '@scs/planner';
 import type { Answer } from './api/answer.ts';
 import type { Client } from './api/client.ts';
 import type { AskOptions, ConnectOptions, FitOptions } from './api/options.ts';
@@ -20,7 +21,6 @@ import { answerOf } from './sql/output/json.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { tableJson } from './sql/output/tables.ts';
 import { answerLines } from './sql/output/text.ts';
-import type { SqlSource } from './sql/planner/refusal.ts';
 import { failedChecks } from './verify/check.ts';
 
 const decimal = (places: number, example: string) => {

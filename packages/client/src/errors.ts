@@ -1,5 +1,5 @@
 import type { ErrorCode } from '@scs/protocol/core';
-import { ScsError, UsageError } from './user-errors.ts';
+import { ScsError, UsageError } from '@scs/planner/errors';
 
 export { ScsError, UsageError };
 

@@ -10,7 +10,7 @@ export type {
   SurvivalCurve,
   TrialFacts,
   Weighting,
-} from './api/estimates.ts';
+} from '@scs/statistics/estimates';
 export type { Client, CodedError, ProofCheck, TaskReference, Verification } from './api/client.ts';
 export type { ExpectedError, Explanation, FitExplanation } from './api/explanation.ts';
 export type { Fit, PlainFit } from './api/fit.ts';

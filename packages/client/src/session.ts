@@ -5,6 +5,16 @@
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { affiliationInGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { tablesOf } from '@scs/protocol/sql';
+import {
+  distinctAggregates,
+  planReport,
+  planRows,
+  todayOf,
+  type planFit,
+  type Report,
+  type SqlSource,
+} from '@scs/planner';
+import { loadPostgres } from '@scs/planner/postgres';
 import type { TaskReference } from './api/client.ts';
 import type { AskOptions, FitOptions, WaitOptions } from './api/options.ts';
 import { ScsError } from './errors.ts';
@@ -13,9 +23,7 @@ import { clippedFit } from './fit/clip.ts';
 import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
 import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
 import { planLookalike } from './fit/joined/plan.ts';
-import type { planFit } from './fit/plan-fit.ts';
 import { groupHas } from './governance/policy.ts';
-import { planRows } from './sql/planner/plan-rows.ts';
 import type { FitQuote, TrainingQuote } from './fit/quote.ts';
 import { fitOfProof } from './fit/task-fit.ts';
 import { findGenesis } from './genesis/find-genesis.ts';
@@ -23,7 +31,7 @@ import { rulesInForce, type RulesInForce } from './governance/in-force.ts';
 import { readPublicFile } from './keys/key-folder.ts';
 import { connect, taskName, type KubeAccess } from './kube/client.ts';
 import { pinned } from './kube/pinned.ts';
-import { tryCluster } from './kube/optional-cluster.ts';
+import { tryCluster } from './genesis/optional-cluster.ts';
 import { withOwnRules } from './permissions/ruled-quote.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './spec-query/answer.ts';
@@ -52,16 +60,10 @@ import { termsOf } from './sql/asking/budget-request.ts';
 import { lookupsOfObjects } from './sql/lookup-rows.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { shownTable, type ShownTable } from './sql/output/tables.ts';
-import { distinctAggregates } from './sql/planner/assemble/sums-statements.ts';
-import type { Report } from './sql/planner/model.ts';
-import type { SqlSource } from './sql/planner/refusal.ts';
-import { planReport } from './sql/planner/plan-report.ts';
-import { todayOf } from './sql/planner/parse/today.ts';
-import { loadPostgres } from './sql/postgres.ts';
 import { uncheckedWarning, withPlanForText } from './sql/foreign-answer.ts';
 import { answerOfProof, foundBoundsOnly, presentationOfTask } from './sql/task-answer.ts';
-import { catalogueOf } from './result/bundle.ts';
-import { verifyProof, type VerifiedProof } from './verify/verify-proof.ts';
+import { catalogueOf } from './verify/bundle.ts';
+import { verifyProof, type VerifiedProof } from './verify-proof.ts';
 
 export interface SessionOptions {
   readonly cap?: Cap | undefined;

@@ -1,5 +1,5 @@
 import { ScsError } from './errors.ts';
-import type { Kubeconfig } from './kube/kubeconfig.ts';
+import type { Kubeconfig } from './kubeconfig/kubeconfig.ts';
 import { rememberedGroup, type GroupChoice } from './remembered-group.ts';
 
 /** The plugin's options that say where a group is, by the names of their flags. */

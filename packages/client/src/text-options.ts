@@ -1,10 +1,10 @@
 /** Parses a question's options from texts: the plugin's flags, or the settings of a SQL client. */
 import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
+import { todayOf } from '@scs/planner';
 import type { AskOptions } from './api/options.ts';
 import { UsageError } from './errors.ts';
 import { vaultsOption } from './sql/asking/budget-request.ts';
-import { todayOf } from './sql/planner/parse/today.ts';
 
 export interface OptionTexts<Text extends string, Flag extends string = never> {
   readonly text: (name: Text) => string | undefined;

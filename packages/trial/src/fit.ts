@@ -26,14 +26,14 @@ import { planRows, todayOf, type Report, type SqlSource } from '@scs/client/plan
 import { loadPostgres } from '@scs/client/postgres';
 import { percentOfEpoch, quoteContextOf } from '@scs/client/sql';
 import { exactNumbers } from './exact.ts';
-import type { FileRecords } from './files/file-records.ts';
+import type { FileRecords } from './local-data/file-records.ts';
 import { comparedRuns } from './fit-runs.ts';
 import { withNoise } from './local-group.ts';
 import { offersOf } from './offers.ts';
 import { productionPolicy } from './policy.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
-import { fitUnitNotes } from './units/fits.ts';
+import { fitUnitNotes } from './fit-units.ts';
 import { unaskedWarnings, withUnknownNames } from './unasked.ts';
 
 type TrialFitQuote =

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { RECORD_CAP } from '@scs/protocol/plan';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';
 import { withTableFile } from '@scs/client/tables';
-import { fileRecords } from './files/file-records.ts';
+import { fileRecords } from './local-data/file-records.ts';
 import { privateFolder } from './index.ts';
 import { Trial } from './trial.ts';
 

@@ -24,7 +24,7 @@ import {
   type StudyQuote,
   type StudyResult,
 } from '@scs/client/study';
-import type { FileRecords } from './files/file-records.ts';
+import type { FileRecords } from './local-data/file-records.ts';
 import { trialFitter } from './fit.ts';
 import { offersOf } from './offers.ts';
 import { namedAsIn } from './table-names.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { fileRecords } from './files/file-records.ts';
+import { fileRecords } from './local-data/file-records.ts';
 import { privateFolder } from './index.ts';
 import { Trial } from './trial.ts';
 

@@ -3,7 +3,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { SqlSource } from '@scs/client/planner';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
 import { findAll, functionName, tableName } from '@scs/client/syntax-tree';
-import { singular } from './links/names.ts';
+import { singular } from './names/link-names.ts';
 import type { TrialRecords } from './records.ts';
 
 /** The planner says what is wrong with a text that does not parse. */

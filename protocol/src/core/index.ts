@@ -52,6 +52,7 @@ export {
 } from './protocol-version.ts';
 export { RecentCache } from './recent-cache.ts';
 export { explain, rejectionCodes, type Rejection } from './rejection.ts';
+export { once, remembered } from './remembered.ts';
 export { Address, Hex32 } from './schemas.ts';
 export { encodePadded, paddedCount, paddedDurationMs, paddedFileSize, stripPadding, WIDEST_SUM } from './size-class.ts';
 export { signStatement, verifyStatement, type StatementKind } from './statements.ts';

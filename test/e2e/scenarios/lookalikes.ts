@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import type { PlainFit } from '@scs/client';
-import { FittedModel } from '@scs/client/internal/fit/model-file.ts';
+import { FittedModel } from '@scs/planner/internal/formats/model-file.ts';
 import { asRoastery } from '../../../tools/demo/report.ts';
 import { followToEnd } from '../../../tools/demo/scenario.ts';
 import { until } from '../../../tools/demo/system.ts';

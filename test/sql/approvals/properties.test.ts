@@ -3,11 +3,11 @@ import { expect, test } from 'vitest';
 import { wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
 import { normsPlan } from '@scs/client/internal/sql/asking/bounds/search.ts';
 import { evenBudget, sumsPlan } from '@scs/client/internal/sql/asking/budget/split.ts';
-import { histogramEdges } from '@scs/client/internal/sql/answer/clipping/histogram.ts';
-import { resolvedPlan } from '@scs/client/internal/sql/planner/assemble/check-plan.ts';
-import { distinctAggregates, isMeasured } from '@scs/client/internal/sql/planner/assemble/sums-statements.ts';
-import { isOfPlainSums } from '@scs/client/internal/sql/planner/model.ts';
-import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { histogramEdges } from '@scs/statistics/internal/answer/clipping/histogram.ts';
+import { resolvedPlan } from '@scs/planner/internal/assemble/check-plan.ts';
+import { distinctAggregates, isMeasured } from '@scs/planner/internal/assemble/sums-statements.ts';
+import { isOfPlainSums } from '@scs/planner/internal/model.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import { overOf } from '@scs/client/planner';
 import { plannedForApproval } from '@scs/client/sql';
 import {

@@ -6,10 +6,10 @@ import { reviewRequest, wholePlan } from '@scs/client/internal/permissions/whole
 import { decodeSavedResult } from '@scs/client/internal/result/proof.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
-import { catalogueOf } from '@scs/client/internal/result/bundle.ts';
-import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
+import { catalogueOf } from '@scs/client/internal/verify/bundle.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import { decodeGenesis } from '@scs/protocol/governance';
 import { isCovered, partsOf, type Parameter, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan, type SqlPlan } from '@scs/protocol/sql';

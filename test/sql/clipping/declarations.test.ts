@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { planReport } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { withTableFile } from '@scs/client/tables';
-import { limitUnder, withLimit } from '@scs/client/internal/sql/row-limit.ts';
+import { limitUnder, withLimit } from '@scs/statistics/internal/answer/row-limit.ts';
 
 const postgres = await loadPostgres();
 const aggregateOf = (text: string, limit = 'maxRows: 5') => {

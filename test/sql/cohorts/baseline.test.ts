@@ -1,7 +1,7 @@
 /** A baseline table is one Task, and its figures agree with those computed from the rows. */
 import { afterAll, expect, test } from 'vitest';
 import { planBaseline } from '@scs/client/internal/cohort/baseline.ts';
-import type { BaselineSpec, BaselineTable, BaselineVariable, Figure } from '@scs/client/internal/cohort/model.ts';
+import type { BaselineSpec, BaselineTable, BaselineVariable, Figure } from '@scs/statistics/internal/cohort/model.ts';
 import { cohortText } from '@scs/client/internal/cohort/text.ts';
 import { planReport } from '@scs/client/planner';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';

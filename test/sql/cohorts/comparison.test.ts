@@ -1,9 +1,9 @@
 /** A comparison agrees with the textbook without noise, and its intervals hold with it. */
 import { afterAll, expect, test } from 'vitest';
 import { planComparison } from '@scs/client/internal/cohort/comparison.ts';
-import type { ComparisonSpec, Figure } from '@scs/client/internal/cohort/model.ts';
+import type { ComparisonSpec, Figure } from '@scs/statistics/internal/cohort/model.ts';
 import { cohortText } from '@scs/client/internal/cohort/text.ts';
-import { seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { byGroup, cohortOf, mean, openPatients, sum, variance } from './patients.ts';
 

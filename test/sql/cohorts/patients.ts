@@ -1,9 +1,9 @@
 /** Made-up patients, and a group that answers analyses of them. */
 import { expect } from 'vitest';
 import type { CohortAnalysis } from '@scs/client/internal/cohort/analysis.ts';
-import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { planRows } from '@scs/client/internal/sql/planner/plan-rows.ts';
+import { planRows } from '@scs/planner/internal/plan-rows.ts';
 import { planReport } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { withTableFile } from '@scs/client/tables';

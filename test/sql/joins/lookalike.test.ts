@@ -6,7 +6,7 @@ import { symphony } from '@scs/cli/testing/cli.ts';
 import type { PlainFit } from '@scs/client';
 import { quoteLookalike } from '@scs/client/fit';
 import { fitColumnNames, planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
-import { FittedModel } from '@scs/client/internal/fit/model-file.ts';
+import { FittedModel } from '@scs/planner/internal/formats/model-file.ts';
 import { fitLines } from '@scs/client/internal/fit/output/text.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { quoteOf, reportQuoteContext, termsOf } from '@scs/client/sql';

@@ -1,7 +1,7 @@
 /** Made-up shoppers of two retailers, a brand's list among them, and training in the clear. */
 import { lookalikeOf } from '@scs/client/internal/fit/joined/answer.ts';
 import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
-import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { eigenpairs, inner, times, withEigenvalues } from '@scs/protocol/plan';

@@ -23,8 +23,8 @@ import { reportQuoteContext } from '@scs/client/internal/sql/asking/join-quote-c
 import { costOf } from '@scs/client/internal/sql/asking/quote-context.ts';
 import { termsOf, budgetRequestOf } from '@scs/client/internal/sql/asking/budget-request.ts';
 import { shownTable } from '@scs/client/internal/sql/output/tables.ts';
-import type { Report } from '@scs/client/internal/sql/planner/model.ts';
-import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import type { Report } from '@scs/planner/internal/model.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { LocalRunner } from '@scs/trial';
 import { groupOf, snapshotOf, somePurchases, type Purchase } from '../purchases.ts';
 

@@ -1,6 +1,6 @@
 /** The statements that people and their tools send, through node-postgres. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { LISTS } from '@scs/planner/internal/testing/catalogue.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { Purchase } from '../purchases.ts';
 import { serveSimulated, type Served, type TestClient } from './served.ts';

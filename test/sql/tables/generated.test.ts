@@ -5,9 +5,9 @@
 import { expect, test } from 'vitest';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { SqlError } from '@scs/client/internal/sql/planner/refusal.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { SqlError } from '@scs/planner/internal/refusal.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { LocalGroup } from '@scs/trial';
 import { referenceWith } from '../purchases.ts';
 import { expectSameResult } from '../same-result.ts';

@@ -4,13 +4,13 @@ import { PGlite } from '@electric-sql/pglite';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { planMismatch } from '@scs/client/internal/sql/planner/assemble/plan-mismatch.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { planMismatch } from '@scs/planner/internal/assemble/plan-mismatch.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { LocalGroup, LocalSnapshot } from '@scs/trial';
-import { postgresFile } from '../../../packages/client/postgres-files.ts';
+import { postgresFile } from '../../../packages/planner/postgres-files.ts';
 import { aHospitalCatalogue, COLUMNS, someRows, writeTable, type TableName } from './hospital.ts';
 
 const catalogue = aHospitalCatalogue();

@@ -1,8 +1,8 @@
 /** Without noise and bounds, a statement over free text gives what PostgreSQL gives. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { LocalGroup } from '@scs/trial';
 import { catalogue, groupOf, MEMBER, snapshotOf, type Row } from './diagnoses.ts';
 

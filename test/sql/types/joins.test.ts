@@ -5,8 +5,8 @@ import { withTableFile } from '@scs/client/tables';
 import { JoinPlan, parseTimestamp, resolveJoin } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { LocalGroup } from '@scs/trial';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 
 const catalogue = withTableFile(

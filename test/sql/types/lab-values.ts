@@ -1,9 +1,9 @@
 /** Generated lab values with a long tail, and how often the intervals of a statement hold. */
 import { withTableFile } from '@scs/client/tables';
-import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
+import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { groupOf, seededRandom } from '../purchases.ts';
 

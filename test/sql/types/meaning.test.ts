@@ -1,7 +1,7 @@
 /** Without noise and bounds, each type of column means what it means in PostgreSQL. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { groupOf } from '../purchases.ts';
 import { snapshotOfVisits, someVisits, studyCatalogue, VISIT_TABLE } from './patients.ts';

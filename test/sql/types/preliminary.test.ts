@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
-import { formatOf } from '@scs/client/internal/sql/presentation/format.ts';
+import { formatOf } from '@scs/planner/internal/formats/presentation.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { withFinding } from '@scs/client/internal/sql/asking/preliminary.ts';
-import { findingsIn, textWithFinding } from '@scs/client/internal/sql/planner/parse/findings.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres, type Postgres } from '@scs/client/internal/sql/postgres.ts';
-import { plannedParts } from '@scs/client/internal/sql/presentation/annotation.ts';
+import { findingsIn, textWithFinding } from '@scs/planner/internal/parse/findings.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
+import { plannedParts } from '@scs/client/internal/task/annotation.ts';
 import { replan } from '@scs/client/internal/sql/replanning.ts';
 import { withTableFile } from '@scs/client/tables';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';

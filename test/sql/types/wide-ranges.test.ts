@@ -1,14 +1,14 @@
 /** Means and deviations find their bound within a wide declared range. */
 import { afterAll, describe, expect, test } from 'vitest';
 import { reviewRequest } from '@scs/client/internal/permissions/whole-plan.ts';
-import { seededNormal } from '@scs/client/internal/sql/answer/gaussian.ts';
-import { total } from '@scs/client/internal/sql/answer/total.ts';
+import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
+import { total } from '@scs/statistics/internal/numbers/total.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { expectedMiss } from '@scs/client/internal/sql/asking/budget/missed-target.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { groupOf } from '../purchases.ts';

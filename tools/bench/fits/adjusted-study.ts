@@ -4,8 +4,8 @@ import { inner, range, type FitColumn, type FitSpec } from '@scs/protocol/plan';
 import type { Estimate } from '@scs/client';
 import { termName } from '@scs/client/fit';
 import { forecastOf } from '@scs/client/internal/fit/forecast.ts';
-import { designWith, fitRows, listed, numeric, type PlainRow } from '@scs/client/internal/fit/testing/studies.ts';
-import { seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { designWith, fitRows, listed, numeric, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
+import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { peerFits } from './peers.ts';
 
 /** Half of a year under the policy study. */

@@ -1,7 +1,7 @@
 /** Adjusted models of public data sets, without any cap, beside statsmodels and lifelines. */
 import { range } from '@scs/protocol/plan';
-import { confounded } from '@scs/client/internal/fit/testing/confounded.ts';
-import { fitRows } from '@scs/client/internal/fit/testing/studies.ts';
+import { confounded } from '@scs/statistics/internal/fit/testing/confounded.ts';
+import { fitRows } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { publicDataSet } from '../public-data.ts';
 import type { BenchReport } from '../report.ts';

@@ -1,8 +1,8 @@
 /** The coverage and the width of the intervals of fits, beside statsmodels and lifelines. */
 import { range, stepsOf } from '@scs/protocol/plan';
 import type { Estimate, FitStatistics } from '@scs/client';
-import { fitRows } from '@scs/client/internal/fit/testing/studies.ts';
-import { seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { fitRows } from '@scs/statistics/internal/fit/testing/studies.ts';
+import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { step } from '../../scripts/host/progress.ts';
 import type { BenchReport } from '../report.ts';
 import { peerFits, PEERS, type PeerFit } from './peers.ts';

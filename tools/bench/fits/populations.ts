@@ -1,7 +1,7 @@
 /** The populations from which the benchmark of fits draws its samples. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FitDesign } from '@scs/client/internal/fit/design.ts';
+import type { FitDesign } from '@scs/planner/internal/formats/fit-design.ts';
 import {
   bloodPressure,
   designOf,
@@ -11,7 +11,7 @@ import {
   mortality,
   numeric,
   type PlainRow,
-} from '@scs/client/internal/fit/testing/studies.ts';
+} from '@scs/statistics/internal/fit/testing/studies.ts';
 import { installPythonPackages } from '../python.ts';
 
 export interface Population {

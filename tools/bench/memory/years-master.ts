@@ -16,7 +16,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { sleep } from '@scs/runtime';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
-import { decodeBundle } from '@scs/client/internal/result/bundle.ts';
+import { decodeBundle } from '@scs/client/internal/verify/bundle.ts';
 import { failedChecks, passedChecks } from '@scs/client/internal/verify/check.ts';
 import { verifyTask } from '@scs/client/internal/verify/verify-task.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';

@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import * as z from 'zod';
-import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
+import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { lossText, privacyLoss } from '@scs/protocol/privacy';
 import { LocalSnapshot, type LocalGroup } from '@scs/trial';

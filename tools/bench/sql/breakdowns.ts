@@ -2,11 +2,11 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { StatementResult } from '@scs/client/internal/sql/answer/result.ts';
+import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
-import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import { LocalSnapshot } from '@scs/trial';
 import { step } from '../../scripts/host/progress.ts';
 import { prepareData, withDuckDb } from '../../demo/data.ts';

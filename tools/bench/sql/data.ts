@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { aSqlCatalogue, LISTS } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { aSqlCatalogue, LISTS } from '@scs/planner/internal/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { step } from '../../scripts/host/progress.ts';
 import { prepareData, withDuckDb } from '../../demo/data.ts';

@@ -6,7 +6,7 @@
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { total } from '@scs/client/internal/sql/answer/total.ts';
+import { total } from '@scs/statistics/internal/numbers/total.ts';
 import type { StatementResult } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
 import { fileRecords } from '@scs/trial';

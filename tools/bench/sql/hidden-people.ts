@@ -3,7 +3,7 @@
  *
  *   node tools/bench/sql/hidden-people.ts [RUNS]
  */
-import { seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { askedOften, labCatalogue } from '../../../test/sql/types/lab-values.ts';
 

@@ -2,9 +2,9 @@
 import { searchesKeys } from '@scs/protocol/sql';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { findingsIn } from '@scs/client/internal/sql/asking/keys/search.ts';
-import { OTHER_KEY } from '@scs/client/internal/sql/found-keys.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { OTHER_KEY } from '@scs/planner/internal/formats/found-keys.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { StatementResult } from '@scs/client/sql';
 import { step } from '../../scripts/host/progress.ts';
 import { catalogue, groupOf } from '../../../test/sql/text/diagnoses.ts';

@@ -6,8 +6,8 @@
 import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { quantilesOf } from '@scs/client/internal/sql/answer/clipping/restored-sum.ts';
-import { seededNormal, seededUniform, type Interval } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { quantilesOf } from '@scs/statistics/internal/answer/clipping/restored-sum.ts';
+import { seededNormal, seededUniform, type Interval } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { joinStarter, type StatementResult } from '@scs/client/sql';
 import { fileRecords, productionPolicy, Trial } from '@scs/trial';
 import { redraws } from './redraws.ts';

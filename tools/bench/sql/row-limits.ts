@@ -6,8 +6,8 @@
 import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { quantilesOf } from '@scs/client/internal/sql/answer/clipping/restored-sum.ts';
-import { seededNormal, seededUniform } from '@scs/client/internal/sql/answer/gaussian.ts';
+import { quantilesOf } from '@scs/statistics/internal/answer/clipping/restored-sum.ts';
+import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { fileRecords, productionPolicy, studyPolicy } from '@scs/trial';
 import { compared, coverageOf, holds } from '../../../test/sql/coverage.ts';
 import { redraws, type Redraw } from './redraws.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { decodeBundle, type ProofFiles } from '@scs/client/internal/result/bundle.ts';
+import { decodeBundle, type ProofFiles } from '@scs/client/internal/verify/bundle.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { failedChecks } from '@scs/client/internal/verify/check.ts';
 import { verifyTask } from '@scs/client/internal/verify/verify-task.ts';

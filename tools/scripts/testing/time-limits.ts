@@ -23,7 +23,8 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
     'cli/{src/console/*,src/study-report/*,src/source/*,src/commands/tasks/{sql,study},src/format-[4-6],src/task/sql-manifest}.test.ts',
     60,
   ],
-  ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,study/*,submit/*,verify/*}.test.ts', 60],
+  ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,study/*,submit/*,task/*,verify/*}.test.ts', 60],
+  ['packages/{planner,statistics}/src/**', 60],
   // These check statistics, or properties over many generated cases.
   [
     'protocol/src/{attestation/*,log/wide-task,privacy/*,plan/fits/*,plan/output-noise,plan/spending,sql/**/*,plan/programs/sandbox}.test.ts',

@@ -3,8 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { PlainFit } from '@scs/client';
-import { FittedModel } from '@scs/client/internal/fit/model-file.ts';
-import { designOf, duration, fitRows, followUp, listed, mortality } from '@scs/client/internal/fit/testing/studies.ts';
+import { FittedModel } from '@scs/planner/internal/formats/model-file.ts';
+import {
+  designOf,
+  duration,
+  fitRows,
+  followUp,
+  listed,
+  mortality,
+} from '@scs/statistics/internal/fit/testing/studies.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { symphony } from '../../testing/cli.ts';
 

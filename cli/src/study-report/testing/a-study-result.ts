@@ -8,8 +8,8 @@ import {
   listed,
   mortality,
   type PlainRow,
-} from '@scs/client/internal/fit/testing/studies.ts';
-import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+} from '@scs/statistics/internal/fit/testing/studies.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { PrintableAnswer } from '@scs/client/sql';
 import type { BaselineTable, Comparison, Flow, StepAnswer, StudyResult } from '@scs/client/study';
 

@@ -1,9 +1,9 @@
 /** Stands in for the planner's version and its last phase. Sums get a filter that always holds. */
-import { assemble as assembleAsToday } from '@scs/client/internal/sql/planner/assemble/assemble.ts';
-import { PLANNER_VERSION as TODAY } from '@scs/client/internal/sql/planner/version.ts';
+import { assemble as assembleAsToday } from '@scs/planner/internal/assemble/assemble.ts';
+import { PLANNER_VERSION as TODAY } from '@scs/planner/internal/version.ts';
 import type { Expression, ReportPlan, Sum } from '@scs/protocol/sql';
 
-export * from '@scs/client/internal/sql/planner/assemble/assemble.ts';
+export * from '@scs/planner/internal/assemble/assemble.ts';
 export const PLANNER_VERSION = TODAY + 1;
 
 const ALWAYS: Expression = { op: 'constant', type: 'boolean', value: true };

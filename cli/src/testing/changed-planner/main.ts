@@ -6,8 +6,8 @@ import { registerHooks } from 'node:module';
 import type { CliRun } from '../cli.ts';
 
 const REPLACED = [
-  { files: /\/planner\/(version|assemble\/assemble)\.ts$/, by: new URL('changed.ts', import.meta.url).href },
-  { files: /\/planner\/plan-rows\.ts$/, by: new URL('changed-rows.ts', import.meta.url).href },
+  { files: /\/planner\/src\/(version|assemble\/assemble)\.ts$/, by: new URL('changed.ts', import.meta.url).href },
+  { files: /\/planner\/src\/plan-rows\.ts$/, by: new URL('changed-rows.ts', import.meta.url).href },
 ];
 registerHooks({
   resolve: (specifier, context, nextResolve) => {

@@ -1,5 +1,5 @@
 /** The library's answer to a question. */
-import type { Estimate } from './estimates.ts';
+import type { Estimate } from '@scs/statistics/estimates';
 
 /** A day is a text such as '2017-01-31'. */
 export type Key = string | number | boolean | null;

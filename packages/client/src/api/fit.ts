@@ -1,7 +1,7 @@
 /** The library's result of a fit. */
+import type { FitStatistics } from '@scs/statistics/estimates';
 import type { AnsweringTask } from './answer.ts';
 import type { FitOptions } from './options.ts';
-import type { FitStatistics } from './estimates.ts';
 
 /** The fields of `kubectl symphony fit -o json`. */
 export interface PlainFit

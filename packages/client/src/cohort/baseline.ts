@@ -1,13 +1,10 @@
 /** A cohort's baseline table, as one report. docs/design/cohorts.md explains the estimators. */
 import { MAX_SUMS } from '@scs/protocol/sql';
-import { total } from '../sql/answer/total.ts';
-import { Z95 } from '../sql/answer/gaussian.ts';
+import { formatRoughly, total, Z95 } from '@scs/statistics/numbers';
+import { COARSE_BINS, isNumber, type RowColumn } from '@scs/planner';
+import { computed, countOf, pooled, type BaselineSpec, type BaselineTable, type ReadSum } from '@scs/statistics/cohort';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
-import { formatRoughly } from '../sql/output/number-text.ts';
-import { isNumber } from '../sql/planner/algebra/value.ts';
-import type { RowColumn } from '../sql/planner/plan-rows.ts';
-import { COARSE_BINS } from '../sql/planner/split/percentile-grid.ts';
 import {
   columnNamed,
   groupedSql,
@@ -19,9 +16,7 @@ import {
   type Cohort,
   type Group,
 } from './columns.ts';
-import type { BaselineSpec, BaselineTable } from './model.ts';
 import type { CohortAnalysis } from './analysis.ts';
-import { computed, countOf, pooled, type ReadSum } from './noised.ts';
 import { groupWarnings, sumsIn } from './sums.ts';
 import { inEach, meanVariable, medianVariable, sharesVariable, type Variable } from './variables.ts';
 

@@ -1,10 +1,8 @@
 /** Finds the columns that a spec names, and writes the statement that reads them by group. */
+import { quoteAlways, quoteLiteral } from '@scs/planner/postgres';
+import { decimalText, isNumber, pointsOf, toConstant, type PlannedRows, type RowColumn } from '@scs/planner';
+import type { CohortGroup } from '@scs/statistics/cohort';
 import { ScsError } from '../errors.ts';
-import { quoteAlways, quoteLiteral } from '../sql/names.ts';
-import { pointsOf, toConstant } from '../sql/planner/algebra/value-set.ts';
-import { decimalText, isNumber } from '../sql/planner/algebra/value.ts';
-import type { PlannedRows, RowColumn } from '../sql/planner/plan-rows.ts';
-import type { CohortGroup } from './model.ts';
 
 export type Cohort = Pick<PlannedRows, 'source' | 'subject' | 'columns' | 'isPerPerson'>;
 export type SpecPath = readonly (string | number)[];

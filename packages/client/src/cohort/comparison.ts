@@ -1,11 +1,26 @@
 /** Compares the risks, rates or means of two groups of a cohort, by one statement. */
-import { Z95 } from '../sql/answer/gaussian.ts';
-import { NOT_NEGATIVE } from '../sql/answer/intervals/possible.ts';
+import { formatRoughly, Z95 } from '@scs/statistics/numbers';
+import { NOT_NEGATIVE } from '@scs/statistics/answer';
+import { centringOf } from '@scs/planner/formats';
+import { mapped } from '@scs/statistics/fit';
+import type { RowColumn } from '@scs/planner';
+import {
+  computed,
+  contrastOf,
+  countOf,
+  figureOf,
+  scored,
+  SHARES,
+  valuesOf,
+  type ComparedGroup,
+  type Comparison,
+  type ComparisonSpec,
+  type Formula,
+  type Noised,
+  type Quotient,
+  type Scored,
+} from '@scs/statistics/cohort';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
-import { centringOf } from '../sql/centring.ts';
-import { formatRoughly } from '../sql/output/number-text.ts';
-import { mapped } from '../fit/statistics/estimates.ts';
-import type { RowColumn } from '../sql/planner/plan-rows.ts';
 import {
   columnNamed,
   groupedSql,
@@ -16,10 +31,7 @@ import {
   type Cohort,
   type Group,
 } from './columns.ts';
-import { contrastOf, scored, type Quotient, type Scored } from './contrasts.ts';
-import type { ComparedGroup, Comparison, ComparisonSpec } from './model.ts';
 import type { CohortAnalysis, ExpectedSetting } from './analysis.ts';
-import { computed, countOf, figureOf, SHARES, valuesOf, type Formula, type Noised } from './noised.ts';
 import { distancesSql, groupWarnings, plainTotal, productsSql, scatterOf, squaresSql, sumsIn } from './sums.ts';
 
 const DEFAULT_PER = 1000;

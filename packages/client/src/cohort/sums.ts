@@ -1,15 +1,12 @@
 /** Writes the aggregates whose bounds are known beforehand, and reads their noised sums. */
-import { levelsOf, withoutFaintCells } from '../sql/answer/estimate/suppression.ts';
+import { levelsOf, withoutFaintCells } from '@scs/statistics/answer';
+import { centringOf } from '@scs/planner/formats';
+import { quoteAlways } from '@scs/planner/postgres';
+import { decimalText, minusText, type RowColumn } from '@scs/planner';
+import type { CohortGroup, ReadSum } from '@scs/statistics/cohort';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
-import { centringOf } from '../sql/centring.ts';
-import { quoteAlways } from '../sql/names.ts';
 import { clippingNote } from '../sql/output/notes.ts';
-import { minusText } from '../sql/planner/algebra/declared-ranges.ts';
-import { decimalText } from '../sql/planner/algebra/value.ts';
-import type { RowColumn } from '../sql/planner/plan-rows.ts';
 import type { Group } from './columns.ts';
-import type { CohortGroup } from './model.ts';
-import type { ReadSum } from './noised.ts';
 
 /** A distance from the middle of the range needs half of the noise that the value would. */
 const distanceSql = ({ name, type, values }: RowColumn): string =>

@@ -1,9 +1,9 @@
 /** A baseline table or a comparison for the terminal. */
+import { mapped } from '@scs/statistics/fit';
+import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
+import type { BaselineTable, BaselineVariable, ByGroup, Comparison, Figure, Proportion } from '@scs/statistics/cohort';
 import { countText, estimateText, pText } from '../fit/output/figures.ts';
-import { mapped } from '../fit/statistics/estimates.ts';
 import { tableLines } from '../sql/output/text.ts';
-import { formatNumber, formatRoughly } from '../sql/output/number-text.ts';
-import type { BaselineTable, BaselineVariable, ByGroup, Comparison, Figure, Proportion } from './model.ts';
 
 /** The first row has the headings, and the first cell of each row its label. */
 type Rows = readonly (readonly string[])[];

@@ -1,35 +1,34 @@
 /** The three kinds of variable in a baseline table: the aggregates of each, and its estimates. */
-import { mapped } from '../fit/statistics/estimates.ts';
-import { total } from '../sql/answer/total.ts';
-import { binWeights } from '../sql/answer/estimate/damped-bins.ts';
-import { quantileEstimate, quantileInterval } from '../sql/answer/estimate/quantile.ts';
-import { clamp } from '../sql/answer/gaussian.ts';
-import { quoteAlways } from '../sql/names.ts';
-import { decimalText } from '../sql/planner/algebra/value.ts';
-import type { RowColumn } from '../sql/planner/plan-rows.ts';
-import { coarseEdges } from '../sql/planner/split/percentile-grid.ts';
-import { isKnownSql, levelSql, rangeText } from './columns.ts';
-import {
-  differenceOfLevels,
-  differenceOfMeans,
-  differenceOfShares,
-  rankMoments,
-  standardised,
-  type Moments,
-} from './differences.ts';
-import { Histogram, sharesOf } from './histogram.ts';
-import type { BaselineVariable, ByGroup, Figure, Proportion, VariableSummary } from './model.ts';
+import { mapped } from '@scs/statistics/fit';
+import { clamp, total } from '@scs/statistics/numbers';
+import { binWeights, quantileEstimate, quantileInterval } from '@scs/statistics/answer';
+import { quoteAlways } from '@scs/planner/postgres';
+import { coarseEdges, decimalText, type RowColumn } from '@scs/planner';
 import {
   computed,
   countOf,
+  differenceOfLevels,
+  differenceOfMeans,
+  differenceOfShares,
   figureOf,
   figureOfTwo,
+  Histogram,
+  rankMoments,
   SHARES,
+  sharesOf,
+  standardised,
   standsOut,
   valuesOf,
+  type BaselineVariable,
+  type ByGroup,
+  type Figure,
+  type Moments,
   type Noised,
+  type Proportion,
   type ReadSum,
-} from './noised.ts';
+  type VariableSummary,
+} from '@scs/statistics/cohort';
+import { isKnownSql, levelSql, rangeText } from './columns.ts';
 import { distancesSql, plainTotal, scatterOf, squaresSql } from './sums.ts';
 
 /** A variable's aggregates in one group, and the group's size by all other sums. */

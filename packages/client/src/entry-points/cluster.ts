@@ -13,9 +13,9 @@ export {
 export { findGenesis, loadGenesis, type FoundGenesis } from '../genesis/find-genesis.ts';
 export { policyInForce, rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
 export { certifiedPolicy, checkCertified } from '../governance/policy.ts';
-export { describeCause } from '../kube/api-errors.ts';
+export { describeCause } from '../kube-errors.ts';
 export { apiCaller, connect, MAX_TASKS, requestClusterObject, taskName, type KubeAccess } from '../kube/client.ts';
-export { kubeConfig, Kubeconfig, ownKubeConfig } from '../kube/kubeconfig.ts';
+export { kubeConfig, Kubeconfig, ownKubeConfig } from '../kubeconfig/kubeconfig.ts';
 export { leafOf, tasksFrom, type SettlementObject, type TaskEvent } from '../kube/objects.ts';
 export {
   hasClusterOption,
@@ -24,7 +24,7 @@ export {
   tryCluster,
   tryFindGenesis,
   withShortTimeout,
-} from '../kube/optional-cluster.ts';
+} from '../genesis/optional-cluster.ts';
 export { besideVault, pinned } from '../kube/pinned.ts';
 export { generationOf, withCurrentMasters, withMastersOf } from '../masters/current-masters.ts';
 export {

@@ -1,16 +1,18 @@
 /** Quotes and asks a planned report, and prints its answer. */
 export { Session, type QuoteOptions } from '../session.ts';
-export type { DerivableAnswer } from '../sql/answer/estimate/roll-up.ts';
-export { Z95 } from '../sql/answer/gaussian.ts';
-export { nearestPossible, plusOrMinus } from '../sql/answer/intervals/possible.ts';
-export type { PrintableStatement } from '../sql/presentation/printable.ts';
 export {
+  histogramEdges,
   isNumberColumn,
+  nearestPossible,
+  plusOrMinus,
   statementResult,
+  type DerivableAnswer,
+  type PrintableStatement,
   type ResultColumn,
   type ResultValue,
   type StatementResult,
-} from '../sql/answer/result.ts';
+} from '@scs/statistics/answer';
+export { formatNumber, formatRoughly, Z95 } from '@scs/statistics/numbers';
 export { ask, findBounds, prepare, type PostProcessor } from '../sql/asking/ask.ts';
 export { epsilonFor, rhoFor } from '../sql/asking/request.ts';
 export { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
@@ -49,7 +51,7 @@ export { answerCsv, textField } from '../sql/output/csv.ts';
 export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { answerJson } from '../sql/output/json.ts';
 export { guessedWarning, PROVISIONAL, taskNotes } from '../sql/output/notes.ts';
-export { describePlan } from '../sql/output/plan-text.ts';
+export { describePlan } from '@scs/planner';
 export { unsampledNote } from '../sql/output/sampling.ts';
 export type { PrintableAnswer, PrintableTable } from '../sql/output/printable-answer.ts';
 export {
@@ -64,11 +66,10 @@ export {
 } from '../sql/output/tables.ts';
 export { answerLines, tableLines } from '../sql/output/text.ts';
 export { figuresOf, isMarked, plainText, typeName } from '../sql/output/values.ts';
-export { formatNumber, formatRoughly } from '../sql/output/number-text.ts';
 export { cohortStarter } from '../sql/cohort-starter.ts';
 export { doubtsIn, JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
 export { answerOfProof, answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';
-export { catalogueOf } from '../result/bundle.ts';
+export { catalogueOf } from '../verify/bundle.ts';
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
@@ -82,7 +83,6 @@ export {
   type ReviewedRequest,
 } from '../permissions/whole-plan.ts';
 export { boundLines, boundPhrase, CLIPPED_COLUMN, showsClipped } from '../sql/output/bounds.ts';
-export { histogramEdges } from '../sql/answer/clipping/histogram.ts';
 export { FORMATS, printAnswer } from '../printing/print-answer.ts';
 export { maxStarterEpsilon } from '../submit/starter-epsilon.ts';
 export { accuracyOf, askOptions, boundsOption, option, percentOption, todayOption, whole } from '../text-options.ts';

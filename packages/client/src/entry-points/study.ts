@@ -1,5 +1,5 @@
 /** Reading, planning, pricing and running a study's file. */
-export type { BaselineTable, BaselineVariable, Comparison, Proportion } from '../cohort/model.ts';
+export type { BaselineTable, BaselineVariable, Comparison, Proportion } from '@scs/statistics/cohort';
 export { resultOfRuns, runsAnswering, stepResult, StudyRecord, studyResult } from '../study/answers.ts';
 export { cohortContext } from '../study/budget.ts';
 export { costOfOrders, quoteWarnings, studyExplainLines, studyExplanation } from '../study/explain.ts';

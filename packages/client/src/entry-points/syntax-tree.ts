@@ -16,4 +16,4 @@ export {
   tableName,
   targetsOf,
   walk,
-} from '../sql/syntax-tree.ts';
+} from '@scs/planner/postgres';

@@ -1,10 +1,10 @@
 /** Signs a Task, and opens, saves and verifies its result. */
-export { approvalError, waitsForOwners } from '../permissions/awaited-approval.ts';
+export { approvalError, waitsForOwners } from '../task/awaited-approval.ts';
 export type { ResultFacts } from '../result/facts.ts';
 export { openProof } from '../result/open-proof.ts';
 export { decodeSavedResult, readProof, readRound, type TaskProof } from '../result/proof.ts';
 export { readSavedResult, savedResultText, saveResult } from '../result/saved-result.ts';
-export { fitsKubectlApply, PRESENTATION, unverifiedPresentation } from '../sql/presentation/annotation.ts';
+export { fitsKubectlApply, PRESENTATION, unverifiedPresentation } from '../task/annotation.ts';
 export {
   estimateBudget,
   estimateJson,
@@ -43,5 +43,5 @@ export {
 export { failedChecks, passedChecks, type ProofCheck } from '../verify/check.ts';
 export { missingCommitProblem, SOURCE, type AttestedBuild } from '../verify/source.ts';
 export { tryDecodeTaskRecord } from '../verify/task-record.ts';
-export { verifyProof, type VerifiedProof } from '../verify/verify-proof.ts';
+export { verifyProof, type VerifiedProof } from '../verify-proof.ts';
 export { coverageOfRounds, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { bloodPressure, designWith, fitRows, followUp } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { notesOn } from './answer.ts';
 import { countText } from './output/figures.ts';
-import { bloodPressure, designWith, fitRows, followUp } from './testing/studies.ts';
 
 test('a legacy regression names its ranges only if it is not to be trusted', async () => {
   const { design, sample } = bloodPressure;

@@ -1,11 +1,11 @@
 /** A fit with all that its reader needs: warnings, notes, and the Task behind it. */
 import type { FitSpec } from '@scs/protocol/plan';
-import type { Estimate, Weighting } from '../api/estimates.ts';
+import type { Estimate, Weighting } from '@scs/statistics/estimates';
+import { formatRoughly } from '@scs/statistics/numbers';
+import type { ModelStatistics } from '@scs/statistics/fit';
 import type { PlainFit } from '../api/fit.ts';
 import { answerOf } from '../sql/output/json.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
-import { formatRoughly } from '../sql/output/number-text.ts';
-import type { ModelStatistics } from './statistics/statistics.ts';
 
 export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial'>, Pick<PlainFit, 'runs'> {
   readonly sql: string;

@@ -3,6 +3,21 @@
  * deviations. The limits then stand in the signed statement, as if the user had written them.
  */
 import { formatEpsilon, formatSym, parseSym } from '@scs/protocol/core';
+import { quoteAlways } from '@scs/planner/postgres';
+import {
+  columnsUsed,
+  decimalText,
+  fitSpecOf,
+  isNumber,
+  parseFormula,
+  parseStatements,
+  planRows,
+  WIDE_RANGE,
+  type planFit,
+  type RowColumn,
+  type SqlSource,
+} from '@scs/planner';
+import { BOUND_SEARCH } from '@scs/statistics/tuning';
 import type { AskOptions, FitOptions } from '../api/options.ts';
 import { ScsError } from '../errors.ts';
 import type { findBounds } from '../sql/asking/ask.ts';
@@ -12,18 +27,8 @@ import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { Preparation } from '../sql/asking/preparation.ts';
 import { costOf, percentOfEpoch } from '../sql/asking/quote-context.ts';
 import { epsilonFor } from '../sql/asking/request.ts';
-import { quoteAlways } from '../sql/names.ts';
-import { decimalText, isNumber } from '../sql/planner/algebra/value.ts';
-import { parseStatements } from '../sql/planner/parse/parse.ts';
-import { planRows, type RowColumn } from '../sql/planner/plan-rows.ts';
-import type { SqlSource } from '../sql/planner/refusal.ts';
-import { BOUND_SEARCH } from '../sql/tuning.ts';
 import type { FitAnswer } from './answer.ts';
-import { columnsUsed } from './formula-columns.ts';
-import { parseFormula } from './formula.ts';
-import { fitSpecOf, type planFit } from './plan-fit.ts';
 import type { FitQuote } from './quote.ts';
-import { WIDE_RANGE } from '../sql/planner/algebra/declared-ranges.ts';
 
 interface Fitter {
   quote(source: SqlSource, options: AskOptions): Promise<{ readonly preparation: Preparation }>;

@@ -1,11 +1,10 @@
 /** Made-up people for a forecast, who have the shares and deviations that the analyst expects. */
 import { range, STEP_PARTS, stepsOf, RANGE_PARTS, type FitColumn } from '@scs/protocol/plan';
+import { evenNormals, shuffled, SIMULATIONS } from '@scs/statistics/numbers';
+import type { FitDesign } from '@scs/planner/formats';
+import { sum, termName } from '@scs/statistics/fit';
 import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
-import { evenNormals, shuffled, SIMULATIONS } from '../sql/answer/gaussian.ts';
-import type { FitDesign } from './design.ts';
-import { sum } from './statistics/estimates.ts';
-import { termName } from './terms.ts';
 
 export type Expectations = NonNullable<FitOptions['expect']>;
 

@@ -3,11 +3,11 @@
  * made-up rows, each of which stands for many people.
  */
 import { noiseDraws, stepsOf } from '@scs/protocol/plan';
-import type { Estimate, FitStatistics } from '../api/estimates.ts';
+import type { Estimate, FitStatistics } from '@scs/statistics/estimates';
+import { fitInProcess, totalsOfRows, withoutNoise, type FitNoise, type RoundTotals } from '@scs/statistics/fit';
+import type { FitDesign } from '@scs/planner/formats';
 import type { FitExplanation } from '../api/explanation.ts';
 import { assumptionsOf, madeUpPeople, type Expectations } from './expectations.ts';
-import { fitInProcess, totalsOfRows, withoutNoise, type FitNoise, type RoundTotals } from './rounds.ts';
-import type { FitDesign } from './design.ts';
 
 export type FitForecast = Pick<FitExplanation, 'peopleNeeded' | 'forecasts' | 'assumes'>;
 

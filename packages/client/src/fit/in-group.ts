@@ -4,6 +4,7 @@ import { formatSym, INTRODUCED_IN } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import type { FitSpec } from '@scs/protocol/plan';
 import { API_VERSION } from '@scs/protocol/resources';
+import { fitOfRows, withLegacyMethod, withNewestMethod, type PlannedRows } from '@scs/planner';
 import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import type { RulesInForce } from '../governance/in-force.ts';
@@ -14,10 +15,7 @@ import { readProof } from '../result/proof.ts';
 import { runTask, waitForResult, type Connection } from '../sql/asking/cluster-runner.ts';
 import { withAbsentSites } from '../sql/asking/absent-sites.ts';
 import { quoteContextOf } from '../sql/asking/quote-context.ts';
-import type { PlannedRows } from '../sql/planner/plan-rows.ts';
 import type { FitAnswer } from './answer.ts';
-import { withLegacyMethod, withNewestMethod } from './method.ts';
-import { fitOfRows } from './plan-fit.ts';
 import { fitQuoteOf, fitTerms, vaultNamesOf, type TrainingQuote } from './quote.ts';
 import { fitOfProof, storedFit } from './task-fit.ts';
 

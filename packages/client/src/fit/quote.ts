@@ -6,6 +6,9 @@ import { privacyLoss } from '@scs/protocol/privacy';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { priceOf, resolveTerms, specProblem } from '@scs/protocol/rules';
 import { costProblem, encodeSqlPlan, priceFactorOf } from '@scs/protocol/sql';
+import { formatNumber } from '@scs/statistics/numbers';
+import type { PlannedFit } from '@scs/planner';
+import type { FitNoise } from '@scs/statistics/fit';
 import type { FitOptions } from '../api/options.ts';
 import { ScsError, UsageError } from '../errors.ts';
 import { budgetRequestOf, termsOf } from '../sql/asking/budget-request.ts';
@@ -17,11 +20,8 @@ import {
   type QuoteContext,
   type Terms,
 } from '../sql/asking/quote-context.ts';
-import { formatNumber } from '../sql/output/number-text.ts';
 import { expectedPeople } from './expectations.ts';
 import { forecastOf, type FitForecast } from './forecast.ts';
-import type { PlannedFit } from './plan-fit.ts';
-import type { FitNoise } from './rounds.ts';
 
 export interface FitQuote {
   readonly planned: Pick<PlannedFit, 'today'> & { readonly training: { readonly rounds: number } };

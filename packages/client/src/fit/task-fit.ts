@@ -6,6 +6,7 @@ import { range, roundRho, tablesRead, total, trainingOf } from '@scs/protocol/pl
 import { privacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, coverageWarning, decodeEnvelope, unansweredWarning, type TaskRecord } from '@scs/protocol/task';
+import { statisticsUnder } from '@scs/statistics/fit';
 import { ScsError } from '../errors.ts';
 import { taskFactsOf } from '../result/facts.ts';
 import type { OpenedProof } from '../result/open-proof.ts';
@@ -13,7 +14,6 @@ import type { TaskProof } from '../result/proof.ts';
 import { coverageOfRounds, outageWarning, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
 import { notesOn, type FitAnswer } from './answer.ts';
 import type { TrainingQuote } from './quote.ts';
-import { statisticsUnder } from './rounds.ts';
 import { isSuppliedSince, storedWithoutColumns } from '../task/unsupplied.ts';
 
 const VAULT_LEFT = 'A Vault dropped out between the rounds, so they describe different people. Fit again.';

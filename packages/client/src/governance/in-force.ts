@@ -17,7 +17,7 @@ import type { Genesis } from '@scs/protocol/governance';
 import { requestClusterObject } from '../kube/client.ts';
 import type { Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
-import { isOffline, hasClusterOption, hasGenesisOption, withShortTimeout } from '../kube/optional-cluster.ts';
+import { isOffline, hasClusterOption, hasGenesisOption, withShortTimeout } from '../genesis/optional-cluster.ts';
 import { certifiedPolicy, checkCertified } from './policy.ts';
 
 const Listed = z.object({

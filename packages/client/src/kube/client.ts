@@ -20,8 +20,8 @@ import {
   type SettlementObject,
   type TaskEvent,
 } from './objects.ts';
-import { toCliError } from './api-errors.ts';
-import { kubeConfig, type Kubeconfig } from './kubeconfig.ts';
+import { toCliError } from '../kube-errors.ts';
+import { kubeConfig, type Kubeconfig } from '../kubeconfig/kubeconfig.ts';
 
 /** The timeout of one request to the API server. */
 const API_TIMEOUT_MS = 30_000;

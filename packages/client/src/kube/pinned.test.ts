@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { keysOf, type Settings } from '../settings.ts';
-import { kubeConfig, ownKubeConfig } from './kubeconfig.ts';
+import { kubeConfig, ownKubeConfig } from '../kubeconfig/kubeconfig.ts';
 import { besideVault, pinned } from './pinned.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'scs-pinned-'));

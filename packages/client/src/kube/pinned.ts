@@ -1,6 +1,6 @@
 import { rememberedGroup } from '../remembered-group.ts';
 import { withTexts, type Settings } from '../settings.ts';
-import { kubeConfig } from './kubeconfig.ts';
+import { kubeConfig } from '../kubeconfig/kubeconfig.ts';
 
 /** `group use` or `kubectl config use-context` in another terminal does not move these settings. */
 export const pinned = <S extends Settings>(settings: S): S => {

@@ -17,7 +17,7 @@ import { longerSuccession } from '@scs/proto';
 import { Ledger } from '../chain/ledger.ts';
 import { chainUrlOf, type Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
-import { tryCluster } from '../kube/optional-cluster.ts';
+import { tryCluster } from '../genesis/optional-cluster.ts';
 import { recoveryStatus } from './recovery.ts';
 
 export const generationOf = (genesis: Genesis): bigint => committeeOf(genesis).generation;

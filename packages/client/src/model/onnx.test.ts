@@ -3,8 +3,8 @@ import { env, InferenceSession, Tensor } from 'onnxruntime-web';
 import { expect, test } from 'vitest';
 import { inner, itemWeights, ONE, scorer, type PlanModel } from '@scs/protocol/plan';
 import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
-import type { ModelTree } from '../fit/model-file.ts';
-import { designOf, fitRows, mortality, type PlainRow } from '../fit/testing/studies.ts';
+import type { ModelTree } from '@scs/planner/internal/formats/model-file.ts';
+import { designOf, fitRows, mortality, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { fittedOnnx, onnxOf } from './onnx.ts';
 
 env.wasm.numThreads = 1;

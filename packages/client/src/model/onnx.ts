@@ -3,8 +3,8 @@
  * clips and scales them itself.
  */
 import { unitsOf, type PlanFeature, type PlanModel, type Tree } from '@scs/protocol/plan';
-import { extentOf, termName } from '../fit/terms.ts';
-import type { FittedModel, ModelTree } from '../fit/model-file.ts';
+import { extentOf, termName } from '@scs/statistics/fit';
+import type { FittedModel, ModelTree } from '@scs/planner/formats';
 import { ELEMENT, onnxFile, type OnnxGraph, type OnnxTensor } from './onnx-file.ts';
 import { weightsOf, type Weights } from './weights.ts';
 

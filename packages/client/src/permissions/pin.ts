@@ -1,8 +1,7 @@
 /** Records with which tables an owner's planner has read the texts of an approval. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { cataloguePin, type CataloguePin } from '@scs/protocol/rules';
-import type { Postgres } from '../sql/postgres.ts';
-import { findAll } from '../sql/syntax-tree.ts';
+import { findAll, type Postgres } from '@scs/planner/postgres';
 
 export interface PlannedText {
   readonly sql: string;

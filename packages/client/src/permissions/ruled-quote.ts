@@ -14,11 +14,11 @@ import {
   type RowsPlan,
   type Table,
 } from '@scs/protocol/sql';
+import type { Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import type { Setting } from '../sql/asking/bounds/sum-bound.ts';
 import { domainObject, type QuoteContext } from '../sql/asking/quote-context.ts';
-import type { Report } from '../sql/planner/model.ts';
 import { inOneLine, ownRulesIn, type OwnRule } from './own-rules.ts';
 import { wholePlan } from './whole-plan.ts';
 import { supplyWarnings } from '../task/unsupplied.ts';

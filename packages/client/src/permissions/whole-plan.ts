@@ -6,19 +6,28 @@ import { hasSumsOf, isCovered, partsOf, type CataloguePin, type StatementRequest
 import { encodeSqlPlan, tablesOf, type ReportPlan } from '@scs/protocol/sql';
 import { TaskSpec } from '@scs/protocol/resources';
 import type { FitSpec } from '@scs/protocol/plan';
-import { planFit } from '../fit/plan-fit.ts';
-import { describePlan } from '../sql/output/plan-text.ts';
-import { assemble, type DraftStatement } from '../sql/planner/assemble/assemble.ts';
-import { planMismatch } from '../sql/planner/assemble/plan-mismatch.ts';
-import { distinctAggregates, overOf, sumsStatement } from '../sql/planner/assemble/sums-statements.ts';
-import { isOfPlainSums, nextToAsk, type PrivateAggregate, type Report } from '../sql/planner/model.ts';
-import { planReport } from '../sql/planner/plan-report.ts';
-import { SqlError, type SqlSource } from '../sql/planner/refusal.ts';
-import { loadPostgres, type Postgres } from '../sql/postgres.ts';
+import {
+  assemble,
+  describePlan,
+  distinctAggregates,
+  hasFindings,
+  isOfPlainSums,
+  nextToAsk,
+  overOf,
+  planAudience,
+  planFit,
+  planMismatch,
+  planReport,
+  SqlError,
+  sumsStatement,
+  type DraftStatement,
+  type PrivateAggregate,
+  type Report,
+  type SqlSource,
+} from '@scs/planner';
+import { loadPostgres, type Postgres } from '@scs/planner/postgres';
 import { inOneLine } from './own-rules.ts';
 import { pinOf, type PlannedText } from './pin.ts';
-import { planAudience } from '../sql/planner/plan-audience.ts';
-import { hasFindings } from '../sql/planner/parse/findings.ts';
 
 /** A centred mean learns its size from a histogram of the values themselves. */
 const sizingStatements = ({ relation, dimensions, sums, block }: PrivateAggregate): DraftStatement[] => {

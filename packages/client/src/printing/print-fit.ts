@@ -1,10 +1,10 @@
 /** Prints a fit, for `fit` and for `result`. */
 import type { FitSpec } from '@scs/protocol/plan';
+import { parseFormula } from '@scs/planner';
 import { ScsError, UsageError } from '../errors.ts';
 import { fitCsv } from '../fit/output/csv.ts';
 import { fitLines } from '../fit/output/text.ts';
 import { fitWarnings, plainFit, type FitAnswer } from '../fit/answer.ts';
-import { parseFormula } from '../fit/formula.ts';
 import type { Printer } from './printer.ts';
 import { fittedOnnx } from '../model/onnx.ts';
 

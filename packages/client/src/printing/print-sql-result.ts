@@ -1,15 +1,14 @@
 /** Prints the result of a SQL Task that has run. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { searchesKeys } from '@scs/protocol/sql';
+import { formatNumber, formatRoughly, Z95 } from '@scs/statistics/numbers';
 import { ScsError, UsageError } from '../errors.ts';
 import { lookalikeOf } from '../fit/joined/answer.ts';
 import { answerOfProof, foundBoundsOnly, presentationOfTask } from '../sql/task-answer.ts';
 import { findingsIn } from '../sql/asking/keys/search.ts';
-import { formatNumber, formatRoughly } from '../sql/output/number-text.ts';
 import { histogramsByIndex } from '../sql/asking/stored/reuse.ts';
 import { tableLines } from '../sql/output/text.ts';
 import { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
-import { Z95 } from '../sql/answer/gaussian.ts';
 import type { ReleasedTask } from '../sql/asking/runner.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { printFit, type FitFormat } from './print-fit.ts';

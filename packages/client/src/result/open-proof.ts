@@ -6,7 +6,7 @@ import { explain } from '@scs/protocol/core';
 import { blobDigest, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 import { readSeed } from '../keys/key-folder.ts';
 import { ScsError } from '../errors.ts';
-import { openHistograms, type PlanHistograms } from '../sql/sealed-histograms.ts';
+import { openHistograms, type PlanHistograms } from '../task/sealed-histograms.ts';
 import { numbersProblem } from '../verify/sum.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import { shapeProblem } from '../verify/execution.ts';

@@ -1,7 +1,7 @@
 /** Loads a task with its result and proof, from the cluster or from a file of `result --save`. */
 import type { Task } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
-import { decodeBundle, readFiles, readResultMap, type ProofBundle } from './bundle.ts';
+import { decodeBundle, readFiles, readResultMap, type ProofBundle } from '../verify/bundle.ts';
 import { ignoring, ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import { roundResultName, roundTaskOf } from '../task/round-task.ts';

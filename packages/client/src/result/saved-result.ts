@@ -8,7 +8,7 @@ import { rename, writeFile } from 'node:fs/promises';
 import * as z from 'zod';
 import type { Task } from '@scs/protocol/resources';
 import { fileWriteError, readText } from '../files/text-file.ts';
-import type { ProofFiles } from './bundle.ts';
+import type { ProofFiles } from '../verify/bundle.ts';
 import { ignoring, ScsError } from '../errors.ts';
 import { configMapFiles, taskFrom } from '../kube/objects.ts';
 import { parseYamlWithSchema } from '../files/yaml-file.ts';

@@ -2,9 +2,16 @@
 import { attributeLabelOf, type AttributeLabel, type Catalogue } from '@scs/protocol/catalogue';
 import type { PlanMeasure } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
-import { nearestPossible, plusOrMinus } from '../sql/answer/intervals/possible.ts';
-import { countHalfWidth, clampInterval, rankHalfWidth, sumHalfWidth } from './interval.ts';
-import type { AdditiveMeasure, NoiseParameters, QuantileMeasure } from './interval.ts';
+import { nearestPossible, plusOrMinus } from '@scs/statistics/answer';
+import {
+  clampInterval,
+  countHalfWidth,
+  rankHalfWidth,
+  sumHalfWidth,
+  type AdditiveMeasure,
+  type NoiseParameters,
+  type QuantileMeasure,
+} from './interval.ts';
 
 /** Formats a / b with two decimals, rounded half up, such as "38.13". b must be positive. */
 export const formatRatio = (a: bigint, b: bigint): string => {

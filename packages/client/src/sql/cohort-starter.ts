@@ -1,7 +1,7 @@
 /** Writes the statement that compares two groups of a cohort, column by column (ADR 0125). */
 import { MAX_SUMS, type Table, type TableColumn } from '@scs/protocol/sql';
+import { quoteAlways, quoteLiteral } from '@scs/planner/postgres';
 import { ScsError } from '../errors.ts';
-import { quoteLiteral, quoteAlways } from './names.ts';
 
 /** One row of the cohort's table. */
 interface Characteristic {

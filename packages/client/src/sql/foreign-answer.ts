@@ -4,12 +4,12 @@
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task } from '@scs/protocol/resources';
+import { describePlan } from '@scs/planner';
 import { ignoring } from '../errors.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
-import { sqlCheck } from '../verify/sql.ts';
-import { describePlan } from './output/plan-text.ts';
+import { sqlCheck } from './text-check.ts';
 import type { PrintableAnswer } from './output/printable-answer.ts';
-import { presentationIn } from './presentation/annotation.ts';
+import { presentationIn } from '../task/annotation.ts';
 
 type SignedTask = Pick<Task, 'metadata' | 'spec'>;
 

@@ -1,8 +1,8 @@
 /** A submitter's own tables, from the cells of a file or from a program's objects. */
 import { MAX_LIST_LENGTH, parseDay } from '@scs/protocol/sql';
+import type { LookupRows } from '@scs/planner';
 import type { AskOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
-import type { LookupRows } from './planner/refusal.ts';
 
 type Cell = string | null;
 type ColumnType = LookupRows['columns'][number]['type'];

@@ -4,16 +4,19 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { vaultChoiceText, type TaskSpec, type VaultChoice } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, PlanError, tablesOf } from '@scs/protocol/sql';
 import { hasSumsOf, questionOf } from '@scs/protocol/rules';
-import { planFit } from '../fit/plan-fit.ts';
-import { PRESENTATION_OF_ROWS, type Presentation } from './presentation/format.ts';
+import {
+  nextToAsk,
+  planAudience,
+  planFit,
+  planMismatch,
+  planReport,
+  SqlError,
+  withKeysOf,
+  type PlannedAudience,
+} from '@scs/planner';
+import { PRESENTATION_OF_ROWS, type Presentation } from '@scs/planner/formats';
+import { loadPostgres } from '@scs/planner/postgres';
 import { presentationOf } from './asking/present.ts';
-import { withKeysOf } from './planner/assemble/key-searches.ts';
-import { planMismatch } from './planner/assemble/plan-mismatch.ts';
-import { planReport } from './planner/plan-report.ts';
-import { SqlError } from './planner/refusal.ts';
-import { loadPostgres } from './postgres.ts';
-import { planAudience, type PlannedAudience } from './planner/plan-audience.ts';
-import { nextToAsk } from './planner/model.ts';
 
 export interface Replanned {
   /** The reason why the Task's plan or its Vaults don't follow from its text, if they don't. */

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { BRAND, joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { withTableFile } from '../tables/table-file.ts';
-import { planReport } from './planner/plan-report.ts';
-import { loadPostgres } from './postgres.ts';
 import { doubtsIn, JOIN_STARTERS, joinStarter, type OfferedTable } from './starters.ts';
 
 const catalogue = joinCatalogue();

@@ -1,8 +1,8 @@
 /** Writes the four usual joins for the tables of a catalogue, as statements to begin with. */
 import { unapprovedJoin, type Catalogue } from '@scs/protocol/catalogue';
 import { MAX_JOINED_VAULTS, type Table, type TableColumn } from '@scs/protocol/sql';
+import { quoteLiteral } from '@scs/planner/postgres';
 import { ScsError } from '../errors.ts';
-import { quoteLiteral } from './names.ts';
 
 export const JOIN_QUESTIONS = {
   overlap: 'how many of our people others know, and who they are there',

@@ -2,21 +2,20 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
 import { searchesKeys } from '@scs/protocol/sql';
+import { formatOf, type Presentation } from '@scs/planner/formats';
+import { itemAt, printableStatement, statementResult } from '@scs/statistics/answer';
+import { loadPostgres, readOnly } from '@scs/planner/postgres';
 import { ScsError } from '../errors.ts';
 import { readSeed } from '../keys/key-folder.ts';
 import { openProof } from '../result/open-proof.ts';
-import { asPrinted, openPrinted, printedOf, sealPrinted } from '../result/printed.ts';
+import { asPrinted, openPrinted, printedOf, sealPrinted } from './printed.ts';
 import type { TaskProof } from '../result/proof.ts';
-import { formatOf, type Presentation } from './presentation/format.ts';
-import { itemAt, printableStatement } from './presentation/printable.ts';
-import { statementResult } from './answer/result.ts';
 import { releaseOf } from './asking/cluster-runner.ts';
 import { reportAnswer, type ReportAnswer } from './asking/report-answer.ts';
 import { answersByIndex } from './asking/stored/reuse.ts';
 import type { ReleasedTask } from './asking/runner.ts';
 import { replanAsRelease4 } from './legacy/release-4.ts';
-import { loadPostgres, readOnly } from './postgres.ts';
-import { PRESENTATION, presentationIn } from './presentation/annotation.ts';
+import { PRESENTATION, presentationIn } from '../task/annotation.ts';
 import { replan, type Replanned } from './replanning.ts';
 
 /** Whether the Task found bounds or keys for another, and so holds no answer. */

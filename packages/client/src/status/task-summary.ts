@@ -3,9 +3,9 @@
  */
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom, coverageWarning, unsuppliedText, type Coverage } from '@scs/protocol/task';
+import { describePlan } from '@scs/planner';
 import type { TaskEvent } from '../kube/objects.ts';
 import { suppressionOf, type Suppression } from '../spec-query/suppression.ts';
-import { describePlan } from '../sql/output/plan-text.ts';
 import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/older-status.ts';
 
 /**

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
+import { withKeysOf, type Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import { fitWarnings, type FitAnswer } from '../fit/answer.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
@@ -15,8 +16,6 @@ import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 import { MILLION } from '../sql/asking/request.ts';
 import { PROVISIONAL } from '../sql/output/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
-import { withKeysOf } from '../sql/planner/assemble/key-searches.ts';
-import type { Report } from '../sql/planner/model.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
 import { errorAt, percentOf, percentText, withFields } from './file.ts';

@@ -1,9 +1,9 @@
 /** Reads a study's file, and leads every refusal back to its line. */
 import { hash } from 'node:crypto';
+import { SqlError } from '@scs/planner';
 import { SpecError } from '../cohort/columns.ts';
 import { ScsError } from '../errors.ts';
 import { parseWithSchema, parseYaml, type YamlPositions } from '../files/yaml-file.ts';
-import { SqlError } from '../sql/planner/refusal.ts';
 import { StudySpec } from './schema.ts';
 
 export interface StudyFile {

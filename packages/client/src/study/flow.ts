@@ -1,10 +1,9 @@
 /** Counts the people whom each criterion excludes. Each person is in exactly one count. */
-import type { Figure } from '../cohort/model.ts';
+import type { Figure } from '@scs/statistics/cohort';
+import { formatRoughly, Z95 } from '@scs/statistics/numbers';
+import { quoteAlways } from '@scs/planner/postgres';
 import type { CohortAnalysis } from '../cohort/analysis.ts';
-import { Z95 } from '../sql/answer/gaussian.ts';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
-import { quoteAlways } from '../sql/names.ts';
-import { formatRoughly } from '../sql/output/number-text.ts';
 import type { Flow, FlowStage } from './result.ts';
 
 export type Criterion = Pick<FlowStage, 'label' | 'condition'>;

@@ -1,13 +1,13 @@
 /** Prints a finished study, as text or as JSON. */
 import { lossText } from '@scs/protocol/privacy';
-import type { Figure } from '../cohort/model.ts';
+import type { Figure } from '@scs/statistics/cohort';
+import { formatNumber } from '@scs/statistics/numbers';
 import { cohortText } from '../cohort/text.ts';
 import { plainFit } from '../fit/answer.ts';
 import { fitLines } from '../fit/output/text.ts';
 import { inOneLine } from '../permissions/own-rules.ts';
 import { answerOf } from '../sql/output/json.ts';
 import { answerLines, tableLines } from '../sql/output/text.ts';
-import { formatNumber } from '../sql/output/number-text.ts';
 import { percentText } from './file.ts';
 import type { Flow, Repeats, StepResult, StudyResult } from './result.ts';
 

@@ -5,24 +5,27 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
+import type { BaselineTable, Comparison } from '@scs/statistics/cohort';
+import {
+  distinctAggregates,
+  fitOfRows,
+  named,
+  planReport,
+  planRows,
+  preliminariesOf,
+  withNewestMethod,
+  type PlannedRows,
+  type Report,
+  type SqlSource,
+} from '@scs/planner';
+import { quoteAlways, type Postgres } from '@scs/planner/postgres';
 import type { FitOptions } from '../api/options.ts';
 import { planBaseline } from '../cohort/baseline.ts';
 import { columnNamed } from '../cohort/columns.ts';
 import { planComparison } from '../cohort/comparison.ts';
-import type { BaselineTable, Comparison } from '../cohort/model.ts';
 import type { CohortAnalysis } from '../cohort/analysis.ts';
-import { named } from '../fit/columns.ts';
-import { withNewestMethod } from '../fit/method.ts';
-import { fitOfRows } from '../fit/plan-fit.ts';
 import { useOfRows, wholePlan } from '../permissions/whole-plan.ts';
 import { agreedChoice, vaultsOption } from '../sql/asking/budget-request.ts';
-import { quoteAlways } from '../sql/names.ts';
-import { distinctAggregates } from '../sql/planner/assemble/sums-statements.ts';
-import { preliminariesOf, type Report } from '../sql/planner/model.ts';
-import { planReport } from '../sql/planner/plan-report.ts';
-import { planRows, type PlannedRows } from '../sql/planner/plan-rows.ts';
-import type { SqlSource } from '../sql/planner/refusal.ts';
-import type { Postgres } from '../sql/postgres.ts';
 import { atField, errorAt, invalid, type Path, type StudyFile } from './file.ts';
 import { planFlow, type Criterion } from './flow.ts';
 import type { Flow } from './result.ts';

@@ -1,10 +1,10 @@
 /** Says in a few lines how precise the answer of a statement or a fit will be. */
+import { formatNumber } from '@scs/statistics/numbers';
 import { widthText } from '../fit/output/explain.ts';
 import type { FitQuote } from '../fit/quote.ts';
 import { forecastIn } from '../sql/asking/forecast.ts';
 import type { Quote } from '../sql/asking/quote.ts';
 import { errorText } from '../sql/output/explain.ts';
-import { formatNumber } from '../sql/output/number-text.ts';
 
 export const sqlPrecision = ({ preparation, quoteContext }: Quote): string[] => {
   const columns = forecastIn(preparation, quoteContext).flatMap((statement) => statement.columns);

@@ -4,9 +4,9 @@
  */
 import type { Usage } from '@scs/protocol/governance';
 import type { Quota, Task } from '@scs/protocol/resources';
+import { total } from '@scs/statistics/numbers';
 import { ScsError } from '../errors.ts';
 import type { OwnRule } from '../permissions/own-rules.ts';
-import { total } from '../sql/answer/total.ts';
 import type { Order } from './quote.ts';
 import { ownChargeOf } from './runs.ts';
 

@@ -1,5 +1,6 @@
 /** Prices all steps of a study, and finds all that would stop one of them. It pays nothing. */
 import { formatEpsilon } from '@scs/protocol/core';
+import type { SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../api/options.ts';
 import { ScsError } from '../errors.ts';
 import { vaultNamesOf, type FitQuote } from '../fit/quote.ts';
@@ -7,7 +8,6 @@ import { leftOutWarnings, type QuoteContext } from '../sql/asking/quote-context.
 import type { Quote } from '../sql/asking/quote.ts';
 import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
-import type { SqlSource } from '../sql/planner/refusal.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
 import { errorAt, failingAt, percentOf, percentText, withFields, type StudyFile } from './file.ts';
 import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';

@@ -1,7 +1,7 @@
 /** A finished study, as the terminal and the report get it. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
-import type { BaselineTable, Comparison, Figure } from '../cohort/model.ts';
+import type { BaselineTable, Comparison, Figure } from '@scs/statistics/cohort';
 import type { FitAnswer } from '../fit/answer.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import type { StudySpec } from './schema.ts';

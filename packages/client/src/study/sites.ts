@@ -1,5 +1,5 @@
 /** Sets the baseline tables of single Vaults side by side. */
-import type { BaselineTable, BaselineVariable, VariableSummary } from '../cohort/model.ts';
+import type { BaselineTable, BaselineVariable, VariableSummary } from '@scs/statistics/cohort';
 
 /** All tables come from one statement, so a variable has the same form in each. */
 const summaryOf = (first: BaselineVariable, all: readonly BaselineVariable[]): VariableSummary => {

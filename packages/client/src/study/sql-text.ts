@@ -1,7 +1,6 @@
 /** Puts the pieces of SQL in a study's file together. */
-import { isComment } from '../sql/planner/parse/parse.ts';
-import { PostgresError, type Postgres } from '../sql/postgres.ts';
-import { findAll } from '../sql/syntax-tree.ts';
+import { isComment } from '@scs/planner';
+import { findAll, PostgresError, type Postgres } from '@scs/planner/postgres';
 import { invalid } from './file.ts';
 
 const COHORT = 'cohort';

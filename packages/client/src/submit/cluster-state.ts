@@ -18,7 +18,7 @@ import { domainOf, longestDeadline } from '../task/sign-task.ts';
 import { estimateBudget, tightestOdometers, type BudgetEstimate } from '../task/budget-estimate.ts';
 import type { PublicOdometer } from '../kube/objects.ts';
 import { certifiedPolicy } from '../governance/policy.ts';
-import { tryCluster } from '../kube/optional-cluster.ts';
+import { tryCluster } from '../genesis/optional-cluster.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import type { ResolvedTask } from './resolve-task.ts';
 

@@ -2,13 +2,11 @@
 import type { Genesis } from '@scs/protocol/governance';
 import type { FitSpec } from '@scs/protocol/plan';
 import { vaultChoiceText, type TaskSpec } from '@scs/protocol/resources';
-import { isOffline, tryCluster } from '../kube/optional-cluster.ts';
+import { planFit, planRows, type SqlSource } from '@scs/planner';
+import { loadPostgres } from '@scs/planner/postgres';
+import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
 import { groupHas } from '../governance/policy.ts';
-import { planFit } from '../fit/plan-fit.ts';
 import { quoteInGroup } from '../fit/in-group.ts';
-import { planRows } from '../sql/planner/plan-rows.ts';
-import type { SqlSource } from '../sql/planner/refusal.ts';
-import { loadPostgres } from '../sql/postgres.ts';
 import { keysIfGiven, type Settings } from '../settings.ts';
 
 /** Throws ScsError. */

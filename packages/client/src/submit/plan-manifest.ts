@@ -5,8 +5,19 @@ import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/
 import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
+import {
+  nextToAsk,
+  planAudience,
+  planMismatch,
+  planReport,
+  todayOf,
+  withKeysOf,
+  type Report,
+  type SqlSource,
+} from '@scs/planner';
+import { loadPostgres } from '@scs/planner/postgres';
 import { connect } from '../kube/client.ts';
-import { isOffline, tryCluster } from '../kube/optional-cluster.ts';
+import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
 import { ScsError, UsageError } from '../errors.ts';
 import { withTexts, keysIfGiven, keysOf, type Settings } from '../settings.ts';
 import { agreedChoice, withTargetError } from '../sql/asking/budget-request.ts';
@@ -23,14 +34,6 @@ import { settingUnderRules } from '../permissions/ruled-quote.ts';
 import { rhoFor } from '../sql/asking/request.ts';
 import type { TaskRunner } from '../sql/asking/runner.ts';
 import { planLookalike } from '../fit/joined/plan.ts';
-import { nextToAsk, type Report } from '../sql/planner/model.ts';
-import { planAudience } from '../sql/planner/plan-audience.ts';
-import { planMismatch } from '../sql/planner/assemble/plan-mismatch.ts';
-import { planReport } from '../sql/planner/plan-report.ts';
-import { todayOf } from '../sql/planner/parse/today.ts';
-import { withKeysOf } from '../sql/planner/assemble/key-searches.ts';
-import type { SqlSource } from '../sql/planner/refusal.ts';
-import { loadPostgres } from '../sql/postgres.ts';
 import type { CompletedSpec } from '../task/sign-task.ts';
 import { submitterOf } from './cluster-state.ts';
 import { refuse } from './resolve-task.ts';

@@ -6,18 +6,18 @@ import { chainIdOf, genesisDigest, type Genesis, type Policy } from '@scs/protoc
 import { API_VERSION, parseVaultChoice, TaskSpec, type Task } from '@scs/protocol/resources';
 import { authorizationMessage } from '@scs/protocol/task';
 import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
+import { withDesignOf } from '@scs/statistics/fit';
+import { PRESENTATION_OF_ROWS, type Presentation } from '@scs/planner/formats';
 import { ScsError } from '../errors.ts';
-import { withDesignOf } from '../fit/joined/moments.ts';
 import { readPublicFile, readSeed } from '../keys/key-folder.ts';
-import { PRESENTATION_OF_ROWS, type Presentation } from '../sql/presentation/format.ts';
 import {
   annotationBytes,
   MAX_OWN_ANNOTATION_BYTES,
   PRESENTATION,
   presentationAnnotation,
   unverifiedPresentation,
-} from '../sql/presentation/annotation.ts';
-import { keptHistograms, sealHistograms, type PlanHistograms } from '../sql/sealed-histograms.ts';
+} from './annotation.ts';
+import { keptHistograms, sealHistograms, type PlanHistograms } from './sealed-histograms.ts';
 import { withFiles } from './task-files.ts';
 import { mostVaults } from './vault-availability.ts';
 import { unknownFields } from '../files/unknown-fields.ts';

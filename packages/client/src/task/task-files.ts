@@ -7,10 +7,10 @@ import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
 import { MAX_MODULE_BYTES, TrainedModel } from '@scs/protocol/plan';
 import { moduleDigest } from '@scs/protocol/rules';
+import { FittedModel } from '@scs/planner/formats';
 import { ScsError } from '../errors.ts';
 import { decodeText, fileReadError } from '../files/text-file.ts';
 import { parseYamlWithSchema } from '../files/yaml-file.ts';
-import { FittedModel } from '../fit/model-file.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 const Filed = z.looseObject({ file: z.string() });

@@ -39,7 +39,7 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { packSealed, seal } from '@scs/proto';
 import { certifiedLeaf } from '@scs/protocol/testing/log.ts';
 import { writeKeyFolder } from '../keys/key-folder.ts';
-import type { ProofFiles } from '../result/bundle.ts';
+import type { ProofFiles } from '../verify/bundle.ts';
 import type { ChainFacts } from '../verify/context.ts';
 
 export interface SettledTask {

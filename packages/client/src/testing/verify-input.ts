@@ -1,6 +1,6 @@
 /** Runs `verify` on a settled task whose proof a test may have changed. */
 import { ScsError } from '../errors.ts';
-import { decodeBundle, type ProofFiles } from '../result/bundle.ts';
+import { decodeBundle, type ProofFiles } from '../verify/bundle.ts';
 import { openResult } from '../result/open-result.ts';
 import { failedChecks, type ProofCheck } from '../verify/check.ts';
 import type { ResultOpening, VerifyInput } from '../verify/context.ts';

@@ -1,5 +1,5 @@
 /** The context that all checks of `verify` share: the input, and values decoded from it once. */
-import { fromHex, isCanonicallyEqual, leafFault, type Committee } from '@scs/protocol/core';
+import { fromHex, isCanonicallyEqual, leafFault, once, type Committee } from '@scs/protocol/core';
 import { decodeBatch, type Batch } from '@scs/protocol/economy';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { committeeOf, State } from '@scs/protocol/log';
@@ -12,8 +12,7 @@ import {
   type VaultPart,
 } from '@scs/protocol/task';
 import type { RuleContext } from '@scs/protocol/rules';
-import { once } from '../remembered.ts';
-import type { ProofBundle } from '../result/bundle.ts';
+import type { ProofBundle } from './bundle.ts';
 import type { SettledBatch } from '../chain/ledger.ts';
 import { decodeTaskRecord } from './task-record.ts';
 

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { decodeCanonical, encodeCanonical, hex, type CertifiedLeaf } from '@scs/protocol/core';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { ScsError } from '../errors.ts';
-import { decodeBundle, type ProofFiles } from '../result/bundle.ts';
+import { decodeBundle, type ProofFiles } from './bundle.ts';
 import { settledTask } from '../testing/settled-task.ts';
 import { failing, inputOf } from '../testing/verify-input.ts';
 

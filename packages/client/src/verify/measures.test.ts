@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from 'vitest';
 import type { TaskResult } from '@scs/protocol/task';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { decodeBundle } from '../result/bundle.ts';
+import { decodeBundle } from './bundle.ts';
 import { settledTask, type SettledTask } from '../testing/settled-task.ts';
 import { failedChecks } from './check.ts';
 import { verifyTask } from './verify-task.ts';

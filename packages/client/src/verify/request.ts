@@ -36,7 +36,7 @@ import {
   type TaskRecord,
 } from '@scs/protocol/task';
 import { chainIdOf } from '@scs/protocol/governance';
-import { catalogueOf } from '../result/bundle.ts';
+import { catalogueOf } from './bundle.ts';
 import { check, type ProofCheck } from './check.ts';
 import { differenceProblem, firstProblem, mismatchProblem, partOf, type VerifyContext } from './context.ts';
 

@@ -4,7 +4,7 @@ import { challenge, replay } from '@scs/protocol/testing/challenges.ts';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { decodeBundle } from '../result/bundle.ts';
+import { decodeBundle } from './bundle.ts';
 import { settledTask } from '../testing/settled-task.ts';
 import { failedChecks } from './check.ts';
 import { verifyContextOf } from './context.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
-import { decodeBundle } from '../result/bundle.ts';
+import { decodeBundle } from './bundle.ts';
 import { settledTask, type SettleOptions } from '../testing/settled-task.ts';
 import { failedChecks, passedChecks } from './check.ts';
 import { verifyTask } from './verify-task.ts';

@@ -8,7 +8,7 @@ import type { Task } from '@scs/protocol/resources';
 import { aCatalogue, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { computing } from '@scs/protocol/testing/compute.ts';
 import { masterKey, testKey } from '@scs/protocol/testing/keys.ts';
-import type { ProofFiles } from '../result/bundle.ts';
+import type { ProofFiles } from './bundle.ts';
 import { settledTask, type SettledTask } from '../testing/settled-task.ts';
 import { failing, inputOf, namesOf } from '../testing/verify-input.ts';
 import { failedChecks } from './check.ts';

@@ -3,9 +3,9 @@ import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { conversionAdvice, formatColumnNames, ImportError, isEmptyFile, sqlNameOf } from '@scs/ingest';
 import { isLeftover, listFilesRecursively, loggedTableIn, sortedFiles } from '@scs/vault/staging';
-import type { DatabaseTable } from '../postgres/declarations.ts';
+import type { DatabaseTable } from './declarations.ts';
 import { hasTableEnding, isDocument, isPartName, tableNameOf, withoutEnding } from './file-names.ts';
-import type { Mentions } from './mentions.ts';
+import type { Mentions } from '../names/mentions.ts';
 
 export interface TablePlace {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Chooses the columns that a statement needs. The others are neither inferred nor imported. */
 import { isCurrencyName, isDeletionName, wordsOf } from '@scs/ingest';
-import type { TableColumn } from '../infer/headings.ts';
-import type { Mentions } from './mentions.ts';
+import type { TableColumn } from '../names/headings.ts';
+import type { Mentions } from '../names/mentions.ts';
 
 /** Notes on other columns depend on these. */
 const qualifiesOthers = (heading: string): boolean =>

@@ -3,10 +3,10 @@
  * confirm a link, so this errs towards more, and ../links/ drops the rest.
  */
 import { isPersonHeading, sqlNameOf } from '@scs/ingest';
-import { kindOfTable } from '../links/kinds.ts';
-import { likeness, LIKENESS, namedColumns, thingOf, type NamedColumn, type NamedTable } from '../links/names.ts';
+import { kindOfTable } from '../names/link-kinds.ts';
+import { likeness, LIKENESS, namedColumns, thingOf, type NamedColumn, type NamedTable } from '../names/link-names.ts';
 import type { TablePlace } from './discovery.ts';
-import type { Mentions } from './mentions.ts';
+import type { Mentions } from '../names/mentions.ts';
 
 const refersTo = (column: NamedColumn, table: NamedTable): boolean =>
   table.columns.some((key, i) => (i === 0 || key.isKeyLike) && likeness(column, table, key) > LIKENESS.none);

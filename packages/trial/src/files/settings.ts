@@ -14,7 +14,7 @@ import {
   type MappingPreset,
 } from '@scs/ingest';
 import { firstRows, inputsOfComputed, keptRows, type OpenTable, type SourceFile } from '@scs/vault/staging';
-import type { DatabaseTable } from '../postgres/declarations.ts';
+import type { DatabaseTable } from './declarations.ts';
 import { assertComputes, withOwnComputed } from './computed.ts';
 import type { TablePlace } from './discovery.ts';
 import { unitedParts, type OpenPart } from './parts.ts';

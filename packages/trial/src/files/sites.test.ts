@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Mentions } from './mentions.ts';
+import { Mentions } from '../names/mentions.ts';
 import { siteAt, splitTableNotes, unreadNotes } from './sites.ts';
 
 /** `listing` has paths. Each has its headings after a colon, or a link's target after an arrow. */

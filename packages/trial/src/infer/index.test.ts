@@ -8,7 +8,7 @@ import { matchColumns } from '@scs/ingest';
 import type { SourceFile } from '@scs/vault/staging';
 import { Scratch } from '../files/scratch.ts';
 import { openFiles } from '../files/settings.ts';
-import { tableColumns } from './headings.ts';
+import { tableColumns } from '../names/headings.ts';
 import { inferTables, type InferenceOptions, type InferredTable } from './index.ts';
 import { roundedRange } from './range.ts';
 

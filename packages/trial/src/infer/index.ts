@@ -18,10 +18,10 @@ import {
 import { groupNames, isWithoutPeople, type IdentifierDefinition, type TableDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
 import type { Profiled, SourceFile, Sql } from '@scs/vault/staging';
-import { Mentions } from '../files/mentions.ts';
+import { Mentions } from '../names/mentions.ts';
 import { columnNeed } from '../files/needed-columns.ts';
 import { inferColumn } from './column.ts';
-import { columnCalled, headingsOf, layoutNotes, tableColumns, type TableColumn } from './headings.ts';
+import { columnCalled, headingsOf, layoutNotes, tableColumns, type TableColumn } from '../names/headings.ts';
 import { identifierKind, identifierSpelling } from './identifier.ts';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
 import { personalByContent, personalByHeading } from './personal.ts';

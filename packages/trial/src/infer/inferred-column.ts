@@ -1,7 +1,7 @@
 /** The input and the outcome of inferring one column. */
 import type { Profile, Reading, Spelling, WrittenColumn } from '@scs/ingest';
 import type { DerivationRule } from '@scs/protocol/catalogue';
-import type { TableColumn } from './headings.ts';
+import type { TableColumn } from '../names/headings.ts';
 
 export interface Evidence extends TableColumn, Profile {
   /** There is one for each file. It has no cells if the file lacks the column. */

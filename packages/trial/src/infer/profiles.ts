@@ -2,7 +2,7 @@
 import { ScsError } from '@scs/client/errors';
 import { isPersonHeading, isSubjectHeading, type Habits } from '@scs/ingest';
 import { Sample, type SourceFile, type Sql } from '@scs/vault/staging';
-import { columnCalled, layoutNotes, type TableColumn } from './headings.ts';
+import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
 import { peopleOf, type People } from './subject.ts';
 
 export interface Profiles extends People {

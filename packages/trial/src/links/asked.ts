@@ -1,6 +1,6 @@
 /** Narrows a database to the tables and links that a statement uses. */
-import type { DataFile } from '../files/layout.ts';
-import type { Mentions } from '../files/mentions.ts';
+import type { DataFile } from '../import/layout.ts';
+import type { Mentions } from '../names/mentions.ts';
 import type { Scratch } from '../files/scratch.ts';
 import { VAULT } from './candidates.ts';
 import { PERSON, type FoundLink, type FoundTable } from './schema.ts';

@@ -1,11 +1,11 @@
 /** Copies the columns that could be keys as numbers, so that all rows can be compared quickly. */
 import { columnFinder, MARKERS, problemOf } from '@scs/ingest';
 import { asText, deletedSql, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/vault/staging';
-import type { DataFile } from '../files/layout.ts';
+import type { DataFile } from '../import/layout.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
-import { tableColumns, type TableColumn } from '../infer/headings.ts';
+import { tableColumns, type TableColumn } from '../names/headings.ts';
 import { withDeclarations, type DeclaredColumn } from './declared.ts';
-import { namedColumns, type NamedColumn } from './names.ts';
+import { namedColumns, type NamedColumn } from '../names/link-names.ts';
 
 export interface Candidate extends DeclaredColumn {
   /** The number of rows with a value. */

@@ -1,8 +1,8 @@
 /** Puts the keys that a database declares before those that names suggest. */
 import { isPersonHeading } from '@scs/ingest';
-import type { DataFile } from '../files/layout.ts';
-import type { TableColumn } from '../infer/headings.ts';
-import { LIKENESS, ROW_NUMBER, thingOf, type NamedColumn, type NamedTable } from './names.ts';
+import type { DataFile } from '../import/layout.ts';
+import type { TableColumn } from '../names/headings.ts';
+import { LIKENESS, ROW_NUMBER, thingOf, type NamedColumn, type NamedTable } from '../names/link-names.ts';
 
 export interface DeclaredColumn extends TableColumn, NamedColumn {
   /** Columns with the same origin are joined by foreign keys. */

@@ -3,11 +3,11 @@ import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { formatNumber } from '@scs/client/sql';
 import { matchRateText } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, type Sql } from '@scs/vault/staging';
-import type { Mentions } from '../files/mentions.ts';
+import type { Mentions } from '../names/mentions.ts';
 import type { StoredTable } from '../records.ts';
 import { VAULT, type Candidate } from './candidates.ts';
-import { kindOfTable } from './kinds.ts';
-import { LIKENESS, ROW_NUMBER } from './names.ts';
+import { kindOfTable } from '../names/link-kinds.ts';
+import { LIKENESS, ROW_NUMBER } from '../names/link-names.ts';
 import type { FoundTable } from './schema.ts';
 
 interface End {

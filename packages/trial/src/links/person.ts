@@ -2,13 +2,13 @@
 import { basename } from 'node:path';
 import { ScsError } from '@scs/client/errors';
 import { columnFinder, doubtAbout, formatColumnNames, isPersonHeading, isSubjectHeading, sqlNameOf } from '@scs/ingest';
-import type { DataFile } from '../files/layout.ts';
-import type { Mentions } from '../files/mentions.ts';
-import { columnCalled } from '../infer/headings.ts';
+import type { DataFile } from '../import/layout.ts';
+import type { Mentions } from '../names/mentions.ts';
+import { columnCalled } from '../names/headings.ts';
 import type { Candidate, CopiedTable } from './candidates.ts';
 import { declaredLikeness } from './declared.ts';
-import { areOtherKinds, isThing } from './kinds.ts';
-import { likeness, LIKENESS, thingOf } from './names.ts';
+import { areOtherKinds, isThing } from '../names/link-kinds.ts';
+import { likeness, LIKENESS, thingOf } from '../names/link-names.ts';
 
 /** Moves a `--subject TABLE.COLUMN` into the settings of that table's files. Throws ScsError. */
 export const withSubjectOfTable = (files: readonly DataFile[], subject: string | undefined) => {

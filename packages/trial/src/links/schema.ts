@@ -5,7 +5,7 @@ import { ScsError } from '@scs/client/errors';
 import type { Scratch } from '../files/scratch.ts';
 import { namesSql, repeatsOf, VAULT, type Candidate, type CopiedTable } from './candidates.ts';
 import { DECLARED, declaredLikeness, foreignKeysTo, keysToTry } from './declared.ts';
-import { isOwnName, likeness, LIKENESS, ROW_NUMBER, thingOf } from './names.ts';
+import { isOwnName, likeness, LIKENESS, ROW_NUMBER, thingOf } from '../names/link-names.ts';
 
 export interface FoundLink {
   readonly columns: readonly Candidate[];

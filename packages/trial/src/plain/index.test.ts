@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { tablesOf } from '@scs/protocol/sql';
 import { loadPostgres, type Row } from '@scs/client/postgres';
 import { withTableFile } from '@scs/client/tables';
-import { fileRecords } from '../files/file-records.ts';
+import { fileRecords } from '../local-data/file-records.ts';
 import { Scratch } from '../files/scratch.ts';
 import { Trial } from '../trial.ts';
 import { inDuckDb, inPostgres } from './engines.ts';

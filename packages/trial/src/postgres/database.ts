@@ -12,7 +12,7 @@ import { unreadNotes, withNotes, type Site } from '../files/sites.ts';
 import { addressOf, isSocket, serverOf, type Address } from './address.ts';
 import { connect } from './connect.ts';
 import { copyRows } from './copy.ts';
-import type { DatabaseTable, ForeignKey } from './declarations.ts';
+import type { DatabaseTable, ForeignKey } from '../files/declarations.ts';
 import { relationsOf, type Relation } from './relations.ts';
 
 export interface OpenDatabase extends Site, Disposable {

@@ -305,7 +305,10 @@ class NormalForm {
     return { term: sourceOf('found', found.text), cells: hasAll ? rest : new Set([termOf(found.keys, cells).id]) };
   }
 
-  /** Takes away the weights of cells, which `packages/client/src/sql/cell-weights.ts` describes. */
+  /**
+   * Takes away the weights of cells, which `packages/planner/src/formats/cell-weights.ts`
+   * describes.
+   */
   #unweighted(of: Contribution, dimensions: readonly Term[], rows: Rows): Contribution {
     if (of.fn !== 'sum') return of;
     const { value, ...rest } = of;

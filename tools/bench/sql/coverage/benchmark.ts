@@ -2,10 +2,10 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { total } from '@scs/client/internal/sql/answer/total.ts';
+import { total } from '@scs/statistics/internal/numbers/total.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { step } from '../../../scripts/host/progress.ts';
 import { withDuckDb } from '../../../demo/data.ts';
 import { compared, coverageOf, type Compared } from '../../../../test/sql/coverage.ts';

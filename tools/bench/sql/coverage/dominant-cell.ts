@@ -1,7 +1,7 @@
 /** Measures how weights help the small cells beside a dominant one (ADR 0099). */
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
-import { planReport } from '@scs/client/internal/sql/planner/plan-report.ts';
-import { loadPostgres } from '@scs/client/internal/sql/postgres.ts';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { compared, coverageOf, type Compared } from '../../../../test/sql/coverage.ts';
 import { median } from '../../figures.ts';
 import type { BenchReport } from '../../report.ts';

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { aSqlCatalogue } from '@scs/client/internal/sql/testing/catalogue.ts';
+import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { ARMS, joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { LocalSnapshot, type LocalGroup } from '@scs/trial';

@@ -1,5 +1,5 @@
 /** Measures default answers on a few thousand people, under two policies. */
-import { total } from '@scs/client/internal/sql/answer/total.ts';
+import { total } from '@scs/statistics/internal/numbers/total.ts';
 import { productionPolicy, studyPolicy } from '@scs/trial';
 import { step } from '../../../scripts/host/progress.ts';
 import { digits, median } from '../../figures.ts';

@@ -1,15 +1,26 @@
 /** Turns the answer of a lookalike's join into the fit that is printed, with its model file. */
 import { inner } from '@scs/protocol/plan';
-import type { Estimate } from '../../api/estimates.ts';
+import type { Estimate } from '@scs/statistics/estimates';
+import type { LookalikeDesign, ModelTerm } from '@scs/planner/formats';
+import {
+  around,
+  asAnswered,
+  discriminantOf,
+  extentOf,
+  mapped,
+  meansOf,
+  momentsIn,
+  noisedCount,
+  termName,
+  asTruth,
+  type Discriminant,
+  type ModelStatistics,
+  type Moments,
+  type Noised,
+} from '@scs/statistics/fit';
 import { designInComment } from '../../sql/legacy/release-5.ts';
 import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
 import type { FitAnswer } from '../answer.ts';
-import type { LookalikeDesign, ModelTerm } from '../model-file.ts';
-import { around, mapped, noisedCount } from '../statistics/estimates.ts';
-import type { ModelStatistics } from '../statistics/statistics.ts';
-import { extentOf, termName } from '../terms.ts';
-import { discriminantOf, meansOf, type Discriminant, type Moments, type Noised } from './discriminant.ts';
-import { asAnswered, momentsIn, withoutNoise } from './moments.ts';
 
 const NOTES = [
   'The model ranks people. Its coefficients have no intervals, and its score is only roughly a probability.',
@@ -73,6 +84,6 @@ export const lookalikeOf = ({ tables: [table], warnings, tasks, trial }: Printab
     fit: { kind: 'logistic', label: design.label },
     statistics: statisticsOf(design, momentsIn(result, design, asAnswered)),
     notes: [...NOTES, ...notes],
-    ...(trial && { trial, withoutNoise: statisticsOf(design, momentsIn(result, design, withoutNoise)) }),
+    ...(trial && { trial, withoutNoise: statisticsOf(design, momentsIn(result, design, asTruth)) }),
   };
 };

@@ -1,5 +1,6 @@
 /** Quotes and asks a lookalike's join, of a group or of a trial. */
 import { formatEpsilon } from '@scs/protocol/core';
+import type { Report, SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../../api/options.ts';
 import { UsageError } from '../../errors.ts';
 import { epsilonFor } from '../../sql/asking/request.ts';
@@ -9,8 +10,6 @@ import type { Preparation } from '../../sql/asking/preparation.ts';
 import { leftOutWarnings, peopleOf } from '../../sql/asking/quote-context.ts';
 import type { Quote } from '../../sql/asking/quote.ts';
 import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
-import type { Report } from '../../sql/planner/model.ts';
-import type { SqlSource } from '../../sql/planner/refusal.ts';
 import type { FitAnswer } from '../answer.ts';
 import { namesBudget, tooFewWarning, type FitQuote } from '../quote.ts';
 import { lookalikeOf } from './answer.ts';

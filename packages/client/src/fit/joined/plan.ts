@@ -2,18 +2,24 @@
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { FitSpec } from '@scs/protocol/plan';
 import { tablesOf } from '@scs/protocol/sql';
-import { identifierIn } from '../../sql/planner/bind/join-identifier.ts';
-import type { Report } from '../../sql/planner/model.ts';
-import { parseStatements } from '../../sql/planner/parse/parse.ts';
-import { signedText } from '../../sql/planner/parse/signed-text.ts';
-import { planReport } from '../../sql/planner/plan-report.ts';
-import { planRows, type RowColumn } from '../../sql/planner/plan-rows.ts';
-import { Refusal, SqlError, type SqlSource } from '../../sql/planner/refusal.ts';
-import type { Postgres } from '../../sql/postgres.ts';
-import { MAX_JOINED_TERMS } from '../model-file.ts';
-import { checkDistinct, fitSpecOf, modelColumns } from '../plan-fit.ts';
-import { featureTerms } from '../terms.ts';
-import { momentsSql } from './moments.ts';
+import {
+  checkDistinct,
+  fitSpecOf,
+  identifierIn,
+  modelColumns,
+  parseStatements,
+  planReport,
+  planRows,
+  Refusal,
+  signedText,
+  SqlError,
+  type Report,
+  type RowColumn,
+  type SqlSource,
+} from '@scs/planner';
+import type { Postgres } from '@scs/planner/postgres';
+import { MAX_JOINED_TERMS } from '@scs/planner/formats';
+import { featureTerms, momentsSql } from '@scs/statistics/fit';
 
 /** The product of two wider numbers could saturate in the joiner. */
 const WIDEST = 1e7;

@@ -1,7 +1,7 @@
 /** Draws survival curves in the terminal. Each has a mark of its own, and dots for its band. */
 import { range } from '@scs/protocol/plan';
-import type { SurvivalCurve } from '../../api/estimates.ts';
-import { formatRoughly } from '../../sql/output/number-text.ts';
+import type { SurvivalCurve } from '@scs/statistics/estimates';
+import { formatRoughly } from '@scs/statistics/numbers';
 
 const MARKS = ['●', '○', '■', '□', '▲', '△'];
 const BAND = '·';

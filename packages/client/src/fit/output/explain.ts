@@ -2,11 +2,11 @@
 import { formatSym } from '@scs/protocol/core';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
+import { formatNumber } from '@scs/statistics/numbers';
 import type { FitExplanation } from '../../api/explanation.ts';
 import { percentOfEpoch } from '../../sql/asking/quote-context.ts';
 import { line, vaultsLine } from '../../sql/output/explain.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
-import { formatNumber } from '../../sql/output/number-text.ts';
 import type { FitForecast } from '../forecast.ts';
 import type { FitQuote } from '../quote.ts';
 

@@ -1,7 +1,7 @@
 /** The numbers of a fit as a person reads them. */
-import type { Estimate } from '../../api/estimates.ts';
+import type { Estimate } from '@scs/statistics/estimates';
+import { formatNumber } from '@scs/statistics/numbers';
 import { figuresOf } from '../../sql/output/values.ts';
-import { formatNumber } from '../../sql/output/number-text.ts';
 
 /** An odds ratio beyond this is as good as unbounded. */
 const HUGE = 1e12;

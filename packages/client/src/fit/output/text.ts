@@ -1,8 +1,8 @@
 /** A fit for the terminal. The console shows the same tables. */
-import type { Coefficient, Estimate, FitStatistics, SurvivalCurve } from '../../api/estimates.ts';
+import type { Coefficient, Estimate, FitStatistics, SurvivalCurve } from '@scs/statistics/estimates';
+import { formatRoughly } from '@scs/statistics/numbers';
 import { taskNotes } from '../../sql/output/notes.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
-import { formatRoughly } from '../../sql/output/number-text.ts';
 import { fitWarnings, type FitAnswer } from '../answer.ts';
 import { curveChart } from './curve-chart.ts';
 import { countText, estimateText, estimateTexts, pText } from './figures.ts';

@@ -9,11 +9,15 @@
  *
  * `prepare` is free. Each preliminary question is asked first, as a report of its own.
  */
+import {
+  printableStatement,
+  statementResult,
+  type PrintableStatement,
+  type StatementResult,
+} from '@scs/statistics/answer';
+import { preliminariesOf, type Report } from '@scs/planner';
+import { loadPostgres, type Postgres } from '@scs/planner/postgres';
 import { ScsError } from '../../errors.ts';
-import { printableStatement, type PrintableStatement } from '../presentation/printable.ts';
-import { statementResult, type StatementResult } from '../answer/result.ts';
-import { preliminariesOf, type Report } from '../planner/model.ts';
-import { loadPostgres, type Postgres } from '../postgres.ts';
 import type { Setting } from './bounds/sum-bound.ts';
 import { accuracyRefusal, missedTarget } from './budget/missed-target.ts';
 import { findKeys } from './keys/search.ts';

@@ -1,10 +1,10 @@
 /** Turns the options of a question into its terms and its budget. */
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
 import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
+import type { Report } from '@scs/planner';
+import { BOUND_SEARCH, PACING } from '@scs/statistics/tuning';
 import type { AskOptions } from '../../api/options.ts';
 import { ScsError, UsageError } from '../../errors.ts';
-import type { Report } from '../planner/model.ts';
-import { BOUND_SEARCH, PACING } from '../tuning.ts';
 import type { Target } from './budget/target-error.ts';
 import type { BudgetRequest } from './preparation.ts';
 import { peopleOf, percentOfEpoch, type QuoteContext, type Terms } from './quote-context.ts';

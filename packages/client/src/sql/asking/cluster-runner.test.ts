@@ -13,7 +13,7 @@ import { planOf, scan, sqlCatalogue } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { coverageFrom } from '@scs/protocol/task';
 import { ScsError } from '../../errors.ts';
-import { toCliError } from '../../kube/api-errors.ts';
+import { toCliError } from '../../kube-errors.ts';
 import { MAX_TASKS, type KubeAccess } from '../../kube/client.ts';
 import { submitterFolder } from '../../testing/settled-task.ts';
 import { clusterRunner, OpenedResults, waitForResult } from './cluster-runner.ts';

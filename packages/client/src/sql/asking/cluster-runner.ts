@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { formatEpsilon, formatSym, parseEpsilon, RecentCache } from '@scs/protocol/core';
+import { formatEpsilon, formatSym, once, parseEpsilon, RecentCache } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { reportOf } from '@scs/protocol/plan';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
@@ -21,15 +21,14 @@ import { sleep } from '@scs/runtime';
 import type { WaitOptions } from '../../api/options.ts';
 import { relayedError, ScsError } from '../../errors.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
-import { ServerFailure } from '../../kube/api-errors.ts';
+import { ServerFailure } from '../../kube-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
-import { approvalError, waitsForOwners } from '../../permissions/awaited-approval.ts';
+import { approvalError, waitsForOwners } from '../../task/awaited-approval.ts';
 import { taskFactsOf } from '../../result/facts.ts';
 import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
 import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-task.ts';
-import { once } from '../../remembered.ts';
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';

@@ -1,10 +1,15 @@
 /** The error that each column of a statement will have, before anything is paid. */
+import { Z95 } from '@scs/statistics/numbers';
+import { withoutMiddles } from '@scs/planner/formats';
+import {
+  isMeasured,
+  type OutputColumn,
+  type PlannedStatement,
+  type PrivateAggregate,
+  type PrivateSum,
+} from '@scs/planner';
+import { CELL_SIZE } from '@scs/statistics/tuning';
 import type { ExpectedError, Explanation } from '../../api/explanation.ts';
-import { Z95 } from '../answer/gaussian.ts';
-import { withoutMiddles } from '../centring.ts';
-import { isMeasured } from '../planner/assemble/sums-statements.ts';
-import type { OutputColumn, PlannedStatement, PrivateAggregate, PrivateSum } from '../planner/model.ts';
-import { CELL_SIZE } from '../tuning.ts';
 import { cellsIn, unitNoise, type SumBudget } from './bounds/sum-bound.ts';
 import {
   errorAt,

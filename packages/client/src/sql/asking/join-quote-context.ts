@@ -3,11 +3,10 @@ import type { Policy } from '@scs/protocol/governance';
 import { largestVaults, matchingRefusal, matchingVaults, type VaultChoice } from '@scs/protocol/resources';
 import { MAX_JOINED_VAULTS, type JoinMember, type Table } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
+import { onlyNames, type Report, type ReportJoin } from '@scs/planner';
 import { ScsError, UsageError } from '../../errors.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { availabilityOf } from '../../task/vault-availability.ts';
-import type { Report, ReportJoin } from '../planner/model.ts';
-import { onlyNames } from '../planner/parse/vault-choice.ts';
 import { quoteContextOf, slotsOf, type PublishedOffers, type QuoteContext, type Terms } from './quote-context.ts';
 
 interface Offering {

@@ -1,9 +1,6 @@
 /** Warns of a statement that reads days for which the Vaults say that they have no records. */
 import { formatDay, parseDay, type Table } from '@scs/protocol/sql';
-import { assuming, valuesOf, type Facts } from '../planner/algebra/facts.ts';
-import { scan, type RelationTree } from '../planner/algebra/relation.ts';
-import { column } from '../planner/algebra/value.ts';
-import type { PlannedStatement } from '../planner/model.ts';
+import { assuming, column, scan, valuesOf, type Facts, type PlannedStatement, type RelationTree } from '@scs/planner';
 
 /** From the first day of any Vault to the last day of any. */
 export interface StatedPeriod {

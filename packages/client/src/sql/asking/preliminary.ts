@@ -1,10 +1,8 @@
 /** Writes the answer to a preliminary question into its report, and plans that again (ADR 0065). */
-import { Z95 } from '../answer/gaussian.ts';
-import type { StatementResult } from '../answer/result.ts';
-import type { PreliminaryQuestion, Report } from '../planner/model.ts';
-import { textWithFinding, type Finding } from '../planner/parse/findings.ts';
-import { planReport } from '../planner/plan-report.ts';
-import { loadPostgres } from '../postgres.ts';
+import { Z95 } from '@scs/statistics/numbers';
+import type { StatementResult } from '@scs/statistics/answer';
+import { planReport, textWithFinding, type Finding, type PreliminaryQuestion, type Report } from '@scs/planner';
+import { loadPostgres } from '@scs/planner/postgres';
 
 /** Noise lifts one empty bin in 30,000 by so many deviations. */
 const STANDS_OUT = 4;

@@ -1,10 +1,8 @@
 /** Prepares a report before any Task of it runs, from the user's budget and all that is stored. */
+import { distinctAggregates, overOf, searchesOf, type PreliminaryQuestion, type Report } from '@scs/planner';
+import { withLimit } from '@scs/statistics/answer';
+import { BOUND_SEARCH } from '@scs/statistics/tuning';
 import { UsageError } from '../../errors.ts';
-import { searchesOf } from '../planner/assemble/key-searches.ts';
-import { distinctAggregates, overOf } from '../planner/assemble/sums-statements.ts';
-import type { PreliminaryQuestion, Report } from '../planner/model.ts';
-import { withLimit } from '../row-limit.ts';
-import { BOUND_SEARCH } from '../tuning.ts';
 import { normsPlan, unknownSums, usableHistograms } from './bounds/search.ts';
 import { givenBounds, type Setting } from './bounds/sum-bound.ts';
 import type { Knowledge } from './budget/expected-error.ts';

@@ -1,7 +1,7 @@
 /** Writes down what printing needs of planned statements, as the presentation of their Task. */
 import { searchesKeys, type ReportPlan } from '@scs/protocol/sql';
-import type { Presentation, PresentedStatement } from '../presentation/format.ts';
-import type { PlannedStatement } from '../planner/model.ts';
+import type { Presentation, PresentedStatement } from '@scs/planner/formats';
+import type { PlannedStatement } from '@scs/planner';
 import { aggregateKeys, histogramKeys } from './stored/reuse.ts';
 
 export const presentedStatement = (statement: PlannedStatement): PresentedStatement => {

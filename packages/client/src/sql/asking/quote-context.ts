@@ -15,6 +15,7 @@ import {
   type Table,
 } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
+import { resolvedPlan, sentencesOf } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
@@ -27,7 +28,6 @@ import {
   type AskedVault,
   type VaultAvailability,
 } from '../../task/vault-availability.ts';
-import { resolvedPlan, sentencesOf } from '../planner/assemble/check-plan.ts';
 import type { Setting } from './bounds/sum-bound.ts';
 import type { Target } from './budget/target-error.ts';
 import type { StatedPeriod } from './period-warnings.ts';

@@ -2,13 +2,11 @@
 import type { Policy } from '@scs/protocol/governance';
 import { costProblem } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
+import { boundText } from '@scs/statistics/answer';
+import { assemble, distinctAggregates, overOf, sumsStatement, type Report } from '@scs/planner';
 import type { AskOptions } from '../../api/options.ts';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
-import { boundText } from '../answer/clipping/histogram.ts';
-import { assemble } from '../planner/assemble/assemble.ts';
-import { distinctAggregates, overOf, sumsStatement } from '../planner/assemble/sums-statements.ts';
-import type { Report } from '../planner/model.ts';
 import { prepare } from './ask.ts';
 import { budgetRequestOf } from './budget-request.ts';
 import { accuracyRefusal } from './budget/missed-target.ts';

@@ -1,12 +1,11 @@
 /** Gathers answered statements and their Tasks into the form that is printed. */
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
-import { plainSum } from '../answer/clipping/plain-sum.ts';
-import type { PrintableAggregate } from '../presentation/printable.ts';
+import { plainSum, type PrintableAggregate } from '@scs/statistics/answer';
+import { withoutFindings } from '@scs/planner';
 import { cappedPeople } from '../output/capped.ts';
 import { matchedBy, releasesOf, statementNotes, warningsOf } from '../output/notes.ts';
 import type { GroupKey, PrintableAnswer, PrintableTable, PrintableTask } from '../output/printable-answer.ts';
 import { intervalsCover } from '../output/sampling.ts';
-import { withoutFindings } from '../planner/parse/findings.ts';
 import type { ReleasedTask } from './runner.ts';
 import type { AnsweredStatement, ReleasedAnswer } from './stored/reuse.ts';
 

@@ -1,9 +1,9 @@
 /** Makes the request for one Task from a plan and its budget. */
 import { rhoOfEpsilon } from '@scs/protocol/core';
 import { checkBudget, PlanError, type ReportPlan } from '@scs/protocol/sql';
+import type { Report } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
-import type { Report } from '../planner/model.ts';
-import { checkPresentation } from '../presentation/annotation.ts';
+import { checkPresentation } from '../../task/annotation.ts';
 import { presentationOf } from './present.ts';
 import type { TaskRequest } from './runner.ts';
 

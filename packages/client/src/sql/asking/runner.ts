@@ -3,9 +3,9 @@
  */
 import type { NoiseShares } from '@scs/protocol/plan';
 import type { ReportPlan } from '@scs/protocol/sql';
+import type { Presentation } from '@scs/planner/formats';
 import type { TaskFacts } from '../../result/facts.ts';
-import type { Presentation } from '../presentation/format.ts';
-import type { PlanHistograms } from '../sealed-histograms.ts';
+import type { PlanHistograms } from '../../task/sealed-histograms.ts';
 
 export interface TaskRequest {
   readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';

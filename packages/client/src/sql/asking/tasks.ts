@@ -1,6 +1,6 @@
 /** The Tasks that a prepared report takes. */
+import { overOf } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
-import { overOf } from '../planner/assemble/sums-statements.ts';
 import { unknownSums } from './bounds/search.ts';
 import { budgetForAccuracy, evenBudget, leastPart, rhoOf, sumsPlan, type AggregateBudget } from './budget/split.ts';
 import { pricedBudgets } from './budget/target-error.ts';

@@ -5,8 +5,8 @@
 import type * as Frozen from './gen/release-4-planner.js';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { TaskSpec } from '@scs/protocol/resources';
-import type { Presentation } from '../presentation/format.ts';
-import { loadPostgres, PostgresError, type Postgres } from '../postgres.ts';
+import type { Presentation } from '@scs/planner/formats';
+import { loadPostgres, PostgresError, type Postgres } from '@scs/planner/postgres';
 import type { Replanned } from '../replanning.ts';
 
 type Planner = typeof Frozen;

@@ -1,6 +1,6 @@
 /** Reads what the Tasks of release 5 keep outside of a presentation (ADR 0093). */
 import { parseJsonAs } from '@scs/protocol/core';
-import { LookalikeDesign } from '../../fit/model-file.ts';
+import { LookalikeDesign } from '@scs/planner/formats';
 
 /** Release 5 signed fits and audiences without a presentation, and this was its planner. */
 export const PLANNER_OF_RELEASE_5 = 3;

@@ -1,11 +1,9 @@
 /** Names the bounds of clipped numbers in the user's terms, and warns where they may mislead. */
-import type { StatedBound } from '../answer/clipping/bounds.ts';
-import type { ShownValue } from '../answer/intervals/columns.ts';
-import type { ResultColumn, StatementResult } from '../answer/result.ts';
-import { NOTABLE } from '../tuning.ts';
+import type { ResultColumn, ShownValue, StatedBound, StatementResult } from '@scs/statistics/answer';
+import { NOTABLE } from '@scs/statistics/tuning';
+import { formatRoughly } from '@scs/statistics/numbers';
 import { peopleText } from './clipping-notes.ts';
 import { distinctNames } from './values.ts';
-import { formatRoughly } from './number-text.ts';
 
 const listed = (texts: readonly string[]): string => [...new Set(texts)].join(' and ');
 const counted = (number: number, thing: string): string =>

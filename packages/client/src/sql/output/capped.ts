@@ -1,10 +1,10 @@
 /** The people whom a Task left out, because they had more records than the cap (rule B4). */
 import { noiseDraws } from '@scs/protocol/plan';
 import { readCapped, type Estimate } from '@scs/protocol/sql';
-import { mostPeople, type People } from '../answer/result.ts';
+import { mostPeople, type People } from '@scs/statistics/answer';
+import { formatNumber } from '@scs/statistics/numbers';
 import type { ReleasedTask } from '../asking/runner.ts';
 import { peopleText } from './clipping-notes.ts';
-import { formatNumber } from './number-text.ts';
 
 /** Noise alone passes so many standard deviations in one Task of a billion. */
 const CLEAR_DEVIATIONS = 6;

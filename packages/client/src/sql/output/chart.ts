@@ -1,8 +1,8 @@
 /** Draws a series in the terminal. Suppressed cells are gaps. */
-import { isNumberColumn } from '../answer/result.ts';
+import { isNumberColumn } from '@scs/statistics/answer';
+import { formatRoughly } from '@scs/statistics/numbers';
 import type { PrintableTable } from './printable-answer.ts';
 import { plainText, seriesColumn } from './values.ts';
-import { formatRoughly } from './number-text.ts';
 
 const EIGHTHS = ' ▁▂▃▄▅▆▇█';
 const HEIGHT = 6;

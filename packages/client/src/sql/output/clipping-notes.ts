@@ -1,8 +1,6 @@
 /** The sentences that say what clipping did to an answer, and how much (ADR 0096). */
-import type { People, StatementResult } from '../answer/result.ts';
-import type { AddedBack } from '../answer/clipping/report.ts';
-import type { NoEstimate } from '../answer/sums.ts';
-import { formatNumber } from './number-text.ts';
+import type { AddedBack, NoEstimate, People, StatementResult } from '@scs/statistics/answer';
+import { formatNumber } from '@scs/statistics/numbers';
 
 export const peopleText = ({ value, interval }: People): string =>
   interval.low > 0

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ResultValue } from '../answer/result.ts';
+import type { ResultValue } from '@scs/statistics/internal/answer/result.ts';
 import { answerCsv, textField } from './csv.ts';
 import type { PrintableTask } from './printable-answer.ts';
 

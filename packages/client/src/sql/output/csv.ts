@@ -2,7 +2,7 @@
  * An answer as CSV (RFC 4180). Each row also says what is missing and clipped, so that it says
  * so wherever it goes. An empty line separates the statements of a report.
  */
-import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
+import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
 import { boundPhrase } from './bounds.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
 import { distinctNames, figuresOf, plainText, shownRows } from './values.ts';

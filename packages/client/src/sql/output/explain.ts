@@ -3,6 +3,7 @@ import { formatEpsilon, formatSym } from '@scs/protocol/core';
 import { noiseSharesText } from '@scs/protocol/plan';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
+import { formatRoughly } from '@scs/statistics/numbers';
 import type { ExpectedError, Explanation } from '../../api/explanation.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
@@ -13,7 +14,6 @@ import type { Quote } from '../asking/quote.ts';
 import { plannedRequests } from '../asking/tasks.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
-import { formatRoughly } from './number-text.ts';
 
 export const errorText = ({ halfWidth, timesBound, bound, unit, percent }: ExpectedError): string => {
   const share = percent === undefined ? '' : ` (about ${formatRoughly(percent)}% of a typical cell)`;

@@ -1,7 +1,7 @@
 /** An answer as plain objects. In JSON, the open end of an interval is null. */
 import { formatEpsilon } from '@scs/protocol/core';
+import type { ResultColumn, ResultValue } from '@scs/statistics/answer';
 import type { AnsweringTask, PlainAnswer, Row, Statement } from '../../api/answer.ts';
-import type { ResultColumn, ResultValue } from '../answer/result.ts';
 import { boundPhrase } from './bounds.ts';
 import { ageSeconds } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';

@@ -4,21 +4,17 @@ import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
 import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
+import { clipsWithinLimit, populationOf, type PrintableStatement, type StatementResult } from '@scs/statistics/answer';
+import { countsValues, foundKeysIn, OTHER_KEY } from '@scs/planner/formats';
 import { dominantPart } from '../asking/bounds/dominant-cell.ts';
-import type { StatementResult } from '../answer/result.ts';
-import { populationOf } from '../answer/clipping/tail.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { AnsweredStatement } from '../asking/stored/reuse.ts';
-import type { PrintableStatement } from '../presentation/printable.ts';
-import { foundKeysIn, OTHER_KEY } from '../found-keys.ts';
-import { clipsWithinLimit } from '../answer/clipping/plain-sum.ts';
 import { limitNotes } from './bounds.ts';
 import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
 import { estimateNotes, biasNotes, peopleText } from './clipping-notes.ts';
-import { countsValues } from '../presentation/format.ts';
 
 const MAX_NAMED_CELLS = 6;
 

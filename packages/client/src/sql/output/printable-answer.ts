@@ -4,10 +4,10 @@
  */
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { Constant } from '@scs/protocol/sql';
+import type { LookalikeDesign } from '@scs/planner/formats';
+import type { People, StatementResult } from '@scs/statistics/answer';
 import type { Statement } from '../../api/answer.ts';
-import type { LookalikeDesign } from '../../fit/model-file.ts';
 import type { TaskFacts } from '../../result/facts.ts';
-import type { People, StatementResult } from '../answer/result.ts';
 
 export interface PrintableTask extends TaskFacts {
   readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';

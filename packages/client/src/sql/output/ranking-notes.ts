@@ -1,5 +1,5 @@
 /** The sentences about ranks and top lists that can't be trusted (ADR 0098). */
-import type { StatementResult } from '../answer/result.ts';
+import type { StatementResult } from '@scs/statistics/answer';
 import { plainText } from './values.ts';
 
 const MAX_NAMED_ROWS = 6;

@@ -1,6 +1,6 @@
 /** Says whether intervals are about the people asked, or about those whom they are a sample of. */
+import { sampleFunction, type PrintableStatement, type Statistic } from '@scs/statistics/answer';
 import type { Statement } from '../../api/answer.ts';
-import { sampleFunction, type PrintableStatement, type Statistic } from '../presentation/printable.ts';
 import type { PrintableAnswer } from './printable-answer.ts';
 
 const statisticsOf = ({ blocks }: PrintableStatement): Statistic[] =>

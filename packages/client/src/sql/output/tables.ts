@@ -3,11 +3,11 @@ import { connectedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { overlapOf, type Policy } from '@scs/protocol/governance';
 import { bandSubjects } from '@scs/protocol/rules';
 import { isTime, tableOf, type Table, type TableColumn } from '@scs/protocol/sql';
+import { formatNumber } from '@scs/statistics/numbers';
+import { quoteLiteral } from '@scs/planner/postgres';
 import type { Table as PlainTable } from '../../api/table.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { tableLines } from './text.ts';
-import { formatNumber } from './number-text.ts';
-import { quoteLiteral } from '../names.ts';
 
 export interface ShownTable extends Pick<PlainTable, 'forbidden' | 'rules'> {
   /** It has only the columns that some Vault has, as far as the Vaults say. */

@@ -1,12 +1,12 @@
 /** An answer for the terminal. */
-import type { TrialFacts } from '../../api/estimates.ts';
-import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
+import type { TrialFacts } from '@scs/statistics/estimates';
+import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
+import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
 import { boundLines, CLIPPED_COLUMN, showsClipped } from './bounds.ts';
 import { chartLines } from './chart.ts';
 import { taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
 import { clippedFigures, figuresOf, isMarked, plainText, shownRows, type Figures, type ShownRow } from './values.ts';
-import { formatNumber, formatRoughly } from './number-text.ts';
 
 export interface TextColumn {
   readonly cells: readonly string[];

@@ -1,8 +1,7 @@
 /** The values of a result as people and programs read them. */
 import type { Constant } from '@scs/protocol/sql';
-import { isMostlyNoise, type Interval } from '../answer/gaussian.ts';
-import type { ShownInterval } from '../answer/intervals/columns.ts';
-import { isNumberColumn, type ResultColumn, type ResultValue } from '../answer/result.ts';
+import { isMostlyNoise, type Interval } from '@scs/statistics/numbers';
+import { isNumberColumn, type ResultColumn, type ResultValue, type ShownInterval } from '@scs/statistics/answer';
 import type { PrintableTable } from './printable-answer.ts';
 
 const BOOLEAN_OID = 16;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { seededNormal } from '../../answer/gaussian.ts';
+import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
+import { histogramEdges, visibleBins } from '@scs/statistics/internal/answer/clipping/histogram.ts';
+import { total } from '@scs/statistics/internal/numbers/total.ts';
 import { chooseBound } from './choose-bound.ts';
-import { histogramEdges, visibleBins } from '../../answer/clipping/histogram.ts';
-import { total } from '../../answer/total.ts';
 
 const edges = histogramEdges('integer', Infinity).map(Number);
 /** The deviations of a histogram and of a sum of bound one, with three Vaults at rho 0.125. */

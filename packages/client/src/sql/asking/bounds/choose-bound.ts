@@ -2,15 +2,23 @@
  * Chooses the bound to which people are clipped. A higher bound means more noise, and a lower
  * one more doubt about what must be added back.
  */
-import { Z95 } from '../../answer/gaussian.ts';
-import { typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
-import { total } from '../../answer/total.ts';
-import { lossesWithMinority, roughLosses, type Loss } from '../../answer/clipping/loss.ts';
-import { populationOf, squaredPopulation, type Population, type SumLimits } from '../../answer/clipping/tail.ts';
-import { lostShares, quantilesOf } from '../../answer/clipping/restored-sum.ts';
-import { noiseKept } from '../../cell-weights.ts';
-import { centringOf, rangeWithin, type ValueRange } from '../../centring.ts';
-import { BOUND_CHOICE, LOSS, RANGE_CHOICE } from '../../tuning.ts';
+import { total, Z95 } from '@scs/statistics/numbers';
+import {
+  lossesWithMinority,
+  lostShares,
+  populationOf,
+  quantilesOf,
+  roughLosses,
+  squaredPopulation,
+  typicalNorms,
+  visibleBins,
+  type Loss,
+  type NormHistogram,
+  type Population,
+  type SumLimits,
+} from '@scs/statistics/answer';
+import { centringOf, noiseKept, rangeWithin, type ValueRange } from '@scs/planner/formats';
+import { BOUND_CHOICE, LOSS, RANGE_CHOICE } from '@scs/statistics/tuning';
 
 /** A bound, and what the histogram says about the answer under it. */
 export interface BoundChoice {

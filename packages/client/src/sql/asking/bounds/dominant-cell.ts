@@ -5,12 +5,10 @@
  * small because few people are in it keeps the weight 1, since a larger one would scale them down.
  */
 import { isJoin, parseDay, type Constant, type Dimension, type ReportPlan } from '@scs/protocol/sql';
-import { CELL_WEIGHTS } from '../../tuning.ts';
-import { takesWeights, weightAt, weightsAlong } from '../../cell-weights.ts';
-import type { PrintableAggregate } from '../../presentation/printable.ts';
-import type { DerivableAnswer } from '../../answer/estimate/roll-up.ts';
-import { total } from '../../answer/total.ts';
-import type { AggregateAnswer } from '../../answer/sums.ts';
+import { CELL_WEIGHTS } from '@scs/statistics/tuning';
+import { takesWeights, weightAt, weightsAlong } from '@scs/planner/formats';
+import type { AggregateAnswer, DerivableAnswer, PrintableAggregate } from '@scs/statistics/answer';
+import { total } from '@scs/statistics/numbers';
 
 /** A noised sum for one value of a dimension, over all values of the others. */
 export interface Part {

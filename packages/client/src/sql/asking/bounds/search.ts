@@ -1,13 +1,11 @@
 /** Finds the histograms from which bounds are chosen: in stored Tasks, or by a first Task. */
 import { boundOnGrid } from '@scs/protocol/rules';
 import type { ReportPlan } from '@scs/protocol/sql';
+import { histogramEdges, populationOf, type NormHistogram } from '@scs/statistics/answer';
+import { weighted, type CellWeights } from '@scs/planner/formats';
+import { assemble, isMeasured, sizedAs, type Over } from '@scs/planner';
+import { BOUND_SEARCH } from '@scs/statistics/tuning';
 import { mayHaveWeights } from './dominant-cell.ts';
-import { histogramEdges, type NormHistogram } from '../../answer/clipping/histogram.ts';
-import { populationOf } from '../../answer/clipping/tail.ts';
-import { weighted, type CellWeights } from '../../cell-weights.ts';
-import { assemble, type Over } from '../../planner/assemble/assemble.ts';
-import { isMeasured, sizedAs } from '../../planner/assemble/sums-statements.ts';
-import { BOUND_SEARCH } from '../../tuning.ts';
 import { rhoOf, spreadsPeople, type AggregateBudget } from '../budget/split.ts';
 import type { Pricing } from '../budget/target-error.ts';
 import type { StoredTask } from '../runner.ts';

@@ -1,19 +1,36 @@
 /** Gives each sum its contribution bound: from the statement, the user or a histogram. */
 import { boundOnGrid } from '@scs/protocol/rules';
 import { binCount, cellCount, type Contribution } from '@scs/protocol/sql';
+import {
+  boundText,
+  isAdditive,
+  isScaledWith,
+  limitUnder,
+  populationOf,
+  quantilesOf,
+  type NormHistogram,
+} from '@scs/statistics/answer';
+import { Z95 } from '@scs/statistics/numbers';
+import {
+  centringOf,
+  momentsAt,
+  rangeWithin,
+  recentred,
+  weighted,
+  type Moments,
+  type ValueRange,
+} from '@scs/planner/formats';
+import {
+  hasKnownBound,
+  isMeasured,
+  sizedAs,
+  WIDE_RANGE,
+  type PrivateAggregate,
+  type PrivateSum,
+  type Report,
+} from '@scs/planner';
+import { BOUND_CHOICE, CELL_SIZE, RANGE_CHOICE, ROW_LIMIT } from '@scs/statistics/tuning';
 import { UsageError } from '../../../errors.ts';
-import { isAdditive } from '../../answer/estimate/statistics.ts';
-import { Z95 } from '../../answer/gaussian.ts';
-import { boundText, type NormHistogram } from '../../answer/clipping/histogram.ts';
-import { quantilesOf } from '../../answer/clipping/restored-sum.ts';
-import { populationOf } from '../../answer/clipping/tail.ts';
-import { isScaledWith } from '../../answer/sums.ts';
-import { weighted } from '../../cell-weights.ts';
-import { centringOf, momentsAt, rangeWithin, recentred, type Moments, type ValueRange } from '../../centring.ts';
-import { hasKnownBound, isMeasured, sizedAs } from '../../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate, PrivateSum, Report } from '../../planner/model.ts';
-import { limitUnder } from '../../row-limit.ts';
-import { BOUND_CHOICE, CELL_SIZE, RANGE_CHOICE, ROW_LIMIT } from '../../tuning.ts';
 import {
   choiceNear,
   chooseBound,
@@ -23,7 +40,6 @@ import {
   peopleBound,
   type BoundChoice,
 } from './choose-bound.ts';
-import { WIDE_RANGE } from '../../planner/algebra/declared-ranges.ts';
 
 const MAX_BOUND = 1e18;
 

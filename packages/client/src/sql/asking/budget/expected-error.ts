@@ -2,14 +2,17 @@
  * Predicts the error of an aggregate as a share of its typical cell (ADR 0097). An error is the
  * half width of the 95 % interval. The typical cell is the root mean square of the cells.
  */
-import { Z95, type Interval } from '../../answer/gaussian.ts';
-import { estimatedSums } from '../../answer/estimate/roll-up.ts';
-import { typicalNorms, visibleBins, type NormHistogram } from '../../answer/clipping/histogram.ts';
-import { total } from '../../answer/total.ts';
-import type { EstimatedSum } from '../../answer/sums.ts';
-import { centringOf, momentsAt, type Moments } from '../../centring.ts';
-import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';
-import { CELL_SIZE, LOSS } from '../../tuning.ts';
+import { total, Z95, type Interval } from '@scs/statistics/numbers';
+import {
+  estimatedSums,
+  typicalNorms,
+  visibleBins,
+  type EstimatedSum,
+  type NormHistogram,
+} from '@scs/statistics/answer';
+import { centringOf, momentsAt, type Moments } from '@scs/planner/formats';
+import { isOfPlainSums, type PrivateAggregate } from '@scs/planner';
+import { CELL_SIZE, LOSS } from '@scs/statistics/tuning';
 import { choiceNear, distanceFromMiddle } from '../bounds/choose-bound.ts';
 import { cellsIn, halfWidthAt, unitNoise, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 import { typicalCell, type EarlierResult, type EarlierResults } from '../stored/earlier-results.ts';

@@ -2,14 +2,11 @@
  * Says by how much an answer misses its target error, and what would meet it. Refuses a question
  * whose limit can't buy a useful answer, or the accuracy that it must have.
  */
+import { populationOf, type StatementResult } from '@scs/statistics/answer';
+import { total, Z95 } from '@scs/statistics/numbers';
+import { sizedAs, type PlannedStatement } from '@scs/planner';
+import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { ScsError } from '../../../errors.ts';
-import { populationOf } from '../../answer/clipping/tail.ts';
-import { Z95 } from '../../answer/gaussian.ts';
-import type { StatementResult } from '../../answer/result.ts';
-import { total } from '../../answer/total.ts';
-import { sizedAs } from '../../planner/assemble/sums-statements.ts';
-import type { PlannedStatement } from '../../planner/model.ts';
-import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
 import { cellsIn, unitNoise } from '../bounds/sum-bound.ts';
 import type { Preparation } from '../preparation.ts';
 import type { AnsweredStatement } from '../stored/reuse.ts';

@@ -1,13 +1,18 @@
 /** Splits one privacy budget among the sums of a report, and builds the plan that answers it. */
 import { MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
-import { Z95 } from '../../answer/gaussian.ts';
-import { boundText } from '../../answer/clipping/histogram.ts';
-import { total } from '../../answer/total.ts';
-import { isScaledWith } from '../../answer/sums.ts';
-import { assemble, type Over } from '../../planner/assemble/assemble.ts';
-import { distinctAggregates, isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
-import type { PlannedStatement, PrivateAggregate, PrivateSum } from '../../planner/model.ts';
-import { BUDGET_SPLIT } from '../../tuning.ts';
+import { total, Z95 } from '@scs/statistics/numbers';
+import { boundText, isScaledWith } from '@scs/statistics/answer';
+import {
+  assemble,
+  distinctAggregates,
+  isMeasured,
+  sumsStatement,
+  type Over,
+  type PlannedStatement,
+  type PrivateAggregate,
+  type PrivateSum,
+} from '@scs/planner';
+import { BUDGET_SPLIT } from '@scs/statistics/tuning';
 import { boundOf, cellsIn, type KnownBounds, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 
 /** From nine cells on, the bound 1 could count a person as a third or less. */

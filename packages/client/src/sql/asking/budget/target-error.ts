@@ -6,10 +6,9 @@
  *   pricingFor       decides what the first Task buys, from earlier results and size bands
  *   pricedBudgets    prices the answer, from all that is known by then
  */
-import { total } from '../../answer/total.ts';
-import { isMeasured } from '../../planner/assemble/sums-statements.ts';
-import { isOfPlainSums, type PrivateAggregate, type Report } from '../../planner/model.ts';
-import { BOUND_SEARCH, PACING, TARGET_ERROR } from '../../tuning.ts';
+import { total } from '@scs/statistics/numbers';
+import { isMeasured, isOfPlainSums, type PrivateAggregate, type Report } from '@scs/planner';
+import { BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { earlierResultsIn } from '../stored/earlier-results.ts';
 import { aggregateKeys, storedAnswer, type History, type ReleasedAnswer } from '../stored/reuse.ts';

@@ -9,18 +9,18 @@ import {
   MAX_SQL_OUTPUT_VALUES,
   type ReportPlan,
 } from '@scs/protocol/sql';
-import { ScsError } from '../../../errors.ts';
-import { MAX_FOUND_KEYS, OTHER_KEY } from '../../found-keys.ts';
-import { assemble } from '../../planner/assemble/assemble.ts';
+import { MAX_FOUND_KEYS, OTHER_KEY } from '@scs/planner/formats';
 import {
+  assemble,
+  overOf,
   searchesOf,
   searchKeyOf,
   searchStatement,
   withKeys,
   type KeySearch,
-} from '../../planner/assemble/key-searches.ts';
-import { overOf } from '../../planner/assemble/sums-statements.ts';
-import type { Report } from '../../planner/model.ts';
+  type Report,
+} from '@scs/planner';
+import { ScsError } from '../../../errors.ts';
 import { requestOf, rhoFor } from '../request.ts';
 import type { ReleasedTask, TaskRequest, TaskRunner } from '../runner.ts';
 import { answersOf, type History } from '../stored/reuse.ts';

@@ -6,16 +6,17 @@
  *   members   [12, 13, 14], [15, 16, 17], [18, 19, 20], [21, 22, 23]
  */
 import { cellCount, type Constant, type Dimension, type Expression } from '@scs/protocol/sql';
-import { valuesOf, type Facts } from '../../planner/algebra/facts.ts';
 import {
   endOfPeriod,
+  keyOf,
   pointsOf,
   startOfPeriod,
   toConstant,
   toPoint,
+  valuesOf,
+  type Facts,
   type Point,
-} from '../../planner/algebra/value-set.ts';
-import { keyOf } from '../../planner/algebra/value.ts';
+} from '@scs/planner';
 
 /** Null stands for NULL. */
 type AxisPoint = Point | null;

@@ -11,15 +11,22 @@ import {
   type SqlPlan,
   type SumsStatement,
 } from '@scs/protocol/sql';
-import { Z95 } from '../../answer/gaussian.ts';
-import { withoutWeights } from '../../cell-weights.ts';
-import { asDeclared } from '../../centring.ts';
-import { conjunctsOf } from '../../planner/algebra/product.ts';
-import { hasOneRowPerSubject, type PersonRelation, type RelationTree } from '../../planner/algebra/relation.ts';
-import { columnsIn, keyOf } from '../../planner/algebra/value.ts';
-import { assemble, sumKey } from '../../planner/assemble/assemble.ts';
-import { isMeasured, sumsStatement } from '../../planner/assemble/sums-statements.ts';
-import { isOfPlainSums, type PrivateAggregate } from '../../planner/model.ts';
+import { Z95 } from '@scs/statistics/numbers';
+import { asDeclared, withoutWeights } from '@scs/planner/formats';
+import {
+  assemble,
+  columnsIn,
+  conjunctsOf,
+  hasOneRowPerSubject,
+  isMeasured,
+  isOfPlainSums,
+  keyOf,
+  sumKey,
+  sumsStatement,
+  type PersonRelation,
+  type PrivateAggregate,
+  type RelationTree,
+} from '@scs/planner';
 import { estimatesIn, shownCells } from '../budget/expected-error.ts';
 import { cellMembers } from './cell-mapping.ts';
 import { storedTables } from './earlier-results.ts';

@@ -5,17 +5,21 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { parseDay, type Constant, type Contribution, type Expression, type Relation } from '@scs/protocol/sql';
+import type { NormHistogram } from '@scs/statistics/answer';
+import { total } from '@scs/statistics/numbers';
+import { weighted, weightsAlong, withoutWeights, type CellWeights } from '@scs/planner/formats';
+import {
+  checkAggregates,
+  distinctAggregates,
+  operandsOf,
+  overOf,
+  Refusal,
+  type PrivateAggregate,
+  type RelationTree,
+  type Report,
+} from '@scs/planner';
+import { CELL_SIZE } from '@scs/statistics/tuning';
 import { factorsFor, isListed, partsAlong, type Part } from '../bounds/dominant-cell.ts';
-import type { NormHistogram } from '../../answer/clipping/histogram.ts';
-import { total } from '../../answer/total.ts';
-import { weighted, weightsAlong, withoutWeights, type CellWeights } from '../../cell-weights.ts';
-import type { RelationTree } from '../../planner/algebra/relation.ts';
-import { operandsOf } from '../../planner/algebra/value.ts';
-import { checkAggregates } from '../../planner/assemble/check-plan.ts';
-import { distinctAggregates, overOf } from '../../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate, Report } from '../../planner/model.ts';
-import { Refusal } from '../../planner/refusal.ts';
-import { CELL_SIZE } from '../../tuning.ts';
 import { weighableSums } from '../bounds/search.ts';
 import { visiblePart } from '../budget/expected-error.ts';
 import type { AggregateBudget } from '../budget/split.ts';

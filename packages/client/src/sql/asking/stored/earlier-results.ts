@@ -3,14 +3,11 @@
  * same sum with the same conditions and cells, perhaps for another period of the same length.
  */
 import { encodeSqlPlan, isJoin, parseDay, type ReportPlan } from '@scs/protocol/sql';
+import type { AggregateAnswer, NormHistogram } from '@scs/statistics/answer';
+import { total } from '@scs/statistics/numbers';
+import { noiseKept, weightAt } from '@scs/planner/formats';
+import { assemble, isMeasured, overOf, sizedAs, sumPlan, sumsStatement, type PrivateAggregate } from '@scs/planner';
 import { ScsError } from '../../../errors.ts';
-import type { NormHistogram } from '../../answer/clipping/histogram.ts';
-import { total } from '../../answer/total.ts';
-import type { AggregateAnswer } from '../../answer/sums.ts';
-import { noiseKept, weightAt } from '../../cell-weights.ts';
-import { assemble, sumPlan } from '../../planner/assemble/assemble.ts';
-import { isMeasured, overOf, sizedAs, sumsStatement } from '../../planner/assemble/sums-statements.ts';
-import type { PrivateAggregate } from '../../planner/model.ts';
 import type { AggregateBudget } from '../budget/split.ts';
 import { answersByIndex, histogramsByIndex, readOnce, type History } from './reuse.ts';
 import type { ReleasedTask, StoredTask } from '../runner.ts';

@@ -1,17 +1,19 @@
 /** Finds answers and bounds in the submitter's earlier Tasks, so that asking again is free. */
 import { noiseDraws } from '@scs/protocol/plan';
 import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
-import { Z95 } from '../../answer/gaussian.ts';
-import type { StatementResult } from '../../answer/result.ts';
-import type { Report } from '../../planner/model.ts';
-import type { AggregateSource, PrintableStatement } from '../../presentation/printable.ts';
-import type { DerivableAnswer } from '../../answer/estimate/roll-up.ts';
-import { boundText, type NormHistogram } from '../../answer/clipping/histogram.ts';
-import { withoutWeights } from '../../cell-weights.ts';
+import { Z95 } from '@scs/statistics/numbers';
+import {
+  boundText,
+  type AggregateSource,
+  type DerivableAnswer,
+  type NormHistogram,
+  type PrintableStatement,
+  type StatementResult,
+} from '@scs/statistics/answer';
+import { isMeasured, statementKey, sumKey, type Report } from '@scs/planner';
+import { withoutWeights } from '@scs/planner/formats';
+import { BOUND_SEARCH } from '@scs/statistics/tuning';
 import { hasCappedPeople } from '../../output/capped.ts';
-import { statementKey, sumKey } from '../../planner/assemble/assemble.ts';
-import { isMeasured } from '../../planner/assemble/sums-statements.ts';
-import { BOUND_SEARCH } from '../../tuning.ts';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { inUnitOf, isShownDirectly, scaledSums, type AggregateBudget } from '../budget/split.ts';
 import type { ReleasedTask, StoredTask } from '../runner.ts';

@@ -1,9 +1,0 @@
-/** What the planner decides about a fit, and its statistics need to know. */
-import type { FitColumn, PlanTraining } from '@scs/protocol/plan';
-
-export interface FitDesign {
-  readonly columns: readonly FitColumn[];
-  readonly training: PlanTraining;
-  /** Curves of protocol versions up to 6 keep the figures that their release printed. */
-  readonly hasLegacyCurves?: boolean;
-}

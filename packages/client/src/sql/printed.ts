@@ -1,0 +1,79 @@
+/**
+ * A saved answer to SQL keeps the numbers that it printed, because a later release may estimate
+ * otherwise. They are encrypted under a key that follows from the private result key and the
+ * result, so nobody else can read them, write them, or move them to another file.
+ */
+import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { extendedNumber, presentationJson } from '@scs/planner/formats';
+import { ScsError } from '../errors.ts';
+import type { PrintableAnswer } from './output/printable-answer.ts';
+
+/** JSON writes NaN as null, which prints as an open end. */
+const Interval = z.object({ low: extendedNumber.catch(-Infinity), high: extendedNumber.catch(Infinity) });
+const Value = z.object({
+  text: z.string().nullable(),
+  interval: Interval.extend({ unbiased: Interval.optional() }).optional(),
+  mostlyNoise: z.boolean().optional(),
+  isWithheld: z.boolean().optional(),
+});
+/** A stored format: later releases may only add optional fields. */
+const Printed = z.array(
+  z.object({
+    rows: z.array(z.array(Value.extend({ clipped: Value.optional() }))),
+    suppressed: z.array(z.array(z.union([z.string(), z.boolean(), z.null()]))),
+    notes: z.array(z.string()),
+  }),
+);
+type Printed = z.infer<typeof Printed>;
+
+const CIPHER = 'aes-256-gcm';
+const TAG = { authTagLength: 16 };
+const NONCE_BYTES = 12;
+
+const keyOf = (resultSeed: string, sealedResult: Uint8Array): Buffer =>
+  createHmac('sha256', resultSeed).update('scs printed numbers').update(sealedResult).digest();
+
+export const printedOf = ({ tables }: PrintableAnswer): Printed =>
+  Printed.parse(JSON.parse(presentationJson(tables.map(({ result, notes }) => ({ ...result, notes })))));
+
+export const sealPrinted = (printed: Printed, resultSeed: string, sealedResult: Uint8Array): string => {
+  const nonce = randomBytes(NONCE_BYTES);
+  const cipher = createCipheriv(CIPHER, keyOf(resultSeed, sealedResult), nonce, TAG);
+  return Buffer.concat([nonce, cipher.update(presentationJson(printed)), cipher.final(), cipher.getAuthTag()]).toString(
+    'base64',
+  );
+};
+
+/** Throws ScsError. */
+export const openPrinted = (text: string, resultSeed: string, sealedResult: Uint8Array): Printed => {
+  const bytes = Buffer.from(text, 'base64');
+  try {
+    const cipher = createDecipheriv(CIPHER, keyOf(resultSeed, sealedResult), bytes.subarray(0, NONCE_BYTES), TAG);
+    cipher.setAuthTag(bytes.subarray(-TAG.authTagLength));
+    const json = Buffer.concat([cipher.update(bytes.subarray(NONCE_BYTES, -TAG.authTagLength)), cipher.final()]);
+    return Printed.parse(JSON.parse(json.toString()));
+  } catch {
+    throw new ScsError(
+      'SavedResultInvalid',
+      "The file's printed numbers are damaged, or are those of another result. Remove its field printed to have them recomputed.",
+    );
+  }
+};
+
+const RECOMPUTED =
+  'This result does not store its printed numbers. Its intervals are recomputed, and may differ from those that an earlier release printed.';
+const KEPT =
+  'These are the numbers that were saved, and this release computes others from the proven sums. To see those, remove the field printed from a copy of the file.';
+
+export const asPrinted = <Answer extends PrintableAnswer>(answer: Answer, printed: Printed | undefined): Answer => {
+  if (!printed) return { ...answer, warnings: [...answer.warnings, RECOMPUTED] };
+  const current = printedOf(answer);
+  if (current.every(({ rows }, i) => isDeepStrictEqual(rows, printed[i]?.rows))) return answer;
+  const tables = answer.tables.map((table, i) => {
+    const { notes, ...numbers } = printed[i] ?? current[i]!;
+    return { ...table, notes, result: { ...table.result, ...numbers } };
+  });
+  return { ...answer, tables, warnings: [...answer.warnings, KEPT] };
+};

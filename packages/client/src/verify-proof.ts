@@ -1,0 +1,120 @@
+/** Gathers what the checks of a proof need from keys, cluster and chain, and runs them. */
+import { fromHex, unlessMalformed } from '@scs/protocol/core';
+import { decodeBatch } from '@scs/protocol/economy';
+import { isPilot, type Genesis } from '@scs/protocol/governance';
+import { Ledger } from './chain/ledger.ts';
+import { findGenesis, type FoundGenesis } from './genesis/find-genesis.ts';
+import { connect } from './kube/client.ts';
+import { latestGeneration, withMastersOf } from './masters/current-masters.ts';
+import { openWithFolder } from './result/open-result.ts';
+import type { TaskProof } from './result/proof.ts';
+import { chainUrlOf, keysIfGiven, type Settings } from './settings.ts';
+import { catalogueOf } from './verify/bundle.ts';
+import { failedChecks, type ProofCheck } from './verify/check.ts';
+import type { ChainFacts, ResultOpening, VerifyInput } from './verify/context.ts';
+import { verifyTraining } from './verify/rounds.ts';
+import { buildsOf, SOURCE, sourceNamed, sourceRebuilt, sourceUnknown, type AttestedBuild } from './verify/source.ts';
+import { sqlCheck } from './sql/text-check.ts';
+import { verifyTask } from './verify/verify-task.ts';
+
+export interface VerifiedProof {
+  readonly found: FoundGenesis;
+  /** The genesis, followed to the masters who certified the proof. */
+  readonly genesis: Genesis;
+  readonly checks: readonly ProofCheck[];
+}
+
+/** Builds the enclaves from their commits, and returns how they differ from those attested. */
+type Rebuild = (builds: readonly AttestedBuild[]) => Promise<string | undefined>;
+
+/** A check that fails is returned. Throws ScsError if the checks can't run. */
+export const verifyProof = async (
+  settings: Settings,
+  load: () => Promise<TaskProof>,
+  rebuild?: Rebuild,
+): Promise<VerifiedProof> => {
+  const found = await findGenesis(settings, () => connect(settings));
+  const proof = await load();
+  const genesis = await withMastersOfProof(settings, found.genesis, proof);
+  const checks = await checksOf(settings, proof, genesis, rebuild);
+  return { found, genesis, checks: isPilot(genesis) ? checks.map(withoutAttestation) : checks };
+};
+
+const withoutAttestation = (check: ProofCheck): ProofCheck =>
+  (check.basis === 'attestation' || check.name === SOURCE) && check.problem === undefined
+    ? { ...check, skipped: 'not proven in a pilot, where anybody can forge an attestation' }
+    : check;
+
+const withMastersOfProof = async (settings: Settings, known: Genesis, proof: TaskProof): Promise<Genesis> => {
+  let genesis = known;
+  for (const { bundle, files } of [proof, ...(proof.training?.earlier ?? [])]) {
+    const { task, envelope, batch, policy, own } = bundle;
+    const generation = latestGeneration(genesis, [task, envelope, batch, policy, own]);
+    genesis = await withMastersOf(settings, genesis, generation, files['succession.json']);
+  }
+  return genesis;
+};
+
+/**
+ * The line on a task's SQL follows that on its plan, or all rounds of a fit. Only a text that the
+ * submitter signed is planned.
+ */
+const withSqlCheck = async (
+  checks: readonly ProofCheck[],
+  { task, bundle, training }: TaskProof,
+  genesis: Genesis,
+): Promise<readonly ProofCheck[]> => {
+  if (task.spec.sql === undefined || failedChecks(checks).some(({ name }) => name === 'manifest')) return checks;
+  const catalogue = catalogueOf(bundle, genesis);
+  const place = training ? checks.length : checks.findIndex(({ name }) => name === 'plan') + 1;
+  // Only a fit's parent has the presentation, and only a round's spec is certified.
+  const { metadata } = training?.parent ?? task;
+  return checks.toSpliced(place, 0, await sqlCheck({ metadata, spec: task.spec }, catalogue));
+};
+
+const checksOf = async (
+  settings: Settings,
+  proof: TaskProof,
+  genesis: Genesis,
+  rebuild?: Rebuild,
+): Promise<readonly ProofCheck[]> => {
+  const keys = keysIfGiven(settings);
+  const inputOf = async (one: TaskProof): Promise<VerifyInput> => {
+    const { task, bundle } = one;
+    const opening: ResultOpening = keys
+      ? await openWithFolder(bundle.sealed, keys, task)
+      : { kind: 'skipped', why: 'no --keys given' };
+    return { task, genesis, bundle, opening, chain: await chainFacts(settings, one, genesis) };
+  };
+  const inputs = await Promise.all([...(proof.training?.earlier ?? []), proof].map(inputOf));
+  const checks = await withSqlCheck(
+    proof.training ? verifyTraining(proof.training.parent, inputs) : inputs.flatMap(verifyTask),
+    proof,
+    genesis,
+  );
+  // A proof that fails must not choose the code that --rebuild runs.
+  if (failedChecks(checks).length > 0) return [...checks, sourceUnknown];
+  const builds = buildsOf(inputs);
+  return [...checks, rebuild ? sourceRebuilt(builds, genesis, await rebuild(builds)) : sourceNamed(builds, genesis)];
+};
+
+const chainFacts = async (
+  settings: Settings,
+  { bundle, task }: TaskProof,
+  genesis: Genesis,
+): Promise<ChainFacts | string> => {
+  const url = chainUrlOf(settings);
+  if (!url) return 'no --chain-url given';
+  // The check of the batch reports one that is malformed.
+  const number = unlessMalformed(() => bundle.batch && decodeBatch(fromHex(bundle.batch.value)).number);
+  if (number === undefined) return 'the bundle has no batch to ask the chain for';
+  const ledger = new Ledger(url, genesis, settings);
+  const hash = task.status?.settlement?.transaction;
+  const [chainId, digest, batch, transaction] = await Promise.all([
+    ledger.chainId(),
+    ledger.genesis(),
+    ledger.batch(number),
+    hash ? ledger.transaction(hash) : undefined,
+  ]);
+  return { chainId, genesis: digest, batch, transaction };
+};

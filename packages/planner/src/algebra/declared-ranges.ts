@@ -1,0 +1,81 @@
+/** The ranges that a catalogue declares, around whose middle values are added up (ADR 0114). */
+import type { Expression } from '@scs/protocol/sql';
+import { centringOf, type Centring, type ValueRange } from '../formats/centring.ts';
+import { valuesOf } from './facts.ts';
+import type { PersonRelation } from './relation.ts';
+import type { ValueSet } from './value-set.ts';
+import { call, constant, decimalText, literal, operandsOf, type Value } from './value.ts';
+
+/**
+ * A declared range is searched if it ends at this many times its start, and at this or more. In
+ * sql-studies, flchain's means have the same error with 4, and 2.5 to 5 times as much with 64.
+ */
+export const WIDE_RANGE = 16;
+
+/** The square of half of it is the largest number of a plan. */
+const MAX_WIDTH = 2e9;
+
+const hasRange = ({ type, low, high }: ValueSet): boolean =>
+  (type === 'integer' || type === 'decimal') && low < high && high - low <= MAX_WIDTH;
+
+const declaresRanges = ({ inputs, facts }: PersonRelation): boolean =>
+  inputs.length === 0 ? [...facts.values()].some(hasRange) : inputs.some(declaresRanges);
+
+/** A table that declares no range keeps the sums that it had, so that its stored answers count. */
+export const isDeclaredRange = (set: ValueSet, relation: PersonRelation): boolean =>
+  hasRange(set) && declaresRanges(relation);
+
+const hasOwnLimit = (of: Expression): boolean => {
+  const isKeptInRange = of.op === 'case' && of.args[0]?.op === 'isNull';
+  return of.op === 'least' || (!isKeptInRange && operandsOf(of).some(hasOwnLimit));
+};
+
+/**
+ * In [0, 100], sum(x - 50) has the same key as the sum behind avg(x), but can't move its middle.
+ */
+const isCentredByHand = (of: Expression, { low, high }: ValueSet): boolean =>
+  of.op === 'subtract' && of.args[1]!.op === 'constant' && (low === -high || of.args[0]!.op === 'multiply');
+
+/** Whether most values may lie far below the range's end. A limit by `least` is the user's. */
+export const isWideRange = (of: Expression, set: ValueSet, relation: PersonRelation): boolean =>
+  isDeclaredRange(set, relation) &&
+  Math.max(-set.low, set.high) >= WIDE_RANGE * Math.max(1, set.low, -set.high) &&
+  !hasOwnLimit(of) &&
+  !isCentredByHand(of, set);
+
+const numberOf = (number: number): Expression => literal(decimalText(number), 'numeric', {}).expression;
+
+/** A person's mean of some values, written so that it is known to lie in their declared range. */
+export const keptInRange = (mean: Expression, of: Expression, relation: PersonRelation): Expression => {
+  const set = valuesOf(of, relation.facts);
+  if (!isDeclaredRange(set, relation)) return mean;
+  const clamped = call('least', call('greatest', mean, numberOf(set.low)), numberOf(set.high));
+  return call('case', call('isNull', mean), constant('decimal', null), clamped);
+};
+
+export const minus = (expression: Expression, number: number): Expression =>
+  number === 0 ? expression : call('subtract', expression, numberOf(number));
+
+export const minusText = (text: string, number: number): string =>
+  number === 0 ? text : `${text} ${number < 0 ? '+' : '-'} ${decimalText(Math.abs(number))}`;
+
+/** An argument of a statistic. It has a range if it is to be centred. */
+export interface Factor {
+  readonly value: Value;
+  readonly text: string;
+  readonly range: ValueRange | undefined;
+}
+
+export interface CentredFactor extends Omit<Factor, 'range'> {
+  /** The text as it stands in a product. */
+  readonly operand: string;
+  readonly centring?: Centring;
+}
+
+export const centred = ({ value, text, range }: Factor): CentredFactor => {
+  if (!range) return { value, text, operand: text };
+  const centring = centringOf(range);
+  const moved = minusText(text, centring.middle);
+  const expression = minus(value.expression, centring.middle);
+  return { value: { ...value, expression }, text: moved, operand: `(${moved})`, centring };
+};

@@ -1,0 +1,190 @@
+/** Expressions of the person's part, with the types that PostgreSQL would give them. */
+import {
+  parseDecimal,
+  type Constant,
+  type Expression,
+  type FunctionName,
+  type TableColumn,
+  type ValueType,
+} from '@scs/protocol/sql';
+import { Refusal } from '../refusal.ts';
+import { quoteLiteral } from '../postgres/names.ts';
+
+/** In the order in which PostgreSQL widens them. */
+const NUMBER_TYPES = ['integer', 'bigint', 'numeric', 'float8'] as const;
+const DAY_TYPES = ['date', 'timestamp', 'timestamptz'] as const;
+
+/**
+ * The day types hold midnights and `interval` holds whole days, so a plan computes them as dates.
+ * These two hold microseconds. To PostgreSQL they are other names of `timestamp` and `interval`.
+ */
+export const INSTANT = 'timestamp(6)';
+export const DURATION = 'interval(6)';
+
+/** A string literal or a NULL has the type `unknown` until it meets another value. */
+export type SqlType =
+  | (typeof NUMBER_TYPES | typeof DAY_TYPES)[number]
+  | typeof INSTANT
+  | typeof DURATION
+  | 'boolean'
+  | 'text'
+  | 'interval'
+  | 'unknown'
+  | 'key'
+  | 'subject';
+
+export interface Value {
+  /**
+   * A plan can't name the subject, so the expression of a `subject` says whether it is not NULL.
+   * The expression of an `interval` counts days, and that of a `DURATION` microseconds.
+   */
+  readonly expression: Expression;
+  readonly type: SqlType;
+  /** The months of a constant interval. */
+  readonly months?: number;
+  /** Set for an `INSTANT` that is a timestamptz, so that a text beside it keeps its offset. */
+  readonly hasZone?: boolean | undefined;
+  readonly unit?: string | undefined;
+  /** The table's column, while the value is one of that column's values. */
+  readonly source?: TableColumn | undefined;
+  /** The name that a table gives its person. A column of that name also answers to `subject`. */
+  readonly personName?: string;
+  /** Whether it is the name of a Vault of a join. */
+  readonly isVault?: boolean;
+}
+
+export const isNumber = (type: SqlType): boolean => NUMBER_TYPES.some((other) => other === type);
+export const isDay = (type: SqlType): boolean => DAY_TYPES.some((other) => other === type);
+export const isInterval = (type: SqlType): boolean => type === 'interval' || type === DURATION;
+export const isWhole = (type: SqlType): boolean => type === 'integer' || type === 'bigint';
+/** Whether the value tells people apart. A key always stands for the pair of subject and key. */
+export const identifies = ({ type }: Value): boolean => type === 'subject' || type === 'key';
+
+/** The type that both convert to, if there is one. */
+export const widerType = (a: SqlType, b: SqlType): SqlType | undefined => {
+  if (a === b || b === 'unknown') return a;
+  if (a === 'unknown') return b;
+  const families: readonly (readonly SqlType[])[] = [NUMBER_TYPES, [...DAY_TYPES, INSTANT], ['interval', DURATION]];
+  return families
+    .find((family) => family.includes(a) && family.includes(b))
+    ?.findLast((type) => type === a || type === b);
+};
+
+export const column = (name: string): Expression => ({ op: 'column', name });
+export const constant = (type: ValueType, value: Constant): Expression => ({ op: 'constant', type, value });
+export const integer = (value: number): Expression => constant('integer', String(value));
+export const call = (op: FunctionName, ...args: readonly Expression[]): Expression => ({ op, args });
+export const TRUE = constant('boolean', true);
+export const FALSE = constant('boolean', false);
+
+/** Undefined if the expression is no constant. */
+export const constantIn = (expression: Expression): Constant | undefined =>
+  expression.op === 'constant' ? expression.value : undefined;
+export const expressionsOf = (values: readonly Value[]): Expression[] => values.map(({ expression }) => expression);
+
+export const isTrue = (expression: Expression): boolean => constantIn(expression) === true;
+export const not = (condition: Expression): Expression => call('not', condition);
+export const isNotNull = (expression: Expression): Expression => not(call('isNull', expression));
+export const or = (...conditions: readonly Expression[]): Expression =>
+  conditions.length === 1 ? conditions[0]! : call('or', ...conditions);
+export const and = (...conditions: readonly Expression[]): Expression => {
+  const open = conditions.filter((condition) => !isTrue(condition));
+  return open.length > 1 ? call('and', ...open) : (open[0] ?? TRUE);
+};
+
+export const booleanValue = (expression: Expression): Value => ({ expression, type: 'boolean' });
+
+export const planType = (type: SqlType): ValueType => {
+  if (isDay(type)) return 'date';
+  if (type === INSTANT) return 'timestamp';
+  if (isNumber(type) || isInterval(type)) return 'integer';
+  return type === 'boolean' || type === 'subject' ? 'boolean' : 'text';
+};
+
+/** NULL where the condition is not true. */
+export const onlyIf = (condition: Expression, value: Value): Value => {
+  if (isTrue(condition)) return value;
+  const otherwise = value.type === 'subject' ? FALSE : constant(planType(value.type), null);
+  return { ...value, expression: call('case', condition, value.expression, otherwise) };
+};
+
+/** A plan's decimals have nine digits after the point. */
+export const decimalText = (value: number): string =>
+  value
+    .toFixed(9)
+    .replace(/\.?0+$/, '')
+    .replace(/^-0$/, '0');
+
+/** Reads a value in PostgreSQL's text format. */
+export const literal = (text: string | null, type: SqlType, at: object): Value => {
+  const typed = (value: Constant, as = planType(type)): Value => ({ expression: constant(as, value), type });
+  if (text === null) return typed(type === 'subject' ? false : null);
+  if (type === 'boolean') return typed(text === 't');
+  if (isDay(type) || type === INSTANT) {
+    const [, day, time = '00:00:00'] = /^(\d{4}-\d\d-\d\d)(?: ([\d:.]+)(?:\+00)?)?$/.exec(text) ?? [];
+    if (day === undefined)
+      throw new Refusal('SqlUnsupported', `Tables hold the years 1 to 9999, and ${text} is in none. Write a DATE.`, at);
+    if (type !== INSTANT && time === '00:00:00') return typed(day);
+    return { expression: constant('timestamp', `${day} ${time}`), type: INSTANT, hasZone: type === 'timestamptz' };
+  }
+  if (!isNumber(type)) {
+    if (text.length > 128) throw new Refusal('SqlTooLarge', 'A text has at most 128 characters here. Shorten it.', at);
+    return typed(text);
+  }
+  const digits = /^-?\d+$/.test(text) ? text : decimalText(Number(text));
+  if (parseDecimal(digits) === undefined)
+    throw new Refusal('SqlUnsupported', 'Write a number between -10^18 and 10^18.', at);
+  return typed(digits, digits.includes('.') ? 'decimal' : 'integer');
+};
+
+export const operandsOf = (expression: Expression): readonly Expression[] => {
+  if ('args' in expression) return expression.args;
+  return expression.op === 'column' || expression.op === 'constant' ? [] : [expression.value];
+};
+
+const memoized = <T>(compute: (expression: Expression) => T): ((expression: Expression) => T) => {
+  const known = new WeakMap<Expression, T>();
+  return (expression) => {
+    if (!known.has(expression)) known.set(expression, compute(expression));
+    return known.get(expression)!;
+  };
+};
+
+/** Equal expressions have equal keys. */
+export const keyOf = memoized((expression) => JSON.stringify(expression));
+export const nodeCount: (expression: Expression) => number = memoized((expression) =>
+  operandsOf(expression).reduce((sum, operand) => sum + nodeCount(operand), 1),
+);
+export const columnsIn = (expression: Expression): string[] =>
+  expression.op === 'column' ? [expression.name] : operandsOf(expression).flatMap(columnsIn);
+
+/**
+ * Where in the text a part of a plan comes from, so that the checker's refusals can point there.
+ */
+export const origins = new WeakMap<object, number>();
+
+export const withOrigin = <T extends object>(part: T, location: number | undefined): T => {
+  if (location !== undefined && part !== TRUE && part !== FALSE && !origins.has(part)) origins.set(part, location);
+  return part;
+};
+
+export const misusedIdentity = ({ type, source }: Value, at: object): Refusal =>
+  type === 'subject'
+    ? new Refusal(
+        'SqlNamesPerson',
+        'No statement can pick out or show a person: subject is only grouped by, joined on and counted. Describe the people by other columns, and use count(DISTINCT subject).',
+        at,
+      )
+    : new Refusal(
+        'SqlNamesPerson',
+        `${source?.name ?? 'subject'} belongs to one person, so it is only grouped by, joined on and counted. Use count(DISTINCT ${source?.name ?? 'subject'}), or group by it in a subquery.`,
+        at,
+      );
+
+/** A constant as SQL, with its type. */
+export const quotedConstant = ({ expression, type }: Value): string => {
+  const value = constantIn(expression) ?? null;
+  return `CAST(${value === null ? 'NULL' : quoteLiteral(String(value))} AS ${type === 'unknown' ? 'text' : type})`;
+};
+
+export const filterField = (filter: Expression): { filter?: Expression } => (isTrue(filter) ? {} : { filter });

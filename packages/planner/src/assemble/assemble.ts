@@ -1,0 +1,246 @@
+/**
+ * Phase 5, assemble: puts groupings together as one plan, in which equal relations are shared and
+ * unused columns are gone. For example, take the tree of lower/expression.ts, the cells and sums of
+ * split/query.ts, and a bound of 5000 for the sum. They give:
+ *
+ *   #0 scan basket, category, spend
+ *   #1 of #0: filter category in ('COFFEE', 'BEER')
+ *   #2 of #1: aggregate by (person) _aggregate1_0 = countDistinct(basket),
+ *                                   _aggregate1_1 = sum(spend)
+ *   sums of #2
+ *     cells least(_aggregate1_0, 3): 0, 1, 2, 3
+ *     people(), bound 1, weight 200000
+ *     sum(_aggregate1_1), bound 5000, weight 1000000
+ *     people() where not(isNull(_aggregate1_1)), bound 1, weight 1000000
+ *     people scaled down in sums (1), weight 60000
+ *
+ * The scan has lost six columns. The weights split the Task's budget among the sums.
+ */
+import { hash } from 'node:crypto';
+import {
+  encodeSqlPlan,
+  isJoin,
+  type Contribution,
+  type Expression,
+  type JoinerRelation,
+  type JoinPlan,
+  type Relation,
+  type ReportPlan,
+  type RowsPlan,
+  type SidePlan,
+  type SqlPlan,
+  type Statement,
+  type SumsStatement,
+} from '@scs/protocol/sql';
+import { withoutWeights } from '../formats/cell-weights.ts';
+import { asDeclared } from '../formats/centring.ts';
+import { narrowedTo, readerOf, RelationList } from './graph.ts';
+import type { RelationTree } from '../algebra/relation.ts';
+import { withConstantSubject } from '../algebra/tables-read.ts';
+import { columnsIn, origins, withOrigin } from '../algebra/value.ts';
+
+type WithoutInput<S> = S extends Statement ? Omit<S, 'input' | 'clipped'> : never;
+
+export interface DraftStatement {
+  readonly relation: RelationTree;
+  readonly statement: WithoutInput<Statement>;
+  readonly clipped?: { readonly relation: RelationTree; readonly weight: number } | undefined;
+}
+
+/** The identifier of a join, and the domains whose Vaults take part. */
+export interface JoinedDomains {
+  readonly identifier: string;
+  readonly domains: readonly string[];
+  /** By the domain of a side, its further tables, sorted. */
+  readonly further?: ReadonlyMap<string, readonly string[]>;
+}
+
+/** The table or the tables of a report, or the sides of a join. */
+export type Over = string | readonly string[] | JoinedDomains;
+
+export const isOverJoin = (over: Over): over is JoinedDomains => typeof over !== 'string' && 'identifier' in over;
+
+const tablesField = (tables: readonly string[] = []) => (tables.length > 0 ? { tables: [...tables] } : {});
+
+/** A scan names its table unless that is the `domain`. `former` is the one that they left out. */
+const scanning = (relations: readonly Relation[], former: string, domain: string): Relation[] =>
+  relations.map((relation) => {
+    if (relation.op !== 'scan') return relation;
+    const { table = former, ...scan } = relation;
+    return table === domain ? scan : { ...scan, table };
+  });
+
+const clippedOf = (statement: Statement): SumsStatement['clipped'] =>
+  statement.kind === 'sums' ? statement.clipped : undefined;
+
+const listed = (drafts: readonly DraftStatement[], list: { indexOf(tree: RelationTree): number }): Statement[] =>
+  drafts.map(({ relation, statement, clipped }) =>
+    withOrigin(
+      {
+        ...statement,
+        input: list.indexOf(relation),
+        ...(clipped && { clipped: { input: list.indexOf(clipped.relation), weight: clipped.weight } }),
+      },
+      origins.get(statement),
+    ),
+  );
+
+const renumbered = (statements: readonly Statement[], indexOf: (former: number) => number): Statement[] =>
+  statements.map((statement) => {
+    const clipped = clippedOf(statement);
+    const inputs = {
+      input: indexOf(statement.input),
+      ...(clipped && { clipped: { ...clipped, input: indexOf(clipped.input) } }),
+    };
+    return withOrigin({ ...statement, ...inputs }, origins.get(statement));
+  });
+
+const readersOf = (statements: readonly Statement[]) => [
+  ...statements.map(readerOf),
+  ...statements.flatMap((statement) => clippedOf(statement) ?? []).map(({ input }) => ({ input, reads: [] })),
+];
+
+/** Each Task of a report goes to the same Vaults, so it names the `required` tables in any case. */
+const reducedReport = (plan: SqlPlan, required: readonly string[]): SqlPlan => {
+  const narrowed = narrowedTo(plan.relations, readersOf(plan.statements));
+  const scanned = narrowed.relations.flatMap((one) => (one.op === 'scan' ? [one.table ?? plan.domain] : []));
+  const [domain = plan.domain, ...tables] = [...new Set([...required, ...scanned])].toSorted();
+  return {
+    domain,
+    ...tablesField(tables),
+    relations: scanning(narrowed.relations, plan.domain, domain),
+    statements: renumbered(plan.statements, narrowed.indexOf),
+  };
+};
+
+/** A Task asks all Vaults of its report, so a table that it does not read gets the least side. */
+const idleSide = (domain: string, tables: readonly string[] | undefined): SidePlan => ({
+  domain,
+  ...tablesField(tables),
+  relations: [
+    { op: 'scan', columns: [] },
+    { op: 'aggregate', input: 0, keys: [], aggregates: [] },
+  ],
+  carries: [{ input: 1, limit: 1 }],
+});
+
+const reducedJoin = (plan: JoinPlan, { domains: required, further }: Omit<JoinedDomains, 'identifier'>): JoinPlan => {
+  const joiner = narrowedTo(plan.relations, readersOf(plan.statements));
+  const carried = joiner.relations.flatMap((relation, i) =>
+    relation.op === 'carried'
+      ? [{ ...relation, domain: plan.sides[relation.side]!.domain, reads: joiner.wanted[i]! }]
+      : [],
+  );
+  const domains = [...new Set([...required, ...carried.map(({ domain }) => domain)])].toSorted();
+  const carriesOf = (domain: string): number[] => [
+    ...new Set(carried.filter((one) => one.domain === domain).map(({ carry }) => carry)),
+  ];
+  const sides = domains.map((domain): SidePlan => {
+    const own = carried.filter((one) => one.domain === domain);
+    if (own.length === 0) return idleSide(domain, further?.get(domain));
+    const { tables, relations, carries } = plan.sides[own[0]!.side]!;
+    const narrowed = narrowedTo(
+      relations,
+      own.map(({ carry, reads }) => ({ input: carries[carry]!.input, reads })),
+    );
+    const kept = carriesOf(domain).map((carry) => ({
+      ...carries[carry]!,
+      input: narrowed.indexOf(carries[carry]!.input),
+    }));
+    return { domain, ...tablesField(tables), relations: scanning(narrowed.relations, domain, domain), carries: kept };
+  });
+  const relations = joiner.relations.map((relation) => {
+    if (relation.op !== 'carried') return relation;
+    const { domain } = plan.sides[relation.side]!;
+    return { ...relation, side: domains.indexOf(domain), carry: carriesOf(domain).indexOf(relation.carry) };
+  });
+  return { identifier: plan.identifier, sides, relations, statements: renumbered(plan.statements, joiner.indexOf) };
+};
+
+const assembleJoin = (over: JoinedDomains, drafts: readonly DraftStatement[]): JoinPlan => {
+  const { identifier, further = new Map<string, string[]>() } = over;
+  const sides: { domain: string; list: RelationList<Relation>; carries: SidePlan['carries'] }[] = [];
+  const joiner = new RelationList<JoinerRelation>(({ operator, partial }) => {
+    if (!partial) return operator;
+    const { limit } = partial;
+    const domain = [...further].find(([, tables]) => tables.includes(partial.domain))?.[0] ?? partial.domain;
+    if (!sides.some((side) => side.domain === domain)) sides.push({ domain, list: new RelationList(), carries: [] });
+    const side = sides.findIndex((one) => one.domain === domain);
+    const { list, carries } = sides[side]!;
+    const input = list.indexOf(withConstantSubject(partial.relation));
+    const known = carries.findIndex((one) => one.input === input && one.limit === limit);
+    return { ...operator, side, carry: known >= 0 ? known : carries.push({ input, limit }) - 1 };
+  });
+  const statements = listed(drafts, joiner);
+  const whole = sides.map(({ domain, list, carries }) => ({
+    domain,
+    ...tablesField(further.get(domain)),
+    relations: list.relations,
+    carries,
+  }));
+  return reducedJoin({ identifier, sides: whole, relations: joiner.relations, statements }, over);
+};
+
+export function assemble(over: string | readonly string[], drafts: readonly DraftStatement[]): SqlPlan;
+export function assemble(over: Over, drafts: readonly DraftStatement[]): ReportPlan;
+export function assemble(over: Over, drafts: readonly DraftStatement[]): ReportPlan {
+  if (isOverJoin(over)) return assembleJoin(over, drafts);
+  const list = new RelationList<Relation>();
+  const statements = listed(drafts, list);
+  const tables = [over].flat();
+  return reducedReport({ domain: tables[0] ?? '', relations: list.relations, statements }, tables);
+}
+
+/** The relation must be grouped by the subject alone. */
+export const assembleRows = (
+  over: readonly string[],
+  relation: RelationTree,
+  columns: readonly Expression[],
+): RowsPlan => {
+  const list = new RelationList<Relation>();
+  const input = list.indexOf(relation);
+  const narrowed = narrowedTo(list.relations, [{ input, reads: columns.flatMap(columnsIn) }]);
+  const [domain = '', ...tables] = over.toSorted();
+  return {
+    domain,
+    ...tablesField(tables),
+    relations: scanning(narrowed.relations, domain, domain),
+    rows: { input: narrowed.indexOf(input), columns: [...columns] },
+  };
+};
+
+const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
+  const statements = [statement];
+  return isJoin(plan)
+    ? reducedJoin({ ...plan, statements }, { domains: [] })
+    : reducedReport({ ...plan, statements }, []);
+};
+
+const digestOf = (plan: ReportPlan, statement: Statement): string =>
+  hash('sha256', encodeSqlPlan(planOf(plan, statement)));
+
+/** Equal for two statements that ask the same, whatever their bounds, budgets and weights. */
+export const statementKey = (plan: ReportPlan, statement: Statement): string => {
+  if (statement.kind !== 'sums') return digestOf(plan, statement);
+  const sums = statement.sums.map((sum) => ({
+    ...sum,
+    of: asDeclared(withoutWeights(sum.of, statement.dimensions).of),
+    length: '1',
+    weight: 1,
+  }));
+  const clipped = statement.clipped && { clipped: { ...statement.clipped, weight: 1 } };
+  return digestOf(plan, { ...statement, sums, scaledDown: [], ...clipped });
+};
+
+/** A plan that holds only the values, conditions and cells of one sum. */
+export const sumPlan = (plan: ReportPlan, { input, dimensions }: Statement, of: Contribution): ReportPlan =>
+  planOf(plan, {
+    kind: 'lengths',
+    input,
+    dimensions,
+    histograms: [{ of: withoutWeights(of, dimensions).of, edges: [], weight: 1 }],
+  });
+
+/** Equal for two sums with the same values, conditions and cells. They need the same bound. */
+export const sumKey = (plan: ReportPlan, statement: Statement, of: Contribution): string =>
+  hash('sha256', encodeSqlPlan(sumPlan(plan, statement, of)));

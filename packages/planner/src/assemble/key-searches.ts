@@ -1,0 +1,111 @@
+/**
+ * A report is planned with stand-ins for the keys that nobody listed (ADR 0115). This file lists
+ * the searches that it needs, and puts the keys in their places.
+ */
+import {
+  cellCount,
+  isKeyBits,
+  type Expression,
+  type KeyBits,
+  type ReportPlan,
+  type Statement,
+} from '@scs/protocol/sql';
+import { dimensionWith, foundKeysIn } from '../formats/found-keys.ts';
+import type { RelationTree } from '../algebra/relation.ts';
+import type { Grouping, PrivateAggregate, Report } from '../model.ts';
+import { assemble, sumKey, type DraftStatement } from './assemble.ts';
+import { aggregateOf, overOf } from './sums-statements.ts';
+
+export interface KeySearch {
+  /** Equal for two searches of the same text in the same rows. */
+  readonly key: string;
+  readonly relation: RelationTree;
+  readonly text: Expression;
+}
+
+/** The keys that each search found, by the search's key. The commonest comes first. */
+export type KeysBySearch = ReadonlyMap<string, readonly string[]>;
+
+/** The count of people only has to pass the threshold of suppression. */
+const WEIGHTS = { people: 1, bits: 24 };
+
+/** The bound is 1, because a search gains most if every person adds as much as the noise allows. */
+export const searchStatement = (relation: RelationTree, sums: readonly KeyBits[]): DraftStatement => ({
+  relation,
+  statement: {
+    kind: 'sums',
+    dimensions: [],
+    sums: [
+      { of: { fn: 'people' }, length: '1', weight: WEIGHTS.people },
+      ...sums.map((of) => ({ of, length: '1', weight: WEIGHTS.bits / sums.length })),
+    ],
+    scaledDown: [],
+  },
+});
+
+const leastSketch = (value: Expression): KeyBits => ({ fn: 'sketch', value, buckets: 1 });
+
+const keyOfSearch = (plan: ReportPlan, statement: Statement, text: Expression): string =>
+  sumKey(plan, { ...statement, dimensions: [] }, leastSketch(text));
+
+/** The key of the search that a statement is a part of, if it is. */
+export const searchKeyOf = (plan: ReportPlan, statement: Statement): string | undefined => {
+  const of = statement.kind === 'sums' ? statement.sums.map((sum) => sum.of).find(isKeyBits) : undefined;
+  return of && keyOfSearch(plan, statement, of.value);
+};
+
+const searchesIn = (report: Report, { relation, dimensions, searched = [] }: Grouping) =>
+  searched.map((index) => {
+    const { text, keys } = foundKeysIn(dimensions[index]!)!;
+    const plan = assemble(overOf(report), [searchStatement(relation, [leastSketch(text)])]);
+    return { key: keyOfSearch(plan, plan.statements[0]!, text), relation, text, index, room: keys.length };
+  });
+
+/** Each search once, for the keys that the report still lacks. */
+export const searchesOf = (report: Report): KeySearch[] => {
+  const all = report.statements.flatMap(({ aggregates }) => aggregates.flatMap((one) => searchesIn(report, one)));
+  return [...new Map(all.map(({ key, relation, text }) => [key, { key, relation, text }])).values()];
+};
+
+const aggregateWith = (report: Report, aggregate: PrivateAggregate, found: KeysBySearch): PrivateAggregate => {
+  const searches = searchesIn(report, aggregate);
+  if (!searches.some(({ key }) => found.has(key))) return aggregate;
+  const dimensions = [...aggregate.dimensions];
+  for (const { key, text, index, room } of searches) {
+    const keys = found.get(key)?.slice(0, room);
+    if (keys) dimensions[index] = dimensionWith({ text, keys });
+  }
+  const most = Math.sqrt(cellCount({ dimensions }));
+  const sums = aggregate.sums.map((sum) =>
+    sum.of.fn === 'people' ? { ...sum, maxNorm: Math.min(sum.maxNorm, most) } : sum,
+  );
+  const searched = searches.filter(({ key }) => !found.has(key)).map(({ index }) => index);
+  return aggregateOf(overOf(report), aggregate.block, { ...aggregate, dimensions, sums, searched });
+};
+
+export const withKeys = (report: Report, found: KeysBySearch): Report =>
+  found.size === 0
+    ? report
+    : {
+        ...report,
+        statements: report.statements.map((statement) => ({
+          ...statement,
+          aggregates: statement.aggregates.map((aggregate) => aggregateWith(report, aggregate, found)),
+        })),
+      };
+
+/**
+ * The report with the keys that these plans have as cells. Like bounds, they are the submitter's
+ * choice.
+ */
+export const withKeysOf = (report: Report, ...plans: readonly ReportPlan[]): Report => {
+  const found = plans.flatMap((plan) =>
+    plan.statements.flatMap((statement) =>
+      statement.dimensions
+        .flatMap((dimension) => foundKeysIn(dimension) ?? [])
+        .map(({ text, keys }) => [keyOfSearch(plan, statement, text), keys] as const),
+    ),
+  );
+  // A table with further dimensions has only the first keys, so the longest list counts.
+  return withKeys(report, new Map(found.toSorted(([, a], [, b]) => a.length - b.length)));
+};

@@ -1,0 +1,105 @@
+/**
+ * Collects the questions that must be answered before a statement can be planned (ADR 0065).
+ * Planning goes on with placeholders, so that mistakes and the price show before anything is paid.
+ */
+import { hash } from 'node:crypto';
+import type { SelectStmt } from 'libpg-query';
+import { as, rewrite } from '../postgres/syntax-tree.ts';
+import type { Preliminaries } from '../bind/scope.ts';
+import type { Block, OutputColumn, PlannedStatement, PreliminaryQuestion } from '../model.ts';
+import { findingsIn, type Finding } from '../parse/findings.ts';
+import { aggregatesOf } from './sums-statements.ts';
+
+const SUBQUERY_SHARE = 1 / 3;
+
+/** The columns of a finding's rows. */
+const columnsOf = (block: Block): OutputColumn[] => [
+  ...['key', 'grouped'].flatMap((name) =>
+    Array.from({ length: block.keyCount }, (_, i) => ({ name: `${name}${i}`, measures: [], direct: true })),
+  ),
+  ...block.measures.map((measure, i) => ({ name: `value${i}`, measures: [{ block, measure }], direct: true })),
+];
+
+/** A statement that shows the block's cells as they are. */
+const statementOf = (block: Block, text: string): PlannedStatement => {
+  const columns = columnsOf(block);
+  const typed = columns.map(({ name, measures }) => `${name} ${measures.length > 0 ? 'numeric' : 'text'}`);
+  const postProcessing = { sql: `SELECT * FROM json_to_recordset($1) cells (${typed.join(', ')})` };
+  return {
+    text,
+    title: undefined,
+    blocks: [block],
+    aggregates: aggregatesOf([], block),
+    columns,
+    postProcessing,
+    unlimitedPostProcessing: postProcessing,
+    aggregatesChosenRows: false,
+    warnings: [],
+    notes: ['This Task only prepared the statement. A later Task holds its answer.'],
+  };
+};
+
+const placeholderOf = ({ keyCount, groupings, measures }: Block): Finding => {
+  const keys = Array.from({ length: keyCount }, (_, i) => groupings[0]?.dimensions[groupings[0].keys.indexOf(i)]);
+  return {
+    rows: [
+      [...keys.map((key) => key?.cells[0]?.toString() ?? null), ...keys.map(() => '0'), ...measures.map(() => '1')],
+    ],
+  };
+};
+
+const rounded = (number: string | number | null | undefined): string =>
+  number === null || number === undefined ? 'unknown' : String(Number(Number(number).toPrecision(6)));
+
+const subqueryNote = ({ rows, intervals }: Finding): string => {
+  const values = intervals?.map(([low, high], i) => `${rounded(rows[0]?.[i])} (${rounded(low)} to ${rounded(high)})`);
+  const result = values?.join(' and ') ?? `${rows.length} cells that were not suppressed`;
+  return `May be biased: a subquery across people was answered first, with noise, and gave ${result}. Its error leaves the intervals open. To close them, write that result into the statement.`;
+};
+
+export class PreliminaryQuestions implements Preliminaries {
+  /** The unanswered ones by their ids. Each may hold placeholders for those before it. */
+  readonly open = new Map<string, PreliminaryQuestion>();
+  readonly notes = new Set<string>();
+  mayBeBiased = false;
+  readonly #cells = new Map<Block, string>();
+  readonly #text: string;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  answerTo(block: Block, purpose: PreliminaryQuestion['purpose'], share: number): Finding | undefined {
+    const statement = statementOf(block, this.#text);
+    // After an edit of the text, a finding counts only if its question is still the same.
+    const question = JSON.stringify([statement.aggregates.map(({ key }) => key), block.measures]);
+    const id = hash('sha256', question).slice(0, 12);
+    const finding = findingsIn(this.#text)[id];
+    if (!finding) this.open.set(id, { id, purpose, share, statement });
+    return finding;
+  }
+
+  cellsOf(block: Block): string {
+    const finding = this.answerTo(block, 'subquery', SUBQUERY_SHARE) ?? placeholderOf(block);
+    this.notes.add(subqueryNote(finding));
+    this.mayBeBiased = true;
+    const names = columnsOf(block).map(({ name }) => [name, name.replace('value', 'shown')]);
+    const rows = finding.rows.map((row) => names.flatMap((both, i) => both.map((name) => [name, row[i]] as const)));
+    const json = JSON.stringify(rows.map((row) => Object.fromEntries(row)));
+    this.#cells.set(block, json);
+    return json;
+  }
+
+  /** Leaves out the answered blocks. One that a column shows is asked again, for its interval. */
+  remaining(all: readonly Block[], select: SelectStmt, columns: readonly OutputColumn[]) {
+    const shown = new Set(columns.flatMap(({ measures, key }) => [key, ...measures].map((one) => one?.block)));
+    const blocks = all.filter((block) => shown.has(block) || !this.#cells.has(block));
+    const renumbered = rewrite(select, (node) => {
+      const block = all[(as('ParamRef', node)?.number ?? 0) - 1];
+      if (!block) return undefined;
+      const number = blocks.indexOf(block) + 1;
+      return number > 0 ? { ParamRef: { number } } : { A_Const: { sval: { sval: this.#cells.get(block)! } } };
+    });
+    return { blocks, select: renumbered };
+  }
+}

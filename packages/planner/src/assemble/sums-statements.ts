@@ -1,0 +1,105 @@
+/** The private aggregates of a report, as they go into a plan once bounds and budget are chosen. */
+import type { Sum, Table } from '@scs/protocol/sql';
+import {
+  assemble,
+  isOverJoin,
+  statementKey,
+  sumKey,
+  type DraftStatement,
+  type JoinedDomains,
+  type Over,
+} from './assemble.ts';
+import type { Block, Grouping, PrivateAggregate, PrivateSum, Report } from '../model.ts';
+import { hasPeriods } from '../formats/periods.ts';
+import { withOrigin } from '../algebra/value.ts';
+
+/** Finding a bound below this would cost more than it saves. */
+const MAX_KNOWN_BOUND = 1.5;
+
+export const hasKnownBound = ({ maxNorm, isCentred = false }: PrivateSum): boolean =>
+  isCentred || maxNorm <= MAX_KNOWN_BOUND;
+
+/** The sum whose histogram shows the size of this one. */
+export const sizedAs = (sum: PrivateSum): NonNullable<PrivateSum['uncentred']> => sum.uncentred ?? sum;
+
+/**
+ * For each sum, the number of the sums that it is scaled with. A sum with a known bound is never
+ * scaled.
+ */
+const sharedFactors = ({ sums }: Grouping, { related }: Block): (number | undefined)[] => {
+  let groups = sums.map((_, index) => index);
+  for (const members of related) {
+    const merged = members.filter((index) => !hasKnownBound(sums[index]!)).map((index) => groups[index]!);
+    groups = groups.map((group) => (merged.includes(group) ? Math.min(...merged) : group));
+  }
+  return groups.map((group) => (groups.indexOf(group) === groups.lastIndexOf(group) ? undefined : group));
+};
+
+export const sumsStatement = (
+  { relation, dimensions, sums, location, factors, clipped }: Grouping & Pick<PrivateAggregate, 'factors'>,
+  parameters: readonly Pick<Sum, 'length' | 'weight'>[] = sums.map(() => ({ length: '1', weight: 1 })),
+  scaledDown: readonly { sums: number[]; weight: number }[] = [{ sums: [0], weight: 1 }],
+  clippedWeight = 1,
+): DraftStatement => {
+  const planned = sums.map(({ of }, i) => ({
+    of,
+    ...parameters[i]!,
+    ...(factors[i] !== undefined && { sharedFactor: factors[i] }),
+  }));
+  return {
+    relation,
+    clipped: clipped && { relation: clipped.relation, weight: clippedWeight },
+    statement: withOrigin(
+      { kind: 'sums', dimensions: [...dimensions], sums: planned, scaledDown: [...scaledDown] },
+      location,
+    ),
+  };
+};
+
+export const furtherOf = (sides: readonly (readonly [Table, ...Table[]])[]): NonNullable<JoinedDomains['further']> =>
+  new Map(sides.map(([first, ...others]) => [first.name, others.map(({ name }) => name)]));
+
+/** The tables of a report, or the identifier and the sides of its join. */
+export const overOf = ({ tables, join }: Pick<Report, 'tables' | 'join'>): Over => {
+  if (!join) return tables.map(({ name }) => name);
+  const further = furtherOf(join.sides.map((side) => [side.table, ...side.further]));
+  return { identifier: join.identifier.column, domains: [...further.keys()], further };
+};
+
+export const aggregateOf = (over: Over, block: Block, grouping: Grouping): PrivateAggregate => {
+  const factors = sharedFactors(grouping, block);
+  const plan = assemble(over, [sumsStatement({ ...grouping, factors })]);
+  const statement = plan.statements[0]!;
+  return {
+    ...grouping,
+    ...(hasPeriods(grouping) && { sums: grouping.sums.map((sum) => ({ ...sum, isOverPeriods: true })) }),
+    block,
+    isJoined: isOverJoin(over),
+    factors,
+    key: statementKey(plan, statement),
+    sumKeys: grouping.sums.map((sum) => sumKey(plan, statement, sizedAs(sum).of)),
+  };
+};
+
+export const aggregatesOf = (over: Over, block: Block): PrivateAggregate[] =>
+  block.groupings.map((grouping) => aggregateOf(over, block, grouping));
+
+/** One aggregate in place of several with its key. A range is searched only if all allow it. */
+const servingAll = (equal: readonly PrivateAggregate[]): PrivateAggregate => {
+  const chosen = equal.find((aggregate) => isMeasured(aggregate, 0)) ?? equal[0]!;
+  if (equal.length === 1) return chosen;
+  const sums = chosen.sums.map((sum, i) => ({ ...sum, hasWideRange: equal.every((one) => one.sums[i]!.hasWideRange) }));
+  return { ...chosen, sums };
+};
+
+/** Each different aggregate once, in the order of the text. */
+export const distinctAggregates = (
+  statements: readonly { readonly aggregates: readonly PrivateAggregate[] }[],
+): PrivateAggregate[] => {
+  const all = statements.flatMap(({ aggregates }) => aggregates);
+  return Array.from(Map.groupBy(all, ({ key }) => key).values(), servingAll);
+};
+
+/** Whether the statement shows the sum. The count of people may be there for suppression alone. */
+export const isMeasured = ({ block }: PrivateAggregate, index: number): boolean =>
+  block.measures.some(({ sums }) => sums.includes(index));

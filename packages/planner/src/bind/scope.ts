@@ -1,0 +1,244 @@
+/** The names that a part of a statement can use, and what they stand for. */
+import type { ColumnRef, CommonTableExpr, Node, SelectStmt } from 'libpg-query';
+import type { Identifier } from '@scs/protocol/catalogue';
+import { nearestName } from '@scs/protocol/core';
+import type { VaultChoice } from '@scs/protocol/resources';
+import type { Table } from '@scs/protocol/sql';
+import type { Postgres } from '../postgres/postgres.ts';
+import { as, findOwn, lastName, namesOf, outputName, targetsOf } from '../postgres/syntax-tree.ts';
+import type { Block, MeasureReference, OutputColumn, PreliminaryQuestion } from '../model.ts';
+import { Refusal } from '../refusal.ts';
+import type { PersonRelation } from '../algebra/relation.ts';
+import { keyOf, type Value } from '../algebra/value.ts';
+import type { TableChoices } from '../parse/vault-choice.ts';
+import type { Finding } from '../parse/findings.ts';
+
+export interface Binding {
+  readonly name: string;
+  readonly value: Value;
+  readonly table?: string | undefined;
+  /** JOIN ... USING leaves each side's own column to qualified names. */
+  readonly qualifiedOnly?: boolean;
+  /** After GROUP BY, the column has no single value. */
+  readonly ungrouped?: boolean;
+}
+
+/** A query whose rows belong to single people. */
+export interface PrivateQuery {
+  readonly kind: 'private';
+  readonly relation: PersonRelation;
+  readonly columns: readonly Binding[];
+}
+
+/** A query that PostgreSQL can run here, once the noised cells are known. */
+export interface PublicQuery {
+  readonly kind: 'public';
+  readonly select: SelectStmt;
+  readonly columns: readonly OutputColumn[];
+}
+
+export type Query = PrivateQuery | PublicQuery;
+
+export interface PublicSource {
+  readonly table: string | undefined;
+  readonly columns: readonly OutputColumn[];
+  /** Stands for all columns of a function in FROM, whose names only PostgreSQL knows. */
+  readonly unnamed?: OutputColumn;
+}
+
+/** A query of WITH. It is planned on first use, so that an unused one costs nothing. */
+export interface NamedQuery {
+  readonly definition: CommonTableExpr;
+  /** The context of its definition. */
+  readonly context: Context;
+  readonly plan: () => Query;
+  planned?: Query;
+}
+
+export interface TableRead {
+  readonly table: Table;
+  readonly location: number | undefined;
+}
+
+/** Collects what a statement that matches people across Vaults reads. */
+export interface Matching {
+  readonly identifier: Identifier;
+  readonly reads: (TableRead & { readonly choice: VaultChoice | undefined })[];
+  /** The names that the column `vault` is compared with. */
+  readonly namedVaults: Set<string>;
+  /** Whether the statement also joins tables of one Vault on their subject. */
+  readonly hasSubject: boolean;
+}
+
+/** The planner's way to answers that earlier Tasks must give. */
+export interface Preliminaries {
+  /** Undefined while the question is open. */
+  answerTo(block: Block, purpose: PreliminaryQuestion['purpose'], share: number): Finding | undefined;
+  /** The block's noised cells as JSON, or placeholders. */
+  cellsOf(block: Block): string;
+  readonly notes: Set<string>;
+  mayBeBiased: boolean;
+}
+
+/** The functions are passed here because queries and expressions contain each other. */
+export interface Context {
+  readonly postgres: Postgres;
+  readonly tables: readonly Table[];
+  /**
+   * The first table that the statement reads, once it has named one, and each mention of a table.
+   * With `matching`, values of the type `subject` stand for the identifier.
+   */
+  readonly report: { table?: Table; reads?: readonly TableRead[]; readonly matching?: Matching };
+  readonly choices: TableChoices;
+  /**
+   * Whether a table of the statement has a declaration that needs version 6. Joins of other tables
+   * keep release 5's plans, which their group's masters and their Vaults' approvals may require.
+   */
+  readonly hasDeclaredKeys: boolean;
+  /** The SELECT whose rows are shown. */
+  readonly outermost: SelectStmt;
+  /** Collects the statement's aggregations across people. */
+  readonly blocks: Block[];
+  /** Collects the measures that choose rows, and whether chosen rows are aggregated again. */
+  readonly selection: { readonly measures: MeasureReference[]; isAggregated: boolean };
+  /** Collects what the submitter should know before paying. */
+  readonly warnings: Set<string>;
+  /** Absent for a fit, an audience and a join across Vaults. */
+  readonly preliminary?: Preliminaries | undefined;
+  readonly named: ReadonlyMap<string, NamedQuery>;
+  /** The public tables of the queries around this one. */
+  readonly outer: readonly PublicSource[];
+  readonly planQuery: (select: SelectStmt, context: Context) => Query;
+  readonly translate: (node: Node, scope: Scope) => Value;
+}
+
+export interface Scope {
+  readonly context: Context;
+  /** A subquery or a window in an expression joins its result to this relation. */
+  relation: PersonRelation;
+  readonly bindings: readonly Binding[];
+  /** After GROUP BY, gives the values of aggregates and of grouped expressions. */
+  readonly computed?: (node: Node) => Value | undefined;
+}
+
+/** A warning comes before payment, and a note stays with the stored answer. */
+export const warnAndNote = ({ warnings, preliminary }: Context, text: string): void => {
+  warnings.add(text);
+  preliminary?.notes.add(text);
+};
+
+export const translate = (node: Node, scope: Scope): Value => scope.context.translate(node, scope);
+
+/** An expanded star refers to its columns by position, since their names may be ambiguous. */
+const positionalNode = (ival: number, location: number | undefined): Node => ({
+  ColumnRef: { fields: [{ Integer: { ival } }], location: location ?? -1 },
+});
+
+const visible = (bindings: readonly Binding[], table: string | undefined): Binding[] =>
+  bindings.filter((binding) => (table === undefined ? !binding.qualifiedOnly : binding.table === table));
+
+export const answersTo = ({ name, value }: Binding, wanted: string | undefined): boolean =>
+  name === wanted || (wanted === 'subject' && name === value.personName);
+
+/** After an inner join, it does not matter which table's person is meant. */
+const isSamePerson = ({ value: a }: Binding, { value: b }: Binding): boolean =>
+  a.type === 'subject' && b.type === 'subject' && keyOf(a.expression) === keyOf(b.expression);
+
+export const bindingsNamed = ({ fields }: ColumnRef, bindings: readonly Binding[]): Binding[] =>
+  visible(bindings, namesOf(fields).at(-2)).filter((binding) => answersTo(binding, lastName(fields)));
+
+export const findBinding = (reference: ColumnRef, bindings: readonly Binding[]): Binding | undefined => {
+  const position = as('Integer', reference.fields?.[0]);
+  if (position) return bindings[position.ival!];
+  const names = namesOf(reference.fields);
+  const found = bindingsNamed(reference, bindings);
+  // The column that USING (subject) has merged belongs to no table, and hides those of its sides.
+  const isMerged = found.some(({ name, table }) => name === 'subject' && table === undefined);
+  const [first, ...others] = found.filter(({ name }) => !isMerged || name === 'subject');
+  const second = others.find((other) => !isSamePerson(first!, other));
+  if (second)
+    throw new Refusal(
+      'SqlInvalid',
+      `Several tables have a column ${names.at(-1)}. Write ${second.table}.${second.name}.`,
+      reference,
+    );
+  return first;
+};
+
+/** Whether the bindings have every column that the node names outside of its subqueries. */
+export const bindsAll = (node: Node, bindings: readonly Binding[]): boolean =>
+  findOwn('ColumnRef', node).every((reference) => findBinding(reference, bindings));
+
+export const bindsAny = (node: Node, bindings: readonly Binding[]): boolean =>
+  findOwn('ColumnRef', node).some((reference) => findBinding(reference, bindings));
+
+export const ungroupedColumn = (name: string, at: object): Refusal =>
+  new Refusal(
+    'SqlInvalid',
+    `${name} has several values in a group. Add it to GROUP BY, or put it into an aggregate.`,
+    at,
+  );
+
+export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]): Binding => {
+  const binding = findBinding(reference, bindings);
+  if (binding?.ungrouped) throw ungroupedColumn(binding.name, reference);
+  if (binding) return binding;
+  const names = namesOf(reference.fields);
+  const [table, name] = [names.at(-2), names.at(-1)!];
+  const known = [...new Set(visible(bindings, table).map((candidate) => candidate.name))];
+  if (known.length === 0)
+    throw new Refusal('SqlUnknownName', `FROM has no table ${table}. Add it, or use its alias.`, reference);
+  const isValue = bindings.some(({ value }) => value.source?.values?.includes(name));
+  const nearest = isValue ? `'${name}', in single quotes` : nearestName(name, known);
+  const person = known.includes('subject') ? ' The column that names the person is called subject.' : '';
+  const hint = nearest === undefined ? `The columns are ${known.join(', ')}.${person}` : `Did you mean ${nearest}?`;
+  throw new Refusal('SqlUnknownName', `There is no column ${name}. ${hint}`, reference);
+};
+
+export interface GroupKey {
+  readonly node: Node;
+  readonly value: Value;
+}
+
+export interface Target {
+  readonly name: string;
+  readonly node: Node;
+}
+
+/** The select list, with stars expanded. */
+export const selectList = (select: SelectStmt, bindings: readonly Binding[]): Target[] =>
+  targetsOf(select).flatMap((target) => {
+    const reference = as('ColumnRef', target.val);
+    if (!as('A_Star', reference?.fields?.at(-1))) return [{ name: outputName(target), node: target.val! }];
+    const columns = visible(bindings, namesOf(reference!.fields).at(-2));
+    if (columns.length === 0) resolveColumn(reference!, bindings);
+    return columns.map((binding) => ({
+      name: binding.name,
+      node: positionalNode(bindings.indexOf(binding), target.location),
+    }));
+  });
+
+const POSITIONS = /^(location|(rexpr_)?list_(start|end))$/;
+
+/**
+ * Two expressions have the same fingerprint if they differ only in how they spell their columns.
+ */
+export const fingerprint = (node: object, bindings: readonly Binding[]): string =>
+  JSON.stringify(node, (key, content: unknown) => {
+    if (POSITIONS.test(key)) return undefined;
+    if (key === 'subselect')
+      return JSON.stringify(content, (inner, part: unknown) => (POSITIONS.test(inner) ? undefined : part));
+    const value = key === 'ColumnRef' ? findBinding(content as ColumnRef, bindings)?.value : undefined;
+    return value ? `${value.type} ${keyOf(value.expression)}` : content;
+  });
+
+/** The target that an item of ORDER BY names by its number or its name. */
+export const namedTarget = (node: Node, targets: readonly Target[]): Target | undefined => {
+  const position = as('A_Const', node)?.ival;
+  if (position && !targets[(position.ival ?? 0) - 1])
+    throw new Refusal('SqlInvalid', `The select list has ${targets.length} columns. Name one of them.`, node);
+  const fields = as('ColumnRef', node)?.fields;
+  return position
+    ? targets[position.ival! - 1]
+    : targets.find(({ name }) => fields?.length === 1 && name === lastName(fields));
+};

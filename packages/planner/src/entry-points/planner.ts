@@ -1,0 +1,59 @@
+/** Plans SQL against a catalogue: reports, audiences and fits. */
+export { minusText, WIDE_RANGE } from '../algebra/declared-ranges.ts';
+export { assuming, valuesOf, type Facts } from '../algebra/facts.ts';
+export { conjunctsOf } from '../algebra/product.ts';
+export { hasOneRowPerSubject, scan, type PersonRelation, type RelationTree } from '../algebra/relation.ts';
+export { endOfPeriod, pointsOf, startOfPeriod, toConstant, toPoint, type Point } from '../algebra/value-set.ts';
+export { column, columnsIn, decimalText, isNumber, keyOf, operandsOf } from '../algebra/value.ts';
+export { assemble, statementKey, sumKey, sumPlan, type DraftStatement, type Over } from '../assemble/assemble.ts';
+export { checkAggregates, resolvedPlan, sentencesOf } from '../assemble/check-plan.ts';
+export {
+  searchesOf,
+  searchKeyOf,
+  searchStatement,
+  withKeys,
+  withKeysOf,
+  type KeySearch,
+} from '../assemble/key-searches.ts';
+export { planMismatch } from '../assemble/plan-mismatch.ts';
+export {
+  distinctAggregates,
+  hasKnownBound,
+  isMeasured,
+  overOf,
+  sizedAs,
+  sumsStatement,
+} from '../assemble/sums-statements.ts';
+export { identifierIn } from '../bind/join-identifier.ts';
+export { findTable } from '../find-table.ts';
+export { named } from '../fit/columns.ts';
+export { columnsUsed } from '../fit/formula-columns.ts';
+export { parseFormula } from '../fit/formula.ts';
+export { withLegacyMethod, withNewestMethod } from '../fit/method.ts';
+export { checkDistinct, fitOfRows, fitSpecOf, modelColumns, planFit, type PlannedFit } from '../fit/plan-fit.ts';
+export {
+  isOfPlainSums,
+  nextToAsk,
+  preliminariesOf,
+  type OutputColumn,
+  type PlannedStatement,
+  type PreliminaryQuestion,
+  type PrivateAggregate,
+  type PrivateSum,
+  type Report,
+  type ReportJoin,
+} from '../model.ts';
+export { findingsIn, hasFindings, textWithFinding, withoutFindings, type Finding } from '../parse/findings.ts';
+export { equivalentOf } from '../parse/other-dialects.ts';
+export { isComment, parseStatements } from '../parse/parse.ts';
+export { signedText } from '../parse/signed-text.ts';
+export { todayOf } from '../parse/today.ts';
+export { onlyNames, takeChoices, withChoices, type TableChoices } from '../parse/vault-choice.ts';
+export { planAudience, type PlannedAudience } from '../plan-audience.ts';
+export { planReport } from '../plan-report.ts';
+export { planRows, type PlannedRows, type RowColumn } from '../plan-rows.ts';
+export { describePlan } from '../plan-text.ts';
+export { Refusal, SqlError, type LookupRows, type RefusalCode, type SqlSource } from '../refusal.ts';
+export { COARSE_BINS, coarseEdges } from '../split/percentile-grid.ts';
+export { withConditions } from '../table-conditions.ts';
+export { PLANNER_VERSION } from '../version.ts';

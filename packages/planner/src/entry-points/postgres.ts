@@ -1,0 +1,21 @@
+/** The embedded PostgreSQL, its syntax trees, and the quoting of names. */
+export { nameQuoter, quoteAlways, quoteLiteral } from '../postgres/names.ts';
+export { loadPostgres, PostgresError, readOnly, type Postgres, type Row, type Rows } from '../postgres/postgres.ts';
+export {
+  allOf,
+  as,
+  binaryOperation,
+  columnNode,
+  conjuncts,
+  findAll,
+  findOwn,
+  fromItems,
+  functionName,
+  lastName,
+  nameNodes,
+  outputName,
+  rewrite,
+  tableName,
+  targetsOf,
+  walk,
+} from '../postgres/syntax-tree.ts';

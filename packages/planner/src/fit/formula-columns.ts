@@ -1,0 +1,59 @@
+/** Turns a formula's terms into the columns of a fit. */
+import { integer } from '../algebra/value.ts';
+import type { PlannedRows, RowColumn } from '../plan-rows.ts';
+import { categoryColumn, featureColumn, named, referenceFirst, type EncodedColumn } from './columns.ts';
+import type { Formula } from './formula.ts';
+
+/** A column of the statement takes precedence. */
+const isVault = ({ columns }: PlannedRows, name: string): boolean =>
+  name === 'vault' && columns.every((one) => one.name !== name);
+
+/** The statement's columns that the formula reads, in the statement's order. Throws SqlError. */
+export const columnsUsed = (
+  rows: PlannedRows,
+  { features }: Formula,
+  outcomes: readonly (string | undefined)[],
+): RowColumn[] => {
+  const names = [...features.filter((name) => !isVault(rows, name)), ...outcomes.filter((name) => name !== undefined)];
+  const used = names.map((name) => named(rows, name));
+  const twice = used.find((column, i) => used.indexOf(column) < i);
+  if (twice) throw twice.refusal('SqlInvalid', `${twice.name} has two parts in the formula. Leave one out.`);
+  return rows.columns.filter((column) => used.includes(column));
+};
+
+/** Each slice turns its own Vault's indicator to 1. */
+const vaultColumn = (
+  { refusal }: PlannedRows,
+  vaults: readonly string[],
+  reference: string | undefined,
+): EncodedColumn => {
+  if (vaults.length < 2)
+    throw refusal(
+      'SqlInvalid',
+      'The term vault needs two or more Vaults. Name the cluster with --context, or give --data for each.',
+    );
+  const values = referenceFirst({ name: 'vault', refusal }, vaults, reference).map((i) => vaults[i]!);
+  return { description: { name: 'vault', values, vaults: true }, integers: values.slice(1).map(() => integer(0)) };
+};
+
+/** `vaults` are the names of those that will be asked. Throws SqlError. */
+export const formulaColumns = (
+  rows: PlannedRows,
+  { features, categories, interactions }: Formula,
+  vaults: readonly string[],
+): EncodedColumn[] => {
+  const encoded = features.map((name) => {
+    if (isVault(rows, name)) return vaultColumn(rows, vaults, categories.get(name));
+    return categories.has(name)
+      ? categoryColumn(named(rows, name), categories.get(name))
+      : featureColumn(named(rows, name));
+  });
+  return encoded.map(({ description, integers }, i) => {
+    const interacts = encoded
+      .filter(
+        (_, j) => j < i && interactions.some((pair) => pair.includes(features[i]!) && pair.includes(features[j]!)),
+      )
+      .map((earlier) => earlier.description.name);
+    return { description: { ...description, ...(interacts.length > 0 && { interacts }) }, integers };
+  });
+};

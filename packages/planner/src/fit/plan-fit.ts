@@ -1,0 +1,175 @@
+/** Plans a fit from its statement and the catalogue alone (ADR 0122). */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { explain } from '@scs/protocol/core';
+import { FitSpec, MAX_FEATURES } from '@scs/protocol/plan';
+import { fitOptionsProblem, fitTraining } from '@scs/protocol/rules';
+import type { RowsPlan } from '@scs/protocol/sql';
+import { UsageError } from '../errors.ts';
+import { and, isNotNull } from '../algebra/value.ts';
+import { planRows, type PlannedRows, type RowColumn } from '../plan-rows.ts';
+import type { SqlSource } from '../refusal.ts';
+import type { Postgres } from '../postgres/postgres.ts';
+import {
+  amountColumn,
+  binaryColumn,
+  countColumn,
+  featureColumn,
+  flag,
+  groupColumn,
+  named,
+  numberColumn,
+  timeColumns,
+  type EncodedColumn,
+} from './columns.ts';
+import { columnsUsed, formulaColumns } from './formula-columns.ts';
+import { parseFormula } from './formula.ts';
+import { withNewestMethod } from './method.ts';
+import type { FitDesign } from '../formats/fit-design.ts';
+
+export interface PlannedFit
+  extends FitDesign, Pick<PlannedRows, 'source' | 'today' | 'tables' | 'vaults' | 'warnings'> {
+  /** As it is signed, with its columns. */
+  readonly fit: FitSpec;
+  readonly plan: RowsPlan;
+}
+
+/** Throws UsageError. */
+const withRolesOfFormula = (fit: FitSpec, prefix: string): FitSpec => {
+  if (fit.formula === undefined) return fit;
+  if (!withNewestMethod(fit).method) throw new UsageError(`A fit of kind ${fit.kind} takes no ${prefix}formula.`);
+  const { roles } = parseFormula(fit.formula);
+  if ((roles.event !== undefined) !== (fit.kind === 'cox'))
+    throw new UsageError(
+      `The formula of fit ${fit.kind} begins with ${fit.kind === 'cox' ? 'Surv(TIME, EVENT)' : 'the label'} ~.`,
+    );
+  const other = (['label', 'time', 'event'] as const).find(
+    (role) => roles[role] && fit[role] && roles[role] !== fit[role],
+  );
+  if (other) throw new UsageError(`The formula names another ${other} than ${prefix}${other}. Leave that option out.`);
+  return { ...fit, ...roles };
+};
+
+/** Picks the options that say what is fitted. `prefix` stands before a name. Throws UsageError. */
+export const fitSpecOf = (options: FitSpec, prefix = 'option '): FitSpec => {
+  const given = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'columns');
+  const { data, error } = FitSpec.safeParse(Object.fromEntries(given));
+  if (!data)
+    throw new UsageError(error.issues.map(({ path, message }) => `${prefix}${path.join()}: ${message}.`).join(' '));
+  const fit = withRolesOfFormula(data, prefix);
+  const problem = fitOptionsProblem(withNewestMethod(fit), prefix);
+  if (problem) throw new UsageError(`A${problem.slice(1)}. See kubectl symphony fit --help.`);
+  return fit;
+};
+
+export const checkDistinct = (columns: readonly RowColumn[]): void => {
+  for (const [i, { name, definition, refusal }] of columns.entries()) {
+    const earlier = columns.slice(0, i);
+    const twin = earlier.find((other) => other.definition === definition);
+    if (twin) throw refusal('SqlInvalid', `This is the same as the column ${twin.name}. Leave one of them out.`);
+    if (['?column?', 'least', 'greatest', 'coalesce', 'case', ...earlier.map((other) => other.name)].includes(name))
+      throw refusal('SqlInvalid', 'Give this column a name of its own, with AS.');
+  }
+};
+
+const survivalColumns = (rows: PlannedRows, fit: FitSpec): EncodedColumn[] => {
+  const time = named(rows, fit.time);
+  const event = named(rows, fit.event);
+  const by = fit.by === undefined ? [] : [named(rows, fit.by)];
+  const used = new Set([time, event, ...by]);
+  if (used.size < 2 + by.length)
+    throw rows.refusal('SqlInvalid', 'The time, the event and the group each need a column of their own.');
+  const unused = rows.columns.find((column) => !used.has(column));
+  if (unused) {
+    const wanted = ['subject', ...[...used].map(({ name }) => name)].join(', ');
+    const grouping = by.length === 0 ? ', and at most one column that --by names' : '';
+    throw unused.refusal(
+      'SqlInvalid',
+      `Curves can't be adjusted for ${unused.name}. Select only ${wanted}${grouping}. For adjusted hazard ratios, use fit cox.`,
+    );
+  }
+  return timeColumns(time, event, fit.until).toSpliced(1, 0, ...by.map(groupColumn));
+};
+
+const termCountOf = (features: readonly EncodedColumn[]): number => {
+  const sizes = new Map(features.map(({ description, integers }) => [description.name, integers.length]));
+  return features.reduce(
+    (count, { description: { interacts = [] }, integers }) =>
+      count + integers.length * interacts.reduce((sum, name) => sum + sizes.get(name)!, 1),
+    0,
+  );
+};
+
+const checkTermCount = (rows: PlannedRows, outcomes: readonly RowColumn[], terms: number, most: number): void => {
+  const names = outcomes.map(({ name }) => name).join(' and ');
+  if (terms === 0) throw rows.refusal('SqlInvalid', `Select at least one feature beside subject and ${names}.`);
+  if (terms > most) {
+    const message = `A model has at most ${most} features, and this has ${terms}. A listed column counts once for each value but the first. Select fewer columns, or merge values with CASE.`;
+    throw rows.refusal('SqlTooLarge', message);
+  }
+};
+
+const outcomeColumns = ({ kind, until }: FitSpec, label: RowColumn, time: RowColumn | undefined): EncodedColumn[] => {
+  if (kind === 'cox') return timeColumns(time!, label, until);
+  if (kind === 'poisson') return [...(time ? [amountColumn(time)] : []), countColumn(label)];
+  return [kind === 'linear' && label.type !== 'boolean' ? numberColumn(label) : binaryColumn(label)];
+};
+
+/** Without those of a formula, all columns but the outcomes are features. */
+export const modelColumns = (
+  rows: PlannedRows,
+  fit: FitSpec,
+  most = MAX_FEATURES,
+  ofFormula?: readonly EncodedColumn[],
+): EncodedColumn[] => {
+  const time = fit.time === undefined ? undefined : named(rows, fit.time);
+  const label = named(rows, fit.label ?? fit.event);
+  if (time === label) throw rows.refusal('SqlInvalid', 'The time and the event each need a column of their own.');
+  const outcomes = time ? [time, label] : [label];
+  const features = ofFormula ?? rows.columns.filter((column) => !outcomes.includes(column)).map(featureColumn);
+  checkTermCount(rows, outcomes, termCountOf(features), time ? most - 1 : most);
+  return [...features, ...outcomeColumns(fit, label, time)];
+};
+
+const risksOf = (rows: PlannedRows, { risks }: FitSpec, columns: FitDesign['columns']): Pick<FitSpec, 'risks'> => {
+  if (risks === undefined) return {};
+  const { name, refusal } = named(rows, risks);
+  if (columns.slice(0, -1).some((column) => column.name === name && column.values?.length === 2))
+    return { risks: name };
+  throw refusal(
+    'SqlInvalid',
+    `--risks compares the two values of a feature. Select a condition, as in ${name} = ... AS exposed.`,
+  );
+};
+
+/** `vaults` are the values of a formula's term `vault`. Throws SqlError or UsageError. */
+export const fitOfRows = (selected: PlannedRows, options: FitSpec, vaults: readonly string[]): PlannedFit => {
+  const asked = fitSpecOf(options);
+  const { kind, label, time, event } = asked;
+  const formula = asked.formula === undefined ? undefined : parseFormula(asked.formula);
+  const rows = formula ? { ...selected, columns: columnsUsed(selected, formula, [label, time, event]) } : selected;
+  checkDistinct(rows.columns);
+  const encoded =
+    kind === 'survival'
+      ? survivalColumns(rows, asked)
+      : modelColumns(rows, asked, MAX_FEATURES, formula && formulaColumns(rows, formula, vaults));
+  const columns = encoded.map(({ description }) => description);
+  const fit = { ...asked, ...risksOf(rows, asked, columns), columns };
+  const training = fitTraining(fit);
+  if (!training.ok) throw rows.refusal('SqlInvalid', explain(training.rejection));
+  const isComplete = and(...rows.columns.map(({ expression }) => isNotNull(expression)));
+  const plan = rows.plan([...encoded.flatMap(({ integers }) => integers), flag(isComplete)]);
+  return { ...rows, fit, columns, training: training.value, plan };
+};
+
+/**
+ * Keeps the method and the Vaults that `fit` names. `today` is the date for current_date. Throws
+ * SqlError or UsageError.
+ */
+export const planFit = (
+  source: SqlSource,
+  fit: FitSpec,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  today?: string,
+): PlannedFit =>
+  fitOfRows(planRows(source, catalogue, postgres, today), fit, fit.columns?.find(({ vaults }) => vaults)?.values ?? []);

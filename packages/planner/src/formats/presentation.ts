@@ -1,0 +1,201 @@
+/**
+ * A presentation is all that printing a Task's result needs beside the signed plan (ADR 0093). It
+ * is stored with the Task, so a released format never changes.
+ *
+ * For SELECT brand, avg(spend) FROM purchase GROUP BY 1, it says in short:
+ *
+ *   answeredBy      statement 0 of the plan
+ *   aggregates      its sums are count(DISTINCT subject), count(spend) and sum(spend)
+ *   blocks          measure 0 is the mean of the sums 1 and 2
+ *   columns         brand shows key 0, and avg shows measure 0
+ *   postProcessing  SELECT key0 AS brand, value0 AS avg FROM json_to_recordset($1) ...
+ */
+import * as z from 'zod';
+import { LookalikeDesign } from './model-file.ts';
+
+/** The newest format. Format 2 adds `lookalike`, 3 is planner 4's, and 4 planner 5's. */
+export const PRESENTATION_FORMAT = 4;
+export const MAX_SEALED_LENGTH = 64 * 1024;
+
+const index = z.int().min(0);
+/** JSON has no infinite numbers, so `presentationJson` writes them as texts. */
+export const extendedNumber = z.union([z.number(), z.enum(['Infinity', '-Infinity']).transform(Number)]);
+const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
+
+export const Statistic = z.discriminatedUnion('kind', [
+  /** The interval of a sample's mean also holds the error of sampling. */
+  z.strictObject({ kind: z.enum(['count', 'sum', 'mean', 'sampleMean']) }),
+  z.strictObject({ kind: z.enum(['variance', 'deviation', 'covariance']), sample: z.boolean() }),
+  z.strictObject({ kind: z.enum(['correlation', 'slope', 'intercept']) }),
+  /** The number of values that occur. Its sums are histograms, with so many `bins` each. */
+  z.strictObject({ kind: z.literal('distinct'), bins: list(index), most: index }),
+  z.strictObject({
+    kind: z.literal('quantile'),
+    fraction: z.number(),
+    edges: list(extendedNumber),
+    whole: z.boolean(),
+    /** Set if its interval also holds the error of sampling. */
+    sample: z.literal(true).optional(),
+    /** Set if its estimate damps the bins that hold little but noise, as release 6's did not. */
+    damped: z.literal(true).optional(),
+  }),
+]);
+export type Statistic = z.infer<typeof Statistic>;
+
+/** An aggregate function of the statement, such as avg(spend). */
+export const PresentedMeasure = z.strictObject({
+  statistic: Statistic,
+  /** Indices into the sums of the plan's statement, in the order that the statistic reads them. */
+  sums: list(index),
+  /** The name of its type in PostgreSQL. */
+  type: z.string(),
+  unit: z.string().optional(),
+  /** Whether the true value is a whole number. */
+  whole: z.boolean(),
+  /** Set if its sums are centred, as centring.ts says: the range of each argument. */
+  ranges: list(z.strictObject({ low: z.number(), high: z.number() })).optional(),
+  /** The values that the statement allows it. */
+  possible: z.strictObject({ low: extendedNumber, high: extendedNumber }).optional(),
+  /** Set if the statistic of its sums is so many times the measure. */
+  divisor: z.number().positive().optional(),
+});
+export type PresentedMeasure = z.infer<typeof PresentedMeasure>;
+
+export const PresentedSum = z.strictObject({
+  /** As a user would write it, such as "sum(spend)". */
+  label: z.string(),
+  unit: z.string().optional(),
+  scale: z.enum(['count', 'integer', 'decimal', 'square']),
+  /** No person's vector has a larger norm. Infinite if the statement gives no limit. */
+  maxNorm: extendedNumber,
+  /** The most that one row adds, if the statement or the table limits it. */
+  rowLimit: z.number().positive().optional(),
+  /**
+   * Set if row limits bound a person's `norm`, where each table lies in one Vault. The sum reads so
+   * many `tables`, whose highest limit is `rows`.
+   */
+  declared: z.strictObject({ norm: z.number().positive(), rows: index, tables: index }).optional(),
+  /** One person can move the sum by this many bounds. It is above 1 only in a join. */
+  sensitivity: z.number(),
+  /** Set for the squares of a sample: the index of the sum whose bound, squared, is theirs. */
+  squaresOf: index.optional(),
+  /** Set if its bound is that of the sum `count`, times the most that one row adds. */
+  perRow: z.strictObject({ count: index, most: z.number() }).optional(),
+  /** Whether its bound is a constant, which releases 4 and 5 took where noise hid all people. */
+  isGuessed: z.boolean(),
+});
+export type PresentedSum = z.infer<typeof PresentedSum>;
+
+/** A join's limit on events cuts nobody who keeps to the row limits, or can only remove rows. */
+const CutEffect = z.enum(['none', 'fewerRows']);
+export type CutEffect = z.infer<typeof CutEffect>;
+
+/** One statement of the plan feeds it. */
+const PresentedAggregate = z.strictObject({
+  block: index,
+  /** For each dimension of the plan's statement, its index among the block's keys. */
+  keys: list(index),
+  /** One for each sum of the plan's statement. */
+  sums: list(PresentedSum),
+  /** Set if its cells are only the first found keys, which take the place of a LIMIT. */
+  isTopList: z.boolean().optional(),
+  /** Whether its correction allows for heavy people in many cells, as release 6's did not. */
+  allowsForSpread: z.boolean().optional(),
+  /** In a join, how many events of each table a person's row has room for. */
+  clipped: z
+    .strictObject({
+      partials: list(z.strictObject({ domain: z.string(), limit: z.int() })).check(z.minLength(1)),
+      effect: CutEffect.optional(),
+    })
+    .optional(),
+});
+
+const PresentedColumn = z.strictObject({
+  name: z.string(),
+  /** The measures whose noise it holds. */
+  measures: list(z.strictObject({ block: index, measure: index })),
+  /** Whether it shows a measure or a key unchanged. */
+  direct: z.boolean(),
+  unit: z.string().optional(),
+  /** The key that it shows. */
+  key: z.strictObject({ block: index, index }).optional(),
+});
+
+/** The part of a statement that PostgreSQL runs on the submitter's machine, over noised cells. */
+const PostProcessing = z.strictObject({
+  /** Parameter n holds the cells of block n, as `cellsJson` writes them. */
+  sql: z.string(),
+  /** The same with NULL for each noised divisor that is not positive, if it has such divisors. */
+  positiveSql: z.string().optional(),
+});
+
+const MAX_KEYS = 1024;
+
+export const PresentedStatement = z.strictObject({
+  text: z.string(),
+  title: z.string().optional(),
+  /** A block is a SELECT that aggregates across people. With ROLLUP it has several aggregates. */
+  blocks: list(z.strictObject({ keyCount: index.max(MAX_KEYS), measures: list(PresentedMeasure) })),
+  aggregates: list(PresentedAggregate),
+  columns: list(PresentedColumn),
+  postProcessing: PostProcessing,
+  /** The same without its last LIMIT and OFFSET, to find a row again under other noise. */
+  unlimitedPostProcessing: PostProcessing,
+  /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses again. */
+  aggregatesChosenRows: z.boolean(),
+  /** Whether faint cells are hidden, and totals add up (ADR 0098). Release 4 did neither. */
+  refinesCells: z.boolean().optional(),
+  /** Whether intervals allow for suppression and bias, as those of release 5 did not. */
+  allowsForSelection: z.boolean().optional(),
+  /** Whether it has bounds and clipped values, and keeps within its people. Release 6 did not. */
+  statesBounds: z.boolean().optional(),
+  /** Set if its sums are the moments of a lookalike model, which is printed in their place. */
+  lookalike: LookalikeDesign.optional(),
+  /** They say what preliminary Tasks decided. */
+  notes: list(z.string()).optional(),
+  /** Set if the error of a preliminary Task may bias all its numbers. */
+  mayBeBiased: z.boolean().optional(),
+});
+export type PresentedStatement = z.infer<typeof PresentedStatement>;
+
+export const Presentation = z.strictObject({
+  /** Empty if the Task only finds bounds or keys, and for a fit or an audience. */
+  statements: list(
+    PresentedStatement.extend({
+      /** For each aggregate, the index of the plan's statement that feeds it. */
+      answeredBy: list(index),
+    }),
+  ),
+  /** For each histogram of norms in the plan, the label of its sum. */
+  histogramLabels: list(z.string()),
+  /**
+   * The noised histograms that the plan's bounds came from, sealed to `spec.resultKey`, in base64.
+   * It is signed with the rest, but does not follow from the text.
+   */
+  sealedHistograms: z.base64().max(MAX_SEALED_LENGTH).optional(),
+});
+export type Presentation = z.infer<typeof Presentation>;
+
+/** A fit or an audience is printed from its spec, so its presentation only names the planner. */
+export const PRESENTATION_OF_ROWS: Presentation = { statements: [], histogramLabels: [] };
+
+export const countsValues = ({ blocks }: Pick<PresentedStatement, 'blocks'>): boolean =>
+  blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'distinct'));
+
+/** The oldest format that holds it, so that as many releases as possible can open the result. */
+export const formatOf = ({ statements }: Presentation): number => {
+  if (statements.some((one) => one.statesBounds)) return 4;
+  if (statements.some((one) => one.allowsForSelection)) return 3;
+  return statements.some((one) => one.lookalike) ? 2 : 1;
+};
+
+/** The stored form of a presentation, of one of its statements, or of printed numbers. */
+export const presentationJson = (presented: object): string =>
+  JSON.stringify(presented, (_, value: unknown) => (value === Infinity || value === -Infinity ? String(value) : value));
+
+export interface WithLimit {
+  /** Nobody counts for more than this norm, and nothing is added back beyond it. */
+  readonly limit?: number;
+  /** Set in a join, where several subjects may share an identifier and so pass the limit. */
+  readonly isLimitAssumed?: boolean;
+}

@@ -1,0 +1,62 @@
+/** Finds the equalities on which two sides can be joined. */
+import type { Node } from 'libpg-query';
+import { allOf, as, binaryOperation, conjuncts, findOwn, locationOf, nameNodes } from '../postgres/syntax-tree.ts';
+import {
+  bindsAll,
+  bindsAny,
+  findBinding,
+  fingerprint,
+  resolveColumn,
+  type Binding,
+  type Context,
+} from '../bind/scope.ts';
+
+export const isOver = (node: Node, bindings: readonly Binding[]): boolean =>
+  bindsAll(node, bindings) && bindsAny(node, bindings);
+
+/** Whether the node has no subquery, and names columns of `own` that `other` lacks, and no more. */
+export const isOnlyOver = (node: Node, own: readonly Binding[], other: readonly Binding[]): boolean => {
+  const references = findOwn('ColumnRef', node);
+  const isPlain = references.length > 0 && findOwn('SubLink', node).length === 0;
+  return isPlain && references.every((reference) => findBinding(reference, own) && !findBinding(reference, other));
+};
+
+/** The operands of an equality between two sides, in the order of the sides. */
+export const sidesOf = (node: Node, first: readonly Binding[], second: readonly Binding[]) => {
+  const { operator, left = node, right = node } = binaryOperation(node) ?? {};
+  if (operator !== '=') return undefined;
+  return [[left, right] as const, [right, left] as const].find(
+    ([a, b]) => isOver(a, first) && !isOver(a, second) && isOver(b, second) && !isOver(b, first),
+  );
+};
+
+/** One side's column that USING names. */
+export const usedColumn = (name: string, bindings: readonly Binding[], at: object): Binding =>
+  resolveColumn({ fields: nameNodes(name), location: locationOf(at) ?? -1 }, bindings);
+
+/** Undefined unless the node is an equality of two columns. */
+const equalityPrint = (node: Node): string | undefined => {
+  const { operator, left = node, right = node } = binaryOperation(node) ?? {};
+  if (operator !== '=' || !('ColumnRef' in left && 'ColumnRef' in right)) return undefined;
+  return [fingerprint(left, []), fingerprint(right, [])].toSorted().join();
+};
+
+/** `(a = b AND x) OR (a = b AND y)` becomes `a = b` and `x OR y`. */
+const factored = (node: Node): Node[] => {
+  const junction = as('BoolExpr', node);
+  if (junction?.boolop !== 'OR_EXPR') return [node];
+  const arms = junction.args!.map((arm) => conjuncts(arm).flatMap(factored));
+  const prints = arms.map((arm) => new Set(arm.map(equalityPrint)));
+  const isCommon = (part: Node): boolean => {
+    const print = equalityPrint(part);
+    return print !== undefined && prints.every((own) => own.has(print));
+  };
+  const common = arms[0]!.filter(isCommon);
+  if (common.length === 0) return [node];
+  const args = arms.map((arm) => allOf(arm.filter((part) => !isCommon(part))));
+  return [...common, { BoolExpr: { ...junction, args } }];
+};
+
+/** The conditions of WHERE or ON that must all hold. */
+export const conditionsOf = (node: Node | undefined, context: Context): Node[] =>
+  context.hasDeclaredKeys ? conjuncts(node).flatMap(factored) : conjuncts(node);

@@ -1,0 +1,275 @@
+/**
+ * Lets PostgreSQL compute what a plan has no operator for. That works for constants, and for any
+ * function of values from a short public list, whose results then go into the plan as a table.
+ */
+import type { Node } from 'libpg-query';
+import { formatDay, isTime, MAX_LIST_LENGTH, periods, type Constant, type Expression } from '@scs/protocol/sql';
+import type { Postgres, Rows } from '../postgres/postgres.ts';
+import { as, columnNode, findAll, functionName, lastName, rewrite } from '../postgres/syntax-tree.ts';
+import { isOpenValue, notForFreeText } from './free-text.ts';
+import { valuesOf } from '../algebra/facts.ts';
+import { Refusal } from '../refusal.ts';
+import { findBinding, translate, type Scope } from '../bind/scope.ts';
+import { DATE_PARTS, dayOf, pointsOf, startOfPeriod, toConstant } from '../algebra/value-set.ts';
+import {
+  call,
+  constant,
+  constantIn,
+  DURATION,
+  identifies,
+  INSTANT,
+  integer,
+  isDay,
+  isInterval,
+  keyOf,
+  literal,
+  misusedIdentity,
+  not,
+  planType,
+  type SqlType,
+  type Value,
+} from '../algebra/value.ts';
+import { queryAt } from '../bind/sources.ts';
+import { quoteLiteral } from '../postgres/names.ts';
+import { dated, isTimed, timed } from './timestamps.ts';
+
+const TYPES_BY_OID: Readonly<Record<number, SqlType>> = {
+  16: 'boolean',
+  20: 'bigint',
+  21: 'integer',
+  23: 'integer',
+  25: 'text',
+  700: 'float8',
+  701: 'float8',
+  1043: 'text',
+  1082: 'date',
+  1114: 'timestamp',
+  1184: 'timestamptz',
+  1186: 'interval',
+  1700: 'numeric',
+};
+/** A CASE of a plan has at most this many branches. */
+const MAX_BRANCHES = 128;
+
+/** A refusal that knowing the values of an expression would lift, if they are at most `most`. */
+export class UnknownValues extends Refusal {
+  readonly needed: Pick<Scope, 'bindings'> & { readonly expression: Expression; readonly most: number };
+  constructor({ code, message, location }: Refusal, needed: UnknownValues['needed']) {
+    super(code, message, location);
+    this.needed = needed;
+  }
+}
+
+const intervalOf = (text: string, postgres: Postgres, at: object): Value => {
+  const parts = `SELECT extract(year FROM i) * 12 + extract(month FROM i), extract(day FROM i), (extract(epoch FROM i - date_trunc('month', i)) * 1000000)::bigint, i = date_trunc('day', i)`;
+  const [months, days, micros, isWholeDays] = queryAt(
+    postgres,
+    `${parts} FROM CAST(${quoteLiteral(text)} AS interval) i`,
+    at,
+  ).rows[0]!;
+  if (isWholeDays !== 't') return { expression: constant('integer', micros!), type: DURATION, months: Number(months) };
+  return { expression: integer(Number(days)), type: 'interval', months: Number(months) };
+};
+
+/** The values of one column of PostgreSQL's answer. */
+export const columnValues = ({ fields, rows }: Rows, index: number, postgres: Postgres, at: object): Value[] => {
+  const type = TYPES_BY_OID[fields[index]!.type];
+  if (!type)
+    throw new Refusal(
+      'SqlUnsupported',
+      'Only numbers, dates, texts and booleans can be used here. Cast it to one of them.',
+      at,
+    );
+  return rows.map(({ [index]: text = null }) =>
+    type === 'interval' && text ? intervalOf(text, postgres, at) : literal(text, type, at),
+  );
+};
+
+export const evaluateSql = (sql: string, postgres: Postgres, at: object, parameters?: readonly string[]): Value[] =>
+  columnValues(queryAt(postgres, `SELECT ${sql}`, at, parameters), 0, postgres, at);
+
+export const isConstantNode = (node: Node, { functions }: Postgres): boolean =>
+  findAll('ColumnRef', node).length + findAll('SubLink', node).length === 0 &&
+  findAll('FuncCall', node).every((one) => !one.over && functions.get(functionName(one)) !== 'aggregate');
+
+/** An argument of the function, with the cases that the plan tells apart. */
+interface Variable {
+  readonly type: SqlType;
+  /** The expression that the plan branches on, and its value in each case. */
+  readonly selector: Expression;
+  readonly cases: readonly Constant[];
+  /** The argument's value in each case. */
+  readonly samples: readonly Constant[];
+}
+
+const sqlTypeName = (type: SqlType): string => (type === 'unknown' ? 'text' : type);
+
+/** One result for each combination of samples. The last variable changes fastest. */
+const tabulate = (
+  template: Node,
+  variables: readonly Pick<Variable, 'type' | 'samples'>[],
+  postgres: Postgres,
+  at: object,
+): Value[] => {
+  const lists = variables.map(
+    ({ type }, i) =>
+      `(SELECT v::${sqlTypeName(type)} AS v${i}, n AS n${i} FROM json_array_elements_text($${i + 1}) WITH ORDINALITY t(v, n)) t${i}`,
+  );
+  const from =
+    variables.length === 0 ? '' : ` FROM ${lists.join(', ')} ORDER BY ${variables.map((_, i) => `n${i}`).join(', ')}`;
+  const parameters = variables.map(({ samples }) => JSON.stringify(samples));
+  return evaluateSql(postgres.deparse(template) + from, postgres, at, parameters);
+};
+
+/** The calendar repeats after 28 years. */
+const CALENDAR_CYCLE = Array.from({ length: dayOf(2028, 0) - dayOf(2000, 0) }, (_, i) => dayOf(2000, 0) + i);
+
+/**
+ * Finds the period or the part of a date that decides the function, as for to_char(day, 'YYYY-MM').
+ */
+const dayVariable = (template: Node, { expression: value, type }: Value, scope: Scope, at: Node): Variable => {
+  const set = valuesOf(value, scope.relation.facts);
+  const listed = pointsOf(set)?.map(Number);
+  const days = listed ?? CALENDAR_CYCLE;
+  const results = tabulate(template, [{ type, samples: days.map(formatDay) }], scope.context.postgres, at);
+  const byPeriod = periods.toReversed().map((period) => ({
+    selector: { op: 'dateTrunc', period, value } as const,
+    of: (day: number) => formatDay(startOfPeriod(period, day)),
+  }));
+  const byPart = (['quarter', 'month', 'isodow', 'week', 'day'] as const).map((part) => ({
+    selector: { op: 'datePart', part, value } as const,
+    of: (day: number) => String(DATE_PARTS[part].of(day)),
+  }));
+  const classesBy = (of: (day: number) => string) => [...Map.groupBy(days.keys(), (i) => of(days[i]!))];
+  const decides = (classes: ReturnType<typeof classesBy>): boolean =>
+    classes.every(([, members]) => new Set(members.map((i) => constantIn(results[i]!.expression))).size === 1);
+  const nulls = set.nullable || days.length === 0 ? [null] : [];
+  for (const { selector, of } of listed ? [...byPeriod, ...byPart, { selector: value, of: formatDay }] : byPart) {
+    const classes = classesBy(of);
+    if (!decides(classes) || classes.length >= MAX_BRANCHES) continue;
+    const samples = classes.map(([, [first]]) => formatDay(days[first!]!));
+    return { type, selector, cases: [...classes.map(([key]) => key), ...nulls], samples: [...samples, ...nulls] };
+  }
+  const selector = byPeriod.find(({ of }) => decides(classesBy(of)))?.selector ?? value;
+  const starts = pointsOf(valuesOf(selector, scope.relation.facts));
+  if (!starts) throw new UnknownValues(missingRange(scope, at), { ...scope, expression: selector, most: Infinity });
+  const cases = [...starts.map((day) => formatDay(Number(day))), ...nulls];
+  return { type, selector, cases, samples: cases };
+};
+
+const listedVariable = (
+  { expression, type, source }: Value,
+  scope: Scope,
+  isCondition: boolean,
+): Variable | undefined => {
+  const set = valuesOf(expression, scope.relation.facts);
+  const points =
+    (isCondition ? source?.values : undefined) ??
+    pointsOf(set, set.type === 'text' ? MAX_LIST_LENGTH : MAX_BRANCHES - 1);
+  const cases = points && [
+    ...points.map((point) => toConstant(set.type, point)),
+    ...(set.nullable || points.length === 0 ? [null] : []),
+  ];
+  return cases && { type, selector: expression, cases, samples: cases };
+};
+
+const lookup = ({ selector: value, cases }: Variable, results: readonly Value[]): Expression => {
+  const to = results.map(({ expression }) => constantIn(expression) ?? null);
+  const isFractional = results.some(({ expression }) => expression.op === 'constant' && expression.type === 'decimal');
+  const type = isFractional ? 'decimal' : planType(results[0]!.type);
+  if (type !== 'boolean' || cases.some((from, i) => (from === null) !== (to[i] === null)))
+    return { op: 'lookup', value, from: cases, to, type };
+  const [matching, others] = [cases.filter((_, i) => to[i] === true), cases.filter((_, i) => to[i] === false)];
+  return matching.length <= others.length || others.length === 0
+    ? { op: 'in', value, list: matching }
+    : not({ op: 'in', value, list: others });
+};
+
+const branches = ([variable, ...others]: readonly Variable[], results: readonly Value[], scope: Scope): Expression => {
+  if (!variable) return results[0]!.expression;
+  if (others.length === 0 && planType(variable.type) === 'text') return lookup(variable, results);
+  const { selector, cases } = variable;
+  if (others.length === 0 && cases.length > MAX_BRANCHES) {
+    const days = cases.filter((day) => day !== null);
+    const table = lookup({ ...variable, cases: days }, results.slice(0, days.length));
+    const ofDay = table.op === 'lookup' ? { ...table, keys: 'date' as const } : table;
+    return days.length < cases.length
+      ? call('case', call('isNull', selector), results.at(-1)!.expression, ofDay)
+      : ofDay;
+  }
+  const { type } = valuesOf(selector, scope.relation.facts);
+  const size = results.length / cases.length;
+  const args = cases.flatMap((one, i) => [
+    one === null || type === 'key' ? call('isNull', selector) : call('eq', selector, constant(type, one)),
+    branches(others, results.slice(i * size, (i + 1) * size), scope),
+  ]);
+  // The cases are complete, so the last one needs no condition.
+  return cases.length === 1 ? args[1]! : call('case', ...args.toSpliced(-2, 1));
+};
+
+/** The advice names the day that the node uses, which may be a person's first day. */
+export const missingRange = ({ context, bindings }: Scope, at: Node): Refusal => {
+  const used = findAll('ColumnRef', at).flatMap((reference) => findBinding(reference, bindings) ?? []);
+  const day = (
+    used.find(({ value, ungrouped }) => (isDay(value.type) || value.type === INSTANT) && !ungrouped) ??
+    context.report.table!.columns.find(({ type }) => isTime(type))
+  )?.name;
+  const message = `A series, or a function of days, needs a first and a last day, because its values can't come from the data. Add WHERE ${day} BETWEEN '2017-01-02' AND '2017-12-31', with your days.`;
+  return new Refusal('SqlCellsUnknown', message, at);
+};
+
+const nameOf = (node: Node): string =>
+  as('FuncCall', node)
+    ? `${functionName(as('FuncCall', node)!)}()`
+    : lastName(as('A_Expr', node)?.name) || 'This expression';
+
+const notComputable = (node: Node): Refusal => {
+  const message = `${nameOf(node)} can't be computed on private rows, unless its arguments have few known values. Use arithmetic, CASE, date_trunc or extract, give WHERE a range of days, or apply it to the aggregated result.`;
+  return new Refusal('SqlUnsupported', message, node);
+};
+
+const makesLabel = (node: Node): boolean =>
+  'TypeCast' in node || /^(\|\||concat|format|to_char|make_date)/.test(nameOf(node));
+
+/** Whether it is `to_char` with a format that has no time of day. */
+const printsDayOnly = (node: Node): boolean => {
+  const print = as('FuncCall', node);
+  const format = print && functionName(print) === 'to_char' ? as('A_Const', print.args?.[1])?.sval?.sval : undefined;
+  return format !== undefined && !/HH|MI|SS|[MU]S|FF|[AP]\.?M/i.test(format);
+};
+
+/** Computes the node's own function or operator in PostgreSQL, for all values of its arguments. */
+export const evaluate = (node: Node, scope: Scope): Value => {
+  const { postgres } = scope.context;
+  const values: Value[] = [];
+  const template = rewrite(node, (part) => {
+    if (part === node || 'List' in part || 'A_ArrayExpr' in part) return undefined;
+    if (isConstantNode(part, postgres)) return part;
+    const given = translate(part, scope);
+    const value = printsDayOnly(node) ? dated(given, 'timestamp') : given;
+    if (identifies(value)) throw misusedIdentity(value, part);
+    if (isOpenValue(value, scope)) throw notForFreeText(nameOf(node), node);
+    if (isInterval(value.type)) throw notComputable(node);
+    const known = values.findIndex(
+      (other) => other.type === value.type && keyOf(other.expression) === keyOf(value.expression),
+    );
+    return columnNode(`v${known < 0 ? values.push(value) - 1 : known}`);
+  });
+  const variables = values.map((value) => {
+    const isSingleDay = values.length === 1 && isDay(value.type) && value.expression.op !== 'constant';
+    const variable = isSingleDay
+      ? dayVariable(template, value, scope, node)
+      : listedVariable(value, scope, as('A_Expr', node)?.kind?.endsWith('LIKE') ?? false);
+    if (!variable && makesLabel(node))
+      throw new UnknownValues(notComputable(node), { ...scope, expression: value.expression, most: MAX_BRANCHES - 1 });
+    if (!variable || variable.cases.length === 0) throw notComputable(node);
+    return variable;
+  });
+  const combinations = variables.reduce((product, { cases }) => product * cases.length, 1);
+  if (combinations > MAX_LIST_LENGTH + 1 || variables.slice(0, -1).some(({ cases }) => cases.length > MAX_BRANCHES))
+    throw notComputable(node);
+  const tabulated = tabulate(template, variables, postgres, node);
+  const results = tabulated.some(isTimed) ? tabulated.map(timed) : tabulated;
+  if (results.length !== combinations || (combinations > 1 && isInterval(results[0]!.type))) throw notComputable(node);
+  return { ...results[0]!, expression: branches(variables, results, scope) };
+};

@@ -1,0 +1,51 @@
+/** Warns where `least` or `greatest` turns a missing value into its limit, as in PostgreSQL. */
+import type { Node } from 'libpg-query';
+import type { Expression } from '@scs/protocol/sql';
+import { as, findAll, namesOf } from '../postgres/syntax-tree.ts';
+import { assuming, unless, valuesOf, type Facts } from '../algebra/facts.ts';
+import type { Scope } from '../bind/scope.ts';
+
+/** A value counts only where `holds` is true, and none of `fail` is. */
+interface Guard {
+  readonly holds: Expression;
+  readonly fail: readonly Expression[];
+}
+
+/** Guards stay out of the scope's facts, because those decide the plan. */
+const guardsOf = new WeakMap<Scope, readonly Guard[]>();
+
+export const underGuard = <T>(scope: Scope, guard: Guard, translate: () => T): T => {
+  const outer = guardsOf.get(scope) ?? [];
+  guardsOf.set(scope, [...outer, guard]);
+  try {
+    return translate();
+  } finally {
+    guardsOf.set(scope, outer);
+  }
+};
+
+const guardedFacts = (scope: Scope): Facts =>
+  (guardsOf.get(scope) ?? []).reduce(
+    (facts, { holds, fail }) => assuming(fail.reduce(unless, facts), holds),
+    scope.relation.facts,
+  );
+
+/** `expressions` are the translations of `args`. */
+export const warnOfFilledNull = (
+  op: 'least' | 'greatest',
+  args: readonly Node[],
+  expressions: readonly Expression[],
+  scope: Scope,
+): void => {
+  // Among columns alone, skipping a NULL is the purpose, as in least(died_on, last_seen).
+  if (!expressions.some((one) => one.op === 'constant' && one.value !== null)) return;
+  const facts = guardedFacts(scope);
+  const values = expressions.filter((one) => one.op !== 'constant');
+  if (values.length === 0 || !values.every((one) => valuesOf(one, facts).nullable)) return;
+  const argument = args[expressions.indexOf(values[0]!)]!;
+  const name = namesOf(findAll('ColumnRef', argument)[0]?.fields).at(-1) ?? 'x';
+  const value = as('ColumnRef', argument) ? name : '...';
+  scope.context.warnings.add(
+    `${op} turns a missing ${name} into its limit. To keep it missing, write CASE WHEN ${value} IS NOT NULL THEN ${op}(...) END. To fill it in, use coalesce.`,
+  );
+};

@@ -1,0 +1,266 @@
+/** The functions and casts that a plan computes itself. `evaluate` takes all others. */
+import type { FuncCall, Node, TypeCast } from 'libpg-query';
+import { dateParts, periods, type Expression, type RealFunction } from '@scs/protocol/sql';
+import { inWholeNumbers } from './integer-division.ts';
+import { as, functionName, lastName } from '../postgres/syntax-tree.ts';
+import { evaluate } from './evaluate.ts';
+import { arithmetic, unify } from './operators.ts';
+import { dated, monthsBetweenTimes, roundedTime, timeField, truncatedTime } from './timestamps.ts';
+import { Refusal } from '../refusal.ts';
+import { translate, type Scope } from '../bind/scope.ts';
+import {
+  call,
+  constant,
+  constantIn,
+  expressionsOf,
+  INSTANT,
+  integer,
+  isDay,
+  isNotNull,
+  isNumber,
+  isWhole,
+  onlyIf,
+  type SqlType,
+  type Value,
+} from '../algebra/value.ts';
+import { isOpenValue, freeTextFunction, textPart } from './free-text.ts';
+import { castListedText, freeTextAsNumber } from './text-casts.ts';
+import { valuesOf } from '../algebra/facts.ts';
+
+/** Undefined if the plan can't compute it for these arguments. */
+type Translation = (args: readonly Value[], scope: Scope, at: object) => Value | undefined;
+
+const fieldName = (value: Value | undefined): string =>
+  String(value && constantIn(value.expression))
+    .toLowerCase()
+    .replace(/s$/, '');
+
+const dateTrunc: Translation = ([field, value, zone]) => {
+  const day = value && dated(value, value.hasZone ? 'timestamptz' : 'timestamp');
+  if (!day || zone || !isDay(day.type)) return undefined;
+  const type = day.type === 'date' ? 'timestamptz' : day.type;
+  if (fieldName(field) === 'day') return { ...day, type };
+  const period = periods.find((name) => name === fieldName(field));
+  if (!period) return truncatedTime(fieldName(field), value);
+  return { expression: { op: 'dateTrunc', period, value: day.expression }, type };
+};
+
+const datePart =
+  (type: SqlType): Translation =>
+  ([field, value]) => {
+    const ofTime = value && timeField(fieldName(field), value);
+    if (ofTime) return { expression: ofTime, type };
+    const day = value && dated(value);
+    const part = dateParts.find((name) => name === fieldName(field));
+    if (part === 'day' && day?.type === 'interval') return { expression: day.expression, type, unit: 'days' };
+    return part && day && isDay(day.type)
+      ? { expression: { op: 'datePart', part, value: day.expression }, type }
+      : undefined;
+  };
+
+const toDigits = (op: 'round' | 'trunc', value: Expression, digits: number): Expression => {
+  if (digits === 0) return call(op, value);
+  const scale = integer(10 ** Math.abs(digits));
+  const [there, back] = digits > 0 ? (['multiply', 'divide'] as const) : (['divide', 'multiply'] as const);
+  return call(back, call('toDecimal', call(op, call(there, call('toDecimal', value), scale))), scale);
+};
+
+/** PostgreSQL rounds the halves of a float to even, and those of a numeric away from zero. */
+const rounded = ({ expression, type }: Value, scope: Scope): Expression => {
+  const set = type === 'float8' ? valuesOf(expression, scope.relation.facts) : undefined;
+  if (set?.type !== 'decimal' || set.points?.every((point) => Math.abs(Number(point) % 2) !== 0.5))
+    return call('round', expression);
+  // This form has no comparison, which a date with a `finest` would not allow.
+  const half = constant('decimal', '0.5');
+  const pairs = (op: 'add' | 'subtract'): Expression => call('multiply', call(op, expression, half), half);
+  return call('add', call('floor', pairs('add')), call('ceil', pairs('subtract')));
+};
+
+const rounding =
+  (op: 'round' | 'trunc' | 'floor' | 'ceil'): Translation =>
+  ([value, digits], scope) => {
+    if (!value || !isNumber(value.type)) return undefined;
+    const { expression, type, unit } = value;
+    const whole = op === 'round' ? rounded(value, scope) : call(op, expression);
+    if (!digits) return { expression: whole, type: isWhole(type) ? 'float8' : type, unit };
+    const count = Number(constantIn(digits.expression) ?? Number.NaN);
+    if (op === 'floor' || op === 'ceil' || !Number.isInteger(count) || Math.abs(count) > 9) return undefined;
+    return { expression: toDigits(op, expression, count), type: 'numeric', unit };
+  };
+
+const widthBucket: Translation = (args) => {
+  const [low = Number.NaN, high = Number.NaN, count = 0] = args
+    .slice(1)
+    .map(({ expression }) => Number(constantIn(expression)));
+  if (!args.every(({ type }) => isNumber(type)) || !(low < high && count > 0)) return undefined;
+  const [value, from, to, buckets] = expressionsOf(args) as [Expression, Expression, Expression, Expression];
+  const stretched = call('toDecimal', call('multiply', call('subtract', value, from), buckets));
+  const below = call('floor', call('divide', stretched, call('subtract', to, from)));
+  const bucket = call('least', call('greatest', call('add', below, integer(1)), integer(0)), integer(count + 1));
+  return onlyIf(isNotNull(value), { expression: bucket, type: 'integer' });
+};
+
+const ofNumber =
+  (translation: (value: Value, other: Value | undefined) => Value | undefined): Translation =>
+  ([value, other]) =>
+    value && isNumber(value.type) ? translation(value, other) : undefined;
+
+const square = ofNumber(({ expression, type }, exponent) =>
+  exponent && constantIn(exponent.expression) === '2'
+    ? { expression: call('multiply', expression, expression), type: isWhole(type) ? 'float8' : type }
+    : undefined,
+);
+
+const sign = ofNumber(({ expression, type }) => {
+  const isPositive = call('gt', expression, integer(0));
+  const isNegative = call('lt', expression, integer(0));
+  const signs = call('case', isPositive, integer(1), isNegative, integer(-1), integer(0));
+  return onlyIf(isNotNull(expression), { expression: signs, type: isWhole(type) ? 'float8' : type });
+});
+
+const FUNCTIONS = new Map<string, Translation>([
+  ['date_trunc', dateTrunc],
+  ['extract', datePart('numeric')],
+  ['date_part', datePart('float8')],
+  ['date', ([day]) => (day && isDay(dated(day).type) ? { ...dated(day), type: 'date' } : undefined)],
+  ['round', rounding('round')],
+  ['trunc', rounding('trunc')],
+  ['floor', rounding('floor')],
+  ['ceil', rounding('ceil')],
+  ['ceiling', rounding('ceil')],
+  ['abs', ofNumber(({ expression, type, unit }) => ({ expression: call('abs', expression), type, unit }))],
+  ['mod', ([a, b], scope, at) => a && b && arithmetic('modulo', a, b, scope, at)],
+  ['sign', sign],
+  ['power', square],
+  ['pow', square],
+  ['width_bucket', widthBucket],
+]);
+
+const real =
+  (op: RealFunction, count: number): Translation =>
+  (args, scope, at) => {
+    if (args.length !== count || !args.every(({ type }) => isNumber(type) || type === 'unknown')) return undefined;
+    const numbers = unify(args, scope, at);
+    const type = numbers[0]!.type;
+    if (!isNumber(type)) return undefined;
+    const expression = call(op, ...numbers.map((number) => number.expression));
+    return { expression, type: op === 'log' || type === 'numeric' ? 'numeric' : 'float8' };
+  };
+
+const logarithm: Translation = (args, scope, at) => {
+  const [value, second] = args;
+  if (!value || second) return real('log', 2)(args, scope, at);
+  const result = real('log', 2)([{ expression: integer(10), type: 'integer' }, value], scope, at);
+  return result && { ...result, type: value.type === 'numeric' ? 'numeric' : 'float8' };
+};
+
+/** For few known values `evaluate` comes first, because its table of results also gives cells. */
+const REAL_FUNCTIONS = new Map<string, Translation>([
+  ['exp', real('exp', 1)],
+  ['ln', real('ln', 1)],
+  ['log', logarithm],
+  ['log10', (args, scope, at) => (args.length === 1 ? logarithm(args, scope, at) : undefined)],
+  ['sqrt', real('sqrt', 1)],
+  ['power', real('power', 2)],
+  ['pow', real('power', 2)],
+]);
+
+const translateReal = (node: Node, functionCall: FuncCall, translation: Translation, scope: Scope): Value => {
+  const nodes = functionCall.args ?? [];
+  const args = nodes.map((argument) => translate(argument, scope));
+  const squared = FUNCTIONS.get(functionName(functionCall))?.(args, scope, node);
+  try {
+    return squared ?? evaluate(node, { ...scope, computed: (part) => args[nodes.indexOf(part)] });
+  } catch (error) {
+    const computed = error instanceof Refusal ? translation(args, scope, node) : undefined;
+    if (!computed) throw error;
+    return computed;
+  }
+};
+
+const ageRefusal = (at: object): Refusal =>
+  new Refusal(
+    'SqlUnsupported',
+    'Of an age, a person has the years and the months. Write extract(year FROM age(a, b)) or extract(month FROM age(a, b)), and a - b for days.',
+    at,
+  );
+
+/** `extract(year FROM age(a, b))` and its kin. Undefined for other calls, and for fixed days. */
+const partOfAge = (functionCall: FuncCall, scope: Scope): Value | undefined => {
+  const name = functionName(functionCall);
+  const [field, argument] = name === 'extract' || name === 'date_part' ? (functionCall.args ?? []) : [];
+  const age = field ? as('FuncCall', argument) : functionCall;
+  if (!age || functionName(age) !== 'age') return undefined;
+  const given = (age.args ?? []).map((day) => translate(day, scope));
+  if (given.every(({ expression }) => expression.op === 'constant')) return undefined;
+  const [to, from] = unify(given, scope, age);
+  const part = field && fieldName(translate(field, scope));
+  if ((part !== 'year' && part !== 'month') || !to || !from || given.length > 2) throw ageRefusal(age);
+  if (!isDay(to.type) && to.type !== INSTANT) throw ageRefusal(age);
+  const days = [to.expression, from.expression];
+  const months = isDay(to.type) ? call('monthsBetween', ...days) : monthsBetweenTimes(to, from);
+  const years = isDay(to.type) ? call('yearsBetween', ...days) : call('divide', months, integer(12));
+  return {
+    expression: part === 'year' ? years : call('modulo', months, integer(12)),
+    type: name === 'extract' ? 'numeric' : 'float8',
+    unit: `${part}s`,
+  };
+};
+
+export const translateFunction = (node: Node, functionCall: FuncCall, scope: Scope): Value => {
+  const ofAge = partOfAge(functionCall, scope);
+  if (ofAge) return ofAge;
+  const ofReals = REAL_FUNCTIONS.get(functionName(functionCall));
+  if (ofReals) return translateReal(node, functionCall, ofReals, scope);
+  const translation = FUNCTIONS.get(functionName(functionCall));
+  const args = translation ? (functionCall.args ?? []).map((argument) => translate(argument, scope)) : [];
+  const value = translation?.(args, scope, node) ?? freeTextFunction(node, scope) ?? evaluate(node, scope);
+  const makesBands = scope.context.report.matching && /^(floor|width_bucket)$/.test(functionName(functionCall));
+  return makesBands ? { ...value, expression: inWholeNumbers(value.expression, scope.relation.facts) } : value;
+};
+
+const CAST_TYPES = new Map<string, SqlType>([
+  ['int2', 'integer'],
+  ['int4', 'integer'],
+  ['int8', 'bigint'],
+  ['numeric', 'numeric'],
+  ['float4', 'float8'],
+  ['float8', 'float8'],
+  ['date', 'date'],
+  ['timestamp', 'timestamp'],
+  ['timestamptz', 'timestamptz'],
+  ['text', 'text'],
+  ['bool', 'boolean'],
+]);
+
+const withDigits = (time: Value, digits: number, { context }: Scope): Value => {
+  if (digits >= 6) return time;
+  const columns = time.source ? [time.source] : context.tables.flatMap((table) => table.columns);
+  if (columns.every(({ type, minimumDays }) => type !== 'timestamp' || minimumDays === 0))
+    return { expression: roundedTime(time.expression, digits), type: INSTANT };
+  context.warnings.add(`The cast to timestamp(${digits}) does not round, because the catalogue hides the time of day.`);
+  return time;
+};
+
+export const translateCast = (node: Node, cast: TypeCast, scope: Scope): Value => {
+  const { arg, typeName } = cast;
+  const type = typeName?.arrayBounds ? undefined : CAST_TYPES.get(lastName(typeName?.names));
+  const given = translate(arg!, scope);
+  const value = type && isNumber(type) && isOpenValue(given, scope) ? freeTextAsNumber(given, type, scope) : given;
+  const { expression, unit } = value;
+  if (type && isNumber(type) && isNumber(value.type)) {
+    if (isWhole(type) && !isWhole(value.type)) return { expression: rounded(value, scope), type, unit };
+    if (type !== 'numeric' || !typeName?.typmods) return { ...value, type };
+    const digits = as('A_Const', typeName.typmods[1])?.ival?.ival ?? 0;
+    return Math.abs(digits) > 9
+      ? { ...value, type }
+      : { expression: toDigits('round', expression, digits), type, unit };
+  }
+  const size = typeName?.typmods && (as('A_Const', typeName.typmods[0])?.ival?.ival ?? 0);
+  if (type && isDay(type) && value.type === INSTANT)
+    return type === 'date' ? dated(value) : { ...withDigits(value, size ?? 6, scope), hasZone: type === 'timestamptz' };
+  if (lastName(typeName?.names) === 'varchar' && !typeName?.arrayBounds && isOpenValue(value, scope))
+    return size === undefined ? value : textPart(expression, 1, size)!;
+  if (type === value.type || (type && isDay(type) && isDay(value.type))) return { ...value, type, hasZone: false };
+  return type && value.type === 'text' ? castListedText(node, cast, value, type, scope) : evaluate(node, scope);
+};

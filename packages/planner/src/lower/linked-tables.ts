@@ -1,0 +1,218 @@
+/**
+ * Joins of private rows with tables without people (ADR 0133). A join along a link finds one row at
+ * most, so it becomes further columns of the person's own table, and the plan has no join.
+ */
+import type { Node, SelectStmt } from 'libpg-query';
+import { waysFrom, type Expression, type Table } from '@scs/protocol/sql';
+import { as, findOwn, fromItems } from '../postgres/syntax-tree.ts';
+import { withLinked } from '../algebra/linked-columns.ts';
+import { anyOf, ofColumn } from '../algebra/value-set.ts';
+import { and, booleanValue, column, isNotNull, onlyIf, TRUE, type Value } from '../algebra/value.ts';
+import { notAlongLink, selectOf, tableOfValue, withoutPeople } from '../bind/links.ts';
+import { findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
+import { columnsOf, renamed } from '../bind/sources.ts';
+import { Refusal } from '../refusal.ts';
+import { forEachMatch, withRowPerMatch, type ChooseMatch } from './bridges.ts';
+import { conditionsOf, sidesOf, usedColumn } from './equalities.ts';
+import { besideOuter, isPlainSelect } from './federated-joins.ts';
+import type { LookedUp, LookupRequest } from './lookups.ts';
+import { compare, condition } from './operators.ts';
+
+/** A value of the private rows that a column must equal. */
+interface Key {
+  readonly binding: Binding | undefined;
+  readonly value: Value;
+}
+
+interface Followed {
+  readonly matched: Expression;
+  /** One for each binding. They count only where `matched` is true. */
+  readonly values: readonly Value[];
+  /** The keys whose equality `matched` includes. */
+  readonly used: readonly Key[];
+}
+
+/** An item of FROM that reads only tables without people. */
+export interface LinkedTable {
+  /** Only their names count until the table is joined. */
+  readonly bindings: readonly Binding[];
+  readonly refusal: Refusal;
+  /** Adds the columns to the scope's relation. Undefined unless the keys hold a link. */
+  readonly follow: (scope: Scope, keys: readonly Key[], choose: ChooseMatch) => Followed | undefined;
+}
+
+const followLink = (table: Table, scope: Scope, keys: readonly Key[], choose: ChooseMatch): Followed | undefined => {
+  const wanted = new Map(table.columns.map((one) => [one.name, { ...ofColumn(one), nullable: true }]));
+  wanted.set('', anyOf('boolean', true));
+  const ways = [...Map.groupBy(keys, ({ value }) => tableOfValue(value, scope.context))]
+    .flatMap(([home, own]) => (home ? waysFrom(home, [table]).map((steps) => ({ own, steps })) : []))
+    .filter(({ steps }) => steps[0]!.table === table.name)
+    .toSorted((a, b) => a.steps.length - b.steps.length);
+  for (const { own, steps } of ways) {
+    const { columns, key: far } = steps[0]!;
+    const used = columns.map((name, i) =>
+      own.find(({ binding, value }) => value.source?.name === name && binding?.value.source?.name === far[i]),
+    );
+    if (!used.every((key) => key !== undefined)) continue;
+    const expressions = used.map(({ value }) => value.expression);
+    // A choice for a way that leads nowhere would repeat the outcomes of the next way.
+    const first = withLinked(scope.relation, expressions, steps[0]!, wanted);
+    const linked = first && withLinked(scope.relation, expressions, steps[choose(steps.length)]!, wanted);
+    if (!linked) continue;
+    scope.relation = linked.relation;
+    return {
+      matched: and(column(linked.prefix), ...(linked.isMasked ? expressions.map(isNotNull) : [])),
+      values: columnsOf(table).map(({ name, value }) => ({ ...value, expression: column(linked.prefix + name) })),
+      used,
+    };
+  }
+  return undefined;
+};
+
+const bindingOf = (node: Node, bindings: readonly Binding[]): Binding | undefined =>
+  'ColumnRef' in node ? findBinding(node.ColumnRef, bindings) : undefined;
+
+/** Follows a link that `given` or the conditions hold. `matched` includes all of `given`. */
+const tryJoin = (
+  scope: Scope,
+  table: LinkedTable,
+  given: readonly Key[],
+  { conditions, at }: Pick<LookupRequest, 'conditions' | 'at'>,
+  choose: ChooseMatch,
+): LookedUp | undefined => {
+  const stated = conditions.flatMap((node) => {
+    const [tested, own] = sidesOf(node, scope.bindings, table.bindings) ?? [];
+    return tested && own ? { node, binding: bindingOf(own, table.bindings), value: translate(tested, scope) } : [];
+  });
+  const followed = table.follow(scope, [...given, ...stated], choose);
+  if (!followed) return undefined;
+  const { matched, values, used } = followed;
+  const further = given
+    .filter((key) => !used.includes(key))
+    .map(({ binding, value }) => compare('=', value, values[table.bindings.indexOf(binding!)]!, scope, at));
+  return {
+    matched: and(matched, ...further),
+    bindings: table.bindings.map((binding, i) => ({ ...binding, value: values[i]! })),
+    others: conditions.filter((node) => !stated.some((key) => key.node === node && used.includes(key))),
+  };
+};
+
+const ONLY_PLAIN =
+  "A query of tables without people may filter them, and join them by JOIN ... ON. For anything else, join each table to people's rows first.";
+
+/** Tables that are joined to each other first. Any of them may be the one that rows link to. */
+const joinedTables = (from: readonly Node[], where: Node | undefined, context: Context): LinkedTable => {
+  const joins = findOwn('JoinExpr', from);
+  const odd = joins.find((join) => join.jointype !== 'JOIN_INNER' || join.usingClause || join.isNatural || join.alias);
+  if (odd) throw new Refusal('SqlUnsupported', ONLY_PLAIN, odd);
+  const tables = fromItems(from).map((item) => linkedTable(item, context));
+  const bindings = tables.flatMap((table) => table.bindings);
+  const follow: LinkedTable['follow'] = (outer, keys, choose) => {
+    const around = besideOuter(bindings, outer).slice(bindings.length);
+    let scope: Scope = { context, relation: outer.relation, bindings: around };
+    let conditions: readonly Node[] = [where, ...joins.map(({ quals }) => quals)].flatMap((node) =>
+      conditionsOf(node, context),
+    );
+    const found = new Map<LinkedTable, LookedUp>();
+    // Each round joins at least one more table, if any can be.
+    for (const table of tables.flatMap(() => tables)) {
+      const given = keys.filter(({ binding }) => binding && table.bindings.includes(binding));
+      const joined = found.has(table) ? undefined : tryJoin(scope, table, given, { conditions, at: from }, choose);
+      if (!joined) continue;
+      found.set(table, joined);
+      conditions = joined.others;
+      scope = { ...scope, bindings: [...scope.bindings, ...joined.bindings] };
+    }
+    if (found.size < tables.length) return undefined;
+    const all = tables.map((table) => found.get(table)!);
+    const matched = and(...all.map((one) => one.matched), ...conditions.map((node) => condition(node, scope)));
+    outer.relation = scope.relation;
+    const values = all.flatMap((one) => one.bindings.map(({ value }) => value));
+    return { matched, values, used: keys.filter(({ binding }) => binding) };
+  };
+  return { bindings, refusal: tables[0]!.refusal, follow };
+};
+
+type Naming = (columns: readonly Binding[]) => readonly Binding[];
+
+export const selectedRows = (
+  select: SelectStmt,
+  context: Context,
+  naming: Naming = (columns) => columns,
+): LinkedTable => {
+  // Rows that show their key are distinct already.
+  const { distinctClause, ...rest } = select;
+  const picksRows = select.limitCount || select.limitOffset || distinctClause?.some((on) => Object.keys(on).length > 0);
+  if (picksRows || !isPlainSelect(rest, context) || findOwn('FuncCall', select.targetList).some(({ over }) => over))
+    throw new Refusal('SqlUnsupported', ONLY_PLAIN, select);
+  const from = joinedTables(select.fromClause!, select.whereClause, context);
+  const targets = selectList(select, from.bindings);
+  const bindings = naming(targets.map(({ name }) => ({ name, value: booleanValue(TRUE) })));
+  const follow: LinkedTable['follow'] = (outer, keys, choose) => {
+    const inner = keys.map(({ binding, value }) => ({
+      binding: binding && bindingOf(targets[bindings.indexOf(binding)]!.node, from.bindings),
+      value,
+    }));
+    const followed = from.follow(outer, inner, choose);
+    if (!followed) return undefined;
+    const own = from.bindings.map((binding, i) => ({ ...binding, value: followed.values[i]! }));
+    const scope: Scope = { context, relation: outer.relation, bindings: besideOuter(own, outer) };
+    const values = targets.map(({ node }) => translate(node, scope));
+    outer.relation = scope.relation;
+    return { matched: followed.matched, values, used: keys.filter((_, i) => inner[i]!.binding) };
+  };
+  return { bindings, refusal: from.refusal, follow };
+};
+
+/** The item must read only tables without people. */
+export const linkedTable = (item: Node, context: Context): LinkedTable => {
+  if ('JoinExpr' in item) return joinedTables([item], undefined, context);
+  const { alias } = as('RangeVar', item) ?? as('RangeSubselect', item) ?? {};
+  const name = alias?.aliasname ?? as('RangeVar', item)?.relname;
+  const inner = selectOf(item, context);
+  const naming: Naming = (columns) =>
+    renamed(renamed(columns, inner?.names), alias?.colnames).map((one) => ({ ...one, table: name }));
+  if (inner) return selectedRows(inner.select, inner.context, naming);
+  const table = withoutPeople([item], context)!;
+  return {
+    bindings: naming(columnsOf(table)),
+    refusal: notAlongLink(table, context, item),
+    follow: (scope, keys, choose) => followLink(table, scope, keys, choose),
+  };
+};
+
+/** A stored column is NULL by itself where its link finds no row, and stays fit for GROUP BY. */
+const orNull = (matched: Expression, value: Value): Value =>
+  matched.op === 'column' &&
+  value.expression.op === 'column' &&
+  value.source?.nullable &&
+  value.expression.name.startsWith(matched.name)
+    ? value
+    : onlyIf(matched, value);
+
+const withNulls = (joined: LookedUp): LookedUp => ({
+  ...joined,
+  bindings: joined.bindings.map((one) => ({ ...one, value: orNull(joined.matched, one.value) })),
+});
+
+const withOthersApplied = ({ matched, bindings, others }: LookedUp, scope: Scope): LookedUp => {
+  const both: Scope = { ...scope, bindings: [...scope.bindings, ...bindings] };
+  const conditions = others.map((node) => condition(node, both));
+  scope.relation = both.relation;
+  return { matched: and(matched, ...conditions), bindings, others: [] };
+};
+
+/** In a left join, the columns are NULL where nothing matches. Throws Refusal. */
+export const joinLinked = (scope: Scope, table: LinkedTable, request: LookupRequest, isLeft: boolean): LookedUp => {
+  const given = request.using.map((name) => ({
+    binding: usedColumn(name, table.bindings, request.at),
+    value: usedColumn(name, scope.bindings, request.at).value,
+  }));
+  const all = forEachMatch((choose) => tryJoin(scope, table, given, request, choose), request.at);
+  const [first, second] = all;
+  if (!first) throw table.refusal;
+  if (!second) return isLeft ? withNulls(first) : first;
+  const matches = isLeft ? all.map((joined) => withNulls(withOthersApplied(joined, scope))) : all;
+  const bindings = withRowPerMatch(scope, matches, isLeft, request.at);
+  return { matched: TRUE, bindings, others: matches[0]!.others };
+};

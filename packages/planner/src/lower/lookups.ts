@@ -1,0 +1,283 @@
+/**
+ * Joins of private rows with a public table, such as VALUES (ADR 0111). PostgreSQL computes the
+ * table here. Each of its columns then becomes a `lookup` of the private key, so the plan has no
+ * join, and a row never multiplies.
+ */
+import type { Node, SelectStmt } from 'libpg-query';
+import { MAX_LIST_LENGTH, type Constant, type Expression, type ValueType } from '@scs/protocol/sql';
+import {
+  allOf,
+  as,
+  binaryOperation,
+  columnNode,
+  conjuncts,
+  findOwn,
+  functionName,
+  locationOf,
+} from '../postgres/syntax-tree.ts';
+import { isOnlyOver, usedColumn } from './equalities.ts';
+import { columnValues } from './evaluate.ts';
+import { besideOuter, isPlainSelect } from './federated-joins.ts';
+import { listedItems } from './listed-values.ts';
+import { condition, unify } from './operators.ts';
+import { timed } from './timestamps.ts';
+import { Refusal } from '../refusal.ts';
+import { valuesOf } from '../algebra/facts.ts';
+import { findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
+import { constantRows, planSource } from '../bind/sources.ts';
+import {
+  and,
+  booleanValue,
+  call,
+  constantIn,
+  INSTANT,
+  integer,
+  isNotNull,
+  isNumber,
+  literal,
+  onlyIf,
+  planType,
+  TRUE,
+  withOrigin,
+  type Value,
+} from '../algebra/value.ts';
+import { quoteLiteral } from '../postgres/names.ts';
+
+/** A public item of FROM. */
+export interface PublicTable {
+  readonly item: Node;
+  readonly context: Context;
+  /** Their values are those of the first row. */
+  readonly bindings: readonly Binding[];
+  readonly rowCount: number;
+}
+
+const STAR: Node = { ColumnRef: { fields: [{ A_Star: {} }] } };
+
+/** The columns of `SELECT *, further FROM item WHERE conditions`, each with its values. */
+const columnsOf = (
+  { item, context }: Pick<PublicTable, 'item' | 'context'>,
+  further: readonly Node[] = [],
+  conditions: readonly Node[] = [],
+) => {
+  const source = planSource(item, context)?.query;
+  const select: SelectStmt = {
+    targetList: [STAR, ...further].map((val) => ({ ResTarget: { val } })),
+    fromClause: [item],
+    ...(conditions.length > 0 && { whereClause: allOf(conditions) }),
+    limitOption: 'LIMIT_OPTION_DEFAULT',
+    op: 'SETOP_NONE',
+  };
+  const query =
+    source?.kind === 'public' && further.length + conditions.length === 0 ? source : context.planQuery(select, context);
+  if (query.kind !== 'public') throw new Refusal('SqlUnsupported', 'Write this with IN or EXISTS.', item);
+  const rows = constantRows(query, context, item);
+  if (rows.rows.length > MAX_LIST_LENGTH) {
+    const message = `This lookup has ${rows.rows.length} rows, and may have ${MAX_LIST_LENGTH}. Keep the rows that you need, or look up a shorter key, such as left(code, 3).`;
+    throw new Refusal('SqlTooLarge', message, item);
+  }
+  return rows.fields.map(({ name }, i) => ({
+    name: query === source ? (source.columns[i]?.name ?? name) : name,
+    values: columnValues(rows, i, context.postgres, item),
+  }));
+};
+
+export const publicTable = (item: Node, context: Context): PublicTable => {
+  const { alias, functions = [] } = as('RangeFunction', item) ?? {};
+  const [generator] = findOwn('FuncCall', functions);
+  const table = planSource(item, context)?.table ?? alias?.aliasname ?? (generator && functionName(generator));
+  const columns = columnsOf({ item, context });
+  const bindings = columns.map(({ name, values }) => ({
+    name,
+    table,
+    value: values[0] ?? literal(null, 'unknown', item),
+  }));
+  return { item, context, bindings, rowCount: columns[0]?.values.length ?? 1 };
+};
+
+/** A file's codes are numbers if all of them look so, and the usual advice would not help there. */
+export const checkKeyTypes = (tested: Value, [key]: readonly Value[], at: object): void => {
+  if (tested.type !== 'text' || !key || !isNumber(key.type)) return;
+  const message = `${tested.source?.name ?? 'This'} is text, and the lookup has numbers. Cast the lookup's column, as in code::text.`;
+  throw new Refusal('SqlInvalid', message, at);
+};
+
+/** A private value, and the constant that it must equal for each row. NULL matches nothing. */
+interface Key {
+  readonly value: Expression;
+  readonly type: Exclude<ValueType, 'boolean'>;
+  readonly constants: readonly Constant[];
+}
+
+const keyFrom = (tested: Value, given: readonly Value[], scope: Scope, at: object): Key => {
+  checkKeyTypes(tested, given, at);
+  unify([tested, ...given.slice(0, 1)], scope, at);
+  if ([tested, ...given].some(({ type }) => type === INSTANT)) {
+    const constants = given.map((item) => constantIn(unify([timed(tested), item], scope, at)[1]!.expression) ?? null);
+    return { value: timed(tested).expression, type: 'timestamp', constants };
+  }
+  const { type } = valuesOf(tested.expression, scope.relation.facts);
+  if (type === 'boolean' || type === 'key')
+    throw new Refusal(
+      'SqlUnsupported',
+      "A lookup's key is a text, a number or a date. Cast both sides with ::int.",
+      at,
+    );
+  const listed = new Set(listedItems(tested, given, scope, [at]));
+  const constants = given.map((item) => {
+    const isFraction = item.expression.op === 'constant' && item.expression.type === 'decimal';
+    return listed.has(item) && !(isFraction && type === 'integer') ? (constantIn(item.expression) ?? null) : null;
+  });
+  return { value: tested.expression, type, constants };
+};
+
+/** Maps each row's key to `results[row]`. Of rows with one key, the last counts. */
+const lookUp = ({ value, type: keys, constants }: Key, results: readonly Constant[], type: ValueType): Expression => {
+  const entries = new Map(
+    constants.flatMap((key, row) => (key === null ? [] : [[key, results[row] ?? null] as const])),
+  );
+  return {
+    op: 'lookup',
+    value,
+    from: [...entries.keys()],
+    to: [...entries.values()],
+    type,
+    ...(keys !== 'text' && { keys }),
+  };
+};
+
+/** Two keys as one number, from the places of their values among the lookup's. */
+const combined = (first: Key, second: Key): Key => {
+  const [high, low] = [first, second].map(({ constants }) => {
+    const places = new Map(constants.map((key, row) => [key, String(row)]));
+    return constants.map((key) => (key === null ? null : (places.get(key) ?? null)));
+  }) as [Constant[], Constant[]];
+  const rows = high.length;
+  return {
+    value: call('add', call('multiply', lookUp(first, high, 'integer'), integer(rows)), lookUp(second, low, 'integer')),
+    type: 'integer',
+    constants: high.map((place, row) =>
+      place === null || low[row] === null ? null : String(Number(place) * rows + Number(low[row])),
+    ),
+  };
+};
+
+const isAmong = (key: Key): Expression => {
+  const { value, type, constants } = key;
+  if (type !== 'text') return isNotNull(lookUp(key, Array<boolean>(constants.length).fill(true), 'boolean'));
+  return and(isNotNull(value), { op: 'in', value, list: [...new Set(constants)].filter((text) => text !== null) });
+};
+
+const checkUnique = (keys: readonly (readonly Value[])[], at: object): void => {
+  const seen = new Set<string>();
+  for (const row of keys[0]!.keys()) {
+    const parts = keys.map((values) => constantIn(values[row]!.expression) ?? null);
+    if (parts.includes(null)) continue;
+    const text = parts.map((part) => quoteLiteral(String(part))).join(', ');
+    if (seen.has(text)) {
+      const message = `The lookup has the key ${text} more than once, so rows would multiply. Keep one row for each key, narrow the lookup in ON, or write IN or EXISTS.`;
+      throw new Refusal('SqlUnsupported', message, at);
+    }
+    seen.add(text);
+  }
+};
+
+const columnFor = (key: Key, values: readonly Value[], at: object): Value => {
+  const type = values[0]?.type;
+  if (!type) return literal(null, 'unknown', at);
+  if (type === 'interval')
+    throw new Refusal('SqlUnsupported', 'A lookup holds no intervals. Write numbers of days.', at);
+  const hasFractions = values.some(({ expression }) => expression.op === 'constant' && expression.type === 'decimal');
+  const results = values.map(({ expression }) => constantIn(expression) ?? null);
+  return {
+    expression: withOrigin(lookUp(key, results, hasFractions ? 'decimal' : planType(type)), locationOf(at)),
+    type,
+  };
+};
+
+export interface LookupRequest {
+  readonly using: readonly string[];
+  readonly conditions: readonly Node[];
+  readonly at: object;
+  /** In a subquery, the table's names hide those around it. */
+  readonly isSubquery?: boolean;
+  /** Set if nothing reads the table's columns, so that a key may repeat. */
+  readonly onlyTests?: boolean;
+}
+
+export interface LookedUp {
+  /** Whether the table has the row's key. It is never NULL. */
+  readonly matched: Expression;
+  /** The table's columns. They are NULL where it lacks the key. */
+  readonly bindings: readonly Binding[];
+  /** The conditions that are still to be applied. */
+  readonly others: readonly Node[];
+}
+
+export const lookUpRows = (
+  scope: Scope,
+  table: PublicTable,
+  { using, conditions, at, isSubquery, onlyTests }: LookupRequest,
+): LookedUp => {
+  const isPublic = (node: Node): boolean => isOnlyOver(node, table.bindings, isSubquery ? [] : scope.bindings);
+  const pairs = using.map((name) => {
+    usedColumn(name, table.bindings, at);
+    return { tested: usedColumn(name, scope.bindings, at).value, key: columnNode(name), at };
+  });
+  const others = conditions.filter((node) => {
+    const { operator, left = node, right = node } = binaryOperation(node) ?? {};
+    const [key, tested] = isPublic(left) ? [left, right] : [right, left];
+    if (operator !== '=' || !isPublic(key) || !isOnlyOver(tested, scope.bindings, table.bindings))
+      return !isPublic(node);
+    pairs.push({ tested: translate(tested, scope), key, at: node });
+    return false;
+  });
+  if (pairs.length === 0) {
+    const message =
+      'A lookup is joined by equal keys, as in ON c.code = d.code. For ranges write CASE, and for prefixes ON c.prefix = left(d.code, 3). Or aggregate first, and join the result.';
+    throw new Refusal('SqlUnsupported', message, at);
+  }
+  const columns = columnsOf(
+    table,
+    pairs.map(({ key }) => key),
+    conditions.filter(isPublic),
+  ).map(({ values }) => values);
+  const given = columns.slice(table.bindings.length);
+  const keys = pairs.map((pair, i) => keyFrom(pair.tested, given[i]!, scope, pair.at));
+  if (!onlyTests || others.length > 0) checkUnique(given, at);
+  const key = keys.reduce(combined);
+  return {
+    matched: withOrigin(and(...(keys.length > 1 ? keys : []).map(isAmong), isAmong(key)), locationOf(at)),
+    bindings: table.bindings.map((binding, i) => ({ ...binding, value: columnFor(key, columns[i]!, at) })),
+    others,
+  };
+};
+
+/**
+ * EXISTS or a single value from a public table, by a key of the outer row. Undefined if the
+ * subquery is none of these.
+ */
+export const lookUpInSubquery = (
+  select: SelectStmt,
+  isExists: boolean,
+  scope: Scope,
+  context: Context,
+): Value | undefined => {
+  const [item, second] = select.fromClause ?? [];
+  if (!item || second || 'JoinExpr' in item) return undefined;
+  if (select.limitCount || select.limitOffset || !isPlainSelect(select, context)) return undefined;
+  const conditions = conjuncts(select.whereClause);
+  const references = findOwn('ColumnRef', conditions).filter((reference) => findBinding(reference, scope.bindings));
+  if (references.length === 0) return undefined;
+  const table = publicTable(item, context);
+  if (references.every((reference) => findBinding(reference, table.bindings))) return undefined;
+  const request = { using: [], conditions, at: conditions, isSubquery: true, onlyTests: isExists };
+  const { matched, bindings, others } = lookUpRows(scope, table, request);
+  const both: Scope = { ...scope, bindings: besideOuter(bindings, scope) };
+  const exists = and(matched, ...others.map((node) => call('same', condition(node, both), TRUE)));
+  const [target, surplus] = isExists ? [] : selectList(select, bindings);
+  if (surplus) throw new Refusal('SqlInvalid', 'The subquery must select one column.', surplus.node);
+  const value = target ? onlyIf(exists, translate(target.node, both)) : booleanValue(exists);
+  scope.relation = both.relation;
+  return value;
+};

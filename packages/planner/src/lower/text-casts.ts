@@ -1,0 +1,54 @@
+/**
+ * Casts a text of which only some values fit, as in a long table of laboratory results. No value
+ * may fail a Task, so the others give NULL, and a warning says so.
+ */
+import type { Node, TypeCast } from 'libpg-query';
+import { quoteLiteral } from '../postgres/names.ts';
+import { columnNode } from '../postgres/syntax-tree.ts';
+import { valuesOf } from '../algebra/facts.ts';
+import { call, constantIn, isWhole, onlyIf, type SqlType, type Value } from '../algebra/value.ts';
+import { warnAndNote, type Scope } from '../bind/scope.ts';
+import { Refusal } from '../refusal.ts';
+import { evaluate, evaluateSql } from './evaluate.ts';
+
+const SHOWN_VALUES = 3;
+
+export const freeTextAsNumber = ({ expression, source }: Value, type: SqlType, { context }: Scope): Value => {
+  const number = call('toNumber', expression);
+  warnAndNote(
+    context,
+    `${source?.name ?? 'A cast value'} is free text. Its cast gives NULL for each value that is no ${isWhole(type) ? 'whole ' : ''}number, such as '<5' or '1,5'.`,
+  );
+  if (!isWhole(type)) return { expression: number, type };
+  const whole = call('trunc', number);
+  return onlyIf(call('eq', whole, number), { expression: whole, type });
+};
+
+/** Throws Refusal if no value fits. */
+export const castListedText = (node: Node, cast: TypeCast, text: Value, type: SqlType, scope: Scope): Value => {
+  try {
+    return evaluate(node, scope);
+  } catch (error) {
+    if (!(error instanceof Refusal) || !error.message.includes('invalid input syntax')) throw error;
+    const { postgres } = scope.context;
+    const values = (valuesOf(text.expression, scope.relation.facts).points ?? []).map(String);
+    // A number that is too large stays a refusal, because a wider type would read it.
+    const isMalformed = `(pg_input_error_info(v, '${type}')).message LIKE 'invalid input syntax%'`;
+    const rows = `v FROM json_array_elements_text($1) v WHERE ${isMalformed}`;
+    const malformed = evaluateSql(rows, postgres, node, [JSON.stringify(values)]);
+    const unfit = new Set(malformed.map(({ expression }) => String(constantIn(expression))));
+    const fit = values.filter((value) => !unfit.has(value));
+    if (fit.length === 0) throw error;
+    const shown = [...unfit].slice(0, SHOWN_VALUES).map(quoteLiteral).join(', ');
+    const more = unfit.size > SHOWN_VALUES ? ` and ${unfit.size - SHOWN_VALUES} more` : '';
+    warnAndNote(
+      scope.context,
+      `The cast of ${text.source?.name ?? 'a text'} to ${type} gives NULL for ${shown}${more}.`,
+    );
+    const kept: Value = {
+      type: 'text',
+      expression: { op: 'lookup', value: text.expression, from: fit, to: fit, type: 'text' },
+    };
+    return evaluate({ TypeCast: { ...cast, arg: columnNode('kept') } }, { ...scope, computed: () => kept });
+  }
+};

@@ -1,0 +1,296 @@
+/** Windows and DISTINCT ON over the rows of one person (ADR 0111). */
+import type { FuncCall, Node, SelectStmt, WindowDef } from 'libpg-query';
+import { MAX_WINDOW_OFFSET, type Expression, type WindowFunction } from '@scs/protocol/sql';
+import { as, directionOf, findOwn, functionName, locationOf } from '../postgres/syntax-tree.ts';
+import { unify } from './operators.ts';
+import { decompose, joinAggregates, separatesPeople } from './per-person-aggregates.ts';
+import { Refusal } from '../refusal.ts';
+import { filter, VAULT, type Ordering, type PersonRelation } from '../algebra/relation.ts';
+import { windowed, type Sorting } from '../algebra/window.ts';
+import { namedTarget, translate, type Scope, type Target } from '../bind/scope.ts';
+import {
+  call,
+  column,
+  constantIn,
+  identifies,
+  integer,
+  isWhole,
+  keyOf,
+  misusedIdentity,
+  TRUE,
+  type Value,
+} from '../algebra/value.ts';
+
+type Frame = WindowFunction['frame'];
+type Part = Omit<WindowFunction, 'name'>;
+const ALL_ROWS: Frame = { start: null, end: null, peers: false };
+
+/** The bits of a window's options in PostgreSQL's parser. */
+const FRAME = {
+  explicit: 0x1,
+  rows: 0x4,
+  startsUnbounded: 0x20,
+  endsUnbounded: 0x100,
+  startsBefore: 0x800,
+  endsBefore: 0x1000,
+  excludes: 0x38000,
+};
+
+const offsetOf = (node: Node, scope: Scope): number => {
+  const { expression, type } = translate(node, scope);
+  const offset = isWhole(type) ? Number(constantIn(expression) ?? Number.NaN) : Number.NaN;
+  if (Math.abs(offset) <= MAX_WINDOW_OFFSET) return offset;
+  throw new Refusal('SqlUnsupported', `Write a fixed whole number of rows here, up to ${MAX_WINDOW_OFFSET}.`, node);
+};
+
+const frameOf = (
+  { frameOptions = 0, startOffset, endOffset, orderClause }: WindowDef,
+  scope: Scope,
+  at: FuncCall,
+): Frame => {
+  const peers = !(frameOptions & FRAME.rows);
+  if (frameOptions & FRAME.excludes || (peers && (startOffset ?? endOffset))) {
+    const message =
+      'Within a person, a frame has no EXCLUDE, and only ROWS takes an offset. Write ROWS BETWEEN 3 PRECEDING AND 1 PRECEDING, or compare the day with lag(day, 3).';
+    throw new Refusal('SqlUnsupported', message, at);
+  }
+  if (peers && !orderClause) return ALL_ROWS;
+  const boundOf = (offset: Node | undefined, unbounded: number, before: number): number | null => {
+    if (frameOptions & unbounded) return null;
+    return offset ? 0 + (frameOptions & before ? -1 : 1) * offsetOf(offset, scope) : 0;
+  };
+  const start = boundOf(startOffset, FRAME.startsUnbounded, FRAME.startsBefore);
+  const end = boundOf(endOffset, FRAME.endsUnbounded, FRAME.endsBefore);
+  return start === null && end === null ? ALL_ROWS : { start, end, peers };
+};
+
+/** A slice sees only its own Vault's rows of a person. */
+const checkOneVault = (keys: readonly Value[], { context, relation }: Scope, at: object): void => {
+  if (!context.report.matching || keys.some(({ type, isVault }) => type === 'key' || isVault)) return;
+  if (relation.facts.get(keyOf(column(VAULT)))?.points?.length === 1) return;
+  const message =
+    "Across Vaults, each Vault orders its own rows of a person. Write PARTITION BY subject, vault or DISTINCT ON (subject, vault) over one table's rows. For the first row of all Vaults, use min or JOIN LATERAL (... ORDER BY ... LIMIT 1).";
+  throw new Refusal('SqlUnsupported', message, at);
+};
+
+/** `resolved` gives the expression that an item of ORDER BY stands for. */
+const sortingOf = (
+  keys: readonly Value[],
+  sortClause: readonly Node[],
+  scope: Scope,
+  at: object,
+  resolved = (node: Node) => node,
+): Sorting => {
+  checkOneVault(keys, scope, at);
+  const varies = (value: Value): boolean =>
+    !value.isVault &&
+    value.expression.op !== 'constant' &&
+    !(value.type === 'subject' && separatesPeople(value, scope));
+  const partition = keys.filter(varies).map(({ expression }) => expression);
+  const order = sortClause.flatMap((item): Ordering[] => {
+    const { node, sortby_dir: direction } = as('SortBy', item)!;
+    if (direction === 'SORTBY_USING') throw new Refusal('SqlUnsupported', 'Write ASC or DESC in place of USING.', item);
+    const value = translate(resolved(node!), scope);
+    if (!varies(value) || partition.map(keyOf).includes(keyOf(value.expression))) return [];
+    if (value.type === 'subject') throw misusedIdentity(value, item);
+    return [{ value: value.expression, ...directionOf(as('SortBy', item)!) }];
+  });
+  return { partition, order };
+};
+
+const partitionOf = (functionCall: FuncCall, { partitionClause = [] }: WindowDef, scope: Scope): Value[] => {
+  const partition = partitionClause.map((node) => translate(node, scope));
+  if (partition.some((value) => separatesPeople(value, scope))) return partition;
+  const instead = /^(ntile|percent_rank|cume_dist)$/.test(functionName(functionCall))
+    ? 'Ask for the limits with percentile_cont first, and then make the bands with CASE.'
+    : 'Write PARTITION BY subject, or aggregate first and put the window over the result, as in sum(sum(spend)) OVER (ORDER BY month).';
+  throw new Refusal(
+    'SqlMixesPeople',
+    `A window over rows would compare people with each other. ${instead}`,
+    functionCall,
+  );
+};
+
+/** A call as functions of the plan, and how to compute it from their columns. */
+interface Lowered {
+  readonly sorting: Sorting;
+  readonly parts: readonly Part[];
+  readonly combine: (columns: readonly Expression[]) => Value;
+}
+
+const argumentsOf = (functionCall: FuncCall, least: number, most: number): readonly Node[] => {
+  const { args = [], agg_filter: where } = functionCall;
+  if (args.length >= least && args.length <= most && !where) return args;
+  const takes = ['no argument', 'one argument', '', 'a value, a number of rows and a default'][most];
+  throw new Refusal('SqlInvalid', `${functionName(functionCall)}() takes ${takes}, and no FILTER.`, functionCall);
+};
+
+const pickedValue = (node: Node, scope: Scope): Value => {
+  const value = translate(node, scope);
+  if (identifies(value)) throw misusedIdentity(value, node);
+  return value.type === 'unknown' ? { ...value, type: 'text' } : value;
+};
+
+const neighbour = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowered => {
+  const [node, distance, otherwise] = argumentsOf(functionCall, 1, 3);
+  const value = pickedValue(node!, scope);
+  const offset = 0 + (functionName(functionCall) === 'lag' ? -1 : 1) * (distance ? offsetOf(distance, scope) : 1);
+  const at = (expression: Expression): Part => ({
+    fn: 'first',
+    value: expression,
+    frame: { start: offset, end: offset, peers: false },
+  });
+  if (!otherwise)
+    return { sorting, parts: [at(value.expression)], combine: ([found]) => ({ ...value, expression: found! }) };
+  const fallback = unify([value, translate(otherwise, scope)], scope, otherwise)[1]!;
+  return {
+    sorting,
+    parts: [at(value.expression), at(TRUE)],
+    combine: ([found, exists]) => ({
+      expression: call('case', exists!, found!, fallback.expression),
+      type: fallback.type,
+      unit: value.unit,
+    }),
+  };
+};
+
+const endOfFrame = (functionCall: FuncCall, sorting: Sorting, frame: Frame, scope: Scope): Lowered => {
+  const value = pickedValue(argumentsOf(functionCall, 1, 1)[0]!, scope);
+  const fn = functionName(functionCall) === 'first_value' ? 'first' : 'last';
+  // Such a frame ends with the rows that tie with the current one, so these are the partition.
+  const endsWithPeers = frame.peers && frame[fn === 'first' ? 'start' : 'end'] === 0;
+  const ofPeers = { partition: [...sorting.partition, ...sorting.order.map((key) => key.value)], order: [] };
+  return {
+    sorting: endsWithPeers ? ofPeers : sorting,
+    parts: [{ fn, value: value.expression, frame: frame.peers ? ALL_ROWS : frame }],
+    combine: ([found]) => ({ ...value, expression: found! }),
+  };
+};
+
+const RANKINGS = new Map<string, Part['fn']>([
+  ['row_number', 'rowNumber'],
+  ['rank', 'rank'],
+  ['dense_rank', 'denseRank'],
+]);
+
+const lowered = (functionCall: FuncCall, window: WindowDef, scope: Scope): Lowered => {
+  const name = functionName(functionCall);
+  const sorting = sortingOf(partitionOf(functionCall, window, scope), window.orderClause ?? [], scope, functionCall);
+  const ranking = RANKINGS.get(name);
+  if (ranking) {
+    argumentsOf(functionCall, 0, 0);
+    return {
+      sorting,
+      parts: [{ fn: ranking, frame: ALL_ROWS }],
+      combine: ([place]) => ({ expression: place!, type: 'bigint' }),
+    };
+  }
+  if (name === 'lag' || name === 'lead') return neighbour(functionCall, sorting, scope);
+  const frame = frameOf(window, scope, functionCall);
+  if (name === 'first_value' || name === 'last_value') return endOfFrame(functionCall, sorting, frame, scope);
+  if (scope.context.postgres.functions.get(name) !== 'aggregate') {
+    const message = `${name}() can't be computed within a person. Use row_number, rank, dense_rank, lag, lead, first_value, last_value or an aggregate.`;
+    throw new Refusal('SqlUnsupported', message, functionCall);
+  }
+  if (functionCall.agg_distinct)
+    throw new Refusal(
+      'SqlUnsupported',
+      'This window takes no DISTINCT. Use dense_rank, or GROUP BY the column first.',
+      functionCall,
+    );
+  const { parts, combine } = decompose(functionCall, scope);
+  return {
+    sorting,
+    combine,
+    parts: parts.map((part) => ({ ...part, fn: part.fn === 'countDistinct' ? 'count' : part.fn, frame })),
+  };
+};
+
+/** An aggregate of all of a person's rows needs no sort. It is grouped, and joined to the rows. */
+const isOfAllRows = (functionCall: FuncCall, window: WindowDef, scope: Scope): boolean =>
+  scope.context.postgres.functions.get(functionName(functionCall)) === 'aggregate' &&
+  !window.orderClause &&
+  !((window.frameOptions ?? 0) & FRAME.explicit) &&
+  partitionOf(functionCall, window, { ...scope }).every(({ type }) => type === 'subject');
+
+/** A window that `withWindows` has not computed. */
+export const translateWindow = (functionCall: FuncCall, scope: Scope): Value => {
+  if (isOfAllRows(functionCall, functionCall.over!, scope))
+    return joinAggregates(scope, { ...scope }, [], [functionCall])[0]!;
+  partitionOf(functionCall, functionCall.over!, scope);
+  const message = "A window can't stand here. Put it into the select list of a subquery, and use its column.";
+  throw new Refusal('SqlInvalid', message, functionCall);
+};
+
+/** The window with the clauses that it takes from those of WINDOW. */
+const definitionOf = (window: WindowDef, name: string | undefined, named: readonly WindowDef[]): WindowDef => {
+  const wanted = name ?? window.refname;
+  if (wanted === undefined) return window;
+  const index = named.findIndex((other) => other.name === wanted);
+  if (index < 0)
+    throw new Refusal(
+      'SqlUnknownName',
+      `There is no window ${wanted}. Add WINDOW ${wanted} AS (PARTITION BY subject ...).`,
+      window,
+    );
+  const base = definitionOf(named[index]!, undefined, named.slice(0, index));
+  return name === undefined ? { ...base, ...window } : base;
+};
+
+/**
+ * The scope in which the select list's windows are computed, or the same scope if none needs that.
+ * Calls with the same partition and order share one sort, and so agree on the order of ties.
+ */
+export const withWindows = (select: SelectStmt, rows: Scope, targets: readonly Target[]): Scope => {
+  const named = (select.windowClause ?? []).flatMap((node) => as('WindowDef', node) ?? []);
+  const ordering = select.distinctClause ? [select.distinctClause, select.sortClause] : [];
+  const values = new Map<FuncCall | undefined, Value>();
+  const scope: Scope = { ...rows, computed: (node) => values.get(as('FuncCall', node)) ?? rows.computed?.(node) };
+  const sorted = findOwn('FuncCall', [targets.map(({ node }) => node), ordering]).flatMap((functionCall) => {
+    const { over } = functionCall;
+    if (!over) return [];
+    const window = definitionOf(over, over.name, named);
+    if (!isOfAllRows(functionCall, window, scope)) return [{ functionCall, ...lowered(functionCall, window, scope) }];
+    if (window !== over) values.set(functionCall, translateWindow({ ...functionCall, over: window }, scope));
+    return [];
+  });
+  for (const calls of Map.groupBy(sorted, ({ sorting }) => JSON.stringify(sorting)).values()) {
+    const { sorting, functionCall: first } = calls[0]!;
+    const { relation, columns } = windowed(
+      scope.relation,
+      sorting,
+      calls.flatMap(({ parts }) => parts),
+      first.location,
+    );
+    scope.relation = relation;
+    for (const { functionCall, parts, combine } of calls)
+      values.set(functionCall, combine(columns.splice(0, parts.length)));
+  }
+  return values.size > 0 ? scope : rows;
+};
+
+/** The first row for each value of `distinctOn`, or of the whole select list if that is empty. */
+export const firstRows = (
+  select: SelectStmt,
+  distinctOn: readonly Node[],
+  scope: Scope,
+  targets: readonly Target[],
+): PersonRelation => {
+  const resolved = (node: Node): Node => namedTarget(node, targets)?.node ?? node;
+  const nodes = distinctOn.length > 0 ? distinctOn.map(resolved) : targets.map(({ node }) => node);
+  const keys = nodes.map((node) => translate(node, scope));
+  const at = distinctOn.length > 0 ? distinctOn : nodes;
+  if (!keys.some((value) => separatesPeople(value, scope))) {
+    const message =
+      "This DISTINCT would choose among people's rows. Add subject to its columns, as in DISTINCT ON (subject).";
+    throw new Refusal('SqlMixesPeople', message, at);
+  }
+  const sorting = sortingOf(keys, select.sortClause ?? [], scope, at, resolved);
+  const { relation, columns } = windowed(
+    scope.relation,
+    sorting,
+    [{ fn: 'rowNumber', frame: ALL_ROWS }],
+    locationOf(at),
+  );
+  return filter(relation, call('eq', columns[0]!, integer(1)));
+};

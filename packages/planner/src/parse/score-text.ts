@@ -1,0 +1,48 @@
+/**
+ * Writes a model's formula in place of each score(name). That text is planned and signed, so
+ * neither `verify` nor a Vault's owner needs the model's file (ADR 0124).
+ */
+import type { FuncCall } from 'libpg-query';
+import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
+import { fitsItsTerms, scoreSql } from './score-sql.ts';
+import { quoteAlways } from '../postgres/names.ts';
+import type { Postgres } from '../postgres/postgres.ts';
+import { as, findAll, functionName, lastName } from '../postgres/syntax-tree.ts';
+import { Refusal, type SqlSource } from '../refusal.ts';
+import { edited, type Edit, type EditedText } from './edits.ts';
+import { parseTrees } from './parse.ts';
+
+const formulaOf = (call: FuncCall, models: SqlSource['models']): string => {
+  const names = (call.args ?? []).map((argument) => lastName(as('ColumnRef', argument)?.fields));
+  const [name, table] = names;
+  if (!name || names.length > 2 || names.includes('')) {
+    const message = "Write score(MODEL), or score(MODEL, TABLE) to take the model's columns from one table of FROM.";
+    throw new Refusal('SqlInvalid', message, call);
+  }
+  const model = models?.get(name);
+  if (!model) {
+    const message = `There is no model ${name}. Give kubectl symphony sql or audience its file with --model ${name}=FILE, or name it in spec.audience.models.`;
+    throw new Refusal('SqlUnknownName', message, call);
+  }
+  if (!fitsItsTerms(model))
+    throw new Refusal('SqlInvalid', `The numbers of ${name} don't fit its terms. Write its file again.`, call);
+  return scoreSql(model, (column) => [table ?? [], column].flat().map(quoteAlways).join('.'));
+};
+
+/** Undefined if the text calls no score. Throws Refusal. */
+export const withScores = (given: string, models: SqlSource['models'], postgres: Postgres): EditedText | undefined => {
+  if (!/\bscore\s*\(/i.test(given)) return undefined;
+  const { trees, tokens } = parseTrees(given, postgres);
+  const calls = findAll('FuncCall', trees).filter((call) => functionName(call) === 'score');
+  const unnamed = findAll('ResTarget', trees).filter(({ name }) => name === undefined);
+  const edits = calls.map((call): Edit => {
+    const start = call.location ?? 0;
+    const { end } = tokens.find((token) => token.start > start && token.text === ')')!;
+    const isColumn = unnamed.some(({ val, location }) => as('FuncCall', val) === call && location === start);
+    return { start, end, text: `(${formulaOf(call, models)})${isColumn ? ' AS "score"' : ''}` };
+  });
+  const whole = edited(given, edits);
+  if (!whole || whole.text.length <= MAX_SQL_TEXT_LENGTH) return whole;
+  const message = `With each score written out, the text has ${whole.text.length} characters, and a Task takes ${MAX_SQL_TEXT_LENGTH}. Compute the score once, in a subquery, or fit fewer trees.`;
+  throw new Refusal('SqlTooLarge', message, calls.at(-1));
+};

@@ -1,0 +1,95 @@
+/** Plans an audience: the people of a SELECT, or the first of them by its ORDER BY (ADR 0124). */
+import type { Node, SelectStmt } from 'libpg-query';
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { MAX_AUDIENCE_SCORE, type Audience } from '@scs/protocol/resources';
+import { encodeSqlPlan, type Expression } from '@scs/protocol/sql';
+import type { Postgres } from './postgres/postgres.ts';
+import { as, targetsOf } from './postgres/syntax-tree.ts';
+import { call, constant, integer, isDay, isNumber } from './algebra/value.ts';
+import { namedTarget } from './bind/scope.ts';
+import { planRows, type PlannedRows, type RowColumn } from './plan-rows.ts';
+import { Refusal, type SqlSource } from './refusal.ts';
+
+export interface PlannedAudience extends Pick<PlannedRows, 'source' | 'today' | 'tables' | 'vaults' | 'warnings'> {
+  readonly sqlPlan: string;
+}
+
+/** The key of ORDER BY becomes a column under one of these names. */
+const ASCENDING = '_ascending';
+const DESCENDING = '_descending';
+
+const BEST = '--best 10%, or best: "0.1" in spec.audience';
+const ONE_KEY = 'The best part is chosen by one number or date, with NULL last, as in ORDER BY sum(spend) DESC.';
+
+const hasDistinctOn = ({ distinctClause = [] }: SelectStmt): boolean =>
+  distinctClause.some((node) => Object.keys(node).length > 0);
+
+const withOrderSelected = (select: SelectStmt): SelectStmt => {
+  const { sortClause = [], distinctClause: _merged, ...unordered } = select;
+  const [key, second] = sortClause.map((node) => as('SortBy', node));
+  if (!key?.node || second || key.useOp || key.sortby_nulls === 'SORTBY_NULLS_FIRST')
+    throw new Refusal('SqlInvalid', ONE_KEY, second ?? key);
+  const targets = targetsOf(select).map(({ name = '', val }) => ({ name, node: val! }));
+  const hasStar = targets.some(({ node }) => as('ColumnRef', node)?.fields?.some((field) => 'A_Star' in field));
+  if (select.larg || hasDistinctOn(select) || hasStar)
+    throw new Refusal(
+      'SqlUnsupported',
+      'Make this a subquery, and write SELECT subject FROM (...) ORDER BY around it.',
+      key,
+    );
+  const val = structuredClone(namedTarget(key.node, targets)?.node ?? key.node);
+  const order: Node = { ResTarget: { name: key.sortby_dir === 'SORTBY_DESC' ? DESCENDING : ASCENDING, val } };
+  return { ...unordered, targetList: [...(select.targetList ?? []), order] };
+};
+
+const rewritten = (select: SelectStmt, takesBest: boolean): SelectStmt => {
+  const limit = select.limitCount ?? select.limitOffset;
+  if (limit) {
+    const message = `With LIMIT, one person would push another out. Leave it out, and ask for a share by ORDER BY with ${BEST}.`;
+    throw new Refusal('SqlMixesPeople', message, limit);
+  }
+  if (takesBest) return withOrderSelected(select);
+  if (!select.sortClause || hasDistinctOn(select)) return select;
+  throw new Refusal(
+    'SqlInvalid',
+    `All of these people would be selected. Leave out ORDER BY, or add ${BEST}.`,
+    select.sortClause,
+  );
+};
+
+/** Numbers far below one part in so many have a linear scale. */
+const FINEST = 1_000;
+/** A plan's numbers end at 10^18, whose logarithm times this stays within half of the scores. */
+const STEPS_PER_E = 10_000_000;
+
+/**
+ * Maps any number to a score of the same order, by its signed logarithm. So the key needs no range,
+ * and keeps about seven digits. It compares nothing, as a comparison would cut a date (rule S2).
+ */
+const scoreOf = ({ name, type, expression, refusal }: RowColumn): Expression => {
+  if (!isNumber(type) && !isDay(type)) throw refusal('SqlInvalid', ONE_KEY);
+  const key = isDay(type) ? call('subtract', expression, constant('date', '2000-01-01')) : expression;
+  const logarithm = (twice: Expression) =>
+    call('ln', call('add', integer(1), call('multiply', twice, integer(FINEST / 2))));
+  const ofPositive = logarithm(call('add', call('abs', key), key));
+  const ofNegative = logarithm(call('subtract', call('abs', key), key));
+  const steps = call('round', call('multiply', call('subtract', ofPositive, ofNegative), integer(STEPS_PER_E)));
+  return call(name === DESCENDING ? 'add' : 'subtract', integer(MAX_AUDIENCE_SCORE / 2), steps);
+};
+
+/** A person with several rows has the place of the first. Throws SqlError. */
+export const planAudience = (
+  given: SqlSource,
+  { best }: Pick<Audience, 'best'>,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  today?: string,
+): PlannedAudience => {
+  const takesBest = best !== undefined;
+  const options = { mergesRows: true, rewrite: (select: SelectStmt) => rewritten(select, takesBest) };
+  const { columns, plan, refusal, ...rows } = planRows(given, catalogue, postgres, today, options);
+  if (!takesBest) return { ...rows, sqlPlan: encodeSqlPlan(plan([integer(1)])) };
+  const key = columns.findLast(({ name }) => name === ASCENDING || name === DESCENDING);
+  if (!key) throw refusal('SqlInvalid', ONE_KEY);
+  return { ...rows, sqlPlan: encodeSqlPlan(plan([scoreOf(key)])) };
+};

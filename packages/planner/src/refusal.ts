@@ -1,0 +1,75 @@
+/** Why a statement can't be asked, and where in the text the cause lies. */
+import { ScsError } from './errors.ts';
+import type { FittedModel, LookalikeDesign } from './formats/model-file.ts';
+import { locationOf } from './postgres/syntax-tree.ts';
+
+export type RefusalCode =
+  | 'SqlInvalid'
+  | 'SqlTooLarge'
+  | 'SqlUnsupported'
+  | 'SqlUnknownName'
+  | 'SqlShowsRows'
+  | 'SqlNamesPerson'
+  | 'SqlMixesPeople'
+  | 'SqlCellsUnknown'
+  | 'SqlTooManyCells'
+  | 'SqlTooFine';
+
+/** The planner throws it. `located` turns it into the error that a user reads. */
+export class Refusal extends Error {
+  readonly code: RefusalCode;
+  /** A byte offset in the text. */
+  readonly location: number | undefined;
+  /** `at` is a part of the syntax tree, or a byte offset. */
+  constructor(code: RefusalCode, message: string, at: object | number | undefined) {
+    super(message);
+    this.code = code;
+    this.location = typeof at === 'number' ? at : locationOf(at);
+  }
+}
+
+/** Each cell is the text of a value, or NULL. */
+export interface LookupRows {
+  readonly columns: readonly { readonly name: string; readonly type: 'text' | 'number' | 'date' | 'boolean' }[];
+  readonly rows: readonly (readonly (string | null)[])[];
+}
+
+export interface SqlSource {
+  readonly text: string;
+  /** The file or field that holds the text, for messages. */
+  readonly name: string;
+  /** Tables of the submitter by their names, which are written into the text. */
+  readonly lookups?: ReadonlyMap<string, LookupRows> | undefined;
+  /** The models that score(name) stands for, which are written into the text too. */
+  readonly models?: ReadonlyMap<string, FittedModel> | undefined;
+  /** Set if the text was written for a lookalike model. Its presentation then holds this. */
+  readonly lookalike?: LookalikeDesign | undefined;
+}
+
+export class SqlError extends ScsError {
+  /** The message without the excerpt of the text. */
+  readonly reason: string;
+  /** Counts UTF-16 units of the text from zero. */
+  readonly position: number;
+  constructor(code: RefusalCode, reason: string, source: SqlSource, position: number) {
+    super(code, `${excerpt(source, position)}\n${reason}`);
+    this.reason = reason;
+    this.position = position;
+  }
+}
+
+const EXCERPT_REACH = 60;
+
+const excerpt = ({ text, name }: SqlSource, position: number): string => {
+  const lines = text.slice(0, position).split('\n');
+  const before = lines.at(-1)!;
+  const after = text.slice(position, position + EXCERPT_REACH + 1).split(/\r?\n/)[0]!;
+  const left = before.length > EXCERPT_REACH ? `...${before.slice(-EXCERPT_REACH)}` : before;
+  const right = after.length > EXCERPT_REACH ? `${after.slice(0, EXCERPT_REACH)}...` : after;
+  const place = `${name}, line ${lines.length}, column ${before.length + 1}:`;
+  return [place, `  ${left}${right}`.replaceAll('\t', ' '), `  ${' '.repeat(left.length)}^`].join('\n');
+};
+
+/** `offset` is the byte of the text to point at. */
+export const located = ({ code, message }: Refusal, source: SqlSource, offset: number): SqlError =>
+  new SqlError(code, message, source, Buffer.from(source.text).toString('utf8', 0, offset).length);

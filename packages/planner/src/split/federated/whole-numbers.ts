@@ -1,0 +1,175 @@
+/**
+ * The joiner has no fractions. So slices carry decimals in units of their last digit, and the
+ * joiner's expressions are rewritten to match. With prices of two places:
+ *
+ *   sum(price) > 9.5   becomes   sum(round(price * 100)) > 950
+ */
+import type { Contribution, Expression } from '@scs/protocol/sql';
+import { remembered } from '@scs/protocol/core';
+import { valuesOf } from '../../algebra/facts.ts';
+import { KEEP_PLACES, MAX_JOINED_PLACES, placesIn, placesOfConstant } from '../../algebra/places.ts';
+import type { PartialAggregate, RelationTree } from '../../algebra/relation.ts';
+import { call, column, constant, constantIn, decimalText, integer, origins, withOrigin } from '../../algebra/value.ts';
+import type { Grouping } from '../../model.ts';
+
+/** The places of each column that stands for a decimal. */
+type Places = ReadonlyMap<string, number | undefined>;
+
+interface Scaled {
+  readonly value: Expression;
+  /** Undefined unless the value stands for a decimal. */
+  readonly places?: number | undefined;
+}
+
+/** A quotient, for example, has no last digit. */
+class HasFractions extends Error {}
+
+const COMPARISONS = new Set(['eq', 'ne', 'lt', 'le', 'gt', 'ge', 'same', 'isNull']);
+
+const checked = (places: number): number => {
+  if (places > MAX_JOINED_PLACES) throw new HasFractions();
+  return places;
+};
+
+const shifted = (value: Expression, digits: number): Expression =>
+  digits === 0 ? value : call('multiply', value, integer(10 ** digits));
+
+const plain = ({ value, places }: Scaled): Expression => {
+  if (places !== undefined) throw new HasFractions();
+  return value;
+};
+
+const scaledProduct = (a: Scaled, b: Scaled): Scaled => {
+  const places = (a.places ?? 0) + (b.places ?? 0);
+  const zeros = /^1(0+)$/.exec(String(constantIn(b.value)))?.[1]!.length ?? Infinity;
+  return zeros <= places
+    ? { value: a.value, places: places - zeros }
+    : { value: call('multiply', a.value, b.value), places: checked(places) };
+};
+
+/** Halves round away from zero. */
+const rounded = ({ value, places }: Scaled): Expression => {
+  if (!places) return value;
+  const half = 10 ** places / 2;
+  return call(
+    'divide',
+    call('add', value, call('case', call('lt', value, integer(0)), integer(-half), integer(half))),
+    integer(2 * half),
+  );
+};
+
+const scaled = (expression: Expression, columns: Places): Scaled => {
+  const like = (value: Expression): Expression => withOrigin(value, origins.get(expression));
+  if (expression.op === 'column') return { value: expression, places: columns.get(expression.name) };
+  if (expression.op === 'constant') {
+    const { type, value } = expression;
+    if (type !== 'decimal') return { value: expression };
+    return {
+      value: constant('integer', value && String(BigInt(String(value).replace('.', '')))),
+      places: checked(placesOfConstant(value)),
+    };
+  }
+  if (!('args' in expression))
+    return { value: like({ ...expression, value: plain(scaled(expression.value, columns)) }) };
+  const { op } = expression;
+  const args = expression.args.map((argument) => scaled(argument, columns));
+  const places = Math.max(...args.map((argument) => argument.places ?? 0));
+  if (op === 'toDecimal') return { value: args[0]!.value, places };
+  if (args.every((argument) => argument.places === undefined)) return { value: like(call(op, ...args.map(plain))) };
+  if (op === 'multiply') return scaledProduct(args[0]!, args[1]!);
+  if (op === 'round') return { value: rounded(args[0]!) };
+  if (op !== 'case' && !KEEP_PLACES.has(op) && !COMPARISONS.has(op)) throw new HasFractions();
+  const isCondition = (i: number): boolean => op === 'case' && i % 2 === 0 && i < args.length - 1;
+  const aligned = args.map((one, i) => shifted(one.value, isCondition(i) ? 0 : places - (one.places ?? 0)));
+  return { value: like(call(op, ...aligned)), places: COMPARISONS.has(op) ? undefined : places };
+};
+
+const scaledPartial = (partial: PartialAggregate): { partial: PartialAggregate; columns: Places } => {
+  const { relation } = partial;
+  const { operator, facts } = relation;
+  const decimals = relation.columns.filter((name) => valuesOf(column(name), facts).type === 'decimal');
+  const columns = new Map(decimals.map((name) => [name, checked(placesIn(column(name), relation))]));
+  if (operator.op !== 'aggregate' || columns.size === 0) return { partial, columns };
+  if (operator.keys.some((name) => columns.has(name))) throw new HasFractions();
+  const aggregates = operator.aggregates.map((one) =>
+    columns.has(one.name) ? { ...one, value: call('round', shifted(one.value!, columns.get(one.name)!)) } : one,
+  );
+  return {
+    partial: {
+      ...partial,
+      relation: { ...relation, operator: withOrigin({ ...operator, aggregates }, origins.get(operator)) },
+    },
+    columns,
+  };
+};
+
+const scaledOperator = (
+  operator: RelationTree['operator'],
+  input: Places,
+): { operator: RelationTree['operator']; columns: Places } => {
+  const columns = new Map(input);
+  const condition = (expression: Expression): Expression => plain(scaled(expression, input));
+  const named = (name: string, expression: Expression, isCount = false): Expression => {
+    const { value, places } = scaled(expression, input);
+    columns.set(name, isCount ? undefined : places);
+    return value;
+  };
+  if (operator.op === 'filter') return { operator: { ...operator, where: condition(operator.where) }, columns };
+  if (operator.op === 'pair') return { operator: { ...operator, on: condition(operator.on) }, columns };
+  if (operator.op === 'project')
+    return {
+      operator: {
+        ...operator,
+        columns: operator.columns.map(({ name, value }) => ({ name, value: named(name, value) })),
+      },
+      columns,
+    };
+  if (operator.op !== 'aggregate') return { operator, columns };
+  // The split gives an aggregate only columns, so its filter needs no change.
+  const aggregates = operator.aggregates.map((one) =>
+    one.value ? { ...one, value: named(one.name, one.value, one.fn.startsWith('count')) } : one,
+  );
+  return { operator: { ...operator, aggregates }, columns };
+};
+
+const scaledContribution = (of: Contribution, columns: Places): Contribution => {
+  const filter = of.filter && { filter: plain(scaled(of.filter, columns)) };
+  if (!('value' in of)) return { ...of, ...filter };
+  const { value, places } = scaled(of.value, columns);
+  if (of.fn === 'sum' && places) throw new HasFractions();
+  if (of.fn !== 'histogram' || !places) return { ...of, ...filter, value };
+  return { ...of, ...filter, value, edges: of.edges.map((edge) => decimalText(Number(edge) * 10 ** places)) };
+};
+
+/** A grouping that needs true fractions stays as it is, and the plan's check then says where. */
+export const inWholeNumbers = (grouping: Grouping): Grouping => {
+  const partialOf = remembered(scaledPartial);
+  const treeOf = remembered((tree: RelationTree): { tree: RelationTree; columns: Places } => {
+    if (tree.partial) {
+      const { partial, columns } = partialOf(tree.partial);
+      return { tree: { ...tree, partial }, columns };
+    }
+    const inputs = tree.inputs.map((input) => treeOf(input));
+    const { operator, columns } = scaledOperator(tree.operator, new Map(inputs.flatMap((input) => [...input.columns])));
+    return {
+      tree: { operator: withOrigin(operator, origins.get(tree.operator)), inputs: inputs.map((input) => input.tree) },
+      columns,
+    };
+  });
+  try {
+    const { dimensions, sums, clipped } = grouping;
+    const { tree, columns } = treeOf(grouping.relation);
+    return {
+      ...grouping,
+      relation: tree,
+      dimensions: dimensions.map((one) =>
+        withOrigin({ ...one, value: plain(scaled(one.value, columns)) }, origins.get(one)),
+      ),
+      sums: sums.map((sum) => ({ ...sum, of: withOrigin(scaledContribution(sum.of, columns), origins.get(sum.of)) })),
+      clipped: clipped && { ...clipped, relation: treeOf(clipped.relation).tree },
+    };
+  } catch (error) {
+    if (error instanceof HasFractions) return grouping;
+    throw error;
+  }
+};

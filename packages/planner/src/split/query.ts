@@ -1,0 +1,273 @@
+/**
+ * Phase 4, split: decides for each SELECT whether it stays within one person, aggregates across
+ * people, or is post-processing. One that aggregates across people is split into sums over public
+ * cells, and a SELECT over those cells (block.ts). For example, over one row for each person,
+ *
+ *   SELECT least(baskets, 3) AS visits, avg(spent) FROM people GROUP BY 1 ORDER BY 2 DESC
+ *
+ * gives this, where _aggregate1_0 is `baskets` and _aggregate1_1 is `spent`:
+ *
+ *   cells least(_aggregate1_0, 3): 0, 1, 2, 3
+ *   sum 0: people(), norm at most 1
+ *   sum 1: sum(_aggregate1_1), norm at most Infinity
+ *   sum 2: people() where not(isNull(_aggregate1_1)), norm at most 1
+ *   post-processing: SELECT cells.key0 AS visits, cells.value0 AS avg
+ *     FROM json_to_recordset($1) cells (key0 bigint, grouped0 int, value0 numeric, shown0 numeric)
+ *     ORDER BY cells.shown0 DESC
+ *
+ * Sum 0 counts people for suppression. The mean, `value0`, is sum 1 over sum 2.
+ */
+import type { Node, SelectStmt } from 'libpg-query';
+import { MAX_STATEMENTS } from '@scs/protocol/sql';
+import { as, conjuncts, findOwn, nameNodes, walk } from '../postgres/syntax-tree.ts';
+import { planBlock, type Aggregation } from './block.ts';
+import { fromScope } from '../lower/from-clause.ts';
+import { applyConditions, joinEither } from '../lower/subject-joins.ts';
+import { aggregateCalls, groupPerPerson, isAggregateCall, separatesPeople } from '../lower/per-person-aggregates.ts';
+import { firstRows, withWindows } from '../lower/windows.ts';
+import { finishPublic, mergedColumn, planPublic, requirePublic } from './post-processing.ts';
+import { Refusal } from '../refusal.ts';
+import { filter, join, subjectsIn } from '../algebra/relation.ts';
+import {
+  findBinding,
+  fingerprint,
+  namedTarget,
+  selectList,
+  translate,
+  type Context,
+  type GroupKey,
+  type PrivateQuery,
+  type Query,
+  type Scope,
+  type Target,
+} from '../bind/scope.ts';
+import { dependsOn } from '../bind/dependent-columns.ts';
+import { unusedTargets } from '../bind/unused-columns.ts';
+import { withSemiJoins } from '../lower/semi-joins.ts';
+import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
+import { expressionsOf, isTrue, not } from '../algebra/value.ts';
+import { translateLabel } from './found-values.ts';
+
+/** GROUP BY prefers a column of FROM to a name of the select list. */
+const groupedNode = (node: Node, targets: readonly Target[], scope: Scope): Node => {
+  const reference = as('ColumnRef', node);
+  return reference && findBinding(reference, scope.bindings) ? node : (namedTarget(node, targets)?.node ?? node);
+};
+
+/** Other dialects let HAVING use the names of the select list. */
+const checkNoAlias = (having: Node | undefined, targets: readonly Target[], scope: Scope): void => {
+  for (const reference of findOwn('ColumnRef', having)) {
+    const target = !findBinding(reference, scope.bindings) && namedTarget({ ColumnRef: reference }, targets);
+    if (!target) continue;
+    const message = `HAVING can't use the names of the select list. Repeat the expression of ${target.name} here.`;
+    throw new Refusal('SqlUnknownName', message, reference);
+  }
+};
+
+const tooManySets = (at: object): Refusal =>
+  new Refusal(
+    'SqlTooManyCells',
+    `This makes more than ${MAX_STATEMENTS} grouping sets. List those you need in GROUPING SETS.`,
+    at,
+  );
+
+/** The grouping sets that a list of GROUP BY stands for. */
+const groupingSets = (items: readonly Node[]): Node[][] =>
+  items.reduce<Node[][]>(
+    (sets, item) => {
+      const own = setsOfItem(item);
+      if (sets.length * own.length > MAX_STATEMENTS) throw tooManySets(item);
+      return sets.flatMap((set) => own.map((more) => [...set, ...more]));
+    },
+    [[]],
+  );
+
+const setsOfItem = (item: Node): Node[][] => {
+  if ('RowExpr' in item) return [item.RowExpr.args ?? []];
+  if (!('GroupingSet' in item)) return [[item]];
+  const { kind, content = [] } = item.GroupingSet;
+  if (kind === 'GROUPING_SET_SETS') return content.flatMap(setsOfItem);
+  const parts = content.map((part) => setsOfItem(part).flat());
+  if (kind !== 'GROUPING_SET_CUBE')
+    return Array.from({ length: parts.length + 1 }, (_, i) => parts.slice(0, parts.length - i).flat());
+  if (2 ** parts.length > MAX_STATEMENTS) throw tooManySets(item);
+  return parts.reduce<Node[][]>((sets, part) => sets.flatMap((set) => [[...set, ...part], set]), [[]]);
+};
+
+const aggregationOf = (
+  select: SelectStmt,
+  targets: readonly Target[],
+  scope: Scope,
+): Pick<Aggregation, 'keys' | 'sets'> => {
+  const items = select.groupClause ?? [];
+  const keys = new Map<string, GroupKey>();
+  const isKeyOfAll = select === scope.context.outermost && groupingSets(items).length === 1;
+  const indexOf = (item: Node): number => {
+    const node = groupedNode(item, targets, scope);
+    const print = fingerprint(node, scope.bindings);
+    if (!keys.has(print)) keys.set(print, { node, value: translateLabel(node, scope, isKeyOfAll) });
+    return [...keys.keys()].indexOf(print);
+  };
+  const sets = groupingSets(items).map((set) => [...new Set(set.map(indexOf))]);
+  return { keys: [...keys.values()], sets };
+};
+
+/** The columns that these clauses show beside the keys, and that the keys decide. */
+const dependentKeys = (clauses: unknown, keys: readonly GroupKey[], select: SelectStmt, scope: Scope): GroupKey[] => {
+  const { bindings, context } = scope;
+  const grouped = new Set(keys.map(({ node }) => fingerprint(node, bindings)));
+  const isOpen = (node: object): boolean =>
+    !('SelectStmt' in node) && !isAggregateCall(node, context.postgres) && !grouped.has(fingerprint(node, bindings));
+  const shown = walk(clauses, isOpen).flatMap((node) => {
+    const reference = as('ColumnRef', node);
+    const value = reference && isOpen(node) && findBinding(reference, bindings)?.value;
+    return value && value.expression.op !== 'constant' ? { node: { ColumnRef: reference }, value } : [];
+  });
+  if (shown.length === 0) return [];
+  const isDependent = dependsOn(
+    keys.map(({ value }) => value),
+    select,
+    scope,
+  );
+  const dependent = shown.filter(({ value }) => value.type !== 'subject' && isDependent(value));
+  return [...new Map(dependent.map((key) => [fingerprint(key.node, bindings), key])).values()];
+};
+
+const checkNoLimit = ({ limitCount, limitOffset }: SelectStmt): void => {
+  if (!limitCount && !limitOffset) return;
+  const message =
+    "LIMIT would choose among people's rows. Aggregate across people first and limit the result, or choose people by a condition, such as HAVING sum(x) > 1000.";
+  throw new Refusal('SqlMixesPeople', message, limitCount ?? limitOffset);
+};
+
+/** The select list over private rows. Only DISTINCT ON heeds an order of such rows. */
+const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[]): Query => {
+  const { distinctClause, ...plain } = select;
+  const scope = withWindows(select, rows, targets);
+  const keys = targets.map(({ node }) => {
+    const isUnused = (): boolean => unusedTargets(select, scope.context).some(({ val }) => val === node);
+    return { node, value: translateLabel(node, scope, false, isUnused) };
+  });
+  const distinctOn = distinctClause?.filter((node) => Object.keys(node).length > 0) ?? [];
+  // A slice can't group by the result of a window, so DISTINCT keeps the first of equal rows.
+  const keepsFirst = distinctOn.length > 0 || (distinctClause !== undefined && scope !== rows);
+  if (!distinctClause || keepsFirst)
+    return {
+      kind: 'private',
+      relation: keepsFirst ? firstRows(select, distinctOn, scope, targets) : scope.relation,
+      columns: keys.map(({ value }, i) => ({ name: targets[i]!.name, value })),
+    };
+  if (!keys.some(({ value }) => separatesPeople(value, scope))) {
+    if (scope.computed)
+      throw new Refusal(
+        'SqlUnsupported',
+        'Put this query into a subquery, and write DISTINCT outside of it.',
+        select.targetList,
+      );
+    return planBlock(plain, scope, { targets, keys, sets: [[...keys.keys()]], calls: [] });
+  }
+  const grouped = groupPerPerson(scope, keys, []);
+  const columns = targets.map(({ name, node }) => ({ name, value: translate(node, grouped) }));
+  return { kind: 'private', relation: grouped.relation, columns };
+};
+
+const planTargets = (select: SelectStmt, scope: Scope, targets: readonly Target[]): Query => {
+  const { context } = scope;
+  const { havingClause, sortClause, windowClause, distinctClause, groupClause } = select;
+  const calls = aggregateCalls(
+    [targets.map(({ node }) => node), havingClause, sortClause, windowClause, distinctClause],
+    context.postgres,
+  );
+  if (!groupClause && !havingClause && calls.length === 0) return selectRows(select, scope, targets);
+  checkNoAlias(havingClause, targets, scope);
+  const { keys, sets } = aggregationOf(select, targets, scope);
+  if (sets.length > 1) return planBlock(select, scope, { targets, keys, sets, calls });
+  const isPerPerson = keys.some(({ value }) => separatesPeople(value, scope));
+  // Private rows have an order only for DISTINCT ON.
+  const ordering = (isPerPerson && !distinctClause ? [] : (sortClause ?? []))
+    .map((item) => as('SortBy', item)!.node!)
+    .filter((node) => !namedTarget(node, targets));
+  const shown = [...targets.map(({ node }) => node), havingClause, windowClause, ...ordering];
+  const dependent = dependentKeys(shown, keys, select, scope);
+  if (!isPerPerson) {
+    const all = [...keys, ...dependent];
+    return planBlock(select, scope, { targets, keys: all, sets: [[...all.keys()]], calls });
+  }
+  const grouping = findOwn('GroupingFunc', select.targetList)[0];
+  if (grouping)
+    throw new Refusal('SqlUnsupported', 'GROUPING goes with grouping sets across people. Leave it out.', grouping);
+  // No aggregate takes a column of the type key.
+  const furtherKeys = dependent.filter(({ value }) => value.type === 'key');
+  const carried = expressionsOf(dependent.map(({ value }) => value).filter(({ type }) => type !== 'key'));
+  const grouped = groupPerPerson(scope, [...keys, ...furtherKeys], calls, carried);
+  return selectRows(select, applyConditions(grouped, conjuncts(havingClause)), targets);
+};
+
+const NULL: Node = { A_Const: { isnull: true } };
+const COUNT: Node = { FuncCall: { funcname: nameNodes('count'), agg_star: true } };
+
+/** If the select list is refused, it is tried again without the items that nothing reads. */
+const planOverRows = (select: SelectStmt, context: Context): Query => {
+  const from = fromScope(withSemiJoins(select, context), context);
+  const scope = applyConditions(from.scope, from.conditions);
+  const targets = selectList(select, scope.bindings);
+  const blocks = context.blocks.length;
+  try {
+    return planTargets(select, { ...scope }, targets);
+  } catch (error) {
+    const isBeyondPlans = error instanceof Refusal && error.code !== 'SqlInvalid' && error.code !== 'SqlUnknownName';
+    const unused = isBeyondPlans && context.blocks.length === blocks ? unusedTargets(select, context) : [];
+    if (unused.length === 0) throw error;
+    const needed = targets.map(({ name, node }) => {
+      if (!unused.some(({ val }) => val === node)) return { name, node };
+      // Without GROUP BY, only an aggregate makes one row of many.
+      return { name, node: !select.groupClause && aggregateCalls(node, context.postgres).length > 0 ? COUNT : NULL };
+    });
+    return planTargets(select, scope, needed);
+  }
+};
+
+/** UNION, INTERSECT and EXCEPT of two sets of people. */
+const combinePeople = (
+  { op, all, rarg }: SelectStmt,
+  sides: readonly PrivateQuery[],
+  context: Context,
+): PrivateQuery => {
+  const isSetOfPeople = ({ columns }: PrivateQuery): boolean =>
+    columns.length === 1 && columns[0]!.value.type === 'subject' && isTrue(columns[0]!.value.expression);
+  if (all || !sides.every(isSetOfPeople)) {
+    const message =
+      'Before they are aggregated, only queries that select subject alone can be combined, and without ALL. For a key, write WHERE key IN (SELECT key ...) or NOT EXISTS. For rows, write one query with OR, CASE or FILTER, or aggregate each side first.';
+    throw new Refusal('SqlUnsupported', message, rarg);
+  }
+  const people = sides.map(({ relation }) => ({ relation: subjectsIn(relation), values: [] }));
+  const { columns } = sides[0]!;
+  if (op === 'SETOP_UNION') return { kind: 'private', relation: joinEither(context, people).relation, columns };
+  const { relation, matched } = join('left', people[0]!.relation, people[1]!.relation, [], []);
+  return { kind: 'private', relation: filter(relation, op === 'SETOP_EXCEPT' ? not(matched) : matched), columns };
+};
+
+const planSetOperation = (select: SelectStmt, context: Context): Query => {
+  const sides = [select.larg!, select.rarg!];
+  const queries = sides.map((side) => planQuery(side, context));
+  if (queries.every((query) => query.kind === 'private')) return combinePeople(select, queries, context);
+  const [left, right] = queries.map((query, i) => requirePublic(query, sides[i]));
+  const columns = left!.columns.map((one, i) => mergedColumn(one.name, [one, right!.columns[i] ?? one]));
+  return { ...finishPublic({ ...select, larg: left!.select, rarg: right!.select }, [], context), columns };
+};
+
+/**
+ * Plans the statement itself, whose rows are shown. A LIMIT there is not the reason for a refusal.
+ */
+export const planOutermost = (select: SelectStmt, outer: Context): Query => {
+  const context = enterWith(select, outer);
+  const plan = select.larg ? planSetOperation : readsPrivateRows(select, context) ? planOverRows : planPublic;
+  const query = plan(select, context);
+  return query.kind === 'public' ? leaveWith(query, select, context) : query;
+};
+
+export const planQuery = (select: SelectStmt, context: Context): Query => {
+  const query = planOutermost(select, context);
+  if (query.kind === 'private') checkNoLimit(select);
+  return query;
+};

@@ -1,0 +1,72 @@
+/** Makes room in GROUP BY for the values of free texts, which a search finds later (ADR 0115). */
+import type { FuncCall, Node, SelectStmt } from 'libpg-query';
+import { cellCount, type Dimension } from '@scs/protocol/sql';
+import { as, findOwn, locationOf } from '../postgres/syntax-tree.ts';
+import { dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../formats/found-keys.ts';
+import { VAULT } from '../algebra/relation.ts';
+import { columnsIn, withOrigin } from '../algebra/value.ts';
+import { fingerprint, namedTarget, type GroupKey, type Scope, type Target } from '../bind/scope.ts';
+import { isOpenValue } from '../lower/free-text.ts';
+import { Refusal } from '../refusal.ts';
+import { quoteLiteral } from '../postgres/names.ts';
+
+/** A table with further dimensions gets fewer keys, so that eight sums still fit into a Task. */
+const USUAL_CELLS = 1000;
+export const MIN_FOUND_KEYS = 10;
+
+/** Throws Refusal. */
+export const isSearched = ({ node, value }: GroupKey, scope: Scope): boolean => {
+  if (!isOpenValue(value, scope) || columnsIn(value.expression).includes(VAULT)) return false;
+  if (!scope.context.report.matching) return true;
+  const message =
+    'Free text stays in its Vault, so a join across Vaults does not find its values. Ask its table alone for the commonest, and name them with WHERE ... IN (...).';
+  throw new Refusal('SqlCellsUnknown', message, node);
+};
+
+/** `listed` has the dimension of each key, and undefined where the key is searched. */
+export const withStandIns = (
+  keys: readonly GroupKey[],
+  listed: readonly (Dimension | undefined)[],
+  most = MAX_FOUND_KEYS,
+): Dimension[] => {
+  const dimensions = listed.filter((dimension) => dimension !== undefined);
+  const cells = (USUAL_CELLS / cellCount({ dimensions })) ** (1 / (keys.length - dimensions.length));
+  const room = Math.min(most, Math.max(MIN_FOUND_KEYS, Math.floor(cells) - 2));
+  return keys.map(
+    ({ node, value }, i) =>
+      listed[i] ?? withOrigin(dimensionWith({ text: value.expression, keys: standInKeys(room) }), locationOf(node)),
+  );
+};
+
+/**
+ * The LIMIT of a plain top list, and undefined for any other SELECT. Such a list shows its only
+ * key, and is ordered by a count of all people or rows, which is nearest to the search's own order.
+ */
+export const topListLength = (
+  select: SelectStmt,
+  scope: Scope,
+  { key, targets }: { readonly key: GroupKey; readonly targets: readonly Target[] },
+  countsAll: (call: FuncCall) => boolean,
+): number | undefined => {
+  const { limitCount, limitOption, limitOffset, havingClause, distinctClause, sortClause } = select;
+  if (select !== scope.context.outermost || limitOption !== 'LIMIT_OPTION_COUNT') return undefined;
+  if (limitOffset || havingClause || distinctClause) return undefined;
+  if (findOwn('FuncCall', [select.targetList, sortClause]).some(({ over }) => over)) return undefined;
+  const print = fingerprint(key.node, scope.bindings);
+  if (!targets.some(({ node }) => fingerprint(node, scope.bindings) === print)) return undefined;
+  const { node, sortby_dir: direction } = as('SortBy', sortClause?.[0]) ?? {};
+  const call = node && as('FuncCall', namedTarget(node, targets)?.node ?? node);
+  if (direction !== 'SORTBY_DESC' || !call || !countsAll(call)) return undefined;
+  const length = as('A_Const', limitCount)?.ival?.ival ?? 0;
+  return length > 0 && length <= MAX_FOUND_KEYS ? length : undefined;
+};
+
+/**
+ * Items of ORDER BY that put the row of all other values last, so that it takes no place of a
+ * LIMIT.
+ */
+export const othersLast = (columns: readonly string[], { context }: Scope): Node[] => {
+  if (columns.length === 0) return [];
+  const isOther = columns.map((name) => `${name} IS NOT DISTINCT FROM ${quoteLiteral(OTHER_KEY)}`).join(' OR ');
+  return as('SelectStmt', context.postgres.parse(`SELECT ORDER BY ${isOther}`)[0]!.stmt)!.sortClause!;
+};

@@ -1,0 +1,204 @@
+/**
+ * Estimates the true sum of each cell from the clipped and noised one: it adds back what clipping
+ * took, and widens the interval by the doubt about that (ADR 0096).
+ */
+import type { Estimate } from '@scs/protocol/sql';
+import { remembered } from '@scs/protocol/core';
+import { LOSS } from '../../tuning.ts';
+import { clamp, evenNormals, seededNormal, shuffled, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
+import { total } from '../../numbers/total.ts';
+import type { Loss } from './loss.ts';
+
+export interface TrueSum {
+  readonly value: (cell: number) => number;
+  readonly interval: (cell: number) => Interval;
+  /** `SIMULATIONS` values that the truth could be. Equal places of all sums belong together. */
+  readonly draws: (cell: number) => readonly number[];
+}
+
+/** Seeds for the draws. Sums that share a factor have the same `group`. */
+export interface Seeds {
+  readonly sum: number;
+  readonly group: number;
+}
+
+const seedOf = (seed: number, cell: number): number => Math.imul(seed, 0x2c1b3c6d) ^ Math.imul(cell + 1, 0x297a2d39);
+export const normalsOf = (seed: number, cell: number) => seededNormal(~seedOf(seed, cell));
+
+export const quantilesOf = <Item>(
+  items: readonly Item[],
+  read: (item: Item) => number,
+): ((fraction: number) => number) => {
+  const sorted = new Float64Array(items.map(read)).sort();
+  return (fraction) => sorted[clamp(Math.round(fraction * (sorted.length + 1)), { low: 1, high: sorted.length }) - 1]!;
+};
+
+/** A sum from which nothing is lost, or nothing that is known. */
+export const noisedSum = ({ values, deviation }: Estimate, seed: number): TrueSum => ({
+  value: (cell) => values[cell]!,
+  interval: (cell) => ({ low: values[cell]! - Z95 * deviation, high: values[cell]! + Z95 * deviation }),
+  draws: (cell) => evenNormals(seedOf(seed, cell)).map((noise) => values[cell]! + deviation * noise),
+});
+
+/** Applies one formula to the values of some sums, to their intervals' ends and to their draws. */
+export const combined = (formula: (read: (sum: TrueSum) => number, cell: number) => number): TrueSum => ({
+  value: (cell) => formula((sum) => sum.value(cell), cell),
+  interval: (cell) => {
+    const intervalOf = remembered((sum: TrueSum) => sum.interval(cell));
+    const ends = (['low', 'high'] as const).map((end) => formula((sum) => intervalOf(sum)[end], cell));
+    return { low: Math.min(...ends), high: Math.max(...ends) };
+  },
+  draws: (cell) => {
+    const drawsOf = remembered((sum: TrueSum) => sum.draws(cell));
+    return Array.from({ length: SIMULATIONS }, (_, run) => formula((sum) => drawsOf(sum)[run]!, cell));
+  },
+});
+
+/** The size of all cells together. It is a divisor, so it is never zero. */
+export const amountOf = ({ values }: Estimate): number => total(values.map((value) => Math.abs(value ?? 0))) || 1;
+
+/**
+ * From 0 to 1, how far people's amounts cancel each other. Where all have one sign, the cells add
+ * up to at least the people's norms.
+ */
+export const cancellation = ({ values, deviation }: Estimate, losses: readonly Loss[]): number => {
+  const amount = total(values.map((value) => Math.abs(value ?? 0))) + 2 * deviation * Math.sqrt(values.length);
+  const kept = quantilesOf(losses, (loss) => loss.kept)(0.1);
+  return Math.min(1, Math.max(0, 2 * (1 - amount / (LOSS.normTolerance * kept))));
+};
+
+/**
+ * The quantile of the losses that is added back: the median of those without outliers, which lie at
+ * the top. Nobody knows how far out outliers are, so they only widen the interval.
+ */
+export const estimateFraction = (losses: readonly Loss[]): number =>
+  Math.max(0.1, losses.filter(({ hasOutliers }) => !hasOutliers).length / losses.length / 2);
+
+/** The quantiles of the loss as a share of what was kept. */
+export const lostShares = (losses: readonly Loss[]) => quantilesOf(losses, ({ lost, kept }) => lost / kept);
+
+/**
+ * For each cell, its part of the loss if heavy people keep to the cells in which a person adds
+ * most, as they do in a table by income. `people` has each cell's count of people.
+ */
+const partsOfHeavyCells = ({ values }: Estimate, people: Estimate): number[] => {
+  const sizes = values.map((value) => Math.abs(value ?? 0));
+  const counts = people.values.map((count) => (count === null ? 0 : Math.max(0, count) + people.deviation));
+  const usual = total(sizes) / total(counts);
+  const weights = sizes.map((size, cell) => size && size * Math.min(3, size / counts[cell]! / usual) ** 3);
+  const all = total(weights);
+  return weights.map((weight) => weight / all || 0);
+};
+
+/**
+ * The sum of the cells over that of the norms. It is 1 where each person is in one cell, and the
+ * root of the cells where each is in all.
+ */
+export const spreadOf = (noised: Estimate, losses: readonly Loss[]): number =>
+  amountOf(noised) / quantilesOf(losses, ({ kept }) => kept)(0.5);
+
+/**
+ * Each cell's part of the loss if heavy people spread evenly, over more cells than others do, as
+ * loyal customers do over months.
+ */
+export const partOfEvenSpread = (noised: Estimate, losses: readonly Loss[]): number => {
+  const spread = spreadOf(noised, losses);
+  return (
+    Math.min(Math.sqrt(noised.values.length) / spread, spread ** 3) /
+    noised.values.length /
+    (losses.at(-1)!.widerSpread ?? 1)
+  );
+};
+
+/**
+ * Losses are norms, and a norm stands for more of the total the more cells its person is in. Heavy
+ * people spread at least like the average person and at most like the whole table. This gives the
+ * geometric middle over the average. It is 1 where each person is in one cell, or each in all.
+ */
+export const widerSpreadOf = (noised: Estimate, losses: readonly Loss[]): number => {
+  const ofPeople = spreadOf(noised, losses);
+  const ofTable = amountOf(noised) / Math.sqrt(total(noised.values.map((value) => Number(value) ** 2)));
+  return Math.sqrt(Math.max(1, Math.min(ofTable / ofPeople, ofPeople)));
+};
+
+/** Losses come in order of size. The least stays, since heavy people may spread like all others. */
+export const withWiderSpread = (losses: readonly Loss[], factor: number): Loss[] =>
+  losses.map((loss, rank) => {
+    const widerSpread = factor ** Math.min(1, (2 * rank) / losses.length);
+    return { ...loss, lost: loss.lost * widerSpread, widerSpread };
+  });
+
+export interface ScaledSum {
+  readonly noised: Estimate;
+  /** The count of people in each cell. */
+  readonly people: Estimate;
+  readonly losses: readonly Loss[];
+  /** Whether other sums have the same factor. */
+  readonly isShared: boolean;
+}
+
+export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, seeds: Seeds): TrueSum => {
+  const { values, deviation } = noised;
+  const shown = values.filter((value) => value !== null);
+  const amount = amountOf(noised);
+  const rootMeanSquare = Math.sqrt(total(shown.map((value) => value ** 2)) / shown.length);
+  const usualSign = total(shown) < 0 ? -1 : 1;
+  const cancelled = cancellation(noised, losses);
+  const heavyParts = partsOfHeavyCells(noised, people);
+  const evenPart = partOfEvenSpread(noised, losses);
+  const mismatch = normalsOf(seeds.sum, -2);
+  // Losses come in order of size, but those of unrelated sums must not rise together.
+  const outcomes = shuffled(losses, seeds.group).map(({ lost, kept, squares }) => ({
+    share: (1 - cancelled) * (lost / kept) * (isShared ? Math.exp(LOSS.mismatched * mismatch()) : 1),
+    squares,
+    // Nobody knows the sign of this part, so it only widens the interval.
+    unsigned: (cancelled * lost) / Math.sqrt(values.length),
+  }));
+  const shareAt = quantilesOf(outcomes, ({ share }) => share);
+  const squaresAt = quantilesOf(outcomes, ({ squares }) => squares);
+  const unsignedAt = quantilesOf(outcomes, ({ unsigned }) => unsigned);
+  const outcomeAt = (at: number) => ({ share: shareAt(at), squares: squaresAt(at), unsigned: unsignedAt(at) });
+  const least = outcomeAt(0.025);
+  const middle = outcomeAt(estimateFraction(losses));
+  // The noise and the unevenness widen this end too, so it need not lie as far out.
+  const most = outcomeAt(0.965);
+
+  const signOf = (value: number): number => (Math.abs(value) > 2 * deviation ? Math.sign(value) : usualSign);
+  /** The deviation of a cell's loss around its even part. A single cell has all of the loss. */
+  const unevenness = (cell: number, { share, squares }: typeof middle): number => {
+    const size = Math.abs(values[cell]!);
+    const part = size / amount;
+    // Heavy people may favour a small cell, so no cell counts as smaller than a typical one.
+    const favoured = LOSS.uneven * share * Math.max(size, rootMeanSquare);
+    const heavy = (Math.max(0, heavyParts[cell]! - part, evenPart - part) * share * amount) / Z95;
+    return Math.sqrt((favoured * favoured + squares * part) * (1 - part) + heavy * heavy);
+  };
+  const value = (cell: number): number => values[cell]! * (1 + middle.share);
+  const interval = (cell: number): Interval => {
+    const noisedValue = values[cell]!;
+    const size = Math.abs(noisedValue);
+    const either = Math.hypot(Z95 * deviation * (1 + middle.share), most.unsigned);
+    const more = Math.hypot(size * (most.share - middle.share), Z95 * unevenness(cell, middle));
+    const less = Math.hypot(size * (middle.share - least.share), Z95 * unevenness(cell, middle));
+    const outward = Math.hypot(either, more);
+    const added = size * middle.share;
+    // A cell can't have lost less than nothing. If it may have lost nothing, noise starts there.
+    const inward = least.share < middle.share / 10 ? either + added : Math.hypot(either, Math.min(less, added));
+    const [below, above] = signOf(noisedValue) > 0 ? [inward, outward] : [outward, inward];
+    return { low: value(cell) - below, high: value(cell) + above };
+  };
+  const draws = (cell: number): number[] => {
+    const noisedValue = values[cell]!;
+    const sign = signOf(noisedValue);
+    const noise = evenNormals(seedOf(seeds.sum, cell));
+    const own = normalsOf(seeds.sum, cell);
+    const common = normalsOf(~seeds.group, cell);
+    return outcomes.map((outcome, run) => {
+      const scaled = noisedValue + deviation * noise[run]!;
+      const luck = Math.sqrt(LOSS.alike) * common() + Math.sqrt(1 - LOSS.alike) * own();
+      const lost = Math.max(0, sign * scaled * outcome.share + unevenness(cell, outcome) * luck);
+      return scaled + sign * lost + (cancelled > 0 ? outcome.unsigned * Math.tanh(2 * own()) : 0);
+    });
+  };
+  return { value, interval, draws };
+};

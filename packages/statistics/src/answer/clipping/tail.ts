@@ -1,0 +1,273 @@
+/**
+ * Draws the true histograms that could have given a noised one (ADR 0096).
+ *
+ *   people   #                    Noise hides the heaviest people, who matter most. So many smooth
+ *            # #                  tails are fitted to the last visible bins, and each is drawn as
+ *          # # # #                often as it explains the noised counts.
+ *   noise -#-#-#-#-#- - - - - -
+ *        # # # # # # ? ? ? ?      norm
+ */
+import type { PresentedSum, WithLimit } from '@scs/planner/formats';
+import { limitUnder } from '../row-limit.ts';
+import { TAIL } from '../../tuning.ts';
+import { seededNormal, seededUniform, type Normal, type Uniform } from '../../numbers/gaussian.ts';
+import { typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
+import { total } from '../../numbers/total.ts';
+import { bellAround, FITTED_BINS, HORIZON, minorityGroups, outlierGroups, tailShapes } from './tail-shapes.ts';
+
+/** A histogram as it could be without noise. */
+export interface TrueHistogram {
+  readonly counts: readonly number[];
+  /** The sum of all people's norms. */
+  readonly amount: number;
+  /** In the tail, people's norms are this many times the typical one of their bin. */
+  readonly stretch: number;
+  readonly hasOutliers: boolean;
+  /** The logarithm of its chance, up to a constant. */
+  readonly logWeight: number;
+}
+
+export interface Population {
+  readonly scale: Scale;
+  /** The fullest bin. */
+  readonly mode: number;
+  /** The last bin that stands out from the noise. */
+  readonly last: number;
+  /** The norm of a typical person in each bin. */
+  readonly norms: readonly number[];
+  /** Set if no bin stands out. `mode` and `last` are then those of the likeliest population. */
+  readonly isFaint?: boolean;
+  /** Set with `isFaint`: how many times as likely the counts are without people as with some. */
+  readonly oddsOfNobody?: number;
+  /** Draws with a smooth tail. All have the same weight. */
+  readonly smooth: readonly TrueHistogram[];
+  /** Draws with a second kind of people far out. */
+  readonly withOutliers: readonly TrueHistogram[];
+  /** Draws with a minority far above the mean. There are none for counts and long tails. */
+  readonly withMinority: readonly TrueHistogram[];
+}
+
+const SMOOTH_DRAWS = 200;
+const OUTLIER_DRAWS = 100;
+
+/** Picks `count` items in their order, each about as often as its weight says. */
+export const resample = <Item>(items: readonly Item[], logWeights: readonly number[], count: number): Item[] => {
+  const best = Math.max(...logWeights);
+  let sum = 0;
+  const cumulative = logWeights.map((one) => (sum += Math.exp(one - best)));
+  const picked: Item[] = [];
+  for (let at = 0; picked.length < count;)
+    if (cumulative[at]! < ((picked.length + 0.5) / count) * sum) at++;
+    else picked.push(items[at]!);
+  return picked;
+};
+
+const logOfMean = (logarithms: readonly number[]): number => {
+  const best = Math.max(...logarithms);
+  return best + Math.log(total(logarithms.map((one) => Math.exp(one - best))) / logarithms.length);
+};
+
+/** Whole numbers and round prices leave bins empty between full ones. No tail explains those. */
+const isGap = (counts: readonly number[], bin: number, deviation: number): boolean =>
+  Math.min(counts[bin - 1] ?? 0, counts[bin + 1] ?? 0) > 3 * Math.max(counts[bin]!, deviation);
+
+interface Tail {
+  readonly shape: readonly number[];
+  readonly outliers: readonly number[];
+}
+
+const NO_OUTLIERS = Array.from({ length: HORIZON }, () => 0);
+
+/** Weighted least squares for the factor of the tail's shape. */
+const fit = (tail: Tail, seen: readonly number[], weights: readonly number[], deviation: number) => {
+  let precision = 0;
+  let product = 0;
+  let squares = 0;
+  for (let bin = 0; bin < seen.length; bin++) {
+    const rest = seen[bin]! - deviation * tail.outliers[bin]!;
+    const weighted = weights[bin]! * tail.shape[bin]!;
+    precision += weighted * tail.shape[bin]!;
+    product += weighted * rest;
+    squares += weights[bin]! * rest * rest;
+  }
+  const level = product / precision;
+  const logLikelihood = (Math.max(0, level) * product - squares) / 2;
+  return { tail, level, levelDeviation: 1 / Math.sqrt(precision), logLikelihood };
+};
+
+interface Random {
+  readonly uniform: Uniform;
+  readonly normal: Normal;
+}
+
+const poisson = (mean: number, uniform: Uniform): number => {
+  const limit = Math.exp(-mean);
+  let count = 0;
+  for (let product = uniform(); product > limit; product *= uniform()) count++;
+  return count;
+};
+
+/** A full bin, or a clear clump of people, follows its noised count. Others follow the tail. */
+const drawBin = (smooth: number, seen: number, mayClump: boolean, deviation: number, random: Random): number => {
+  const noise = deviation * deviation;
+  const clump = mayClump ? Math.max(0, (seen - smooth) * (seen - smooth) - 9 * noise) : 0;
+  const variance = smooth + TAIL.misfit * TAIL.misfit * smooth * smooth + clump;
+  const trust = variance / (variance + noise);
+  const expected = Math.max(0, smooth + trust * (seen - smooth));
+  if (expected < 5) return poisson(expected, random.uniform);
+  return Math.max(0, expected + Math.sqrt(trust * noise) * random.normal());
+};
+
+const drawPopulation = (
+  { values, edges, deviation: given }: NormHistogram,
+  scale: Scale,
+  limit: number,
+): Population | undefined => {
+  const deviation = Math.max(given, 1e-3);
+  // The bin above the last edge has no typical norm, and the edges reach beyond any real amount.
+  const counts = values.slice(0, edges.length).map(Number);
+  const visible = visibleBins(counts, deviation);
+  if (!visible) return undefined;
+  const { first, last } = visible;
+  const mode = counts.indexOf(Math.max(...counts.slice(first, last + 1)), first);
+  const start = Math.max(mode, last - FITTED_BINS);
+  const seen = counts.slice(start, start + HORIZON);
+  const weights = seen.map((count, i) => {
+    const people = start + i <= last ? Math.max(0, count) : 0;
+    return isGap(counts, start + i, deviation) ? 0 : 1 / (deviation ** 2 + people + (TAIL.misfit * people) ** 2);
+  });
+  const norms = typicalNorms(edges, limit).slice(0, start + seen.length);
+  const binWidth = Math.log(scale === 'square' ? 2 : Math.SQRT2);
+  const random = { uniform: seededUniform(1), normal: seededNormal(2) };
+
+  const drawsOf = (fits: readonly ReturnType<typeof fit>[], logWeight: number): TrueHistogram[] =>
+    fits.map(({ tail, level, levelDeviation }) => {
+      const hasOutliers = tail.outliers !== NO_OUTLIERS;
+      const factor = Math.abs(level + levelDeviation * random.normal());
+      const drawn: number[] = [];
+      let amount = 0;
+      for (let bin = 0; bin < norms.length; bin++) {
+        if (bin < start) drawn.push(bin < first ? 0 : Math.max(0, counts[bin]! + deviation * random.normal()));
+        else {
+          const smooth = factor * tail.shape[bin - start]! + deviation * tail.outliers[bin - start]!;
+          drawn.push(drawBin(smooth, counts[bin]!, bin <= last + FITTED_BINS, deviation, random));
+        }
+        amount += drawn[bin]! * norms[bin]!;
+      }
+      return {
+        counts: drawn,
+        amount,
+        stretch: Math.exp(TAIL.misplaced * binWidth * random.normal()),
+        hasOutliers,
+        logWeight,
+      };
+    });
+
+  const smooth = tailShapes().map((shape) => fit({ shape, outliers: NO_OUTLIERS }, seen, weights, deviation));
+  const logLikelihoods = smooth.map(({ logLikelihood }) => logLikelihood);
+  // Each group of outliers joins a likely shape, and counts by how much more the two explain.
+  const drawsWith = (groups: readonly (readonly number[])[], chance: number): TrueHistogram[] => {
+    const likely = resample(smooth, logLikelihoods, groups.length);
+    const extended = groups.map((outliers, i) =>
+      fit({ shape: likely[i]!.tail.shape, outliers }, seen, weights, deviation),
+    );
+    const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
+    return drawsOf(resample(extended, logGains, OUTLIER_DRAWS), logOfMean(logGains) + Math.log(chance / OUTLIER_DRAWS));
+  };
+  const kind = scale === 'square' ? 'square' : 'linear';
+  const chance = TAIL.outlierChance[kind];
+
+  const people = total(counts.slice(first, last + 1));
+  const mean = total(norms.slice(first, last + 1).map((norm, i) => norm * counts[first + i]!)) / people;
+  const mayHideMinority = (scale === 'integer' || scale === 'decimal') && norms[last]! < TAIL.minority.longTail * mean;
+  const minorities = (): number[][] =>
+    minorityGroups().map(({ share, timesMean }) => {
+      const centre = Math.log((timesMean * mean) / norms[start]!) / binWidth;
+      return bellAround(centre, 1).map((part) => (part * share * people) / deviation);
+    });
+  return {
+    scale,
+    mode,
+    last,
+    norms,
+    smooth: drawsOf(resample(smooth, logLikelihoods, SMOOTH_DRAWS), Math.log((1 - chance) / SMOOTH_DRAWS)),
+    withOutliers: drawsWith(outlierGroups[kind](), chance),
+    withMinority: mayHideMinority ? drawsWith(minorities(), TAIL.minority.chance / (1 - TAIL.minority.chance)) : [],
+  };
+};
+
+/** The facts about a sum that follow from its statement. */
+export type SumLimits = Pick<PresentedSum, 'scale' | 'rowLimit'> &
+  Partial<Pick<PresentedSum, 'maxNorm'>> &
+  WithLimit & { readonly isOverPeriods?: boolean };
+
+/**
+ * Where no bin stands out, whole populations are weighed by how well they explain all bins. Those
+ * near the likeliest median give the estimate. Those above it widen the interval, as outliers do.
+ */
+const faintPopulation = (
+  { values, edges, deviation }: NormHistogram,
+  { scale, rowLimit }: SumLimits,
+  limit: number,
+): Population => {
+  const norms = typicalNorms(edges, limit).filter((_, bin) => (edges[bin - 1] ?? 0) < limit);
+  const most = rowLimit ?? (limit < Infinity ? limit : undefined);
+  const usual = scale === 'count' ? TAIL.faint.rows : most && most / 2;
+  const expected = norms.findLastIndex((norm) => norm <= (usual ?? 1));
+  const prior = usual ? TAIL.faint.prior.limited : TAIL.faint.prior.unlimited;
+  const candidates = norms.flatMap((_, median) =>
+    TAIL.faint.widths.flatMap((width) => {
+      const shares = bellAround(median, width, norms.length);
+      const match = total(shares.map((share, bin) => share * values[bin]!)) / deviation;
+      const squares = total(shares.map((share) => share ** 2));
+      return TAIL.faint.people.map((people) => {
+        const logWeight = people * match - (people ** 2 * squares + ((median - expected) / prior) ** 2) / 2;
+        return { median, shares, people, logWeight };
+      });
+    }),
+  );
+  const logWeights = candidates.map(({ logWeight }) => logWeight);
+  const draws = resample(candidates, logWeights, SMOOTH_DRAWS).map(({ median, shares, people }) => {
+    const counts = shares.map((share) => share * people * deviation);
+    const amount = total(counts.map((count, bin) => count * norms[bin]!));
+    return { median, counts, amount, stretch: 1, hasOutliers: false, logWeight: 0 };
+  });
+  const smooth = norms
+    .map((_, bin) => draws.filter(({ median }) => Math.abs(median - bin) <= TAIL.faint.near))
+    .reduce((most, near) => (near.length >= most.length ? near : most));
+  const mode = smooth[smooth.length >> 1]!.median;
+  const withOutliers = draws.slice(draws.indexOf(smooth.at(-1)!) + 1).map((draw) => ({ ...draw, hasOutliers: true }));
+  const logPriors = norms.map((_, median) => -(((median - expected) / prior) ** 2) / 2);
+  const oddsOfNobody = Math.exp(logOfMean(logPriors) - logOfMean(logWeights));
+  return { scale, mode, last: mode, norms, isFaint: true, oddsOfNobody, smooth, withOutliers, withMinority: [] };
+};
+
+const known = new WeakMap<NormHistogram, Map<number, Population>>();
+
+/** The same histogram always gives the same draws. */
+export const populationOf = (histogram: NormHistogram, sum: SumLimits): Population => {
+  const limit = limitUnder(sum, histogram);
+  const byLimit = known.get(histogram) ?? new Map<number, Population>();
+  const population =
+    byLimit.get(limit) ?? drawPopulation(histogram, sum.scale, limit) ?? faintPopulation(histogram, sum, limit);
+  known.set(histogram, byLimit.set(limit, population));
+  return population;
+};
+
+/** The population of the squares, where each person adds one value. */
+export const squaredPopulation = (population: Population, outlierOdds = 1): Population => {
+  const norms = population.norms.map((norm) => norm ** 2);
+  const squared = (draw: TrueHistogram): TrueHistogram => ({
+    ...draw,
+    amount: total(draw.counts.map((count, bin) => count * norms[bin]!)),
+    stretch: draw.stretch ** 2,
+    logWeight: draw.logWeight + (population.withOutliers.includes(draw) ? Math.log(outlierOdds) : 0),
+  });
+  return {
+    ...population,
+    norms,
+    smooth: population.smooth.map(squared),
+    withOutliers: population.withOutliers.map(squared),
+    withMinority: population.withMinority.map(squared),
+  };
+};

@@ -1,0 +1,110 @@
+/**
+ * Estimates the aggregates of a statement beside those of its report (ADR 0098). Faint cells are
+ * hidden, and tables of one Task that split the same total are made to add up.
+ */
+import { remembered } from '@scs/protocol/core';
+import { withHiddenPeople } from '../intervals/hidden-people.ts';
+import type { PrintableAggregate, PrintableStatement } from '../printable.ts';
+import { estimatedSums, type DerivableAnswer } from './roll-up.ts';
+import type { EstimatedAggregate, EstimatedSum } from '../sums.ts';
+import { trueSumsOf } from './true-sums.ts';
+import { afterSelection, hiddenPeople, levelsOf, withoutFaintCells, type Levels } from './suppression.ts';
+import { reconciledSums } from './reconciled-sums.ts';
+
+export interface StatementAnswers {
+  readonly statement: PrintableStatement;
+  /** One for each of the statement's aggregates. */
+  readonly answers: readonly DerivableAnswer[];
+}
+
+interface NoisedTable {
+  readonly aggregate: PrintableAggregate;
+  readonly answer: DerivableAnswer;
+  readonly levels?: Levels;
+  /** Its index in its Task's plan. Tables with different places have independent noise. */
+  readonly place: number;
+  /** For each sum whose cells add up, the name of their total. */
+  readonly totals: readonly (string | undefined)[];
+}
+
+/** A variance or a slope needs all its sums from the same scaled people, so they stay apart. */
+const LINEAR = new Set(['count', 'sum', 'mean']);
+/** These seeds lie above those of a statement's other aggregates. */
+const FIRST_SEED = 100;
+
+const addsUp = ({ block, sums, isJoined }: PrintableAggregate, index: number): boolean => {
+  const { of, maxNorm } = sums[index]!;
+  const readers = block.measures.filter((measure) => measure.sums.includes(index));
+  const isAdditive = of.fn === 'count' || of.fn === 'sum' || (of.fn === 'people' && maxNorm <= 1);
+  // The tables of a join may leave out different events.
+  return isAdditive && !isJoined && readers.length > 0 && readers.every(({ statistic }) => LINEAR.has(statistic.kind));
+};
+
+const tablesOf = ({ statement, answers }: StatementAnswers): NoisedTable[] =>
+  statement.aggregates.map((aggregate, i) => {
+    const answer = answers[i]!;
+    if (!statement.refinesCells) return { aggregate, answer, place: -1, totals: [] };
+    const { release, planned } = answer;
+    // An answer that is derived from a stored table is in no plan, and has no noise of its own.
+    const place = release && planned ? release.plan.statements.indexOf(planned) : -1;
+    const totals = aggregate.sums.map(({ of }, index) =>
+      place >= 0 && addsUp(aggregate, index) ? JSON.stringify([release?.task, planned?.input, of]) : undefined,
+    );
+    const levels = levelsOf(answer, statement.allowsForSelection === true, answers.length);
+    return { aggregate, answer: withoutFaintCells(answer, levels), levels, place, totals };
+  });
+
+/** For each total, the tables that split it. Two statements may show the same table. */
+const familiesOf = (tables: readonly NoisedTable[]): Map<string, NoisedTable[]> => {
+  const names = new Set(tables.flatMap(({ totals }) => totals.filter((name) => name !== undefined)));
+  const families = [...names].map((name): [string, NoisedTable[]] => {
+    const byPlace = new Map(tables.filter(({ totals }) => totals.includes(name)).map((table) => [table.place, table]));
+    return [name, [...byPlace.values()].toSorted((a, b) => a.place - b.place)];
+  });
+  return new Map(families.filter(([, members]) => members.length > 1));
+};
+
+/** `report` holds `own`, and the statements that were asked with it. */
+export const estimateAggregates = (
+  own: StatementAnswers,
+  report: readonly StatementAnswers[],
+): EstimatedAggregate[] => {
+  const families = familiesOf(report.flatMap(tablesOf));
+  const familyNames = [...families.keys()].toSorted();
+  const sumsOf = remembered(({ aggregate, answer, place, totals }: NoisedTable) =>
+    // All tables of a total lose the same heavy people, so no table lessens the doubt about them.
+    trueSumsOf(aggregate, answer, FIRST_SEED + place, (indices) => {
+      const family = familyNames.findIndex((name) => indices.some((index) => totals[index] === name));
+      return family >= 0 ? -1 - family : undefined;
+    }),
+  );
+  const reconciled = remembered((name: string): Map<number, EstimatedSum> => {
+    const members = families.get(name)!.map((table) => ({
+      place: table.place,
+      dimensions: table.aggregate.dimensions.map((one) => ({ name: JSON.stringify(one), size: one.cells.length })),
+      sum: sumsOf(table)[table.totals.indexOf(name)]!,
+      scale: table.aggregate.sums[table.totals.indexOf(name)]!.scale,
+    }));
+    // A bias must not reach a table that is not marked for it.
+    const alike = Map.groupBy(members, ({ sum }) => sum.noEstimate === undefined);
+    return new Map(
+      [...alike.values()].flatMap((group) => {
+        const isWhole = group.every(({ scale }) => scale === 'count' || scale === 'integer');
+        return reconciledSums(group, isWhole).map((sum, i) => [group[i]!.place, sum] as const);
+      }),
+    );
+  });
+  return tablesOf(own).map((table, i) => {
+    const { aggregate, answer, levels, place, totals } = table;
+    const released = own.answers[i]!;
+    const facts = { aggregate, answer, hiddenPeople: hiddenPeople(released, answer) };
+    const widen = (sums: EstimatedSum[]): EstimatedSum[] => {
+      if (!own.statement.allowsForSelection) return sums;
+      const selected = sums.map((sum, index) => afterSelection(sum, index, released, levels));
+      return selected.map((_, index) => withHiddenPeople({ ...facts, sums: selected }, index));
+    };
+    const fitted = totals.map((name) => (name && families.has(name) ? reconciled(name).get(place) : undefined));
+    if (!fitted.some(Boolean)) return { ...facts, sums: estimatedSums(aggregate, answer, i, widen) };
+    return { ...facts, sums: widen(sumsOf(table).map((sum, index) => fitted[index] ?? sum)) };
+  });
+};

@@ -1,0 +1,49 @@
+/** Estimates of one sum in several tables that add up, with intervals that follow (ADR 0098). */
+import { SIMULATIONS } from '../../numbers/gaussian.ts';
+import { total } from '../../numbers/total.ts';
+import type { EstimatedSum } from '../sums.ts';
+import { equationsOf, leastSquares, roundedTogether, type Table } from './margins.ts';
+
+export interface SumInTable {
+  readonly dimensions: Table['dimensions'];
+  readonly sum: EstimatedSum;
+}
+
+/** In deviations. Estimates are rounded afterwards, so they must agree to far below one unit. */
+const TOLERANCE = { estimates: 1e-11, draws: 1e-2 };
+
+const spreadOf = (draws: readonly number[]): number => {
+  const mean = total(draws) / draws.length;
+  return Math.sqrt(total(draws.map((draw) => (draw - mean) ** 2)));
+};
+
+/** Each draw is fitted as the estimates are, and an interval shrinks as its draws do. */
+export const reconciledSums = (members: readonly SumInTable[], isWhole: boolean): EstimatedSum[] => {
+  const tables = members.map(({ dimensions, sum }) => ({ dimensions, values: sum.noised.values }));
+  const equations = equationsOf(tables);
+  if (equations.length === 0) return members.map(({ sum }) => sum);
+  const inAllCells = <Item>(read: (sum: EstimatedSum, cell: number) => Item): Item[][] =>
+    members.map(({ sum }) => sum.noised.values.map((_, cell) => read(sum, cell)));
+  const estimates = inAllCells((sum, cell) => sum.value(cell));
+  const intervals = inAllCells((sum, cell) => sum.interval(cell));
+  const draws = inAllCells((sum, cell) => (sum.noised.values[cell] === null ? [] : sum.draws(cell)));
+  // Only the ratios of the variances matter.
+  const variances = intervals.map((own) => own.map(({ low, high }) => ((high - low) / 4) ** 2));
+  const fitted = leastSquares(equations, estimates, variances, TOLERANCE.estimates);
+  const values = isWhole ? roundedTogether(tables, equations, fitted) : fitted;
+  const runs = Array.from({ length: SIMULATIONS }, (_, run) => {
+    const drawn = draws.map((own) => own.map((ofCell) => ofCell[run] ?? 0));
+    return leastSquares(equations, drawn, variances, TOLERANCE.draws);
+  });
+  return members.map(({ sum }, table): EstimatedSum => {
+    const value = (cell: number): number => values[table]![cell]!;
+    const fittedDraws = (cell: number): number[] => runs.map((run) => run[table]![cell]!);
+    const interval = (cell: number) => {
+      const { low, high } = intervals[table]![cell]!;
+      const before = estimates[table]![cell]!;
+      const ratio = spreadOf(fittedDraws(cell)) / spreadOf(draws[table]![cell]!);
+      return { low: value(cell) - ratio * (before - low), high: value(cell) + ratio * (high - before) };
+    };
+    return { ...sum, value, interval, draws: fittedDraws };
+  });
+};

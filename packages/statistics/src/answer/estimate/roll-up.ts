@@ -1,0 +1,103 @@
+/**
+ * Answers from a finer stored table, by picking its cells and adding them up. The true sums are
+ * estimated on the whole stored table first, because its bound and histogram are about all cells.
+ */
+import { weightAt } from '@scs/planner/formats';
+import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
+import type { PrintableAggregate } from '../printable.ts';
+import { total } from '../../numbers/total.ts';
+import { normalsOf } from '../clipping/restored-sum.ts';
+import type { AggregateAnswer, EstimatedSum } from '../sums.ts';
+import { trueSumsOf } from './true-sums.ts';
+
+/** How the cells of an answer follow from those of a stored table. */
+export interface RollUp {
+  /** For each cell of the answer, the stored cells that it is the sum of. */
+  readonly members: readonly (readonly number[])[];
+  /** For each sum, the largest norm that a person can have in the stored table. */
+  readonly maxNorms: readonly number[];
+  /** The dimensions of the stored table. */
+  readonly dimensions?: PrintableAggregate['dimensions'];
+  /** The most people that a suppressed cell is likely to hold. */
+  readonly hiddenPeople: number;
+}
+
+/** With `rollUp`, the sums have the cells of the stored table. */
+export interface DerivableAnswer extends AggregateAnswer {
+  readonly rollUp?: RollUp | undefined;
+}
+
+/** `hidden` is the range of what one suppressed cell may add. */
+const rolledUp = (
+  { weights, ...stored }: EstimatedSum,
+  { members }: RollUp,
+  hidden: Interval,
+  seed: number,
+): EstimatedSum => {
+  const { values, deviation } = stored.noised;
+  const shown = members.map((cells) => cells.filter((cell) => values[cell] !== null));
+  const suppressedIn = (cell: number): number => members[cell]!.length - shown[cell]!.length;
+  const value = (cell: number): number => total(shown[cell]!.map(stored.value));
+  const shownDraws = (cell: number): number[] => {
+    const ofMembers = shown[cell]!.map(stored.draws);
+    return Array.from({ length: SIMULATIONS }, (_, run) => total(ofMembers.map((draws) => draws[run]!)));
+  };
+  const shownInterval = (cell: number): Interval => {
+    const cells = shown[cell]!;
+    if (cells.length === 1) return stored.interval(cells[0]!);
+    const halfWidth = Z95 * Math.hypot(...cells.map((member) => deviation / weightAt(weights, member)));
+    const ofNoise = { low: value(cell) - halfWidth, high: value(cell) + halfWidth };
+    const { low, high } = stored.losses ? intervalOfDraws(shownDraws(cell)) : ofNoise;
+    return { low: Math.min(low, ofNoise.low), high: Math.max(high, ofNoise.high) };
+  };
+  return {
+    ...stored,
+    noised: {
+      values: shown.map((cells) => (cells.length > 0 ? total(cells.map((cell) => values[cell]!)) : null)),
+      deviation: deviation * Math.sqrt(Math.max(...shown.map((cells) => cells.length))),
+    },
+    value,
+    interval: (cell) => {
+      const { low, high } = shownInterval(cell);
+      return { low: low + suppressedIn(cell) * hidden.low, high: high + suppressedIn(cell) * hidden.high };
+    },
+    draws: (cell) => {
+      const normal = normalsOf(~seed, cell);
+      const hiddenDraw = (): number => {
+        const share = normal() / Z95;
+        return suppressedIn(cell) * Math.abs(share) * (share < 0 ? hidden.low : hidden.high);
+      };
+      return shownDraws(cell).map((draw) => draw + hiddenDraw());
+    },
+  };
+};
+
+/**
+ * Suppression drops the counts whose noise is low, so those that stay add up to too much. This
+ * bounds the excess for each suppressed cell, by the mean of a truncated normal distribution.
+ */
+const survivorsExcess = ({ sums: [people], release }: AggregateAnswer): number =>
+  people!.deviation *
+  Math.sqrt(2 / Math.PI) *
+  Math.exp(-(((release?.threshold ?? Infinity) / people!.deviation) ** 2) / 2);
+
+/** The true sums of an aggregate that was asked or is derived. `widen` gets the released cells. */
+export const estimatedSums = (
+  aggregate: PrintableAggregate,
+  answer: DerivableAnswer,
+  seed: number,
+  widen = (sums: EstimatedSum[]) => sums,
+): EstimatedSum[] => {
+  const { rollUp, bounds } = answer;
+  if (!rollUp) return widen(trueSumsOf(aggregate, answer, seed));
+  const asStored = {
+    ...aggregate,
+    dimensions: rollUp.dimensions ?? aggregate.dimensions,
+    sums: aggregate.sums.map((sum, i) => ({ ...sum, maxNorm: rollUp.maxNorms[i]! })),
+  };
+  return widen(trueSumsOf(asStored, answer, seed)).map((stored, i) => {
+    const most = rollUp.hiddenPeople * bounds![i]!;
+    const least = aggregate.sums[i]!.of.fn === 'sum' ? -most : 0;
+    return rolledUp(stored, rollUp, { low: i === 0 ? -survivorsExcess(answer) : least, high: most }, 1000 * seed + i);
+  });
+};

@@ -1,0 +1,171 @@
+/** The value and the interval of one measure in one cell, from the cell's estimated sums. */
+import { centringOf } from '@scs/planner/formats';
+import { once } from '@scs/protocol/core';
+import type { PrintableMeasure, Statistic } from '../printable.ts';
+import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from '../../numbers/gaussian.ts';
+import { quantileEstimate, quantileInterval } from './quantile.ts';
+import { combined, lostShares, normalsOf, type TrueSum } from '../clipping/restored-sum.ts';
+import type { EstimatedSum } from '../sums.ts';
+
+/** A measure in a cell. NaN stands for NULL. */
+export interface NoisedValue {
+  readonly value: number;
+  readonly interval: () => Interval;
+  /** Values that the truth could be, given noise, clipping and, for a sample's mean, chance. */
+  readonly draws: () => readonly number[];
+  /** The values that it can have in its cell. */
+  readonly range?: Interval;
+  /** The sides on which it may be biased, as intervals/bias.ts gives them. */
+  readonly openSides?: readonly number[];
+}
+
+export const exactly = (value: number): NoisedValue => ({
+  value,
+  interval: () => ({ low: value, high: value }),
+  draws: () => Array.from({ length: SIMULATIONS }, () => value),
+});
+
+type OfSums = Exclude<Statistic, { kind: 'quantile' | 'distinct' }>;
+
+/** The sums come in the order of `PrintableMeasure.sums`. */
+const compute = (statistic: OfSums, [n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0]: readonly number[]): number => {
+  if (statistic.kind === 'count' || statistic.kind === 'sum') return n;
+  const divisor = 'sample' in statistic && statistic.sample ? n - 1 : n;
+  if (!(divisor > 0)) return Number.NaN;
+  const [spreadX, spreadY, together] = [xx - (x * x) / n, yy - (y * y) / n, xy - (x * y) / n];
+  const slope = spreadX > 0 ? together / spreadX : Number.NaN;
+  switch (statistic.kind) {
+    case 'mean':
+    case 'sampleMean':
+      return y / n;
+    case 'variance':
+    case 'deviation': {
+      // The third sum is that of the squares.
+      const variance = Math.max(0, x - (y * y) / n) / divisor;
+      return statistic.kind === 'variance' ? variance : Math.sqrt(variance);
+    }
+    case 'covariance':
+      return together / divisor;
+    case 'correlation':
+      return spreadX > 0 && spreadY > 0
+        ? Math.max(-1, Math.min(1, together / Math.sqrt(spreadX * spreadY)))
+        : Number.NaN;
+    case 'slope':
+      return slope;
+    case 'intercept':
+      return (y - slope * x) / n;
+  }
+};
+
+/** The sums with whole squares. They remain those of the distances from the middles. */
+const withSquares = (ranges: readonly Interval[], sums: readonly TrueSum[]): TrueSum[] => {
+  const [ofY = 0, ofX] = ranges.map((range) => centringOf(range).middleOfSquares);
+  const offsets = ofX === undefined ? [0, 0, ofY] : [0, 0, 0, 0, ofX, ofY];
+  return sums.map((sum, i) => (offsets[i] ? combined((read) => read(sum) + offsets[i]! * read(sums[0]!)) : sum));
+};
+
+/** Only a mean and an intercept depend on where the values are counted from. */
+const uncentred = ({ kind }: OfSums, ranges: readonly Interval[], value: number, sums: readonly number[]): number => {
+  const [y, x] = ranges;
+  if (!y) return value;
+  const { middle } = centringOf(y);
+  if (kind === 'mean' || kind === 'sampleMean') return value + middle;
+  return x && kind === 'intercept' ? value + middle - compute({ kind: 'slope' }, sums) * centringOf(x).middle : value;
+};
+
+/** Noise can make a spread negative. Draws around that would all be zero, and seem certain. */
+const missingSpread = ({ kind }: OfSums, [n = 0, sum = 0, squares = 0]: readonly number[]): number =>
+  (kind === 'variance' || kind === 'deviation') && n > 0 ? Math.max(0, sum ** 2 / n - squares) : 0;
+
+/**
+ * The standard error of a sample's mean. A share has no sum of squares. It counts two more people
+ * of each kind, as Agresti and Coull do, so that a share without cases does not seem certain.
+ */
+const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => {
+  if (squares !== undefined) return compute({ kind: 'deviation', sample: true }, [n, sum, squares]) / Math.sqrt(n);
+  const share = (Math.min(n, Math.max(0, sum)) + 2) / (n + 4);
+  return Math.sqrt((share * (1 - share)) / (n - 1));
+};
+
+export const isAdditive = ({ statistic: { kind } }: PrintableMeasure): boolean => kind === 'count' || kind === 'sum';
+
+/** The values that a statistic can have at all. */
+export const rangeOf = ({ statistic: { kind }, possible, ranges }: PrintableMeasure): Interval => {
+  if (possible) return possible;
+  if (ranges?.[0] && (kind === 'mean' || kind === 'sampleMean')) return ranges[0];
+  if (kind === 'correlation') return { low: -1, high: 1 };
+  return { low: kind === 'count' || kind === 'variance' || kind === 'deviation' ? 0 : -Infinity, high: Infinity };
+};
+
+const quantileValue = (
+  statistic: Extract<Statistic, { kind: 'quantile' }>,
+  { noised: { values, deviation }, losses }: EstimatedSum,
+  cell: number,
+  normal: Normal,
+): NoisedValue => {
+  const bins = statistic.edges.length - 1;
+  const noised = { statistic, deviation, counts: values.slice(cell * bins, (cell + 1) * bins).map(Number) };
+  const lostShare = losses ? lostShares(losses)(0.5) : 0;
+  const interval = quantileInterval(noised, lostShare);
+  const value = clamp(quantileEstimate(noised), interval);
+  // Nothing is known about the inside of a bin, so a draw is one of the two ends.
+  const draw = (z: number): number => {
+    const ends = statistic.sample ? quantileInterval(noised, lostShare, Math.abs(z)) : interval;
+    return z < 0 ? ends.low : ends.high;
+  };
+  const draws = once(() => Array.from({ length: SIMULATIONS }, () => draw(normal())));
+  return { value, interval: () => interval, draws };
+};
+
+/** No answer can rule out that one person has a value, so the interval reaches up to all values. */
+const distinctValue = (
+  { bins, most }: Extract<Statistic, { kind: 'distinct' }>,
+  histograms: readonly EstimatedSum[],
+  cell: number,
+  normal: Normal,
+): NoisedValue => {
+  // By the union bound, noise lifts any empty bin so far in fewer than 3 of 100 cells.
+  const deviations = Math.sqrt(2 * Math.log(5 * (most + 1)));
+  const present = histograms.flatMap(({ noised: { values, deviation } }, i) =>
+    values.slice(cell * bins[i]!, (cell + 1) * bins[i]!).filter((people) => Number(people) > deviations * deviation),
+  );
+  const low = Math.min(most, present.length);
+  const high = histograms[0]!.noised.deviation > 0 ? most : low;
+  // A sum of such counts is extreme if all are at one end, and a ratio if they are at different
+  // ends.
+  const draw = (run: number): number => [low, high][run % 4] ?? (normal() < 0 ? low : high);
+  const draws = once(() => Array.from({ length: SIMULATIONS }, (_, run) => draw(run)));
+  return { value: low, interval: () => ({ low, high }), draws };
+};
+
+/** `sums` are those of the measure's grouping. The cell must not be suppressed. */
+export const noisedValue = (
+  { statistic, sums: indices, ranges: declared = [], divisor = 1, possible }: PrintableMeasure,
+  sums: readonly EstimatedSum[],
+  cell: number,
+  seed: number,
+): NoisedValue => {
+  const inputs = indices.map((index) => sums[index]!);
+  const ranges = declared.map((range, i) => inputs[i + 1]!.plain?.range ?? range);
+  const normal = normalsOf(seed, cell);
+  if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
+  if (statistic.kind === 'distinct') return distinctValue(statistic, inputs, cell, normal);
+  const moments = withSquares(ranges, inputs);
+  const values = moments.map((moment) => moment.value(cell));
+  const value = uncentred(statistic, ranges, compute(statistic, values), values) / divisor;
+  const missing = possible || ranges.length > 0 ? missingSpread(statistic, values) : 0;
+  const draws = once(() => {
+    const ofInputs = moments.map((moment) => moment.draws(cell));
+    return ofInputs[0]!.map((_, run) => {
+      const drawn = ofInputs.map((ofInput, i) => ofInput[run]! + (i === 2 ? missing : 0));
+      const chance = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
+      return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor;
+    });
+  });
+  const interval = (): Interval => {
+    if (inputs.length === 1) return combined((read) => read(inputs[0]!) / divisor).interval(cell);
+    const { low, high } = intervalOfDraws(draws());
+    return Number.isNaN(value) ? { low, high } : { low: Math.min(low, value), high: Math.max(high, value) };
+  };
+  return { value, interval, draws };
+};

@@ -1,0 +1,116 @@
+/**
+ * Hides the cells that noise alone may have lifted over the minimum (ADR 0098). Suppressed cells
+ * tell how many are nearly empty: if noise lifts one empty cell in three and 100 are suppressed,
+ * about 50 more are shown. A cell stays if its people or one of its sums stand out among so many.
+ */
+import type { Estimate } from '@scs/protocol/sql';
+import { Z95 } from '../../numbers/gaussian.ts';
+import { widened } from '../intervals/possible.ts';
+import type { DerivableAnswer } from './roll-up.ts';
+import { total } from '../../numbers/total.ts';
+import type { AggregateAnswer, EstimatedSum } from '../sums.ts';
+
+/** The chance that a normal draw is above `z` (Abramowitz and Stegun, 26.2.17). */
+const normalTail = (z: number): number => {
+  if (z < 0) return 1 - normalTail(-z);
+  const t = 1 / (1 + 0.2316419 * z);
+  const series = [0.31938153, -0.356563782, 1.781477937, -1.821255978, 1.330274429];
+  return (Math.exp((-z * z) / 2) / Math.sqrt(2 * Math.PI)) * total(series.map((factor, i) => factor * t ** (i + 1)));
+};
+
+/** The least z from 0 to `most` that passes the test, to a hundredth. */
+const leastZ = (passes: (z: number) => boolean, most = 10): number => {
+  let z = 0;
+  while (z < most && !passes(z)) z += 0.01;
+  return z;
+};
+
+/** A cell's distance from zero, in deviations. A percentile's bins are added up. */
+const scoreOf = ({ values, deviation }: Estimate, cell: number, cells: number): number => {
+  const bins = values.length / cells;
+  return Math.abs(total(values.slice(cell * bins, (cell + 1) * bins).map(Number))) / (deviation * Math.sqrt(bins));
+};
+
+/** For each sum, the tail beyond which it stands out. Undefined if the minimum alone is enough. */
+export type Levels = readonly number[] | undefined;
+
+/** The share of answers that may still show an empty cell. */
+const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
+
+export const levelsOf = ({ sums, release }: AggregateAnswer, isStrict = true, tables = 1): Levels => {
+  const passes = release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
+  // If a table's only empty cell is shown, none is suppressed. So one more is assumed.
+  const empty = (sums[0]!.values.filter((count) => count === null).length + Number(isStrict)) / (1 - passes);
+  const shown = isStrict ? EMPTY_CELLS_SHOWN.strict / tables : EMPTY_CELLS_SHOWN.release5;
+  if (!(empty * passes > shown)) return undefined;
+  // The count may let half of the empty cells through, and the other sums share the other half.
+  return sums.map((_, i) => shown / 2 / empty / (i === 0 ? 1 : 2 * passes * (sums.length - 1)));
+};
+
+/** In deviations, the least number of this sum that gets a cell shown. */
+const cutoffOf = ({ sums, release }: AggregateAnswer, index: number, levels: Levels): number =>
+  Math.max(
+    release && index === 0 ? release.threshold / sums[0]!.deviation : 0,
+    levels ? leastZ((z) => normalTail(z) <= levels[index]!) : 0,
+  );
+
+/**
+ * A cell that the aggregator suppressed counted less than the minimum. A faint one has its count.
+ */
+export const hiddenPeople = ({ sums: [all], release }: AggregateAnswer, shown: AggregateAnswer): number => {
+  const hidden = all!.values.filter((_, cell) => shown.sums[0]!.values[cell] === null);
+  const counted = total(hidden.map((count) => count ?? release?.threshold ?? 0));
+  return (counted + Z95 * all!.deviation * Math.sqrt(hidden.length)) / hidden.length;
+};
+
+const standingOut = (sums: readonly Estimate[], levels: readonly number[], cell: number): number[] =>
+  [...sums.keys()].filter((i) => normalTail(scoreOf(sums[i]!, cell, sums[0]!.values.length)) <= levels[i]!);
+
+/** The answer as if the aggregator had suppressed its faint cells too. */
+export const withoutFaintCells = (answer: DerivableAnswer, levels: Levels): DerivableAnswer => {
+  const counts = answer.sums[0]!.values;
+  const faint = counts.map((count, cell) => levels && count !== null && !standingOut(answer.sums, levels, cell).length);
+  // A total that stands out is better with its faint parts than without them.
+  const clearTotals = answer.rollUp?.members.filter((cells) =>
+    cells.some((cell) => counts[cell] !== null && !faint[cell]),
+  );
+  for (const cell of clearTotals?.flat() ?? []) faint[cell] = false;
+  if (!faint.includes(true)) return answer;
+  const sums = answer.sums.map(({ values, deviation }) => ({
+    values: values.map((value, i) => (faint[Math.floor(i / (values.length / counts.length))] ? null : value)),
+    deviation,
+  }));
+  return { ...answer, sums };
+};
+
+/**
+ * A number that barely got its cell shown probably had luck. So the end of its interval that is
+ * nearer to zero is that of a normal distribution truncated at the cutoff. `answer` has all cells.
+ */
+export const afterSelection = (
+  sum: EstimatedSum,
+  index: number,
+  answer: AggregateAnswer,
+  levels: Levels,
+): EstimatedSum => {
+  const { sums } = answer;
+  const cutoffs = { alone: cutoffOf(answer, index, levels), besideOthers: cutoffOf(answer, index, undefined) };
+  /** How much further the end lies than without suppression. */
+  const shiftAt = (cell: number): number => {
+    const score = scoreOf(sums[index]!, cell, sums[0]!.values.length);
+    const isAlone = levels && standingOut(sums, levels, cell).every((other) => other === index);
+    const cutoff = isAlone ? cutoffs.alone : cutoffs.besideOthers;
+    const lead = score - cutoff;
+    if (cutoff === 0 || !Number.isFinite(score) || lead >= 2 * Z95) return 0;
+    const luck = leastZ((z) => normalTail(z) <= normalTail(Z95) * normalTail(z - lead), score);
+    return (-sum.value(cell) * Math.max(0, Math.min(luck, score) - Z95)) / score;
+  };
+  const draws = (cell: number): number[] => {
+    const value = sum.value(cell);
+    const { low, high } = sum.interval(cell);
+    const shift = shiftAt(cell);
+    const reach = (shift < 0 ? low : high) - value;
+    return sum.draws(cell).map((draw) => draw + (shift && shift * Math.max(0, (draw - value) / reach)));
+  };
+  return { ...sum, draws, interval: (cell) => widened(sum.interval(cell), [shiftAt(cell)]) };
+};

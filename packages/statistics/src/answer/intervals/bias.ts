@@ -1,0 +1,31 @@
+/**
+ * Finds the sides on which an interval is open, because a bias there has no estimate. Each side is
+ * an infinite shift of the interval's end.
+ */
+import { UNBOUNDED } from '../../numbers/gaussian.ts';
+import type { PrintableMeasure } from '../printable.ts';
+import { isClipped } from '../clipping/report.ts';
+import type { EstimatedAggregate } from '../sums.ts';
+import { isAdditive, rangeOf } from '../estimate/statistics.ts';
+
+export const BOTH_SIDES = [-Infinity, Infinity];
+
+const lacksPart = (estimated: EstimatedAggregate, index: number): boolean =>
+  estimated.sums[index]!.noEstimate !== undefined || estimated.answer.hasCappedPeople === true || isClipped(estimated);
+
+export const mayBeBiased = (estimated: EstimatedAggregate, { sums }: PrintableMeasure): boolean =>
+  sums.some((index) => lacksPart(estimated, index));
+
+/** A sum that lacks a part is too near to zero, and so is a mean whose count is complete. */
+export const openSides = (estimated: EstimatedAggregate, measure: PrintableMeasure): number[] => {
+  const { aggregate, answer } = estimated;
+  const { statistic, sums, ranges } = measure;
+  if (!mayBeBiased(estimated, measure)) return [];
+  // A join that lacks an event may put its person into another cell, as NOT EXISTS does.
+  const mayMovePeople = isClipped(estimated) && aggregate.clipped?.effect !== 'fewerRows';
+  if (mayMovePeople || (aggregate.isJoined && answer.hasCappedPeople)) return BOTH_SIDES;
+  if (statistic.kind === 'distinct') return [Infinity];
+  const hasCompleteCount = statistic.kind === 'mean' && !ranges && !lacksPart(estimated, sums[0]!);
+  const { low, high } = isAdditive(measure) || hasCompleteCount ? rangeOf(measure) : UNBOUNDED;
+  return BOTH_SIDES.filter((side) => (side < 0 ? low < 0 : high > 0));
+};

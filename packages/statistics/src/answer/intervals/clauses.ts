@@ -1,0 +1,75 @@
+/**
+ * Reads from a post-processing what its columns are computed by, and whether it keeps only its
+ * first rows. It needs only the text, so it also serves the results of earlier planners.
+ */
+import { findAll, functionName, lastName, outputName, walk, type Postgres } from '@scs/planner/postgres';
+
+type Test<Of> = (of: Of) => boolean;
+
+/** Each test takes the name of a column, and also holds for one that is computed from such. */
+export interface Clauses {
+  readonly isRank: Test<string>;
+  /** A mean, an extreme or a spread of cells. */
+  readonly isSummary: Test<string>;
+  /** Whether it can be negative although none of its measures can. */
+  readonly changesSign: Test<string>;
+  readonly addsCells: boolean;
+  /** It has ORDER BY with LIMIT or DISTINCT ON, or a condition on a rank or an extreme. */
+  readonly isTopList: boolean;
+}
+
+const RANKS = /^(rank|dense_rank|row_number|percent_rank|cume_dist|ntile)$/;
+const SUMMARIES = /^(avg|min|max|mode|corr|(stddev|var|covar|regr|percentile)\w*)$/;
+const KEEP_SIGN = /^(sum|count|avg|min|max|round|abs|floor|ceil|trunc|sqrt|lag|lead)$/;
+
+const calls = (tree: unknown, names: RegExp): boolean =>
+  findAll('FuncCall', tree).some((call) => names.test(functionName(call)));
+
+const reads = (tree: unknown, test: Test<string>): boolean =>
+  findAll('ColumnRef', tree).some(({ fields }) => test(lastName(fields)));
+
+const changesSign: Test<unknown> = (tree) =>
+  findAll('A_Expr', tree).some(({ name }) => !/^[+*/<=>]+$/.test(lastName(name))) ||
+  findAll('A_Const', tree).some(({ ival, fval, sval }) =>
+    String(ival?.ival ?? fval?.fval ?? sval?.sval).includes('-'),
+  ) ||
+  findAll('FuncCall', tree).some((call) => !KEEP_SIGN.test(functionName(call)));
+
+/** Lists of aliases and UNION name columns by their place, so that no name tells its source. */
+const renamesColumns = (tree: unknown): boolean =>
+  walk(tree).some((node) => 'colnames' in node || 'aliascolnames' in node) ||
+  findAll('SelectStmt', tree).some(({ larg }) => larg);
+
+/** Finds the columns whose expression passes the test, and those that are computed from them. */
+const computedBy = (tree: unknown, test: Test<unknown>, known: ReadonlySet<string> = new Set()): Test<string> => {
+  const isKnown = (name: string): boolean => known.has(name);
+  const targets = findAll('ResTarget', tree).filter(({ val }) => test(val) || reads(val, isKnown));
+  const names = new Set(targets.map(outputName));
+  if (names.size > known.size) return computedBy(tree, test, names);
+  return names.size > 0 && renamesColumns(tree) ? () => true : isKnown;
+};
+
+export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
+  const tree = postgres.parse(sql);
+  const isRank = computedBy(tree, (node) => calls(node, RANKS));
+  // The two sides of a UNION are not wrapped as nodes.
+  const selects = findAll('SelectStmt', tree).flatMap((select) => [select, select.larg ?? {}, select.rarg ?? {}]);
+  const isCut = selects.some(({ sortClause, limitCount, limitOffset, distinctClause = [] }) => {
+    const isDistinctOn = distinctClause.some((node) => Object.keys(node).length > 0);
+    return sortClause && (limitCount ?? limitOffset ?? isDistinctOn);
+  });
+  const conditions = [
+    selects.map(({ whereClause }) => whereClause),
+    findAll('JoinExpr', tree).map(({ quals }) => quals),
+  ];
+  const isMeasure = (name: string): boolean => /^value\d+$/.test(name);
+  const isNoised = computedBy(tree, (node) => reads(node, isMeasure));
+  const isKeyOrConstant = (name: string): boolean => renamesColumns(tree) || !(isMeasure(name) || isNoised(name));
+  return {
+    isRank,
+    isSummary: computedBy(tree, (node) => calls(node, SUMMARIES)),
+    changesSign: computedBy(tree, (node) => changesSign(node) || reads(node, isKeyOrConstant)),
+    addsCells: calls(tree, /^(sum|avg)$/),
+    isTopList: isCut || reads(conditions, isRank) || calls(conditions, /^(min|max)$/),
+  };
+};

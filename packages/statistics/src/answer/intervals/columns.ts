@@ -1,0 +1,101 @@
+/**
+ * Gives each noised number of a result its confidence interval. A column that shows a measure has
+ * that measure's. For a computed column, the post-processing runs on values that the truth could
+ * be.
+ */
+import { once, remembered } from '@scs/protocol/core';
+import { OPEN_PERCENTILE } from '../../tuning.ts';
+import { cellNumber } from '../estimate/cells.ts';
+import { isMostlyNoise, UNBOUNDED, type Interval } from '../../numbers/gaussian.ts';
+import type { PrintableColumn, PrintableMeasure } from '../printable.ts';
+import { rangeOf } from '../estimate/statistics.ts';
+import { BOTH_SIDES } from './bias.ts';
+import { nearestPossible, NOT_NEGATIVE, widened } from './possible.ts';
+import { correlationFactors, shiftsByBias, shiftsByRivals, shiftsBySuppression } from './probes.ts';
+import { intervalAround, simulate, wideningFor, type Evaluation } from './simulation.ts';
+
+export interface ShownInterval extends Interval {
+  /** Set if it is open on the side of a possible bias: the interval that holds without one. */
+  readonly unbiased?: Interval | undefined;
+}
+
+export interface ShownValue {
+  /** In PostgreSQL's text format. */
+  readonly text: string | null;
+  /** The 95 % interval of a noised number. */
+  readonly interval?: ShownInterval | undefined;
+  /** Set where the interval alone would mislead, as one that was cut to the possible values. */
+  readonly mostlyNoise?: boolean | undefined;
+  /** Set for a mean or an extreme of cells, most of which are suppressed. It has no text. */
+  readonly isWithheld?: boolean | undefined;
+}
+
+const shownValue = (text: string, ends: Interval, range: Interval, openSides: readonly number[]): ShownValue => {
+  const { value, ...unbiased } = nearestPossible(Number(text), ends, range);
+  const { low, high } = nearestPossible(value, widened(unbiased, openSides), range);
+  const interval = { low, high, ...(openSides.length > 0 && { unbiased }) };
+  const mostlyNoise = isMostlyNoise(ends) || isMostlyNoise(unbiased);
+  return {
+    text: value === Number(text) ? text : String(value),
+    interval,
+    ...(mostlyNoise !== isMostlyNoise(interval) && { mostlyNoise }),
+  };
+};
+
+/** A percentile without a range has bins up to 2^32, and noise can put an end into any of them. */
+const farSides = ({ statistic, possible }: PrintableMeasure, value: number, { low, high }: Interval): number[] => {
+  const far = OPEN_PERCENTILE * (Math.abs(value) + 1);
+  if (statistic.kind !== 'quantile' || !possible) return [];
+  return BOTH_SIDES.filter((side) => statistic.edges.includes(side) && (side < 0 ? -low : high) > far);
+};
+
+const spanOf = (intervals: readonly Interval[]): Interval => ({
+  low: Math.min(...intervals.map(({ low }) => low)),
+  high: Math.max(...intervals.map(({ high }) => high)),
+});
+
+/** Finds a shown number among the cells. Cells with the same number share the widest interval. */
+export const measureValues = ({ cells }: Evaluation, { measures }: PrintableColumn): ((text: string) => ShownValue) => {
+  const candidates = measures.flatMap(({ block, measure }) =>
+    cells
+      .get(block)!
+      .flatMap(({ values }) => (values ? [{ measure, ...values[block.measures.indexOf(measure)]! }] : [])),
+  );
+  const byNumber = Map.groupBy(candidates, ({ measure, value }) => cellNumber(measure, value));
+  return remembered((text) => {
+    const found = byNumber.get(Number(text));
+    if (!found) return { text, interval: UNBOUNDED };
+    const { measure } = found[0]!;
+    const { low, high } = spanOf(found.map(({ interval }) => interval()));
+    const range = spanOf(found.map((one) => one.range ?? rangeOf(measure)));
+    const ends = measure.whole ? { low: Math.floor(low), high: Math.ceil(high) } : { low, high };
+    const openSides = found.flatMap((one) => one.openSides ?? []);
+    return shownValue(text, widened(ends, farSides(measure, Number(text), ends)), range, openSides);
+  });
+};
+
+/** All computed columns of a statement share the runs of its post-processing. */
+export const computedValues = (evaluation: Evaluation) => {
+  const { statement, columns, cells, clauses } = evaluation;
+  const draws = once(() => simulate(evaluation));
+  const factors = once(() => correlationFactors(evaluation));
+  const bySuppression = once(() => shiftsBySuppression(evaluation));
+  const byRivals = once(() => shiftsByRivals(evaluation));
+  const byBias = once(() => shiftsByBias(evaluation));
+  const widening = wideningFor(statement, [...cells.values()].flat().length);
+  return (column: number, mayBeBiased: boolean) => {
+    const { name, measures } = columns[column]!;
+    const isStrict = statement.allowsForSelection === true;
+    const read = measures.flatMap(({ block }) => cells.get(block)!);
+    // The cells that survive suppression are the largest, or had the most luck.
+    const summarisesFew = clauses.isSummary(name) && read.filter(({ values }) => values).length < read.length / 2;
+    const keepsSign = !clauses.changesSign(name) && measures.every(({ measure }) => rangeOf(measure).low >= 0);
+    return (text: string, row: number): ShownValue => {
+      if (isStrict && summarisesFew && byRivals()(row, column).some(Boolean)) return { text: null, isWithheld: true };
+      const ofNoise = intervalAround(Number(text), draws()(row, column), widening * factors()(row, column));
+      const ends = widened(ofNoise, bySuppression()(row, column).filter(Number.isFinite));
+      const openSides = mayBeBiased ? byBias()(row, column) : [];
+      return shownValue(text, ends, isStrict && keepsSign ? NOT_NEGATIVE : UNBOUNDED, openSides);
+    };
+  };
+};

@@ -1,0 +1,117 @@
+/**
+ * Finds the ranks and the rows of a top list that can't be trusted (ADR 0098). It knows nothing of
+ * partitions and orders. It runs the post-processing over other cells, and sees which rows change:
+ *
+ *   suppressed cells, filled with extreme numbers   a row that changes has a hidden rival
+ *   without the cells that are mostly noise         a row that goes is one of them
+ *   the values that the truth could be              a row that goes is in the list by chance
+ */
+import type { Cell } from '../estimate/cells.ts';
+import { isMostlyNoise, SIMULATIONS } from '../../numbers/gaussian.ts';
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
+import { rerun, type CellsByBlock, type Evaluation } from './simulation.ts';
+import { exactly, type NoisedValue } from '../estimate/statistics.ts';
+
+/** Rows and columns are named by their indices. */
+export interface Ranking {
+  /** The ranks that have no finite interval. */
+  readonly openRanks: readonly { readonly row: number; readonly column: number; readonly reason: 'rival' | 'noise' }[];
+  /** The rows that may not belong in a top list. Undefined if the statement is no top list. */
+  readonly uncertainRows: readonly number[] | undefined;
+  /** Whether a suppressed cell may belong in the top list. */
+  readonly hasHiddenRival: boolean;
+}
+
+/** A row is certain if it leaves the list in at most this many draws, which are 2 % of all. */
+const MAX_DEPARTURES = 4;
+
+/** A suppressed cell has fewer people than any that is shown, but for the noise. */
+const mostHiddenPeople = (shown: readonly NoisedValue[]): number => {
+  const fewest = shown.reduce((least, one) => (one.value < least.value ? one : least));
+  const { low, high } = fewest.interval();
+  return fewest.value + (high - low);
+};
+
+/**
+ * Values that put a cell first or last by any measure, by a ratio or by a difference. In the second
+ * half all other measures are large, so that the cell also passes a HAVING.
+ */
+const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isUnscaled: boolean): NoisedValue[][] => {
+  const large = measures.map(({ statistic, sums }, i) => {
+    const shown = cells.flatMap(({ values }) => values?.[i] ?? []);
+    const countsPeople = statistic.kind === 'count' && sums[0] === 0;
+    if (countsPeople && isUnscaled && shown.length > 0) return mostHiddenPeople(shown);
+    return 100 * shown.reduce((most, { value }) => Math.max(most, Math.abs(value || 0)), 100);
+  });
+  return [large.map(() => 1), large].flatMap((others) =>
+    large.flatMap((extreme, i) => [1, -1].map((sign) => others.with(i, sign * extreme).map(exactly))),
+  );
+};
+
+/** If each person is in one cell, nobody is clipped, so no count of people is too low. */
+const hasOneCellEach = (block: PrintableBlock, aggregates: PrintableStatement['aggregates']): boolean =>
+  aggregates.every((one) => one.block !== block || (!one.isJoined && one.sums[0]!.maxNorm <= 1));
+
+export const withRivals = (cells: CellsByBlock, aggregates: PrintableStatement['aggregates']): CellsByBlock[] =>
+  [...cells]
+    .filter(([, own]) => own.some(({ values }) => !values))
+    .flatMap(([block, own]) =>
+      extremeValues(block, own, hasOneCellEach(block, aggregates)).map((extreme) =>
+        new Map(cells).set(
+          block,
+          own.map((cell) => ({ ...cell, values: cell.values ?? extreme })),
+        ),
+      ),
+    );
+
+const withoutNoise = (cells: CellsByBlock, { measures }: PrintableColumn): CellsByBlock => {
+  const isNoise = (block: PrintableBlock, { values }: Cell): boolean =>
+    values !== undefined &&
+    measures.some(
+      (one) => one.block === block && isMostlyNoise(values[block.measures.indexOf(one.measure)]!.interval()),
+    );
+  return new Map([...cells].map(([block, own]) => [block, own.filter((cell) => !isNoise(block, cell))]));
+};
+
+const leftByChance = (evaluation: Evaluation, rows: readonly number[]): number[] => {
+  const departures = new Map(rows.map((row) => [row, 0]));
+  const isUncertain = (row: number): boolean => departures.get(row)! > MAX_DEPARTURES;
+  for (let draw = 0; draw < SIMULATIONS && !rows.every(isUncertain); draw++) {
+    const drawn = rerun(evaluation, draw, true);
+    for (const row of rows) if (!drawn?.rows[row]) departures.set(row, departures.get(row)! + 1);
+  }
+  return rows.filter(isUncertain);
+};
+
+/** Undefined if the statement neither ranks nor cuts its rows. */
+export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
+  const { statement, columns, cells, clauses, shown } = evaluation;
+  const { isRank, isTopList } = clauses;
+  const ranks = [...columns.entries()].filter(
+    ([, { name, direct, measures }]) => isRank(name) && !direct && measures.length > 0,
+  );
+  if (ranks.length === 0 && !isTopList) return undefined;
+  const rows = [...shown.keys()];
+  const besideRivals = withRivals(cells, statement.aggregates)
+    .map((filled) => rerun({ ...evaluation, cells: filled }))
+    .filter((run) => run !== undefined);
+  const openRanks = ranks.flatMap(([column, traced]) => {
+    const clear = rerun({ ...evaluation, cells: withoutNoise(cells, traced) });
+    return rows.flatMap((row): Ranking['openRanks'] => {
+      if (besideRivals.some((run) => run.rows[row]?.[column] !== shown[row]![column]))
+        return [{ row, column, reason: 'rival' }];
+      return clear?.rows[row] ? [] : [{ row, column, reason: 'noise' }];
+    });
+  });
+  if (!isTopList) return { openRanks, uncertainRows: undefined, hasHiddenRival: false };
+  const isDisplaced = (row: number): boolean => besideRivals.some((run) => !run.rows[row]);
+  // Dashboards add a large LIMIT to every statement. Where it cuts nothing, no draw is needed.
+  const isCut = shown.length < [...cells.values()].flat().filter(({ values }) => values).length;
+  const open = isCut ? rows.filter((row) => !isDisplaced(row)) : [];
+  const byChance = new Set(leftByChance(evaluation, open));
+  return {
+    openRanks,
+    uncertainRows: rows.filter((row) => isDisplaced(row) || byChance.has(row)),
+    hasHiddenRival: rows.some(isDisplaced) || (isCut && besideRivals.some(({ hasMoreRows }) => hasMoreRows)),
+  };
+};

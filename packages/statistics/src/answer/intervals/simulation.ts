@@ -1,0 +1,102 @@
+/** Runs the post-processing of a statement again and again, over other cells or other noise. */
+import { PostgresError, type Postgres, type Row } from '@scs/planner/postgres';
+import { NOTABLE } from '../../tuning.ts';
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
+import { cellsJson, type Cell } from '../estimate/cells.ts';
+import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
+import type { Clauses } from './clauses.ts';
+
+export type CellsByBlock = ReadonlyMap<PrintableBlock, readonly Cell[]>;
+
+/** Names each row by its columns without noise, and by its place among rows that agree in those. */
+export const rowNames = (rows: readonly Row[], columns: readonly PrintableColumn[]): string[] => {
+  const seen = new Map<string, number>();
+  return rows.map((row) => {
+    const keys = JSON.stringify(row.filter((_, i) => columns[i]!.measures.length === 0));
+    seen.set(keys, (seen.get(keys) ?? 0) + 1);
+    return `${seen.get(keys)} ${keys}`;
+  });
+};
+
+/** A statement with the cells that its post-processing read, and the rows that it gave. */
+export interface Evaluation {
+  readonly statement: PrintableStatement;
+  readonly columns: readonly PrintableColumn[];
+  readonly cells: CellsByBlock;
+  readonly clauses: Clauses;
+  readonly postgres: Postgres;
+  readonly shown: readonly Row[];
+}
+
+/**
+ * Gives each shown row as other cells or another draw make it, or undefined where they lack it.
+ * Other numbers can make the statement fail, as by a negative root. It then gives undefined.
+ */
+export const rerun = (evaluation: Evaluation, draw?: number, choosesAgain = false, sql?: string) => {
+  const { statement, columns, cells, postgres, shown } = evaluation;
+  try {
+    const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAgain));
+    const { rows } = postgres.query(sql ?? statement.postProcessing.sql, parameters);
+    const byName = new Map(rowNames(rows, columns).map((name, i) => [name, rows[i]]));
+    return { rows: rowNames(shown, columns).map((name) => byName.get(name)), hasMoreRows: rows.length > shown.length };
+  } catch (error) {
+    if (!(error instanceof PostgresError)) throw error;
+    return undefined;
+  }
+};
+
+/**
+ * The largest of several cells is often the one with the most noise, which no draw around it shows.
+ * This factor widens an interval until it holds for all cells at once, by the union bound.
+ */
+export const wideningFor = ({ postProcessing }: PrintableStatement, cells: number): number =>
+  /\b(?:max|min)\s*\(/i.test(postProcessing.sql) ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
+
+/**
+ * Noise pushes a maximum, or a count of cells above a limit, to one side, and the draws have noise
+ * twice. If that bias grows like the noise's deviation, the draws lie 2 + sqrt(2) times as far from
+ * the truth as from the answer, so the interval is stretched back by that much.
+ */
+export const intervalAround = (value: number, draws: readonly number[], widening = 1): Interval => {
+  const { low, high } = intervalOfDraws(draws);
+  const offsets = draws
+    .filter(Number.isFinite)
+    .map((draw) => draw - value)
+    .toSorted((a, b) => a - b);
+  const isBiased = [1, -1].some(
+    (side) => offsets.filter((offset) => side * offset > 0).length > NOTABLE.biasedDraws * SIMULATIONS,
+  );
+  const stretch = isBiased ? (2 + Math.SQRT2) * offsets[offsets.length >> 1]! : 0;
+  const rounded = offsets.every(Number.isInteger) ? Math.round : Number;
+  const bias = rounded(stretch);
+  const margin = widening > 1 ? rounded(((widening - 1) * (high - low)) / 2) : 0;
+  return { low: Math.min(value, low, low - bias) - margin, high: Math.max(value, high, high - bias) + margin };
+};
+
+/** Whether the columns without noise tell the rows apart, and not only their order. */
+export const hasNamedRows = ({ columns, shown }: Evaluation): boolean =>
+  rowNames(shown, columns).every((name) => name.startsWith('1 ')) && columns.some(({ measures }) => !measures.length);
+
+/** Rows that only their order tells apart keep their LIMIT, since it decides their place. */
+export const textToRerun = (evaluation: Evaluation): PrintableStatement['postProcessing'] =>
+  evaluation.statement[hasNamedRows(evaluation) ? 'unlimitedPostProcessing' : 'postProcessing'];
+
+/** Gives the draws for a value of the shown rows. NaN stands for a draw without a value. */
+export const simulate = (evaluation: Evaluation): ((row: number, column: number) => number[]) => {
+  const { statement, shown } = evaluation;
+  const { sql, positiveSql } = textToRerun(evaluation);
+  const run = (text: string, draw?: number) =>
+    rerun(evaluation, draw, statement.aggregatesChosenRows, text)?.rows ?? [];
+  const runAll = (text: string) => Array.from({ length: SIMULATIONS }, (_, draw) => run(text, draw));
+  // A ratio has no bound where its divisor may pass through zero, so a draw in which a divisor has
+  // another sign than in the answer has no value.
+  const positive = runAll(positiveSql ?? sql);
+  const asAnswered = positiveSql === undefined ? shown : run(positiveSql);
+  let signed: (Row | undefined)[][] | undefined;
+  return (row, column) => {
+    const valueIn = (rows: readonly (Row | undefined)[]): number => Number(rows[row]?.[column] ?? Number.NaN);
+    if (valueIn(asAnswered) === valueIn(shown)) return positive.map(valueIn);
+    signed ??= runAll(sql);
+    return signed.map(valueIn).map((value, i) => (value === valueIn(positive[i]!) ? Number.NaN : value));
+  };
+};

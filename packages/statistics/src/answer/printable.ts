@@ -1,0 +1,123 @@
+/**
+ * Joins a presented statement with the statements of the plan that feed it. Indices become
+ * references, and the cells' keys come from the plan. All printing starts from here, so it never
+ * depends on the planner.
+ */
+import type { Contribution, Dimension, SumsStatement } from '@scs/protocol/sql';
+import { ScsError } from '@scs/planner/errors';
+import {
+  withoutWeights,
+  type PresentedMeasure,
+  type PresentedStatement,
+  type PresentedSum,
+  type Statistic,
+  type WithLimit,
+} from '@scs/planner/formats';
+import type { NormHistogram } from './clipping/histogram.ts';
+import { limitUnder, withLimit, type JoinSize } from './row-limit.ts';
+
+export type { Statistic };
+export type PrintableMeasure = PresentedMeasure;
+export type PrintableBlock = PresentedStatement['blocks'][number];
+type PresentedAggregate = PresentedStatement['aggregates'][number];
+type PresentedColumn = PresentedStatement['columns'][number];
+
+export interface PrintableSum extends Omit<PresentedSum, 'isGuessed'>, WithLimit {
+  readonly of: Contribution;
+  readonly isGuessed?: boolean;
+}
+
+export interface PrintableAggregate extends Omit<PresentedAggregate, 'block' | 'sums'> {
+  readonly block: PrintableBlock;
+  readonly dimensions: readonly Dimension[];
+  /** The first counts people, for suppression. */
+  readonly sums: readonly PrintableSum[];
+  /** For each sum, its `sharedFactor` in the plan. */
+  readonly factors: readonly (number | undefined)[];
+  readonly isJoined: boolean;
+}
+
+export interface PrintableColumn extends Omit<PresentedColumn, 'measures' | 'key'> {
+  readonly measures: readonly { readonly block: PrintableBlock; readonly measure: PrintableMeasure }[];
+  readonly key?: { readonly block: PrintableBlock; readonly index: number } | undefined;
+}
+
+export interface PrintableStatement extends Omit<PresentedStatement, 'title' | 'aggregates' | 'columns'> {
+  readonly title: string | undefined;
+  readonly aggregates: readonly PrintableAggregate[];
+  readonly columns: readonly PrintableColumn[];
+}
+
+/** The statement of a plan that feeds an aggregate. */
+export interface AggregateSource {
+  readonly planned: SumsStatement;
+  readonly joinSize?: JoinSize | undefined;
+  readonly histograms?: readonly (NormHistogram | null)[] | undefined;
+  readonly isJoined: boolean;
+}
+
+/** The function's name in SQL, if its interval holds the error of sampling. */
+export const sampleFunction = (statistic: Statistic): string | undefined => {
+  if (statistic.kind === 'sampleMean') return 'sample_avg';
+  return statistic.kind === 'quantile' && statistic.sample ? 'sample_median' : undefined;
+};
+
+const misfit = (): ScsError =>
+  new ScsError('PresentationInvalid', "The Task's presentation does not fit its plan. Ask its SQL again.");
+
+/** Throws ScsError if the index leads nowhere. */
+export const itemAt = <Item>(items: readonly (Item | undefined)[], index: number): Item => {
+  const item = items[index];
+  if (item === undefined) throw misfit();
+  return item;
+};
+
+const printableAggregate = (
+  aggregate: PresentedAggregate,
+  block: PrintableBlock,
+  { planned, isJoined, joinSize, histograms }: AggregateSource,
+): PrintableAggregate => {
+  const { keys, sums } = aggregate;
+  const fits =
+    keys.length === planned.dimensions.length &&
+    keys.every((key) => key < block.keyCount) &&
+    sums.length === planned.sums.length &&
+    sums.every(({ perRow }) => !perRow || perRow.count < sums.length) &&
+    block.measures.every((measure) => measure.sums.length > 0 && measure.sums.every((index) => index < sums.length)) &&
+    (aggregate.clipped === undefined) === (planned.clipped === undefined);
+  if (!fits) throw misfit();
+  return {
+    ...aggregate,
+    block,
+    dimensions: planned.dimensions,
+    sums: sums.map((sum, i) => ({
+      ...sum,
+      limit: limitUnder(withLimit(sum, joinSize), histograms?.[i]),
+      of: withoutWeights(itemAt(planned.sums, i).of, planned.dimensions).of,
+    })),
+    factors: planned.sums.map(({ sharedFactor }) => sharedFactor),
+    isJoined,
+  };
+};
+
+/** `sources` has one item for each aggregate. Throws ScsError if they don't fit the statement. */
+export const printableStatement = (
+  statement: PresentedStatement,
+  sources: readonly AggregateSource[],
+): PrintableStatement => {
+  const { title, blocks, aggregates, columns } = statement;
+  if (sources.length !== aggregates.length) throw misfit();
+  return {
+    ...statement,
+    title,
+    aggregates: aggregates.map((one, i) => printableAggregate(one, itemAt(blocks, one.block), itemAt(sources, i))),
+    columns: columns.map((column) => ({
+      ...column,
+      measures: column.measures.map((reference) => {
+        const block = itemAt(blocks, reference.block);
+        return { block, measure: itemAt(block.measures, reference.measure) };
+      }),
+      key: column.key && { block: itemAt(blocks, column.key.block), index: column.key.index },
+    })),
+  };
+};

@@ -1,0 +1,209 @@
+/**
+ * Turns the noised sums of a statement into its result, in four steps:
+ *
+ *   clipping/     fits the tail of heavy people, and finds what their clipping took from each sum
+ *   estimate/     hides faint cells, adds that loss back, and computes each cell's measures
+ *   PostgreSQL    runs the statement's post-processing over those cells
+ *   intervals/    gives each number its confidence interval, and finds the uncertain ranks
+ */
+import type { Constant, Estimate } from '@scs/protocol/sql';
+import { ScsError } from '@scs/planner/errors';
+import { PostgresError, type Postgres, type Rows } from '@scs/planner/postgres';
+import type { TrialFacts } from '../estimates.ts';
+import { estimateAggregates, type StatementAnswers } from './estimate/aggregates.ts';
+import { cellsJson, cellsOf, type Cell } from './estimate/cells.ts';
+import { UNBOUNDED, type Interval } from '../numbers/gaussian.ts';
+import { mayBeBiased } from './intervals/bias.ts';
+import { clausesOf } from './intervals/clauses.ts';
+import { computedValues, measureValues, type ShownValue } from './intervals/columns.ts';
+import { noisedCount, plusOrMinus } from './intervals/possible.ts';
+import { rankingOf, type Ranking } from './intervals/ranking.ts';
+import type { PrintableBlock, PrintableColumn, PrintableStatement } from './printable.ts';
+import type { DerivableAnswer } from './estimate/roll-up.ts';
+import { statedBounds, type StatedBound } from './clipping/bounds.ts';
+import { rowNames, textToRerun, type Evaluation } from './intervals/simulation.ts';
+import { clippingReport, type ClippingReport } from './clipping/report.ts';
+import type { EstimatedAggregate } from './sums.ts';
+
+export interface ResultColumn {
+  readonly name: string;
+  /** The OID of its type in PostgreSQL. */
+  readonly type: number;
+  readonly unit: string | undefined;
+  readonly noised: boolean;
+  /** Whether it may have a bias that can't be estimated. The name is that of the released JSON. */
+  readonly noiseOnly?: boolean;
+  /** Set if people may be clipped in it. */
+  readonly bounds?: readonly StatedBound[];
+  /** If it shows a key of the statement's only aggregate unchanged, the index of that key. */
+  readonly key: number | undefined;
+}
+
+export interface ResultValue extends ShownValue {
+  /** The number with nothing added back, whose interval is about the clipped people. */
+  readonly clipped?: ShownValue | undefined;
+  /** Only a trial knows the truth. */
+  readonly trial?: TrialFacts;
+}
+
+/** A noised number of people. */
+export interface People {
+  readonly value: number;
+  readonly interval: Interval;
+}
+
+export interface StatementResult {
+  readonly columns: readonly ResultColumn[];
+  readonly rows: readonly (readonly ResultValue[])[];
+  readonly cells: number;
+  /** The keys of each suppressed cell. */
+  readonly suppressed: readonly (readonly Constant[])[];
+  /** The most people who were clipped in one of its aggregates. Absent if nobody can be. */
+  readonly scaledDown: People | undefined;
+  /** Likewise, the most people who had more events than a join's row carries. */
+  readonly clipped: People | undefined;
+  readonly scaling?: ClippingReport;
+  /** Whether some of the suppressed cells reached the minimum, but perhaps by noise alone. */
+  readonly hasFaintCells?: boolean;
+  /** Set if the statement ranks its rows, or is a top list. */
+  readonly ranking?: Ranking | undefined;
+}
+
+const NUMBER_OIDS = new Set([20, 21, 23, 700, 701, 1700]);
+export const isNumberColumn = ({ type }: Pick<ResultColumn, 'type'>): boolean => NUMBER_OIDS.has(type);
+
+/**
+ * Stars over joins and functions can give other columns than the planner traced. Names decide then.
+ */
+const tracedColumns = ({ columns }: PrintableStatement, fields: Rows['fields']): PrintableColumn[] => {
+  const isAligned = columns.length === fields.length && fields.every(({ name }, i) => name === columns[i]!.name);
+  const unknown = {
+    measures: columns
+      .filter(({ name }) => !fields.some((field) => field.name === name))
+      .flatMap(({ measures }) => measures),
+    direct: false,
+  };
+  return fields.map(({ name }, i) =>
+    isAligned ? columns[i]! : (columns.find((column) => column.name === name) ?? { ...unknown, name }),
+  );
+};
+
+const postProcessed = (statement: PrintableStatement, estimated: readonly EstimatedAggregate[], postgres: Postgres) => {
+  const { blocks, postProcessing } = statement;
+  try {
+    const clauses = clausesOf(postProcessing.sql, postgres);
+    const cellsIn = (block: PrintableBlock): Cell[] =>
+      estimated.flatMap((one) => (one.aggregate.block === block ? cellsOf(statement, one, clauses.addsCells) : []));
+    const cells = new Map(blocks.map((block) => [block, cellsIn(block)]));
+    const parameters = blocks.map((block) => cellsJson(block, cells.get(block)!));
+    const { fields, rows: shown } = postgres.query(postProcessing.sql, parameters);
+    return { statement, columns: tracedColumns(statement, fields), cells, clauses, postgres, shown, fields };
+  } catch (error) {
+    if (!(error instanceof PostgresError)) throw error;
+    const advice =
+      'Noise can make a number zero or negative. Guard it, as with greatest(x, 1), and ask again: the same aggregates are free.';
+    throw new ScsError('SqlFailed', `PostgreSQL failed on the noised cells: ${error.message}. ${advice}`);
+  }
+};
+
+export const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefined => {
+  const [most] = counts.flatMap((count) => count ?? []).toSorted((a, b) => b.values[0]! - a.values[0]!);
+  if (!most) return undefined;
+  const { value, ...interval } = noisedCount(most.values[0]!, most.deviation);
+  return { value, interval };
+};
+
+const estimatedResult = (
+  { statement, answers }: StatementAnswers,
+  report: readonly StatementAnswers[],
+  postgres: Postgres,
+) => {
+  const estimated = estimateAggregates({ statement, answers }, report);
+  const evaluation = postProcessed(statement, estimated, postgres);
+  const columns = evaluation.fields.map(({ name, type }, i) => {
+    const { unit, measures, direct, key } = evaluation.columns[i]!;
+    const noiseOnly = measures.some(
+      ({ block, measure }) =>
+        statement.mayBeBiased || estimated.some((one) => one.aggregate.block === block && mayBeBiased(one, measure)),
+    );
+    const bounds = statement.statesBounds ? statedBounds(evaluation.columns[i]!, estimated) : [];
+    const isOnlyKey = direct && estimated.length === 1;
+    return {
+      name,
+      type,
+      unit,
+      noised: measures.length > 0,
+      noiseOnly,
+      key: isOnlyKey ? key?.index : undefined,
+      ...(bounds.length > 0 && { bounds }),
+    };
+  });
+  const hasNoise = answers.some(({ sums }) => sums.some(({ deviation }) => deviation > 0));
+  const ranking = hasNoise ? rankingOf(evaluation) : undefined;
+  const openRanks = new Set(ranking?.openRanks.map(({ row, column }) => `${row} ${column}`));
+  const computedIn = computedValues(evaluation);
+  const readers = columns.map((column, i): ((text: string, row: number) => ResultValue) => {
+    if (!column.noised || !isNumberColumn(column)) return (text) => ({ text });
+    if (evaluation.columns[i]!.direct) return measureValues(evaluation, evaluation.columns[i]!);
+    if (!hasNoise) return (text) => ({ text, interval: plusOrMinus(Number(text), 0) });
+    const computed = computedIn(i, column.noiseOnly);
+    return (text, row) => (openRanks.has(`${row} ${i}`) ? { text, interval: UNBOUNDED } : computed(text, row));
+  });
+  const all = [...evaluation.cells.values()].flat();
+  const result: StatementResult = {
+    columns,
+    rows: evaluation.shown.map((row, at) => row.map((text, i) => (text === null ? { text } : readers[i]!(text, at)))),
+    cells: all.length,
+    suppressed: all.filter(({ values }) => !values).map(({ keys }) => keys.filter((key) => key !== undefined)),
+    scaledDown: mostPeople(answers.map(({ scaledDown }) => scaledDown)),
+    clipped: mostPeople(answers.map(({ clipped }) => clipped)),
+    scaling: clippingReport(estimated),
+    hasFaintCells: estimated.some(({ answer }, i) => answer !== answers[i]),
+    ranking,
+  };
+  const isCorrected = estimated.some(({ sums }) => sums.some(({ losses, noEstimate }) => losses ?? noEstimate));
+  return { result, evaluation, isCorrected };
+};
+
+/** For each shown row, the same row over the clipped sums, if the statement gives it there too. */
+const clippedRows = (evaluation: Evaluation, answers: readonly DerivableAnswer[]) => {
+  const { statement, columns, shown, postgres } = evaluation;
+  const asClipped = {
+    statement: { ...statement, postProcessing: textToRerun(evaluation) },
+    answers: answers.map((answer) => ({ ...answer, staysClipped: true })),
+  };
+  try {
+    // Tables under different bounds have different totals, so none is reconciled.
+    const clipped = estimatedResult(asClipped, [], postgres);
+    const byName = new Map(
+      rowNames(clipped.evaluation.shown, columns).map((name, i) => [name, clipped.result.rows[i]]),
+    );
+    return rowNames(shown, columns).map((name) => byName.get(name));
+  } catch (error) {
+    // Other numbers can make the statement fail, as by a negative root. The answer still stands.
+    if (error instanceof ScsError && error.code === 'SqlFailed') return [];
+    throw error;
+  }
+};
+
+/**
+ * `answers` has one answer for each of the statement's aggregates. `report` has the statements
+ * whose totals should add up, with this one. Throws ScsError if the post-processing fails.
+ */
+export const statementResult = (
+  statement: PrintableStatement,
+  answers: readonly DerivableAnswer[],
+  postgres: Postgres,
+  report: readonly StatementAnswers[] = [{ statement, answers }],
+): StatementResult => {
+  const { result, evaluation, isCorrected } = estimatedResult({ statement, answers }, report, postgres);
+  if (!result.columns.some(({ bounds }) => bounds)) return result;
+  const clipped = isCorrected ? clippedRows(evaluation, answers) : result.rows;
+  const rows = result.rows.map((row, at) =>
+    row.map((value, i) => {
+      const other = clipped[at]?.[i];
+      return result.columns[i]!.bounds && value.interval && other?.interval ? { ...value, clipped: other } : value;
+    }),
+  );
+  return { ...result, rows };
+};

@@ -1,0 +1,14 @@
+/** From the rounds of a fit to its coefficients, curves and tests. */
+export { around, mapped, noisedCount, sum } from '../fit/estimates.ts';
+export { discriminantOf, meansOf, type Discriminant, type Moments, type Noised } from '../fit/joined/discriminant.ts';
+export { asAnswered, momentsIn, momentsSql, withDesignOf, asTruth } from '../fit/joined/moments.ts';
+export {
+  fitInProcess,
+  statisticsUnder,
+  totalsOfRows,
+  withoutNoise,
+  type FitNoise,
+  type RoundTotals,
+} from '../fit/rounds.ts';
+export type { ModelStatistics } from '../fit/statistics.ts';
+export { extentOf, featureTerms, mainTerms, termName } from '../fit/terms.ts';

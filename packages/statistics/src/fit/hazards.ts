@@ -1,0 +1,110 @@
+/**
+ * Compares the survival of groups by the log-rank test and by Cox's model. Both rest on each
+ * group's observed minus expected events, whose noise follows from the delta method.
+ */
+import {
+  atRiskOf,
+  eigenpairs,
+  inner,
+  quadraticForm,
+  times,
+  withEigenvalues,
+  type LifeTable,
+  type Symmetric,
+  type Vector,
+} from '@scs/protocol/plan';
+import type { Estimate, FitStatistics } from '../estimates.ts';
+import { around, chiSquareTail, mapped, sum } from './estimates.ts';
+import { visibleTimes } from './kaplan-meier.ts';
+
+interface Comparison {
+  /** For each group, the number of times at which it is compared. */
+  readonly ends: readonly number[];
+  /** The log of the hazard ratio of each group but the first. */
+  readonly logRatios: Vector;
+  /** In Cox's model, a person with an event is at risk for half of its step (Efron 1977). */
+  readonly isCox: boolean;
+}
+
+/** Observed minus expected events of each group but the first, and their covariance in sampling. */
+const scoreOf = (groups: readonly LifeTable[], { ends, logRatios, isCox }: Comparison) => {
+  const atRisk = groups.map(atRiskOf);
+  const score = logRatios.map(() => 0);
+  const covariance = logRatios.map(() => [...score]);
+  for (let time = 0; time < Math.max(...ends); time++) {
+    const events = groups.map((group, g) => (time < ends[g]! ? group.events[time]! : 0));
+    const exposures = events.map((count, g) =>
+      time < ends[g]!
+        ? Math.max(atRisk[g]![time]! - (isCox ? count / 2 : 0), 1e-9) * Math.exp(logRatios[g - 1] ?? 0)
+        : 0,
+    );
+    const observed = sum(events);
+    const exposure = sum(exposures);
+    const shares = exposures.slice(1).map((part) => part / exposure);
+    const ties = isCox ? 1 : (exposure - observed) / Math.max(exposure - 1, 1);
+    for (const [i, share] of shares.entries()) {
+      score[i]! += events[i + 1]! - observed * share;
+      for (const [j, other] of shares.entries())
+        covariance[i]![j]! += ties * observed * share * (Number(i === j) - other);
+    }
+  }
+  return { score, covariance };
+};
+
+const NUDGE = 0.001;
+
+/** Gives each cell's count, and by how much one more person in it moves the score. */
+const slopesOf = (groups: readonly LifeTable[], comparison: Comparison) => {
+  const { score } = scoreOf(groups, comparison);
+  return groups.flatMap((group, g) =>
+    (['events', 'censored'] as const).flatMap((kind) =>
+      group[kind].map((count, time) => {
+        const nudged = groups.with(g, { ...group, [kind]: group[kind].with(time, count + NUDGE) });
+        return { count, slope: scoreOf(nudged, comparison).score.map((value, i) => (value - score[i]!) / NUDGE) };
+      }),
+    ),
+  );
+};
+
+const inverseOf = (matrix: Symmetric): Symmetric =>
+  withEigenvalues(eigenpairs(matrix), (value) => 1 / Math.max(value, 1e-9));
+
+/** The number of times at which a group is compared. */
+export const comparedTimes = (group: LifeTable, noise: number): number => visibleTimes(group, noise, 0.5);
+
+const equalHazards = (groups: readonly LifeTable[], noise: number, isCox: boolean, end = Infinity): Comparison => ({
+  ends: groups.map((group) => Math.min(end, comparedTimes(group, noise))),
+  logRatios: groups.slice(1).map(() => 0),
+  isCox,
+});
+
+export const logRankTest = (groups: readonly LifeTable[], noise: number): NonNullable<FitStatistics['logRank']> => {
+  const comparison = equalHazards(groups, noise, false);
+  const { score, covariance } = scoreOf(groups, comparison);
+  const slopes = slopesOf(groups, comparison);
+  const withNoise = withEigenvalues(eigenpairs(covariance), (value) => Math.max(value, 0)).map((row, i) =>
+    row.map((value, j) => value + noise ** 2 * sum(slopes.map(({ slope }) => slope[i]! * slope[j]!))),
+  );
+  const chiSquare = quadraticForm(inverseOf(withNoise), score);
+  return { chiSquare, degreesOfFreedom: score.length, p: chiSquareTail(chiSquare, score.length) };
+};
+
+const NEWTON_STEPS = 20;
+
+/** Returns the hazard of each later group over that of the first, in the first `end` times. */
+export const hazardRatios = (groups: readonly LifeTable[], noise: number, end = Infinity): Estimate[] => {
+  let comparison = equalHazards(groups, noise, true, end);
+  for (let i = 0; i < NEWTON_STEPS; i++) {
+    const { score, covariance } = scoreOf(groups, comparison);
+    const step = times(inverseOf(covariance), score);
+    const longest = Math.max(1, ...step.map(Math.abs));
+    comparison = { ...comparison, logRatios: comparison.logRatios.map((value, g) => value + step[g]! / longest) };
+  }
+  const slopes = slopesOf(groups, comparison);
+  return inverseOf(scoreOf(groups, comparison).covariance).map((row, g) => {
+    const squares = slopes.map(({ slope }) => inner(row, slope) ** 2);
+    const robust = sum(squares.map((square, i) => square * slopes[i]!.count));
+    const variance = Math.max(row[g]!, robust) + noise ** 2 * sum(squares);
+    return mapped(around(comparison.logRatios[g]!, Math.sqrt(variance)), Math.exp);
+  });
+};

@@ -1,0 +1,108 @@
+/** Writes the join that adds up a lookalike model's moments, and reads its answer. */
+import { MAX_SUMS } from '@scs/protocol/sql';
+import type { LookalikeDesign, ModelTerm, PresentedStatement } from '@scs/planner/formats';
+import { quoteAlways, quoteLiteral } from '@scs/planner/postgres';
+import { Z95 } from '../../numbers/gaussian.ts';
+import type { ResultValue, StatementResult } from '../../answer/result.ts';
+import { extentOf } from '../terms.ts';
+import type { GroupMoments, Moments, Noised } from './discriminant.ts';
+
+/** Each aggregate also counts its people. */
+const PRODUCTS_EACH = MAX_SUMS - 1;
+
+/** An indicator is its own square, and two of one column are never both 1. */
+const isKnownProduct = (a: ModelTerm, b: ModelTerm): boolean => a.column === b.column && extentOf(a).width === 1;
+
+/** No term is below zero, because a signed sum has more noise in a join. */
+const termSql = (term: ModelTerm): string =>
+  'range' in term
+    ? `${quoteAlways(term.column)} - ${term.range[0]}`
+    : `CASE WHEN ${quoteAlways(term.column)} = ${quoteLiteral(term.value)} THEN 1 ELSE 0 END`;
+
+const textAroundRows = ({ label, terms }: LookalikeDesign): { readonly before: string; readonly after: string } => {
+  const columns = new Set([label, ...terms.map(({ column }) => column)]);
+  const products = terms.flatMap((a, i) =>
+    terms.flatMap((b, j) => (j < i || isKnownProduct(a, b) ? [] : `sum(x${i} * x${j}) AS x${i}_x${j}`)),
+  );
+  const count = Math.ceil(products.length / PRODUCTS_EACH);
+  const parts = Array.from({ length: count }, (_, part) => products.filter((__, i) => i % count === part));
+  const sources = [
+    `(SELECT label, count(*) AS people, ${terms.map((_, i) => `sum(x${i}) AS x${i}`).join(', ')} FROM term GROUP BY 1) sums`,
+    ...parts.map((sums, part) => `(SELECT ${sums.join(', ')} FROM term) products${part}`),
+  ];
+  const before = `-- The sums for a lookalike model
+WITH term AS (
+  SELECT CASE WHEN ${quoteAlways(label)}::int = 1 THEN 1 ELSE 0 END AS label,
+    ${terms.map((term, i) => `${termSql(term)} AS x${i}`).join(',\n    ')}
+  FROM (
+`;
+  const after = `
+  ) person
+  WHERE ${[...columns].map((name) => `${quoteAlways(name)} IS NOT NULL`).join(' AND ')}
+)
+SELECT * FROM ${sources.join(',\n  ')}`;
+  return { before, after };
+};
+
+/** `rows` is a SELECT with one row for each person. */
+export const momentsSql = (rows: string, design: LookalikeDesign): string => {
+  const { before, after } = textAroundRows(design);
+  return before + rows + after;
+};
+
+interface Statements {
+  readonly statements: readonly Pick<PresentedStatement, 'text' | 'lookalike'>[];
+}
+
+/**
+ * Planning a lookalike's text again does not give its design. So this takes the design of an
+ * earlier report or presentation, for each statement whose text adds up that design's moments.
+ */
+export const withDesignOf = <Planned extends Statements>(
+  earlier: Statements | undefined,
+  planned: Planned,
+): Planned => {
+  const lookalike = earlier?.statements[0]?.lookalike;
+  if (!lookalike) return planned;
+  const { before, after } = textAroundRows(lookalike);
+  const statements = planned.statements.map((statement) =>
+    statement.text.startsWith(before) && statement.text.endsWith(after) ? { lookalike, ...statement } : statement,
+  );
+  return { ...planned, statements };
+};
+
+export type Reading = (value: ResultValue) => Noised;
+
+export const asAnswered: Reading = ({ text, interval }) => {
+  const { low = 0, high = 0 } = interval?.unbiased ?? interval ?? {};
+  return { value: Number(text ?? Number.NaN), deviation: (high - low) / (2 * Z95) };
+};
+export const asTruth: Reading = ({ trial }) => ({ value: trial?.truth ?? Number.NaN, deviation: 0 });
+
+/** Scales each term to lie between 0 and 1. Undefined if one of the sums is suppressed. */
+export const momentsIn = (
+  { columns, rows }: StatementResult,
+  { terms }: LookalikeDesign,
+  read: Reading,
+): Moments | undefined => {
+  const widths = terms.map((term) => extentOf(term).width);
+  const numberAt = (label: string, name: string, unit = 1): Noised => {
+    const row = rows.find(([first]) => first?.text === label);
+    const { value, deviation } = read(row?.[columns.findIndex((column) => column.name === name)] ?? { text: null });
+    return { value: value / unit, deviation: deviation / unit };
+  };
+  const groupWith = (label: string): GroupMoments => ({
+    people: numberAt(label, 'people'),
+    sums: widths.map((width, i) => numberAt(label, `x${i}`, width)),
+  });
+  const yes = groupWith('1');
+  const no = groupWith('0');
+  const productOf = (i: number, j: number): Noised => {
+    if (!isKnownProduct(terms[i]!, terms[j]!)) return numberAt('1', `x${i}_x${j}`, widths[i]! * widths[j]!);
+    if (i !== j) return { value: 0, deviation: 0 };
+    return { value: yes.sums[i]!.value + no.sums[i]!.value, deviation: Math.SQRT2 * yes.sums[i]!.deviation };
+  };
+  const products = terms.map((_, i) => terms.map((__, j) => productOf(Math.min(i, j), Math.max(i, j))));
+  const numbers = [yes.people, no.people, ...yes.sums, ...no.sums, ...products.flat()];
+  return numbers.every(({ value }) => Number.isFinite(value)) ? { yes, no, products } : undefined;
+};

@@ -1,0 +1,65 @@
+/** Turns the last round of a fit into its numbers, and says whether they can be trusted. */
+import type { ModelState } from '@scs/protocol/plan';
+import type { FittedModel } from '@scs/planner/formats';
+import type { FitStatistics } from '../estimates.ts';
+import { coxFindings } from './legacy/cox.ts';
+import { regressionFindings } from './legacy/regression.ts';
+import { weightedFindings } from './weighted/findings.ts';
+import { around, mapped } from './estimates.ts';
+import type { FitFindings, FitOutcome } from './findings.ts';
+import { survivalFindings } from './survival.ts';
+import { treeFindings } from './trees.ts';
+
+export interface ModelStatistics extends FitStatistics {
+  readonly model?: FittedModel;
+}
+
+const findingsOf = (outcome: FitOutcome): FitFindings => {
+  if (outcome.training.weighted) return weightedFindings(outcome);
+  if (outcome.training.kind === 'survival') return survivalFindings(outcome);
+  if (outcome.training.kind === 'cox') return coxFindings(outcome);
+  return outcome.training.kind === 'trees' ? treeFindings(outcome) : regressionFindings(outcome);
+};
+
+const roundProblems = ({ columns, training, state }: FitOutcome): string[] => {
+  const { name } = columns.at(-1)!;
+  if (state.stop === 'labels')
+    return [`${name} has one value, or noise alone explains its rarer one. Change the label, or raise the budget.`];
+  if (state.rounds < training.rounds && !state.stop)
+    return [
+      `${training.weighted ? 'The fit ended' : 'This is the model'} after round ${state.rounds} of ${training.rounds}. kubectl symphony status of the fit's Task says why it went no further.`,
+    ];
+  const { value = 0, noise = 0 } = state.quality ?? {};
+  return value - 2 * noise >= 980
+    ? [`Some feature all but equals ${name}. Remove what is not known before it is.`]
+    : [];
+};
+
+/** Ten bands of scores hide the order within each, which costs the AUC up to about this much. */
+const BANDS_LOSS = 0.02;
+
+const aucOf = ({ value, noise }: NonNullable<ModelState['quality']>) => {
+  const estimate = around(value / 1000, noise / 1000);
+  const shares = mapped({ ...estimate, high: estimate.high + BANDS_LOSS }, (auc) => Math.min(Math.max(auc, 0), 1));
+  return { ...shares, noiseOnly: true as const };
+};
+
+const NOTHING = { people: null, incomplete: null, coefficients: [], curves: [] };
+
+/** `state` is undefined where the aggregator suppressed it. Never throws. */
+export const statisticsOf = (given: Omit<FitOutcome, 'state'>, state: ModelState | undefined): ModelStatistics => {
+  if (!state) {
+    const problem = `The noised count of people without a NULL is below ${given.threshold}. Widen the statement, or raise the budget.`;
+    return { ...NOTHING, trusted: false, problems: [problem] };
+  }
+  const outcome = { ...given, state };
+  const findings = findingsOf(outcome);
+  const problems = [...roundProblems(outcome), ...findings.problems];
+  return {
+    ...NOTHING,
+    ...findings,
+    ...(state.quality && { auc: aucOf(state.quality) }),
+    trusted: problems.length === 0,
+    problems,
+  };
+};

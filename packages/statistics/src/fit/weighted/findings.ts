@@ -1,0 +1,206 @@
+/** A weighted fit's table, in the units of its columns. */
+import {
+  basisColumns,
+  clarityOf,
+  decodeModel,
+  eigenpairs,
+  factorsOfTerms,
+  fitSizeOf,
+  inner,
+  LEAST_CLARITY,
+  times,
+  weightedSums,
+  type Symmetric,
+  type Vector,
+  type WeightedModel,
+} from '@scs/protocol/plan';
+import type { ModelTerm } from '@scs/planner/formats';
+import type { Coefficient, JointTest } from '../../estimates.ts';
+import { formatNumber } from '../../numbers/number-text.ts';
+import { around, chiSquareTail, countedPeople, mapped, noisedCount, sum } from '../estimates.ts';
+import type { FitFindings, FitOutcome } from '../findings.ts';
+import { lifeTableProblems } from '../survival.ts';
+import { extentOf, INTERCEPT, termName, termsOfColumn } from '../terms.ts';
+import { lastStepOf, type LastStep } from './covariance.ts';
+import { adjustedRisks } from './risks.ts';
+import { allowanceOf, weightingOf, type Allowance } from './weighting.ts';
+
+interface Term {
+  readonly name: string;
+  readonly factors: readonly ModelTerm[];
+  readonly value: number;
+  /** Its product with a step in the basis is the change of the value. */
+  readonly direction: Vector;
+  readonly isMoving: boolean;
+  readonly isHidden: boolean;
+}
+
+/** Multiplies out the products of standardized columns. */
+const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel, last: LastStep): Term[] => {
+  const inputs = columns.flatMap(termsOfColumn);
+  const origins = inputs.map(extentOf).map(({ low, width }, i) => low + width * model.centres[i]!);
+  const units = inputs.map(extentOf).map(({ width }, i) => width * model.scales[i]!);
+  const offsets: Partial<Record<typeof training.kind, number>> = {
+    ols: origins.at(-1)!,
+    poisson: Math.log(origins.at(-1)! / (training.weighted!.hasTime ? origins.at(-2)! : 1)),
+  };
+  const unit = training.kind === 'ols' ? units.at(-1)! : 1;
+  const basis = basisColumns(model.basis, last.step.length);
+  const all = factorsOfTerms(training);
+  const terms = all.map((own, at): Term => {
+    const weights = all.map((other) =>
+      own.every((i) => other.includes(i))
+        ? other.reduce((product, i) => (product * (own.includes(i) ? 1 : -origins[i]!)) / units[i]!, unit)
+        : 0,
+    );
+    const direction = last.step.map((_, i) => sum(weights.map((weight, j) => weight * basis[j]![i]!)));
+    const offset = at === 0 ? (offsets[training.kind] ?? 0) : 0;
+    const factors = own.map((i) => inputs[i]!);
+    return {
+      name: factors.map(termName).join(':') || INTERCEPT,
+      factors,
+      value: offset + inner(weights, model.coefficients) + inner(direction, last.step),
+      direction,
+      isMoving: last.moving[at]!,
+      isHidden: last.isHidden(direction),
+    };
+  });
+  return terms.slice(training.kind === 'cox' ? 1 : 0);
+};
+
+const isLost = ({ isHidden, isMoving }: Term): boolean => isHidden || isMoving;
+const isCategory = ({ factors }: Term): boolean => factors.some((factor) => 'value' in factor);
+const namesOf = (terms: readonly Term[]): string => terms.map(({ name }) => name).join(', ');
+
+const NOT_CONVERGED =
+  'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.';
+
+/** Up to this share of the terms may be categories without an interval, and the others stand. */
+const FEW = 1 / 3;
+
+const verdictOn = (terms: readonly Term[]) => {
+  const slopes = terms.filter(({ factors }) => factors.length > 0);
+  const lost = slopes.filter(isLost);
+  if (lost.length === 0) return { problems: [], cautions: [], hasConverged: true };
+  if (lost.length <= FEW * slopes.length && lost.every(isCategory)) {
+    const caution = `There is no interval for ${namesOf(lost)}. Such a category has too few people or events, or repeats other columns. The model may not be fully adjusted for it. Merge it with another, with CASE.`;
+    return { problems: [], cautions: [caution], hasConverged: true };
+  }
+  const hidden = lost.filter(({ isHidden }) => isHidden);
+  const unclear = `The data can't tell the ${hidden.length === 1 ? 'effect' : 'effects'} of ${namesOf(hidden)} apart from noise or from the other features. Such a feature is collinear, rare or nearly constant, or it is compared with a rare value. Remove it, compare with a common value, or raise the budget.`;
+  const hasConverged = !lost.some(({ isMoving }) => isMoving);
+  return {
+    problems: [...(hidden.length > 0 ? [unclear] : []), ...(hasConverged ? [] : [NOT_CONVERGED])],
+    cautions: [],
+    hasConverged,
+  };
+};
+
+const RATIOS: Readonly<Record<string, keyof Coefficient>> = {
+  logit: 'oddsRatio',
+  cox: 'hazardRatio',
+  poisson: 'rateRatio',
+};
+
+/** The allowance moves no end across zero, so the interval still agrees with the p-value. */
+const coefficientOf = (
+  { name, value, factors }: Term,
+  variance: number,
+  kind: string,
+  { least, most }: Allowance,
+): Coefficient => {
+  const standardError = Math.sqrt(variance);
+  const { low, high } = around(value, standardError);
+  const estimate = { value, low: Math.min(least * low, most * low), high: Math.max(least * high, most * high) };
+  const ratio = factors.length > 0 ? RATIOS[kind] : undefined;
+  const p = chiSquareTail(value ** 2 / variance, 1);
+  return { term: name, ...estimate, p, standardError, ...(ratio && { [ratio]: mapped(estimate, Math.exp) }) };
+};
+
+/** Wald's tests. A term without an interval is left out, and so is its degree of freedom. */
+const jointTests = (terms: readonly Term[], covariance: Symmetric): JointTest[] => {
+  const groups = Map.groupBy(terms.keys(), (i) => terms[i]!.factors.map(({ column }) => column).join(':'));
+  const deviation = (i: number): number => Math.sqrt(covariance[i]![i]!);
+  return [...groups].flatMap(([of, members]) => {
+    const known = members.filter((i) => deviation(i) < Infinity);
+    if (known.length === 0 || (members.length === 1 && terms[members[0]!]!.factors.length < 2)) return [];
+    const scores = known.map((i) => terms[i]!.value / deviation(i));
+    const pairs = eigenpairs(known.map((i) => known.map((j) => covariance[i]![j]! / deviation(i) / deviation(j))));
+    const chiSquare = sum(pairs.map(({ value, vector }) => inner(vector, scores) ** 2 / value));
+    return { of, chiSquare, degreesOfFreedom: known.length, p: chiSquareTail(chiSquare, known.length) };
+  });
+};
+
+/** A model's file has neither products nor Vaults, and predicts no rate. */
+const modelFileOf = (
+  { columns, training }: FitOutcome,
+  [intercept, ...slopes]: readonly Term[],
+): Pick<FitFindings, 'model'> => {
+  if (!['ols', 'logit'].includes(training.kind) || columns.some(({ interacts, vaults }) => interacts ?? vaults))
+    return {};
+  return {
+    model: {
+      kind: training.kind === 'ols' ? 'linear' : 'logistic',
+      label: columns.at(-1)!.name,
+      terms: slopes.map(({ factors }) => factors[0]!),
+      intercept: intercept!.value,
+      coefficients: slopes.map(({ value }) => value),
+    },
+  };
+};
+
+/** With so many times the least clarity, most intervals are bounded. */
+const ENOUGH = 2;
+
+/** Clarity grows with the people and the root of the budget, and falls with the terms. */
+const stoppedProblem = (clarity: number, coefficients: number, terms: number): string => {
+  const lack = (ENOUGH * LEAST_CLARITY) / clarity;
+  const fewer = Math.floor(terms - coefficients * (1 - 1 / lack));
+  const orFewer = fewer > 0 ? `, or at most ${fewer} of its ${terms} terms` : '';
+  return `Noise would hide the effects, so the fit stopped after two rounds, and most of its budget is unspent. It needs about ${formatNumber(Math.ceil(lack))} times the people, or ${formatNumber(Math.ceil(lack ** 2))} times the budget${orFewer}.`;
+};
+
+export const weightedFindings = (outcome: FitOutcome): FitFindings => {
+  const { columns, training, state, threshold } = outcome;
+  const model = decodeModel(training, state.parameters);
+  const sums = weightedSums(training, state);
+  const counts = sums.counts!;
+  const counted = {
+    ...countedPeople(counts),
+    ...(training.kind === 'cox' && { events: noisedCount(counts.values[1]!, counts.noise) }),
+  };
+  if (state.stop === 'noise') {
+    const clarity = clarityOf(training, model, fitSizeOf(counts));
+    return {
+      ...counted,
+      problems: [stoppedProblem(clarity, model.coefficients.length, factorsOfTerms(training).length - 1)],
+    };
+  }
+  if (!sums.newton) return { ...counted, problems: [] };
+  const last = lastStepOf(training, model, sums);
+  const terms = termsOf(outcome, model, last);
+  const { problems, cautions, hasConverged } = verdictOn(terms);
+  const covariance = terms.map((a) => {
+    const row = times(last.covariance, a.direction);
+    return terms.map((b) => (hasConverged && !isLost(a) && !isLost(b) ? inner(row, b.direction) : Infinity));
+  });
+  const weighted = weightingOf(outcome, model, sums);
+  const allowance = allowanceOf(outcome, model, sums, weighted.weighting);
+  return {
+    ...counted,
+    coefficients: terms.map((term, i) =>
+      coefficientOf(term, covariance[i]![i]!, training.kind, allowance(term.factors)),
+    ),
+    covariance,
+    jointTests: jointTests(terms, covariance),
+    weighting: weighted.weighting,
+    ...(sums.risks && hasConverged && { risks: adjustedRisks(outcome, model, sums, last) }),
+    ...modelFileOf(outcome, terms),
+    cautions: [...cautions, ...weighted.cautions],
+    problems: [
+      ...(sums.table ? lifeTableProblems(columns.at(-2)!, sums.table, threshold) : []),
+      ...weighted.problems,
+      ...problems,
+    ],
+  };
+};

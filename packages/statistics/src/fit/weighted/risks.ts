@@ -1,0 +1,48 @@
+/** The adjusted risk difference and ratio of a logistic fit, with the delta method's intervals. */
+import { inner, meanRisks, quadraticForm, type WeightedModel, type WeightedSums } from '@scs/protocol/plan';
+import type { AdjustedRisks } from '../../estimates.ts';
+import { around, chiSquareTail, mapped } from '../estimates.ts';
+import type { FitOutcome } from '../findings.ts';
+import { termName, termsOfColumn } from '../terms.ts';
+import type { LastStep } from './covariance.ts';
+
+const within = (low: number) => (value: number) => Math.min(Math.max(value, low), 1);
+
+export const adjustedRisks = (
+  { columns, training }: FitOutcome,
+  model: WeightedModel,
+  sums: WeightedSums,
+  { step, covariance, isHidden, moving }: LastStep,
+): AdjustedRisks => {
+  const at = training.weighted!.risksOf!;
+  const means = meanRisks(training, model, sums.risks!, sums.riskSlopes!);
+  const { people, riskSlope, differenceSlope, squaredDifference } = means;
+  const unexposed = means.risk.values[0]! + inner(riskSlope.values, step);
+  const difference = means.difference.values[0]! + inner(differenceSlope.values, step);
+  const exposed = unexposed + difference;
+  const isLost = moving[1 + at]! || isHidden(differenceSlope.values);
+  const length = Math.hypot(...step);
+
+  /** The error of a times the unexposed risk plus b times the difference. */
+  const deviationOf = (a: number, b: number, amongPeople: number): number => {
+    const slope = riskSlope.values.map((value, i) => a * value + b * differenceSlope.values[i]!);
+    const ofRisk = Math.hypot(means.risk.noise, length * riskSlope.noise);
+    const ofCount = Math.SQRT2 * difference * means.risk.noise;
+    const ofDifference = Math.hypot(means.difference.noise, length * differenceSlope.noise, ofCount);
+    const ofSample = quadraticForm(covariance, slope) + Math.max(amongPeople, 0) / people;
+    return isLost ? Infinity : Math.hypot(Math.sqrt(ofSample), a * ofRisk, b * ofDifference);
+  };
+  // Another sample has other covariates too. For risks and ratio, that part is overstated.
+  const square = squaredDifference.values[0]!;
+  const ofDifference = deviationOf(0, 1, square - means.difference.values[0]! ** 2);
+  const ofRatio = deviationOf(1 / exposed - 1 / unexposed, 1 / exposed, square / exposed / unexposed);
+  const hasRatio = Math.min(exposed, unexposed) > 0;
+  return {
+    of: termName(columns.flatMap(termsOfColumn)[at]!),
+    unexposed: mapped(around(unexposed, deviationOf(1, 0, unexposed * (1 - unexposed))), within(0)),
+    exposed: mapped(around(exposed, deviationOf(1, 1, exposed * (1 - exposed))), within(0)),
+    difference: mapped(around(difference, ofDifference), within(-1)),
+    ...(hasRatio && { ratio: mapped(around(Math.log(exposed / unexposed), ofRatio), Math.exp) }),
+    p: chiSquareTail((difference / ofDifference) ** 2, 1),
+  };
+};

@@ -1,0 +1,129 @@
+/** Says how far a weighted fit departs from the plain one: by its weights, and by its limits. */
+import {
+  fitsEverybody,
+  fitSizeOf,
+  SPARE_EVENTS,
+  type Measured,
+  type WeightedModel,
+  type WeightedSums,
+} from '@scs/protocol/plan';
+import type { ModelTerm } from '@scs/planner/formats';
+import type { Estimate, Weighting } from '../../estimates.ts';
+import { formatRoughly } from '../../numbers/number-text.ts';
+import { around, mapped } from '../estimates.ts';
+import type { FitOutcome } from '../findings.ts';
+import { extentOf, termsOfColumn } from '../terms.ts';
+
+/** The limit of a usual person's residual, as a part of the label's range. */
+const limitOf = ({ training }: FitOutcome, { residualLimit, centres, scales }: WeightedModel): number =>
+  training.kind === 'ols'
+    ? residualLimit * scales.at(-1)!
+    : Math.max(residualLimit * centres.at(-1)!, SPARE_EVENTS / training.label!.most);
+
+/** The people who were clipped from above, minus those clipped from below. */
+const oneSided = ({ values }: Measured): number => values[1]! - values[2]!;
+
+/** A clipped residual is taken to be so many times its limit, as in a Pareto tail of index 2. */
+const TAIL_MEAN = 2;
+
+/**
+ * If a label's spread grows with its mean, as that of costs does, clipping shrinks each slope by
+ * about the clipped residuals' share of the label's total.
+ */
+const clippedLoss = (outcome: FitOutcome, model: WeightedModel, { counts, residuals }: WeightedSums): number => {
+  if (!residuals) return 0;
+  const share = oneSided(residuals) / fitSizeOf(counts!).people;
+  const mean = share > 0 ? model.centres.at(-1)! : 1 - model.centres.at(-1)!;
+  return Math.min((TAIL_MEAN * limitOf(outcome, model) * Math.abs(share)) / mean, 0.5);
+};
+
+/** A plain fit's slope is taken to lie between these multiples of the weighted one. */
+export interface Allowance {
+  readonly least: number;
+  readonly most: number;
+}
+
+/** Far values tend to flatten a plain slope, by up to so many times the weight that they lost. */
+const FLATTENING = 6;
+
+export const allowanceOf = (
+  outcome: FitOutcome,
+  model: WeightedModel,
+  sums: WeightedSums,
+  { removed, skewed }: Weighting,
+) => {
+  const most = 1 / (1 - clippedLoss(outcome, model, sums));
+  const least = Math.max(1 - FLATTENING * removed.value, 0.5);
+  return (factors: readonly ModelTerm[]): Allowance => ({
+    least: factors.some(({ column }) => skewed.includes(column)) ? least : 1,
+    most: factors.length > 0 ? most : 1,
+  });
+};
+
+/** A smaller share of the people, or of their weight, is not worth a warning. */
+const NOTABLE = 0.005;
+/** An exponential distribution has about three times this share in its tail. */
+const SKEWED = 0.01;
+/** A label whose residuals are below this part of its range has only the rounding of its rows. */
+const LEAST_SPREAD = 0.000_02;
+/** With more of the people clipped, the rounds have not found the size of the residuals. */
+const MOST_CLIPPED = 0.15;
+
+/** A label whose deviation is this part of its mean is about as skewed as an exponential one. */
+const SKEWED_SPREAD = 0.8;
+
+/** Where noise hides how many people were clipped, the label's own shape decides. */
+const hasLongTail = (outcome: FitOutcome, model: WeightedModel, residuals: Measured, people: number): boolean => {
+  const doubt = 2 * Math.SQRT2 * residuals.noise;
+  if (Math.abs(oneSided(residuals)) > Math.max(NOTABLE * people, doubt)) return true;
+  const mean = model.centres.at(-1)!;
+  const isRareCount = mean * outcome.training.label!.most < 1;
+  const isSkewed = !isRareCount && model.scales.at(-1)! > SKEWED_SPREAD * mean;
+  return isSkewed && limitOf(outcome, model) < 1 - mean && oneSided(residuals) + doubt > NOTABLE * people;
+};
+
+export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums) => {
+  const { counts, residuals, tails } = sums;
+  const { people } = fitSizeOf(counts!);
+  const shareOf = (count: number, noise: number): Estimate => ({
+    ...mapped(around(count, noise), (value) => Math.min(Math.max(value / people, 0), 1)),
+    noiseOnly: true,
+  });
+  const inputs = outcome.columns.flatMap(termsOfColumn);
+  const label = inputs.at(-1)!;
+  const removed = fitsEverybody(outcome.training, model)
+    ? shareOf(0, 0)
+    : shareOf(sums.removed!.values[0]!, sums.removed!.noise);
+  const skewed = tails!.values.flatMap((count, i) =>
+    'range' in inputs[i]! && Math.abs(count) > SKEWED * people + 2 * tails!.noise ? inputs[i].column : [],
+  );
+  const clipping = residuals && {
+    limit: limitOf(outcome, model) * extentOf(label).width,
+    clipped: shareOf(residuals.values[1]! + residuals.values[2]!, Math.SQRT2 * residuals.noise),
+  };
+  const weighting: Weighting = {
+    removed,
+    skewed,
+    ...(clipping && { residuals: clipping }),
+    ...(model.exposureLimit < 1 && { longestExposure: model.exposureLimit * extentOf(inputs.at(-2)!).width }),
+  };
+  const cautions: string[] = [];
+  const problems: string[] = [];
+  // A few far people can carry a plain slope, however many others there are.
+  if (skewed.length > 0 && removed.high * people > 1)
+    cautions.push(
+      `Skewed: ${skewed.join(', ')}. Far values get less weight, so such a slope is that among usual values. It can differ from a plain fit's, and so can the terms that it confounds. A logarithm or bands would be safer.`,
+    );
+  if (!residuals || !clipping) return { weighting, cautions, problems };
+  if (hasLongTail(outcome, model, residuals, people))
+    cautions.push(
+      `${label.column} has a long tail, and residuals were clipped at ${formatRoughly(clipping.limit)}. The intervals are for the clipped label, and effects on its mean can lie outside them. ${outcome.training.kind === 'ols' ? 'fit poisson, or a logarithm of the label,' : 'A larger budget'} would be safer.`,
+    );
+  if (clipping.clipped.low > MOST_CLIPPED)
+    problems.push(`Many residuals of ${label.column} were clipped. Give more --rounds, or fit its logarithm.`);
+  if (residuals.values[0]! < 3 * residuals.noise || model.scales.at(-1)! < LEAST_SPREAD)
+    problems.push(
+      `${label.column} varies no more than the noise does, or the features determine it. Check the columns, or raise the budget.`,
+    );
+  return { weighting, cautions, problems };
+};

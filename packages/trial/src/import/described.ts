@@ -1,0 +1,76 @@
+/** Maps files to the tables that the user has described, as `table check` would propose it. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { tablesOf, type Table } from '@scs/protocol/sql';
+import { ScsError } from '@scs/client/errors';
+import { importAttributesOf, sqlNameOf } from '@scs/ingest';
+import { proposeMapping } from '@scs/vault/staging';
+import { layoutNotes } from '../names/headings.ts';
+import type { MappedFile } from './import-file.ts';
+import { columnNamesOf, type DataFile } from './layout.ts';
+import type { Mentions } from '../names/mentions.ts';
+import { inFile, type Scratch } from '../files/scratch.ts';
+
+/** A file of another name belongs to the one table that has most of its columns. */
+const tableFor = (file: DataFile, tables: readonly Table[]): Table => {
+  const named = tables.filter(({ name }) => name.split('.').at(-1) === file.name);
+  const own = columnNamesOf(file);
+  const fit = ({ columns }: Table): number =>
+    columns.filter(({ name }) => own.has(sqlNameOf(name).toLowerCase())).length;
+  const [best, second] = (named.length > 0 ? named : tables).toSorted((a, b) => fit(b) - fit(a));
+  if (best && (!second || fit(best) > fit(second))) return best;
+  throw new ScsError(
+    'TableUnclear',
+    `Which table is in ${file.path}? Name the file after one of ${tables.map(({ name }) => name).join(', ')}.`,
+  );
+};
+
+/**
+ * Whether the table file leaves out this file of a folder, whose other files are named after all
+ * its tables.
+ */
+export const isUndescribed = (catalogue: Catalogue, file: DataFile, files: readonly DataFile[]): boolean => {
+  const names = tablesOf(catalogue).map(({ name }) => name.split('.').at(-1));
+  return (
+    !names.includes(file.name) &&
+    names.every((name) => files.some((one) => one.vault === file.vault && one.name === name))
+  );
+};
+
+/** Whether the file is named after a table that no link leads to from the statement's tables. */
+export const isUnasked = (catalogue: Catalogue, file: DataFile, mentions: Mentions): boolean => {
+  if (!mentions.isSelective || file.isOnly) return false;
+  const tables = tablesOf(catalogue);
+  const shortName = ({ name }: Table): string => name.split('.').at(-1)!;
+  const asked = new Set(tables.filter((table) => mentions.names(shortName(table))));
+  for (const { links = [] } of asked)
+    for (const target of tables.filter(({ name }) => links.some(({ table }) => table === name))) asked.add(target);
+  const own = tables.filter((table) => shortName(table) === file.name);
+  return asked.size > 0 && own.length > 0 && !own.some((table) => asked.has(table));
+};
+
+/** `subject` is the column that names the person. Throws ScsError. */
+export const describedFile = async (
+  scratch: Scratch,
+  catalogue: Catalogue,
+  file: DataFile,
+  subject: string | undefined,
+): Promise<MappedFile & { readonly notes: readonly string[] }> => {
+  const { name: domain, withoutPeople, links, subject: own } = tableFor(file, tablesOf(catalogue));
+  const isSettled =
+    (withoutPeople ?? links?.some(({ owner }) => owner)) || (!file.isAlone && columnNamesOf(file).has(own ?? ''));
+  const settings = { ...(subject !== undefined && !isSettled && { subject }), ...file.settings };
+  const target = { attributes: importAttributesOf(catalogue, domain), catalogue, domain };
+  const proposal = await proposeMapping(scratch.sql, { ...file, settings }, target).catch(inFile(file.path));
+  const { mapping, questions, subjectQuestion } = proposal;
+  if (subjectQuestion) throw new ScsError('ColumnMissing', subjectQuestion + layoutNotes([file]));
+  // A trial has one delivery, so it needs no key by which a later one could correct a record.
+  const { key: _key, keyWith: _keyWith, ...reading } = mapping;
+  return {
+    file,
+    domain,
+    mapping: settings.key === undefined ? reading : mapping,
+    notes: questions
+      .filter((question) => question.startsWith('Column '))
+      .map((question) => `${file.path}: ${question}`),
+  };
+};

@@ -1,0 +1,132 @@
+/** Imports one file with a Vault's own staging, and writes its records as a Vault stores them. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import type { Mapping } from '@scs/protocol/resources';
+import {
+  assertLossesAllowed,
+  describeLoss,
+  findingLine,
+  importAttributesOf,
+  ImportError,
+  secondRowMessage,
+  sharedKeyMessage,
+  tableFieldsOf,
+} from '@scs/ingest';
+import {
+  quoteIdentifier,
+  quoteLiteral,
+  recordsSql,
+  repeatedKeys,
+  rowLimitNotes,
+  secondRowIn,
+  sqlType,
+  stage,
+  stagedRowsSql,
+  unstage,
+  withFormatErrors,
+  type FileTable,
+  type StagedFile,
+  type StagingRules,
+} from '@scs/vault/staging';
+import type { DataFile } from './layout.ts';
+import { inFile, type Scratch } from '../files/scratch.ts';
+import type { WrittenRecords } from '../files/snapshot.ts';
+
+export interface MappedFile {
+  readonly file: DataFile;
+  /** The full name of its table. */
+  readonly domain: string;
+  readonly mapping: Mapping;
+  /** Set if inference has already said which columns have unlisted or rounded values. */
+  readonly isNoted?: boolean;
+}
+
+export interface ImportedFile extends WrittenRecords {
+  readonly rows: number;
+  readonly notes: readonly string[];
+}
+
+interface Importing {
+  readonly catalogue: Catalogue;
+  /** Whether a second row of a person refuses the file, as a Vault's table of one row does. */
+  readonly needsOneRow: boolean;
+  readonly write: (scratch: Scratch, select: string) => Promise<WrittenRecords>;
+}
+
+/** Nobody is rewarded for the records of a trial. */
+const NO_PRODUCER = `0x${'0'.repeat(64)}`;
+
+/** Throws ImportError MappingInvalid. */
+export const stagingRules = (catalogue: Catalogue, domain: string, mapping: Mapping): StagingRules => ({
+  ...mapping,
+  expected: tableFieldsOf(catalogue, domain, importAttributesOf(catalogue, domain), mapping),
+  others: 'ignore',
+});
+
+/** Returns the SQL of the staged rows that a Vault would keep under the mapping's key. */
+const keptRecords = async ({ sql }: Scratch, staged: StagedFile, mapping: Mapping): Promise<string> => {
+  const { key, changed = 'refuse', unmatched } = mapping;
+  const rows = stagedRowsSql(staged);
+  if (key === undefined) return rows;
+  const { shared } = await repeatedKeys(sql, staged, rows, mapping);
+  if (shared !== undefined && changed === 'refuse' && unmatched === 'refuse')
+    throw new ImportError('KeyNotUnique', sharedKeyMessage(key, shared));
+  return recordsSql(rows, mapping);
+};
+
+const imported = async (
+  scratch: Scratch,
+  table: FileTable,
+  { domain, mapping, isNoted }: MappedFile,
+  { catalogue, needsOneRow, write }: Importing,
+): Promise<ImportedFile> => {
+  const { sql } = scratch;
+  const { subject, unmatched } = mapping;
+  const columns = importAttributesOf(catalogue, domain);
+  const rules = stagingRules(catalogue, domain, { ...mapping, producer: NO_PRODUCER });
+  const staged = await stage(sql, table, { ...rules, skipsFindings: isNoted });
+  const { losses, fields, notes, findings } = staged;
+  assertLossesAllowed(losses, Number(staged.rows), unmatched);
+  const records = await keptRecords(scratch, staged, mapping);
+  const rows = Number(mapping.key === undefined ? staged.rows : await sql.countRows(records));
+  if (rows === 0)
+    throw new ImportError('NothingMapped', 'it has headings and no rows; export it again, or leave it out');
+  const values = columns.map((column) => {
+    const name = quoteIdentifier(column.name);
+    return `${fields.some((field) => field.name === column.name) ? name : 'NULL'}::${sqlType(column)} AS ${name}`;
+  });
+  const written = await withFormatErrors(table, () =>
+    write(scratch, `SELECT subject, ${values.join(', ')} FROM ${records}`),
+  );
+  const second = needsOneRow && written.people < rows ? await secondRowIn(sql, records) : undefined;
+  if (second !== undefined) throw new ImportError('KeyNotUnique', secondRowMessage(subject, second));
+  const beyond = await rowLimitNotes(sql, catalogue, domain, `read_parquet(${quoteLiteral(written.path)})`);
+  await unstage(sql);
+  return {
+    ...written,
+    rows,
+    notes: [
+      ...notes,
+      ...losses.map((loss) => `left out ${describeLoss(loss)}`),
+      ...findings.map(findingLine),
+      ...beyond,
+    ],
+  };
+};
+
+/** Throws ScsError with the code and the message with which a Vault would refuse the file. */
+export const importFile = async (scratch: Scratch, mapped: MappedFile, importing: Importing): Promise<ImportedFile> => {
+  const { table, path, located, close } = mapped.file;
+  try {
+    const { key, unmatched } = mapped.mapping;
+    if (key !== undefined || unmatched === 'skip') return await imported(scratch, table, mapped, importing);
+    // Numbering the rows takes one thread, so here it is done only to say where a fault lies.
+    return await imported(scratch, { ...table, number: '0::BIGINT' }, mapped, importing).catch((cause: unknown) => {
+      if (!(cause instanceof ImportError)) throw cause;
+      return imported(scratch, table, mapped, importing);
+    });
+  } catch (cause) {
+    return inFile(path)(await located(cause));
+  } finally {
+    await close();
+  }
+};

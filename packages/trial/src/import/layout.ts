@@ -1,0 +1,117 @@
+/** Decides which files are one Vault, and which of them hold the same table. */
+import { sqlNameOf } from '@scs/ingest';
+import { changeLogNotes, withFormatErrors, withSettings } from '@scs/vault/staging';
+import { isDatabaseUrl } from '../postgres/address.ts';
+import { openDatabase } from '../postgres/database.ts';
+import type { TablePlace } from '../files/discovery.ts';
+import { Mentions } from '../names/mentions.ts';
+import { neededTables } from '../files/needed-tables.ts';
+import { inFile, type Scratch } from '../files/scratch.ts';
+import { headingsOf, isMapped, openFiles, type OpenFile, type ReadOptions } from '../files/settings.ts';
+import { siteAt, splitTableNotes, unreadNotes, type Site } from '../files/sites.ts';
+
+export interface DataFile extends OpenFile, Pick<TablePlace, 'database'> {
+  readonly vault: string;
+  /** The file's name as SQL can write it. */
+  readonly name: string;
+  /** Whether it is all of its Vault, and was not given in a folder. */
+  readonly isAlone: boolean;
+  /** Whether its Vault has no other table. */
+  readonly isOnly: boolean;
+}
+
+export interface OpenData {
+  readonly files: readonly DataFile[];
+  /** All that each Vault was given, by its name. */
+  readonly sites: ReadonlyMap<string, Site>;
+  /** They name what is not read, and why. */
+  readonly notes: readonly string[];
+}
+interface DataOptions extends ReadOptions {
+  readonly subject?: string | undefined;
+  readonly identifier?: string | undefined;
+  readonly mentions?: Mentions | undefined;
+}
+
+export const UNREAD_SHEETS = /^sheets that are not read: (.*);/;
+
+/** An import says these too, but a proposal makes none, and inference may fail before it. */
+export const fileNotes = async (
+  { sql }: Scratch,
+  files: readonly (OpenFile & Pick<TablePlace, 'parts'>)[],
+): Promise<string[]> => {
+  const notes: string[] = [];
+  for (const { path, table, settings, parts } of files) {
+    const handled = [settings.deleted ?? [], settings.where ?? []].flat().map(({ column }) => column);
+    const rules = { handled, hasKey: settings.key !== undefined };
+    const ofChanges = await withFormatErrors(table, () => changeLogNotes(sql, table, rules)).catch(inFile(path));
+    const ofLayout = table.notes.filter((note) => parts ?? UNREAD_SHEETS.test(note));
+    notes.push(...[...ofLayout, ...ofChanges].map((note) => `${path}: ${note}`));
+  }
+  return notes;
+};
+
+/** Each path is one Vault: a file, a folder with its tables, or a database. Throws ScsError. */
+export const openData = async (scratch: Scratch, paths: readonly string[], options: DataOptions): Promise<OpenData> => {
+  const { mentions = new Mentions(), catalogue, subject, identifier } = options;
+  const sites = new Map<string, Site>();
+  using connections = new DisposableStack();
+  const isWanted = (view: string): boolean =>
+    catalogue?.domains.some(({ name }) => name.split('.').at(-1) === view) ?? mentions.names(view);
+  for (const given of paths) {
+    const taken = Array.from(sites.values(), ({ owner }) => owner);
+    const site = isDatabaseUrl(given)
+      ? connections.use(await openDatabase(scratch, given, { isWanted, taken }))
+      : await siteAt(given, { mentions, headingsOf: (path) => headingsOf(scratch, path, options) });
+    const vault = `${site.owner}/main`;
+    sites.set(sites.has(vault) ? `${vault}-${sites.size + 1}` : vault, site);
+  }
+  const all = [...sites].flatMap(([vault, { tables, isAlone }]) =>
+    tables.map((one) => ({ ...one, vault, isAlone, isOnly: tables.length === 1 })),
+  );
+  const needed =
+    mentions.isSelective && !catalogue
+      ? neededTables(all, mentions, subject, (place) => isMapped(place, options, identifier))
+      : undefined;
+  // A Vault's only table may be asked by another name.
+  const places = all.filter(({ name, isOnly }) => !needed || needed.has(name) || isOnly);
+  const files = (await openFiles(scratch, places, options)).map((file, i) => ({ ...file, ...places[i]! }));
+  const isUsed = (table: string): boolean => !mentions.isSelective || mentions.names(table);
+  const ofSites = [...sites.values()].flatMap((site) => [
+    ...unreadNotes(site.unread),
+    ...splitTableNotes(site, isUsed),
+  ]);
+  return { files, sites, notes: [...ofSites, ...(await fileNotes(scratch, files))] };
+};
+
+export const columnNamesOf = (file: DataFile): Set<string> =>
+  new Set(withSettings(file).map(({ name, given }) => sqlNameOf(given?.attribute ?? name).toLowerCase()));
+
+const isAlike = (a: DataFile, b: DataFile): boolean => {
+  // Two sites may have different headings for the person.
+  const persons = [a, b].flatMap(({ settings: { subject } }) => (subject ? sqlNameOf(subject).toLowerCase() : []));
+  const namesOf = (file: DataFile) =>
+    new Set([...columnNamesOf(file)].map((name) => (persons.includes(name) ? 'subject' : name)));
+  const own = namesOf(a);
+  const other = namesOf(b);
+  return 2 * own.intersection(other).size > own.union(other).size;
+};
+
+/**
+ * Groups the files by their tables. A table has its file's name. A file that is given alone joins
+ * an earlier table with mostly the same columns, unless the statement reads both by name.
+ */
+export const byTable = (files: readonly DataFile[], mentions = new Mentions()): Map<string, DataFile[]> => {
+  const tables = Map.groupBy(
+    files.filter(({ isAlone }) => !isAlone),
+    ({ name }) => name,
+  );
+  for (const file of files.filter(({ isAlone }) => isAlone)) {
+    const alike = [...tables].find(
+      ([name, [first]]) => isAlike(first!, file) && !(mentions.reads(file.name) && mentions.reads(name)),
+    );
+    const name = tables.has(file.name) ? file.name : (alike?.[0] ?? file.name);
+    tables.set(name, [...(tables.get(name) ?? []), file]);
+  }
+  return tables;
+};

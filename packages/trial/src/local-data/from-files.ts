@@ -1,0 +1,61 @@
+/** Opens files, describes their table, and closes them. */
+import { withFormatErrors } from '@scs/vault/staging';
+import { documentsOf, sentence } from '../import/account.ts';
+import { byTable, fileNotes, openData } from '../import/layout.ts';
+import { inFile, Scratch } from '../files/scratch.ts';
+import { openFiles, type ReadOptions } from '../files/settings.ts';
+import { withNotes } from '../files/sites.ts';
+import { inferDatabase, type DatabaseOptions, type InferredDatabase } from '../links/index.ts';
+import { withSubjectOfTable } from '../links/person.ts';
+import { inferTables, type InferenceOptions, type InferredTable } from '../infer/index.ts';
+
+/** Returns one table, or none without files. Throws ScsError. */
+export const inferFromFiles = async (
+  name: string,
+  paths: readonly string[],
+  options: InferenceOptions & ReadOptions & { readonly signal?: AbortSignal } = {},
+): Promise<readonly InferredTable[]> => {
+  using scratch = await Scratch.open(options.signal);
+  const files = await openFiles(scratch, paths, options);
+  const [first] = files;
+  if (!first) return [];
+  const sql = {
+    rows: (select: string) =>
+      withFormatErrors(first.table, () => scratch.sql.rows(select)).catch(inFile(paths.join(' or '))),
+  };
+  const notes = await fileNotes(scratch, files);
+  const tables = await inferTables(sql, [{ name, files }], options);
+  return tables.map((table) => ({ ...table, notes: [...notes, ...table.notes] }));
+};
+
+/**
+ * Each folder is one site's database. `prefix` goes before the name of each table. Throws ScsError.
+ */
+export const inferFromFolders = async (
+  prefix: string,
+  folders: readonly string[],
+  options: DatabaseOptions & ReadOptions & { readonly withoutPeople: readonly string[]; readonly signal?: AbortSignal },
+): Promise<Pick<InferredDatabase, 'tables' | 'notes'>> => {
+  using scratch = await Scratch.open(options.signal);
+  const opened = await openData(scratch, folders, options);
+  const { files, subject } = withSubjectOfTable(opened.files, options.subject);
+  const { tables, notes, rates } = await inferDatabase(scratch, byTable(files), { ...options, subject }).catch(
+    (cause: unknown) => Promise.reject(withNotes(cause, opened.notes)),
+  );
+  const prefixed = (name: string): string => prefix + name;
+  for (const { definition } of tables) {
+    definition.name = prefixed(definition.name);
+    for (const link of definition.links ?? []) link.table = prefixed(link.table);
+    for (const one of [definition, ...(definition.identifiers ?? [])])
+      if (one.joins) one.joins = one.joins.map(prefixed);
+  }
+  return {
+    tables,
+    notes: [
+      ...opened.notes,
+      ...notes,
+      ...sentence('Match rates of the links:', rates),
+      ...sentence('Not data:', documentsOf(opened)),
+    ],
+  };
+};
