@@ -1222,6 +1222,22 @@ topics:
         cause: The Vault stopped with an error that has no code.
         fix: |-
           `kubectl logs vault-NAME-0 --previous` has more.
+      ApplyingManifest:
+        cause: The Vault does not enforce [its changed manifest](operate/vault-operations.md#changing-the-manifest) yet.
+        fix: Wait until it is `Ready`. If its pod is not replaced within a minute, delete the pod.
+      ManifestNotApplied:
+        cause: |-
+          The Vault can't enforce [the manifest that its owner has declared](operate/vault-operations.md#changing-the-manifest).
+          Either Kubernetes refuses an object that its restart needs, or its agent has been silent for five minutes.
+          If that could bear on who may ask what, the Vault refuses every Task with this code.
+        fix: |-
+          The owner fixes what `kubectl describe vault` names, or takes the change back. If nothing is refused and the
+          agent runs, the owner deletes the Vault's pod. A submitter asks again once the Vault is `Ready`.
+      VaultOutdated:
+        cause: |-
+          The Vault runs an image of release 0.7 or earlier under a later agent. It can't say which rules it enforces,
+          so the agent offers it to no submitter.
+        fix: Let the chart's `images.vault` follow the agent's release, or fix what Kubernetes refuses.
       ObjectRefused:
         cause: |-
           Condition `ManifestApplied` is False: the API server refuses an object that this Vault needs, for example

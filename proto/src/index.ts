@@ -78,6 +78,7 @@ export {
   type BindJoinReply,
   type BindJoinRequest,
   type HealthReply,
+  type HealthRequest,
   type OpenSliceRequest,
   type RangeChunk,
   type ReadRangeRequest,

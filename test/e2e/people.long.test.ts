@@ -15,7 +15,7 @@ import { subjectRights } from './scenarios/subject-rights.ts';
 useSystem(fullScript);
 
 inTurn('before any task', club);
-// Each of these counts what is spent for one usage, adds records, or restarts the club's Vault.
+// Each of these counts what is spent for one usage, adds records, or changes the club's rules.
 together('people and their budgets', subjectRights, budget, receipts, approvals);
 inTurn('before pods are replaced', secrecy);
 // No later scenario may need much budget.

@@ -16,7 +16,7 @@ import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { generateSealKey } from '@scs/proto';
 import { encodeGenesis } from '@scs/protocol/governance';
-import type { Vault } from '@scs/protocol/resources';
+import { specDigest, type Vault } from '@scs/protocol/resources';
 import { catalogueInForce } from '@scs/protocol/rules';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
@@ -132,7 +132,11 @@ const runVault = async (): Promise<void> => {
     }),
     events: { record: () => undefined },
     enterprise: alder,
-    healthOf: async () => ({ ...health, journal: await peekNextJournalHead(store) }),
+    healthOf: async (_, { declaration }) => ({
+      ...health,
+      specDigest: specDigest(JSON.parse(JSON.parse(declaration).spec)),
+      journal: await peekNextJournalHead(store),
+    }),
   };
   reconcile = async () => {
     await reconcileVault(context, (await vaultObject())!, new Map(), new AbortController().signal);

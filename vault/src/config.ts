@@ -1,11 +1,11 @@
 /** Reads and validates the Vault's environment and files before anything starts. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
-import { VaultSpec } from '@scs/protocol/resources';
+import { AGENT_KEY_FILE, VaultSpec } from '@scs/protocol/resources';
 import type { TlsFiles } from '@scs/proto';
 import { HOST_PORT, LISTEN } from '@scs/runtime';
 import { isKeySet } from './rights/authentication/tokens.ts';
@@ -116,6 +116,12 @@ const defaultMemory = ({ resources }: VaultSpec): number =>
 /** The kubelet replaces the file when the manifest changes. Throws ConfigError. */
 export const readManifest = ({ SCS_VAULT_SPEC: file }: Environment): VaultSpec =>
   read('SCS_VAULT_SPEC', file, (bytes) => VaultSpec.parse(JSON.parse(bytes.toString('utf8'))));
+
+/** Returns undefined unless an agent declares this Vault's manifest. Throws ConfigError. */
+export const readAgentKey = ({ SCS_VAULT_SPEC }: Environment): string | undefined => {
+  const file = join(dirname(SCS_VAULT_SPEC), AGENT_KEY_FILE);
+  return existsSync(file) ? read('SCS_VAULT_SPEC', file, String) : undefined;
+};
 
 /** Throws ConfigError. */
 export const readConfig = (environment: Environment): VaultConfig => {

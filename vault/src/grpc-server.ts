@@ -20,6 +20,7 @@ import {
   VaultNode,
   type Authorities,
   type HealthReply,
+  type HealthRequest,
   type OpenSliceRequest,
   type RangeChunk,
   type ReadRangeRequest,
@@ -31,7 +32,7 @@ import {
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import type { RulesReport, SourcesReport } from '@scs/protocol/resources';
 import { HelperEnclave } from '@scs/protocol/task';
-import { bindAddress, CodedError, errorCode, type Logger } from '@scs/runtime';
+import { bindAddress, CodedError, errorCode, sleep, type Logger } from '@scs/runtime';
 import { isPilot } from '@scs/protocol/governance';
 import { localAttributes } from './import/local-attributes.ts';
 import { incidentRefusal, IncidentReports } from './permissions/incident-reports.ts';
@@ -44,7 +45,7 @@ import { bindJoin } from './tasks/bind-join.ts';
 import { signRowUrls } from './tasks/ranges/join-rows.ts';
 import type { SegmentBucket } from './tasks/ranges/segment-bucket.ts';
 import type { ReaderQueue } from './receipts/reader-queue.ts';
-import { refusal } from './tasks/refusal.ts';
+import { MANIFEST_PENDING, refusal } from './tasks/refusal.ts';
 import { storeAndRelease, type ReleaseContext } from './tasks/release.ts';
 import { peekNextJournalHead, ROLLED_BACK_HEALTH, refreshedRollbackRefusal } from './tasks/checks/rollback-check.ts';
 import { ConcurrencyLimit, mapped, streamReply, type Streamed } from './stream-reply.ts';
@@ -77,7 +78,7 @@ export interface ServerOptions extends ReleaseContext {
 }
 /** Shorter than a pod's grace period of 30 s. */
 const DRAIN_MS = 20_000;
-/** The longest time that a health check waits for the masters. */
+/** The longest time that a health check waits for the masters, or for a changed manifest. */
 const HEALTH_MS = 1_000;
 const MAX_OPENING = 8;
 const MAX_RELEASING = 64;
@@ -113,8 +114,9 @@ const rangeChunks = async (
   return 'code' in read ? read : mapped(read, (bytes) => create(RangeChunkSchema, { bytes }));
 };
 
-const healthReply = async (options: ServerOptions): Promise<HealthReply> => {
-  const { store, health } = options;
+const healthReply = async (request: HealthRequest, options: ServerOptions): Promise<HealthReply> => {
+  const { store, health, enforcement } = options;
+  await Promise.race([enforcement?.declare(request), sleep(HEALTH_MS)]);
   // A rolled-back Vault must not be registered again (B8). If the masters are unreachable, the
   // next call retries the check.
   const isRolledBack = await refreshedRollbackRefusal(options, HEALTH_MS).catch(() => undefined);
@@ -125,6 +127,7 @@ const healthReply = async (options: ServerOptions): Promise<HealthReply> => {
   const tables = JSON.stringify(await tablesReport(options));
   // Nothing is awaited from here on. Otherwise new sources could seem loaded, and be offered.
   const { ready, reason, message } = isRolledBack ? ROLLED_BACK_HEALTH : health();
+  const refused = enforcement?.refusal;
   return create(HealthReplySchema, {
     ready,
     reason,
@@ -133,6 +136,8 @@ const healthReply = async (options: ServerOptions): Promise<HealthReply> => {
     noiseKeyCommitment,
     journalSequence: sequence,
     journalHead: head,
+    specDigest: enforcement?.digest ?? '',
+    specProblem: refused && refused !== MANIFEST_PENDING ? refused.message : '',
     ...options.backups?.(),
     sources: JSON.stringify(options.sources?.()) ?? '',
     rules: JSON.stringify(options.rules?.()) ?? '',
@@ -186,7 +191,7 @@ const vaultAnswers = (options: ServerOptions): UnaryAnswers<typeof VaultNode> =>
       return {};
     },
     reportIncident: (request) => incidents.take(request).then(() => ({})),
-    health: () => healthReply(options),
+    health: (request) => healthReply(request, options),
   };
 };
 

@@ -11,11 +11,12 @@ import { acceptedVersion, Catalogues } from './tasks/catalogues.ts';
 import { activationCommands } from './activation/commands.ts';
 import { socketPath, startAdmin } from './admin/socket.ts';
 import { removeAbandonedUploads } from './admin/uploads.ts';
-import { ConfigError, readManifest, type VaultConfig } from './config.ts';
+import { ConfigError, readAgentKey, readManifest, type VaultConfig } from './config.ts';
 import { vaultReading } from './tasks/certified.ts';
 import { TaskFollower } from './tasks/follower.ts';
 import { startHealth } from './health.ts';
 import type { SourceLocations } from './import/readers/reader.ts';
+import { LiveManifest } from './tasks/live-manifest.ts';
 import { Liveness } from './liveness.ts';
 import { hasImports, SourceLoader } from './loading.ts';
 import { openVault } from './open-vault.ts';
@@ -37,7 +38,10 @@ import { tablesReport } from './tasks/supply.ts';
 
 const now = (): number => Date.now();
 
+const MANIFEST_POLL_MS = 2_000;
 const RULE_NOTES_MS = 2_000;
+/** A changed rule goes into the next offer, unless the masters are slow to name its key. */
+const SEALING_MS = 500;
 const PARSE_BATCH_MS = 15_000;
 const DIVIDENDS_MS = 60_000;
 /** An object is removed at most this long after its segment, while the bucket answers. */
@@ -133,11 +137,39 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const policies = new PolicyCache(genesis, masters);
   const pace = new ReplyDelay({ now: () => performance.now(), sleep });
   approvals = await Approvals.open(store, manifest, now);
-  const context = { store, masters, genesis, genesisDigest, manifest, catalogues, policies, pace, approvals, log, now };
+  const enforcement: LiveManifest = new LiveManifest({
+    manifest,
+    vault: store.vault,
+    genesisDigest,
+    mountedSpec: () => readManifest(env),
+    agentKey: () => readAgentKey(env),
+    apply: async () => {
+      await Promise.race([sealRules(), sleep(SEALING_MS)]);
+    },
+    onEnforced: () => approvals.onDecision?.(),
+    log,
+    now: () => performance.now(),
+  });
+  const context = {
+    store,
+    enforcement,
+    masters,
+    genesis,
+    genesisDigest,
+    manifest,
+    catalogues,
+    policies,
+    pace,
+    approvals,
+    log,
+    now,
+  };
   const notes = new RuleNotes(context);
+  const sealRules = (): Promise<void> =>
+    notes.refresh().catch((error: unknown) => log.warn({ code: errorCode(error) }, 'a rule is not sealed yet'));
   uses = new UseLog(context);
   const places = sourceLocations(config);
-  // The sources are the one part of the manifest that changes without a restart.
+  // Sources come from the mounted file, because their passwords arrive in the same way.
   sources = new SourceLoader({ ...context, places, signal: ending, sources: () => readManifest(env).sources });
   const { receipts, folders } = receiptServices(context, env.SCS_RECEIPTS, places);
   const services = { ...context, upkeep: maintenance, activation, folders, sources, uses };
@@ -197,7 +229,8 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     every(MAINTENANCE_MS, () => maintenance.runDueJobs()),
     every(MAINTENANCE_MS, () => removeAbandonedUploads(store.folders.incoming, now())),
     every(COMPACTION_MS, () => maintenance.compact()),
-    manifest.rules && every(RULE_NOTES_MS, () => notes.refresh(), 'a rule is not sealed yet'),
+    every(MANIFEST_POLL_MS, () => enforcement.followFile()),
+    every(RULE_NOTES_MS, sealRules),
     uses.run(ending),
     every(DIVIDENDS_MS, () => dividends.runOnce(), 'dividends are not done; trying again'),
     bucket && every(BUCKET_SWEEP_MS, () => bucket.sweep()),

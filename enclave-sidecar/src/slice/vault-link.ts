@@ -51,6 +51,7 @@ export const TEMPORARY_REFUSALS: ReadonlySet<string> = new Set([
   'EnclaveMissing',
   'EnclaveReplaced',
   'JournalBehind',
+  'ManifestNotApplied',
   'MastersUnavailable',
   'NotReady',
   'SealInvalid',

@@ -10,6 +10,7 @@ import { sign, verifySignature } from './keys.ts';
 export type StatementKind =
   | 'vault.register'
   | 'vault.remove'
+  | 'vault.declare'
   | 'agent.appoint'
   | 'actor.amend'
   | 'submitter.key'

@@ -78,6 +78,14 @@ export {
   VaultStatus,
   type Vault,
 } from './vault.ts';
+export {
+  accessNeedingRestart,
+  AGENT_KEY_FILE,
+  RELOADED_FIELDS,
+  restartDigest,
+  SpecDeclaration,
+  specDigest,
+} from './vault-changes.ts';
 export { ActorReference } from '../core/schemas.ts';
 export {
   DEFAULT_WAIT_DAYS,

@@ -1,5 +1,5 @@
 /**
- * C5 on the cluster, in the club's Vault. It restarts, so no scenario beside this one may use it.
+ * C5 on the cluster, in the club's Vault. Its rules change, so no other scenario may use it.
  */
 import { dirname } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -14,21 +14,16 @@ const club = (...args: string[]) => system.kubectl('-n', 'club', ...args);
 const vault = async () => JSON.parse(await club('get', 'vault/members', '-o', 'json')) as Vault;
 const revision = () => club('get', 'statefulset/vault-members', '-o', 'jsonpath={.status.updateRevision}');
 
-/** Changes who may ask, and waits until a pod with that manifest is registered. */
+/** Changes who may ask, and waits until the same pod enforces that. */
 const permit = async (actors: readonly string[], rules: readonly object[] | null): Promise<void> => {
   const before = await revision();
   const patch = JSON.stringify({ spec: { actors, rules } });
   if ((await club('patch', 'vault/members', '--type=merge', '-p', patch)).includes('no change')) return;
-  await until(
-    "the club's Vault to have a new template",
-    PATIENCE_MS,
-    async () => (await revision()) !== before || undefined,
-  );
-  await club('rollout', 'status', 'statefulset/vault-members', '--timeout=300s');
   await until("the club's Vault to be Ready", PATIENCE_MS, async () => {
     const { metadata, status } = await vault();
     return (status?.state === 'Ready' && status.observedGeneration === metadata.generation) || undefined;
   });
+  expect(await revision()).toBe(before);
 };
 
 const asOwner = async (verb: string, ...more: readonly string[]): Promise<string> => {
@@ -97,7 +92,7 @@ export const approvals = scenario("C5: the club's owners decide what may be aske
     expect([status?.state, Number(status?.fee?.charged ?? 0)]).toEqual(['rejected', 0]);
   });
 
-  test('a withdrawn rule stops the next Task and ends its approval, and the restart loses no request', async () => {
+  test('a withdrawn rule stops the next Task and ends its approval, and no request is lost', async () => {
     await permit([], null);
     expect(await ask(MEMBERS, 'shut-out')).toMatch(/club\/members .*permit/);
     const states = async () => (await requests('--all')).map(({ state }) => state);

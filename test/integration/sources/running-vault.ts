@@ -144,7 +144,7 @@ export const runningVaultScenario = (system: () => Sources): void =>
       }),
       events: { record: () => undefined },
       enterprise: alder,
-      healthOf: async (_, signal) => vault && healthOf(vault.listen, signal),
+      healthOf: async (_, declared, signal) => vault && healthOf(vault.listen, declared, signal),
     };
     const current = async () =>
       (await cluster.get<Vault & KubeObject>({ kind: kinds.scpKind('Vault'), namespace, name: 'orders' }))!;

@@ -36,6 +36,8 @@ export class HeldTasks {
       return;
     }
     this.#waiting.set(record.uid, record);
+    // A later review answers it, under the manifest that the owner means.
+    if (this.#context.enforcement?.refusal) return;
     const answer = await this.#answerTo(record, awaitsOwners(part));
     if (answer.kind !== 'waiting') this.#waiting.delete(record.uid);
     else if (awaitsOwners(part)) return;
@@ -49,7 +51,9 @@ export class HeldTasks {
 
   /** Acts on decisions, on requests that have expired, and on removed rules. Throws as `follow`. */
   async review(): Promise<void> {
-    const { approvals } = this.#context;
+    const { approvals, enforcement } = this.#context;
+    // A stale manifest may lack a rule, and must not end its approvals.
+    if (enforcement?.refusal) return;
     // An older copy of the volume must not add to its journal.
     if (approvals?.unruled.length && !(await cachedRollbackRefusal(this.#context))) await approvals.endUnruled();
     for (const record of this.#waiting.values()) await this.follow(record);

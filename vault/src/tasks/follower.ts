@@ -11,7 +11,7 @@ import { ruleFor } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
 import { isTerminal, replenishmentText, questionOf } from '@scs/protocol/rules';
 import type { MastersPort } from '@scs/proto';
-import { errorCode, sleep, type Logger } from '@scs/runtime';
+import { CodedError, errorCode, sleep, type Logger } from '@scs/runtime';
 import { isPilot } from '@scs/protocol/governance';
 import { withdrawAudience } from '../activation/activate.ts';
 import { NOT_APPROVED } from '../permissions/approvals.ts';
@@ -32,7 +32,7 @@ import {
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { encodeReadSet } from '../store/snapshots/read-set.ts';
 import { rowsRefusal } from './ranges/join-rows.ts';
-import { refusal, type Refusal } from './refusal.ts';
+import { MANIFEST_PENDING, refusal, type Refusal } from './refusal.ts';
 import { reportBackIfAbsent } from './report-back.ts';
 import { cachedRollbackRefusal } from './checks/rollback-check.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
@@ -72,6 +72,9 @@ const refuseIfFull = (error: unknown): Refusal & { readonly ok: false } => {
   const message = 'this Vault takes no new work now, its volume is full: try later, or ask without it';
   return { ok: false, code: error.code, message };
 };
+
+/** The task is queued again, as after any error. */
+class AnswerPostponed extends CodedError<string> {}
 
 export class TaskFollower {
   readonly #options: TaskFollowerOptions;
@@ -228,6 +231,7 @@ export class TaskFollower {
   async #refusalOrRequest(record: TaskRecord): Promise<Refusal | undefined> {
     const { manifest, approvals } = this.#options;
     const refused = taskRefusal(record, this.#options);
+    if (refused === MANIFEST_PENDING) throw new AnswerPostponed(refused.code, refused.message);
     const rule = ruleFor(manifest, record.spec.submitter);
     const policy = taskPolicy(record, this.#options);
     if (refused !== NOT_APPROVED || !approvals || !rule || !policy || !record.plan) return refused;

@@ -7,3 +7,6 @@ export interface Refusal {
   readonly message: string;
 }
 export const refusal = (code: string, message: string): Refusal => ({ code, message });
+
+/** A slice or the task follower asks again after this refusal. */
+export const MANIFEST_PENDING = refusal('NotReady', 'this Vault is taking up its manifest');

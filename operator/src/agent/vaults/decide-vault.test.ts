@@ -1,9 +1,11 @@
+import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { OwnAttribute } from '@scs/protocol/catalogue';
 import type { VaultRecord } from '@scs/protocol/log';
-import type { Vault } from '@scs/protocol/resources';
+import { restartDigest, specDigest, VaultSpec, type Vault } from '@scs/protocol/resources';
 import { decideVault, type VaultHealth, type VaultInput } from './decide-vault.ts';
 import { sourcesDigest } from './source-objects.ts';
+import { RESTART_DIGEST } from './vault-objects.ts';
 
 const enterprise = `0x${'a'.repeat(64)}`;
 const head = { sequence: 3n, head: '1'.repeat(64) };
@@ -32,6 +34,7 @@ const health: VaultHealth = {
   publicKey: '2'.repeat(64),
   noiseKeyCommitment: '3'.repeat(64),
   journal: head,
+  specDigest: specDigest(vault.spec),
 };
 const offer = {
   vault: 'alder/shoppers',
@@ -331,7 +334,8 @@ test('C5: a rule permits its actor, and news for it are offered while the Vault 
     subjectRights: false,
     hasCertificate: false,
   };
-  const { status, register } = decideVault(input, 0);
+  const enforcing = { ...input.health!, specDigest: specDigest(input.vault.spec) };
+  const { status, register } = decideVault({ ...input, health: enforcing }, 0);
   expect(register).toMatchObject({ actors: [actor], rules, revision: 3 });
   expect(status).toMatchObject({ state: 'Ready', waitingRequests: 2 });
   expect(status.conditions).toContainEqual(expect.objectContaining({ status: 'False', reason: 'ApprovalRequested' }));
@@ -352,3 +356,35 @@ test.each([6, 7])(
     expect(register?.domains[0]?.unsupplied).toEqual(protocolVersion === 7 ? awaited : undefined);
   },
 );
+
+const permitting = { ...vault, spec: VaultSpec.parse({ ...vault.spec, actors: [enterprise] }) };
+const unapplied = { reason: 'ObjectRefused', message: 'A label is missing.' };
+const startedFor = (digest: string) => ({
+  pod: { metadata: { name: 'vault-shoppers-0', annotations: { [RESTART_DIGEST]: digest } } },
+});
+const byRelease7 = ({ spec }: Vault) => startedFor(hash('sha256', JSON.stringify(VaultSpec.parse(spec))));
+const [ENFORCING, RELEASE_7] = [{ specDigest: specDigest(permitting.spec) }, { specDigest: undefined }];
+const OLD_SOURCES = { ...ENFORCING, sources: { digest: '0'.repeat(64), sources: [] } };
+
+test.each<[string, Partial<VaultHealth>, Partial<VaultInput>, string]>([
+  ['enforces the spec, beside a refused object', ENFORCING, { unapplied }, 'Registered'],
+  ['enforces another spec', {}, {}, 'ApplyingManifest'],
+  ['enforces another spec, and may not restart', {}, { unapplied }, 'ManifestNotApplied'],
+  ['refuses Tasks', { specDigest: '', specProblem: 'x' }, {}, 'ManifestNotApplied'],
+  ['has other sources', OLD_SOURCES, {}, 'Importing'],
+  ['will not get its sources', OLD_SOURCES, { unapplied }, 'ObjectRefused'],
+  ['is of release 7, and started with this spec', RELEASE_7, { ...byRelease7(permitting), unapplied }, 'Registered'],
+  ['is of release 7, and is being replaced', RELEASE_7, byRelease7(vault), 'ApplyingManifest'],
+  ['is of release 7, and may not restart', RELEASE_7, { ...byRelease7(vault), unapplied }, 'VaultOutdated'],
+  ['is pinned to release 7', RELEASE_7, startedFor(restartDigest(permitting.spec)), 'VaultOutdated'],
+])('C5: the status of a registered Vault that %s', (_, report, input, reason) => {
+  const { status, register } = decide({
+    vault: permitting,
+    certified: { ...certified, actors: [enterprise] },
+    health: { ...health, ...report },
+    ...input,
+  });
+  const ready = status.conditions?.find(({ type }) => type === 'Ready');
+  expect(ready).toMatchObject({ reason, status: reason === 'Registered' ? 'True' : 'False' });
+  expect(register?.actors).toEqual(reason === 'VaultOutdated' ? [] : undefined);
+});

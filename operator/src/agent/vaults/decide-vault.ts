@@ -17,13 +17,14 @@ import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
 import type { Pod } from '../../kube/objects.ts';
 import { rfc3339, setCondition, type Condition, type NewCondition } from '../../kube/conditions.ts';
 import { diagnosePod, isReady, lastTermination, type Diagnosis } from '../pod-diagnosis.ts';
+import { whyNotEnforced, type EnforcementReport } from './enforcement.ts';
 import { unsuppliedOf, withFields, withoutFields, withUnsupplied, type UnsuppliedByTable } from './offered-fields.ts';
 import { lastBackupTime, restorableCondition } from './restorable.ts';
 import { rightsObjectName } from './rights-objects.ts';
 import { sourcesDigest } from './source-objects.ts';
 
 /** The health report of the Vault process. */
-export interface VaultHealth {
+export interface VaultHealth extends EnforcementReport {
   readonly ready: boolean;
   readonly reason: string;
   readonly message: string;
@@ -66,6 +67,10 @@ export interface VaultInput {
   /** Whether the genesis names simulated enclaves. */
   readonly simulated?: boolean | undefined;
 }
+interface JudgedInput extends VaultInput {
+  /** Why the running Vault does not enforce the present spec. */
+  readonly unenforced: Diagnosis | undefined;
+}
 export interface VaultDecision {
   readonly status: VaultStatus;
   readonly register: VaultOffer | undefined;
@@ -88,14 +93,18 @@ const MAX_OFFERED_ACTORS = 1000;
 /** A loading Vault serves its existing data. New sources are offered once they are loaded. */
 const isLoading = ({ reason }: VaultHealth): boolean => reason === 'Importing' || reason === 'SourceFailed';
 
+const lacksSources = ({ vault, health }: Pick<VaultInput, 'vault' | 'health'>): boolean =>
+  health?.sources !== undefined && health.sources.digest !== sourcesDigest(vault);
+
 /** A Vault that has not seen its changed sources yet is as far as one that loads them. */
 const awaitingSources = ({ vault, health }: VaultInput): VaultHealth | undefined =>
-  health?.sources && health.sources.digest !== sourcesDigest(vault) && (health.ready || isLoading(health))
+  health && lacksSources({ vault, health }) && (health.ready || isLoading(health))
     ? { ...health, reason: 'Importing', message: 'The changed sources reach the Vault within about a minute.' }
     : health;
 
 export const decideVault = (given: VaultInput, now: number): VaultDecision => {
-  const input = { ...given, health: awaitingSources(given) };
+  const unenforced = given.health && whyNotEnforced(given, given.health);
+  const input = { ...given, health: awaitingSources(given), unenforced };
   const { vault, health, certified } = input;
   const offer = health && offerOf(input, health, sealedRules(input), health.tables?.unsupplied);
   // A Vault stays Ready while only the news for its submitters are on their way.
@@ -257,6 +266,7 @@ const whySilent = ({ metadata: { name, namespace } }: Vault, pod: Pod | undefine
 const NORMAL_REASONS: ReadonlySet<string> = new Set([
   'Starting',
   'Opening',
+  'ApplyingManifest',
   'Importing',
   'Serving',
   'Registering',
@@ -268,8 +278,8 @@ export const isNormalReason = (reason: string): boolean => NORMAL_REASONS.has(re
 type VaultFinding = Diagnosis & { readonly state: NonNullable<VaultStatus['state']> };
 const degraded = (reason: string, message: string): VaultFinding => ({ state: 'Degraded', reason, message });
 
-const diagnoseVault = (input: VaultInput, registered: boolean): VaultFinding => {
-  const { vault, enterprise, pod, health, refusal, certified } = input;
+const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding => {
+  const { vault, enterprise, pod, health, refusal, certified, unenforced } = input;
   if (vault.spec.enterprise !== enterprise)
     return degraded(
       'WrongEnterprise',
@@ -289,13 +299,16 @@ const diagnoseVault = (input: VaultInput, registered: boolean): VaultFinding => 
       reason: health.reason || 'NotReady',
       message: health.message || 'The Vault is not ready yet.',
     };
+  if (unenforced) return { state: isNormalReason(unenforced.reason) ? 'Provisioning' : 'Degraded', ...unenforced };
+  if (lacksSources(input) && input.unapplied?.reason === 'ObjectRefused')
+    return { state: 'Degraded', ...input.unapplied };
   if (!input.mastersReachable)
     return degraded(
       'MastersUnavailable',
       'No master answers. Check the masters and the network between; the agent tries on.',
     );
   if (registered && DEGRADED_REASONS.has(health.reason)) return degraded(health.reason, health.message);
-  if (registered)
+  if (registered && !lacksSources(input))
     return {
       state: 'Ready',
       reason: 'Registered',
@@ -314,13 +327,14 @@ const diagnoseVault = (input: VaultInput, registered: boolean): VaultFinding => 
  * - somebody registered the Vault with a stolen key.
  */
 const offerOf = (
-  { vault, enterprise, certified, protocolVersion = 1 }: VaultInput,
+  { vault, enterprise, certified, unenforced, protocolVersion = 1 }: JudgedInput,
   health: VaultHealth,
   rules: VaultOffer['rules'],
   unsupplied: UnsuppliedByTable = {},
 ): VaultOffer => {
   const spec = VaultSpec.parse(vault.spec);
   const domains = versionHas(protocolVersion, 'offeredFields') ? withFields(spec) : withoutFields(spec);
+  const isOutdated = unenforced?.reason === 'VaultOutdated';
   const offer = {
     vault: `${vault.metadata.namespace}/${vault.metadata.name}`,
     uid: vault.metadata.uid!,
@@ -328,7 +342,8 @@ const offerOf = (
     publicKey: health.publicKey,
     noiseKeyCommitment: health.noiseKeyCommitment,
     domains: versionHas(protocolVersion, 'unsuppliedColumns') ? withUnsupplied(domains, unsupplied) : domains,
-    actors: permittedActors(spec).slice(0, MAX_OFFERED_ACTORS),
+    // An outdated Vault can't be told to stop, so the masters must stop asking it.
+    actors: isOutdated ? [] : permittedActors(spec).slice(0, MAX_OFFERED_ACTORS),
     sizeBand: spec.sizeBand,
     revision: certified?.revision ?? 0,
     journal: health.journal,
@@ -340,7 +355,7 @@ const offerOf = (
       spec.matching && { matching: publicMatching(spec.matching, protocolVersion) }),
     ...(versionHas(protocolVersion, 'chosenVaults') && spec.labels && { labels: spec.labels }),
     ...(versionHas(protocolVersion, 'sharedNoise') && spec.sharedNoise && { sharedNoise: spec.sharedNoise }),
-    ...(rules && { rules }),
+    ...(rules && !isOutdated && { rules }),
     ...(health.localAttributes?.length && { localAttributes: [...health.localAttributes] }),
   };
   const isDecided = certified === undefined || (certified.removedAt === undefined && sameOffer(certified, offer));

@@ -8,7 +8,7 @@ import type { StatefulSet } from '../../kube/objects.ts';
 import type { AgentConfig } from '../config.ts';
 import { httpProbe, type Container } from '../pod-parts.ts';
 import { partName, sliceLabels, slicePodSpec } from '../slices/slice-objects.ts';
-import { vaultConfigMap } from './vault-objects.ts';
+import { metadataOf } from './vault-objects.ts';
 
 interface ReaderSettings {
   readonly config: AgentConfig;
@@ -41,7 +41,7 @@ export const readerStatefulSet = (
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
-    metadata: { ...vaultConfigMap(vault).metadata, name, labels },
+    metadata: { ...metadataOf(vault), name, labels },
     spec: {
       serviceName: name,
       replicas: vault.spec.receipts?.readers ?? 0,

@@ -14,6 +14,7 @@ import {
   type TlsFiles,
 } from '@scs/proto';
 import type { VaultHealth } from './decide-vault.ts';
+import type { SignedDeclaration } from './enforcement.ts';
 
 interface Caller {
   readonly genesis: Genesis;
@@ -42,9 +43,9 @@ export const vaultClients = ({ genesis, address, tls }: Caller): VaultClients =>
 /** Returns a health check. An unreachable Vault gives undefined. */
 export const vaultHealth = (caller: Caller, log: { readonly debug: (facts: object, message: string) => void }) => {
   const clientOf = vaultClients(caller);
-  return async (target: string, signal: AbortSignal): Promise<VaultHealth | undefined> => {
+  return async (target: string, declared: SignedDeclaration, signal: AbortSignal): Promise<VaultHealth | undefined> => {
     try {
-      const reply = await clientOf(target).health({}, { timeoutMs: 5_000, signal });
+      const reply = await clientOf(target).health(declared, { timeoutMs: 5_000, signal });
       const { ready, reason, message, publicKey, noiseKeyCommitment } = reply;
       return {
         ready,
@@ -57,6 +58,8 @@ export const vaultHealth = (caller: Caller, log: { readonly debug: (facts: objec
         lastBackupTime: reply.lastBackupTime?.slice(0, 32),
         lastRestore: reply.lastRestore ? RestoreOutcome.parse(JSON.parse(reply.lastRestore)) : undefined,
         sources: reply.sources ? SourcesReport.parse(JSON.parse(reply.sources)) : undefined,
+        specDigest: reply.specDigest,
+        specProblem: reply.specProblem,
         suspended: reply.suspended,
         tables: reply.tables ? TablesReport.parse(JSON.parse(reply.tables)) : undefined,
         rules: reply.rules ? RulesReport.parse(JSON.parse(reply.rules)) : undefined,

@@ -191,7 +191,7 @@ test('egress: ports of buckets and KMS, only where the manifest names them', () 
 test('only what can be made again from the manifest is deleted with the Vault: keys and volumes are kept', () => {
   const vault = vaultOf({ rights });
   const made = [
-    vaultConfigMap(vault),
+    vaultConfigMap(vault, '2'.repeat(64)),
     vaultService(vault),
     rightsService(vault, { rightsServiceType: 'ClusterIP' }),
     vaultNetworkPolicy(vault, config),

@@ -1,6 +1,14 @@
 /** Builds the Kubernetes objects of one Vault from its resource (rule C5). */
-import { hash } from 'node:crypto';
-import { bucketPlaceOf, GROUP, RESTORE_BACKUP, RESTORE_REQUEST, VaultSpec, type Vault } from '@scs/protocol/resources';
+import {
+  AGENT_KEY_FILE,
+  bucketPlaceOf,
+  GROUP,
+  restartDigest,
+  RESTORE_BACKUP,
+  RESTORE_REQUEST,
+  VaultSpec,
+  type Vault,
+} from '@scs/protocol/resources';
 import { parseHostPort } from '@scs/runtime';
 import { activationParts } from './activation-objects.ts';
 import { scpKind } from '../../kube/kinds.ts';
@@ -52,14 +60,14 @@ export const metadataOf = (vault: Vault, name = vaultObjectName(vault.metadata.n
 /** Returns the canonical spec, with defaults, that the Vault process reads. */
 export const vaultSpecJson = (vault: Vault): string => JSON.stringify(VaultSpec.parse(vault.spec));
 
-/** The Vault takes up changed sources while it runs. Any other change starts it again. */
-const restartDigest = (spec: VaultSpec): string => hash('sha256', JSON.stringify({ ...spec, sources: [] }));
+/** A new value of this annotation replaces the pod. */
+export const RESTART_DIGEST = `${GROUP}/spec-digest`;
 
-export const vaultConfigMap = (vault: Vault): ConfigMap => ({
+export const vaultConfigMap = (vault: Vault, agentKey: string): ConfigMap => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: metadataOf(vault),
-  data: { 'spec.json': vaultSpecJson(vault), ...restoreFile(vault) },
+  data: { 'spec.json': vaultSpecJson(vault), [AGENT_KEY_FILE]: agentKey, ...restoreFile(vault) },
 });
 const restoreFile = ({ metadata: { annotations } }: Vault): Record<string, string> => {
   const [request, backup] = [annotations?.[RESTORE_REQUEST], annotations?.[RESTORE_BACKUP]];
@@ -183,7 +191,7 @@ export const vaultStatefulSet = (
         metadata: {
           labels: { ...labels, ...(usesAzureIdentity(spec) && { 'azure.workload.identity/use': 'true' }) },
           annotations: {
-            'scp.symphony.foundation/spec-digest': restartDigest(spec),
+            [RESTART_DIGEST]: restartDigest(spec),
             'scp.symphony.foundation/genesis-digest': config.trustDigest,
             ...(restoreRequest !== undefined && { [RESTORE_REQUEST]: restoreRequest }),
           },

@@ -295,3 +295,16 @@ test.each([
   expect(JSON.stringify(applied)).toContain('2020-01-01');
   expect(JSON.stringify(applied)).not.toContain('no address');
 });
+
+test.each(['Forbidden', 'Internal', 'Timeout'] as const)(
+  'C5: a running Vault is told its spec, though every write fails with %s',
+  async (code) => {
+    const declared: string[] = [];
+    const refuse = () => Promise.reject(new ApiError(code, 500, 'no'));
+    const get = async <T>({ kind }: ObjectRef) => (kind.kind === 'Pod' ? ({ metadata: {} } as T) : undefined);
+    const healthOf: VaultContext['healthOf'] = async (_, { declaration }) => void declared.push(declaration);
+    const context = contextOf({ get, apply: refuse, create: refuse }, { healthOf });
+    await Promise.allSettled([reconcileVault(context, vault, new Map(), new AbortController().signal)]);
+    expect(declared).toEqual([expect.stringContaining('retail.purchase')]);
+  },
+);

@@ -1,6 +1,6 @@
 /** Reconciles a Vault: creates its objects, checks its health and registers it with the masters. */
 import { randomBytes } from 'node:crypto';
-import { signStatement } from '@scs/protocol/core';
+import { publicKeyOf, signStatement } from '@scs/protocol/core';
 import type { VaultOffer } from '@scs/protocol/log';
 import type { Vault, VaultStatus } from '@scs/protocol/resources';
 import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
@@ -15,6 +15,7 @@ import type { AgentConfig } from '../config.ts';
 import { isActorName, namedActors, unknownActors, withAddresses, type ActorDirectory } from './actor-names.ts';
 import { predictRegistrationFailure } from './admission.ts';
 import { decideVault, isNormalReason, type VaultHealth, type VaultInput } from './decide-vault.ts';
+import { signedDeclaration, type SignedDeclaration } from './enforcement.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import { readerStatefulSet } from './reader-objects.ts';
 import { withAllowedRights } from './rights-objects.ts';
@@ -50,8 +51,12 @@ export interface VaultContext {
   /** The number of size bands that the policy prices. */
   readonly sizeBands: number;
   readonly now: () => number;
-  /** Returns undefined if the Vault does not answer. */
-  readonly healthOf: (address: string, signal: AbortSignal) => Promise<VaultHealth | undefined>;
+  /** Gives the Vault its spec. Returns undefined if it does not answer. */
+  readonly healthOf: (
+    address: string,
+    declared: SignedDeclaration,
+    signal: AbortSignal,
+  ) => Promise<VaultHealth | undefined>;
 }
 const NOT_READY_MS = 2_000;
 const READY_MS = 30_000;
@@ -77,12 +82,11 @@ export const reconcileVault = async (
   const isOurs = vault.spec.enterprise === enterprise.address;
   const podName = `${vaultObjectName(vault.metadata.name)}-0`;
   const pod = await cluster.get<Pod>({ kind: kinds.Pod, namespace: config.namespace, name: podName }, { signal });
-  // A running Vault gets its manifest first, so that no answer of the masters holds up a rule (C5).
+  // A running Vault gets its manifest first, so that neither a refused object nor an answer of the
+  // masters holds up a rule (C5).
+  const declaring = isOurs ? declareSpec(context, vault, signal) : undefined;
   let unapplied = isOurs && pod ? await ensureObjects(context, vault, pod, signal) : undefined;
-  const [health, known] = await Promise.all([
-    isOurs ? context.healthOf(vaultAddress(config.namespace, vault.metadata.name), signal) : undefined,
-    certifiedVault(context, key, signal),
-  ]);
+  const [health, known] = await Promise.all([declaring, certifiedVault(context, key, signal)]);
   const misnamed = await unknownRuleName(context.masters, known.semanticVersion, written, signal);
   const isStrict = (known.protocolVersion ?? 0) >= STRICT_RULES_FROM && !pod;
   const ahead =
@@ -115,6 +119,12 @@ export const reconcileVault = async (
   return { requeueAfterMs: approves || health?.tables?.awaited.length ? APPROVING_MS : READY_MS };
 };
 
+const declareSpec = (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<VaultHealth | undefined> => {
+  const { config, enterprise, genesisDigest } = context;
+  const declared = signedDeclaration(withAllowedRights(vault, config), enterprise.seed, genesisDigest);
+  return context.healthOf(vaultAddress(config.namespace, vault.metadata.name), declared, signal);
+};
+
 /** Reads the answer from the pod or, if there is none, predicts it for the next pod. */
 const hasJournalClaim = ({ spec }: Vault, pod: Pod | undefined, byDefault: boolean): boolean =>
   pod ? pod.spec?.volumes?.some(({ name }) => name === 'journal') === true : byDefault || spec.journal !== undefined;
@@ -124,8 +134,8 @@ export interface RegistrationFailure {
   readonly message: string;
 }
 
-/** API errors that a retry cannot fix. Their message names the object and the field. */
-const PERMANENT_ERRORS = ['Invalid', 'BadRequest', 'Forbidden'] as const;
+/** API errors that need a person. An admission webhook that is down gives `Internal`. */
+const REFUSALS = ['Invalid', 'BadRequest', 'TooLarge', 'Forbidden', 'Internal'] as const;
 
 /** Applies the Vault's objects. Returns the reason if part of the manifest has no effect. */
 const ensureObjects = async (
@@ -140,7 +150,7 @@ const ensureObjects = async (
     await ensureDataKey(context, vault, signal);
     const secret = metadataOf(vault, sourceSecretName(vaultObjectName(vault.metadata.name)));
     const withoutPassword = await ensureSourceSecret(cluster, vault, secret, signal);
-    await cluster.apply(vaultConfigMap(vault), { signal });
+    await cluster.apply(vaultConfigMap(vault, publicKeyOf(context.enterprise.seed)), { signal });
     await cluster.apply(vaultService(vault), { signal });
     await ensureRightsService(context, vault, signal);
     await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
@@ -154,8 +164,10 @@ const ensureObjects = async (
     await ensureReaders(context, vault, signal);
     return (await missingSecret(cluster, vault, pod, signal)) ?? refused ?? withoutPassword;
   } catch (thrown) {
-    if (!isApiError(thrown, ...PERMANENT_ERRORS)) throw thrown;
-    const advice = thrown.code === 'Forbidden' ? "Ask the cluster's administrator" : 'Correct the manifest';
+    if (!isApiError(thrown, ...REFUSALS)) throw thrown;
+    const advice = ['Forbidden', 'Internal'].includes(thrown.code)
+      ? "Ask the cluster's administrator"
+      : "Correct the manifest, or ask the cluster's administrator";
     return {
       reason: 'ObjectRefused',
       message: `Kubernetes refuses an object of this Vault: ${thrown.message.replace(/[.]$/, '')}. ${advice}.`,
@@ -275,7 +287,7 @@ const register = async (
   else refusals.set(offer.vault, { code: submitted.code, message: submitted.message });
 };
 
-const WARNED_CONDITIONS = ['SubmittersServed', 'TablesAccepted', 'ColumnsSupplied'];
+const WARNED_CONDITIONS = ['ManifestApplied', 'SubmittersServed', 'TablesAccepted', 'ColumnsSupplied'];
 
 const writeStatus = async ({ cluster, events }: VaultContext, vault: Vault, status: VaultStatus): Promise<void> => {
   const before = vault.status;

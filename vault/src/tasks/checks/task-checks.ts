@@ -42,6 +42,7 @@ import {
 import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
 import type { PolicyCache } from '@scs/proto';
 import { NOT_APPROVED, type Approvals } from '../../permissions/approvals.ts';
+import type { LiveManifest } from '../live-manifest.ts';
 import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from '../catalogues.ts';
 import { certifiedProtocolVersion, type CertifiedLeafReader } from '../certified.ts';
 import { refusal, type Refusal } from '../refusal.ts';
@@ -51,6 +52,8 @@ export interface TaskCheckContext {
   readonly genesis: Genesis;
   readonly genesisDigest: string;
   readonly manifest: VaultSpec;
+  /** Without it, the manifest never changes. */
+  readonly enforcement?: LiveManifest;
   /** The Vault that owns the manifest, as `namespace/name`. */
   readonly store: { readonly vault: string };
   /** The catalogues that governance has adopted since the genesis. */
@@ -294,6 +297,7 @@ export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refu
   if (!isServed(spec.class, NEWEST_PROTOCOL))
     return refusal('ClassNotOffered', `this Vault serves no tasks of class ${spec.class}`);
   return (
+    context.enforcement?.refusal ??
     offerRefusal(record, plan, context) ??
     authorizationRefusal(record, context) ??
     roundRefusal(record) ??

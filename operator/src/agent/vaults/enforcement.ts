@@ -1,0 +1,62 @@
+/** Declares a Vault's spec to its process, and judges whether the process enforces it (rule C5). */
+import { hash } from 'node:crypto';
+import { signStatement } from '@scs/protocol/core';
+import { restartDigest, specDigest, VaultSpec, type SpecDeclaration, type Vault } from '@scs/protocol/resources';
+import type { Pod } from '../../kube/objects.ts';
+import type { Diagnosis } from '../pod-diagnosis.ts';
+import { withAllowedRights } from './rights-objects.ts';
+import { RESTART_DIGEST, vaultObjectName, vaultSpecJson } from './vault-objects.ts';
+
+export interface SignedDeclaration {
+  /** A SpecDeclaration as JSON. */
+  readonly declaration: string;
+  readonly signature: string;
+}
+export interface EnforcementReport {
+  /** Empty while the Vault answers no Task. A Vault of release 7 or earlier reports none. */
+  readonly specDigest?: string | undefined;
+  /** Why it refuses every Task, if that is for its manifest's sake. */
+  readonly specProblem?: string | undefined;
+}
+interface EnforcementFacts {
+  readonly vault: Vault;
+  readonly subjectRights: boolean;
+  readonly pod: Pod | undefined;
+  readonly unapplied?: Diagnosis | undefined;
+}
+
+export const signedDeclaration = (vault: Vault, seed: string, genesisDigest: string): SignedDeclaration => {
+  const { namespace, name, uid = '', generation = 0 } = vault.metadata;
+  const declaration: SpecDeclaration = { vault: `${namespace}/${name}`, uid, generation, spec: vaultSpecJson(vault) };
+  const signature = signStatement(seed, 'vault.declare', genesisDigest, declaration);
+  return { declaration: JSON.stringify(declaration), signature };
+};
+
+/** Agents up to release 7 put this digest on the pod, and so restarted it for every change. */
+const formerRestartDigest = (spec: VaultSpec): string => hash('sha256', JSON.stringify({ ...spec, sources: [] }));
+
+/** Returns undefined if the Vault enforces the present spec. */
+export const whyNotEnforced = (facts: EnforcementFacts, report: EnforcementReport): Diagnosis | undefined => {
+  const { vault, pod, unapplied } = facts;
+  const spec = VaultSpec.parse(withAllowedRights(vault, facts).spec);
+  if (report.specDigest === specDigest(spec)) return undefined;
+  const refused = unapplied?.reason === 'ObjectRefused' ? unapplied.message : undefined;
+  if (report.specDigest === undefined) {
+    const startedFor = pod?.metadata.annotations?.[RESTART_DIGEST];
+    if (startedFor === formerRestartDigest(spec)) return undefined;
+    if (refused || startedFor === restartDigest(spec))
+      return {
+        reason: 'VaultOutdated',
+        message: `The Vault's release is older than its agent's and can't confirm its manifest, so it is offered to nobody. ${refused ?? "Set the chart's images.vault to the agent's release."}`,
+      };
+  }
+  const { namespace, name } = vault.metadata;
+  const look = `kubectl -n ${namespace} describe statefulset ${vaultObjectName(name)}`;
+  const notApplied = (message: string) => ({ reason: 'ManifestNotApplied', message: message.slice(0, 1024) });
+  if (report.specProblem) return notApplied(`Submitters are told: ${report.specProblem}. ${refused ?? `See: ${look}`}`);
+  if (refused) {
+    const meanwhile = report.specDigest ? 'serves Tasks under its present rules' : 'takes no Task';
+    return notApplied(`The Vault has not restarted for its changed manifest, and ${meanwhile}. ${refused}`);
+  }
+  return { reason: 'ApplyingManifest', message: `The Vault is taking up its manifest. If it stays so: ${look}` };
+};

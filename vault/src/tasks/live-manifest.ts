@@ -1,0 +1,161 @@
+/**
+ * Keeps a running Vault's manifest equal to what its owner has declared, and stops its tasks
+ * whenever it can't be sure of that (rule C5).
+ *
+ * The mounted file can be stale, so the agent also sends the spec with each health check. A Vault
+ * that has no agent's key follows the file alone.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { parseJsonAs, verifyStatement } from '@scs/protocol/core';
+import { accessNeedingRestart, RELOADED_FIELDS, SpecDeclaration, specDigest, VaultSpec } from '@scs/protocol/resources';
+import { errorCode, type Logger } from '@scs/runtime';
+import { MANIFEST_PENDING, refusal, type Refusal } from './refusal.ts';
+
+export interface LiveManifestOptions {
+  /** All services share this object. Its reloaded fields are replaced in place. */
+  readonly manifest: VaultSpec;
+  readonly vault: string;
+  readonly genesisDigest: string;
+  /** These two read the mounted files as they are now, and throw ConfigError. */
+  readonly mountedSpec: () => VaultSpec;
+  readonly agentKey: () => string | undefined;
+  /** Runs once the manifest is confirmed and after each change. Tasks wait until it succeeds. */
+  readonly apply: () => Promise<void>;
+  readonly onEnforced: () => void;
+  readonly log: Logger;
+  /** A monotonic clock, in milliseconds. */
+  readonly now: () => number;
+}
+
+/** The agent confirms the manifest every 30 s. It also bounds the kubelet's delay for a file. */
+export const LEASE_MS = 5 * 60_000;
+/** A restart normally begins within this time, and the next process then answers the task. */
+export const RESTART_GRACE_MS = 30_000;
+
+const notApplied = (why: string): Refusal =>
+  refusal('ManifestNotApplied', `this Vault takes no Task for now, because ${why}`);
+
+/** Returns undefined if this release would ignore a part of the spec. */
+const wholeSpec = (json: string): VaultSpec | undefined => {
+  const spec = parseJsonAs(VaultSpec, json);
+  return spec && isDeepStrictEqual(spec, JSON.parse(json)) ? spec : undefined;
+};
+
+const consentSources = ({ sources }: VaultSpec) => sources.filter(({ consents }) => consents);
+
+export class LiveManifest {
+  readonly #options: LiveManifestOptions;
+  readonly #hasAgent: boolean;
+  #declaration: SpecDeclaration | undefined;
+  #confirmedAt: number;
+  /** The digest of the manifest, once that is confirmed. */
+  #wanted: string | undefined;
+  /** The digest for which `apply` has last succeeded. */
+  #applied: string | undefined;
+  #applying: Promise<void> | undefined;
+  #obstacle: { readonly why: string; readonly since: number } | undefined;
+  #consentsDifferSince: number | undefined;
+
+  constructor(options: LiveManifestOptions) {
+    this.#options = options;
+    this.#hasAgent = options.agentKey() !== undefined;
+    this.#confirmedAt = options.now();
+  }
+
+  /** Why no task may begin, open or release now. */
+  get refusal(): Refusal | undefined {
+    const now = this.#options.now();
+    if (this.#hasAgent && now - this.#confirmedAt > LEASE_MS)
+      return notApplied('its agent has not confirmed its manifest for five minutes');
+    if (now - (this.#consentsDifferSince ?? now) > LEASE_MS)
+      return notApplied('a changed source of consents has not reached it');
+    if (this.#obstacle)
+      return now - this.#obstacle.since < RESTART_GRACE_MS ? MANIFEST_PENDING : notApplied(this.#obstacle.why);
+    return this.#applied !== undefined && this.#applied === this.#wanted ? undefined : MANIFEST_PENDING;
+  }
+
+  /** The digest of the spec under which it answers tasks. It is empty while it answers none. */
+  get digest(): string {
+    return this.refusal ? '' : (this.#applied ?? '');
+  }
+
+  /** Does nothing in a Vault that has an agent. Never rejects. */
+  async followFile(): Promise<void> {
+    if (!this.#hasAgent) await this.#blockOnFailure(() => this.#take(this.#options.mountedSpec()));
+  }
+
+  /** Takes the spec that came with a health check. Never rejects. */
+  declare(request: { readonly declaration: string; readonly signature: string }): Promise<void> {
+    if (!this.#hasAgent) return this.followFile();
+    return this.#blockOnFailure(async () => {
+      const { now, mountedSpec } = this.#options;
+      const declaration = parseJsonAs(SpecDeclaration, request.declaration);
+      if (!declaration || !this.#isFromAgent(declaration, request.signature) || this.#isOvertaken(declaration)) return;
+      this.#declaration = declaration;
+      this.#confirmedAt = now();
+      const spec = wholeSpec(declaration.spec);
+      if (!spec) return this.#block('its release does not know all of its manifest');
+      const hasConsentSources = isDeepStrictEqual(consentSources(spec), consentSources(mountedSpec()));
+      this.#consentsDifferSince = hasConsentSources ? undefined : (this.#consentsDifferSince ?? now());
+      await this.#take(spec);
+    });
+  }
+
+  /** Slices have the agent's TLS certificate too, so only its signature tells them apart. */
+  #isFromAgent(declaration: SpecDeclaration, signature: string): boolean {
+    const { vault, agentKey, genesisDigest } = this.#options;
+    const key = agentKey();
+    if (key === undefined || declaration.vault !== vault) return false;
+    return verifyStatement(key, 'vault.declare', genesisDigest, declaration, signature);
+  }
+
+  /** A restored cluster counts generations again, so a higher one wins only during its lease. */
+  #isOvertaken({ uid, generation }: SpecDeclaration): boolean {
+    const last = this.#declaration;
+    return last?.uid === uid && last.generation > generation && this.#options.now() - this.#confirmedAt <= LEASE_MS;
+  }
+
+  async #take(spec: VaultSpec): Promise<void> {
+    const { manifest } = this.#options;
+    const stuck = accessNeedingRestart(manifest, spec);
+    // New rules beside old tables or keys could permit what neither manifest does.
+    if (stuck.length > 0) return this.#block(`it has not restarted for the change of spec.${stuck.join(', spec.')}`);
+    Object.assign(manifest, Object.fromEntries(RELOADED_FIELDS.map((field) => [field, spec[field]])));
+    this.#wanted = specDigest(manifest);
+    if (this.#applied === this.#wanted) return;
+    this.#applying ??= this.#applyWanted().finally(() => (this.#applying = undefined));
+    await this.#applying;
+  }
+
+  /** The manifest may change again, or be blocked, while `apply` runs. */
+  async #applyWanted(): Promise<void> {
+    const { apply, onEnforced, log } = this.#options;
+    this.#applied = undefined;
+    let digest: string | undefined;
+    do {
+      digest = this.#wanted;
+      if (digest === undefined) return;
+      await apply();
+    } while (digest !== this.#wanted);
+    this.#applied = digest;
+    this.#obstacle = undefined;
+    log.info({ digest, generation: this.#declaration?.generation }, 'the manifest is enforced');
+    onEnforced();
+  }
+
+  async #blockOnFailure(work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      this.#block(`applying its manifest failed with ${errorCode(error)}`);
+    }
+  }
+
+  #block(why: string): void {
+    const { log, now } = this.#options;
+    if (why !== this.#obstacle?.why) log.warn({ why }, 'no task is taken');
+    this.#obstacle = { why, since: this.#obstacle?.since ?? now() };
+    this.#wanted = undefined;
+    this.#applied = undefined;
+  }
+}
