@@ -25,6 +25,8 @@ test.each([
   // `sixth-version-log.md` describes both.
   ['sixth-version', 484n, 'b1bce67a25388542f97f1c842ae264498f07915d5a3af7408f9930e5fa91b34f'],
   ['sixth-pilot', 507n, '8436dbb0c56717d9677847272ac83b8f6f43cfdd1bba6723eaf05598e7052325'],
+  // `seventh-version-log.md` describes both.
+  ['seventh-version', 228n, '51b40c706e7430c61b61c90cdabda09f292da55e6493f40582399e58c2b77bb2'],
   ['seventh-pilot', 512n, '7bb4e58fbde1cfed9ac5a1171ddc54875e718d60b61314dc2b1c1cf9519a6865'],
 ])('X1, X4: the %s log gives the same certified states, byte for byte', (name, count, root) => {
   const text = gunzipSync(readFileSync(join(folder, `${name}-log.gz`))).toString('utf8');

@@ -20,7 +20,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['operator/src/master/projection/odometers.test.ts', 60],
   ['operator/src/master/{api,forgetting,log,settlement}/**', 60],
   [
-    'cli/{src/console/*,src/study-report/*,src/source/*,src/commands/tasks/{sql,study},src/format-[4-6],src/task/sql-manifest}.test.ts',
+    'cli/{src/console/*,src/study-report/*,src/source/*,src/commands/tasks/{sql,study},src/format-[4-7],src/task/sql-manifest}.test.ts',
     60,
   ],
   ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,study/*,submit/*,task/*,verify/*}.test.ts', 60],
