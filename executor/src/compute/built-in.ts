@@ -3,13 +3,14 @@
  */
 import {
   featuresOf,
+  PersonGuard,
   roundOf,
   scorer,
   tablesRead,
-  vectorOrZeros,
   type BuiltInProgram,
   type Plan,
   type PlanCompute,
+  type Scratch,
 } from '@scs/protocol/plan';
 import type { Job } from '../execution-context.ts';
 import { Program } from '../kernel/program.ts';
@@ -28,10 +29,13 @@ const ruleHolds = ({ features, ranges }: Rule, values: readonly Word[]): Word =>
   }, 1);
 
 /** Returns the function that makes a subject's row of the kernel's. Only a score computes more. */
-const rowMaker = (program: BuiltInProgram): ((values: Int32Array) => { values: Int32Array | Float64Array }) => {
+const rowMaker = (
+  program: BuiltInProgram,
+  scratch: Scratch,
+): ((values: Int32Array) => { values: Int32Array | Float64Array }) => {
   if (program.kind !== 'score') return (values) => ({ values });
-  const scoreOf = scorer(program.model);
-  const score = new Float64Array(1);
+  const scoreOf = scorer(program.model, scratch);
+  const score = scratch(1);
   return (values) => ({ values: score.fill(scoreOf(values)) });
 };
 
@@ -64,7 +68,8 @@ export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInPro
   const collect: Job['collect'] = (memory, { sizes, files, onFailure }) => {
     const found = rowIn(memory);
     const output = collectorOf(compute, sizes.subjects, files.parameters ?? [], onFailure);
-    const rowOf = rowMaker(builtIn);
+    const guard = new PersonGuard();
+    const rowOf = rowMaker(builtIn, guard.scratch);
     const values = new Int32Array(highs.length);
     const row = { values: new Int32Array(builtIn.kind === 'score' ? 1 : values.length) };
     return {
@@ -72,7 +77,7 @@ export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInPro
         if (isCapped) found.fill(0);
         for (let i = 0; i < values.length; i++) values[i] = found[1 + i]!;
         const part = found[0]! | 0;
-        const made = vectorOrZeros(rowOf, values);
+        const made = guard.vectorOrZeros(rowOf, values);
         const hasFailed = 'failure' in made;
         if (hasFailed && part === 1) onFailure?.(made.failure);
         for (let i = 0; i < row.values.length; i++) row.values[i] = made.values[i] ?? 0;

@@ -6,6 +6,7 @@ import {
   roundOf,
   roundSums,
   scorer,
+  unguardedScratch,
   type Plan,
   type PlanInput,
   type PlanOutput,
@@ -89,7 +90,7 @@ describe('built-in programs', () => {
   });
   test('a model scores the features', async () => {
     const model = { kind: 'logistic' as const, features, parameters: [100, 4000, -3000, 2000, 500, -700] };
-    const [one, four, five] = [ONE, FOUR, FIVE].map(scorer(model));
+    const [one, four, five] = [ONE, FOUR, FIVE].map(scorer(model, unguardedScratch));
     expect((await found(plan({ kind: 'score', model }, keeping(1)), shop)).rows).toEqual([one, 0, 0, four, five]);
   });
   test('I2: a round gives the sums of those who take part, from its parameters', async () => {

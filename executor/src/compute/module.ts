@@ -9,7 +9,7 @@ import {
   rowLength,
   Sandbox,
   tablesRead,
-  vectorOrZeros,
+  PersonGuard,
   type Plan,
   type PlanCompute,
   type PlanProgram,
@@ -68,6 +68,7 @@ export const moduleJob = (plan: Plan, compute: PlanCompute, given: ModuleProgram
     const output = outputOf(compute, execution.sizes.subjects, execution.files.parameters ?? []);
     const rows = rowsIn(memory);
     const numbers = new Int32Array(mostRecords * width);
+    const guard = new PersonGuard();
     const run = (records: number) => sandbox.run(numbers.subarray(0, records * width), records);
     return {
       afterPerson: (_, isCapped) => {
@@ -77,7 +78,7 @@ export const moduleJob = (plan: Plan, compute: PlanCompute, given: ModuleProgram
           for (let i = 0; i < width; i++) numbers[records * width + i] = rows[at + 1 + i]!;
           records += rows[at]! | 0;
         }
-        if (records > 0) output.take(1, vectorOrZeros(run, records));
+        if (records > 0) output.take(1, guard.vectorOrZeros(run, records));
         else output.take(0, NOTHING);
       },
       result: output.found,

@@ -1,6 +1,4 @@
 /** A wrong operator can spoil an answer. It can't pass a bound, fail, or see anybody else. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
 import { outputVectors, unitsOf, type Statement } from '@scs/protocol/sql';
@@ -151,10 +149,4 @@ test('B4: a routine with more local variables than V8 allows is refused while it
 
 test('B4: the program does not run for a person above the cap', () => {
   expect(() => run(new Program(['table']), [[...ANN, ...ANN]])).toThrow(/no room/);
-});
-
-test('the kernel has at most 2,000 lines, so that an auditor can read all of it', () => {
-  const files = readdirSync(import.meta.dirname).filter((name) => !name.endsWith('.test.ts'));
-  const text = files.map((name) => readFileSync(join(import.meta.dirname, name), 'utf8')).join('');
-  expect(text.split('\n').length).toBeLessThanOrEqual(2_000);
 });

@@ -79,7 +79,7 @@ export {
   vectorVariance,
 } from './output-noise.ts';
 export { planOfVault, type JoinedVault } from './join.ts';
-export { vectorOrZeros, type OnFailure } from './person-guard.ts';
+export { PersonGuard, unguardedScratch, type OnFailure, type Scratch } from './person-guard.ts';
 export {
   domainsRead,
   encodePlan,

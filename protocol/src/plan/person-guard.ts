@@ -29,18 +29,34 @@ const areInRange = (values: Computed['values']): boolean => {
   return inRange === values.length;
 };
 
-/**
- * Never throws. `compute` must have no access to the totals, so that a person who fails halfway
- * leaves nothing in them.
- */
-export const vectorOrZeros = <Person, Vector extends Computed>(
-  compute: (person: Person) => Vector,
-  person: Person,
-): Vector | Zeros => {
-  try {
-    const vector = compute(person);
-    return areInRange(vector.values) ? vector : zeros('a value is not finite, or exceeds 32 bits');
-  } catch (thrown) {
-    return zeros(thrown instanceof Error ? thrown.message : 'an exception');
+/** Gives an array that holds zeros whenever a person begins. Call it before the first person. */
+export type Scratch = (length: number) => Float64Array;
+
+/** Nobody wipes these arrays, so they are for code that meets no private row. */
+export const unguardedScratch: Scratch = (length) => new Float64Array(length);
+
+/** Owns the arrays that a computation writes to, so that none carries a person on to the next. */
+export class PersonGuard {
+  readonly #arrays: Float64Array[] = [];
+
+  readonly scratch: Scratch = (length) => {
+    const array = new Float64Array(length);
+    this.#arrays.push(array);
+    return array;
+  };
+
+  /**
+   * Never throws. `compute` must have no access to the totals, so that a person who fails halfway
+   * leaves nothing in them.
+   */
+  vectorOrZeros<Person, Vector extends Computed>(compute: (person: Person) => Vector, person: Person): Vector | Zeros {
+    // Most arrays are short, and for those a loop is faster than a call of `fill`.
+    for (const array of this.#arrays) for (let i = 0; i < array.length; i++) array[i] = 0;
+    try {
+      const vector = compute(person);
+      return areInRange(vector.values) ? vector : zeros('a value is not finite, or exceeds 32 bits');
+    } catch (thrown) {
+      return zeros(thrown instanceof Error ? thrown.message : 'an exception');
+    }
   }
-};
+}

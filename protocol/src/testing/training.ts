@@ -9,6 +9,7 @@ import { fastGaussian } from '../privacy/fast-gaussian.ts';
 import type { PlanFeature, LearnerTraining, FeatureRow } from '../plan/models/plan.ts';
 import type { ModelState } from '../plan/models/state.ts';
 import { roundOf, roundRho, roundSums, trainingStep } from '../plan/models/training.ts';
+import { unguardedScratch } from '../plan/person-guard.ts';
 
 /** Trains without noise if `microRho` is undefined. */
 export const trainOn = (
@@ -43,7 +44,7 @@ export const exactAuc = (
   parameters: number[],
   rows: readonly FeatureRow[],
 ): number => {
-  const scoreOf = scorer({ kind, features, parameters });
+  const scoreOf = scorer({ kind, features, parameters }, unguardedScratch);
   const scores = (label: number) => rows.filter((row) => row[features.length] === label).map(scoreOf);
   const [no, yes] = [scores(0), scores(1)];
   let right = 0;

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { scorer, TrainedModel } from '@scs/protocol/plan';
+import { scorer, unguardedScratch, TrainedModel } from '@scs/protocol/plan';
 import { exactAuc, trainOn } from '@scs/protocol/testing/training.ts';
 import { enterprises, type DemoData } from '../../../tools/demo/data.ts';
 import { households, propensity } from '../../../tools/demo/households.ts';
@@ -42,7 +42,7 @@ const checkModel = async (completed: CompletedExample<DemoData>): Promise<void> 
  * Each Vault reaches about its best share, and nobody who scores lower than a household left out.
  */
 const checkAudience = async ({ scenario, folder, result, activate }: CompletedExample<DemoData>): Promise<void> => {
-  const scoreOf = scorer({ ...propensity, parameters: parametersOf(await readFile(join(folder, 'model.json'), 'utf8')) });
+  const scoreOf = scorer({ ...propensity, parameters: parametersOf(await readFile(join(folder, 'model.json'), 'utf8')) }, unguardedScratch);
   let size = 0;
   for (const name of enterprises) {
     const reached = new Set(await activate(name));

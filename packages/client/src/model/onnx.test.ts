@@ -1,7 +1,7 @@
 /** ONNX Runtime, which shares no code with us, gives the scores that a Vault gives. */
 import { env, InferenceSession, Tensor } from 'onnxruntime-web';
 import { expect, test } from 'vitest';
-import { inner, itemWeights, ONE, scorer, type PlanModel } from '@scs/protocol/plan';
+import { inner, itemWeights, ONE, scorer, unguardedScratch, type PlanModel } from '@scs/protocol/plan';
 import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
 import type { ModelTree } from '@scs/planner/internal/formats/model-file.ts';
 import { designOf, fitRows, mortality, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
@@ -25,7 +25,7 @@ const run = (model: PlanModel, rows: number[][], output: string) =>
 test.each(['logistic', 'trees'] as const)('%s: score and chance, also of values beyond the bounds', async (kind) => {
   const rows = labelledRows(300).map(([a, b, c, , label]) => [a!, c!, b!, 1000 * a!, label!]);
   const model = trained(kind, rows);
-  const wanted = [...rows, [100, 0, 0, 100_000]].map((row) => scorer(model)(row) / ONE);
+  const wanted = [...rows, [100, 0, 0, 100_000]].map((row) => scorer(model, unguardedScratch)(row) / ONE);
   const given = [...rows, [900, -5, -5, 1e9]];
   expect(await run(model, given, 'score')).toEqual(wanted.map((score) => expect.closeTo(score, 2)));
   expect(await run(model, given, 'chance')).toEqual(
@@ -36,7 +36,9 @@ test.each(['logistic', 'trees'] as const)('%s: score and chance, also of values 
 test('items: a score for each item', async () => {
   const rows = itemRows(100);
   const model = trained('items', rows);
-  const scorers = itemWeights(12, model.parameters).map((parameters) => scorer({ ...model, parameters }));
+  const scorers = itemWeights(12, model.parameters).map((parameters) =>
+    scorer({ ...model, parameters }, unguardedScratch),
+  );
   expect(await run(model, rows, 'score')).toEqual(rows.flatMap((row) => scorers.map((scoreOf) => scoreOf(row) / ONE)));
 });
 

@@ -10,6 +10,7 @@ import { clamp } from './estimator.ts';
 import { exponential } from './numerics.ts';
 import { atRiskOf, type LifeTable } from './survival.ts';
 import { inner, type Vector } from './symmetric.ts';
+import type { Scratch } from '../person-guard.ts';
 
 export interface Baseline {
   /** For each step, the events for each person at risk. */
@@ -59,14 +60,14 @@ export const baselineOf = (table: LifeTable, noise: number, total: number): Base
  * Gives the integrals of the baseline hazard times 1, a, b, a a, a b and b b, where a and b are the
  * trends. Times are in steps. Both functions take the same steps for every person.
  */
-export const cumulativeHazard = ({ rates, ranks }: Baseline, coefficients: Vector) => {
+export const cumulativeHazard = ({ rates, ranks }: Baseline, coefficients: Vector, scratch: Scratch) => {
   const slopes = ranks.map(trendsAt).map(([a, b], step) => {
     const rate = rates[step]! * exponential(inner(coefficients, [a, b]));
     return [1, a, b, a * a, a * b, b * b].map((factor) => rate * factor);
   });
   const before = slopes.map((own, step) => own.map((_, i) => sum(slopes.slice(0, step).map((slope) => slope[i]!))));
   const hazards = Float64Array.from(before, ([hazard]) => hazard!);
-  const integrals = new Float64Array(slopes[0]!.length);
+  const integrals = scratch(slopes[0]!.length);
   return {
     /** The next call overwrites the array. */
     until: (time: number, risk: number): Float64Array => {

@@ -6,6 +6,7 @@ import type { ModelCheck, NoisedSums, VectorSegment } from '../models/learner.ts
 import type { FeatureRow, PlanTraining } from '../models/plan.ts';
 import type { ModelState } from '../models/state.ts';
 import type { Vector } from './symmetric.ts';
+import { unguardedScratch, type Scratch } from '../person-guard.ts';
 
 export interface Estimator {
   /** Each round's part of the budget, in any unit. */
@@ -40,17 +41,17 @@ export const boundOfShare = (share: number): number => Math.floor(ROUND_BOUND * 
 export const realSegment = (
   length: number,
   share: number,
-  contribution: (parameters: readonly number[]) => Contribution,
+  contribution: (parameters: readonly number[], scratch: Scratch) => Contribution,
 ): RealSegment => {
   const bound = boundOfShare(share);
   return {
     length,
     bound,
-    writer: (parameters) => {
-      const { norm, write } = contribution(parameters);
-      const reals = new Float64Array(length);
+    writer: (parameters, scratch) => {
+      const { norm, write } = contribution(parameters, scratch);
+      const reals = scratch(length);
       return (row, into) => {
-        write(row, reals.fill(0));
+        write(row, reals);
         let square = 0;
         for (let i = 0; i < length; i++) square += reals[i]! * reals[i]!;
         const factor = bound / Math.max(norm, Math.sqrt(square));
@@ -58,7 +59,7 @@ export const realSegment = (
       };
     },
     read: ({ sums, deviation }, parameters) => {
-      const unit = contribution(parameters).norm / bound;
+      const unit = contribution(parameters, unguardedScratch).norm / bound;
       return { values: sums.map((sum) => Number(sum) * unit), noise: Math.max(Number(deviation), 1) * unit };
     },
   };

@@ -23,8 +23,8 @@ export const aucOf = (scorer: Scorer): QualityMeasurement => ({
   part: (training, bound) => ({
     length: 2 * BANDS,
     bound,
-    writer: (parameters) => {
-      const [scoreOf, edges] = [scorer(training.features, parameters), edgesOf(parameters[0]!)];
+    writer: (parameters, scratch) => {
+      const [scoreOf, edges] = [scorer(training.features, parameters, scratch), edgesOf(parameters[0]!)];
       return (row, into) => {
         const [score, label] = [scoreOf(row), labelOf(training, row)];
         if (label !== undefined) into[label * BANDS + edges.findLastIndex((edge) => edge <= score) + 1] = bound;

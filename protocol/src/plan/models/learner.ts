@@ -4,14 +4,15 @@
  */
 import type { PlanFeature, PlanTraining, FeatureRow } from './plan.ts';
 import type { ModelFinding, ModelState, ModelQuality } from './state.ts';
+import type { Scratch } from '../person-guard.ts';
 
 /** A segment of a round's vector. */
 export interface VectorSegment {
   readonly length: number;
   /** A subject's numbers are clipped to this L2 norm (B7). */
   readonly bound: number;
-  /** Writes one subject's integers into a zeroed array. It must keep nothing of the subject. */
-  readonly writer: (parameters: readonly number[]) => (row: FeatureRow, into: Float64Array) => void;
+  /** Writes one subject's integers into a zeroed array. Its other arrays come from `scratch`. */
+  readonly writer: (parameters: readonly number[], scratch: Scratch) => (row: FeatureRow, into: Float64Array) => void;
 }
 /** A segment's sums over all Vaults, and the standard deviation of the noise in each sum. */
 export interface NoisedSums {
@@ -40,7 +41,11 @@ export interface Learner {
   /** Explains why these parameters are invalid for this many features, or returns undefined. */
   readonly problem: (features: number, parameters: readonly number[]) => string | undefined;
 }
-export type Scorer = (features: readonly PlanFeature[], parameters: readonly number[]) => (row: FeatureRow) => number;
+export type Scorer = (
+  features: readonly PlanFeature[],
+  parameters: readonly number[],
+  scratch: Scratch,
+) => (row: FeatureRow) => number;
 export interface QualityMeasurement {
   readonly part: (training: PlanTraining, bound: number) => VectorSegment;
   readonly quality: (noised: NoisedSums, bound: number, state: ModelState) => ModelQuality;

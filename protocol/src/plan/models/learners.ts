@@ -6,6 +6,7 @@ import { logistic } from './logistic.ts';
 import type { FeatureRow, PlanModel } from './plan.ts';
 import type { ModelSpec } from './spec.ts';
 import { trees } from './trees.ts';
+import type { Scratch } from '../person-guard.ts';
 
 export const learners: Readonly<Record<ModelSpec['kind'], Learner>> = { logistic, items, trees };
 
@@ -13,8 +14,8 @@ export const learners: Readonly<Record<ModelSpec['kind'], Learner>> = { logistic
  * Returns a function that scores a subject in 4096ths. The score is the log-odds, or for kind
  * `items` the total weight of the subject's items. Higher means more likely.
  */
-export const scorer = ({ kind, features, parameters }: PlanModel): ((row: FeatureRow) => number) =>
-  learners[kind].scorer(features, parameters);
+export const scorer = ({ kind, features, parameters }: PlanModel, scratch: Scratch): ((row: FeatureRow) => number) =>
+  learners[kind].scorer(features, parameters, scratch);
 
 export const isScoringModel = ({ kind, features, parameters }: PlanModel): boolean =>
   learners[kind].problem(features.length, parameters) === undefined;

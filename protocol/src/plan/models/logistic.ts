@@ -28,24 +28,26 @@ import { INVERSE_BITS, triangleSize, ridgeInverse, fromUpperTriangle, type Matri
 import type { PlanFeature, PlanTraining, FeatureRow } from './plan.ts';
 import { scaleOf } from './scale.ts';
 import type { ModelFinding } from './state.ts';
+import type { Scratch } from '../person-guard.ts';
 
 const MAX_WEIGHT = 256 * ONE;
 
-const inputOf = (features: readonly PlanFeature[]): ((row: FeatureRow) => Int32Array) => {
+const inputOf = (features: readonly PlanFeature[], scratch: Scratch): ((row: FeatureRow) => Float64Array) => {
   const scales = features.map(scaleOf);
-  const x = new Int32Array(1 + features.length).fill(ONE / 2);
+  const x = scratch(1 + features.length);
   return (row) => {
-    for (let i = 0; i < scales.length; i++) x[1 + i] = scales[i]!(row[i]!) - ONE / 2;
+    x[0] = ONE / 2;
+    for (let i = 0; i < scales.length; i++) x[1 + i] = (scales[i]!(row[i]!) - ONE / 2) | 0;
     return x;
   };
 };
-const scoreOf = (x: Int32Array, parameters: readonly number[]): number => {
+const scoreOf = (x: Float64Array, parameters: readonly number[]): number => {
   let sum = 0;
   for (let i = 0; i < x.length; i++) sum += x[i]! * parameters[1 + i]!;
   return (parameters[0]! + Math.round(sum / ONE)) | 0;
 };
-const scorer: Scorer = (features, parameters) => {
-  const input = inputOf(features);
+const scorer: Scorer = (features, parameters, scratch) => {
+  const input = inputOf(features, scratch);
   return (row) => scoreOf(input(row), parameters);
 };
 
@@ -60,8 +62,8 @@ const products = (training: PlanTraining): VectorSegment => {
   return {
     length: triangleSize(size) + size,
     bound: ceilSqrt(square * (square + ONE)),
-    writer: () => {
-      const input = inputOf(training.features);
+    writer: (_, scratch) => {
+      const input = inputOf(training.features, scratch);
       return (row, into) => {
         const [x, label] = [input(row), labelOf(training, row)];
         if (label === undefined) return;
@@ -77,8 +79,8 @@ const products = (training: PlanTraining): VectorSegment => {
 const gradient = (training: PlanTraining): VectorSegment => ({
   length: 1 + training.features.length,
   bound: ceilSqrt((typicalSquaredNorm(training) * ONE * 3) / 4),
-  writer: (parameters) => {
-    const input = inputOf(training.features);
+  writer: (parameters, scratch) => {
+    const input = inputOf(training.features, scratch);
     return (row, into) => {
       const [x, label] = [input(row), labelOf(training, row)];
       if (label === undefined) return;

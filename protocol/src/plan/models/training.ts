@@ -15,7 +15,7 @@ import { cox } from '../fits/legacy/cox.ts';
 import type { Estimator } from '../fits/estimator.ts';
 import { regression } from '../fits/legacy/regression.ts';
 import { survival } from '../fits/survival.ts';
-import { vectorOrZeros, type OnFailure } from '../person-guard.ts';
+import { PersonGuard, type OnFailure } from '../person-guard.ts';
 import { weightedFit } from '../fits/weighted/rounds.ts';
 import { varianceOfSum, type NoisedSum } from '../shared-noise.ts';
 import { ONE, range, ceilSqrt, total, clampToNumber } from './fixed-point.ts';
@@ -105,21 +105,21 @@ export const roundSums = (
   parameters: readonly number[],
   onFailure = throwFailure,
 ): { add: (row: FeatureRow) => void; total: () => bigint[] } => {
-  const own = { values: new Float64Array(roundOf(training, round).length) };
+  const guard = new PersonGuard();
+  const own = { values: guard.scratch(roundOf(training, round).length) };
   let end = 0;
   const parts = segmentsOf(training, round).map(({ length, bound, writer }) => {
     end += length;
     const vector = own.values.subarray(end - length, end);
-    return { bound, write: writer(parameters), vector, sums: new Float64Array(length) };
+    return { bound, write: writer(parameters, guard.scratch), vector, sums: new Float64Array(length) };
   });
   const vectorOf = (row: FeatureRow): typeof own => {
-    own.values.fill(0);
     for (const { write, vector } of parts) write(row, vector);
     return own;
   };
   return {
     add: (row) => {
-      const found = vectorOrZeros(vectorOf, row);
+      const found = guard.vectorOrZeros(vectorOf, row);
       if ('failure' in found) return onFailure(found.failure);
       for (const { bound, vector, sums } of parts) addClipped(sums, vector, bound);
     },

@@ -83,8 +83,8 @@ const histograms = (training: PlanTraining): VectorSegment => ({
 const leafSums = (training: PlanTraining): VectorSegment => ({
   length: BATCH * LEAVES * 2,
   bound: ceilSqrt(BATCH * ONE * ONE),
-  writer: (parameters) => {
-    const [scoreOf, batch] = [scorer(training.features, parameters), treesOf(parameters).slice(-BATCH)];
+  writer: (parameters, scratch) => {
+    const [scoreOf, batch] = [scorer(training.features, parameters, scratch), treesOf(parameters).slice(-BATCH)];
     return (row, into) => {
       const [chance, label] = [sigmoid(scoreOf(row)), labelOf(training, row)];
       if (label === undefined) return;

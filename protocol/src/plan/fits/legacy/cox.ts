@@ -40,6 +40,7 @@ import {
 } from './standardize.ts';
 import { lifeTableSegment, lifeTablesOf } from '../survival.ts';
 import { fromTriangle, inner, quadraticForm, writeProducts, type Vector } from '../symmetric.ts';
+import type { Scratch } from '../../person-guard.ts';
 
 type CoxParameters = RegressionParameters & Baseline;
 
@@ -84,11 +85,11 @@ export const coxSums = ({ memory }: ModelState) => {
 const usualNorm = (training: PlanTraining): number => Math.sqrt(sizeOf(training));
 
 /** An event is taken to lie anywhere in its step, which treats ties much as Efron does. */
-const followUpOf = (training: PlanTraining, parameters: CoxParameters) => {
+const followUpOf = (training: PlanTraining, parameters: CoxParameters, scratch: Scratch) => {
   const { columns, coefficients, gradientBound, ranks } = parameters;
   const timeAt = training.features.length - 1;
-  const standardized = standardizer(training, columns.slice(0, timeAt));
-  const hazard = cumulativeHazard(parameters, coefficients.slice(-TRENDS));
+  const standardized = standardizer(training, columns.slice(0, timeAt), scratch);
+  const hazard = cumulativeHazard(parameters, coefficients.slice(-TRENDS), scratch);
   return (row: FeatureRow) => {
     const x = standardized(row);
     const risk = exponential(inner(x, coefficients));
@@ -109,9 +110,9 @@ const followUpOf = (training: PlanTraining, parameters: CoxParameters) => {
 const newtonSegments = (training: PlanTraining, round: number) => {
   const size = sizeOf(training);
   const share = round === training.rounds - 1 ? 0.65 : 0.5;
-  const gradient = realSegment(size, share, (integers) => {
+  const gradient = realSegment(size, share, (integers, scratch) => {
     const parameters = coxParameters(training, integers);
-    const followUp = followUpOf(training, parameters);
+    const followUp = followUpOf(training, parameters, scratch);
     return {
       norm: parameters.gradientBound,
       write: (row, into) => {
@@ -121,10 +122,10 @@ const newtonSegments = (training: PlanTraining, round: number) => {
       },
     };
   });
-  const hessian = realSegment(triangleSize(size), 1 - share, (integers) => {
+  const hessian = realSegment(triangleSize(size), 1 - share, (integers, scratch) => {
     const parameters = coxParameters(training, integers);
-    const followUp = followUpOf(training, parameters);
-    const z = new Float64Array(size);
+    const followUp = followUpOf(training, parameters, scratch);
+    const z = scratch(size);
     return {
       norm: parameters.gradientBound * usualNorm(training),
       write: (row, into) => {

@@ -44,6 +44,7 @@ import {
   type Standardization,
 } from './standardize.ts';
 import { fromTriangle, inner, toTriangle, writeProducts } from '../symmetric.ts';
+import type { Scratch } from '../../person-guard.ts';
 
 export interface RegressionSums {
   /** As `countSegment` has them. */
@@ -66,8 +67,8 @@ const isLinear = ({ kind }: PlanTraining): boolean => kind === 'ols';
 const sizeOf = ({ features }: PlanTraining): number => 1 + features.length;
 
 /** Gives a person's x, their residual, and the variance that a logistic model expects of it. */
-const residualOf = (training: PlanTraining, { columns, coefficients }: RegressionParameters) => {
-  const standardized = standardizer(training, columns.slice(0, -1));
+const residualOf = (training: PlanTraining, { columns, coefficients }: RegressionParameters, scratch: Scratch) => {
+  const standardized = standardizer(training, columns.slice(0, -1), scratch);
   const { centre, scale } = columns.at(-1)!;
   return (row: FeatureRow) => {
     const x = standardized(row);
@@ -83,9 +84,9 @@ const residualOf = (training: PlanTraining, { columns, coefficients }: Regressio
 const SQUARE_WEIGHT = 0.4;
 
 const productSegment = (training: PlanTraining): RealSegment =>
-  realSegment(triangleSize(sizeOf(training) + 1), 1, (parameters) => {
+  realSegment(triangleSize(sizeOf(training) + 1), 1, (parameters, scratch) => {
     const { columns } = fromParameters(parameters);
-    const standardized = standardizer(training, columns);
+    const standardized = standardizer(training, columns, scratch);
     const reach = reachOf(columns.at(-1)!);
     const ofFeatures = maxSquaredNorm(training, columns);
     const ofSquare = SQUARE_WEIGHT * reach * reach;
@@ -105,9 +106,9 @@ const residualSegment = (
   norm: (squaredNorm: number, parameters: RegressionParameters) => number,
   write: (person: ReturnType<ReturnType<typeof residualOf>>, into: Float64Array) => void,
 ): RealSegment =>
-  realSegment(shape.length, shape.share, (integers) => {
+  realSegment(shape.length, shape.share, (integers, scratch) => {
     const parameters = fromParameters(integers);
-    const personOf = residualOf(training, parameters);
+    const personOf = residualOf(training, parameters, scratch);
     return {
       norm: norm(maxSquaredNorm(training, parameters.columns), parameters),
       write: (row, into) => write(personOf(row), into),
@@ -133,8 +134,8 @@ const newtonSegments = (training: PlanTraining, round: number): [gradient: RealS
 
 const AUC_SHARE = 0.35;
 const auc = (training: PlanTraining) =>
-  aucOf((_, parameters) => {
-    const personOf = residualOf(training, fromParameters(parameters));
+  aucOf((_, parameters, scratch) => {
+    const personOf = residualOf(training, fromParameters(parameters), scratch);
     return (row) => ONE * personOf(row).score;
   });
 

@@ -6,6 +6,7 @@ import { logOdds, range } from '../../models/fixed-point.ts';
 import type { FeatureRow, PlanFeature, PlanTraining } from '../../models/plan.ts';
 import { clamp, realSegment, type Measured, type RealSegment } from '../estimator.ts';
 import type { Vector } from '../symmetric.ts';
+import type { Scratch } from '../../person-guard.ts';
 
 /** A column from 0 to 1 enters the regression as (value - centre) / scale. */
 export interface Standardization {
@@ -80,10 +81,12 @@ export const maxSquaredNorm = ({ features }: PlanTraining, columns: readonly Sta
 export const standardizer = (
   training: PlanTraining,
   columns: readonly Standardization[],
+  scratch: Scratch,
 ): ((row: FeatureRow) => Float64Array) => {
   const features = withLabel(training);
-  const x = new Float64Array(1 + columns.length).fill(1);
+  const x = scratch(1 + columns.length);
   return (row) => {
+    x[0] = 1;
     for (let i = 0; i < columns.length; i++)
       x[1 + i] = (row[i]! / features[i]!.most - columns[i]!.centre) / columns[i]!.scale;
     return x;

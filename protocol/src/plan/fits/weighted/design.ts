@@ -6,6 +6,7 @@ import type { FeatureRow, PlanTraining } from '../../models/plan.ts';
 import { TRENDS } from '../baseline.ts';
 import { STEP_PARTS } from '../spec.ts';
 import type { Vector } from '../symmetric.ts';
+import type { Scratch } from '../../person-guard.ts';
 
 export const featureCount = ({ features, weighted }: PlanTraining): number =>
   features.length - Number(weighted!.hasTime);
@@ -45,13 +46,15 @@ export const jumpsOfTerms = (training: PlanTraining, { scales }: ColumnScales): 
 export const termReader = (
   training: PlanTraining,
   { centres, scales }: ColumnScales,
+  scratch: Scratch,
 ): ((row: FeatureRow) => Float64Array) => {
   const count = featureCount(training);
   const { products } = training.weighted!;
   const slopes = Float64Array.from(training.features, ({ most }, i) => 1 / most / scales[i]!);
   const offsets = Float64Array.from(centres, (centre, i) => centre / scales[i]!);
-  const x = new Float64Array(termCount(training)).fill(1);
+  const x = scratch(termCount(training));
   return (row) => {
+    x[0] = 1;
     for (let i = 0; i < count; i++) x[1 + i] = row[i]! * slopes[i]! - offsets[i]!;
     for (let i = 0; i < products.length; i++) x[1 + count + i] = x[1 + products[i]![0]!]! * x[1 + products[i]![1]!]!;
     return x;

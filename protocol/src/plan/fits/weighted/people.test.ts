@@ -8,6 +8,7 @@ import type { FitSpec } from '../spec.ts';
 import { decodeModel } from './model.ts';
 import { personReader } from './people.ts';
 import { newtonSegment, splitNewton } from './sums.ts';
+import { unguardedScratch } from '../../person-guard.ts';
 
 const number = (name: string) => ({ name, low: '0', high: '20' });
 const died = { name: 'y', values: ['false', 'true'] };
@@ -35,7 +36,7 @@ test.each<FitSpec>([
   }
   const { parameters } = state!;
   const model = decodeModel(training, parameters);
-  const personOf = personReader(training, model, false);
+  const personOf = personReader(training, model, false, unguardedScratch);
   const { length, writer, read } = newtonSegment(training, 1, false);
   const weightOf = (x: number, rest: readonly number[]): number => personOf([x, ...rest, 1]).outcome.weight;
 
@@ -44,7 +45,7 @@ test.each<FitSpec>([
     fc.property(fc.oneof(fc.nat(150_000), fc.nat(1_000_000)), outcome, outcome, (x, one, other) => {
       expect(weightOf(x, one)).toBe(weightOf(x, other));
       const vector = new Float64Array(length);
-      writer(parameters)([x, ...one, 1], vector);
+      writer(parameters, unguardedScratch)([x, ...one, 1], vector);
       const { gradient } = splitNewton(read({ sums: Array.from(vector, BigInt), deviation: 0n }, parameters), model);
       expect(gradient.values[1]).toBeCloseTo(personOf([x, ...one, 1]).gradient[1]!, 4);
     }),

@@ -14,6 +14,7 @@ import { inner } from '../symmetric.ts';
 import { whiten } from './basis.ts';
 import { coefficientCount, hasNumericLabel, termReader } from './design.ts';
 import type { WeightedModel } from './model.ts';
+import type { Scratch } from '../../person-guard.ts';
 
 /** Without the weight, the gradient is `residual` z and the Hessian is `curvature` z z'. */
 interface Outcome {
@@ -33,6 +34,7 @@ type Family = (
   training: PlanTraining,
   model: WeightedModel,
   isLast: boolean,
+  scratch: Scratch,
 ) => (row: FeatureRow, score: number, square: number) => Outcome;
 
 /** The norm of the unweighted vector of a person with this residual and curvature. */
@@ -117,8 +119,8 @@ const LEAST_EXPECTED = 1;
  * features alone decide that time. An event is taken to lie anywhere in its step, which treats ties
  * much as Efron does.
  */
-const cox: Family = ({ features }, model) => {
-  const hazard = cumulativeHazard(model, model.coefficients.slice(-TRENDS));
+const cox: Family = ({ features }, model, _isLast, scratch) => {
+  const hazard = cumulativeHazard(model, model.coefficients.slice(-TRENDS), scratch);
   const untilEnd = hazard.until(model.rates.length, 1)[0]!;
   return (row, score, ofFeatures) => {
     const square = ofFeatures + TRENDS;
@@ -164,13 +166,14 @@ export const personReader = (
   training: PlanTraining,
   model: WeightedModel,
   isLast: boolean,
+  scratch: Scratch,
 ): ((row: FeatureRow) => Person) => {
-  const termsOf = termReader(training, model);
-  const outcomeOf = FAMILIES[training.kind]!(training, model, isLast);
+  const termsOf = termReader(training, model, scratch);
+  const outcomeOf = FAMILIES[training.kind]!(training, model, isLast, scratch);
   const basis = Float64Array.from(model.basis);
   const coefficients = Float64Array.from(model.coefficients);
-  const z = new Float64Array(coefficientCount(training));
-  const gradient = new Float64Array(z.length);
+  const z = scratch(coefficientCount(training));
+  const gradient = scratch(z.length);
   return (row) => {
     const x = termsOf(row);
     const square = whiten(basis, x, z);

@@ -11,13 +11,14 @@ import { basisColumns, whiten } from './basis.ts';
 import { factorsOfTerms, termCount, termReader } from './design.ts';
 import { decodeModel, type WeightedModel } from './model.ts';
 import { scaled, type SegmentMaker } from './sums.ts';
+import type { Scratch } from '../../person-guard.ts';
 
 /** The next call overwrites z. */
-const predictor = (training: PlanTraining, model: WeightedModel, level: number) => {
-  const termsOf = termReader(training, model);
+const predictor = (training: PlanTraining, model: WeightedModel, level: number, scratch: Scratch) => {
+  const termsOf = termReader(training, model, scratch);
   const basis = Float64Array.from(model.basis);
-  const changed = new Float64Array(training.features.length);
-  const z = new Float64Array(termCount(training));
+  const changed = scratch(training.features.length);
+  const z = scratch(termCount(training));
   return (row: FeatureRow) => {
     for (let i = 0; i < changed.length; i++) changed[i] = row[i]!;
     changed[training.weighted!.risksOf!] = level;
@@ -42,10 +43,10 @@ const greatestDifference = (training: PlanTraining, { centres, scales, coefficie
 const SQUARE_WEIGHT = 0.5;
 
 export const riskSegment: SegmentMaker = (training, share) =>
-  realSegment(4, share, (parameters) => {
+  realSegment(4, share, (parameters, scratch) => {
     const model = decodeModel(training, parameters);
-    const unexposed = predictor(training, model, 0);
-    const exposed = predictor(training, model, 1);
+    const unexposed = predictor(training, model, 0, scratch);
+    const exposed = predictor(training, model, 1, scratch);
     const unit = greatestDifference(training, model);
     return {
       norm: Math.sqrt(2 + SQUARE_WEIGHT * SQUARE_WEIGHT),
@@ -66,10 +67,10 @@ const RISK_SLOPE_WEIGHT = 0.3;
 
 export const riskSlopeSegment: SegmentMaker = (training, share) => {
   const size = termCount(training);
-  return realSegment(2 * size, share, (parameters) => {
+  return realSegment(2 * size, share, (parameters, scratch) => {
     const model = decodeModel(training, parameters);
-    const unexposed = predictor(training, model, 0);
-    const exposed = predictor(training, model, 1);
+    const unexposed = predictor(training, model, 0, scratch);
+    const exposed = predictor(training, model, 1, scratch);
     const at = training.weighted!.risksOf!;
     const column = basisColumns(model.basis, size)[1 + at]!;
     const terms = factorsOfTerms(training).filter((factors) => factors.includes(at)).length;

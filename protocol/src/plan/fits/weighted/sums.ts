@@ -21,9 +21,9 @@ const overPeople =
     write: (person: Person, model: WeightedModel, into: Float64Array) => void,
   ): SegmentMaker =>
   (training, share, isLast) =>
-    realSegment(length(coefficientCount(training)), share, (parameters) => {
+    realSegment(length(coefficientCount(training)), share, (parameters, scratch) => {
       const model = decodeModel(training, parameters);
-      const personOf = personReader(training, model, isLast);
+      const personOf = personReader(training, model, isLast, scratch);
       return { norm: 1, write: (row, into) => write(personOf(row), model, into) };
     });
 
@@ -93,8 +93,8 @@ const TAIL = 2.5;
 
 /** For each number, the people in its upper tail minus those in its lower one. */
 export const tailSegment: SegmentMaker = (training, share) =>
-  realSegment(featureCount(training), share, (parameters) => {
-    const termsOf = termReader(training, decodeModel(training, parameters));
+  realSegment(featureCount(training), share, (parameters, scratch) => {
+    const termsOf = termReader(training, decodeModel(training, parameters), scratch);
     return {
       norm: 1,
       write: (row, into) => {
@@ -108,8 +108,8 @@ export const tailSegment: SegmentMaker = (training, share) =>
   });
 
 export const aucMeasurement = (training: PlanTraining): QualityMeasurement =>
-  aucOf((_, parameters) => {
+  aucOf((_, parameters, scratch) => {
     const model = decodeModel(training, parameters);
-    const termsOf = termReader(training, model);
+    const termsOf = termReader(training, model, scratch);
     return (row) => ONE * inner(termsOf(row), model.coefficients);
   });
