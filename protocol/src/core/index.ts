@@ -43,6 +43,16 @@ export {
 export { MerkleMap, verifyEntryPath, type EvictedValueLoader } from './merkle.ts';
 export { moveAbort } from './move-abort.ts';
 export { nearestName } from './nearest-name.ts';
+export type { NoteCode } from './note-codes.ts';
+export {
+  distinctNotes,
+  type Note,
+  noteOf,
+  type NoteSeverity,
+  type NoteSubject,
+  prefixedNote,
+  textsOf,
+} from './notes.ts';
 export {
   FIRST_PROTOCOL,
   INTRODUCED_IN,
