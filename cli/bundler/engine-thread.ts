@@ -1,18 +1,14 @@
 /**
- * Starts the thread of an engine of `serve`. A single executable has no second file to start it
- * from, so the bundled plugin carries the engine as a bundle of its own, in place of this module.
+ * Embeds the engine of `serve`. A single executable has no second file to start a thread from, so
+ * the plugin carries the engine as a bundle of its own.
  */
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
 import { zstdCompressSync } from 'node:zlib';
 import { build, type Plugin } from 'esbuild';
 import { embeddedPostgres } from '../../packages/planner/postgres-files.ts';
+import { ENGINE_MAIN } from '../src/serve/start-engine-thread.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
-
-const MAIN = join(import.meta.dirname, '../src/serve/engine/main.ts');
-
-export const startEngineThread = (): Promise<Worker> => Promise.resolve(new Worker(MAIN, { execArgv: [] }));
 
 /** The plugin has PostgreSQL's files already, and hands them to the thread. */
 const handedFiles: Plugin = {
@@ -27,7 +23,7 @@ const handedFiles: Plugin = {
 const embedded = async (): Promise<string> => {
   const { outputFiles } = await build({
     absWorkingDir: join(import.meta.dirname, '../..'),
-    entryPoints: [MAIN],
+    entryPoints: [ENGINE_MAIN],
     write: false,
     bundle: true,
     platform: 'node',
@@ -54,5 +50,8 @@ const embedded = async (): Promise<string> => {
 export const embeddedEngine: Plugin = {
   name: 'engine',
   setup: (bundle) =>
-    bundle.onLoad({ filter: /\/bundler\/engine-thread\.ts$/ }, async () => ({ contents: await embedded() })),
+    bundle.onLoad({ filter: /\/start-engine-thread\.ts$/ }, async () => ({
+      contents: await embedded(),
+      resolveDir: import.meta.dirname,
+    })),
 };

@@ -13,7 +13,7 @@ import { parseAllDocuments } from 'yaml';
 import { readPublicFile } from '@scs/client/core';
 import { PLANNER_VERSION } from '@scs/planner/internal/version.ts';
 import { genesisDigest } from '@scs/protocol/governance';
-import { secretsOf } from './commands/group/secrets.ts';
+import { secretsOf } from './keys/secrets.ts';
 import { readInvitation } from './joining/invitation.ts';
 import { symphony } from './testing/cli.ts';
 import {

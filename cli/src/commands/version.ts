@@ -1,10 +1,8 @@
 /** `version` prints the plugin's version. */
 import { NEWEST_PROTOCOL } from '@scs/protocol/version';
-import manifest from '../../../package.json' with { type: 'json' };
 import { defineCommand, outputOption } from '../shell/command.ts';
 import { formatOf } from '../shell/output-format.ts';
-
-export const VERSION = manifest.version;
+import { VERSION } from '../shell/version.ts';
 
 export const version = defineCommand({
   usage: 'kubectl symphony version',

@@ -6,14 +6,14 @@ import { spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Invocation } from '../shell/command.ts';
+import type { ConsoleSettings } from './settings.ts';
 
 const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' };
 
 /** Returns a function that removes the file. */
 export const openInBrowser = async (
   link: string,
-  { variable, err }: Pick<Invocation, 'variable' | 'err'>,
+  { variable, err }: Pick<ConsoleSettings, 'variable' | 'err'>,
 ): Promise<() => Promise<void>> => {
   const folder = await mkdtemp(join(tmpdir(), 'scs-console-'));
   const file = join(folder, 'open.html');

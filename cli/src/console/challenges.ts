@@ -1,14 +1,14 @@
-/** Shows a task's challenges, and opens one by the command `challenge`. */
+/** Shows a task's challenges, and opens one. */
 import * as z from 'zod';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import { challengePolicy } from '@scs/protocol/governance';
 import { ChallengeSpec, ChallengeStatus } from '@scs/protocol/resources';
 import { hasClosed } from '@scs/protocol/rules';
-import { challenge } from '../commands/tasks/challenge.ts';
 import { ignoring } from '@scs/client/core';
 import type { ChallengesView, HealthStatus, TaskName } from './api.ts';
 import { Named, request } from './requests.ts';
 import type { ConsoleSources } from './sources.ts';
+import type { GroupAccess } from './group-access.ts';
 
 const Shown = z.object({
   metadata: z.object({ name: z.string() }),
@@ -63,10 +63,11 @@ export const challengesOf = async (sources: ConsoleSources, { name, namespace }:
 };
 
 /** The API server takes a name once, so a repeated request bonds nothing more. */
-export const challengeOnce = async (sources: ConsoleSources, input: unknown): Promise<TaskName> => {
+export const challengeOnce = async (group: GroupAccess, input: unknown): Promise<TaskName> => {
   const { id, reason, vault, maxBond, disclose, ...task } = request(Objection, input);
   const name = `${task.name.slice(0, 200)}-${id}`;
-  const options = { name, reason, ...(vault && { vault }), 'max-bond': maxBond, disclose, 'no-wait': true };
-  await sources.commandOutput(challenge, task, options).catch(ignoring('AlreadyExists'));
+  await group
+    .challenge(task, { name, reason, vault: vault || undefined, maxBond, disclose })
+    .catch(ignoring('AlreadyExists'));
   return { namespace: task.namespace, name };
 };

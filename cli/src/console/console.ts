@@ -2,9 +2,7 @@
 import * as z from 'zod';
 import { answerSecrecy, usages } from '@scs/protocol/governance';
 import { relayedError } from '@scs/client/core';
-import { lacking, type Invocation } from '../shell/command.ts';
-import { readAccount } from '../money/account-view.ts';
-import { openChain } from '../money/money.ts';
+import type { ConsoleSettings } from './settings.ts';
 import { proofView, sealedResult } from './proof-view.ts';
 import { openResultView, resultFile } from './result-view.ts';
 import type { ConsoleApi } from './api.ts';
@@ -13,7 +11,7 @@ import { budgetView } from './budget-view.ts';
 import { challengeOnce, challengesOf } from './challenges.ts';
 import { choicesOf } from './spec-query/choices.ts';
 import { earningsOf } from './earnings.ts';
-import { chainHealth, mastersHealth, seesHealth, settlementHealth, vaultsHealth } from './health.ts';
+import { chainHealth, seesHealth, settlementHealth, vaultsHealth } from './health.ts';
 import { readGroupState } from './in-force.ts';
 import { previewOf, submitOnce } from './spec-query/question.ts';
 import { Named, request } from './requests.ts';
@@ -22,12 +20,25 @@ import { cachedFor, ConsoleSources, valueOf } from './sources.ts';
 import { sqlRoutes, type RoutesOf } from './sql/sql-routes.ts';
 import { TaskFeed } from './task-feed.ts';
 import { viewOf } from './task-view.ts';
+import type { GroupAccess } from './group-access.ts';
 
 const named = (input: unknown) => request(Named, input);
 const After = z.object({ since: z.int().min(0) });
 const ModelFile = Named.extend({ format: z.enum(['onnx', 'json', 'model']) });
 
-const routesOf = (sources: ConsoleSources, feed: TaskFeed): RoutesOf<ConsoleApi> => {
+export interface ConsoleOptions {
+  /** 0 stands for any free one. */
+  readonly port: number;
+  /** The folder of saved questions. */
+  readonly questions: string | undefined;
+  readonly access: GroupAccess;
+}
+
+const routesOf = (
+  sources: ConsoleSources,
+  feed: TaskFeed,
+  { questions, access }: ConsoleOptions,
+): RoutesOf<ConsoleApi> => {
   const now = cachedFor(3000, () => readGroupState(sources));
   const actor = () => sources.toReply(() => sources.actor());
   return {
@@ -39,8 +50,8 @@ const routesOf = (sources: ConsoleSources, feed: TaskFeed): RoutesOf<ConsoleApi>
       chainless: await sources.isChainless(),
     }),
     secrecy: async () => answerSecrecy(await sources.genesis()),
-    rights: async () => ({ health: await seesHealth(sources) }),
-    ...sqlRoutes(sources, sources.invocation.text('questions')),
+    rights: async () => ({ health: await seesHealth(sources, access) }),
+    ...sqlRoutes(sources, questions),
     budget: async () => {
       const [group, { address }] = await Promise.all([now(), sources.actor()]);
       if (group.problem) throw relayedError(group.problem.code, group.problem.message);
@@ -61,27 +72,28 @@ const routesOf = (sources: ConsoleSources, feed: TaskFeed): RoutesOf<ConsoleApi>
       return (await resultFile(sources, task, format)).toString('base64');
     },
     challenges: (input) => challengesOf(sources, named(input)),
-    challenge: (input) => challengeOnce(sources, input),
+    challenge: (input) => challengeOnce(access, input),
     proof: (input) => proofView(sources, named(input)),
     sealed: (input) => sealedResult(sources, named(input)),
-    account: async () =>
-      readAccount((await openChain(sources.invocation, () => sources.kube)).ledger, (await sources.actor()).address),
+    account: async () => access.account((await access.openChain(sources.kube)).ledger, (await sources.actor()).address),
     spending: async () => spendingOf(await feed.bills(), (await sources.actor()).address),
-    earnings: () => earningsOf(sources, () => feed.bills()),
-    masters: () => mastersHealth(sources),
-    chain: () => chainHealth(sources),
-    vaults: () => vaultsHealth(sources),
-    settlement: () => settlementHealth(sources),
+    earnings: () => earningsOf(sources, access, () => feed.bills()),
+    masters: () => access.mastersHealth(sources.kube),
+    chain: () => chainHealth(sources, access),
+    vaults: () => vaultsHealth(sources, access),
+    settlement: () => settlementHealth(sources, access),
   };
 };
 
 /** Runs until the user interrupts. */
-export const runConsole = async (
-  invocation: Invocation<'masters' | 'questions', 'no-open'>,
-  port: number,
-): Promise<void> => {
-  const sources = new ConsoleSources(lacking(invocation, 'contract'));
+export const runConsole = async (settings: ConsoleSettings, options: ConsoleOptions): Promise<void> => {
+  const sources = new ConsoleSources(settings);
   const feed = new TaskFeed(sources);
-  const routes = routesOf(sources, feed);
-  await showPage(sources, { port, routes, power: 'acts with your keys and rights', run: () => feed.run() });
+  const routes = routesOf(sources, feed, options);
+  await showPage(sources, {
+    port: options.port,
+    routes,
+    power: 'acts with your keys and rights',
+    run: () => feed.run(),
+  });
 };

@@ -6,13 +6,13 @@ import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { planReport, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { JOIN_STARTERS, joinStarter } from '@scs/client/sql';
-import { readCatalogue } from '../genesis/catalogue-file.ts';
+import { withTableFile } from '@scs/client/tables';
 import type { DashboardChoice } from './api-sql.ts';
 import { dashboardOf } from './dashboard.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 const demo = readFileSync(join(import.meta.dirname, '../../../examples/demo/catalogue.yaml'), 'utf8');
-const plannerOf = (catalogue = readCatalogue(demo, 'demo', 'Invalid')) => ({
+const plannerOf = (catalogue = withTableFile(demo, 'demo', 'Invalid')) => ({
   rules: async () => ({ catalogue }),
   plan: async (source: SqlSource) => planReport(source, catalogue, await loadPostgres(), '2018-01-01'),
 });

@@ -8,7 +8,7 @@ import { contributorsOf, describeTask, feeSplitOf, settlementLeafOf } from '@scs
 import type { TaskRecord } from '@scs/protocol/task';
 import { splitFee, type Contributors } from '@scs/protocol/economy';
 import { ScsError } from '@scs/client/core';
-import { masterEndpoints } from '../masters/endpoints.ts';
+import type { GroupAccess, MasterEndpoints } from './group-access.ts';
 import type { Earnings } from './api.ts';
 import { sumsBy, totalOf, type Bill } from './bills.ts';
 import { readGroupState } from './in-force.ts';
@@ -49,14 +49,14 @@ export const readPaidTask = async (
  * An enterprise can rarely read the submitters' Tasks, but the masters give it the records of the
  * tasks that it took part in.
  */
-const fromMasters = async (sources: ConsoleSources): Promise<Use[]> => {
+const fromMasters = async (sources: ConsoleSources, endpoints: MasterEndpoints): Promise<Use[]> => {
   const genesis = await sources.genesis();
   const settlements = await sources.list('settlements', z.object({ spec: SettlementSpec }));
   const batches = settlements.map(({ spec }) => spec).filter(({ kind, tasksRoot }) => kind === 'batch' && tasksRoot);
   let denied = new AbortController();
   const onFault = (_master: number, code: string) => code === 'PERMISSION_DENIED' && denied.abort();
   const masters = createMasters({
-    ...(await masterEndpoints(sources.invocation)),
+    ...endpoints,
     genesis,
     genesisDigest: genesisDigest(genesis),
     onFault,
@@ -93,16 +93,20 @@ const fromMasters = async (sources: ConsoleSources): Promise<Use[]> => {
   }));
 };
 
-export const earningsOf = async (sources: ConsoleSources, bills: () => Promise<Bill[]>): Promise<Earnings> => {
+export const earningsOf = async (
+  sources: ConsoleSources,
+  { masterEndpoints }: GroupAccess,
+  bills: () => Promise<Bill[]>,
+): Promise<Earnings> => {
   const [me, { genesis }, objects] = await Promise.all([
     sources.actor(),
     readGroupState(sources),
     sources.list('actors', z.object({ spec: ActorSpec })),
   ]);
   const actors = objects.map(({ spec }) => spec);
-  const certified = sources.invocation.text('masters') !== undefined;
+  const certified = masterEndpoints !== undefined;
   const all = certified
-    ? await fromMasters(sources)
+    ? await fromMasters(sources, await masterEndpoints())
     : (await bills()).filter(({ settled }) => settled).map((bill) => ofBill(bill, actors));
   const uses = all.filter(({ who }) => who.executors.includes(me.address));
   const { shares } = genesis.policy.fees;

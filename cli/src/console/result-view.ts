@@ -56,32 +56,32 @@ export const resultFile = async (
   format: ModelFormat | 'csv',
 ): Promise<Buffer> => {
   await ownSpec(sources, named);
-  const { invocation } = sources;
-  const options = { format, keys: keysOf(invocation), findGenesis: () => tryFindGenesis(invocation) };
-  return (await resultFileOf(await proofOf(sources, named), options, invocation.now())).content;
+  const { settings } = sources;
+  const options = { format, keys: keysOf(settings), findGenesis: () => tryFindGenesis(settings) };
+  return (await resultFileOf(await proofOf(sources, named), options, settings.now())).content;
 };
 
 const FOUND_BOUNDS = 'This task only found the bounds or keys for a question in SQL. Another task has the answer.';
 export const openResultView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
-  const { session, invocation } = sources;
+  const { session, settings } = sources;
   const [{ train, sqlPlan, query, audience, fit }, { catalogue }] = await Promise.all([
     ownSpec(sources, named),
     session.rules(),
   ]);
   if (fit) {
-    const answer = fitAnswerView(await session.openFit(named.name, named), invocation);
+    const answer = fitAnswerView(await session.openFit(named.name, named), settings);
     return { warnings: answer.warnings, series: [], answer };
   }
   if (train) {
     const proof = await proofOf(sources, named);
-    const card = cardOfResult(proof, (await openProof(proof, keysOf(invocation))).result);
+    const card = cardOfResult(proof, (await openProof(proof, keysOf(settings))).result);
     return { warnings: [coverageWarning(card.coverage) ?? []].flat(), series: modelSeries(card), card: cardView(card) };
   }
   if (sqlPlan !== undefined && !audience && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))
     return { warnings: [FOUND_BOUNDS], series: [] };
   const opened = await session.open(named.name, named);
   const lookalike = lookalikeOf(opened);
-  const answer = lookalike ? fitAnswerView(lookalike, invocation) : answerView(opened, catalogue, invocation.now());
+  const answer = lookalike ? fitAnswerView(lookalike, settings) : answerView(opened, catalogue, settings.now());
   const series = opened.files && querySeries(opened.files.json(), unitsIn(catalogue, query?.domain ?? ''));
   return { warnings: answer.warnings, series: [], ...series, answer };
 };

@@ -17,7 +17,7 @@ export interface PageOptions {
 
 export const showPage = async (sources: SqlSources, options: PageOptions): Promise<void> => {
   const { port, page, routes, power, run } = options;
-  const { invocation } = sources;
+  const { settings } = sources;
   const replying = Object.entries(routes).map(
     ([name, route]) => [`/api/${name}`, (input: unknown) => sources.toReply(() => route(input))] as const,
   );
@@ -26,13 +26,13 @@ export const showPage = async (sources: SqlSources, options: PageOptions): Promi
   const { pageFiles } = await import('../../bundler/page-files.ts');
   const files = new Map(await pageFiles());
   if (page !== undefined) files.set('index.html', files.get(page) ?? '');
-  const onDefect = (cause: unknown): void => invocation.err(inspect(cause));
+  const onDefect = (cause: unknown): void => settings.err(inspect(cause));
   const { link, close } = await serve({ port, files, routes: new Map(replying), onDefect });
-  invocation.out(link);
-  invocation.err(`The console runs at this link, which ${power}: keep it to yourself. Ctrl-C ends it.`);
+  settings.out(link);
+  settings.err(`The console runs at this link, which ${power}: keep it to yourself. Ctrl-C ends it.`);
   let removeLink: (() => Promise<void>) | undefined;
   try {
-    if (!invocation.flag('no-open')) removeLink = await openInBrowser(link, invocation);
+    if (settings.opensBrowser) removeLink = await openInBrowser(link, settings);
     await run();
   } finally {
     await Promise.all([close(), removeLink?.()]);

@@ -1,6 +1,5 @@
 /**
- * The console's data sources: the API server with the user's permissions, the client library's
- * session, and the plugin's own commands.
+ * The console's data sources: the API server with the user's permissions, and the client's session.
  */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -13,18 +12,14 @@ import {
   connect,
   findGenesis,
   kubeConfig,
-  pinned,
   tryFindGenesis,
   withCurrentMasters,
   type Kubeconfig,
 } from '@scs/client/cluster';
-import { keysOf, readPublicFile, ScsError, withTexts } from '@scs/client/core';
-import { lacking, type CliCommand, type Invocation } from '../shell/command.ts';
+import { keysOf, readPublicFile, ScsError } from '@scs/client/core';
 import { Session } from '@scs/client/sql';
-import { onErrorCode } from '../shell/errors.ts';
-import type { TaskName, ApiProblem, ApiReply } from './api.ts';
-
-type ConsoleInvocation = Invocation<'masters' | 'questions' | 'contract', 'no-open'>;
+import type { ConsoleSettings } from './settings.ts';
+import type { ApiProblem, ApiReply } from './api.ts';
 
 const Page = z.object({
   metadata: z.object({ resourceVersion: z.string(), continue: z.string().optional() }),
@@ -74,21 +69,21 @@ const diagnoseAuthError = ({ code, message }: ScsError, config: Kubeconfig, now:
 };
 
 export class ConsoleSources {
-  readonly invocation: ConsoleInvocation;
+  readonly settings: ConsoleSettings;
   readonly session: Session;
   readonly fitter: Pick<Session, 'quoteFit' | 'fit'>;
   #connected: { readonly config: Kubeconfig; readonly kube: ReturnType<typeof connect> };
 
   /** Throws ScsError when the kubeconfig can't be read. */
-  constructor(invocation: ConsoleInvocation) {
-    this.invocation = pinned(invocation);
+  constructor(settings: ConsoleSettings) {
+    this.settings = settings;
     // The page says what is wrong with the cluster, so the terminal need not repeat it.
-    this.session = new Session({ ...this.invocation, err: () => undefined });
+    this.session = new Session({ ...this.settings, err: () => undefined });
     this.fitter = this.session;
     this.#connected = this.#connect();
   }
   #connect() {
-    return { config: kubeConfig(this.invocation), kube: connect(this.invocation) };
+    return { config: kubeConfig(this.settings), kube: connect(this.settings) };
   }
   /** Picks up renewed credentials. */
   reconnect(): void {
@@ -101,17 +96,17 @@ export class ConsoleSources {
     return this.#connected.kube;
   }
   readonly genesis = cachedFor(60_000, async () =>
-    withCurrentMasters(this.invocation, (await findGenesis(this.invocation, () => this.kube)).genesis),
+    withCurrentMasters(this.settings, (await findGenesis(this.settings, () => this.kube)).genesis),
   );
 
   /** The page must open without a genesis too, so this is false then. */
   async isChainless(): Promise<boolean> {
-    const genesis = valueOf(await this.toReply(() => tryFindGenesis(this.invocation)));
+    const genesis = valueOf(await this.toReply(() => tryFindGenesis(this.settings)));
     return genesis !== undefined && !genesis.chain;
   }
 
   async actor() {
-    return readPublicFile(keysOf(this.invocation));
+    return readPublicFile(keysOf(this.settings));
   }
 
   /** Returns errors that the user can fix as values. */
@@ -119,7 +114,7 @@ export class ConsoleSources {
     try {
       return { value: await work() };
     } catch (cause) {
-      if (cause instanceof ScsError) return { problem: diagnoseAuthError(cause, this.config, this.invocation.now()) };
+      if (cause instanceof ScsError) return { problem: diagnoseAuthError(cause, this.config, this.settings.now()) };
       throw cause;
     }
   }
@@ -127,7 +122,7 @@ export class ConsoleSources {
   /** Lists all namespaces, unless one is given. */
   async *pages(plural: string, namespace?: string): AsyncGenerator<z.infer<typeof Page>> {
     const objects = this.config.makeApiClient(CustomObjectsApi);
-    const ask = apiCaller(this.invocation.signal, this.config);
+    const ask = apiCaller(this.settings.signal, this.config);
     let next: string | undefined;
     do {
       const asked = {
@@ -157,35 +152,12 @@ export class ConsoleSources {
    * context's.
    */
   async readWidestScope<T>(read: (namespace: string | undefined) => Promise<T>): Promise<T> {
-    const named = this.invocation.text('namespace');
+    const named = this.settings.text('namespace');
     if (named !== undefined) return read(named);
-    return read(undefined).catch(onErrorCode('Forbidden', () => read(this.kube.namespace)));
-  }
-
-  /** Runs a command on a task, and returns what it prints. */
-  async commandOutput(
-    command: CliCommand,
-    { namespace, name }: TaskName,
-    options: Readonly<Record<string, string | boolean>>,
-  ): Promise<Buffer> {
-    const printed: Uint8Array[] = [];
-    const texts = Object.entries(options).flatMap(([key, value]) =>
-      typeof value === 'string' ? [[key, value] as const] : [],
-    );
-    const invocation = withTexts(lacking(this.invocation, ...Object.keys(command.options)), {
-      namespace,
-      ...Object.fromEntries(texts),
+    return read(undefined).catch((cause: unknown) => {
+      if (cause instanceof ScsError && cause.code === 'Forbidden') return read(this.kube.namespace);
+      throw cause;
     });
-    await command.run({
-      ...invocation,
-      positionals: [name],
-      flag: (key) => options[key] === true,
-      required: (key) => invocation.text(key) ?? invocation.required(key),
-      out: (line) => printed.push(Buffer.from(printed.length > 0 ? `\n${line}` : line)),
-      outBytes: (bytes) => printed.push(bytes),
-      err: () => undefined,
-    });
-    return Buffer.concat(printed);
   }
 }
 

@@ -51,7 +51,7 @@ export class TaskFeed {
   /** Runs until the user interrupts. */
   async run(): Promise<void> {
     const sources = this.#sources;
-    const { signal } = sources.invocation;
+    const { signal } = sources.settings;
     this.#me = valueOf(await sources.toReply(() => sources.actor()))?.address;
     while (!signal.aborted) {
       this.#problem = problemOf(
@@ -74,7 +74,7 @@ export class TaskFeed {
     this.#listed = true;
     this.#problem = undefined;
     this.#firstList.resolve();
-    const { signal } = this.#sources.invocation;
+    const { signal } = this.#sources.settings;
     while (version !== undefined && !signal.aborted)
       [version] = await Promise.all([this.#watch(namespace, version), sleep(RETRY_MS, signal)]);
   }
@@ -84,7 +84,7 @@ export class TaskFeed {
    * error.
    */
   async #watch(namespace: string | undefined, from: string): Promise<string | undefined> {
-    const { config, invocation } = this.#sources;
+    const { config, settings } = this.#sources;
     const ended = Promise.withResolvers<unknown>();
     let version: string | undefined = from;
     const hear = (type: string, object: unknown): void => {
@@ -95,10 +95,10 @@ export class TaskFeed {
     };
     const path = `/apis/${GROUP}/${VERSION}${namespace ? `/namespaces/${namespace}` : ''}/tasks`;
     const query = { resourceVersion: from, timeoutSeconds: WATCH_SECONDS, allowWatchBookmarks: true };
-    invocation.signal.addEventListener('abort', ended.resolve);
+    settings.signal.addEventListener('abort', ended.resolve);
     const watch = new Watch(config).watch(path, query, hear, ended.resolve).catch(ended.resolve);
     const fault = await ended.promise;
-    invocation.signal.removeEventListener('abort', ended.resolve);
+    settings.signal.removeEventListener('abort', ended.resolve);
     void watch.then((open) => open?.abort());
     return fault ? undefined : version;
   }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { usages } from '@scs/protocol/governance';
 import { ScsError, UsageError } from '@scs/client/core';
 import { trialFitter, type FileRecords, type Trial, type TrialRecords } from '@scs/trial';
-import type { Invocation } from '../shell/command.ts';
+import type { ConsoleSettings } from './settings.ts';
 import type { ConsoleApi } from './api.ts';
 import { showPage } from './show-page.ts';
 import type { SqlSources } from './sql/sql-asking.ts';
@@ -16,14 +16,14 @@ const noFit = () =>
 
 /** Runs until the user interrupts. */
 export const runTrialConsole = async (
-  invocation: Invocation<never, 'no-open'>,
+  settings: ConsoleSettings,
   trial: Trial,
   records: TrialRecords,
 ): Promise<void> => {
-  const { signal, now } = invocation;
+  const { signal, now } = settings;
   const { policy } = await trial.rules();
   const sources: SqlSources = {
-    invocation,
+    settings,
     session: trial,
     fitter: areFiles(records) ? trialFitter(records, policy, now) : { quoteFit: noFit, fit: noFit },
     toReply: async (work) => {
@@ -41,7 +41,7 @@ export const runTrialConsole = async (
     rights: async () => ({ health: false }),
     tasks: async () => ({ revision: 0, changed: [], deleted: [], listed: true }),
   };
-  invocation.err(trial.warning);
+  settings.err(trial.warning);
   return showPage(sources, {
     port: 0,
     routes: { ...sqlRoutes(sources), ...around },

@@ -6,7 +6,7 @@ import type { Proposal } from '@scs/protocol/governance';
 import { sleep } from '@scs/runtime';
 import { ignoring, ScsError } from '@scs/client/core';
 import { requestClusterObject } from '@scs/client/cluster';
-import { LOOK_MS, POLL_LIMITS } from '../joining/objects.ts';
+import { LOOK_MS, POLL_LIMITS } from '../shell/polling.ts';
 import type { Invocation } from '../shell/command.ts';
 
 const ProposalObject = z.looseObject({

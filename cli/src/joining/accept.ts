@@ -15,9 +15,9 @@ import {
   UsageError,
   withTexts,
 } from '@scs/client/core';
-import { printGenesis } from '../commands/group/genesis.ts';
-import { secretsOf } from '../commands/group/secrets.ts';
-import { VERSION } from '../commands/version.ts';
+import { printGenesis } from '../genesis/print.ts';
+import { secretsOf } from '../keys/secrets.ts';
+import { VERSION } from '../shell/version.ts';
 import { GENESIS_FILE, GroupFolder, namespaceObject, writePrivate } from '../founding/group-folder.ts';
 import { agentKeys, enterpriseKeys, submitterKeys } from '../keys/generate.ts';
 import type { Invocation } from '../shell/command.ts';

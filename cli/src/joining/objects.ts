@@ -15,10 +15,7 @@ import { sleep } from '@scs/runtime';
 import { ignoring, relayedError, ScsError } from '@scs/client/core';
 import { kubeConfig, requestClusterObject } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
-
-export const LOOK_MS = 250;
-/** The number of polls before a progress line, and before the command gives up. */
-export const POLL_LIMITS = { quiet: 8, most: 240 };
+import { LOOK_MS, POLL_LIMITS } from '../shell/polling.ts';
 
 export const waitFor = async <T>(
   invocation: Invocation,

@@ -4,12 +4,13 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
-import { ScsError } from '@scs/client/core';
+import { ScsError, type Settings as ClientSettings } from '@scs/client/core';
 import {
   boundLines,
   explainLines,
   explanationOf,
   taskNotes,
+  askOptions,
   type PostProcessor,
   type QuoteOptions,
   type ReportAnswer,
@@ -18,8 +19,6 @@ import {
 } from '@scs/client/sql';
 import type { Row } from '@scs/client/postgres';
 import { BoundedMap } from '@scs/runtime';
-import type { Invocation } from '../shell/command.ts';
-import { askOptions } from '../sql/options.ts';
 import { errorNotes, inSettings, priceNote, rowsOf, stateErrorOf, type Display } from './answers.ts';
 import { withRulesInComments } from './rule-comments.ts';
 import type { EnginePool } from './engine-pool.ts';
@@ -52,14 +51,14 @@ export class Answerer {
   readonly #session: AskingSession;
   readonly #caps: Caps;
   readonly #engines: EnginePool;
-  readonly #terminal: Pick<Invocation, 'err' | 'now'>;
+  readonly #terminal: Pick<ClientSettings, 'err' | 'now'>;
   /** The intervals of a computed column take 199 runs of its statement. */
   readonly #results = new BoundedMap<string, StatementResult>(REMEMBERED_RESULTS);
   readonly #logged = new BoundedMap<string, true>(REMEMBERED_ANSWERS);
   readonly #periods: Record<string, Period> = {};
 
   /** The session must have these caps. */
-  constructor(session: AskingSession, caps: Caps, engines: EnginePool, terminal: Pick<Invocation, 'err' | 'now'>) {
+  constructor(session: AskingSession, caps: Caps, engines: EnginePool, terminal: Pick<ClientSettings, 'err' | 'now'>) {
     [this.#session, this.#caps, this.#engines, this.#terminal] = [session, caps, engines, terminal];
   }
 

@@ -4,7 +4,7 @@
  */
 import type { Worker } from 'node:worker_threads';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { startEngineThread } from '../../bundler/engine-thread.ts';
+import { startEngineThread } from './start-engine-thread.ts';
 import type { Engine } from './engine/engine.ts';
 import type { Reply, Request } from './engine/main.ts';
 import { SqlStateError, sqlError } from './wire/errors.ts';

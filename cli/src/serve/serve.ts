@@ -2,11 +2,10 @@
 import { once } from 'node:events';
 import { setFlagsFromString } from 'node:v8';
 import { formatSym } from '@scs/protocol/core';
-import { keysOf, readPublicFile, ScsError } from '@scs/client/core';
+import { keysOf, readPublicFile, ScsError, type Settings } from '@scs/client/core';
 import { kubeConfig } from '@scs/client/cluster';
 import { Session } from '@scs/client/sql';
 import { needsCoins } from '@scs/protocol/governance';
-import type { Invocation } from '../shell/command.ts';
 import { Answerer, type Caps } from './answerer.ts';
 import { EnginePool } from './engine-pool.ts';
 import { DATABASE, ROLE } from './engine/calls.ts';
@@ -21,31 +20,39 @@ const capsLine = ({ fee, budget }: Caps): string =>
     ? 'It pays nothing: looking, EXPLAIN and stored answers work. Give --cap SYM to ask new questions.'
     : `It pays at most ${formatSym(fee)} SYM, and spends at most ${budget}% of your budget.`;
 
+export interface ServeOptions {
+  /** 0 stands for any free one. */
+  readonly port: number;
+  readonly caps: Caps;
+  /** Without it, the server makes a new password. */
+  readonly passwordFile: string | undefined;
+  readonly hidesNoise: boolean;
+  /** Gives the value of the setting `scs.NAME` with which a connection starts. */
+  readonly defaultOf: (name: (typeof QUESTION_OPTIONS)[number]) => string | undefined;
+  readonly onListening: (connectionString: string) => void;
+}
+
 /** Throws ScsError if it can't start. */
-export const runServer = async (
-  invocation: Invocation<'password-file' | (typeof QUESTION_OPTIONS)[number], 'hide-noise'>,
-  port: number,
-  caps: Caps,
-): Promise<void> => {
-  const { signal, err } = invocation;
-  await readPublicFile(keysOf(invocation));
-  const file = invocation.text('password-file');
-  const password = file === undefined ? newPassword() : await passwordIn(file);
-  const session = new Session({ ...invocation, kubeConfig: kubeConfig(invocation) }, { cap: caps });
+export const runServer = async (group: Settings, options: ServeOptions): Promise<void> => {
+  const { port, caps, passwordFile } = options;
+  const { signal, err } = group;
+  await readPublicFile(keysOf(group));
+  const password = passwordFile === undefined ? newPassword() : await passwordIn(passwordFile);
+  const session = new Session({ ...group, kubeConfig: kubeConfig(group) }, { cap: caps });
   // Optimizing PostgreSQL's code would take more time and memory than small statements get back.
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
   await using engines = new EnginePool();
-  const answerer = new Answerer(session, caps, engines, invocation);
+  const answerer = new Answerer(session, caps, engines, group);
   await answerer.refresh();
   const { policy } = await session.rules();
   const settings = { ...DEFAULT_SETTINGS };
-  for (const name of QUESTION_OPTIONS) settings[`scs.${name}`] = invocation.text(name) ?? '';
-  if (invocation.flag('hide-noise')) settings['scs.hide_noise'] = 'on';
+  for (const name of QUESTION_OPTIONS) settings[`scs.${name}`] = options.defaultOf(name) ?? '';
+  if (options.hidesNoise) settings['scs.hide_noise'] = 'on';
   await engines.call(signal, 'split', '').catch((error: unknown) => {
     throw signal.aborted ? new ScsError('Interrupted', 'Interrupted.') : error;
   });
   await using server = await startServer({ port, password, settings, engines, answerer, log: err });
-  invocation.out(`postgresql://${ROLE}:${encodeURIComponent(password)}@${HOST}:${server.port}/${DATABASE}`);
+  options.onListening(`postgresql://${ROLE}:${encodeURIComponent(password)}@${HOST}:${server.port}/${DATABASE}`);
   err('Give this string to pandas or a dashboard. Ctrl-C stops the server.');
   // Other users can read a command's arguments, so psql asks for the password.
   err(`For psql, run this and paste the password: psql -h ${HOST} -p ${server.port} -U ${ROLE} ${DATABASE}`);

@@ -21,7 +21,7 @@ import {
   type StudyResult,
 } from '@scs/client/study';
 import { decodeSavedResult, readSavedResult, saveResult, type TaskProof } from '@scs/client/tasks';
-import { VERSION } from '../commands/version.ts';
+import { VERSION } from '../shell/version.ts';
 
 export const STUDY_COPY = 'study.yaml';
 const RECORD = 'record.json';

@@ -17,7 +17,7 @@ import {
   type SavedRuns,
 } from '@scs/client/study';
 import { failedChecks, verifyProof, type ProofCheck, type VerifiedProof } from '@scs/client/tasks';
-import { VERSION } from '../commands/version.ts';
+import { VERSION } from '../shell/version.ts';
 import { proofsIn, readRecord, resultFiles, STUDY_COPY, tasksSavedIn } from './folder.ts';
 
 const invalid = (message: string): ScsError => new ScsError('SavedResultInvalid', message);

@@ -51,7 +51,9 @@ const run = async (invocation: InvocationOf<typeof TRY_OPTIONS>): Promise<void> 
     printAnswer(invocation, format, await trial.ask({ ...one, lookups }, options));
   if (source) await answer(source);
   else if (invocation.flag('console') || !terminal)
-    await (await import('../console/trial-console.ts')).runTrialConsole(invocation, trial, records);
+    await (
+      await import('../console/trial-console.ts')
+    ).runTrialConsole({ ...invocation, opensBrowser: !invocation.flag('no-open') }, trial, records);
   else await runPrompt(invocation, terminal, trial, (text) => answer({ text, name: 'The statement' }));
 };
 

@@ -1,8 +1,11 @@
 /** `vault console` serves the owners' page of one Vault on this machine. */
+import { besideVault, ownKubeConfig, pinned } from '@scs/client/cluster';
+import { withTexts } from '@scs/client/core';
 import { runOwnerConsole } from '../../console/owner/owner-console.ts';
 import { defineCommand } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, portOf, VAULT_OPTIONS } from '../../shell/options.ts';
 import { vaultName } from '../../vault/verb.ts';
+import { vaultAccess } from '../../console-ports/vault-access.ts';
 
 export const vaultConsole = defineCommand({
   usage: 'kubectl symphony vault console NAME -n NAMESPACE',
@@ -15,5 +18,12 @@ It reaches the Vault as the other vault commands do, with your own rights, and n
     ...VAULT_OPTIONS,
   },
   arguments: 1,
-  run: (invocation) => runOwnerConsole(invocation, vaultName(invocation.positionals[0]), portOf(invocation)),
+  run: (given) => {
+    const vault = vaultName(given.positionals[0]);
+    const port = portOf(given);
+    const context = ownKubeConfig(given).getCurrentContext();
+    const invocation = pinned(withTexts(besideVault(given), { context }));
+    const settings = { ...invocation, opensBrowser: !invocation.flag('no-open') };
+    return runOwnerConsole(settings, vaultAccess(invocation, vault), port);
+  },
 });

@@ -22,9 +22,9 @@ import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirm.ts';
 import { ALLOW_OPTION, parseAllowOption, type AllowedBuilds } from '../../source/allowed.ts';
 import { simulatedSidecar } from '../../source/images.ts';
-import { VERSION } from '../version.ts';
-import { printGenesis } from './genesis.ts';
-import { secretsOf } from './secrets.ts';
+import { VERSION } from '../../shell/version.ts';
+import { printGenesis } from '../../genesis/print.ts';
+import { secretsOf } from '../../keys/secrets.ts';
 
 const AWAIT_MASTERS = `kubectl -n ${SYSTEM_NAMESPACE} wait statefulset --all --for=jsonpath={.status.readyReplicas}=1 --timeout=10m`;
 

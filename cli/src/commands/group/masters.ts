@@ -1,64 +1,12 @@
 /** `masters` shows the status of the three masters, from their own metrics. */
-import { ScsError } from '@scs/client/core';
-import { connect, type KubeAccess } from '@scs/client/cluster';
-import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
+import { connect } from '@scs/client/cluster';
+import { defineCommand, outputOption } from '../../shell/command.ts';
 import { groupLines, summarizeGroup } from '../../masters/status-table.ts';
-import { type MasterMetricValues, parseMetrics } from '../../masters/metrics.ts';
 import { formatOf } from '../../shell/options.ts';
+import { findMasters } from '../../masters/find.ts';
 
-const HEALTH_PORT = 8080;
 /** The namespace that the installation guide uses. */
 const SYSTEM = 'scs';
-const POLICY_ADVICE =
-  "If the masters' pods are ready, a NetworkPolicy may keep the API server from them: set the chart's networkPolicy.apiServerFrom.";
-
-type Group = readonly MasterMetricValues[];
-/**
- * Reads the metrics of the masters in a namespace. A master that doesn't answer is part of the
- * group's status. Missing pods, missing permissions and an unreachable API server say nothing about
- * the group, so they give an error.
- */
-const mastersIn = async (kube: KubeAccess, namespace: string, err: Invocation['err']): Promise<Group | ScsError> => {
-  const ask = (index: number): Promise<string | ScsError | undefined> =>
-    kube.getFromPod(namespace, `scs-master-${index}-0`, HEALTH_PORT, 'metrics').catch((cause: unknown) => {
-      if (cause instanceof ScsError) return cause;
-      throw cause;
-    });
-  const answers = await Promise.all([0, 1, 2].map(ask));
-  const problems = answers.filter((answer) => answer instanceof ScsError);
-  const forbidden = problems.find(({ code }) => code === 'Forbidden');
-  if (forbidden) return forbidden;
-  const [silent] = problems;
-  // An enforced NetworkPolicy drops the calls or refuses them, except on the API server's own node.
-  if (silent && problems.length === answers.length && problems.every(({ code }) => code === 'ClusterUnreachable'))
-    return new ScsError(silent.code, `${silent.message} ${POLICY_ADVICE}`);
-  if (silent) err(POLICY_ADVICE);
-  if (answers.every((answer) => answer === undefined))
-    return new ScsError(
-      'NotFound',
-      `There are no masters in namespace ${namespace}. Where they are, say with -n NAMESPACE.`,
-    );
-  return answers.map((answer, index) => {
-    if (typeof answer === 'string') return parseMetrics(answer);
-    err(`master ${index}: ${answer?.message ?? `there is no pod scs-master-${index}-0 in namespace ${namespace}.`}`);
-    return undefined;
-  });
-};
-
-/** Uses the first namespace that has masters. If none has, it throws the first one's ScsError. */
-export const findMasters = async (
-  kube: KubeAccess,
-  namespaces: readonly string[],
-  err: Invocation['err'],
-): Promise<Group> => {
-  const problems: ScsError[] = [];
-  for (const namespace of namespaces) {
-    const found = await mastersIn(kube, namespace, err);
-    if (!(found instanceof ScsError)) return found;
-    problems.push(found);
-  }
-  throw problems[0]!;
-};
 
 export const masters = defineCommand({
   usage: 'kubectl symphony masters [-n NAMESPACE]',

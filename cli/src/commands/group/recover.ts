@@ -31,7 +31,7 @@ import { CHAIN_OPTIONS, openChain, openLedger } from '../../money/money.ts';
 import { transact, TRANSACTION_OPTIONS } from '../../money/transact.ts';
 import { GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
 import { alignColumns, printerOf } from '../../shell/output.ts';
-import { VERSION } from '../version.ts';
+import { VERSION } from '../../shell/version.ts';
 
 const FILE_OPTION = {
   file: { short: 'f', value: 'FILE', help: 'the recovery: what recover claim wrote' },

@@ -1,7 +1,9 @@
 /** `console` serves the plugin as a web page on this machine. */
+import { pinned } from '@scs/client/cluster';
 import { defineCommand } from '../../shell/command.ts';
 import { runConsole } from '../../console/console.ts';
 import { GENESIS_OPTIONS, portOf } from '../../shell/options.ts';
+import { groupAccess } from '../../console-ports/group-access.ts';
 
 const consoleCommand = defineCommand({
   usage: 'kubectl symphony console [--keys FOLDER] [--chain-url URL]',
@@ -23,6 +25,11 @@ const consoleCommand = defineCommand({
     context: { value: 'NAME', help: 'kubeconfig context' },
     kubeconfig: { value: 'FILE', help: 'kubeconfig file' },
   },
-  run: (invocation) => runConsole(invocation, portOf(invocation)),
+  run: (given) => {
+    const port = portOf(given);
+    const invocation = pinned(given);
+    const settings = { ...invocation, opensBrowser: !invocation.flag('no-open') };
+    return runConsole(settings, { port, questions: invocation.text('questions'), access: groupAccess(invocation) });
+  },
 });
 export { consoleCommand as console };

@@ -53,7 +53,15 @@ const run = async (invocation: Given): Promise<void> => {
     throw new UsageError(
       `One question may take ${most}%, which is above the cap of ${caps.budget}%. Give a smaller --budget, give --questions, or raise --cap-budget.`,
     );
-  await (await import('../../serve/serve.ts')).runServer(lacking(invocation, 'bound'), port, caps);
+  const { runServer } = await import('../../serve/serve.ts');
+  await runServer(invocation, {
+    port,
+    caps,
+    passwordFile: invocation.text('password-file'),
+    hidesNoise: invocation.flag('hide-noise'),
+    defaultOf: lacking(invocation, 'bound').text,
+    onListening: invocation.out,
+  });
 };
 
 export const serve = defineCommand({

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { API_VERSION, TaskTerms, type TaskSpec } from '@scs/protocol/resources';
-import { parseWithSchema, printYaml, ScsError } from '@scs/client/core';
+import { parseWithSchema, printYaml, ScsError, keysOf } from '@scs/client/core';
 import {
   asksAllVaults,
   longestDeadline,
@@ -16,7 +16,6 @@ import {
 } from '@scs/client/tasks';
 import { nameQuoter } from '@scs/client/postgres';
 import { PLACEHOLDER_SUBMITTER } from '@scs/client/submit';
-import { keysOf } from '../../shell/options.ts';
 import type { TaskName, Preview, ConsoleQuestion } from '../api.ts';
 import { sqlOfQuestion } from './form-sql.ts';
 import type { ConsoleGroupView } from '../in-force.ts';
@@ -87,11 +86,11 @@ export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, 
 export const submitOnce = async (sources: ConsoleSources, input: unknown): Promise<TaskName> => {
   const question = parse(Asked, input);
   const { namespace, name } = question;
-  const { invocation, kube } = sources;
+  const { settings, kube } = sources;
   const signing = {
-    keys: keysOf(invocation),
+    keys: keysOf(settings),
     genesis: await sources.genesis(),
-    now: invocation.now(),
+    now: settings.now(),
     validSeconds: VALID_SECONDS,
   };
   const task = await signTask({ ...signing, yaml: yamlOf(question), file: WHAT, namespace });

@@ -11,7 +11,7 @@ import {
   type FitQuote,
 } from '@scs/client/fit';
 import { printFit } from '@scs/client/results';
-import type { Invocation } from '../../shell/command.ts';
+import type { ConsoleSettings } from '../settings.ts';
 import type { CurveView, EffectsView, FitView, TextTable } from '../api-fit.ts';
 import type { AnswerView, SqlEstimate } from '../api-sql.ts';
 import { costView, originOf, withFieldNames } from './sql-view.ts';
@@ -34,7 +34,7 @@ export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
   };
 };
 
-const filesOf = (answer: FitAnswer, { now }: Pick<Invocation, 'now'>): FitView['files'] => {
+const filesOf = (answer: FitAnswer, { now }: Pick<ConsoleSettings, 'now'>): FitView['files'] => {
   const { coefficients, curves, lookalike, model } = answer.statistics;
   const formats = [
     ...(lookalike || coefficients.length + curves.length > 0 ? (['csv'] as const) : []),
@@ -77,7 +77,7 @@ export const curvesOf = ({ statistics }: FitAnswer): CurveView[] =>
     })),
   }));
 
-export const fitAnswerView = (answer: FitAnswer, invocation: Pick<Invocation, 'now'>): AnswerView => {
+export const fitAnswerView = (answer: FitAnswer, settings: Pick<ConsoleSettings, 'now'>): AnswerView => {
   const { fit, statistics, notes, tasks } = answer;
   const curves = curvesOf(answer);
   return {
@@ -89,9 +89,9 @@ export const fitAnswerView = (answer: FitAnswer, invocation: Pick<Invocation, 'n
       figure: curves.length > 0 ? { time: fit.time ?? '', curves } : effectsOf(answer),
       tables: fitTables(answer).map(({ title, columns, below }) => ({ title, rows: rowsOf(columns), below })),
       notes: statistics.people ? notes : [],
-      files: filesOf(answer, invocation),
+      files: filesOf(answer, settings),
     },
-    ...originOf({ ...answer, tables: [] }, invocation.now()),
+    ...originOf({ ...answer, tables: [] }, settings.now()),
     tasks: tasks.map(({ task }) => task),
   };
 };

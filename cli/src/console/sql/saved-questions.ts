@@ -8,7 +8,7 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { fileReadError, isErrno, readText, ScsError } from '@scs/client/core';
-import type { Invocation } from '../../shell/command.ts';
+import type { ConsoleSettings } from '../settings.ts';
 import type { SavedQuestion, SavedQuestions } from '../api-sql.ts';
 import { request } from '../requests.ts';
 
@@ -17,7 +17,7 @@ const MAX_NAME_BYTES = 200;
 const Name = z.object({ name: z.string() });
 const Saving = Name.extend({ sql: z.string(), replace: z.boolean() });
 
-export const questionFolder = ({ variable }: Invocation, given: string | undefined): string => {
+export const questionFolder = ({ variable }: ConsoleSettings, given: string | undefined): string => {
   const data = variable('XDG_DATA_HOME') ?? join(variable('HOME') ?? homedir(), '.local/share');
   return resolve(given ?? join(data, 'symphony/questions'));
 };

@@ -10,7 +10,7 @@ import { fitColumnNames, type FitAnswer, type FitQuote } from '@scs/client/fit';
 import { loadPostgres } from '@scs/client/postgres';
 import type { PrintableAnswer, Quote, QuoteOptions, ShownTable } from '@scs/client/sql';
 import { SqlError, todayOf, type Report, type SqlSource } from '@scs/client/planner';
-import type { Invocation } from '../../shell/command.ts';
+import type { ConsoleSettings } from '../settings.ts';
 import type { ApiReply } from '../api.ts';
 import type { FitChoice } from '../api-fit.ts';
 import type { Asking, SqlApi, SqlQuestion } from '../api-sql.ts';
@@ -19,7 +19,7 @@ import { kubeName, request } from '../requests.ts';
 import { answerView, estimateView, withFieldNames } from './sql-view.ts';
 
 export interface SqlSources {
-  readonly invocation: Invocation<never, 'no-open'>;
+  readonly settings: ConsoleSettings;
   /** A group's `Session`, or a `Trial`. */
   readonly session: {
     rules(): Promise<{ readonly catalogue: Catalogue }>;
@@ -91,9 +91,9 @@ const fitOptionsOf = ({ kind, label, time, event, by, until }: FitChoice, option
 };
 
 /** Throws SqlError. */
-const rowColumnsOf = async ({ session, invocation }: SqlSources, source: SqlSource): Promise<string[]> => {
+const rowColumnsOf = async ({ session, settings }: SqlSources, source: SqlSource): Promise<string[]> => {
   const catalogue = (await session.catalogueFor?.(source.text)) ?? (await session.rules()).catalogue;
-  return fitColumnNames(source, catalogue, await loadPostgres(), todayOf(undefined, invocation.now()));
+  return fitColumnNames(source, catalogue, await loadPostgres(), todayOf(undefined, settings.now()));
 };
 export const rowColumns = (sources: SqlSources, input: unknown): Promise<string[]> =>
   rowColumnsOf(sources, sourceOf(request(Question.pick({ sql: true }), input))).catch((error: unknown) => {
@@ -146,18 +146,18 @@ export class Askings {
   }
 
   async #run(id: string, question: SqlQuestion, options: QuoteOptions): Promise<void> {
-    const { session, fitter, invocation } = this.#sources;
+    const { session, fitter, settings } = this.#sources;
     const source = sourceOf(question);
     const followed: QuoteOptions = { ...options, onProgress: (progress) => this.#byId.set(id, { question, progress }) };
     const outcome = await this.#sources.toReply(async () => {
       try {
         if (question.fit)
-          return fitAnswerView(await fitter.fit(source, fitOptionsOf(question.fit, followed)), invocation);
+          return fitAnswerView(await fitter.fit(source, fitOptionsOf(question.fit, followed)), settings);
         const answer = await session.ask(source, followed);
-        return answerView(answer, (await session.rules()).catalogue, invocation.now());
+        return answerView(answer, (await session.rules()).catalogue, settings.now());
       } catch (cause) {
         if (cause instanceof ScsError) throw cause;
-        invocation.err(inspect(cause));
+        settings.err(inspect(cause));
         throw new ScsError('Defect', 'The plugin failed. Its terminal has the details.');
       }
     });

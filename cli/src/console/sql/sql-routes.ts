@@ -12,7 +12,7 @@ export type RoutesOf<Api extends { [Name in keyof Api]: (input: never) => unknow
 
 export const sqlRoutes = (sources: SqlSources, savedIn?: string): RoutesOf<SqlApi> => {
   const { session } = sources;
-  const folder = questionFolder(sources.invocation, savedIn);
+  const folder = questionFolder(sources.settings, savedIn);
   const askings = new Askings(sources);
   return {
     tables: async () => {

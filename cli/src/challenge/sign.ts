@@ -1,0 +1,120 @@
+/** Signs an objection to a verified result. */
+import { randomBytes } from 'node:crypto';
+import { signStatement } from '@scs/protocol/core';
+import { genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { API_VERSION, ChallengeSpec, challengeTargets, type Task, type Challenge } from '@scs/protocol/resources';
+import { isTerminal } from '@scs/protocol/rules';
+import { challengeTerms } from '@scs/protocol/task';
+import { sleep } from '@scs/runtime';
+import { connect, findGenesis, withCurrentMasters, type KubeAccess } from '@scs/client/cluster';
+import { readPublicFile, readSeed, ScsError, UsageError } from '@scs/client/core';
+import { readProof, readRound } from '@scs/client/tasks';
+import { disclosureOf } from './disclose.ts';
+import type { Invocation } from '../shell/command.ts';
+import { keysOf } from '../shell/options.ts';
+
+/** The texts are as the user typed them. */
+export interface Objection {
+  readonly reason: string;
+  readonly target?: string | undefined;
+  readonly vault?: string | undefined;
+  readonly round?: string | undefined;
+  readonly maxBond?: string | undefined;
+  readonly name?: string | undefined;
+  readonly disclose: boolean;
+}
+
+const ChallengeRequest = ChallengeSpec.pick({ target: true, vault: true, round: true, reason: true, maxBond: true });
+const USAGE: Readonly<Record<string, string>> = {
+  target: `--target takes ${challengeTargets.join(', ')}.`,
+  vault: '--vault takes NAMESPACE/NAME, as kubectl symphony status shows it.',
+  round: '--round takes the number of a round, from 1.',
+  reason: '--reason takes 1 to 500 characters.',
+  maxBond: '--max-bond takes an amount of SYM, such as 7.5.',
+};
+const parseChallengeRequest = (objection: Objection) => {
+  const { vault, round, maxBond } = objection;
+  const target = objection.target ?? (vault ? 'slice' : round ? 'round' : 'result');
+  const reason = objection.reason.replaceAll(/\s+/g, ' ').trim();
+  const { data, error } = ChallengeRequest.safeParse({
+    target,
+    reason,
+    ...(vault && { vault }),
+    ...(round && { round: Number(round) }),
+    ...(maxBond && { maxBond }),
+  });
+  if (!data) throw new UsageError(USAGE[String(error.issues[0]?.path[0])] ?? error.message);
+  if ((target === 'slice') !== (vault !== undefined))
+    throw new UsageError('--target slice and --vault NAMESPACE/NAME go together.');
+  return data;
+};
+
+/** Returns the name of the Task that holds the challenged result, if there is one yet. */
+const resultHolderOf = ({ metadata, status }: Task, round: number | undefined): string | undefined => {
+  const rounds = status?.training?.rounds;
+  const verified = rounds?.filter(({ outcome }) => outcome === 'verified');
+  if (rounds && round !== undefined) return verified?.find((one) => one === rounds[round - 1])?.task;
+  return status?.result && (verified?.at(-1)?.task ?? metadata.name);
+};
+/**
+ * Waits for the result. The challenge window may be short, so the command can start before it
+ * opens.
+ */
+const waitForResult = async (
+  { err, signal }: Invocation,
+  kube: KubeAccess,
+  name: string,
+  round?: number,
+): Promise<Task> => {
+  for (let polls = 0; ; polls++) {
+    const task = await kube.task(name);
+    const { state = 'accepted', result } = task.status ?? {};
+    if (result || isTerminal(state) || resultHolderOf(task, round)) return task;
+    if (polls % 60 === 0) err(`Task ${name} is ${state}. Waiting for its result.`);
+    await sleep(250, signal);
+  }
+};
+
+const disclosureFor = async (
+  invocation: Invocation,
+  kube: KubeAccess,
+  task: Task,
+  { target, round }: ChallengeSpec,
+  genesis: Genesis,
+  disclose: boolean,
+) => {
+  const [keys, holder] = [keysOf(invocation), resultHolderOf(task, round)];
+  if (target === 'slice' || !holder || (await readPublicFile(keys)).resultKey !== task.spec.resultKey) return undefined;
+  const proof = await (holder === task.metadata.name
+    ? readProof(kube, holder, invocation.signal)
+    : readRound(kube, task, holder, invocation.signal));
+  const disclosure = await disclosureOf(proof, keys, genesis, disclose);
+  // A joiner's work is replayed, so it can be doubted although its result opens its commitment.
+  if (!disclosure && target === 'aggregation' && !task.spec.join)
+    throw new ScsError(
+      'ProofHolds',
+      'The result is the sum of what the Vaults released, so this challenge would cost its bond. Nothing was sent.',
+    );
+  return disclosure && { disclosure };
+};
+
+/** Waits for the result of the Task `name`. Throws ScsError. */
+export const signChallenge = async (invocation: Invocation, name: string, objection: Objection): Promise<Challenge> => {
+  const asked = parseChallengeRequest(objection);
+  const keys = keysOf(invocation);
+  const [seed, { address }] = [await readSeed(keys, 'actor.key'), await readPublicFile(keys)];
+  const kube = connect(invocation);
+  const genesis = await withCurrentMasters(invocation, (await findGenesis(invocation, () => kube)).genesis);
+  const task = await waitForResult(invocation, kube, name, asked.round);
+  const nonce = randomBytes(8).toString('hex');
+  const terms = { task: name, taskUid: task.metadata.uid ?? '', ...asked, challenger: address, nonce };
+  const spec = { ...terms, ...(await disclosureFor(invocation, kube, task, terms, genesis, objection.disclose)) };
+  const metadata = { namespace: kube.namespace, name: objection.name ?? `${name}-${nonce.slice(0, 5)}` };
+  const signature = signStatement(
+    seed,
+    'challenge.open',
+    genesisDigest(genesis),
+    challengeTerms({ ...metadata, spec }),
+  );
+  return { apiVersion: API_VERSION, kind: 'Challenge', metadata, spec: { ...spec, signature } };
+};

@@ -1,0 +1,57 @@
+/** Lets the owners' console reach a Vault as the commands do, by `kubectl exec` (ADR 0120). */
+import { text } from 'node:stream/consumers';
+import { VaultSummary } from '@scs/protocol/rules';
+import { reviewRequest } from '@scs/client/sql';
+import type { Invocation } from '../shell/command.ts';
+import { reviewStudy } from '../study/review.ts';
+import { backupStanding } from '../vault/backup-standing.ts';
+import { vaultObjects } from '../vault/objects.ts';
+import { execInVault } from '../vault/exec.ts';
+import { CSV_HEADER, useCsv } from '../vault/log/log-formats.ts';
+import { namesOf, ownersView, readLog } from '../vault/log/read-log.ts';
+import type { ShownUse } from '../vault/log/shown-use.ts';
+import { approveRequest, decide, listRequests } from '../vault/requests.ts';
+import { factRows, requestCard } from '../console/owner/request-card.ts';
+import type { VaultAccess, VaultView } from '../console/owner/vault-access.ts';
+
+const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView> => {
+  const group = await ownersView(invocation, vault);
+  const nameOf = namesOf(group.members);
+  return {
+    members: group.members,
+    nameOf,
+    log: async (query) => {
+      const found: ShownUse[] = [];
+      await readLog(invocation, vault, group, query, (use) => found.push(use));
+      return found;
+    },
+    review: (request) => reviewRequest(request, group.catalogue),
+    card: (request) => requestCard(request, nameOf(request.submitter), group.policy, invocation.now().getTime()),
+    reviewStudy: async (file, submitter) => {
+      const { decision, facts } = await reviewStudy(invocation, file, { ...group, vault, submitter });
+      return { decision, facts: factRows(facts) };
+    },
+  };
+};
+
+export const vaultAccess = (invocation: Invocation, vault: string): VaultAccess => ({
+  name: vault,
+  view: () => viewOf(invocation, vault),
+  summary: async () => {
+    let printed = '';
+    const read = async (output: NodeJS.ReadableStream) => void (printed = await text(output));
+    await execInVault(invocation, { vault, args: ['summary'], read });
+    return VaultSummary.parse(JSON.parse(printed));
+  },
+  backup: async () => backupStanding(vault, (await vaultObjects(invocation, vault).vault()).status),
+  requests: () => listRequests(invocation, vault),
+  approve: (request, columns) =>
+    approveRequest(
+      invocation,
+      vault,
+      request,
+      columns.map((column) => ({ column })),
+    ),
+  decide: (decision) => decide(invocation, vault, decision),
+  csv: (uses) => `${[CSV_HEADER, ...uses.map(useCsv)].join('\n')}\n`,
+});
