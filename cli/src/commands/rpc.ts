@@ -12,17 +12,10 @@ import {
 } from '@scs/client';
 import { ScsError, UsageError } from '@scs/client/errors';
 import type { KeptRecords } from '@scs/trial';
-import { defineCommand, invoke, type CliCommand, type Invocation } from '../shell/command.ts';
+import { defineCommand, type Invocation } from '../shell/command.ts';
 
 const Request = z.object({ id: z.int(), method: z.string(), params: z.array(z.unknown()) });
 type Request = z.infer<typeof Request>;
-
-const byName = <T extends z.ZodType>(value: T) => z.record(z.string(), value);
-const Frames = z.object({
-  // The library checks a lookup's rows.
-  lookups: z.custom<NonNullable<AskOptions['lookups']>>(),
-  types: byName(byName(z.enum(['float', 'text']))),
-});
 
 const requestOf = (line: string): Request => {
   try {
@@ -65,23 +58,17 @@ class Calls implements Disposable {
     return this.#kept.open(options);
   };
 
-  async #run(
-    word: string,
-    command: CliCommand,
-    [frames, ...args]: readonly unknown[],
+  async #trialCall(
+    name: 'report' | 'fit' | 'study',
+    params: readonly unknown[],
     signal: AbortSignal,
     err = this.#warn,
   ): Promise<unknown> {
     const { outBytes, now } = this.#invocation;
-    const lines: string[] = [];
-    const io = { outBytes, now, signal, environment: process.env, input: () => Promise.resolve('') };
-    const printing = { out: (line: string) => void lines.push(line), err };
-    await invoke({ words: [word], ...command }, ['--output=json', ...args.map(String)], {
-      ...io,
-      ...printing,
-      frames: { ...Frames.parse(frames), open: this.#open },
-    });
-    return JSON.parse(lines.join('\n'));
+    // Standard input and output carry the calls.
+    const io = { out: err, err, outBytes, now, signal, environment: process.env, input: () => Promise.resolve('') };
+    const calls = await import('../rpc/trial-calls.ts');
+    return calls[name]({ params, io, open: this.#open });
   }
 
   /** The library checks its arguments. */
@@ -108,14 +95,14 @@ class Calls implements Disposable {
       case 'folder':
         return this.#folders.use((await import('@scs/trial')).privateFolder()).path;
       case 'try':
-        return this.#run('try', (await import('./tasks/try.ts')).try, params, signal);
+        return this.#trialCall('report', params, signal);
       case 'tryFit':
-        return this.#run('fit', (await import('./tasks/fit.ts')).fit, params, signal);
+        return this.#trialCall('fit', params, signal);
       case 'tryStudy':
-        return this.#run('study', (await import('./tasks/study.ts')).study, params, signal);
+        return this.#trialCall('study', params, signal);
       case 'study':
         // A group's study can wait for long, so its progress must not wait for the reply.
-        return this.#run('study', (await import('./tasks/study.ts')).study, params, signal, this.#invocation.err);
+        return this.#trialCall('study', params, signal, this.#invocation.err);
       default:
         throw new UsageError(`There is no method ${method}.`);
     }

@@ -90,18 +90,20 @@ export const MAPPING_OPTIONS = {
   sheet: { value: 'NAME', help: 'the sheet of a workbook' },
 } satisfies Options;
 
-/** Reads each `--mapping [FILE=]MAPPING`, after `--encoding` and `--sheet`. Throws ScsError. */
-export const mappingsOption = async ({
-  text,
-  texts,
-  frames,
-}: Invocation<'encoding' | 'sheet' | 'mapping'>): Promise<FileMapping[]> => {
+/**
+ * Reads each `--mapping [FILE=]MAPPING`, after `--encoding`, `--sheet` and `preset`. Throws
+ * ScsError.
+ */
+export const mappingsOption = async (
+  { text, texts }: Invocation<'encoding' | 'sheet' | 'mapping'>,
+  preset: readonly FileMapping[] = [],
+): Promise<FileMapping[]> => {
   const encoding = text('encoding');
   const sheet = text('sheet');
-  const mappings: FileMapping[] = [{ settings: { ...(encoding && { csv: { encoding } }), ...(sheet && { sheet }) } }];
-  // A frame has its own missing values, so a text such as null is a value.
-  for (const [file, types] of Object.entries(frames?.types ?? {}))
-    mappings.push({ file, types, settings: { missing: [] } });
+  const mappings: FileMapping[] = [
+    { settings: { ...(encoding && { csv: { encoding } }), ...(sheet && { sheet }) } },
+    ...preset,
+  ];
   for (const option of texts('mapping')) {
     const [, file, given = option] = /^([^=:{]+)=(.+)$/s.exec(option) ?? [];
     mappings.push({ file, settings: await readSettings(given) });

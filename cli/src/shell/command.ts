@@ -1,9 +1,7 @@
 /** Defines a subcommand: its options, from which parsing and help follow, and its action. */
 import { parseArgs, type ParseArgsOptionsConfig } from 'node:util';
-import type { AskOptions } from '@scs/client';
 import type { SettingName, Settings } from '@scs/client/core';
 import { UsageError } from '@scs/client/errors';
-import type { KeptRecords } from '@scs/trial';
 import { groupedOptions } from './option-groups.ts';
 
 /** Yields the lines that the user types. `prompt` gives the text before each. */
@@ -25,13 +23,6 @@ export interface ProcessIo {
   readonly ask?: (question: string) => Promise<string>;
   /** Absent unless standard input is a terminal. */
   readonly terminal?: Terminal;
-  /** Python hands over what no flag can say: its lookups, and the types of each file's columns. */
-  readonly frames?: {
-    /** Reuses the records of an earlier question. */
-    readonly open?: KeptRecords['open'];
-    readonly lookups: NonNullable<AskOptions['lookups']>;
-    readonly types: Readonly<Record<string, Readonly<Record<string, 'float' | 'text'>>>>;
-  };
 }
 
 /** The client reads these of any command. Where one is not declared, its other sources count. */
@@ -88,7 +79,7 @@ export interface CliCommand extends Declaration<Options> {
   readonly help: string;
   readonly run: (invocation: Invocation<string, string>) => Promise<void>;
 }
-type NamedCommand = CliCommand & { readonly words: readonly string[] };
+type NamedCommand = Pick<CliCommand, 'options' | 'arguments'> & { readonly words: readonly string[] };
 
 export const outputOption = (help: string): Option & { readonly value: string } => ({
   short: 'o',
@@ -144,8 +135,12 @@ const parserOptions = (options: Options): ParseArgsOptionsConfig => {
 /** Keeps control characters in untrusted text, such as a label, from reaching the terminal. */
 export const printable = (line: string): string => line.replace(/(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu, '\ufffd');
 
-/** Throws UsageError or ScsError. Any other error is a bug. */
-export const invoke = async (command: NamedCommand, args: readonly string[], around: ProcessIo): Promise<void> => {
+/** Parses the arguments. Throws UsageError. */
+export const invocationOf = async (
+  command: NamedCommand,
+  args: readonly string[],
+  around: ProcessIo,
+): Promise<Invocation<string, string>> => {
   const { values, positionals } = await parse(command, args);
   const surplus = positionals[command.arguments ?? 0];
   if (surplus !== undefined) wrong(command, `Unexpected argument '${surplus}'.`);
@@ -156,7 +151,7 @@ export const invoke = async (command: NamedCommand, args: readonly string[], aro
   const texts = (name: string): string[] => given(name).filter((value) => typeof value === 'string');
   const text = (name: string): string | undefined => texts(name).at(-1);
   const { environment, ...io } = around;
-  await command.run({
+  return {
     ...io,
     positionals,
     flag: (name) => given(name).includes(true),
@@ -164,8 +159,15 @@ export const invoke = async (command: NamedCommand, args: readonly string[], aro
     texts,
     required: (name) => text(name) ?? wrong(command, `--${name} is required.`),
     variable: (name) => environment[name] || undefined,
-  });
+  };
 };
+
+/** Throws UsageError or ScsError. Any other error is a bug. */
+export const invoke = async (
+  command: CliCommand & NamedCommand,
+  args: readonly string[],
+  around: ProcessIo,
+): Promise<void> => command.run(await invocationOf(command, args, around));
 
 const parse = async (command: NamedCommand, args: readonly string[]) => {
   const options = parserOptions(command.options);

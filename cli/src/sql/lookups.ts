@@ -1,6 +1,6 @@
 /** The submitter's files that are written into a statement: `--lookup` and `--model`. */
 import { UsageError } from '@scs/client/core';
-import { lookupOfTexts, lookupsOfObjects, type LookupRows, type SqlSource } from '@scs/client/planner';
+import { lookupOfTexts, type LookupRows, type SqlSource } from '@scs/client/planner';
 import { MAX_LIST_LENGTH } from '@scs/protocol/sql';
 import { readFittedModel } from '@scs/client/tasks';
 import type { Invocation, Options } from '../shell/command.ts';
@@ -36,7 +36,7 @@ const readLookup = async (name: string, path: string): Promise<LookupRows> => {
   }
 };
 
-type Given<Name extends string> = Pick<Invocation<Name>, 'texts' | 'frames'>;
+type Given<Name extends string> = Pick<Invocation<Name>, 'texts'>;
 
 const namedFiles = async <Name extends string, T>(
   { texts }: Given<NoInfer<Name>>,
@@ -55,10 +55,8 @@ const namedFiles = async <Name extends string, T>(
 };
 
 /** Throws UsageError. */
-export const lookupsOption = async (given: Given<'lookup'>): Promise<ReadonlyMap<string, LookupRows>> =>
-  given.frames
-    ? lookupsOfObjects(given.frames.lookups)
-    : namedFiles(given, 'lookup', 'a CSV file, such as codes=codes.csv', readLookup);
+export const lookupsOption = (given: Given<'lookup'>): Promise<ReadonlyMap<string, LookupRows>> =>
+  namedFiles(given, 'lookup', 'a CSV file, such as codes=codes.csv', readLookup);
 
 /** Throws ScsError. */
 export const modelsOption = (given: Given<'model'>): Promise<SqlSource['models']> =>

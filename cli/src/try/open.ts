@@ -6,6 +6,7 @@ import { withTableFile } from '@scs/client/tables';
 import { dummyRecords, fileRecords, optimiseKernelsEagerly, type FileRecords, type TrialRecords } from '@scs/trial';
 import { mappingAdvice, mappingsOption } from '../import/mapping.ts';
 import type { Invocation } from '../shell/command.ts';
+import type { TrialHooks } from './hooks.ts';
 
 interface OpenRecords {
   readonly records: TrialRecords;
@@ -75,18 +76,17 @@ const readLine = (records: FileRecords, hasStatement: boolean): string => {
 export const openFiles = async (
   invocation: Invocation<'subject' | 'identifier' | 'data' | 'catalogue' | 'encoding' | 'sheet' | 'mapping'>,
   statement: string | undefined,
+  { progress, mappings, open = fileRecords }: TrialHooks,
 ): Promise<FileRecords> => {
   const { text, texts, err, signal } = invocation;
   const catalogue = await describedTables(invocation);
   const reading = {
     subject: text('subject'),
     identifier: text('identifier'),
-    mappings: await mappingsOption(invocation),
+    mappings: await mappingsOption(invocation, mappings),
   };
-  // Python would show these lines as warnings, after the wait.
-  using _progress = invocation.frames ? undefined : setInterval(() => err('Still reading the files.'), PROGRESS_MS);
+  using _progress = setInterval(() => progress?.('Still reading the files.'), PROGRESS_MS);
   optimiseKernelsEagerly();
-  const open = invocation.frames?.open ?? fileRecords;
   const records = await open({ ...reading, data: texts('data'), catalogue, statement, signal });
   const notes = notesFor(records, statement).filter((note) => !GUESSED_PERSON.test(note));
   err(readLine(records, statement !== undefined));
@@ -98,9 +98,10 @@ export const openFiles = async (
 export const openRecords = async (
   invocation: Invocation<'data' | 'subject' | 'identifier' | 'catalogue' | 'encoding' | 'sheet' | 'mapping'>,
   statement: string | undefined,
+  hooks: TrialHooks,
 ): Promise<OpenRecords> => {
   const { text, texts, now, signal } = invocation;
-  if (texts('data').length > 0) return { records: await openFiles(invocation, statement) };
+  if (texts('data').length > 0) return { records: await openFiles(invocation, statement, hooks) };
   const catalogue = await describedTables(invocation);
   const ofFiles = (['subject', 'identifier', 'encoding', 'sheet', 'mapping'] as const).find(text);
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);

@@ -3,7 +3,7 @@ import { UsageError } from '@scs/client/core';
 import type { SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { Trial, type TrialOptions } from '@scs/trial';
-import { FORMATS, printAnswer } from '@scs/client/sql';
+import { FORMATS, printAnswer, type PrintableAnswer } from '@scs/client/sql';
 import { lacking, quietIfInterrupted, type Invocation, type InvocationOf } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
 import { lookupsOption } from '../sql/lookups.ts';
@@ -12,6 +12,7 @@ import { openRecords } from './open.ts';
 import type { TRY_OPTIONS } from './options.ts';
 import { policyOption } from './policy.ts';
 import { runPrompt } from './prompt.ts';
+import type { TrialHooks } from './hooks.ts';
 
 /** Undefined where the user will type. */
 const sourceOf = async (invocation: Invocation<'file' | 'lookup', 'console'>): Promise<SqlSource | undefined> => {
@@ -26,10 +27,11 @@ const sourceOf = async (invocation: Invocation<'file' | 'lookup', 'console'>): P
   return flag('console') || terminal ? undefined : { text: await invocation.input(), name: 'Standard input' };
 };
 
-const run = async (invocation: InvocationOf<typeof TRY_OPTIONS>): Promise<void> => {
-  const { err, now, signal, terminal } = invocation;
-  const format = formatOf(invocation, FORMATS);
-  const options: TrialOptions = {
+type Given = InvocationOf<typeof TRY_OPTIONS>;
+
+const trialOptions = (invocation: Given): TrialOptions => {
+  const { err, signal } = invocation;
+  return {
     ...askOptions(lacking(invocation, 'quorum', 'max-fee', 'name', 'fresh')),
     runs: runsOption(invocation),
     signal,
@@ -39,14 +41,39 @@ const run = async (invocation: InvocationOf<typeof TRY_OPTIONS>): Promise<void> 
       for (const warning of warnings) if (warning !== paceWarning) err(`Warning: ${warning}`);
     },
   };
-  const source = await sourceOf(invocation);
-  const lookups = await lookupsOption(invocation);
+};
+
+const openTrial = async (invocation: Given, source: SqlSource | undefined, hooks: TrialHooks) => {
   const policy = await policyOption(invocation);
   // PostgreSQL starts here while DuckDB reads in its threads. A failure shows at its first use.
   loadPostgres().catch(() => undefined);
-  const opened = await openRecords(invocation, source?.text);
-  using records = opened.records;
-  const trial = new Trial(records, policy ?? opened.policy, now);
+  const opened = await openRecords(invocation, source?.text, hooks);
+  using stack = new DisposableStack();
+  const records = stack.use(opened.records);
+  const trial = new Trial(records, policy ?? opened.policy, invocation.now);
+  return Object.assign(stack.move(), { trial, records });
+};
+
+/** Answers the statements that the arguments give. Throws ScsError. */
+export const tryReport = async (
+  invocation: Given,
+  lookups: SqlSource['lookups'],
+  hooks: TrialHooks,
+): Promise<PrintableAnswer> => {
+  const options = trialOptions(invocation);
+  const source = await sourceOption(invocation, 'try');
+  using opened = await openTrial(invocation, source, hooks);
+  return await opened.trial.ask({ ...source, lookups }, options);
+};
+
+const run = async (invocation: Given): Promise<void> => {
+  const { terminal } = invocation;
+  const format = formatOf(invocation, FORMATS);
+  const options = trialOptions(invocation);
+  const source = await sourceOf(invocation);
+  const lookups = await lookupsOption(invocation);
+  using opened = await openTrial(invocation, source, { progress: invocation.err });
+  const { trial, records } = opened;
   const answer = async (one: SqlSource) =>
     printAnswer(invocation, format, await trial.ask({ ...one, lookups }, options));
   if (source) await answer(source);

@@ -25,18 +25,20 @@ export const checkFitFormat = ({ kind, formula }: FitSpec, format: FitFormat): v
     throw new UsageError('Trees are no table. Use -o text, json, model or onnx.');
 };
 
+export const fitJson = (answer: FitAnswer, now: Date): string =>
+  JSON.stringify({ trial: answer.trial, ...plainFit(answer, now) }, null, 2);
+
 /** Throws ScsError. */
 export const printFit = ({ out, outBytes, err, now }: Printer, format: FitFormat, answer: FitAnswer): void => {
   checkFitFormat(answer.fit, format);
   if (format === 'text') return out(fitLines(answer, now()).join('\n'));
-  const plain = plainFit(answer, now());
-  if (format === 'json') return out(JSON.stringify({ trial: answer.trial, ...plain }, null, 2));
+  if (format === 'json') return out(fitJson(answer, now()));
   for (const warning of fitWarnings(answer)) err(warning);
   if (format === 'csv') return out(fitCsv(answer));
   const { model } = answer.statistics;
   if (!model) throw new ScsError('NoModel', 'The fit gave no model.');
   if (format === 'model') return out(JSON.stringify(model));
   // A file may be passed on, and a trial's numbers without noise must not go with it.
-  const { withoutNoise: _, ...card } = plain;
+  const { withoutNoise: _, ...card } = plainFit(answer, now());
   outBytes(fittedOnnx(model, card));
 };

@@ -1,0 +1,68 @@
+/** Quotes or runs a fit, in a group or on local files. */
+import type { FitOptions } from '@scs/client';
+import { isOffline } from '@scs/client/cluster';
+import { UsageError } from '@scs/client/errors';
+import type { FitQuote, FitAnswer } from '@scs/client/fit';
+import type { SqlSource } from '@scs/client/planner';
+import { Session } from '@scs/client/sql';
+import type { Invocation } from '../shell/command.ts';
+import { progressPrinter, runsOption } from '../sql/options.ts';
+import type { TrialHooks } from '../try/hooks.ts';
+import type { FitInvocation } from './options.ts';
+
+/** `--explain` gives a quote. */
+export type FitOutcome = { readonly quote: FitQuote } | { readonly answer: FitAnswer };
+
+const warn = ({ err }: Invocation, { planned, warnings }: FitQuote): void => {
+  if (planned.today) err(`current_date is ${planned.today}.`);
+  for (const warning of warnings) err(`Warning: ${warning}`);
+};
+
+const PROGRESS_MS = 5000;
+
+/** Throws ScsError. */
+export const fitFiles = async (
+  invocation: FitInvocation,
+  source: SqlSource,
+  options: FitOptions,
+  hooks: TrialHooks,
+): Promise<FitOutcome> => {
+  const { signal } = invocation;
+  const runs = runsOption(invocation);
+  // Help and a group's fits must work where DuckDB is not installed.
+  const { trialFitter } = await import('@scs/trial');
+  const policy = await (await import('../try/policy.ts')).policyOption(invocation);
+  using records = await (await import('../try/open.ts')).openFiles(invocation, source.text, hooks);
+  const fitter = trialFitter(records, policy, invocation.now);
+  if (invocation.flag('explain')) return { quote: await fitter.quoteFit(source, options) };
+  let done = 0;
+  using _progress = setInterval(
+    () => hooks.progress?.(runs ? `Fitting: run ${done + 1} of ${runs}.` : 'Still fitting.'),
+    PROGRESS_MS,
+  );
+  const onQuote = (quote: FitQuote) => warn(invocation, quote);
+  return { answer: await fitter.fit(source, { ...options, onQuote, runs, signal, onRun: () => done++ }) };
+};
+
+const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'catalogue', 'encoding', 'sheet', 'mapping'] as const;
+
+/** Throws ScsError. */
+export const fitInGroup = async (
+  invocation: FitInvocation,
+  source: SqlSource,
+  options: FitOptions,
+): Promise<FitOutcome> => {
+  const ofFiles = FILE_OPTIONS.find(invocation.text);
+  if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
+  if (invocation.flag('explain')) {
+    const session = new Session(invocation, { offline: isOffline(invocation) });
+    return { quote: await session.quoteFit(source, options) };
+  }
+  const answer = await new Session(invocation).fit(source, {
+    ...options,
+    waitForApproval: true,
+    onProgress: progressPrinter(invocation),
+    onQuote: (quote) => warn(invocation, quote),
+  });
+  return { answer };
+};

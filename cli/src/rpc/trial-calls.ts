@@ -1,0 +1,62 @@
+/**
+ * Python's trials and studies. A call's parameters are its frames, and then its options, which are
+ * spelled as flags. Each function returns what `-o json` would print, and throws ScsError.
+ */
+import * as z from 'zod';
+import type { AskOptions } from '@scs/client';
+import { fitExplanationOf } from '@scs/client/fit';
+import { lookupsOfObjects } from '@scs/client/planner';
+import { fitJson } from '@scs/client/results';
+import { answerJson } from '@scs/client/sql';
+import { studyExplanation, studyJson } from '@scs/client/study';
+import type { KeptRecords } from '@scs/trial';
+import { FIT_OPTIONS, fitOptions, fitStatement } from '../fit/options.ts';
+import { fitFiles } from '../fit/run.ts';
+import { invocationOf, type ProcessIo } from '../shell/command.ts';
+import { STUDY_OPTIONS } from '../study/options.ts';
+import { runStudy } from '../study/run.ts';
+import { TRY_OPTIONS } from '../try/options.ts';
+
+export interface TrialCall {
+  readonly params: readonly unknown[];
+  readonly io: ProcessIo;
+  readonly open: KeptRecords['open'];
+}
+
+const byName = <T extends z.ZodType>(value: T) => z.record(z.string(), value);
+const Frames = z.object({
+  // The library checks a lookup's rows.
+  lookups: z.custom<NonNullable<AskOptions['lookups']>>(),
+  types: byName(byName(z.enum(['float', 'text']))),
+});
+
+/** The hooks take no progress lines, because Python would show them as warnings, after the wait. */
+const inputsOf = ({ params: [frames, ...flags], open }: TrialCall) => {
+  const { lookups, types: typesByFile } = Frames.parse(frames);
+  // A frame has its own missing values, so a text such as null is a value.
+  const mappings = Object.entries(typesByFile).map(([file, types]) => ({ file, types, settings: { missing: [] } }));
+  return { flags: flags.map(String), lookups: lookupsOfObjects(lookups), hooks: { mappings, open } };
+};
+
+export const report = async (call: TrialCall): Promise<unknown> => {
+  const { flags, lookups, hooks } = inputsOf(call);
+  const given = await invocationOf({ words: ['try'], options: TRY_OPTIONS, arguments: 1 }, flags, call.io);
+  // A group's studies must work where DuckDB is not installed.
+  const { tryReport } = await import('../try/run.ts');
+  return JSON.parse(answerJson(await tryReport(given, lookups, hooks), given.now()));
+};
+
+export const fit = async (call: TrialCall): Promise<unknown> => {
+  const { flags, lookups, hooks } = inputsOf(call);
+  const given = await invocationOf({ words: ['fit'], options: FIT_OPTIONS, arguments: 2 }, flags, call.io);
+  const options = fitOptions(given);
+  const outcome = await fitFiles(given, { ...(await fitStatement(given)), lookups }, options, hooks);
+  return 'quote' in outcome ? fitExplanationOf(outcome.quote) : JSON.parse(fitJson(outcome.answer, given.now()));
+};
+
+export const study = async (call: TrialCall): Promise<unknown> => {
+  const { flags, hooks } = inputsOf(call);
+  const given = await invocationOf({ words: ['study'], options: STUDY_OPTIONS }, flags, call.io);
+  const outcome = await runStudy(given, hooks);
+  return 'quote' in outcome ? studyExplanation(outcome.quote) : JSON.parse(studyJson(outcome.result, given.now()));
+};

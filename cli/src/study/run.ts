@@ -1,0 +1,113 @@
+/** Prices, rehearses or runs a study's file. */
+import { formatSym, parseSym } from '@scs/protocol/core';
+import { isOffline } from '@scs/client/cluster';
+import { keysIfGiven, keysOf, readText, UsageError } from '@scs/client/core';
+import {
+  GroupStudy,
+  quoteWarnings,
+  readStudy,
+  type StudyFile,
+  type StudyQuote,
+  type StudyResult,
+} from '@scs/client/study';
+import type { InvocationOf } from '../shell/command.ts';
+import { option, progressPrinter, runsOption } from '../sql/options.ts';
+import { ResultsFolder } from './folder.ts';
+import type { TrialHooks } from '../try/hooks.ts';
+import type { STUDY_OPTIONS } from './options.ts';
+
+type Given = InvocationOf<typeof STUDY_OPTIONS>;
+
+const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'catalogue', 'encoding', 'sheet', 'mapping'] as const;
+const PROGRESS_MS = 5000;
+
+interface Request {
+  readonly file: StudyFile;
+  readonly folder: ResultsFolder | undefined;
+}
+
+/** `--explain` gives a quote. `report` is the path of the page, if `--out` names a folder. */
+export type StudyOutcome =
+  | { readonly quote: StudyQuote }
+  | { readonly result: StudyResult; readonly report: string | undefined };
+
+const warn = ({ err }: Given, quote: StudyQuote): void => {
+  for (const warning of quoteWarnings(quote)) err(warning);
+};
+
+/** A trial loads only the tables and columns that these texts name. */
+const textsOf = ({ spec: { cohort, steps } }: StudyFile): string[] => [
+  cohort.sql,
+  ...Object.values(cohort.criteria).map((condition) => `SELECT ${condition}`),
+  ...Object.values(steps).flatMap((step) => {
+    if (step.kind === 'sql') return step.sql;
+    return step.kind === 'flow' || step.where === undefined ? [] : `SELECT ${step.where}`;
+  }),
+];
+
+const rehearse = async (invocation: Given, request: Request, hooks: TrialHooks): Promise<StudyOutcome> => {
+  const { signal, now } = invocation;
+  const runs = runsOption(invocation);
+  // Help and a group's studies must work where DuckDB is not installed.
+  const { Rehearsal, studyPolicy } = await import('@scs/trial');
+  const policy = await (await import('../try/policy.ts')).policyOption(invocation);
+  const { openFiles } = await import('../try/open.ts');
+  using records = await openFiles(invocation, textsOf(request.file).join('\n;'), hooks);
+  const rehearsal = new Rehearsal(records, policy ?? studyPolicy(), now);
+  if (!policy)
+    hooks.progress?.("This assumes the policy study, where your budget is a year's. --policy names another.");
+  const quote = await rehearsal.quote(request.file);
+  if (invocation.flag('explain')) return { quote };
+  warn(invocation, quote);
+  let saidAt = 0;
+  const onProgress = (step: string, done: number): void => {
+    if (done > 0 && (!runs || now().getTime() - saidAt < PROGRESS_MS)) return;
+    saidAt = now().getTime();
+    hooks.progress?.(`Rehearsing ${step}${done > 0 ? `: run ${done} of ${runs}` : ''}.`);
+  };
+  const result = await rehearsal.run(quote, { runs, signal, onProgress });
+  await request.folder?.writeRehearsal(result, now());
+  return { result, report: request.folder?.report };
+};
+
+const askGroup = async (invocation: Given, request: Request): Promise<StudyOutcome> => {
+  const { file, folder } = request;
+  const ofFiles = FILE_OPTIONS.find(invocation.text);
+  if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
+  const maxFee = option(invocation, 'max-fee', 'an amount of SYM, such as 12.5', (text) => formatSym(parseSym(text)));
+  const options = { maxFee, saved: await folder?.savedRuns(), onProgress: progressPrinter(invocation) };
+  if (invocation.flag('explain')) {
+    const offline = isOffline(invocation);
+    const quote = await new GroupStudy(file, invocation, { ...options, offline }).quote();
+    if (offline || keysIfGiven(invocation) === undefined)
+      invocation.err(
+        "Warning: without a cluster and --keys, this can't see earlier runs, the owners' rules or approvals.",
+      );
+    return { quote };
+  }
+  // A forgotten --data or --explain must not spend a year's budget.
+  if (!folder)
+    throw new UsageError(
+      'Give --explain for the cost, --data PATH for a rehearsal, or --out FOLDER to spend the budget.',
+    );
+  const onQuote = (quote: StudyQuote): Promise<void> => {
+    warn(invocation, quote);
+    return folder.create();
+  };
+  const finished = await new GroupStudy(file, invocation, { ...options, onQuote }).run();
+  await folder.write(finished, keysOf(invocation));
+  return { result: finished.result, report: folder.report };
+};
+
+/** Throws ScsError. */
+export const runStudy = async (invocation: Given, hooks: TrialHooks): Promise<StudyOutcome> => {
+  const path = invocation.required('file');
+  const file =
+    path === '-'
+      ? readStudy(await invocation.input(), 'Standard input')
+      : readStudy(await readText(path, 'a study'), path);
+  const isRehearsal = invocation.texts('data').length > 0;
+  const out = invocation.text('out');
+  const folder = out === undefined ? undefined : await ResultsFolder.open(out, file, isRehearsal);
+  return isRehearsal ? rehearse(invocation, { file, folder }, hooks) : askGroup(invocation, { file, folder });
+};

@@ -1,0 +1,11 @@
+import type { FileMapping, KeptRecords } from '@scs/trial';
+
+/** What the caller of a trial gives besides its options. */
+export interface TrialHooks {
+  /** Gets the lines that matter only while the user waits. */
+  readonly progress?: (line: string) => void;
+  /** Each `--mapping` overrides these. */
+  readonly mappings?: readonly FileMapping[];
+  /** Opens the files, and may reuse the records of an earlier question. */
+  readonly open?: KeptRecords['open'];
+}
