@@ -15,6 +15,8 @@ Visitor.prototype.visitStatement = function (statement) {
 const tests = '(\\.test\\.ts$|/testing/|^test/|^tools/(bench|cluster|demo)/|^contracts/devnet/bench\\.ts$)';
 const programs = 'operator|vault|enclave-sidecar|executor|cli';
 const libraries = 'proto|packages/runtime|packages/ingest';
+/** These packages run inside the plugin, on top of the client. */
+const applications = 'packages/(?:console|pg-server|study-report)';
 /** The folders of protocol/src, from the ground up. Each imports only those before it. */
 const layers = [
   'core',
@@ -44,7 +46,7 @@ const usersOfSpecQuery = [
   '^executor/src/jobs\\.ts$',
   '^packages/client/src/(session|entry-points/query)\\.ts$',
   '^packages/client/src/(printing/print-result|submit/(expected-error|resolve-task)|status/task-summary)\\.ts$',
-  '^cli/src/console/(console|result-view)\\.ts$',
+  '^packages/console/src/(console|result-view)\\.ts$',
 ];
 
 module.exports = {
@@ -145,7 +147,7 @@ module.exports = {
       name: 'the-client-by-its-entry-points',
       comment: '@scs/client/internal/* is for tests.',
       severity: 'error',
-      from: { path: '^(cli/(src|page)|packages/trial)/', pathNot: tests },
+      from: { path: `^(cli/src|packages/trial|${applications})/`, pathNot: tests },
       to: {
         path: '^packages/client/',
         pathNot: '^packages/client/src/(index\\.ts|entry-points/)',
@@ -155,7 +157,7 @@ module.exports = {
       name: 'only-the-engine-of-serve-reads-syntax-trees',
       comment: 'It rewrites what clients of PostgreSQL send. Other commands hand the planner a text.',
       severity: 'error',
-      from: { path: '^cli/', pathNot: '^cli/src/serve/engine/' },
+      from: { path: `^(cli|${applications})/`, pathNot: '^packages/pg-server/src/engine/' },
       to: { path: '^packages/client/src/entry-points/syntax-tree\\.ts$' },
     },
     {
@@ -256,9 +258,28 @@ module.exports = {
       },
     },
     {
+      name: 'applications-import-no-program',
+      comment: 'What they need of the plugin comes through a port.',
+      severity: 'error',
+      from: { path: `^${applications}/` },
+      to: { path: `^(${programs}|contracts|charts|test|tools)/` },
+    },
+    {
+      name: 'only-the-plugin-imports-applications',
+      severity: 'error',
+      from: { pathNot: `^(cli|${applications}|test|tools)/` },
+      to: { path: `^${applications}/` },
+    },
+    {
+      name: 'applications-by-their-entry-points',
+      severity: 'error',
+      from: { path: '^(packages/[^/]+|cli)/', pathNot: tests },
+      to: { path: `^${applications}/(src|page)/`, pathNot: '^$1/|/src/(index|start-engine-thread)\\.ts$' },
+    },
+    {
       name: 'only-the-plugin-imports-the-trial',
       severity: 'error',
-      from: { pathNot: '^(packages/trial|cli|test|tools/(bench|demo))/' },
+      from: { pathNot: '^(packages/(trial|console)|cli|test|tools/(bench|demo))/' },
       to: { path: '^packages/trial/' },
     },
     {

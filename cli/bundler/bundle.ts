@@ -1,6 +1,7 @@
 /** Bundles the plugin or the library into one file of code. Only DuckDB stays outside. */
 import { resolve } from 'node:path';
 import { build, type BuildOptions, type Metafile, type OutputFile } from 'esbuild';
+import { builtPage } from '@scs/console/page-files';
 import { embeddedPostgres } from '../../packages/planner/postgres-files.ts';
 import { FIRST_CHUNK, packChunks } from './chunks.ts';
 import { foundDuckDb } from './duckdb-binding.ts';
@@ -8,7 +9,6 @@ import { embeddedEngine } from './engine-thread.ts';
 import { latePackages, namedApiMethods, withBytesInComments } from './late-loading.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
-import { builtPage } from './page-files.ts';
 
 /** CommonJS packages inside the bundle still call require for Node's own modules. */
 const REQUIRE = `import { createRequire as scsRequire } from 'node:module';

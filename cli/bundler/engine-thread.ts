@@ -5,8 +5,8 @@
 import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import { build, type Plugin } from 'esbuild';
+import { ENGINE_MAIN } from '@scs/pg-server/engine-thread';
 import { embeddedPostgres } from '../../packages/planner/postgres-files.ts';
-import { ENGINE_MAIN } from '../src/serve/start-engine-thread.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
 

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { UsageError } from '@scs/client/errors';
-import { run } from './shell/run.ts';
+import { run } from './commands/run.ts';
 import { terminalLines } from './shell/terminal.ts';
 
 // V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets back.

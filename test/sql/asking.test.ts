@@ -2,9 +2,9 @@
  * From a report to its printed answer, through the real compiler and noise, with simulated Tasks.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { choicesOf } from '@scs/cli/internal/console/spec-query/choices.ts';
-import { sqlOfQuestion } from '@scs/cli/internal/console/spec-query/form-sql.ts';
-import { answerView, unitsIn } from '@scs/cli/internal/console/sql/sql-view.ts';
+import { choicesOf } from '@scs/console/internal/spec-query/choices.ts';
+import { sqlOfQuestion } from '@scs/console/internal/spec-query/form-sql.ts';
+import { answerView, unitsIn } from '@scs/console/internal/sql/sql-view.ts';
 import { Z95 } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
@@ -23,7 +23,7 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { LocalGroup, LocalRunner } from '@scs/trial';
-import { draftOf, draftOfSpec, specOf, TEMPLATES } from '../../cli/page/form/draft.ts';
+import { draftOf, draftOfSpec, specOf, TEMPLATES } from '../../packages/console/page/form/draft.ts';
 import { groupOf, referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
 import { recipes } from './recipes.ts';
 

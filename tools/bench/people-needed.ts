@@ -7,12 +7,11 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as Plot from '@observablehq/plot';
-import { markup } from '@scs/cli/internal/study-report/markup.ts';
-import { plotted, svgFile, WIDTH } from '@scs/cli/internal/study-report/svg.ts';
+import { markup, plotted, svgFile, WIDTH } from '@scs/study-report';
 import { designOf, fitRows, listed, numeric, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { seededNormal, seededUniform, Z95 } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { fileRecords, studyPolicy, Trial } from '@scs/trial';
-import { COLOURS, legend } from '../../cli/page/answer/plot-parts.ts';
+import { COLOURS, legend } from '@scs/console/figures';
 import { repository } from '../demo/folders.ts';
 
 const SIZES = [500, 1000, 2000, 5000, 10_000, 20_000, 50_000];

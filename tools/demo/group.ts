@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import { decodeGenesis, genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
 import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
-import { run } from '../../cli/src/shell/run.ts';
+import { run } from '../../cli/src/commands/run.ts';
 import { PACKAGES } from '../../contracts/packages.ts';
 import { compileForRelease, payloadOf } from '../../contracts/publish.ts';
 import { tryRun, type RunResult } from '../scripts/host/run.ts';

@@ -2,7 +2,7 @@
 import { libraryFiles, libraryManifest } from '../../cli/bundler/build-library.ts';
 import { bundlePlugin, shebangFor } from '../../cli/build.ts';
 import cli from '../../cli/package.json' with { type: 'json' };
-import { pageInputs } from '../../cli/bundler/page-files.ts';
+import { pageInputs } from '../../packages/console/page-files.ts';
 import { bundledPackages, legalFiles, npmComponent } from '../images/components.ts';
 import { textEntry } from '../images/oci/tar.ts';
 import { json, version, writeArtefact, type Artefact } from './artefact.ts';
@@ -12,7 +12,10 @@ export const SUMMARY = 'Use private data of others without seeing it';
 
 export const pluginWithPackages = async (): Promise<{ code: string; packages: string[] }> => {
   const { code, metafile } = await bundlePlugin();
-  return { code, packages: [...bundledPackages(metafile), ...bundledPackages(await pageInputs(), 'cli/page')] };
+  return {
+    code,
+    packages: [...bundledPackages(metafile), ...bundledPackages(await pageInputs(), 'packages/console/page')],
+  };
 };
 
 export const releasePackage = async (out: string): Promise<Artefact> => {

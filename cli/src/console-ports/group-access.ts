@@ -1,7 +1,7 @@
 /** Gives the analysts' console what the commands for health, money and challenges do. */
 import { taskName, type KubeAccess } from '@scs/client/cluster';
 import { withTexts } from '@scs/client/core';
-import type { GroupAccess } from '../console/group-access.ts';
+import type { GroupAccess } from '@scs/console/analyst';
 import { submitChallenge } from '../challenge/objects.ts';
 import { signChallenge } from '../challenge/sign.ts';
 import { groupStanding, settlementAlarms, vaultStanding } from '../doctor/standing.ts';

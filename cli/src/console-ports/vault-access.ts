@@ -2,6 +2,8 @@
 import { text } from 'node:stream/consumers';
 import { VaultSummary } from '@scs/protocol/rules';
 import { reviewRequest } from '@scs/client/sql';
+import type { ShownUse } from '@scs/console/api';
+import type { VaultAccess, VaultView } from '@scs/console/owner';
 import type { Invocation } from '../shell/command.ts';
 import { reviewStudy } from '../study/review.ts';
 import { backupStanding } from '../vault/backup-standing.ts';
@@ -9,10 +11,8 @@ import { vaultObjects } from '../vault/objects.ts';
 import { execInVault } from '../vault/exec.ts';
 import { CSV_HEADER, useCsv } from '../vault/log/log-formats.ts';
 import { namesOf, ownersView, readLog } from '../vault/log/read-log.ts';
-import type { ShownUse } from '../vault/log/shown-use.ts';
 import { approveRequest, decide, listRequests } from '../vault/requests.ts';
-import { factRows, requestCard } from '../console/owner/request-card.ts';
-import type { VaultAccess, VaultView } from '../console/owner/vault-access.ts';
+import { factRows, requestCard } from './request-card.ts';
 
 const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView> => {
   const group = await ownersView(invocation, vault);

@@ -1,5 +1,5 @@
 import { ScsError } from '@scs/client/core';
-import type { HealthStatus } from '../console/api.ts';
+import type { HealthStatus } from '@scs/console/api';
 
 /** A check that can't be made is a finding too, so that the others are still shown. */
 export const attempt = (

@@ -1,7 +1,7 @@
 /** Checks what the API server can tell of a cluster in which nothing is installed yet. */
 import { CoordinationV1Api, StorageV1Api, VersionApi, type V1Lease } from '@kubernetes/client-node';
 import { apiCaller, kubeConfig } from '@scs/client/cluster';
-import type { HealthStatus } from '../console/api.ts';
+import type { HealthStatus } from '@scs/console/api';
 import type { Invocation } from '../shell/command.ts';
 import { attempt } from './attempt.ts';
 import { loadBalancerSupport } from './load-balancers.ts';

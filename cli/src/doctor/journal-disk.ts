@@ -1,6 +1,6 @@
 /** Finds the Vaults that would lose their journal's copy together with their node (rule B8). */
 import type { V1PersistentVolume } from '@kubernetes/client-node';
-import type { HealthStatus } from '../console/api.ts';
+import type { HealthStatus } from '@scs/console/api';
 import { attempt } from './attempt.ts';
 import type { Workloads } from './workloads.ts';
 

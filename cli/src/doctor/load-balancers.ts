@@ -1,7 +1,7 @@
 /** Finds load balancers that never get an address, which Kubernetes reports as no error. */
 import { CoreV1Api, type V1Service } from '@kubernetes/client-node';
 import { apiCaller, kubeConfig } from '@scs/client/cluster';
-import type { HealthStatus } from '../console/api.ts';
+import type { HealthStatus } from '@scs/console/api';
 import { addressOfBalancer, balancersAmong, mastersServices, WITHOUT_BALANCERS } from '../masters/services.ts';
 import type { Invocation } from '../shell/command.ts';
 import { attempt } from './attempt.ts';

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { sleep } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
 import { apiCaller, kubeConfig } from '@scs/client/cluster';
-import type { HealthStatus } from '../console/api.ts';
+import type { HealthStatus } from '@scs/console/api';
 import type { Invocation } from '../shell/command.ts';
 import { PROBE_SECONDS, probeObjects, RUN_LABEL } from './probe-objects.ts';
 import type { RenderedChart } from './rendered-chart.ts';

@@ -1,9 +1,8 @@
 /** Judges the masters and a Vault, for `doctor` and the console. Each reason names a runbook. */
+import type { HealthStatus, ShownVault } from '@scs/console/api';
 import { summarizeGroup } from '../masters/status-table.ts';
 import type { MasterMetricValues } from '../masters/metrics.ts';
 import { currentVaultStatus } from '../vault/current-status.ts';
-import type { HealthStatus } from '../console/api.ts';
-import type { ShownVault } from '../console/shown-vault.ts';
 
 type Alarm = readonly [reason: string, message: string, rings: (figure: (series: string) => number) => boolean];
 const OF_MASTERS: readonly Alarm[] = [

@@ -1,6 +1,6 @@
 /** Explains the pods and volumes of an installation, in Kubernetes' own words where it has any. */
 import type { CoreV1Event, V1PersistentVolumeClaim, V1Pod } from '@kubernetes/client-node';
-import type { HealthStatus } from '../console/api.ts';
+import type { HealthStatus } from '@scs/console/api';
 
 export interface Workloads {
   readonly pods: readonly V1Pod[];

@@ -50,7 +50,7 @@ interface ResultFile {
 
 /** The report's code is large, and only a folder needs it. */
 export const resultFiles = async (result: StudyResult, now: Date): Promise<ResultFile[]> => {
-  const { reportFiles } = await import('../study-report/files.ts');
+  const { reportFiles } = await import('@scs/study-report');
   return [...reportFiles(result, now), { name: 'results.json', content: `${studyJson(result, now)}\n` }];
 };
 

@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { commands } from '../commands/index.ts';
 import { loadAll } from '../shell/listed-command.ts';
-import { run } from '../shell/run.ts';
+import { run } from '../commands/run.ts';
 
 // Loading a command takes seconds from source, which must not count against a test's time limit.
 await loadAll(commands);

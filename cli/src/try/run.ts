@@ -79,7 +79,7 @@ const run = async (invocation: Given): Promise<void> => {
   if (source) await answer(source);
   else if (invocation.flag('console') || !terminal)
     await (
-      await import('../console/trial-console.ts')
+      await import('@scs/console/trial')
     ).runTrialConsole({ ...invocation, opensBrowser: !invocation.flag('no-open') }, trial, records);
   else await runPrompt(invocation, terminal, trial, (text) => answer({ text, name: 'The statement' }));
 };

@@ -1,6 +1,6 @@
 /** Says whether a Vault survives the loss of its volume, for `doctor` and its owners' console. */
 import type { VaultStatus } from '@scs/protocol/resources';
-import type { HealthStatus } from '../console/api.ts';
+import type { HealthStatus } from '@scs/console/api';
 
 export const backupStanding = (name: string, { conditions = [], lastBackupTime }: VaultStatus = {}): HealthStatus => {
   const last = lastBackupTime ? `The last backup was made at ${lastBackupTime}.` : 'There is no backup.';

@@ -1,8 +1,8 @@
 /** A study's report and figures, as a real browser reads them. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Browser } from 'playwright-core';
-import { reportFiles, type ReportFile } from '@scs/cli/internal/study-report/files.ts';
-import { aStudyResult } from '@scs/cli/internal/study-report/testing/a-study-result.ts';
+import { reportFiles, type ReportFile } from '@scs/study-report/internal/files.ts';
+import { aStudyResult } from '@scs/study-report/testing/a-study-result.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { openBrowser } from './chromium.ts';
 

@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ShownUse } from '@scs/cli/internal/vault/log/shown-use.ts';
+import type { ShownUse } from '@scs/console/internal/owner/shown-use.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';

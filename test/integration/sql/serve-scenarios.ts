@@ -1,7 +1,7 @@
 /** Clients of PostgreSQL ask the real system through `serve`, and nothing is paid twice. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { int32 } from '@scs/cli/internal/serve/wire/messages.ts';
+import { int32 } from '@scs/pg-server/internal/wire/messages.ts';
 import { psql } from '../../sql/serve/clients/programs.ts';
 import { cancel } from '../../sql/serve/raw-client.ts';
 import { connectTo } from '../../sql/serve/served.ts';

@@ -1,6 +1,6 @@
 /** C5: a Task differs from its approval only in the holes that the owner was shown. */
 import { describe, expect, test } from 'vitest';
-import { requestCard } from '@scs/cli/internal/console/owner/request-card.ts';
+import { requestCard } from '@scs/cli/internal/console-ports/request-card.ts';
 import { requestLines } from '@scs/cli/internal/vault/request-lines.ts';
 import { sketchPlan } from '@scs/client/internal/sql/asking/keys/search.ts';
 import { weighted, weightsAlong } from '@scs/planner/internal/formats/cell-weights.ts';

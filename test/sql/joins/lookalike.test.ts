@@ -1,7 +1,7 @@
 /** A model whose label comes from a join, through the real joiner and noise (ADR 0126). */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { fitAnswerView, fitEstimateView } from '@scs/cli/internal/console/sql/fit-view.ts';
+import { fitAnswerView, fitEstimateView } from '@scs/console/internal/sql/fit-view.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import type { PlainFit } from '@scs/client';
 import { quoteLookalike } from '@scs/client/fit';

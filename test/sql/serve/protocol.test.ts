@@ -1,8 +1,8 @@
 /** The wire protocol under clients that are wrong, slow or broken. */
 import fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { frame, int16, int32, list, string, value } from '@scs/cli/internal/serve/wire/messages.ts';
-import { beginExchange, verifierOf } from '@scs/cli/internal/serve/wire/scram.ts';
+import { frame, int16, int32, list, string, value } from '@scs/pg-server/internal/wire/messages.ts';
+import { beginExchange, verifierOf } from '@scs/pg-server/internal/wire/scram.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { cancel, outline, query, RawClient, signedIn, startup, untyped } from './raw-client.ts';
 import { connectTo, serveSimulated, type Served, type TestClient } from './served.ts';

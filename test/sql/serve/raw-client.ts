@@ -2,7 +2,7 @@
 import { createHmac, hash, pbkdf2Sync } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { frame, int32, readDiagnostic, string, type Message } from '@scs/cli/internal/serve/wire/messages.ts';
+import { frame, int32, readDiagnostic, string, type Message } from '@scs/pg-server/internal/wire/messages.ts';
 import { PASSWORD } from './served.ts';
 
 export const untyped = (...parts: readonly Buffer[]): Buffer => frame(' ', ...parts).subarray(1);

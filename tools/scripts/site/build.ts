@@ -41,7 +41,7 @@ export const buildSite = async (folder: string): Promise<void> => {
     const mermaid = fetchPackage('@mermaid-js/tiny', MERMAID, toolsFolder());
     cpSync(join(mermaid, 'dist/mermaid.tiny.js'), join(book.path, 'src/mermaid.js'));
     cpSync(join(mermaid, 'LICENSE'), join(book.path, 'src/mermaid-licence.txt'));
-    cpSync(join(repository, 'cli/page/icon.svg'), join(book.path, 'theme/favicon.svg'));
+    cpSync(join(repository, 'packages/console/page/icon.svg'), join(book.path, 'theme/favicon.svg'));
     const { code, stderr } = await tryRun(mdBook, ['build', '--dest-dir', folder, book.path]);
     // mdBook only warns of a text such as <name>, which a browser would hide as a tag.
     if (code !== 0 || stderr.includes('WARN')) throw new Error(`mdBook found problems:\n${stderr}`);

@@ -1,7 +1,7 @@
 /** `vault console` serves the owners' page of one Vault on this machine. */
 import { besideVault, ownKubeConfig, pinned } from '@scs/client/cluster';
 import { withTexts } from '@scs/client/core';
-import { runOwnerConsole } from '../../console/owner/owner-console.ts';
+import { runOwnerConsole } from '@scs/console/owner';
 import { defineCommand } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, portOf, VAULT_OPTIONS } from '../../shell/options.ts';
 import { vaultName } from '../../vault/verb.ts';

@@ -1,12 +1,12 @@
 /** `vault log` lists the uses of a Vault (ADR 0120). */
 import { useOutcomes } from '@scs/protocol/rules';
 import { ScsError, UsageError } from '@scs/client/core';
+import type { ShownUse } from '@scs/console/api';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { filterOf } from '../../vault/log/log-filter.ts';
 import { CSV_HEADER, useCsv, useLines } from '../../vault/log/log-formats.ts';
 import { addressOf, ownersView, readLog } from '../../vault/log/read-log.ts';
-import type { ShownUse } from '../../vault/log/shown-use.ts';
 import { vaultName } from '../../vault/verb.ts';
 
 const TEXT_LIMIT = 20;

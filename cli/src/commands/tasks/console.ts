@@ -1,7 +1,7 @@
 /** `console` serves the plugin as a web page on this machine. */
 import { pinned } from '@scs/client/cluster';
+import { runConsole } from '@scs/console/analyst';
 import { defineCommand } from '../../shell/command.ts';
-import { runConsole } from '../../console/console.ts';
 import { GENESIS_OPTIONS, portOf } from '../../shell/options.ts';
 import { groupAccess } from '../../console-ports/group-access.ts';
 

@@ -53,7 +53,7 @@ const run = async (invocation: Given): Promise<void> => {
     throw new UsageError(
       `One question may take ${most}%, which is above the cap of ${caps.budget}%. Give a smaller --budget, give --questions, or raise --cap-budget.`,
     );
-  const { runServer } = await import('../../serve/serve.ts');
+  const { runServer } = await import('@scs/pg-server');
   await runServer(invocation, {
     port,
     caps,

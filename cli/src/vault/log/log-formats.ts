@@ -1,7 +1,7 @@
 /** Prints a Vault's log for people and for spreadsheets. */
 import { textField } from '@scs/client/sql';
 import { needsCoins, type Policy } from '@scs/protocol/governance';
-import { needsRuns, openingLines, spendingText, type ShownUse } from './shown-use.ts';
+import { needsRuns, openingLines, spendingText, type ShownUse } from '@scs/console/api';
 
 const row = (name: string, values: readonly string[]): string[] =>
   values.map((value, i) => `  ${(i === 0 ? name : '').padEnd(11)}${value}`);

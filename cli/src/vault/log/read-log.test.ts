@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { UseQuery } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
+import type { ShownUse } from '@scs/console/internal/owner/shown-use.ts';
 import type { Invocation } from '../../shell/command.ts';
 import { useCsv, useLines } from './log-formats.ts';
 import { readLog } from './read-log.ts';
-import type { ShownUse } from './shown-use.ts';
 
 const genesis = aGenesis();
 const view = { namespace: 'alder', genesis, catalogue: genesis.catalogue, policy: genesis.policy, members: [] };

@@ -9,11 +9,11 @@ import { CPU_OVERRUN, ListedUse, useChecker, type Incident, type UseQuery } from
 import { besideVault, connect, findGenesis, policyInForce, withCurrentMasters } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import { describePlan, inOneLine, reviewRequest, useOfRows } from '@scs/client/sql';
+import type { ShownUse } from '@scs/console/api';
 import { membersOf, type Member } from '../../governance/members.ts';
 import type { Invocation } from '../../shell/command.ts';
 import { execInVault } from '../exec.ts';
 import { catalogueOfVault } from '../own-catalogue.ts';
-import type { ShownUse } from './shown-use.ts';
 
 /** The facts by which an owner reads a Vault's log and requests. */
 export interface OwnersView {

@@ -1,0 +1,3 @@
+/** The analysts' console of a group. */
+export { runConsole } from '../src/console.ts';
+export type { GroupAccess } from '../src/group-access.ts';

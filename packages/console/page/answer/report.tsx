@@ -1,0 +1,64 @@
+/** An answer: its warnings, a card for each table, and where the numbers come from. */
+import type { AnswerTable, AnswerView } from '../../src/api-sql.ts';
+import { titleOfColumns } from '../../src/titles.ts';
+import { download } from '../download.ts';
+import { FitCard } from './fit-card.tsx';
+import { Paragraphs } from '../parts.tsx';
+import { TableCard, tileClassOf } from './table-card.tsx';
+import { IfMoney } from '../has-money.ts';
+
+/** A title that comes twice gets a number. */
+export const titlesOf = (tables: readonly AnswerTable[]): string[] =>
+  tables
+    .map(({ title, columns }) => title ?? titleOfColumns(columns))
+    .map((title, i, all) => (all.indexOf(title) < i ? `${title} (${i + 1})` : title));
+
+const toneOf = (warning: string): string => (warning.startsWith('Do not trust') ? 'bad' : 'waiting');
+
+interface WarningsProps {
+  readonly warnings: readonly string[];
+  readonly said?: string | undefined;
+}
+/** `said` is a warning that the page shows already. */
+export const Warnings = ({ warnings, said }: WarningsProps) => (
+  <>{warnings.map((warning) => warning !== said && <p class={`verdict ${toneOf(warning)}`}>{warning}</p>)}</>
+);
+
+interface ReportProps {
+  readonly answer: AnswerView;
+  /** Sets the cards side by side. */
+  readonly tiled?: boolean;
+}
+export const Report = ({
+  answer: { warnings, tables, fit, origin, costs, tasks },
+  tiled = tables.length > 1,
+}: ReportProps) => {
+  const titles = titlesOf(tables);
+  return (
+    <>
+      <div class={tiled ? 'report-tiles' : 'stack'}>
+        {fit && <FitCard fit={fit} file={tasks[0] ?? 'fit'} warnings={warnings} />}
+        {tables.map((table, i) => {
+          const file = `${tasks[0] ?? 'answer'}${tables.length > 1 ? `-${i + 1}` : ''}`;
+          const saveCsv = () => download(`${file}.csv`, `${table.csv}\n`);
+          return (
+            <div class={tileClassOf(table)}>
+              <TableCard table={table} title={titles[i]!} file={file} warnings={warnings} saveCsv={saveCsv} />
+            </div>
+          );
+        })}
+      </div>
+      <div>
+        <Paragraphs class="quiet" of={origin} />
+        {costs.length > 0 && (
+          <details class="quiet">
+            <summary>
+              Tasks<IfMoney> and fees</IfMoney>
+            </summary>
+            <Paragraphs of={costs} />
+          </details>
+        )}
+      </div>
+    </>
+  );
+};

@@ -1,0 +1,102 @@
+/** Writes an answer's values for people: money, dates, and numbers with their intervals. */
+import type { AnswerColumn, AnswerTable, AnswerValue, NoisedNumber, Unit } from '../../src/api-sql.ts';
+import { capitalizeFirst, humanize } from '../format.ts';
+
+export const isNoised = (value: AnswerValue | undefined): value is NoisedNumber =>
+  typeof value === 'object' && value !== null;
+export const isMeasure = ({ noised, type }: AnswerColumn): boolean => noised && type === 'number';
+
+const formats = new Map<string, Intl.NumberFormat>();
+const written = (value: number, { currency }: Unit, options: Intl.NumberFormatOptions): string => {
+  const key = JSON.stringify(options);
+  if (!formats.has(key)) formats.set(key, new Intl.NumberFormat('en', { signDisplay: 'negative', ...options }));
+  const text = formats.get(key)!.format(currency === undefined ? value : value / 100);
+  return text.replace(/^-?/, (sign) => `${sign && '−'}${currency ?? ''}`);
+};
+/** Three significant digits, as on an axis: 1.25M. */
+export const shortText = (value: number, unit: Unit, largest = value): string =>
+  written(value, unit, {
+    notation: Math.abs(largest) >= (unit.currency === undefined ? 1e4 : 1e6) ? 'compact' : 'standard',
+    maximumSignificantDigits: 4,
+  });
+/** An expected error is rounded up, so that it never looks smaller than it is. */
+export const errorText = (halfWidth: number, unit: Unit): string =>
+  `±${written(halfWidth, unit, { maximumSignificantDigits: 2, roundingMode: 'ceil', ...centsOf(halfWidth, unit) })}${
+    unit.currency || !unit.unit ? '' : ` ${unitText(unit)}`
+  }`;
+const centsOf = (value: number, { currency }: Unit): Intl.NumberFormatOptions =>
+  currency !== undefined && value < 1000
+    ? { minimumFractionDigits: 2, maximumFractionDigits: 2, maximumSignificantDigits: undefined }
+    : {};
+
+/** Money without a known currency is shown in hundreds of cents, and says so. */
+const unitText = ({ unit, currency }: Unit): string | undefined =>
+  currency === undefined ? unit : currency || `× 100 ${unit}`;
+const CURRENCY_WORDS: Readonly<Record<string, string>> = { $: 'dollars', '€': 'euros' };
+/** Money has its sign in each number, and is no longer in the cents that a name may speak of. */
+export const headingOf = (column: AnswerColumn): string => {
+  const name = humanize(column.name);
+  const unit = unitText(column);
+  if (column.currency) return capitalizeFirst(name.replace(/\bcents\b/i, CURRENCY_WORDS[column.currency] ?? 'amount'));
+  return capitalizeFirst(
+    unit === undefined || unit === 'rows' || name.split(' ').includes(unit) ? name : `${name} (${unit})`,
+  );
+};
+
+/** Cents are left out of money whose interval is at least this many cents wide. */
+const WIDE_CENTS = 2000;
+export interface NumberWriter {
+  readonly value: (number: NoisedNumber) => string;
+  readonly interval: (number: NoisedNumber) => string;
+  readonly truth: (number: NoisedNumber) => string;
+}
+export const numberWriter = ({ columns, rows }: AnswerTable, index: number): NumberWriter => {
+  const column = columns[index]!;
+  const hasCents = rows.some(({ values: { [index]: one } }) => {
+    return isNoised(one) && one.low !== null && one.high !== null && (one.high ?? 0) - (one.low ?? 0) < WIDE_CENTS;
+  });
+  const write = (value: number, { decimals }: NoisedNumber, rounding: 'halfExpand' | 'floor' | 'ceil'): string => {
+    const digits = column.currency === undefined ? decimals : hasCents ? 2 : 0;
+    return written(value, column, {
+      minimumFractionDigits: digits ?? 0,
+      maximumFractionDigits: digits ?? 2,
+      roundingMode: rounding,
+    });
+  };
+  const ends = (number: NoisedNumber): string => {
+    const { low, high } = number;
+    if (low === undefined || high === undefined) return '';
+    if (low === null) return high === null ? 'unbounded' : `at most ${write(high, number, 'ceil')}`;
+    const from = write(low, number, 'floor');
+    return high === null ? `at least ${from}` : `${from} to ${write(high, number, 'ceil')}`;
+  };
+  return {
+    value: (number) => write(number.value, number, 'halfExpand'),
+    truth: (number) => (typeof number.truth === 'number' ? write(number.truth, number, 'halfExpand') : 'none'),
+    interval: (number) => (number.noiseOnly ? `${ends(number)}, may be biased` : ends(number)),
+  };
+};
+
+const DAY = /^\d{4}-\d\d-\d\d$/;
+const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
+export const NO_VALUE = '(no value)';
+/**
+ * Days that all begin a month are written as months. Underscores become spaces, unless two values
+ * could then look alike.
+ */
+export const keyWriter = ({ columns, rows }: AnswerTable, index: number): ((value: AnswerValue) => string) => {
+  const column = columns[index]!;
+  const days = rows.flatMap(({ values: { [index]: one } }) => (typeof one === 'string' ? [one] : []));
+  const areDays = column.type === 'date' && days.every((day) => DAY.test(day));
+  const areMonths = new Set(days).size > 1 && days.every((day) => day.endsWith('-01'));
+  const areNames = days.every((text) => /^[a-z\d_]*$/.test(text));
+  return (value) => {
+    if (value === null) return NO_VALUE;
+    if (typeof value === 'string' && areNames) return humanize(value);
+    if (typeof value === 'number' && column.currency !== undefined)
+      return written(value, column, { minimumFractionDigits: 2, trailingZeroDisplay: 'stripIfInteger' });
+    if (typeof value !== 'string' || !areDays) return String(isNoised(value) ? value.value : value);
+    const [year, month, day] = value.split('-').map(Number);
+    return `${areMonths ? '' : `${day} `}${MONTHS[month! - 1]} ${year}`;
+  };
+};

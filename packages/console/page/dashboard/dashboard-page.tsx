@@ -1,0 +1,168 @@
+/** The screen that asks the saved questions as one report, for a period. */
+import { useEffect, useState } from 'preact/hooks';
+import type { Dashboard, DashboardChoice, SavedQuestions } from '../../src/api-sql.ts';
+import { formatCount } from '../format.ts';
+import { useDraft } from '../hooks.ts';
+import { Heading, LoadedView, Paragraphs, Switch } from '../parts.tsx';
+import { useApi, type Around } from '../server.ts';
+import { Answer, AskButton, useAsking, type Asker } from '../sql/asking.tsx';
+import { EMPTY_SETTINGS, type SqlSettings } from '../sql/draft.ts';
+import { Estimate, Settings, warningsOf } from '../sql/estimate.tsx';
+import { ProblemNotice } from '../trouble.tsx';
+import { presetsFor } from './periods.ts';
+
+interface DashboardDraft extends DashboardChoice, SqlSettings {
+  readonly asked: string;
+}
+const EMPTY: DashboardDraft = { ...EMPTY_SETTINGS, without: [], first: '', last: '', column: '', asked: '' };
+
+interface FilterProps {
+  readonly choice: DashboardChoice;
+  readonly change: (to: Partial<DashboardChoice>) => void;
+}
+
+const PeriodFilter = ({ choice, change, dashboard }: FilterProps & { readonly dashboard: Dashboard | undefined }) => {
+  const tables = useApi('tables');
+  const presets = presetsFor(tables.value ?? []);
+  const [chosen = ''] =
+    [...presets].find(([, { first, last }]) => first === choice.first && last === choice.last) ?? [];
+  const { dates = [], filtered = [] } = dashboard ?? {};
+  const day = (label: string, end: 'first' | 'last') => (
+    <label class="row quiet">
+      {label}
+      <input type="date" value={choice[end]} onChange={(event) => change({ [end]: event.currentTarget.value })} />
+    </label>
+  );
+  return (
+    <div class="row wide">
+      {!tables.pending && (
+        <Switch
+          label="Period"
+          options={[...presets.keys()]}
+          chosen={chosen}
+          choose={(name) => change({ ...presets.get(name) })}
+        />
+      )}
+      {day('From', 'first')}
+      {day('To', 'last')}
+      {dates.length > filtered.length ? (
+        <label class="row quiet">
+          applies to
+          <select onChange={(event) => change({ column: event.currentTarget.value })}>
+            {dates.map((name) => (
+              <option value={name} selected={name === (choice.column || filtered[0])}>
+                {name}
+              </option>
+            ))}
+          </select>
+        </label>
+      ) : (
+        filtered.length > 0 && (
+          <span class="quiet">
+            applies to <code>{filtered.join(', ')}</code>
+          </span>
+        )
+      )}
+    </div>
+  );
+};
+
+const QuestionFilter = ({ choice, change, names }: FilterProps & { readonly names: readonly string[] }) => (
+  <div class="row" role="group" aria-label="Questions to ask">
+    {names.map((name) => {
+      const others = choice.without.filter((other) => other !== name);
+      const isAsked = others.length === choice.without.length;
+      return (
+        <button
+          class="adds"
+          aria-pressed={isAsked}
+          onClick={() => change({ without: isAsked ? [...others, name] : others })}
+        >
+          <span aria-hidden="true">{isAsked ? '✓' : '+'} </span>
+          {name}
+        </button>
+      );
+    })}
+  </div>
+);
+
+const Price = ({ asker }: { readonly asker: Asker }) => {
+  const { estimate, quote, refusal } = asker;
+  // A pending quote is still that of an earlier text, which is empty at first.
+  const obstacle = quote.problem ?? refusal ?? estimate?.obstacle;
+  return (
+    <>
+      <div class="row wide">
+        <AskButton asker={asker} />
+        {estimate && !estimate.stored && (
+          <p class="quiet">It takes at most {estimate.budget.takes} of your budget, for all questions together.</p>
+        )}
+      </div>
+      <ProblemNotice problem={asker.problem ?? (quote.pending ? undefined : obstacle)} />
+      {estimate && warningsOf(estimate)}
+    </>
+  );
+};
+
+const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }) => {
+  const [draft, setDraft] = useDraft('dashboard', () => EMPTY);
+  const change = (to: Partial<DashboardDraft>) => setDraft((last) => ({ ...last, ...to }));
+  const { without, first, last, column, asked, ...settings } = draft;
+  const dashboard = useApi('dashboard', { without, first, last, column }, { delayMs: 250 });
+  const sql = dashboard.problem ? '' : (dashboard.value?.sql ?? '');
+  const asker = useAsking(around, { typed: { ...settings, sql }, asked, change, isOutdated: dashboard.pending });
+
+  // A stored answer is free, and is asked with a fee of at most zero.
+  const isWanted = asker.isReady && asker.estimate?.stored === true && asker.last?.question.sql !== sql;
+  const [fetched, setFetched] = useState('');
+  useEffect(() => {
+    if (!isWanted || fetched === sql) return;
+    setFetched(sql);
+    asker.ask();
+  }, [isWanted]);
+
+  const leftOut = (dashboard.value?.leftOut ?? []).map(({ name, why }) => `${name} is left out. ${why}`);
+  return (
+    <>
+      <section class="card close screen-only" aria-label="Filters">
+        <PeriodFilter choice={draft} change={change} dashboard={dashboard.value} />
+        <QuestionFilter choice={draft} change={change} names={saved.questions.map(({ name }) => name)} />
+        <ProblemNotice problem={dashboard.problem} />
+        <Paragraphs class="trouble" of={[...saved.unreadable, ...leftOut]} />
+        {sql !== '' && <Price asker={asker} />}
+        <Settings question={draft} namespace={asker.namespace} usages={around.session.usages} change={change}>
+          {asker.estimate && <Estimate {...asker.estimate} isBrief />}
+          {sql !== '' && <pre>{sql}</pre>}
+        </Settings>
+      </section>
+      <Answer asker={asker} tiled />
+    </>
+  );
+};
+
+export const DashboardPage = (around: Around) => {
+  const saved = useApi('saved');
+  const count = saved.value?.questions.length ?? 0;
+  return (
+    <>
+      <div class="screen-only">
+        <Heading title="Dashboard">
+          {count > 0 && `${formatCount(count, 'saved question')}, asked as one report.`}
+        </Heading>
+      </div>
+      <LoadedView loaded={saved} doing="Reading the saved questions">
+        {(value) =>
+          count > 0 ? (
+            <Board {...around} saved={value} />
+          ) : (
+            <p class="card empty">
+              <span>
+                The dashboard shows your saved questions. Write one <a href="#/sql">in SQL</a>, and save it there.
+              </span>
+            </p>
+          )
+        }
+      </LoadedView>
+    </>
+  );
+};

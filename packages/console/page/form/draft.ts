@@ -1,0 +1,194 @@
+/** The form's state, and its conversion to a task spec. */
+import type { AttributeChoice, Choices, DomainChoice } from '../../src/api.ts';
+import type { SqlQuestion } from '../../src/api-sql.ts';
+
+export const TEMPLATES = [
+  { name: 'Count', asks: 'How many are there?', usage: 'analytics' },
+  { name: 'Average', asks: 'How much, for each of them?', usage: 'analytics' },
+  { name: 'Audience', asks: 'Reach them without knowing them', usage: 'marketing' },
+  { name: 'Eligibility', asks: 'Who did it often enough?', usage: 'marketing' },
+  { name: 'Propensity model', asks: 'Who is likely to?', usage: 'training' },
+] as const;
+/** These are asked as a report, which keeps no audience and trains no model. */
+export const asksInSql = ({ template }: QuestionDraft): boolean => template === 'Count' || template === 'Average';
+type Template = (typeof TEMPLATES)[number];
+
+export interface DraftCondition {
+  readonly attribute: string;
+  readonly in?: readonly string[];
+  readonly from?: string;
+  readonly until?: string;
+}
+type WorkField = 'groupBy' | 'measured' | 'records' | 'keepDays';
+type TaskField = 'epsilon' | 'minimum' | 'name' | 'maxFee';
+export type TypedField = WorkField | TaskField | Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh'>;
+export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
+  readonly template: Template['name'];
+  readonly domain: string;
+  /** For a model, each bucket here is a feature. */
+  readonly where: readonly DraftCondition[];
+  readonly label: readonly DraftCondition[];
+  readonly fresh: boolean;
+  /** The id of the last question that was asked in SQL. */
+  readonly asked: string;
+}
+
+const UNSET = { budget: '', within: '', questions: '', quorum: '', name: '', maxFee: '', fresh: false, asked: '' };
+
+const DAY_SECONDS = 86_400;
+const daysAgo = (days: number): string => new Date(Date.now() - days * DAY_SECONDS * 1000).toISOString().slice(0, 10);
+export const conditionOn = ({ name, kind, buckets, finest }: AttributeChoice): DraftCondition =>
+  kind === 'day'
+    ? { attribute: name, from: daysAgo(Math.max(finest, 90)), until: daysAgo(0) }
+    : { attribute: name, in: buckets.slice(0, finest) };
+
+/** Returns a default question that is valid without changes. */
+export const draftOf = (
+  { name: template, usage }: Template,
+  { name: domain, attributes }: DomainChoice,
+  { maxEpsilon, maxStarterEpsilon, minimum }: Choices,
+): QuestionDraft => {
+  const bucketed = attributes.filter(({ kind }) => kind === 'buckets');
+  const topic = bucketed.find(({ groupable }) => !groupable) ?? bucketed[0];
+  const about = topic ? [conditionOn(topic)] : [];
+  const learns = template === 'Propensity model';
+  return {
+    template,
+    domain,
+    usage,
+    where:
+      learns && topic ? [{ attribute: topic.name, in: topic.buckets.slice(topic.finest, topic.finest + 8) }] : about,
+    label: learns ? about : [],
+    groupBy: attributes.find((attribute) => attribute.groupable && attribute !== topic)?.name ?? '',
+    measured: attributes.find(({ kind }) => kind === 'number')?.name ?? '',
+    records: learns ? '30' : '3',
+    keepDays: '7',
+    epsilon: String(Math.min(learns ? 1 : 0.5, Number(maxEpsilon), maxStarterEpsilon)),
+    minimum: String(minimum),
+    vaults: '',
+    namespace: '',
+    ...UNSET,
+  };
+};
+
+const featuresOf = ({ where, records }: QuestionDraft) => {
+  const days = where.filter((condition) => !condition.in);
+  const isOneAttribute = where.length - days.length === 1;
+  return where.flatMap(({ attribute, in: buckets = [] }) =>
+    buckets.map((bucket) => ({
+      name: isOneAttribute ? bucket : `${attribute}_${bucket}`,
+      kind: 'count',
+      where: [{ attribute, in: [bucket] }, ...days],
+      most: Number(records),
+    })),
+  );
+};
+
+const workOf = (draft: QuestionDraft): object => {
+  const { template, domain, where, groupBy } = draft;
+  const query = { domain, where, ...(groupBy && { groupBy }) };
+  const audience = { expiresSeconds: Number(draft.keepDays) * DAY_SECONDS };
+  const atLeast = Number(draft.records);
+  switch (template) {
+    case 'Count':
+      return { class: 'query', query };
+    case 'Average':
+      return { class: 'query', query: { ...query, measures: [{ kind: 'mean', attribute: draft.measured }] } };
+    case 'Audience':
+      return { class: 'query', query: { ...query, audience } };
+    case 'Eligibility': {
+      const features = [{ name: 'records', kind: 'count', most: atLeast }];
+      return {
+        class: 'compute',
+        compute: { domain, where, features, rule: [{ feature: 'records', atLeast }], output: { audience } },
+      };
+    }
+    case 'Propensity model':
+      return {
+        class: 'train',
+        train: { domain, model: { kind: 'logistic', features: featuresOf(draft), label: { where: draft.label } } },
+      };
+  }
+};
+
+export const specOf = (draft: QuestionDraft): object => ({
+  ...workOf(draft),
+  usage: draft.usage,
+  privacy: { epsilon: draft.epsilon, minimumResultCardinality: Number(draft.minimum) },
+  coordination: { quorum: draft.quorum === '' ? 'all' : Number(draft.quorum), vaults: draft.vaults },
+});
+
+/** Describes the input that the form still lacks, if any. */
+export const missingInputOf = (draft: QuestionDraft): string | undefined => {
+  const open = [...draft.where, ...draft.label].find(({ in: buckets, from, until }) =>
+    buckets ? buckets.length === 0 : !from || !until,
+  );
+  if (open) return `Choose ${open.in ? 'a value' : 'both days'} for ${open.attribute}, or remove that condition.`;
+  if (draft.template === 'Average' && !draft.measured) return 'This domain has no number to average.';
+  if (draft.template === 'Propensity model' && (draft.label.length === 0 || featuresOf(draft).length === 0))
+    return 'Choose what to predict, and a value to learn from.';
+  if (!/^(\d+(\.\d{1,8})?)?$/.test(draft.maxFee)) return 'Write the highest fee as a number, such as 7.5.';
+  return undefined;
+};
+
+/** The parts of a task's spec that the form may have written. */
+interface WrittenSpec {
+  readonly usage: string;
+  readonly privacy: { readonly epsilon: string; readonly minimumResultCardinality: number };
+  readonly query?: Work & { readonly groupBy?: string; readonly measures?: readonly { readonly attribute?: string }[] };
+  readonly compute?: Work & {
+    readonly rule?: readonly { readonly atLeast?: number }[];
+    readonly output?: Pick<Work, 'audience'>;
+  };
+  readonly train?: Work & {
+    readonly model: {
+      readonly features?: readonly (Pick<Work, 'where'> & { readonly most?: number })[];
+      readonly label?: Pick<Work, 'where'>;
+    };
+  };
+}
+interface Work {
+  readonly domain: string;
+  readonly where?: readonly DraftCondition[];
+  readonly audience?: { readonly expiresSeconds: number };
+}
+
+/** Whether `whole` has all of `part`. A stored spec also has the defaults of its schema. */
+const includes = (whole: unknown, part: unknown): boolean => {
+  if (typeof part !== 'object' || part === null || typeof whole !== 'object' || whole === null) return whole === part;
+  if (Array.isArray(part) && part.length !== (whole as unknown[]).length) return false;
+  return Object.entries(part).every(([key, value]) => includes((whole as Record<string, unknown>)[key], value));
+};
+
+/** Fills the form from a task's spec. Undefined if no template asks that question. */
+export const draftOfSpec = (spec: object, namespace: string, vaults = ''): QuestionDraft | undefined => {
+  const { usage, privacy, query, compute, train } = spec as WrittenSpec;
+  const work = query ?? compute ?? train;
+  if (!work) return undefined;
+  const features = train?.model.features ?? [];
+  const learnsFrom = [
+    ...Map.groupBy(
+      features.flatMap(({ where = [] }) => where),
+      ({ attribute }) => attribute,
+    ).values(),
+  ].map((same): DraftCondition => (same[0]!.in ? { ...same[0]!, in: same.flatMap((one) => one.in ?? []) } : same[0]!));
+  const audience = query?.audience ?? compute?.output?.audience;
+  const asks = query?.audience ? 'Audience' : query?.measures?.length ? 'Average' : 'Count';
+  const draft: QuestionDraft = {
+    template: train ? 'Propensity model' : compute ? 'Eligibility' : asks,
+    domain: work.domain,
+    usage,
+    where: train ? learnsFrom : (work.where ?? []),
+    label: train?.model.label?.where ?? [],
+    groupBy: query?.groupBy ?? '',
+    measured: query?.measures?.[0]?.attribute ?? '',
+    records: String(features[0]?.most ?? compute?.rule?.[0]?.atLeast ?? 3),
+    keepDays: String((audience?.expiresSeconds ?? 7 * DAY_SECONDS) / DAY_SECONDS),
+    epsilon: privacy.epsilon,
+    minimum: String(privacy.minimumResultCardinality),
+    vaults,
+    namespace,
+    ...UNSET,
+  };
+  return includes(spec, workOf(draft)) ? draft : undefined;
+};

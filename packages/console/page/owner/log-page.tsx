@@ -1,0 +1,201 @@
+/** The screen for a Vault's log. It shows what `vault log` prints. */
+import { useState } from 'preact/hooks';
+import type { ApiProblem } from '../../src/api.ts';
+import type { LogFilter } from '../../src/owner/api.ts';
+import { needsRuns, openingLines, spendingText, type ShownUse } from '../../src/owner/shown-use.ts';
+import { download } from '../download.ts';
+import { capitalizeFirst, formatMoment, shortSym, sym } from '../format.ts';
+import { FactList, Heading, LoadedView } from '../parts.tsx';
+import { callApi, useApi, type ApiOutput } from '../server.ts';
+import { ProblemNotice } from '../trouble.tsx';
+import { Badge, stateText } from './badge.tsx';
+import { useHasMoney } from '../has-money.ts';
+
+const NO_FILTER: LogFilter = { since: '', until: '', submitter: '', outcome: '', column: '' };
+const PAGE = 50;
+const MAX_SHOWN = 1600;
+
+/** The terms of a Task without SQL are too long for a line. */
+const gistOf = ({ class: kind, columns, tables }: ShownUse): string => {
+  const read = columns?.length ? columns.map((column) => column.split('.').at(-1)) : tables;
+  return `${capitalizeFirst(kind ?? 'task')}: reads ${read.join(', ')}`;
+};
+
+const budgetText = ({ submitterPercent, microRho }: ShownUse): string =>
+  submitterPercent === null ? `rho ${Number(microRho) / 1e6}` : `${submitterPercent} %`;
+
+const factsOf = (use: ShownUse, hasMoney: boolean): (readonly [string, string])[] => {
+  const earnings = use.earnings === null ? 'Not known until the Task is settled' : sym(use.earnings);
+  const facts = [
+    ['reads', (use.columns?.length ? use.columns : use.tables).join(', ')],
+    ['partners', use.partners.join(', ')],
+    ['budget', use.microRho === '0' ? 'None' : spendingText(use)],
+    ['earnings', hasMoney ? earnings : ''],
+    ['reason', [use.reason, use.code && `(${use.code})`].filter(Boolean).join(' ')],
+    ['opened', openingLines(use).join(', ')],
+    ['output', use.outputTime ?? ''],
+    ['the masters differ', use.differences.join('; ')],
+    ['task', use.task === null ? use.uid : `${use.task} (${use.uid})`],
+    ['address', use.address],
+  ] as const;
+  return facts.filter(([, value]) => value !== '');
+};
+
+const Verdict = ({ uid }: { readonly uid: string }) => (
+  <LoadedView loaded={useApi('owner/verify', { uid })} doing="Verifying">
+    {({ verified, problem }) => (
+      <p role="status" class={`verdict ${verified === 'ok' ? 'good' : verified === 'open' ? 'idle' : 'bad'}`}>
+        {verified === 'ok' && "Verified: the masters certified this line, and it is in the Vault's journal."}
+        {verified === 'open' && 'This line is not final yet, so it has no proof.'}
+        {verified === 'failed' && `The check failed: ${problem}.`}
+      </p>
+    )}
+  </LoadedView>
+);
+
+const Line = ({ use }: { readonly use: ShownUse }) => {
+  const hasMoney = useHasMoney();
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <li>
+      <details class="entry" onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary>
+          <span class="quiet">{use.time === null ? 'Time unknown' : formatMoment(use.time)}</span>
+          <b>{use.submitter}</b>
+          <code>{use.statement ?? gistOf(use)}</code>
+          <span class="quiet amount">
+            {[use.microRho !== '0' && budgetText(use), Number(use.earnings) > 0 && shortSym(use.earnings ?? '')]
+              .filter(Boolean)
+              .join(' · ')}
+          </span>
+          <Badge state={use.outcome} />
+        </summary>
+        {isOpen && (
+          <div class="stack">
+            {use.statement !== null && <pre class="statement">{use.statement}</pre>}
+            {use.runs !== null && (
+              <details open={needsRuns(use)}>
+                <summary>The plan</summary>
+                <pre>{[use.runs, ...use.plan].join('\n')}</pre>
+              </details>
+            )}
+            <FactList rows={factsOf(use, hasMoney)} />
+            <Verdict uid={use.uid} />
+          </div>
+        )}
+      </details>
+    </li>
+  );
+};
+
+interface FiltersProps {
+  readonly filter: LogFilter;
+  readonly outcomes: readonly string[];
+  readonly onChange: (filter: LogFilter) => void;
+}
+const Filters = ({ filter, outcomes, onChange }: FiltersProps) => {
+  const submitters = useApi('owner/submitters').value ?? [];
+  const bound = (name: keyof LogFilter) => ({
+    value: filter[name],
+    onInput: (event: { readonly currentTarget: { readonly value: string } }) =>
+      onChange({ ...filter, [name]: event.currentTarget.value }),
+  });
+  return (
+    <div class="filters">
+      <label class="field">
+        Submitter
+        <select {...bound('submitter')}>
+          <option value="">Any</option>
+          {submitters.map(({ name, address }) => (
+            <option value={address}>{name}</option>
+          ))}
+        </select>
+      </label>
+      <label class="field">
+        Outcome
+        <select {...bound('outcome')}>
+          <option value="">Any</option>
+          {outcomes.map((outcome) => (
+            <option value={outcome}>{stateText(outcome)}</option>
+          ))}
+        </select>
+      </label>
+      <label class="field">
+        From (UTC)
+        <input type="date" {...bound('since')} />
+      </label>
+      <label class="field">
+        To (UTC)
+        <input type="date" {...bound('until')} />
+      </label>
+      <label class="field">
+        Reads the column
+        <input type="text" placeholder="Any" {...bound('column')} />
+      </label>
+    </div>
+  );
+};
+
+export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/session'> }) => {
+  const [{ filter, limit }, setPage] = useState({ filter: NO_FILTER, limit: PAGE });
+  const [problem, setProblem] = useState<ApiProblem>();
+  const [isSaving, setSaving] = useState(false);
+  const log = useApi('owner/log', { filter, limit }, { everyMs: 60_000, delayMs: 300 });
+  const save = async () => {
+    if (isSaving) return;
+    setSaving(true);
+    const reply = await callApi('owner/csv', filter);
+    setSaving(false);
+    setProblem('problem' in reply ? reply.problem : undefined);
+    if ('value' in reply) download(`${session.vault.replace('/', '-')}-log.csv`, reply.value);
+  };
+  const saveButton = (
+    <button aria-disabled={isSaving} onClick={() => void save()}>
+      {isSaving ? 'Reading the log…' : 'Download CSV'}
+    </button>
+  );
+  const isFiltered = Object.values(filter).some(Boolean);
+  return (
+    <>
+      <Heading title="Log" beside={saveButton}>
+        Every use of this Vault, newest first. Opening a line verifies it.
+      </Heading>
+      <Filters
+        filter={filter}
+        outcomes={session.outcomes}
+        onChange={(next) => setPage({ filter: next, limit: PAGE })}
+      />
+      <ProblemNotice problem={problem} />
+      <LoadedView loaded={log} doing="Reading the log">
+        {(uses) =>
+          uses.length === 0 ? (
+            <p class="card empty">{isFiltered ? 'No use fits these filters.' : 'Nobody has asked this Vault yet.'}</p>
+          ) : (
+            <>
+              <div class="entries" aria-busy={log.pending}>
+                <p class="heads" aria-hidden="true">
+                  {['When', 'Who', 'Statement', session.chainless ? 'Budget' : 'Budget · Earned', 'Outcome'].map(
+                    (name) => (
+                      <span>{name}</span>
+                    ),
+                  )}
+                </p>
+                <ul>
+                  {uses.map((use) => (
+                    <Line key={use.uid} use={use} />
+                  ))}
+                </ul>
+              </div>
+              {uses.length === limit &&
+                (limit < MAX_SHOWN ? (
+                  <button onClick={() => setPage({ filter, limit: 2 * limit })}>Show older uses</button>
+                ) : (
+                  <p class="quiet">For older uses, choose an earlier day under To.</p>
+                ))}
+            </>
+          )
+        }
+      </LoadedView>
+    </>
+  );
+};

@@ -1,0 +1,136 @@
+/** The price and the error that SQL will have, and the settings that change them. */
+import type { ComponentChildren } from 'preact';
+import type { ExpectedError, SqlEstimate, SqlQuestion } from '../../src/api-sql.ts';
+import { errorText } from '../answer/values.ts';
+import { FitForecast } from '../answer/fit-card.tsx';
+import { formatCount, number, sym } from '../format.ts';
+import { Figure } from '../parts.tsx';
+import type { SqlSettings } from './draft.ts';
+import { useHasMoney } from '../has-money.ts';
+
+const MAX_OPEN = 2;
+
+const expectedText = (error: ExpectedError): string => {
+  const { from, halfWidth, timesBound, percent } = error;
+  const size =
+    halfWidth === undefined
+      ? `${errorText(timesBound, {})} × the most that one person adds`
+      : errorText(halfWidth, error);
+  const text = percent === undefined ? size : `${size} (about ${percent} % of a typical cell)`;
+  return from === undefined ? text : `from ${from} ${text}`;
+};
+
+const Errors = ({ statements, suppressedBelow }: SqlEstimate) => (
+  <details open={statements.length <= MAX_OPEN}>
+    <summary>Error in each cell, in 95 of 100 cases</summary>
+    {statements.map(({ title, cells, errors }, i) => (
+      <div>
+        {statements.length > 1 && (
+          <p>
+            <b>{title ?? `Statement ${i + 1}`}</b> <span class="quiet">{formatCount(cells, 'cell')}</span>
+          </p>
+        )}
+        <dl>
+          {[...Map.groupBy(errors, ({ column }) => column)].map(([column, own]) => (
+            <>
+              <dt>
+                <code>{column}</code>
+              </dt>
+              <dd>{own.map(expectedText).join(', and ')}</dd>
+            </>
+          ))}
+        </dl>
+      </div>
+    ))}
+    <p class="quiet">Cells of fewer than {number(suppressedBelow)} people are suppressed.</p>
+  </details>
+);
+
+export const warningsOf = ({ statements }: SqlEstimate) =>
+  [...new Set(statements.flatMap(({ warnings }) => warnings))].map((warning) => <p class="trouble">{warning}</p>);
+
+/** With `isBrief`, the caller shows the warnings. */
+export const Estimate = (estimate: SqlEstimate & { readonly isBrief?: boolean }) => {
+  const { price, stored, findsBounds, quorum, budget, privacyLoss } = estimate;
+  const hasMoney = useHasMoney();
+  // A stored answer needs no forecast, which would only push its chart down.
+  if (stored)
+    return (
+      <>
+        <p class="quiet">The answer is stored, so it costs nothing.</p>
+        {!estimate.isBrief && warningsOf(estimate)}
+      </>
+    );
+  return (
+    <>
+      <div class="numbers" aria-live="polite">
+        <Figure name={hasMoney ? 'Price, at most' : 'Vaults'} value={hasMoney ? sym(price) : number(quorum)}>
+          {hasMoney && formatCount(quorum, 'Vault')} must answer.
+          {findsBounds && ' A small task finds the bounds first.'}
+        </Figure>
+        <Figure name="Privacy budget, at most" value={budget.takes}>
+          of your budget; {budget.left} is left.
+        </Figure>
+        <Figure name="Privacy loss, at most" value={privacyLoss.figure}>
+          {privacyLoss.meaning}.
+        </Figure>
+      </div>
+      {!estimate.isBrief && warningsOf(estimate)}
+      {estimate.forecast ? <FitForecast {...estimate.forecast} /> : <Errors {...estimate} />}
+    </>
+  );
+};
+
+const budgetHint = ({ within, fit }: SettingsProps['question']): string => {
+  if (fit) return 'default';
+  if (!within) return 'as needed';
+  return within.includes('%') ? '10' : 'all';
+};
+
+interface SettingsProps {
+  readonly question: Omit<SqlQuestion, 'sql'>;
+  /** The namespace that applies while its field is empty. */
+  readonly namespace: string;
+  /** Absent if the screen has its own field for the purpose. */
+  readonly usages?: readonly string[];
+  readonly change: (to: Partial<SqlSettings>) => void;
+  readonly children?: ComponentChildren;
+}
+export const Settings = ({ question, namespace, usages, change, children }: SettingsProps) => {
+  const field = (label: string, key: Exclude<keyof SqlSettings, 'fresh' | 'usage'>, placeholder: string) => (
+    <label class="field">
+      {label}
+      <input
+        type="text"
+        inputMode={key === 'namespace' || key === 'vaults' || key === 'within' ? 'text' : 'decimal'}
+        placeholder={placeholder}
+        value={question[key] ?? ''}
+        onInput={(event) => change({ [key]: event.currentTarget.value })}
+      />
+    </label>
+  );
+  return (
+    <details>
+      <summary>{usages ? 'Budget, accuracy and purpose' : 'Budget and accuracy'}</summary>
+      <div class="settings">
+        {field(question.within ? 'Budget, at most %' : 'Budget, in %', 'budget', budgetHint(question))}
+        {!question.fit && field('Accuracy, within ±', 'within', question.budget ? 'by budget' : '5%')}
+        {!question.fit && field('Questions to come', 'questions', 'not known')}
+        {field('Vaults', 'vaults', 'all')}
+        {field('Fewest Vaults', 'quorum', 'all')}
+        {usages && (
+          <label class="field">
+            Purpose
+            <select value={question.usage} onChange={(event) => change({ usage: event.currentTarget.value })}>
+              {usages.map((usage) => (
+                <option>{usage}</option>
+              ))}
+            </select>
+          </label>
+        )}
+        {field('Namespace', 'namespace', namespace)}
+      </div>
+      {children}
+    </details>
+  );
+};

@@ -1,0 +1,100 @@
+/** Lists tables, columns and values. Choosing one writes it into the editor. */
+import { useState } from 'preact/hooks';
+import type { ColumnView, TableView } from '../../src/api-sql.ts';
+import { capitalizeFirst, formatCount } from '../format.ts';
+import { Card, Paragraphs, usePagedItems } from '../parts.tsx';
+import { literalOf, typeOf } from './completion.ts';
+
+type Insert = (word: string) => void;
+
+interface ColumnDetailsProps {
+  readonly column: ColumnView;
+  readonly values: readonly string[];
+  readonly insert: Insert;
+}
+const ColumnDetails = ({ column, values, insert }: ColumnDetailsProps) => {
+  const [first, more] = usePagedItems(values);
+  return (
+    <div class="stack close">
+      <p class="quiet">
+        {column.description} {column.granularity && `${capitalizeFirst(column.granularity)}.`}
+      </p>
+      <div class="row words">
+        <button onClick={() => insert(column.sqlName)}>Insert {column.name}</button>
+        {first.map((value) => (
+          <button class="literal" onClick={() => insert(literalOf(value))}>
+            {value}
+          </button>
+        ))}
+        {more}
+      </div>
+    </div>
+  );
+};
+
+interface ColumnProps {
+  readonly column: ColumnView;
+  readonly search: string;
+  readonly insert: Insert;
+}
+const Column = ({ column, search, insert }: ColumnProps) => {
+  const [isOpen, setOpen] = useState(false);
+  const has = (text: string): boolean => text.toLowerCase().includes(search);
+  const found = search === '' ? [] : (column.values ?? []).filter(has);
+  if (found.length === 0 && !has(`${column.name} ${column.description}`)) return null;
+  const isShown = isOpen || found.length > 0;
+  return (
+    <li>
+      <button class="entry" aria-expanded={isShown} onClick={() => setOpen(!isOpen)}>
+        <code>{column.name}</code>
+        <span class="quiet">{column.values ? formatCount(column.values.length, 'value') : typeOf(column)}</span>
+      </button>
+      {isShown && (
+        <ColumnDetails column={column} values={found.length > 0 ? found : (column.values ?? [])} insert={insert} />
+      )}
+    </li>
+  );
+};
+
+const servedText = ({ vaults }: TableView): string => {
+  if (!vaults?.length) return vaults ? 'No Vault serves it.' : '';
+  const periods = [...new Set(vaults.flatMap(({ period }) => period ?? []))];
+  return `${formatCount(vaults.length, 'Vault')}${periods.length > 0 ? `, said to cover ${periods.join('; ')}` : ''}.`;
+};
+
+interface TableBrowserProps {
+  readonly tables: readonly TableView[];
+  readonly insert: Insert;
+}
+export const TableBrowser = ({ tables, insert }: TableBrowserProps) => {
+  const [search, setSearch] = useState('');
+  return (
+    <Card title="Tables">
+      <input
+        type="search"
+        aria-label="Find a column or a value"
+        placeholder="Find a column or a value"
+        onInput={(event) => setSearch(event.currentTarget.value.trim().toLowerCase())}
+      />
+      {tables.map((table, i) => (
+        <details open={i === 0 || search !== ''}>
+          <summary>{table.name}</summary>
+          <p class="quiet">
+            {table.description} {servedText(table)}
+          </p>
+          {table.rules?.map(({ vault, lines }) => (
+            <div class="quiet">
+              <b>Your rule in {vault}</b>
+              <Paragraphs of={lines} />
+            </div>
+          ))}
+          <ul class="entries">
+            {table.columns.map((column) => (
+              <Column key={column.name} column={column} search={search} insert={insert} />
+            ))}
+          </ul>
+        </details>
+      ))}
+    </Card>
+  );
+};

@@ -1,0 +1,65 @@
+/** Shows a problem, the features that still work, and the matching runbook. */
+import { useEffect, useState } from 'preact/hooks';
+import type { ApiProblem } from '../src/api.ts';
+
+const WITHOUT_CLUSTER = 'Submitted tasks are not lost. With --genesis you can still see what a question would cost.';
+const WITHOUT_CHAIN =
+  'Asking, watching and results still work, and so does each check of a proof but the one on the chain.';
+export const NOT_LOADED = 'This part of the page did not arrive. Reload the page.';
+const KNOWN: Readonly<Record<string, readonly [title: string, stillWorks?: string]>> = {
+  ClusterUnreachable: ['The cluster does not answer', `The console keeps trying. ${WITHOUT_CLUSTER}`],
+  KubeconfigMissing: ['No cluster is named', WITHOUT_CLUSTER],
+  NotInstalled: ['SCS is not in this cluster'],
+  CertificateExpired: ['A certificate has expired', `The console takes up a renewed one by itself. ${WITHOUT_CLUSTER}`],
+  SignedOut: ['The cluster does not know you', WITHOUT_CLUSTER],
+  Forbidden: ['You lack a right', 'Whatever your rights allow still works.'],
+  ResultKeyElsewhere: ['The key to this result is elsewhere', 'The timeline and the proof need no key.'],
+  KeysMissing: ['This console has no keys', 'You can still estimate questions, watch tasks and check proofs.'],
+  ChainUnreachable: ['The chain does not answer', WITHOUT_CHAIN],
+  ChainUrlMissing: ['No chain is named', WITHOUT_CHAIN],
+  ConsoleAway: ['The plugin does not answer', 'Submitted tasks go on. This page shows what it saw last.'],
+  TokenRefused: ['This page needs its link'],
+  Usage: ['A setting is not valid'],
+  AlreadyExists: ['The name is taken'],
+  ManifestInvalid: ['The question is not complete'],
+};
+const titleOf = (code: string): string => code.replace(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+
+export const ProblemNotice = ({ problem }: { readonly problem: ApiProblem | undefined }) => {
+  if (!problem) return null;
+  const [title, stillWorks] = KNOWN[problem.code] ?? [titleOf(problem.code)];
+  return (
+    <div class="trouble" role="alert">
+      <strong>{title}</strong>
+      <p>{problem.message}</p>
+      {stillWorks && <p class="quiet">{stillWorks}</p>}
+      <Runbook reason={problem.code === 'ChainUnreachable' ? 'ChainAway' : problem.code} />
+    </div>
+  );
+};
+
+const runbooks = fetch('/runbooks.json')
+  .then(async (response) => new Map((await response.json()) as [string, string][]))
+  .catch(() => undefined);
+
+/** Renders the subset of Markdown that the runbooks use. */
+const Block = ({ text }: { readonly text: string }) => {
+  if (/^( {4}|\||```)/.test(text)) return <pre>{text}</pre>;
+  const pieces = text.replace(/\[([^\]]+)\]\([^)]+\)/g, '$1').split(/(`[^`]+`|\*\*[^*]+\*\*)/);
+  const marked = (piece: string) =>
+    piece.startsWith('`') ? <code>{piece.slice(1, -1)}</code> : <b>{piece.slice(2, -2)}</b>;
+  return <p>{pieces.map((piece, i) => (i % 2 === 1 ? marked(piece) : piece))}</p>;
+};
+
+export const Runbook = ({ reason = '' }: { readonly reason: string | undefined }) => {
+  const [text, setText] = useState<string>();
+  useEffect(() => void runbooks.then((all) => setText(all?.get(reason))), [reason]);
+  return text === undefined ? null : (
+    <details class="runbook">
+      <summary>Runbook: {reason}</summary>
+      {text.split(/\n\n|\n(?=- |\d\. )/).map((block) => (
+        <Block text={block} />
+      ))}
+    </details>
+  );
+};

@@ -1,0 +1,85 @@
+/**
+ * The API between the owners' page and its server. Both compile this file, so it imports no code.
+ * Amounts are decimal strings in SYM, and budgets are percentages of a Vault's budget for a usage.
+ */
+import type { ShownUse } from './shown-use.ts';
+import type { ApiReply, HealthStatus } from '../api.ts';
+
+export interface RequestCard {
+  readonly number: number;
+  readonly submitter: string;
+  readonly state: string;
+  /** The deadline of a request that waits, and otherwise the time of its end. */
+  readonly time: string;
+  readonly statement: string | undefined;
+  /** The reason why the text is not shown. */
+  readonly problem: string | undefined;
+  readonly isStudy: boolean;
+  readonly plan: readonly string[];
+  readonly facts: readonly (readonly [name: string, value: string])[];
+  /** The columns whose constants an approval can leave open. */
+  readonly parameters: readonly string[];
+}
+
+export interface StudyPage extends Pick<RequestCard, 'facts'> {
+  /** An approval names it, and so is of exactly this page. */
+  readonly review: string;
+  readonly heading: string;
+}
+
+export interface UsageBudget {
+  readonly usage: string;
+  readonly used: number;
+  /** In percent of the submitter's own budget, as the submitter sees them. */
+  readonly submitters: readonly { readonly name: string; readonly used: number; readonly left: number }[];
+}
+
+export interface Overview {
+  readonly months: readonly string[];
+  readonly uses: number;
+  readonly answered: number;
+  readonly turnedAway: number;
+  /** The names of the submitters who are suspended. */
+  readonly suspended: readonly string[];
+  readonly tableNotices: readonly string[];
+  readonly earned: string;
+  readonly earnedByMonth: readonly string[];
+  readonly submitters: readonly { name: string; address: string; uses: number; earned: string }[];
+  readonly budgets: ApiReply<readonly UsageBudget[]>;
+  /** For each month, the people who consent at its end, and those who granted and revoked in it. */
+  readonly consents: readonly {
+    readonly usage: string;
+    readonly months: readonly { readonly people: number; readonly granted: number; readonly revoked: number }[];
+  }[];
+  readonly sources: readonly HealthStatus[];
+  readonly backup: HealthStatus;
+  readonly imports: readonly { time: string; table: string; file: string; rows: number; stored: number }[];
+}
+
+/** An empty text stands for any value. Days are in UTC, and both are included. */
+export interface LogFilter {
+  readonly since: string;
+  readonly until: string;
+  readonly submitter: string;
+  readonly outcome: string;
+  readonly column: string;
+}
+
+export interface OwnerApi {
+  'owner/session'(): {
+    readonly vault: string;
+    readonly context: string;
+    readonly outcomes: readonly string[];
+    readonly chainless: boolean;
+  };
+  'owner/overview'(): Overview;
+  'owner/submitters'(): readonly { readonly name: string; readonly address: string }[];
+  'owner/requests'(): readonly RequestCard[];
+  'owner/approve'(decision: { readonly number: number; readonly parameters: readonly string[] }): null;
+  'owner/review-study'(file: { readonly name: string; readonly text: string; readonly submitter: string }): StudyPage;
+  'owner/approve-study'(decision: Pick<StudyPage, 'review'>): null;
+  'owner/decline'(decision: { readonly number: number; readonly reason: string }): null;
+  'owner/log'(page: { readonly filter: LogFilter; readonly limit: number }): readonly ShownUse[];
+  'owner/csv'(filter: LogFilter): string;
+  'owner/verify'(use: { readonly uid: string }): Pick<ShownUse, 'verified' | 'problem'>;
+}

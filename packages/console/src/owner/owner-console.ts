@@ -1,0 +1,157 @@
+/** The routes of the owners' console. */
+import { randomUUID } from 'node:crypto';
+import { aborted } from 'node:util';
+import * as z from 'zod';
+import { useOutcomes, type StatementRequest, type UseQuery } from '@scs/protocol/rules';
+import { ScsError } from '@scs/client/core';
+import type { ReviewedRequest } from '@scs/client/sql';
+import type { ConsoleSettings } from '../settings.ts';
+import type { ShownUse } from './shown-use.ts';
+import type { HealthStatus } from '../api.ts';
+import { ShownDomain } from '../in-force.ts';
+import { request } from '../requests.ts';
+import { showPage } from '../show-page.ts';
+import { cachedFor, ConsoleSources } from '../sources.ts';
+import type { RoutesOf } from '../sql/sql-routes.ts';
+import type { OwnerApi } from './api.ts';
+import { budgetsOf, overviewOf } from './overview.ts';
+import type { StudyDecision, VaultAccess } from './vault-access.ts';
+
+const DAY_MS = 86_400_000;
+const SHOWN_DECIDED = 50;
+/** The page gets the file as one text. `vault log` has no such limit. */
+const MAX_CSV_LINES = 20_000;
+
+const day = z.union([z.literal(''), z.iso.date()]);
+const Filter = z.object({
+  since: day,
+  until: day,
+  submitter: z.string().max(66),
+  outcome: z.enum(['', ...useOutcomes]),
+  column: z.string().max(200),
+});
+const LogPage = z.object({ filter: Filter, limit: z.int().min(1).max(MAX_CSV_LINES) });
+const Approval = z.object({ number: z.int(), parameters: z.array(z.string().min(1).max(200)).max(16) });
+const Refusal = z.object({ number: z.int(), reason: z.string().trim().min(1).max(300) });
+const StudyToReview = z.object({ name: z.string().max(255), text: z.string(), submitter: z.string().max(66) });
+const StudyApproval = z.object({ review: z.string() });
+const OneUse = z.object({ uid: z.string().max(64) });
+
+const queryOf = ({ since, until, submitter, outcome, column }: z.infer<typeof Filter>): UseQuery => ({
+  ...(since && { since: Date.parse(since) }),
+  ...(until && { until: Date.parse(until) + DAY_MS }),
+  ...(submitter && { submitter }),
+  ...(outcome && { outcome }),
+  ...(column && { column }),
+});
+
+const backupOf = async (sources: ConsoleSources, vault: VaultAccess): Promise<HealthStatus> => {
+  const read = await sources.toReply(() => vault.backup());
+  return 'problem' in read
+    ? { name: vault.name, mood: 'waiting', message: `Its backups are not known here. ${read.problem.message}` }
+    : read.value;
+};
+
+const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerApi> => {
+  const { settings } = sources;
+  const view = cachedFor(60_000, () => vault.view());
+  const now = (): number => settings.now().getTime();
+  const lines = async (query: UseQuery): Promise<ShownUse[]> => (await view()).log(query);
+  /** An approval is of the review that the page was given, and a text is planned only once. */
+  const reviews = new Map<number, { readonly of: string; readonly reviewed: ReviewedRequest }>();
+  const review = async (asked: StatementRequest): Promise<ReviewedRequest> => {
+    const of = JSON.stringify(asked);
+    const known = reviews.get(asked.number);
+    const reviewed = known?.of === of ? known.reviewed : await (await view()).review(asked);
+    reviews.set(asked.number, { of, reviewed });
+    return reviewed;
+  };
+  const studies = new Map<string, StudyDecision>();
+  return {
+    'owner/session': async () => ({
+      vault: `${sources.kube.namespace}/${vault.name}`,
+      context: settings.text('context') ?? '',
+      outcomes: useOutcomes,
+      chainless: await sources.isChainless(),
+    }),
+    'owner/overview': async () => {
+      const [{ nameOf }, summary] = await Promise.all([view(), vault.summary()]);
+      const budgets = await sources.toReply(async () => {
+        const odometers = (await sources.list('domains', ShownDomain)).flatMap(({ status }) => status.odometers ?? []);
+        return budgetsOf(summary, odometers, nameOf);
+      });
+      return { ...overviewOf(summary, nameOf, now()), backup: await backupOf(sources, vault), budgets };
+    },
+    'owner/submitters': async () => {
+      const { members, nameOf } = await view();
+      return members
+        .filter(({ role }) => role !== 'producer')
+        .map(({ address }) => ({ address, name: nameOf(address) }));
+    },
+    'owner/requests': async () => {
+      const [group, all] = await Promise.all([view(), vault.requests()]);
+      const isOpen = ({ state, deadline = 0 }: StatementRequest) =>
+        state === 'approved' || (state === 'waiting' && deadline > now());
+      const cards = [];
+      for (const one of all.filter((asked, i) => isOpen(asked) || i >= all.length - SHOWN_DECIDED).toReversed())
+        cards.push(group.card(await review(one)));
+      return cards;
+    },
+    'owner/approve': async (input) => {
+      const { number, parameters } = request(Approval, input);
+      const shown = reviews.get(number)?.reviewed;
+      if (!shown) throw new ScsError('RequestUnknown', `This page was not shown request ${number}. Reload it.`);
+      await vault.approve(shown, parameters);
+      return null;
+    },
+    'owner/review-study': async (input) => {
+      const { submitter, ...source } = request(StudyToReview, input);
+      const group = await view();
+      const { decision, facts } = await group.reviewStudy(source, submitter);
+      const id = randomUUID();
+      studies.set(id, decision);
+      const heading = `The study ${decision.study.name} of ${group.nameOf(submitter)}, for ${sources.kube.namespace}/${vault.name}`;
+      return { review: id, heading, facts };
+    },
+    'owner/approve-study': async (input) => {
+      const decision = studies.get(request(StudyApproval, input).review);
+      if (!decision) throw new ScsError('RequestUnknown', 'This page was not shown that study. Open its file again.');
+      await vault.decide(decision);
+      return null;
+    },
+    'owner/decline': async (input) => {
+      await vault.decide({ kind: 'decline', ...request(Refusal, input) });
+      return null;
+    },
+    'owner/log': (input) => {
+      const { filter, limit } = request(LogPage, input);
+      return lines({ ...queryOf(filter), limit });
+    },
+    'owner/csv': async (input) => {
+      const uses = await lines({ ...queryOf(request(Filter, input)), limit: MAX_CSV_LINES + 1 });
+      if (uses.length <= MAX_CSV_LINES) return vault.csv(uses);
+      const command = `kubectl symphony vault log ${vault.name} -n ${sources.kube.namespace} -o csv`;
+      throw new ScsError(
+        'RequestInvalid',
+        `There are more than ${MAX_CSV_LINES} lines. Choose fewer days, or run: ${command}`,
+      );
+    },
+    'owner/verify': async (input) => {
+      const [use] = await lines({ task: request(OneUse, input).uid, limit: 1, verify: 'lines' });
+      return use ?? { verified: 'failed', problem: 'the log no longer has this line' };
+    },
+  };
+};
+
+/** Runs until the user interrupts. */
+export const runOwnerConsole = (settings: ConsoleSettings, vault: VaultAccess, port: number): Promise<void> => {
+  const sources = new ConsoleSources(settings);
+  const { signal } = settings;
+  return showPage(sources, {
+    port,
+    page: 'owner.html',
+    power: 'can approve statements with your rights',
+    routes: routesOf(sources, vault),
+    run: () => aborted(signal, sources),
+  });
+};

@@ -1,0 +1,2 @@
+/** Answers clients of PostgreSQL from a submitter's session. */
+export { runServer } from './serve.ts';

@@ -1,0 +1,78 @@
+/** The answer to SQL, with the table and the charts that the console shows. */
+import type { Catalogue } from '@scs/protocol/catalogue';
+import { answerCsv, unsampledNote, type PrintableAnswer } from '@scs/client/sql';
+import {
+  figureOf,
+  kindsOf,
+  NOISE_NOTE,
+  headingOf,
+  isNoised,
+  keyWriter,
+  numberWriter,
+  answerView,
+  titleOfColumns,
+} from '@scs/console/figures';
+import type { AnswerRow, AnswerTable } from '@scs/console/api';
+import { TOO_FEW } from './cells.ts';
+import type { Cell, Picture, Section, Table } from './section.ts';
+import { drawn } from './svg.ts';
+
+const MAX_ROWS = 200;
+const METHOD =
+  'Statistics in SQL were computed from noised sums, and the notes below each table say what its intervals cover.';
+
+const cellWriter = (table: AnswerTable, index: number): ((row: AnswerRow) => Cell) => {
+  const write = numberWriter(table, index);
+  const writeKey = keyWriter(table, index);
+  return ({ values: { [index]: value = null }, suppressed }) => {
+    if (!isNoised(value)) return suppressed && table.columns[index]!.noised ? TOO_FEW : { text: writeKey(value) };
+    return {
+      text: `${write.value(value)} (${write.interval(value)})${value.mostlyNoise ? ' *' : ''}`,
+      truth: 'truth' in value ? write.truth(value) : undefined,
+    };
+  };
+};
+
+const tableOf = (table: AnswerTable, general: readonly string[]): Table => {
+  const { columns, rows } = table;
+  const writers = columns.map((_, i) => cellWriter(table, i));
+  const hasKey = columns[0]?.noised === false;
+  const hasNoise = rows.some(({ values }) => values.some((value) => isNoised(value) && value.mostlyNoise));
+  return {
+    caption: titleOfColumns(columns),
+    headings: [...(hasKey ? [] : ['Row']), ...columns.map(headingOf)],
+    rows: rows.slice(0, MAX_ROWS).map((row, i) => {
+      const cells = writers.map((write) => write(row));
+      return hasKey ? { label: cells[0]!.text, cells: cells.slice(1) } : { label: String(i + 1), cells };
+    }),
+    notes: [
+      ...(rows.length > MAX_ROWS
+        ? [`These are the first ${MAX_ROWS} of ${rows.length} rows. The CSV file has all.`]
+        : []),
+      'Brackets hold 95 % confidence intervals.',
+      ...general,
+      ...(hasNoise ? [NOISE_NOTE] : []),
+      ...table.notes,
+    ],
+  };
+};
+
+const chartsOf = (table: AnswerTable, general: readonly string[]): Picture[] =>
+  table.columns.flatMap((column, i) => {
+    const [kind] = kindsOf(table, i);
+    if (!kind) return [];
+    const figure = figureOf(table, i, kind);
+    const caption = titleOfColumns(table.columns.filter((one) => one === column || !one.noised));
+    return [{ caption, svg: drawn(figure), notes: [...figure.notes, ...general, ...table.notes] }];
+  });
+
+export const statementSection = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): Section => {
+  const general = unsampledNote(answer);
+  const { tables } = answerView(answer, catalogue, now);
+  return {
+    exhibits: tables.flatMap((table) => [...chartsOf(table, general), tableOf(table, general)]),
+    findings: [],
+    methods: [METHOD],
+    csv: answerCsv(answer),
+  };
+};
