@@ -1,6 +1,6 @@
 import type { FileMapping, KeptRecords } from '@scs/trial';
 
-/** What the caller of a trial gives besides its options. */
+/** The caller of a trial gives these besides its options. */
 export interface TrialHooks {
   /** Gets the lines that matter only while the user waits. */
   readonly progress?: (line: string) => void;
