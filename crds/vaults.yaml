@@ -227,7 +227,7 @@ spec:
                         maxLength: 10
                         pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
                       statements:
-                        description: With `approved`, it may ask only what `vault approve` has approved; absent = any.
+                        description: With `approved`, it may ask only what `approvals` or `vault approve` allow; absent = any.
                         type: string
                         enum:
                           - any
@@ -243,6 +243,100 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - actor
+                approvals:
+                  description: Approved statements and studies, as `vault approve --print` writes them. Removing one withdraws it.
+                  maxItems: 128
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Your name for this entry.
+                      actor:
+                        type: string
+                        maxLength: 66
+                        pattern: ^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$
+                        description: "The submitter, as its rule names it. That rule needs `statements: approved`."
+                      usage:
+                        type: string
+                        enum:
+                          - personal
+                          - marketing
+                          - analytics
+                          - training
+                        description: The usage for which it may be asked.
+                      parameters:
+                        description: The constants of `sql` that the submitter may change.
+                        maxItems: 16
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            column:
+                              type: string
+                              minLength: 1
+                              maxLength: 200
+                              description: The column whose constants may change.
+                            values:
+                              description: The only constants that are allowed.
+                              minItems: 1
+                              maxItems: 256
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 128
+                            from:
+                              description: The smallest constant.
+                              type: string
+                              minLength: 1
+                              maxLength: 128
+                            to:
+                              description: The largest constant.
+                              type: string
+                              minLength: 1
+                              maxLength: 128
+                          required:
+                            - column
+                      vaults:
+                        description: The Vaults that the term `vault` stands for in the study's formulas.
+                        maxItems: 1000
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 127
+                      sql:
+                        description: The approved statements.
+                        type: string
+                        maxLength: 32768
+                      study:
+                        description: The approved study's file.
+                        type: string
+                        maxLength: 65536
+                      digest:
+                        type: string
+                        maxLength: 64
+                        pattern: ^[0-9a-f]{64}$
+                        description: Digest of the text and its plan. The Vault refuses the entry if either was edited.
+                      plan:
+                        type: string
+                        maxLength: 131072
+                        description: The compressed plan, which the Vault enforces. `vault check` compares it with the text.
+                    required:
+                      - name
+                      - actor
+                      - usage
+                      - digest
+                      - plan
+                    x-kubernetes-validations:
+                      - rule: has(self.sql) != has(self.study)
+                        message: set one of sql and study
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
                 keyChanges:
                   description: Submitters' new keys, as `vault accept-key` adds them. Each takes over the old key's permission, rule,
                     quotas, approvals, spent share and incidents.
@@ -2158,6 +2252,38 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                   format: int64
+                approvals:
+                  description: The effect of each entry of `spec.approvals`.
+                  maxItems: 128
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        description: Name of the entry.
+                      state:
+                        type: string
+                        enum:
+                          - Pending
+                          - Approved
+                          - Declined
+                          - Invalid
+                        description: Only an approved entry allows anything.
+                      request:
+                        description: Its number in `vault requests`.
+                        type: integer
+                        minimum: 1
+                        maximum: 9007199254740991
+                        format: int64
+                      message:
+                        description: Why it allows nothing, or what else allows the same.
+                        type: string
+                        maxLength: 1024
+                    required:
+                      - name
+                      - state
                 publicKey:
                   description: The Vault's Ed25519 key, made by itself.
                   type: string
@@ -2302,7 +2428,7 @@ spec:
                       - coverage
                 actors:
                   description: The actor that each name means, for as long as the manifest has it.
-                  maxItems: 1300
+                  maxItems: 1428
                   type: array
                   items:
                     type: object

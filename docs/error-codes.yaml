@@ -995,6 +995,16 @@ topics:
       RequestUnknown:
         cause: No request for approval has that number.
         fix: List them with `kubectl symphony vault requests --all`.
+      ApprovalEntryInvalid:
+        cause: |-
+          An entry of `spec.approvals` was edited, has no rule, or does not match the plan of its text. A Vault that
+          refuses an entry goes on serving everything else.
+        fix: Follow the message. `vault approve --print` writes [a new entry](guides/gitops.md#approve).
+      KeyReplaced:
+        cause: |-
+          The manifest permits a key that the Vault knows to be replaced, as after a rollback in Git. The Vault
+          refuses that key, and goes on serving other submitters.
+        fix: Put the entry from the message back into `spec.keyChanges`.
       DecisionInvalid:
         cause: |-
           The approval or refusal can't take effect. For example, the statement reads no table of this Vault, or its
@@ -2504,6 +2514,7 @@ notCodes:
   - ReplicaSet
   - ReportWork
   - RequestsAnswered
+  - ApprovalsInForce
   - RoleBinding
   - SignatureDoesNotMatch
   - SourcesMatch

@@ -511,6 +511,7 @@ C5:
     and holds no fee and no budget. An approved study's tasks stay within the total that was approved.
   code:
     - vault/src/store/budget/study-totals.ts#studyProblem
+    - vault/src/permissions/declared-access.ts#DeclaredAccess
     - protocol/src/rules/members/register-vault.ts#registerVault
     - vault/src/tasks/checks/task-checks.ts#taskRefusal
     - vault/src/store/budget/quotas.ts#quotaProblem
@@ -525,6 +526,7 @@ C5:
     - vault/src/store/budget/quotas.test.ts
     - vault/src/store/journaling/journal-copy.test.ts
     - test/sql/ruled-columns.test.ts
+    - vault/src/permissions/declared-access.test.ts
 
 B1:
   says: >-

@@ -153,4 +153,12 @@ export {
   pagesIn,
   type Page,
 } from './result-pages.ts';
+export {
+  decisionOfEntry,
+  EntryError,
+  packEntry,
+  planOfEntry,
+  type EntryPlan,
+  type EntryText,
+} from './approval-entries.ts';
 export { openRuleNote, sealRuleNote } from './rule-notes.ts';

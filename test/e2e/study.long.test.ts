@@ -2,7 +2,7 @@
  * The study of examples/hospitals on a pilot's pods. Two hospitals join by invitation, with 8,000
  * patients each. Alder must approve, and birch goes down half-way.
  */
-import { copyFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -11,27 +11,18 @@ import type { Comparison, Flow, StudyResult } from '@scs/client/study';
 import type { Task } from '@scs/protocol/resources';
 import type { StatementRequest } from '@scs/protocol/rules';
 import { step } from '../../tools/scripts/host/progress.ts';
-import { kubectlOf, type Kubectl } from '../../tools/cluster/kubectl.ts';
-import { buildImages, embeddedCluster, IMAGES } from '../../tools/demo/cluster-under-test.ts';
+import type { Kubectl } from '../../tools/cluster/kubectl.ts';
 import { withDuckDb } from '../../tools/demo/data.ts';
 import { repository } from '../../tools/demo/folders.ts';
-import { installPlugin, makeGroup, type DemoGroup } from '../../tools/demo/group.ts';
-import { mastersReady } from '../../tools/demo/scenario.ts';
-import { applySecrets, installMasters, SYSTEM, until, waitForVault } from '../../tools/demo/system.ts';
-import { admitMembers, HOSPITALS, importPatients, PATIENTS, shellsIn, type RunAs } from '../group/pilot-members.ts';
-import { FILES } from './examples/hospitals.ts';
+import type { DemoGroup } from '../../tools/demo/group.ts';
+import { until, waitForVault } from '../../tools/demo/system.ts';
+import { admitMembers, HOSPITALS, importPatients, PATIENTS, type RunAs } from '../group/pilot-members.ts';
 import { PATIENCE_MS } from './installation/system.ts';
-import { CLUSTER } from './names.ts';
 import { useOwnCluster } from './own-cluster.ts';
+import { foundStudyGroup, untilExplained } from './study-group.ts';
 
 /** The generator's log hazard ratios of sex, age and creatinine. */
 const PLANTED = [0.35, 0.06, 0.7];
-/** A short window for answers lets the masters give a site up soon. */
-const GROUP = `name: study
-profile: pilot
-catalogue: catalogue.yaml
-policy: { privacy: study, windows: { answer: 60s } }
-chain: none`;
 const RUN = 'kubectl symphony study -f study.yaml --out results -o json';
 
 interface Printed extends Pick<StudyResult, 'spent' | 'vaults'> {
@@ -45,21 +36,6 @@ let as: RunAs;
 const tasks = async (): Promise<Task[]> =>
   JSON.parse(await kubectl('get', 'tasks', '-n', 'analysts', '-o', 'json')).items;
 
-const foundGroup = async (): Promise<void> => {
-  const [cluster, { images, measurement }] = await Promise.all([
-    embeddedCluster(true, CLUSTER),
-    buildImages(['scs-reader', 'scs-devnet']),
-  ]);
-  kubectl = await kubectlOf(cluster.kubeconfig);
-  group = await makeGroup(CLUSTER, measurement, true, { group: GROUP, catalogue: FILES.tables });
-  as = shellsIn(group.folder, cluster.kubeconfig);
-  await Promise.all([cluster.load(images), installPlugin(CLUSTER), applySecrets(kubectl, group, SYSTEM)]);
-  await installMasters(cluster.kubeconfig, group, IMAGES);
-  await copyFile(FILES.study, join(group.folder, 'study.yaml'));
-  await as('operator', `node ${FILES.generator} records && kubectl symphony group use .`);
-  await mastersReady({ kubectl });
-};
-
 const openVault = async (name: string): Promise<void> => {
   const tables = ['study.patient', 'study.diagnosis'];
   const offered = tables.map((table) => `--table ${table}`).join(' ');
@@ -69,11 +45,6 @@ const openVault = async (name: string): Promise<void> => {
   const ruled = name === 'alder' && { actors: [], rules: [{ actor: 'institute', statements: 'approved' }] };
   await kubectl.applyText(stringify({ ...vault, spec: { ...vault.spec, ...ruled } }));
   for (const table of tables) await importPatients(as, name, join(group.folder, 'records', name, `${table}.csv`));
-};
-
-const untilExplained = (what: string, holds: (text: string) => boolean, file = 'study.yaml') => {
-  const explained = () => as('institute', `kubectl symphony study -f ${file} --explain 2>&1 || true`);
-  return until(what, PATIENCE_MS, async () => holds(await explained()) || undefined, explained, 10_000);
 };
 
 const approveAtAlder = async (file: string): Promise<string> => {
@@ -113,18 +84,25 @@ const expectNear = (estimate: Estimate | null | undefined, value: number): void 
 };
 
 useOwnCluster(async () => {
-  await step('a pilot without a chain', foundGroup);
+  ({ group, kubectl, as } = await step('a pilot without a chain', foundStudyGroup));
   await step('an analyst and two hospitals join', () => admitMembers(as, repository));
   await step('their Vaults and records', () => Promise.all(HOSPITALS.map(openVault)));
 });
 
 test('C5: nothing runs before alder has approved the study', async () => {
-  await untilExplained('both Vaults and the rule', (text) => /birch\/hospital[^]*has not approved/.test(text));
+  await untilExplained(as, 'study.yaml', 'both Vaults and the rule', (text) =>
+    /birch\/hospital[^]*has not approved/.test(text),
+  );
   expect(await as('institute', `! ${RUN} 2>&1`)).toContain('alder/hospital has not approved this study');
   expect(await tasks()).toEqual([]);
   const page = await approveAtAlder('study.yaml');
   expect(page).toMatch(/study\.diagnosis: code[^]*60% of the submitter's budget/);
-  await untilExplained('the approval', (text) => text.includes('in reserve') && !text.includes("can't run"));
+  await untilExplained(
+    as,
+    'study.yaml',
+    'the approval',
+    (text) => text.includes('in reserve') && !text.includes("can't run"),
+  );
 });
 
 test('the command is killed during the fit, and birch then goes down, which stops the next step', async () => {
@@ -146,6 +124,8 @@ test('once birch is back, the study pays for the rest, and holds the truth', asy
   await scaleBirch(1);
   await waitForVault(kubectl, 'birch', 'hospital');
   await untilExplained(
+    as,
+    'study.yaml',
     'birch to be back',
     (text) => /^adjusted +cox +done/m.test(text) && !/be away|can't run/.test(text),
   );
@@ -188,9 +168,10 @@ test('I1: a linear, a logistic and a Poisson model complete, hold the truth, and
   await writeFile(join(group.folder, 'families.yaml'), OTHER_FAMILIES);
   await approveAtAlder('families.yaml');
   await untilExplained(
+    as,
+    'families.yaml',
     'the approval',
     (text) => text.includes('in reserve') && !text.includes("can't run"),
-    'families.yaml',
   );
   const { steps } = JSON.parse(await as('institute', 'kubectl symphony study -f families.yaml --out families -o json'));
   const [women, men] = await withDuckDb(async (db) => {

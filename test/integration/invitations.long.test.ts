@@ -212,8 +212,10 @@ test('N4: an analyst who has lost its key gets a new one, which an owner accepts
   await expect(owner('accept-key', 'main', 'mill=0x1')).rejects.toThrow('another address');
   const byAddress = `${addressIn('mill')}=${addressIn('laptop')}`;
   await expect(owner('accept-key', 'main', named)).rejects.toThrow(`give ${byAddress}`);
+  const onlyPrinted = await owner('accept-key', 'main', byAddress, '--print');
   const printed = await owner('accept-key', 'main', byAddress);
   const keyChanges = [{ from: addressIn('mill'), to: addressIn('laptop') }];
+  expect(parse(onlyPrinted)).toEqual({ keyChanges });
   expect(parse(printed.slice(printed.indexOf('\n')))).toEqual({ keyChanges });
   expect(parse(await kubectl('get', 'vault/main', '-n', 'roastery', '-o=json'))).toMatchObject({
     spec: { keyChanges },

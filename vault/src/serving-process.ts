@@ -21,6 +21,7 @@ import { Liveness } from './liveness.ts';
 import { hasImports, SourceLoader } from './loading.ts';
 import { openVault } from './open-vault.ts';
 import { Approvals } from './permissions/approvals.ts';
+import { DeclaredAccess } from './permissions/declared-access.ts';
 import { RuleNotes } from './permissions/rule-notes.ts';
 import { ReplyDelay } from './tasks/reply-timing.ts';
 import { backupStorageOf, bucketOf, segmentBucketOf } from './external-storage.ts';
@@ -83,12 +84,14 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const broken = new AbortController();
   const ending = AbortSignal.any([signal, broken.signal]);
   let maintenance: Maintenance | undefined;
+  let access: DeclaredAccess | undefined;
   const health = (): VaultHealthStatus => {
     if (ending.aborted) return STOPPING;
     const problem = readiness.ready ? (catalogues?.problemWith(tables) ?? sources?.problem) : undefined;
     if (problem) return { ...problem, ready: hasServed };
     if (readiness === SERVING && !hasServed) return { ...IMPORTING, ready: false };
-    return readiness === SERVING && maintenance?.failure ? { ready: true, ...maintenance.failure } : readiness;
+    const failure = maintenance?.failure ?? access?.problem;
+    return readiness === SERVING && failure ? { ready: true, ...failure } : readiness;
   };
   let follower: TaskFollower | undefined;
   let serving: VaultStore | undefined;
@@ -137,6 +140,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const policies = new PolicyCache(genesis, masters);
   const pace = new ReplyDelay({ now: () => performance.now(), sleep });
   approvals = await Approvals.open(store, manifest, now);
+  access = new DeclaredAccess({ store, masters, manifest, approvals, catalogues });
   const enforcement: LiveManifest = new LiveManifest({
     manifest,
     vault: store.vault,
@@ -144,6 +148,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     mountedSpec: () => readManifest(env),
     agentKey: () => readAgentKey(env),
     apply: async () => {
+      await access.apply();
       await Promise.race([sealRules(), sleep(SEALING_MS)]);
     },
     onEnforced: () => approvals.onDecision?.(),
@@ -164,7 +169,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     log,
     now,
   };
-  const notes = new RuleNotes(context);
+  const notes = new RuleNotes({ ...context, access });
   const sealRules = (): Promise<void> =>
     notes.refresh().catch((error: unknown) => log.warn({ code: errorCode(error) }, 'a rule is not sealed yet'));
   uses = new UseLog(context);
@@ -230,6 +235,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     every(MAINTENANCE_MS, () => removeAbandonedUploads(store.folders.incoming, now())),
     every(COMPACTION_MS, () => maintenance.compact()),
     every(MANIFEST_POLL_MS, () => enforcement.followFile()),
+    every(MANIFEST_POLL_MS, async () => enforcement.refusal ?? access.retry(), 'an approval is not journaled yet'),
     every(RULE_NOTES_MS, sealRules),
     uses.run(ending),
     every(DIVIDENDS_MS, () => dividends.runOnce(), 'dividends are not done; trying again'),

@@ -6,7 +6,8 @@ import { besideVault, connect, type RulesInForce } from '@scs/client/cluster';
 import { vaultNamesOf } from '@scs/client/fit';
 import type { SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { cohortContext, planCohort, planSteps, readStudy, studyToApprove } from '@scs/client/study';
+import type { QuoteContext } from '@scs/client/sql';
+import { cohortContext, planCohort, planSteps, readStudy, studyToApprove, type PlannedStudy } from '@scs/client/study';
 import type { Invocation } from '../shell/command.ts';
 import { listRequests } from '../vault/requests.ts';
 import { releasedLines, type Fact } from '../vault/template-facts.ts';
@@ -37,11 +38,21 @@ const replacedFacts = (earlier: StatementRequest | undefined): Fact[] =>
   earlier?.study
     ? [
         [
-          'replaces',
+          earlier.entry ? 'adds to' : 'replaces',
           [`request ${earlier.number}. Its spending counts towards the new total: ${spentOfStudy(earlier.study)}`],
         ],
       ]
     : [];
+
+/** Returns the page, the plans and the total that a Vault stores for a study. */
+export const studyForOwners = (planned: PlannedStudy, context: QuoteContext, genesis: Genesis) => {
+  const allows = planned.steps.flatMap(({ kind, question, spec }) => {
+    const approved = { ...question, parameters: [], isTextChecked: true };
+    if (kind !== 'fit') return releasedLines(templateOf(approved)!, approved);
+    return isPilot(genesis) && spec.kind !== 'survival' ? IN_A_PILOT : [];
+  });
+  return studyToApprove(planned, context, { allows: [...new Set(allows)], limits: limitsOf(genesis) });
+};
 
 /** Approves nothing. Throws ScsError. */
 export const reviewStudy = async (
@@ -54,14 +65,10 @@ export const reviewStudy = async (
   const cohort = planCohort({ file, catalogue, postgres: await loadPostgres() });
   const context = await cohortContext(cohort, policy, connect(besideVault(invocation)), submitter);
   const planned = planSteps(cohort, vaultNamesOf(context));
-  const allows = planned.steps.flatMap(({ kind, question, spec }) => {
-    const approved = { ...question, parameters: [], isTextChecked: true };
-    if (kind !== 'fit') return releasedLines(templateOf(approved)!, approved);
-    return isPilot(genesis) && spec.kind !== 'survival' ? IN_A_PILOT : [];
-  });
-  const study = studyToApprove(planned, context, { allows: [...new Set(allows)], limits: limitsOf(genesis) });
+  const study = studyForOwners(planned, context, genesis);
   const requests = await listRequests(invocation, vault);
-  const earlier = requests.find((one) => one.submitter === submitter && one.study?.name === study.name);
+  const versions = requests.filter((one) => one.submitter === submitter && one.study?.name === study.name);
+  const earlier = versions.find(({ entry }) => !entry) ?? versions.at(-1);
   const decision = { kind: 'study', submitter, usage: file.spec.usage, study } as const;
   const digest = hash('sha256', JSON.stringify(decision));
   return { decision, digest, facts: [...study.page, ...replacedFacts(earlier), ['digest', [digest]]] };

@@ -9,6 +9,7 @@ import { currentVaultStatus } from './current-status.ts';
 
 const VaultObject = z.object({ status: VaultStatus.optional() });
 export interface VaultObjects {
+  readonly namespace: string;
   /** The state is `Unknown` if the agent's heartbeat is stale. */
   readonly vault: () => Promise<z.infer<typeof VaultObject>>;
   readonly pod: () => Promise<V1Pod | undefined>;
@@ -33,6 +34,7 @@ export const vaultObjects = (invocation: Invocation, name: string): VaultObjects
     await ask(what, () => objects.patchNamespacedCustomObject({ ...vault, body }, merge));
   };
   return {
+    namespace,
     vault: async () => {
       const { status } = VaultObject.parse(await ask(what, () => objects.getNamespacedCustomObject(vault)));
       return { status: status && currentVaultStatus(status, invocation.now().getTime()) };

@@ -59,8 +59,9 @@ export const factLines = (facts: readonly Fact[]): string[] => facts.flatMap(([n
 /** All that an owner is told beside the statement and its plan. The texts are not escaped yet. */
 export const requestFacts = (request: ReviewedRequest, policy: Policy | undefined): Fact[] => {
   const { task, partners, parameters, reason, study } = request;
+  const origin: Fact = ['manifest', request.entry ? [`the entry ${request.entry.name} of spec.approvals`] : []];
   const reasons: Fact = ['reason', reason === undefined ? [] : [reason]];
-  if (study) return [...study.page, ['spent', study.taken === undefined ? [] : [spentOfStudy(study)]], reasons];
+  if (study) return [...study.page, ['spent', study.taken === undefined ? [] : [spentOfStudy(study)]], origin, reasons];
   const columns = request.tables.map((table) => {
     const read = request.reads.filter((one) => one.table === table).map(({ column }) => column);
     return `${table}: ${read.join(', ') || 'no column'}`;
@@ -73,6 +74,7 @@ export const requestFacts = (request: ReviewedRequest, policy: Policy | undefine
     ['partners', partners.length > 0 ? [partners.join(', ')] : []],
     ['asked by', task === undefined ? [] : [`task ${task}`]],
     ...costFacts(request, policy),
+    origin,
     reasons,
   ];
 };

@@ -96,5 +96,6 @@ export {
   SealedRule,
   SubmitterRule,
 } from './vault-rules.ts';
+export { ApprovalEntry, MAX_STUDY_LENGTH, type ApprovalStatus } from './vault-approvals.ts';
 export { currentAddress, KeyChange, withFormerAddresses } from './key-changes.ts';
 export { HOW_TO_SUPPLY, tableNotices, TablesReport } from './tables-report.ts';

@@ -5,7 +5,7 @@ import { sha256Hex } from '../core/encoding/hash.ts';
 import { VaultSpec } from './vault.ts';
 
 /** A running Vault takes these up at once. */
-export const RELOADED_FIELDS: readonly (keyof VaultSpec)[] = ['actors', 'rules', 'quotas', 'limits'];
+export const RELOADED_FIELDS: readonly (keyof VaultSpec)[] = ['actors', 'rules', 'approvals', 'quotas', 'limits'];
 
 /** These need a restart, but do not decide who may ask what. Every field not listed here does. */
 const OPERATIONAL_FIELDS: readonly (keyof VaultSpec)[] = [

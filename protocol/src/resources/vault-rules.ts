@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { ActorReference, Address, CoveredPeriod } from '../core/schemas.ts';
 import { usages } from '../governance/policy.ts';
+import { ApprovalStatus, MAX_APPROVALS } from './vault-approvals.ts';
 
 export const MAX_RULES = 32;
 export const DEFAULT_WAIT_DAYS = 7;
@@ -35,7 +36,7 @@ export const SubmitterRule = z.object({
   statements: z
     .enum(['any', 'approved'])
     .optional()
-    .describe('With `approved`, it may ask only what `vault approve` has approved; absent = any.'),
+    .describe('With `approved`, it may ask only what `approvals` or `vault approve` allow; absent = any.'),
   waitDays: z
     .int()
     .min(0)
@@ -58,7 +59,11 @@ export const SealedRule = z.object({
 export type SealedRule = z.infer<typeof SealedRule>;
 
 /** The part of a Vault's health report that concerns its rules. */
-export const RulesReport = z.object({ waiting: z.int().min(0), rules: z.array(SealedRule).max(MAX_RULES) });
+export const RulesReport = z.object({
+  waiting: z.int().min(0),
+  rules: z.array(SealedRule).max(MAX_RULES),
+  approvals: z.array(ApprovalStatus).max(MAX_APPROVALS).optional(),
+});
 export type RulesReport = z.infer<typeof RulesReport>;
 
 interface Permitting {

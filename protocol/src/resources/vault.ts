@@ -22,6 +22,7 @@ import { Matching } from './matching.ts';
 import { ReceiptsSpec } from './receipts.ts';
 import { RightsSpec } from './rights.ts';
 import { SourceStatus } from './source-reading.ts';
+import { ApprovalEntry, ApprovalStatus, MAX_APPROVALS } from './vault-approvals.ts';
 import { VaultLabel } from './vault-choice.ts';
 import { KeyChange } from './key-changes.ts';
 import { MAX_RULES, SubmitterRule } from './vault-rules.ts';
@@ -63,6 +64,11 @@ export const VaultSpec = z.object({
     .max(MAX_RULES)
     .optional()
     .describe('Further submitters, each with limits of what it may ask.'),
+  approvals: z
+    .array(ApprovalEntry)
+    .max(MAX_APPROVALS)
+    .optional()
+    .describe('Approved statements and studies, as `vault approve --print` writes them. Removing one withdraws it.'),
   keyChanges: z
     .array(KeyChange)
     .max(256)
@@ -240,6 +246,11 @@ export const VaultStatus = z.object({
   lastRestore: RestoreOutcome.optional().describe('How the last request to restore ended.'),
   sources: z.array(SourceStatus).max(32).optional().describe('When each source was last read, and what came.'),
   waitingRequests: z.int().min(0).optional().describe('Statements that wait for approval; see `vault requests`.'),
+  approvals: z
+    .array(ApprovalStatus)
+    .max(MAX_APPROVALS)
+    .optional()
+    .describe('The effect of each entry of `spec.approvals`.'),
   publicKey: PublicKey.optional().describe("The Vault's Ed25519 key, made by itself."),
   records: z.string().max(32).optional().describe('Public size band as text, never a count.'),
   certified: Proof.optional().describe("The masters' certified entry of this Vault."),
@@ -266,7 +277,7 @@ export const VaultStatus = z.object({
         address: Address.optional().describe('Absent if it meant nobody when it entered the manifest.'),
       }),
     )
-    .max(1300)
+    .max(1300 + MAX_APPROVALS)
     .optional()
     .describe('The actor that each name means, for as long as the manifest has it.'),
   conditions: z.array(Condition).max(16).optional().describe('Conditions by type.'),

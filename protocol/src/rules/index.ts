@@ -47,11 +47,13 @@ export { revokedTlsKeys } from './members/agents.ts';
 export { nameIndex, REGISTRATION_RATE } from './members/joining.ts';
 export { sameOffer } from './members/register-vault.ts';
 export {
+  ApprovedStudy,
   comparedColumns,
   Decision,
   hasSumsOf,
   isCovered,
   MAX_STUDY_STEPS,
+  parameterProblem,
   partsOf,
   Pattern,
   patternsOf,
@@ -61,13 +63,12 @@ export {
   stateAt,
   StatementRequest,
   templateOf,
-  type ApprovedStudy,
   type Question,
   type Standing,
 } from './permissions/requests.ts';
 export { boundOnGrid, STEPS_PER_DOUBLING } from './permissions/bound-grid.ts';
 export { CataloguePin, cataloguePin, tablesDiffering } from './permissions/catalogue-pin.ts';
-export type { Parameter } from './permissions/parameter.ts';
+export type { Parameter } from '../resources/vault-approvals.ts';
 export { oddBounds, Template } from './permissions/template.ts';
 export { lastMissedIndex } from './uses/missed-tasks.ts';
 export { APPROVAL_EXPIRED } from './permissions/hold.ts';

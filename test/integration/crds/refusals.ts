@@ -98,6 +98,7 @@ export const rules: readonly (readonly [what: string, object: KubeObject, answer
       'one of volumeClaim, s3 and azure',
     ],
     ['segments without a bucket', aVault('x', { segments: {}, cloudSecret: 's' }), 'set one of s3 and azure'],
+    ['an approval without a text', aVault('x', { approvals: [{ name: 'a', actor: address, usage: 'analytics', digest: '0'.repeat(64), plan: '' }] }), 'set one of sql and study'],
     ['a container without credentials', aVault('x', { backup: { azure: { account: 'abc', container: 'abc' } } }), 'need cloudSecret'],
     [
       'a table in Azure',

@@ -15,6 +15,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
     180,
   ],
   ['cli/build.test.ts', 180],
+  ['cli/src/commands/enterprise/vault-check.test.ts', 60],
   ['enclave-sidecar/src/{enclave,aggregator/masked-sum,join/**/*,slice/review,slice/kept-features}.test.ts', 60],
   ['proto/src/{connection,masters-*}.test.ts', 60],
   ['operator/src/master/projection/odometers.test.ts', 60],

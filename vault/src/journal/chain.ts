@@ -36,6 +36,7 @@ export type JournalKind =
   | 'output'
   | 'join'
   | 'request'
+  | 'key-changes'
   | 'use'
   | 'incidents'
   | 'commit'

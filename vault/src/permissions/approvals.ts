@@ -3,19 +3,17 @@
  * journaled before it counts, so a restart or a restore loses none.
  *
  *   waiting ──> approved <──> declined
- *      └──> expired, at its deadline. An approval expires too, when its rule is removed.
+ *      └──> expired, at its deadline. An approval expires when its rule or its entry is removed.
  */
-import { identifierName } from '@scs/protocol/catalogue';
 import {
   currentAddress,
   DEFAULT_WAIT_DAYS,
   ruleFor,
+  type ApprovalEntry,
   type SubmitterRule,
   type VaultSpec,
 } from '@scs/protocol/resources';
 import {
-  comparedColumns,
-  hasSumsOf,
   isCovered,
   patternsOf,
   standingOf,
@@ -26,16 +24,15 @@ import {
   type Standing,
   type StatementRequest,
 } from '@scs/protocol/rules';
-import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn, tablesOf } from '@scs/protocol/sql';
-import { CodedError, ConcurrencyLimiter } from '@scs/runtime';
+import { tablesOf } from '@scs/protocol/sql';
+import { decisionOfEntry } from '@scs/proto';
+import { ConcurrencyLimiter } from '@scs/runtime';
 import { takenByStudy, type StudyTotal } from '../store/budget/study-totals.ts';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { refusal, type Refusal } from '../tasks/refusal.ts';
-import { catalogueProblem } from './catalogue-check.ts';
-
-/** Its message quotes nothing but the owner's own decision. */
-export class DecisionError extends CodedError<'RequestUnknown' | 'DecisionInvalid' | 'CatalogueMismatch'> {}
+import { requestAfter, type Deciding } from './decisions.ts';
+import { declinedWith, isSameStudy, isUnchanged, versionOf } from './entries.ts';
 
 export type NewRequest = Omit<StatementRequest, 'number' | 'state' | 'time' | 'deadline' | 'parameters'>;
 type KnownRequest = StatementRequest & { readonly patterns: readonly Pattern[] };
@@ -53,34 +50,6 @@ const waitingUntil = (deadline: number): Refusal =>
     'ApprovalPending',
     `the statement waits for the owners of this Vault until ${new Date(deadline).toISOString().slice(0, 16)}Z`,
   );
-
-type Scanned = Pick<StatementRequest, 'tables' | 'reads'>;
-
-const scannedHere = (sqlPlan: string, { domains }: VaultSpec): Scanned => {
-  const plan = decodeSignedPlan(sqlPlan);
-  const scanned = (isJoin(plan) ? plan.sides : [plan])
-    .filter((part) => domains.some(({ name }) => name === part.domain))
-    .flatMap((part) => tablesIn(part).map((table) => ({ table, columns: scannedColumns(part, table) })));
-  const identifier = isJoin(plan) ? [identifierName(plan.identifier)] : [];
-  return {
-    tables: scanned.map(({ table }) => table),
-    reads: scanned.flatMap(({ table, columns }) => [...columns, ...identifier].map((column) => ({ table, column }))),
-  };
-};
-
-const scannedBy = (sqlPlan: string, manifest: VaultSpec): Scanned => {
-  const scanned = scannedHere(sqlPlan, manifest);
-  if (scanned.tables.length > 0) return scanned;
-  throw new DecisionError('DecisionInvalid', 'the statement reads no table of this Vault');
-};
-
-const checkParameters = (request: StatementRequest): void => {
-  const compared = comparedColumns(request);
-  const idle = request.parameters.find(({ column }) => !compared.includes(column));
-  if (!idle) return;
-  const instead = compared.length > 0 ? `These can be parameters: ${compared.join(', ')}` : 'It takes no parameter';
-  throw new DecisionError('DecisionInvalid', `the statement compares ${idle.column} with no constant. ${instead}`);
-};
 
 export class Approvals {
   readonly #store: VaultStore;
@@ -113,11 +82,17 @@ export class Approvals {
     return this.#store.database.read(async (sql) => {
       const listed: StatementRequest[] = [];
       for (const request of this.requests) {
-        const study = request.study && { ...request.study, taken: String(await takenByStudy(sql, request.number)) };
+        const taken = String(await takenByStudy(sql, ...this.#numbersOfStudy(request)));
+        const study = request.study && { ...request.study, taken };
         listed.push(study ? { ...request, study } : request);
       }
       return listed;
     });
+  }
+
+  /** All versions of a study spend from one total, whoever approved them. */
+  #numbersOfStudy(request: StatementRequest): number[] {
+    return [...this.#requests.values()].filter((other) => isSameStudy(request, other)).map(({ number }) => number);
   }
 
   get waiting(): number {
@@ -128,6 +103,7 @@ export class Approvals {
   of(submitter: string): KnownRequest[] {
     return [...this.#requests.values()]
       .filter((request) => request.submitter === submitter && stateAt(request, this.#now()) !== 'expired')
+      .filter((request) => !this.#hasLapsed(request))
       .toSorted((a, b) => (b.decidedAt ?? b.time) - (a.decidedAt ?? a.time) || b.number - a.number);
   }
 
@@ -153,7 +129,13 @@ export class Approvals {
     const covering = approved
       .toSorted((a, b) => likeness(b) - likeness(a))
       .find(({ study, patterns }) => study && isCovered(question, [...plain, ...patterns], tables));
-    return covering?.study ? { request: covering.number, microRho: BigInt(covering.study.microRho) } : NOT_APPROVED;
+    if (!covering?.study) return NOT_APPROVED;
+    const others = this.#numbersOfStudy(covering).filter((number) => number !== covering.number);
+    return {
+      request: covering.number,
+      microRho: BigInt(covering.study.microRho),
+      ...(others.length > 0 && { others }),
+    };
   }
 
   /** Returns undefined if the question is approved. */
@@ -173,9 +155,9 @@ export class Approvals {
 
   /** The approved and waiting requests of submitters whose rule was removed. */
   get unruled(): StatementRequest[] {
+    const ruled = new Set(this.#manifest.rules?.map(({ actor }) => this.#currentOf(actor)));
     return this.requests.filter(
-      (request) =>
-        !ruleFor(this.#manifest, request.submitter) && ['approved', 'waiting'].includes(stateAt(request, this.#now())),
+      (request) => !ruled.has(request.submitter) && ['approved', 'waiting'].includes(stateAt(request, this.#now())),
     );
   }
 
@@ -202,18 +184,64 @@ export class Approvals {
   /** Without `needsPin`, a decision may omit its catalogue. Throws DecisionError and StoreError. */
   decide(decision: Decision, { needsPin = true } = {}): Promise<StatementRequest> {
     return this.#changes.run(async () => {
-      try {
-        const request = { ...this.#decided(decision), decidedAt: this.#now() };
-        checkParameters(request);
-        const problem = catalogueProblem(decision, this.#store.catalogue, needsPin);
-        if (problem !== undefined) throw new DecisionError('CatalogueMismatch', problem);
-        await this.#save(request);
-        await this.#endNeedless(request.submitter);
-        this.onDecision?.();
-        return request;
-      } catch (error) {
-        throw error instanceof PlanError ? new DecisionError('DecisionInvalid', error.message) : error;
-      }
+      const request = requestAfter(decision, this.#deciding, needsPin);
+      await this.#save(request);
+      const { state, reason, decidedAt } = request;
+      if (state === 'declined')
+        for (const other of declinedWith(request, this.requests))
+          await this.#save({ ...other, state, reason, decidedAt });
+      await this.#endNeedless(request.submitter);
+      this.onDecision?.();
+      return request;
+    });
+  }
+
+  #isFrom(entry: ApprovalEntry, request: StatementRequest): boolean {
+    return request.entry?.version === versionOf(entry) && request.submitter === this.#currentOf(entry.actor);
+  }
+
+  #hasLapsed(request: StatementRequest): boolean {
+    if (!request.entry || request.state !== 'approved') return false;
+    const entry = this.#manifest.approvals?.find((one) => this.#isFrom(one, request));
+    return !entry || ruleFor(this.#manifest, entry.actor)?.statements !== 'approved';
+  }
+
+  /** The approvals whose entries have left the manifest. They allow nothing from that moment. */
+  get lapsed(): StatementRequest[] {
+    return this.requests.filter((request) => this.#hasLapsed(request));
+  }
+
+  /** Journals the end of those. Throws StoreError. */
+  endLapsed(): Promise<void> {
+    return this.#changes.run(async () => {
+      const ended = { state: 'waiting', deadline: this.#now(), reason: 'The manifest withdrew it.' } as const;
+      for (const request of this.lapsed) await this.#save({ ...request, ...ended });
+    });
+  }
+
+  /** Returns undefined unless this version of the entry is approved or declined. */
+  requestOf(entry: ApprovalEntry): StatementRequest | undefined {
+    return this.#requests.values().find((request) => request.state !== 'waiting' && this.#isFrom(entry, request));
+  }
+
+  /** Approves an entry, unless it was declined. Throws EntryError, DecisionError and StoreError. */
+  grant(entry: ApprovalEntry): Promise<void> {
+    return this.#changes.run(async () => {
+      if (this.requestOf(entry)) return;
+      const { requests } = this;
+      const { number, time } = requests.find((request) => this.#isFrom(entry, request)) ?? this.#next();
+      const granted = {
+        ...requestAfter(decisionOfEntry(entry), this.#deciding),
+        number,
+        time,
+        submitter: this.#currentOf(entry.actor),
+        entry: { name: entry.name, version: versionOf(entry) },
+      };
+      const declined = requests.find((request) => request.state === 'declined' && isUnchanged(request, granted));
+      const { state, reason, decidedAt } = declined ?? granted;
+      await this.#save({ ...granted, state, reason, decidedAt });
+      await this.#endNeedless(granted.submitter);
+      this.onDecision?.();
     });
   }
 
@@ -224,77 +252,17 @@ export class Approvals {
         await this.#save({ ...request, deadline: this.#now() });
   }
 
-  #decided(decision: Decision): StatementRequest {
-    if (decision.kind === 'add') return this.#added(decision);
-    if (decision.kind === 'study') return this.#approvedStudy(decision);
-    const known = this.#requests.get(decision.number);
-    if (!known) throw new DecisionError('RequestUnknown', `there is no request ${decision.number}`);
-    const { patterns: _patterns, reason: _reason, ...request } = known;
-    if (decision.kind === 'decline') return { ...request, state: 'declined', reason: decision.reason };
-    if (decision.kind === 'renew') {
-      if (request.state !== 'approved' || !request.isTextChecked)
-        throw new DecisionError('DecisionInvalid', `request ${request.number} has no approved text`);
-      return { ...request, sqlPlan: decision.sqlPlan, ...scannedBy(decision.sqlPlan, this.#manifest) };
-    }
-    this.#checkRule(request.submitter);
-    const { planned, parameters } = decision;
-    const approved: StatementRequest = { ...request, state: 'approved', parameters };
-    if (!planned) return approved;
-    // The task that asked may only have sought bounds. The owner's plan has the whole statement.
-    if (!hasSumsOf({ ...request, ...planned }, request))
-      throw new DecisionError('DecisionInvalid', `request ${request.number} asks for more than that text does`);
-    const { sql, sqlPlan } = planned;
-    return { ...approved, sql, sqlPlan, isTextChecked: true, ...scannedBy(sqlPlan, this.#manifest) };
+  /** Whether the owners have ever accepted another key in place of this one. */
+  isReplaced(submitter: string): boolean {
+    return this.#store.acceptedKeys.replacementOf(submitter, this.#manifest.keyChanges) !== undefined;
   }
 
-  #added({ submitter, usage, parameters, planned }: Extract<Decision, { kind: 'add' }>): StatementRequest {
-    this.#checkRule(submitter);
-    return {
-      ...this.#next(),
-      sql: planned.sql,
-      sqlPlan: planned.sqlPlan,
-      ...scannedBy(planned.sqlPlan, this.#manifest),
-      submitter,
-      state: 'approved',
-      class: 'query',
-      usage,
-      isTextChecked: true,
-      parameters,
-      partners: [],
-    };
+  #currentOf(submitter: string): string {
+    return currentAddress(submitter, this.#store.acceptedKeys.changes(this.#manifest.keyChanges));
   }
 
-  /** An edited study keeps its request, so all that it has spent counts towards its new total. */
-  #approvedStudy({ submitter, usage, study: pinned }: Extract<Decision, { kind: 'study' }>): StatementRequest {
-    const { catalogue: _pin, ...study } = pinned;
-    this.#checkRule(submitter);
-    const scanned = study.steps.map(({ sqlPlan }) => scannedHere(sqlPlan, this.#manifest));
-    const tables = [...new Set(scanned.flatMap((one) => one.tables))];
-    if (tables.length === 0) throw new DecisionError('DecisionInvalid', 'the study reads no table of this Vault');
-    const reads = new Map(scanned.flatMap((one) => one.reads).map((read) => [JSON.stringify(read), read]));
-    const earlier = this.requests.find((one) => one.submitter === submitter && one.study?.name === study.name);
-    const { number, time } = earlier ?? this.#next();
-    return {
-      number,
-      time,
-      submitter,
-      state: 'approved',
-      class: 'query',
-      usage,
-      study,
-      tables,
-      reads: [...reads.values()],
-      parameters: [],
-      partners: [],
-    };
-  }
-
-  #checkRule(submitter: string): void {
-    if (ruleFor(this.#manifest, submitter)?.statements !== 'approved')
-      throw new DecisionError(
-        'DecisionInvalid',
-        `an approval would have no effect. First add to spec.rules: { actor: '${submitter}', statements: approved }`,
-      );
+  get #deciding(): Deciding {
+    return { manifest: this.#manifest, catalogue: this.#store.catalogue, requests: this.requests, next: this.#next() };
   }
 
   #next(): Pick<StatementRequest, 'number' | 'time'> {
@@ -309,7 +277,7 @@ export class Approvals {
 
   /** Patterns are never stored, so a later release compares old plans in its own normal form. */
   #remember(request: StatementRequest, patterns = patternsOf(request)): void {
-    const submitter = currentAddress(request.submitter, this.#manifest.keyChanges);
+    const submitter = this.#currentOf(request.submitter);
     this.#requests.set(request.number, { ...request, submitter, patterns });
   }
 }

@@ -6,6 +6,7 @@ import { sealRuleNote } from '@scs/proto';
 import { quotasFor } from '../store/budget/quotas.ts';
 import { certifiedActor, type CertifiedLeafReader } from '../tasks/certified.ts';
 import type { Approvals } from './approvals.ts';
+import type { DeclaredAccess } from './declared-access.ts';
 
 interface NoteContext {
   readonly genesis: Genesis;
@@ -13,6 +14,7 @@ interface NoteContext {
   readonly masters: CertifiedLeafReader;
   readonly store: { readonly vault: string };
   readonly approvals: Approvals;
+  readonly access?: Pick<DeclaredAccess, 'report'>;
 }
 
 /** A note only foretells the Vault's answer, so the first digits of a part are enough. */
@@ -59,11 +61,11 @@ export class RuleNotes {
   }
 
   get report(): RulesReport | undefined {
-    const { manifest, approvals } = this.#context;
+    const { manifest, approvals, access } = this.#context;
     const rules = [...this.#byActor].flatMap(([actor, { sealed }]) =>
       sealed === undefined ? [] : [{ actor, sealed }],
     );
-    return manifest.rules && { waiting: approvals.waiting, rules };
+    return (manifest.rules ?? manifest.approvals) && { waiting: approvals.waiting, rules, approvals: access?.report };
   }
 
   /** Throws MastersUnavailable. */

@@ -69,6 +69,7 @@ import { Snapshots } from './snapshots/snapshots.ts';
 import { prepareFolders, type StoreFolders, type StoreOptions } from './store-options.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
 import { subjectId } from './subjects/subjects.ts';
+import { AcceptedKeys, recordKeyChanges } from './accepted-keys.ts';
 import { recordIncidents, Suspensions } from './suspensions.ts';
 import {
   commitTask,
@@ -101,13 +102,19 @@ export class VaultStore {
   readonly keys: VaultKeys;
   readonly folders: StoreFolders;
   readonly holds = new RevocationHolds();
+  readonly acceptedKeys = new AcceptedKeys((changes) =>
+    this.#runStep('key-changes', async ({ sql, journal }) => {
+      await recordKeyChanges(sql, changes);
+      journal('key-changes', { changes });
+    }),
+  );
   readonly suspensions = new Suspensions(
     (incidents) =>
       this.#runStep('incidents', async ({ sql, journal }) => {
         await recordIncidents(sql, incidents);
         journal('incidents', { incidents });
       }),
-    (address) => currentAddress(address, this.#options.keyChanges),
+    (address) => currentAddress(address, this.acceptedKeys.changes(this.#options.keyChanges)),
   );
   readonly #snapshots: Snapshots;
   readonly #options: StoreOptions;
@@ -174,6 +181,7 @@ export class VaultStore {
     for (const domain of store.domains) await database.write((sql) => addDomain(sql, domain, store.columnsOf(domain)));
     await store.#schema.load();
     await store.#syncWithJournalCopy();
+    await database.read((sql) => store.acceptedKeys.load(sql));
     await database.read((sql) => store.suspensions.load(sql));
     await store.resumeImport();
     await useNaming(store, options.subjects);

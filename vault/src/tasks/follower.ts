@@ -187,7 +187,7 @@ export class TaskFollower {
     const request: ReserveRequest = {
       task: record.uid,
       submitter: record.spec.submitter,
-      keyChanges: manifest.keyChanges,
+      keyChanges: store.acceptedKeys.changes(manifest.keyChanges),
       nonce: nonceOf(record),
       domain: encodeReadSet(reading, kept, links?.steps),
       usage: plan.usage,

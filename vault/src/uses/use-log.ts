@@ -174,7 +174,8 @@ export class UseLog {
   /** Returns one page, and whether more may follow. Throws LogError and StoreError. */
   async read(query: UseQuery): Promise<{ readonly lines: ListedUse[]; readonly hasMore: boolean }> {
     const { store, approvals, manifest } = this.#context;
-    const submitter = query.submitter && withFormerAddresses(query.submitter, manifest.keyChanges).join();
+    const keyChanges = store.acceptedKeys.changes(manifest.keyChanges);
+    const submitter = query.submitter && withFormerAddresses(query.submitter, keyChanges).join();
     if (!query.after) await this.#prepareReading(query);
     const limit = Math.min(query.limit ?? Infinity, LINES_PER_PAGE);
     const requests = approvals?.requests ?? [];
@@ -186,7 +187,7 @@ export class UseLog {
         ...use,
         openings: events.filter(isOpening).map(({ time, what }) => ({ time, by: what })),
         outputTime: events.find(({ what }) => what === 'output')?.time,
-        request: requestOf({ ...use, submitter: currentAddress(use.submitter, manifest.keyChanges) }, requests),
+        request: requestOf({ ...use, submitter: currentAddress(use.submitter, keyChanges) }, requests),
         incident: store.suspensions.incidentOf(use.uid),
         ...proofs[i],
       }));

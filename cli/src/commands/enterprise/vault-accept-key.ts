@@ -30,13 +30,19 @@ const namedKey = (name: string, address: string | undefined, member: Member | un
 };
 
 export const vaultAcceptKey = defineCommand({
-  usage: 'kubectl symphony vault accept-key NAME -n NAMESPACE [SUBMITTER=ADDRESS]',
+  usage: 'kubectl symphony vault accept-key NAME -n NAMESPACE [SUBMITTER=ADDRESS] [--print]',
   about: `The new key takes over the old one's permission, rule, quotas and approvals, and also its spent share, incidents and
 suspension. Get the address from the analyst in person or by telephone. Without it, this lists whose new keys wait.`,
-  options: { ...GENESIS_OPTIONS, ...VAULT_OPTIONS },
+  options: {
+    print: { help: 'only print spec.keyChanges for your manifest, and change nothing' },
+    ...GENESIS_OPTIONS,
+    ...VAULT_OPTIONS,
+  },
   arguments: 2,
   run: async (invocation) => {
     const { out, positionals } = invocation;
+    const onlyPrints = invocation.flag('print');
+    const say = onlyPrints ? invocation.err : out;
     const name = vaultName(positionals[0]);
     const members = await membersBesideVault(invocation);
     const object = [`vaults.${GROUP}`, name, ...forwardedArguments(invocation, ['namespace'])];
@@ -49,22 +55,26 @@ suspension. Get the address from the analyst in person or by telephone. Without 
     if (positionals[1] === undefined) {
       const waiting = renewed.filter((one) => isServed(one) && missingKeyChanges(vault, one, members).length > 0);
       for (const one of waiting)
-        out(`${one.name} has a new key. Ask for its address, and run this with ${one.name}=ADDRESS.`);
-      if (waiting.length === 0) out(`The masters' cluster shows no new key that waits for Vault ${name}.`);
+        say(`${one.name} has a new key. Ask for its address, and run this with ${one.name}=ADDRESS.`);
+      if (waiting.length === 0) say(`The masters' cluster shows no new key that waits for Vault ${name}.`);
       return;
     }
     const [given = '', address] = positionals[1].split('=');
     const meant = renewed.find((one) => one.name === given || formerAddressesOf(one, members).includes(given));
     const member = namedKey(given, address, meant);
     const added = missingKeyChanges(vault, member, members, given);
-    if (added.length === 0) return out(`Vault ${name} has accepted this key already.`);
+    if (added.length === 0 && !onlyPrints) return out(`Vault ${name} has accepted this key already.`);
     const keyChanges = [...(vault.spec.keyChanges ?? []), ...added];
-    const patch = JSON.stringify({ metadata: vault.metadata, spec: { keyChanges } });
-    await kubectl(invocation, ['patch', ...object, '--type=merge', `--patch=${patch}`]);
-    out(
-      `Vault ${name} restarts with the new key of ${member.name}. If you keep its manifest in a file, add this to spec:`,
-    );
+    if (onlyPrints)
+      say("This has accepted nothing. Put these lines into the spec of the Vault's manifest, and apply that.");
+    else {
+      const patch = JSON.stringify({ metadata: vault.metadata, spec: { keyChanges } });
+      await kubectl(invocation, ['patch', ...object, '--type=merge', `--patch=${patch}`]);
+      out(
+        `Vault ${name} restarts with the new key of ${member.name}. If you keep its manifest in a file, add this to spec:`,
+      );
+    }
     out(['  keyChanges:', ...keyChanges.map(({ from, to }) => `    - from: "${from}"\n      to: "${to}"`)].join('\n'));
-    if (!isServed(member)) out(`To let ${member.name} ask, also list it in spec.actors or spec.rules.`);
+    if (!isServed(member)) say(`To let ${member.name} ask, also list it in spec.actors or spec.rules.`);
   },
 });

@@ -3,10 +3,12 @@ import * as z from 'zod';
 import { Catalogue, semanticVersion } from '@scs/protocol/catalogue';
 import { HOW_TO_SUPPLY } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
-import { ScsError } from '@scs/client/core';
+import { besideVault, connect, findGenesis } from '@scs/client/cluster';
+import { ScsError, UsageError } from '@scs/client/core';
+import { rulesWithOverride } from '../../genesis/catalogue-file.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirm.ts';
-import { VAULT_OPTIONS } from '../../shell/options.ts';
+import { GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { execInVault } from '../../vault/exec.ts';
 import { vaultObjects } from '../../vault/objects.ts';
 import { tableChangeLines } from '../../vault/table-change.ts';
@@ -38,26 +40,56 @@ const untilServed = async (invocation: Invocation, vault: string, version: strin
   );
 };
 
+const checkedDigest = (invocation: Invocation<'digest'>, version: string): string | undefined => {
+  const expected = invocation.text('digest')?.toLowerCase();
+  if (expected === undefined || expected === version) return expected;
+  throw new ScsError(
+    'NotConfirmed',
+    "The group's tables have another digest, so nothing was accepted. Run this without --digest to read them.",
+  );
+};
+
+/** Only the Vault has the tables that it accepted last, so this compares with the genesis. */
+const printVersion = async (given: Invocation<'digest' | 'catalogue'>, vault: string): Promise<void> => {
+  const invocation = besideVault(given);
+  const { out, err } = invocation;
+  const { genesis } = await findGenesis(invocation, () => connect(invocation));
+  const { catalogue, isCurrent } = await rulesWithOverride(invocation, genesis);
+  if (!isCurrent)
+    throw new UsageError(
+      "The tables in force are not known. Name the masters' cluster with --context, or give --catalogue.",
+    );
+  const version = semanticVersion(catalogue);
+  checkedDigest(invocation, version);
+  if (version === semanticVersion(genesis.catalogue)) err('These are the tables of the genesis.');
+  else {
+    err('These are all changes since the genesis, including any that you have accepted before.');
+    err([...tableChangeLines(genesis.catalogue, catalogue), ''].join('\n'));
+  }
+  err(`This has accepted nothing. Put this line into the spec of Vault ${vault}, and apply that.`);
+  out(`  semanticVersion: '${version}'`);
+};
+
 export const vaultAcceptTables = defineCommand({
-  usage: 'kubectl symphony vault accept-tables NAME -n NAMESPACE [--digest DIGEST]',
+  usage: 'kubectl symphony vault accept-tables NAME -n NAMESPACE [--digest DIGEST] [--print]',
   about: `Shows how the group's tables differ from those that the Vault serves, and asks whether you accept that.
 It then sets spec.semanticVersion, and waits for the Vault to restart.`,
   options: {
     digest: { value: 'DIGEST', help: 'accept exactly this version, without being asked; a script needs it' },
+    print: { help: 'only show the change, and print spec.semanticVersion for your manifest; needs no pods/exec' },
+    catalogue: { value: 'FILE', help: 'with --print: the table file, in place of the tables that the cluster shows' },
+    ...GENESIS_OPTIONS,
     ...VAULT_OPTIONS,
   },
   arguments: 1,
   run: async (invocation) => {
     const { out } = invocation;
     const vault = vaultName(invocation.positionals[0]);
+    if (invocation.flag('print')) return printVersion(invocation, vault);
+    if (invocation.text('catalogue') !== undefined) throw new UsageError('--catalogue goes with --print.');
     let tables = await readTables(invocation, vault);
     const version = semanticVersion(tables.waiting ?? tables.served);
-    const expected = invocation.text('digest')?.toLowerCase();
-    if (expected !== undefined && expected !== version)
-      throw new ScsError(
-        'NotConfirmed',
-        "The group's tables have another digest, so nothing was accepted. Run this without --digest to read them.",
-      );
+    const expected = checkedDigest(invocation, version);
     if (tables.waiting) {
       out([...tableChangeLines(tables.served, tables.waiting), ''].join('\n'));
       if (expected === undefined && !invocation.ask)

@@ -8,6 +8,7 @@ import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { inOneLine, plannedForApproval, reviewRequest, type ReviewedRequest } from '@scs/client/sql';
 import { isStudyText } from '@scs/client/study';
+import { rulesWithOverride } from '../../genesis/catalogue-file.ts';
 import { membersOf } from '../../governance/members.ts';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirm.ts';
@@ -16,6 +17,7 @@ import { lookupsOption } from '../../sql/lookups.ts';
 import { TODAY_OPTION, todayOption } from '../../sql/options.ts';
 import { reviewStudy, type StudyReview } from '../../study/review.ts';
 import { addressOf } from '../../vault/log/read-log.ts';
+import { asBlock, entryName, printEntry, studyEntry } from '../../vault/manifest/print-entry.ts';
 import { catalogueOfVault } from '../../vault/own-catalogue.ts';
 import { factLines, requestLines } from '../../vault/request-lines.ts';
 import { approveRequest, decide, listRequests, stillAllowing } from '../../vault/requests.ts';
@@ -105,29 +107,44 @@ const confirmStudy = async (invocation: Invocation<'digest'>, digest: string, pa
 
 const DIGEST_NEEDS_STUDY = "--digest goes with -f and a study's file.";
 
-const approveFile = async (
-  invocation: Invocation<'for' | 'usage' | 'parameter' | 'lookup' | 'today' | 'digest'>,
-  vault: string,
-  file: string,
-  group: Group,
-) => {
-  const { catalogue, members } = group;
-  const submitter = addressOf(invocation.required('for'), members);
+type FileOption = 'for' | 'usage' | 'parameter' | 'lookup' | 'today' | 'digest';
+
+const fileToApprove = async (invocation: Invocation<FileOption>, file: string) => {
   const usage = usages.find((name) => name === (invocation.text('usage') ?? 'analytics'));
   if (!usage) throw new UsageError(`--usage takes ${usages.join(', ')}.`);
   const text = await textOf(invocation, file);
-  if (/\.(ya?ml|json)$/i.test(file) || isStudyText(text)) {
-    const idle = (['usage', 'parameter', 'lookup', 'today'] as const).find(invocation.text);
-    if (idle) throw new UsageError(`A study is approved as its file is. Leave out --${idle}.`);
-    const review = await reviewStudy(invocation, { text, name: file }, { ...group, vault, submitter });
+  const isStudy = /\.(ya?ml|json)$/i.test(file) || isStudyText(text);
+  const idle = (['usage', 'parameter', 'lookup', 'today'] as const).find(invocation.text);
+  if (isStudy && idle) throw new UsageError(`A study is approved as its file is. Leave out --${idle}.`);
+  if (!isStudy && invocation.text('digest') !== undefined) throw new UsageError(DIGEST_NEEDS_STUDY);
+  const source = { text, name: file, lookups: await lookupsOption(invocation) };
+  return { isStudy, source, usage, parameters: invocation.texts('parameter').map(parseParameter) };
+};
+
+const approveFile = async (invocation: Invocation<FileOption>, vault: string, file: string, group: Group) => {
+  const submitter = addressOf(invocation.required('for'), group.members);
+  const { isStudy, source, usage, parameters } = await fileToApprove(invocation, file);
+  if (isStudy) {
+    const review = await reviewStudy(invocation, source, { ...group, vault, submitter });
     await confirmStudy(invocation, review.digest, studyPage(review, vault, group));
     return decide(invocation, vault, review.decision);
   }
-  if (invocation.text('digest') !== undefined) throw new UsageError(DIGEST_NEEDS_STUDY);
-  const source = { text, name: file, lookups: await lookupsOption(invocation) };
-  const planned = await plannedText(source, {}, catalogue, todayOption(invocation));
-  const parameters = invocation.texts('parameter').map(parseParameter);
+  const planned = await plannedText(source, {}, group.catalogue, todayOption(invocation));
   return decide(invocation, vault, { kind: 'add', submitter, usage, parameters, planned });
+};
+
+/** It plans with the group's tables. The Vault refuses the entry if its own differ. */
+const printFile = async (given: Invocation<FileOption | 'catalogue'>, vault: string, file: string): Promise<void> => {
+  if (given.text('digest') !== undefined) throw new UsageError('--print approves nothing. Leave out --digest.');
+  const actor = given.required('for');
+  const { isStudy, source, usage, parameters } = await fileToApprove(given, file);
+  const invocation = besideVault(given);
+  const { genesis } = await findGenesis(invocation, () => connect(invocation));
+  const group = { genesis, ...(await rulesWithOverride(invocation, genesis)) };
+  if (isStudy) return printEntry(given, await studyEntry(given, source, { actor, vault }, group), file, group);
+  const { sql } = await plannedText(source, {}, group.catalogue, todayOption(given));
+  const heading = { name: entryName(actor, file), actor, usage, ...(parameters.length > 0 && { parameters }) };
+  return printEntry(given, { ...heading, sql: asBlock(sql) }, file, group);
 };
 
 /** Gives each approved text the plan of this release, where that has another normal form. */
@@ -141,6 +158,10 @@ const renewAll = async (invocation: Invocation, vault: string, { catalogue }: Gr
       const { sqlPlan, catalogue: pin } = await plannedText({ text, name: `Request ${number}` }, request, catalogue);
       const exact = { ...request, parameters: [] };
       const isCurrent = isCovered({ ...exact, sqlPlan }, [{ ...exact, parts: partsOf(exact) }]);
+      if (!isCurrent && request.entry) {
+        invocation.err(`Warning: print the entry ${request.entry.name} of spec.approvals again, to renew it.`);
+        continue;
+      }
       if (!isCurrent) await decide(invocation, vault, { kind: 'renew', number, sqlPlan, catalogue: pin });
       invocation.out(`Request ${number} ${isCurrent ? 'holds as it is' : "has this release's plan now"}.`);
     } catch (error) {
@@ -195,6 +216,7 @@ export const vaultApprove = defineCommand({
   usage: `kubectl symphony vault approve NAME NUMBER -n NAMESPACE [--parameter COLUMN]
 kubectl symphony vault approve NAME -n NAMESPACE -f report.sql --for SUBMITTER [--parameter COLUMN]
 kubectl symphony vault approve NAME -n NAMESPACE -f study.yaml --for SUBMITTER [--digest DIGEST]
+kubectl symphony vault approve NAME -n NAMESPACE -f FILE --for SUBMITTER --print
 kubectl symphony vault approve NAME -n NAMESPACE --renew`,
   about: `Lets a submitter whose rule says "statements: approved" ask a statement, as often as its budget allows.
 For a study, it shows the page and asks. The Vault then holds all steps within the study's total budget.`,
@@ -214,6 +236,8 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
       help: 'the constants that this column is compared with may change; repeatable.\nCOLUMN=FROM..TO and COLUMN=A,B,C limit them',
     },
     'plan-only': { help: "approve only the request's plan, as you must if its text was not shown" },
+    print: { help: 'only print the entry for spec.approvals, and approve nothing; needs no pods/exec' },
+    catalogue: { value: 'FILE', help: "with --print: the table file, if the Vault's tables are not those in force" },
     renew: { help: 'plan all approved texts again, if the notes of an upgrade say so' },
     ...GENESIS_OPTIONS,
     ...VAULT_OPTIONS,
@@ -228,6 +252,12 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
     if (file === undefined && (invocation.text('for') ?? invocation.text('usage')) !== undefined)
       throw new UsageError('--for and --usage go with -f. A request has its own submitter and usage.');
     if (file === undefined && invocation.text('digest') !== undefined) throw new UsageError(DIGEST_NEEDS_STUDY);
+    if (invocation.flag('print')) {
+      if (file === undefined)
+        throw new UsageError('--print goes with -f. Save the text in a file, or ask the submitter for it.');
+      return printFile(invocation, vault, file);
+    }
+    if (invocation.text('catalogue') !== undefined) throw new UsageError('--catalogue goes with --print.');
     const group = await groupOf(invocation, vault);
     if (invocation.flag('renew')) return renewAll(invocation, vault, group);
     const approveNumber = async (): Promise<StatementRequest> => {
@@ -265,7 +295,11 @@ export const vaultDecline = defineCommand({
       reason: invocation.required('reason'),
     });
     invocation.out(`Request ${declined.number} is declined.`);
-    const others = stillAllowing(declined, await listRequests(invocation, vault));
+    const requests = await listRequests(invocation, vault);
+    const ended = requests.filter(({ state, decidedAt }) => state === 'declined' && decidedAt === declined.decidedAt);
+    for (const entry of new Set(ended.flatMap((one) => one.entry?.name ?? [])))
+      invocation.out(`The entry ${entry} of spec.approvals allows nothing now. Remove it, if your manifest has it.`);
+    const others = stillAllowing(declined, requests);
     if (others.length > 0)
       invocation.err(
         `Warning: other approvals still allow this statement: ${others.join(', ')}. See vault requests --all.`,

@@ -8,6 +8,7 @@ const tableNew = () => import('../group/table-new.ts');
 const vault = () => import('../enterprise/vault.ts');
 const vaultAcceptKey = () => import('../enterprise/vault-accept-key.ts');
 const vaultAcceptTables = () => import('../enterprise/vault-accept-tables.ts');
+const vaultCheck = () => import('../enterprise/vault-check.ts');
 const vaultConsole = () => import('../enterprise/vault-console.ts');
 const vaultLog = () => import('../enterprise/vault-log.ts');
 const vaultNew = () => import('../enterprise/vault-new.ts');
@@ -30,6 +31,7 @@ export const forOwners: readonly ListedCommand[] = [
   listed('vault console', vaultConsole, "open a page with a Vault's requests, log and budgets"),
   listed('vault approve', vaultRequests, 'let a submitter ask a statement, with parameters or without'),
   listed('vault decline', vaultRequests, 'decline a statement, or withdraw its approval'),
+  listed('vault check', vaultCheck, "check that the approvals in a Vault's manifest match their texts"),
   listed('vault resume', vaultResume, 'show why a submitter is suspended, and serve it again'),
   listed('vault accept-key', vaultAcceptKey, "let a submitter's new key take the place of its old one"),
   listed('vault accept-tables', vaultAcceptTables, "read a change of the group's tables, and accept it"),

@@ -32,10 +32,10 @@ const lookUp = async (
 /** Keeps what the status says. A new name is left out while no master gives a valid answer. */
 export const namedActors = async (
   directory: ActorDirectory,
-  { spec: { enterprise, actors, quotas, rules = [] }, status }: Vault,
+  { spec: { enterprise, actors, quotas, rules = [], approvals = [] }, status }: Vault,
   signal: AbortSignal,
 ): Promise<NamedActors> => {
-  const limited = [...quotas, ...rules].flatMap(({ actor }) => actor ?? []);
+  const limited = [...quotas, ...rules, ...approvals].flatMap(({ actor }) => actor ?? []);
   const names = new Set([enterprise, ...actors, ...limited].filter(isActorName));
   const entryOf = async (name: string): Promise<NamedActors> => {
     const known = status?.actors?.find((entry) => entry.name === name);
@@ -51,7 +51,7 @@ export const namedActors = async (
   return (await Promise.all([...names].map(entryOf))).flat();
 };
 
-/** Leaves out the actors, quotas and rules whose names mean nobody, and follows new keys. */
+/** Leaves out the entries whose names mean nobody, and follows new keys. */
 export const withAddresses = (vault: Vault, named: NamedActors): Vault => {
   const addressOf = (actor: string): string | undefined =>
     isActorName(actor) ? named.find(({ name }) => name === actor)?.address : actor;
@@ -64,13 +64,14 @@ export const withAddresses = (vault: Vault, named: NamedActors): Vault => {
     const actor = submitterOf(entry.actor);
     return actor === undefined ? [] : [{ ...entry, actor }];
   };
-  const { enterprise, actors, quotas, rules } = vault.spec;
+  const { enterprise, actors, quotas, rules, approvals } = vault.spec;
   const spec = {
     ...vault.spec,
     enterprise: addressOf(enterprise) ?? enterprise,
     actors: [...new Set(actors.flatMap((actor) => submitterOf(actor) ?? []))],
     quotas: quotas.flatMap(addressed),
     ...(rules && { rules: rules.flatMap(addressed) }),
+    ...(approvals && { approvals: approvals.flatMap(addressed) }),
   };
   return { ...vault, spec };
 };

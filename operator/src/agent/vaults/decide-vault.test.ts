@@ -388,3 +388,12 @@ test.each<[string, Partial<VaultHealth>, Partial<VaultInput>, string]>([
   expect(ready).toMatchObject({ reason, status: reason === 'Registered' ? 'True' : 'False' });
   expect(register?.actors).toEqual(reason === 'VaultOutdated' ? [] : undefined);
 });
+
+test('C5: a declined entry shows in a condition, and an invalid one or a replaced key in Ready', () => {
+  const approvals = [{ name: 'ages', state: 'Declined' as const }];
+  const { status } = decide({ certified, health: { ...health, rules: { waiting: 0, rules: [], approvals } } });
+  expect(status).toMatchObject({ state: 'Ready', approvals });
+  expect(status.conditions).toContainEqual(expect.objectContaining({ type: 'ApprovalsInForce', status: 'False' }));
+  for (const reason of ['ApprovalEntryInvalid', 'KeyReplaced'])
+    expect(decide({ certified, health: { ...health, reason } }).status.state).toBe('Degraded');
+});

@@ -18,6 +18,7 @@ import type { Pod } from '../../kube/objects.ts';
 import { rfc3339, setCondition, type Condition, type NewCondition } from '../../kube/conditions.ts';
 import { diagnosePod, isReady, lastTermination, type Diagnosis } from '../pod-diagnosis.ts';
 import { whyNotEnforced, type EnforcementReport } from './enforcement.ts';
+import { approvalsInForce } from './approval-status.ts';
 import { unsuppliedOf, withFields, withoutFields, withUnsupplied, type UnsuppliedByTable } from './offered-fields.ts';
 import { lastBackupTime, restorableCondition } from './restorable.ts';
 import { rightsObjectName } from './rights-objects.ts';
@@ -81,6 +82,8 @@ export const DEGRADED_REASONS: ReadonlySet<string> = new Set([
   // A Vault of release 3 reports this until it is upgraded.
   'SnapshotTooLarge',
   'CatalogueNotAccepted',
+  'ApprovalEntryInvalid',
+  'KeyReplaced',
   'CompactionFailed',
   'SourceFailed',
   'BackupFailed',
@@ -111,6 +114,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
   const registered =
     health !== undefined &&
     offerOf(input, health, certified?.rules, unsuppliedOf(certified)).revision === certified?.revision;
+  const approvals = health?.rules?.approvals ?? [];
   const waitingRequests = health ? health.rules?.waiting : vault.status?.waitingRequests;
   const { state, reason, message } = diagnoseVault(input, registered);
   const observedGeneration = vault.metadata.generation ?? 0;
@@ -127,6 +131,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     ...joinsPrivate(input),
     ...manifestApplied(input),
     ...sourcesMatch(sources),
+    ...approvalsInForce(approvals),
     ...requestsAnswered(vault, waitingRequests),
     ...submittersServed(input),
     ...tableConditions(input),
@@ -147,6 +152,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
       ...(backupTime !== undefined && { lastBackupTime: backupTime }),
       ...(lastRestore && { lastRestore }),
       ...(sources.length > 0 && { sources }),
+      ...(approvals.length > 0 && { approvals }),
       ...(waitingRequests !== undefined && { waitingRequests }),
       ...(health?.publicKey && { publicKey: health.publicKey }),
       ...(certified && { registeredAtHeight: Number(certified.registeredAt) }),

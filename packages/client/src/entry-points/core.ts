@@ -5,6 +5,7 @@ export { unknownFields } from '../files/unknown-fields.ts';
 export {
   parseWithSchema,
   parseYaml,
+  parseYamlDocuments,
   parseYamlWithSchema,
   printYaml,
   schemaFaults,

@@ -40,31 +40,37 @@ export interface YamlPositions {
 }
 
 /**
- * Throws ScsError with `code` when the text is not one YAML document. Empty documents don't count,
- * as for kubectl; duplicate keys and alias bombs are refused.
+ * Throws ScsError with `code` when the text is not YAML. Empty documents don't count, as for
+ * kubectl; duplicate keys and alias bombs are refused.
  */
-export const parseYaml = (text: string, file: string, code: ErrorCode): ParsedYaml => {
+export const parseYamlDocuments = (text: string, file: string, code: ErrorCode): ParsedYaml[] => {
   const lines = new LineCounter();
   // A lone CR ends a line in YAML, but not for this parser.
   const source = text.replace(/\r(?!\n)/g, '\n');
   const all = [...parseAllDocuments(source, { merge: true, lineCounter: lines })];
   const problem = all.flatMap(({ errors }) => errors)[0]?.message;
   if (problem) throw new ScsError(code, `${file} is not YAML: ${problem}${unusualSpaceHint(source)}`);
-  const [document, second] = all.filter(
-    ({ contents }) => contents !== null && !(isScalar(contents) && contents.source === ''),
-  );
-  if (!document) throw new ScsError(code, `${file} is not valid: it is empty.`);
-  if (second)
-    throw new ScsError(
-      code,
-      `${file} holds several YAML documents: the second begins in line ${lineAt(lines, second.contents)}. Give each in a file of its own.`,
-    );
+  const documents = all.filter(({ contents }) => contents !== null && !(isScalar(contents) && contents.source === ''));
   try {
-    return { value: document.toJS({ maxAliasCount: 100 }) as unknown, places: placesIn(document, lines) };
+    return documents.map((document) => ({
+      value: document.toJS({ maxAliasCount: 100 }) as unknown,
+      places: placesIn(document, lines),
+    }));
   } catch (cause) {
     if (cause instanceof ReferenceError) throw new ScsError(code, `${file} is not YAML: ${cause.message}`);
     throw cause;
   }
+};
+
+/** The same, for a text that must be one document. */
+export const parseYaml = (text: string, file: string, code: ErrorCode): ParsedYaml => {
+  const [document, second] = parseYamlDocuments(text, file, code);
+  if (!document) throw new ScsError(code, `${file} is not valid: it is empty.`);
+  if (!second) return document;
+  throw new ScsError(
+    code,
+    `${file} holds several YAML documents: the second begins in line ${second.places.lineOf([])}. Give each in a file of its own.`,
+  );
 };
 
 /**

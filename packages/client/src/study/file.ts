@@ -1,6 +1,7 @@
 /** Reads a study's file, and leads every refusal back to its line. */
 import { hash } from 'node:crypto';
 import { SqlError } from '@scs/planner';
+import { MAX_STUDY_LENGTH } from '@scs/protocol/resources';
 import { SpecError } from '../cohort/columns.ts';
 import { ScsError } from '../errors.ts';
 import { parseWithSchema, parseYaml, type YamlPositions } from '../files/yaml-file.ts';
@@ -14,8 +15,6 @@ export interface StudyFile {
   readonly spec: StudySpec;
   readonly places: YamlPositions;
 }
-
-const MAX_STUDY_LENGTH = 65_536;
 
 export type Path = readonly (string | number)[];
 

@@ -113,6 +113,7 @@ export const Vault: Definition = {
         message: 'receipts.folders need importVolumeClaim, or a bucket (s3) with cloudSecret or serviceAccountName',
       },
     ],
+    'spec.approvals[]': [{ rule: 'has(self.sql) != has(self.study)', message: 'set one of sql and study' }],
     'spec.segments': [{ rule: 'has(self.s3) != has(self.azure)', message: 'set one of s3 and azure' }],
     'spec.sources[]': [
       {
@@ -194,6 +195,7 @@ export const Vault: Definition = {
     'spec.actors': 'set',
     'spec.rules': { keys: ['actor'] },
     'spec.rules[].tables': { keys: ['name'] },
+    'spec.approvals': { keys: ['name'] },
     'spec.measurements': 'set',
     'spec.limits': { keys: ['usage'] },
     'spec.attributes': { keys: ['name'] },

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Constant } from '../../sql/plan-expressions.ts';
-import { allows, type Parameter } from './parameter.ts';
+import type { Parameter } from '../../resources/vault-approvals.ts';
+import { allows } from './parameter.ts';
 
 const drinks = { values: ['tea', 'coffee'] };
 const adults = { from: '18', to: '100' };

@@ -1,17 +1,6 @@
 /** The limits that an owner sets for the constants of one column (ADR 0119). */
-import * as z from 'zod';
+import type { Parameter } from '../../resources/vault-approvals.ts';
 import type { Comparison } from './term.ts';
-
-const constant = z.string().min(1).max(128);
-
-/** The constants by which a statement selects in this column may be any, or any of these. */
-export const Parameter = z.object({
-  column: z.string().min(1).max(200),
-  values: z.array(constant).min(1).max(256).optional(),
-  from: constant.optional(),
-  to: constant.optional(),
-});
-export type Parameter = z.infer<typeof Parameter>;
 
 const isNumber = (text: string): boolean => /^-?\d+(\.\d+)?$/.test(text);
 /** Dates and times are ordered as their texts are. */

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { Address } from '../../core/schemas.ts';
 import { taskClasses, usages } from '../../governance/policy.ts';
 import type { TaskSpec } from '../../resources/task.ts';
+import { Parameter } from '../../resources/vault-approvals.ts';
 import { SubmitterRule } from '../../resources/vault-rules.ts';
 import { Quota } from '../../resources/vault-storage.ts';
 import { decodeSignedPlan } from '../../sql/encoding.ts';
@@ -11,7 +12,6 @@ import type { Table } from '../../sql/tables.ts';
 import { rowsSectionOf } from '../classes/task-classes.ts';
 import { CataloguePin } from './catalogue-pin.ts';
 import { normalFormOf } from './normal-form.ts';
-import { Parameter } from './parameter.ts';
 import { Template } from './template.ts';
 import { termOf } from './term.ts';
 
@@ -55,6 +55,8 @@ export const StatementRequest = z.object({
   reason: reason.optional(),
   /** The Task that asked, as `namespace/name`. An owner can also approve without being asked. */
   task: z.string().optional(),
+  /** The entry of `spec.approvals` that made this request. */
+  entry: z.object({ name: z.string(), version: z.string() }).optional(),
   class: z.enum(taskClasses),
   usage: z.enum(usages),
   /** It is only the submitter's claim, unless an owner's planner made `sqlPlan` from it. */
@@ -146,6 +148,15 @@ export const comparedColumns = ({ sqlPlan: plan }: Question): readonly string[] 
   const columns = new Set<string>();
   if (plan !== undefined) normalFormOf(decodeSignedPlan(plan), (column) => columns.add(column).has(column));
   return [...columns];
+};
+
+/** Names a parameter that would have no effect. */
+export const parameterProblem = (request: Question & Approved): string | undefined => {
+  const compared = comparedColumns(request);
+  const idle = request.parameters.find(({ column }) => !compared.includes(column));
+  if (!idle) return undefined;
+  const instead = compared.length > 0 ? `These can be parameters: ${compared.join(', ')}` : 'It takes no parameter';
+  return `the statement compares ${idle.column} with no constant. ${instead}`;
 };
 
 /** A request with its parts, or with the first digits of each. */

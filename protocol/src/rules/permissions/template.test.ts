@@ -21,7 +21,7 @@ import {
   sum,
   text,
 } from '../../testing/sql/sql.ts';
-import type { Parameter } from './parameter.ts';
+import type { Parameter } from '../../resources/vault-approvals.ts';
 import { Template } from './template.ts';
 
 const x = column('x');

@@ -14,7 +14,8 @@ import { tablesIn } from '../../sql/plan-tables.ts';
 import type { Table } from '../../sql/tables.ts';
 import { boundOnGrid, isRoundEdge, isWrittenFor } from './bound-grid.ts';
 import { normalFormOf, type Piece, type Release, type ReleasedSum } from './normal-form.ts';
-import { allows, type Parameter } from './parameter.ts';
+import type { Parameter } from '../../resources/vault-approvals.ts';
+import { allows } from './parameter.ts';
 import { pairedComparisons, termsUnder, type Comparison, type Term } from './term.ts';
 
 const keyOf = (comparison: Comparison): string => JSON.stringify(comparison);

@@ -13,6 +13,8 @@ export interface StudyTotal {
   /** The number of the request that approves the study. */
   readonly request: number;
   readonly microRho: bigint;
+  /** The study's other requests, whose tasks count too. */
+  readonly others?: readonly number[];
 }
 
 export const recordStudyTask = (sql: Sql, task: string, request: number): Promise<void> =>
@@ -30,8 +32,7 @@ export const keepStudyCharges = (sql: Sql, tasks: string): Promise<void> =>
     { prefix: PREFIX, pruned: PRUNED },
   );
 
-/** The micro-rho that the study's tasks have spent or still hold. */
-export const takenByStudy = (sql: Sql, request: number): Promise<bigint> =>
+const takenByRequest = (sql: Sql, request: number): Promise<bigint> =>
   sql.bigint(
     `SELECT coalesce(sum(ask), 0)::BIGINT FROM (
       SELECT ask FROM reservations
@@ -40,13 +41,20 @@ export const takenByStudy = (sql: Sql, request: number): Promise<bigint> =>
     { prefix: PREFIX, request: utf8(String(request)), pruned: `${PRUNED}/${request}/` },
   );
 
+/** The micro-rho that the tasks of a study's requests have spent or still hold. */
+export const takenByStudy = async (sql: Sql, ...requests: readonly number[]): Promise<bigint> => {
+  let taken = 0n;
+  for (const request of requests) taken += await takenByRequest(sql, request);
+  return taken;
+};
+
 /** Says why the task does not fit into the total, if it does not. */
 export const studyProblem = async (
   sql: Sql,
-  { request, microRho }: StudyTotal,
+  { request, microRho, others = [] }: StudyTotal,
   ask: bigint,
 ): Promise<string | undefined> => {
-  const left = microRho - (await takenByStudy(sql, request));
+  const left = microRho - (await takenByStudy(sql, request, ...others));
   if (ask <= left) return undefined;
   const rest = left > 0n ? `${percentText(left, microRho)} of it is left` : 'nothing is left';
   return `the task exceeds the total that the owners approved for its study, and ${rest}: ask them to approve a larger budget`;

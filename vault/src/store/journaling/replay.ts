@@ -8,7 +8,7 @@ import { decodeCanonical, fromHex, Hex32 } from '@scs/protocol/core';
 import * as z from 'zod';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
-import { consentKinds } from '@scs/protocol/resources';
+import { consentKinds, KeyChange } from '@scs/protocol/resources';
 import { Incident } from '@scs/protocol/rules';
 import { savePart } from '../dividends/leaves.ts';
 import { eraseAccount } from '../subjects/consents.ts';
@@ -31,6 +31,7 @@ import { idOfCommitment } from '../snapshots/segment-rows.ts';
 import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
 import { JoinBinding, recordBinding } from '../tasks/join-bindings.ts';
 import { recordStudyTask } from '../budget/study-totals.ts';
+import { recordKeyChanges } from '../accepted-keys.ts';
 import { recordRequest } from '../statement-requests.ts';
 import { recordIncidents } from '../suspensions.ts';
 import { replayUse, UseEntry } from '../uses/use-table.ts';
@@ -161,6 +162,7 @@ const Entry = z.discriminatedUnion('kind', [
   }),
   JoinBinding.extend({ kind: z.literal('join') }),
   z.object({ kind: z.literal('request'), number: z.int(), json: z.string() }),
+  z.object({ kind: z.literal('key-changes'), changes: z.array(KeyChange) }),
   z.object({ kind: z.literal('incidents'), incidents: z.array(Incident) }),
   UseEntry.extend({ kind: z.literal('use') }),
   z.object({ kind: z.literal('batch'), task, key: z.string(), members: z.string() }),
@@ -337,6 +339,8 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       return replayUse(sql, e, sequence);
     case 'incidents':
       return recordIncidents(sql, e.incidents);
+    case 'key-changes':
+      return recordKeyChanges(sql, e.changes);
     case 'request':
       return recordRequest(sql, e);
     case 'commit':

@@ -32,6 +32,7 @@ const UNRELATED: readonly JournalKind[] = [
   'output',
   'join',
   'request',
+  'key-changes',
   'use',
   'incidents',
   'commit',

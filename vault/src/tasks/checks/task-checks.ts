@@ -210,6 +210,8 @@ export const LATEST_TIME = Date.UTC(9999, 11, 31);
 const submitterRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
   const { manifest, store, approvals } = context;
   const { spec, history } = record;
+  if (approvals?.isReplaced(spec.submitter))
+    return refusal('ActorNotPermitted', 'the owners of this Vault have accepted a new key in place of this one');
   const rule = ruleFor(manifest, spec.submitter);
   if (!rule) return undefined;
   const reads = readsOf(record, context);

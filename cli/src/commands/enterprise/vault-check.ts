@@ -1,0 +1,94 @@
+/** `vault check` checks the approvals in a manifest, as a pull request needs it (rule C5). */
+import * as z from 'zod';
+import { Change, changedPolicy, type Policy } from '@scs/protocol/governance';
+import { GROUP, VaultSpec } from '@scs/protocol/resources';
+import { besideVault, connect, findGenesis } from '@scs/client/cluster';
+import { parseWithSchema, parseYamlDocuments, parseYamlWithSchema, readText, ScsError } from '@scs/client/core';
+import { inOneLine } from '@scs/client/sql';
+import { rulesWithOverride } from '../../genesis/catalogue-file.ts';
+import { defineCommand, type Invocation } from '../../shell/command.ts';
+import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
+import { checkEntry } from '../../vault/manifest/check-entry.ts';
+import { invalidEntry, type GroupRules } from '../../vault/manifest/plan-entry.ts';
+import { factLines } from '../../vault/request-lines.ts';
+
+const AnyVault = z.object({ apiVersion: z.string().startsWith(`${GROUP}/`), kind: z.literal('Vault') });
+const AnyList = z.object({ items: z.array(z.unknown()) });
+const VaultObject = z.object({
+  metadata: z.object({ name: z.string() }),
+  spec: VaultSpec.pick({ domains: true, rules: true }).extend({
+    // Removing the last entry leaves a null, which the API server drops.
+    approvals: z.preprocess((entries) => entries ?? [], VaultSpec.shape.approvals),
+  }),
+});
+
+const unreadable = (problem: string): ScsError => new ScsError('ManifestInvalid', problem);
+
+/** Refuses a file in which kubectl could find entries that this check does not see. */
+const vaultsIn = (text: string, file: string) => {
+  const hidden = text.split('\n').findIndex((line) => /[\u0085\u2028\u2029]/.test(line));
+  if (hidden >= 0) throw unreadable(`${file} has an invisible line break in line ${hidden + 1}. Remove it.`);
+  const documents = parseYamlDocuments(text, file, 'ManifestInvalid');
+  if (documents.some(({ value }) => AnyList.safeParse(value).success))
+    throw unreadable(`${file} holds a List. Give its objects as documents, separated by ---.`);
+  const vaults = documents.filter(({ value }) => AnyVault.safeParse(value).success);
+  if (vaults.length === 0) throw unreadable(`${file} holds no Vault.`);
+  return vaults.map(({ value, places }) => ({
+    ...parseWithSchema(VaultObject, value, file, 'ManifestInvalid', places),
+    placeOf: (entry: number) => `${file}, line ${places.lineOf(['spec', 'approvals', entry])}`,
+  }));
+};
+
+const votedPolicy = async (before: Policy, file: string): Promise<Policy> => {
+  const change = parseYamlWithSchema(Change.options[0], await readText(file, 'a proposal'), file, 'PolicyInvalid');
+  const policy = changedPolicy(before, change);
+  if (typeof policy === 'string') throw new ScsError('PolicyInvalid', `${file}: ${policy}.`);
+  return policy;
+};
+
+const groupOf = async (given: Invocation<'catalogue' | 'policy'>): Promise<GroupRules> => {
+  const invocation = besideVault(given);
+  const { genesis } = await findGenesis(invocation, () => connect(invocation));
+  const rules = await rulesWithOverride(invocation, genesis);
+  let { policy } = rules;
+  for (const file of invocation.texts('policy')) policy = await votedPolicy(policy, file);
+  return { genesis, catalogue: rules.catalogue, policy };
+};
+
+export const vaultCheck = defineCommand({
+  usage: 'kubectl symphony vault check -f vault.yaml --genesis genesis.bin',
+  about: `Plans the text of each entry in spec.approvals, and fails unless that gives the entry's own plan.
+It prints what each entry allows. With --genesis it needs no cluster, so a pull request can run it.`,
+  options: {
+    file: { short: 'f', value: 'FILE', help: 'manifests with at least one Vault; repeatable; - reads standard input' },
+    catalogue: { value: 'FILE', help: 'the table file, if the group has changed its tables since the genesis' },
+    policy: { value: 'FILE', help: 'a change of the policy since the genesis, as it was proposed; repeatable' },
+    ...GENESIS_OPTIONS,
+    context: KUBE_OPTIONS.context,
+    kubeconfig: KUBE_OPTIONS.kubeconfig,
+  },
+  run: async (invocation) => {
+    const { out } = invocation;
+    invocation.required('file');
+    const read = async (file: string) =>
+      file === '-' ? vaultsIn(await invocation.input(), 'The input') : vaultsIn(await readText(file, 'YAML'), file);
+    const vaults = (await Promise.all(invocation.texts('file').map(read))).flat();
+    const group = await groupOf(invocation);
+    const failed: string[] = [];
+    for (const { metadata, spec, placeOf } of vaults) {
+      const { approvals = [] } = spec;
+      if (approvals.length === 0) out(inOneLine(`Vault ${metadata.name} has no entry in spec.approvals.`));
+      for (const [index, entry] of approvals.entries()) {
+        const title = inOneLine(`${entry.name} in Vault ${metadata.name}, of ${entry.actor}, for ${entry.usage}`);
+        try {
+          out([`ok      ${title}`, ...factLines(await checkEntry(entry, spec, group))].join('\n'));
+        } catch (error) {
+          if (!(error instanceof ScsError)) throw error;
+          out(`FAILED  ${title}\n  ${placeOf(index)}: ${inOneLine(error.message)}`);
+          failed.push(entry.name);
+        }
+      }
+    }
+    if (failed.length > 0) throw invalidEntry(`These entries failed the check: ${failed.join(', ')}.`);
+  },
+});

@@ -1,0 +1,48 @@
+/** Checks that an entry's text says what its plan allows. A Vault has no planner. */
+import { isDeepStrictEqual } from 'node:util';
+import { ruleFor, type ApprovalEntry, type VaultSpec } from '@scs/protocol/resources';
+import { EntryError, planOfEntry, type EntryPlan } from '@scs/proto';
+import type { Fact } from '../template-facts.ts';
+import { invalidEntry, planEntry, type GroupRules } from './plan-entry.ts';
+
+const statedPlan = (entry: ApprovalEntry): EntryPlan => {
+  try {
+    return planOfEntry(entry);
+  } catch (error) {
+    if (!(error instanceof EntryError)) throw error;
+    throw invalidEntry(`A Vault refuses this entry, because ${error.message}.`);
+  }
+};
+
+const enforcedOf = (plan: EntryPlan) => ('steps' in plan ? [plan.name, plan.steps] : plan.sqlPlan);
+
+const difference = (stated: EntryPlan, own: EntryPlan): string | undefined => {
+  const changed = Object.keys(own.catalogue).filter(
+    (table) => table in stated.catalogue && stated.catalogue[table] !== own.catalogue[table],
+  );
+  if (changed.length > 0)
+    return `It was planned with another definition of ${changed.join(', ')}. Give --catalogue if the group has changed its tables, or else print the entry again.`;
+  if (!isDeepStrictEqual(enforcedOf(stated), enforcedOf(own)))
+    return 'Its plan is not the plan of its text, so it may allow something else. Replace it with the output of vault approve --print.';
+  if (isDeepStrictEqual(stated, own)) return undefined;
+  return 'Its total or its page does not follow from its text. Give --policy if the group has changed its policy, or else print the entry again.';
+};
+
+/** Returns the page of what the entry allows. Throws ScsError. */
+export const checkEntry = async (
+  entry: ApprovalEntry,
+  spec: Pick<VaultSpec, 'rules' | 'domains' | 'approvals'>,
+  group: GroupRules,
+): Promise<readonly Fact[]> => {
+  if (spec.approvals?.some((other) => other !== entry && other.name === entry.name))
+    throw invalidEntry('Another entry has this name. Remove or rename one.');
+  if (ruleFor(spec, entry.actor)?.statements !== 'approved')
+    throw invalidEntry(`spec.rules lacks { actor: '${entry.actor}', statements: approved }, in this spelling.`);
+  const stated = statedPlan(entry);
+  const { plan, facts } = await planEntry(entry, 'The text', group);
+  const problem = difference(stated, plan);
+  if (problem !== undefined) throw invalidEntry(problem);
+  if (!spec.domains.some(({ name }) => name in plan.catalogue))
+    throw invalidEntry('It reads no table of spec.domains.');
+  return facts;
+};

@@ -1,0 +1,69 @@
+/** Prints an approval as an entry of `spec.approvals`. It never calls the Vault. */
+import { parse } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { ApprovalEntry } from '@scs/protocol/resources';
+import { besideVault, connect, isOffline } from '@scs/client/cluster';
+import { parseWithSchema } from '@scs/client/core';
+import { vaultNamesOf } from '@scs/client/fit';
+import type { SqlSource } from '@scs/client/planner';
+import { loadPostgres } from '@scs/client/postgres';
+import { cohortContext, planCohort, planSteps, readStudy } from '@scs/client/study';
+import { packEntry, type EntryText } from '@scs/proto';
+import { membersOf } from '../../governance/members.ts';
+import type { Invocation } from '../../shell/command.ts';
+import { addressOf } from '../log/read-log.ts';
+import { vaultObjects } from '../objects.ts';
+import { factLines } from '../request-lines.ts';
+import { entryYaml } from './entry-yaml.ts';
+import { invalidEntry, planEntry, type GroupRules } from './plan-entry.ts';
+
+/** Git and editors change a file's line ends, and YAML prints only such a text as a block. */
+export const asBlock = (text: string): string => `${text.replaceAll(/\r\n?/g, '\n').trimEnd()}\n`;
+
+/** Makes a name from words and the name of a file, as in institute-weekly-report. */
+export const entryName = (actor: string, file: string): string => {
+  const short = actor.startsWith('0x') ? actor.slice(0, 10) : actor;
+  const words = `${short} ${parse(file).name}`.toLowerCase().match(/[a-z0-9]+/g);
+  return words?.join('-') ?? 'report';
+};
+
+const SOME_VAULTS = ['a/a', 'b/b'];
+const OTHER_VAULTS = ['c/c', 'd/d'];
+
+/** Asks the cluster only if the study's plans depend on its Vaults. Throws ScsError. */
+export const studyEntry = async (
+  invocation: Invocation,
+  source: SqlSource,
+  { actor, vault }: Readonly<Record<'actor' | 'vault', string>>,
+  { catalogue, policy, genesis }: GroupRules,
+): Promise<EntryText> => {
+  const study = asBlock(source.text);
+  const file = readStudy(study, source.name);
+  const heading = { name: entryName(actor, file.spec.name), actor, usage: file.spec.usage };
+  const cohort = planCohort({ file, catalogue, postgres: await loadPostgres() });
+  const questionsAt = (sites: readonly string[]) => planSteps(cohort, sites).steps.map(({ question }) => question);
+  if (isDeepStrictEqual(questionsAt(SOME_VAULTS), questionsAt(OTHER_VAULTS))) return { ...heading, study };
+  if (isOffline(invocation))
+    throw invalidEntry("A formula has the term vault, and only the cluster knows the study's Vaults. Add --context.");
+  const inGroup = besideVault(invocation);
+  const submitter = addressOf(actor, (await membersOf(inGroup, genesis)).all);
+  const vaults = vaultNamesOf(await cohortContext(cohort, policy, connect(inGroup), submitter));
+  if (vaults.includes(`${vaultObjects(invocation, vault).namespace}/${vault}`)) return { ...heading, vaults, study };
+  throw invalidEntry(
+    `A formula has the term vault, and Vault ${vault} is not among the study's Vaults. Apply its manifest with the rule for ${actor} first, and wait until it is Ready.`,
+  );
+};
+
+/** The entry goes to standard output, and its page to standard error. Throws ScsError. */
+export const printEntry = async (
+  { out, err }: Invocation,
+  text: EntryText,
+  file: string,
+  group: GroupRules,
+): Promise<void> => {
+  const { plan, facts } = await planEntry(text, file, group);
+  const entry = parseWithSchema(ApprovalEntry, packEntry(text, plan), 'The entry', 'ApprovalEntryInvalid');
+  err(factLines(facts).join('\n'));
+  err("This has approved nothing. Add the entry to spec.approvals in the Vault's manifest, and apply that.");
+  out(entryYaml(entry));
+};

@@ -1,0 +1,139 @@
+/** Computes the request that an owner's decision leaves, or refuses the decision (rule C5). */
+import { identifierName, type Catalogue } from '@scs/protocol/catalogue';
+import { ruleFor, type VaultSpec } from '@scs/protocol/resources';
+import { hasSumsOf, parameterProblem, patternsOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
+import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn } from '@scs/protocol/sql';
+import { CodedError } from '@scs/runtime';
+import { catalogueProblem } from './catalogue-check.ts';
+
+/** Its message quotes nothing but the owner's own decision. */
+export class DecisionError extends CodedError<'RequestUnknown' | 'DecisionInvalid' | 'CatalogueMismatch'> {}
+
+export interface Deciding {
+  readonly manifest: VaultSpec;
+  readonly catalogue: Catalogue;
+  readonly requests: readonly StatementRequest[];
+  /** The number of a new request, and the present time. */
+  readonly next: Pick<StatementRequest, 'number' | 'time'>;
+}
+
+type Of<Kind> = Extract<Decision, { kind: Kind }>;
+type Scanned = Pick<StatementRequest, 'tables' | 'reads'>;
+
+const scannedHere = (sqlPlan: string, { domains }: VaultSpec): Scanned => {
+  const plan = decodeSignedPlan(sqlPlan);
+  const scanned = (isJoin(plan) ? plan.sides : [plan])
+    .filter((part) => domains.some(({ name }) => name === part.domain))
+    .flatMap((part) => tablesIn(part).map((table) => ({ table, columns: scannedColumns(part, table) })));
+  const identifier = isJoin(plan) ? [identifierName(plan.identifier)] : [];
+  return {
+    tables: scanned.map(({ table }) => table),
+    reads: scanned.flatMap(({ table, columns }) => [...columns, ...identifier].map((column) => ({ table, column }))),
+  };
+};
+
+const scannedBy = (sqlPlan: string, manifest: VaultSpec): Scanned => {
+  const scanned = scannedHere(sqlPlan, manifest);
+  if (scanned.tables.length > 0) return scanned;
+  throw new DecisionError('DecisionInvalid', 'the statement reads no table of this Vault');
+};
+
+const checkRule = (submitter: string, manifest: VaultSpec): void => {
+  if (ruleFor(manifest, submitter)?.statements !== 'approved')
+    throw new DecisionError(
+      'DecisionInvalid',
+      `an approval would have no effect. First add to spec.rules: { actor: '${submitter}', statements: approved }`,
+    );
+};
+
+const added = (
+  { submitter, usage, parameters, planned }: Of<'add'>,
+  { manifest, next }: Deciding,
+): StatementRequest => {
+  checkRule(submitter, manifest);
+  return {
+    ...next,
+    sql: planned.sql,
+    sqlPlan: planned.sqlPlan,
+    ...scannedBy(planned.sqlPlan, manifest),
+    submitter,
+    state: 'approved',
+    class: 'query',
+    usage,
+    isTextChecked: true,
+    parameters,
+    partners: [],
+  };
+};
+
+/** An edited study replaces the one that a command approved before. */
+const approvedStudy = (decision: Of<'study'>, { manifest, requests, next }: Deciding): StatementRequest => {
+  const { submitter, usage } = decision;
+  const { catalogue: _pin, ...study } = decision.study;
+  checkRule(submitter, manifest);
+  const scanned = study.steps.map(({ sqlPlan }) => scannedHere(sqlPlan, manifest));
+  const tables = [...new Set(scanned.flatMap((one) => one.tables))];
+  if (tables.length === 0) throw new DecisionError('DecisionInvalid', 'the study reads no table of this Vault');
+  const reads = new Map(scanned.flatMap((one) => one.reads).map((read) => [JSON.stringify(read), read]));
+  const earlier = requests.find((one) => !one.entry && one.submitter === submitter && one.study?.name === study.name);
+  const { number, time } = earlier ?? next;
+  return {
+    number,
+    time,
+    submitter,
+    state: 'approved',
+    class: 'query',
+    usage,
+    study,
+    tables,
+    reads: [...reads.values()],
+    parameters: [],
+    partners: [],
+  };
+};
+
+const changed = (decision: Decision, deciding: Deciding): StatementRequest => {
+  if (decision.kind === 'add') return added(decision, deciding);
+  if (decision.kind === 'study') return approvedStudy(decision, deciding);
+  const { manifest, requests } = deciding;
+  const known = requests.find(({ number }) => number === decision.number);
+  if (!known) throw new DecisionError('RequestUnknown', `there is no request ${decision.number}`);
+  const { reason: _reason, ...request } = known;
+  if (decision.kind === 'decline') return { ...request, state: 'declined', reason: decision.reason };
+  if (request.entry)
+    throw new DecisionError(
+      'DecisionInvalid',
+      `request ${request.number} comes from the entry ${request.entry.name} of spec.approvals, so change it there. After a decline, give that entry a new name`,
+    );
+  if (decision.kind === 'renew') {
+    if (request.state !== 'approved' || !request.isTextChecked)
+      throw new DecisionError('DecisionInvalid', `request ${request.number} has no approved text`);
+    return { ...request, sqlPlan: decision.sqlPlan, ...scannedBy(decision.sqlPlan, manifest) };
+  }
+  checkRule(request.submitter, manifest);
+  const { planned, parameters } = decision;
+  const approved: StatementRequest = { ...request, state: 'approved', parameters };
+  if (!planned) return approved;
+  // The task that asked may only have sought bounds. The owner's plan has the whole statement.
+  if (!hasSumsOf({ ...request, ...planned }, request))
+    throw new DecisionError('DecisionInvalid', `request ${request.number} asks for more than that text does`);
+  const { sql, sqlPlan } = planned;
+  return { ...approved, sql, sqlPlan, isTextChecked: true, ...scannedBy(sqlPlan, manifest) };
+};
+
+/** Without `needsPin`, a decision may omit its catalogue. Throws DecisionError. */
+export const requestAfter = (decision: Decision, deciding: Deciding, needsPin = true): StatementRequest => {
+  try {
+    const request = { ...changed(decision, deciding), decidedAt: deciding.next.time };
+    const unfit = parameterProblem(request);
+    if (unfit !== undefined) throw new DecisionError('DecisionInvalid', unfit);
+    const problem = catalogueProblem(decision, deciding.catalogue, needsPin);
+    if (problem !== undefined) throw new DecisionError('CatalogueMismatch', problem);
+    // A plan without a normal form could never be compared with a Task's.
+    patternsOf(request);
+    return request;
+  } catch (error) {
+    if (error instanceof SyntaxError) throw new DecisionError('DecisionInvalid', 'the terms of a step are no JSON');
+    throw error instanceof PlanError ? new DecisionError('DecisionInvalid', error.message) : error;
+  }
+};

@@ -1,0 +1,57 @@
+/**
+ * Relates the entries of `spec.approvals` to requests (rule C5). Each version of an entry has a
+ * request of its own, so removing an entry never touches what a command has approved.
+ */
+import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import type { ApprovalEntry } from '@scs/protocol/resources';
+import type { StatementRequest } from '@scs/protocol/rules';
+
+/** Each Task looks at all entries, and an entry can be large. */
+const versions = new WeakMap<ApprovalEntry, string>();
+
+/** A version leaves out the actor, whose address changes with its key. Journals keep it. */
+export const versionOf = (entry: ApprovalEntry): string => {
+  const { name, usage, parameters, vaults, sql, study, digest, plan } = entry;
+  const fields = [name, usage, parameters, vaults, sql, study, digest, plan];
+  const version = versions.get(entry) ?? hash('sha256', JSON.stringify(fields));
+  versions.set(entry, version);
+  return version;
+};
+
+type Relation = (a: StatementRequest, b: StatementRequest) => boolean;
+
+export const isSameStudy: Relation = (a, b) =>
+  a.submitter === b.submitter && a.study !== undefined && a.study.name === b.study?.name;
+
+const isSameEntry: Relation = (a, b) =>
+  a.submitter === b.submitter && a.entry !== undefined && a.entry.name === b.entry?.name;
+
+export const isSameQuestion: Relation = (a, b) =>
+  isSameStudy(a, b) ||
+  (a.submitter === b.submitter &&
+    a.usage === b.usage &&
+    a.terms === b.terms &&
+    a.sqlPlan !== undefined &&
+    a.sqlPlan === b.sqlPlan);
+
+const allowedBy = ({ usage, parameters, sqlPlan, study }: StatementRequest) => ({
+  usage,
+  parameters,
+  sqlPlan,
+  steps: study?.steps,
+  total: study?.microRho,
+});
+
+/** An entry that was printed again, or has other comments, still counts as unchanged. */
+export const isUnchanged: Relation = (a, b) => isSameEntry(a, b) && isDeepStrictEqual(allowedBy(a), allowedBy(b));
+
+/** Lists the other requests that a decline must end, so that no older manifest undoes it. */
+export const declinedWith = (declined: StatementRequest, requests: readonly StatementRequest[]): StatementRequest[] => {
+  const isAlike = (one: StatementRequest): boolean =>
+    one.entry ? isSameQuestion(one, declined) : isSameStudy(one, declined);
+  const ended = [declined, ...requests.filter((one) => one.state === 'approved' && isAlike(one))];
+  return requests
+    .filter(({ state }) => state !== 'declined')
+    .filter((one) => isAlike(one) || ended.some((other) => isSameEntry(other, one)));
+};
