@@ -1323,6 +1323,13 @@ spec:
                             format: int64
                         required:
                           - cron
+                      overdueAfterHours:
+                        description: "For consents: hours that a due read may go without success, before the Vault takes no new Task; 24 if
+                          absent."
+                        type: integer
+                        minimum: 1
+                        maximum: 10000
+                        format: int64
                       mapping:
                         description: How columns become canonical attributes; without it they are named after them.
                         type: object
@@ -1657,6 +1664,8 @@ spec:
                         message: a cursor needs mapping.key, because some rows are read twice
                       - rule: "has(self.consents) ? !has(self.domain) && !has(self.mapping) && !has(self.takenBack) : has(self.domain)"
                         message: a source has either a domain, or consents without domain, mapping and takenBack
+                      - rule: "!has(self.overdueAfterHours) || has(self.consents)"
+                        message: overdueAfterHours is for consents
                       - rule: "!has(self.catalog) || (has(self.format) && self.format == 'iceberg')"
                         message: "catalog is for format: iceberg"
                 quotas:
@@ -2215,6 +2224,10 @@ spec:
                         type: string
                         maxLength: 32
                         description: When the next read is due, RFC 3339.
+                      overdueTime:
+                        type: string
+                        maxLength: 32
+                        description: "For consents whose read fails or is slow: from when the Vault takes no new Task, RFC 3339."
                       lastDelivery:
                         description: The last read that brought something new.
                         type: object

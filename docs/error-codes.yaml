@@ -1072,6 +1072,15 @@ topics:
         fix: |-
           Fix the source or the manifest. The Vault tries again by itself, and `vault sources` does so now. The masters
           hear of a changed manifest once all sources are loaded.
+      ConsentsOverdue:
+        cause: |-
+          A due read of a source of consents has not succeeded for a day, or for its `overdueAfterHours`. The source may
+          hold revocations, so the Vault [takes no new Task](guides/consents.md#when-consents-cant-be-read). It ends
+          the Tasks that it has begun, and still serves its subjects.
+        fix: |-
+          As an analyst, tell the Vault's owner, or ask without this Vault. As its owner, fix the fault that
+          `status.sources` names, and run `vault sources`. To accept older consents, raise the source's
+          `overdueAfterHours`.
       BackupFailed:
         cause: The Vault serves, but its last backup failed. Older backups stay.
         fix: |-
@@ -1360,6 +1369,14 @@ topics:
         fix: |-
           Read the Vault's `status.sources`. For an overdue read, see [SourceFailed](#sourcefailed). Otherwise look at
           the job that fills the source.
+      VaultConsentsUnread:
+        cause: |-
+          A read of a source of consents fails, or has been due for over half an hour. From the `overdueTime` in
+          `status.sources` on, the Vault will take no new Task.
+        fix: See [SourceFailed](#sourcefailed).
+      VaultConsentsOverdue:
+        cause: A Vault takes no new Task, because it could not read its consents in time.
+        fix: See [ConsentsOverdue](#consentsoverdue).
       VaultSourceDiffers:
         cause: A Vault's records differ from their source.
         fix: See [SourceDiffers](#sourcediffers).

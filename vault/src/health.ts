@@ -92,6 +92,10 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
   const late = ofSource('scs_vault_source_late', '1 when a read is overdue, or nothing new has come in time.');
   const differs = ofSource('scs_vault_source_differs', '1 when a comparison found what it could not repair.');
   const lastRead = ofSource('scs_vault_source_read_timestamp_seconds', 'When the last read began that succeeded.');
+  const overdue = ofSource(
+    'scs_vault_consents_overdue_timestamp_seconds',
+    'When the Vault stops taking new Tasks, unless a read of these consents succeeds.',
+  );
   const server = await serveHealth(
     {
       stuck: () => (isAlive() ? [] : ['the loops are stuck']),
@@ -105,11 +109,12 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
         suspended.set(suspendedSubmitters?.() ?? 0);
         change.set(isChangeWaiting?.() ? 1 : 0);
         differences.set(logDifferences?.() ?? 0);
-        for (const metric of [late, differs, lastRead]) metric.reset();
-        for (const { name: source, late: why, differs: how, lastReadTime } of sources?.() ?? []) {
+        for (const metric of [late, differs, lastRead, overdue]) metric.reset();
+        for (const { name: source, late: why, differs: how, lastReadTime, overdueTime } of sources?.() ?? []) {
           late.set({ source }, Number(why !== undefined));
           differs.set({ source }, Number(how !== undefined));
           if (lastReadTime !== undefined) lastRead.set({ source }, Date.parse(lastReadTime) / 1000);
+          if (overdueTime !== undefined) overdue.set({ source }, Date.parse(overdueTime) / 1000);
         }
         return registry.metrics();
       },

@@ -5,6 +5,7 @@
 import type { Source, SourcesReport } from '@scs/protocol/resources';
 import { ImportError } from '@scs/ingest';
 import { errorCode, type Logger } from '@scs/runtime';
+import { ConsentDeadlines, CONSENTS_OVERDUE, overdueMessage } from './import/consent-deadlines.ts';
 import { sourceNameOf } from './import/delivery/delivery.ts';
 import type { ImportResult, Progress } from './import/import.ts';
 import { isRereadDaily } from './import/readers/marks.ts';
@@ -28,6 +29,7 @@ import { removeFetched } from './store/database/files.ts';
 import { Mutex } from './store/database/mutex.ts';
 import type { VaultStore } from './store/vault-store.ts';
 import type { Catalogues } from './tasks/catalogues.ts';
+import type { Refusal } from './tasks/refusal.ts';
 
 export interface LoadingOptions {
   readonly store: VaultStore;
@@ -119,14 +121,25 @@ const readAndCompare = async (
 export class SourceLoader {
   readonly #options: LoadingOptions;
   readonly #turns = new Mutex();
+  readonly #following = new Mutex();
+  readonly #deadlines: ConsentDeadlines;
   #states: readonly SourceState[] | undefined;
 
   constructor(options: LoadingOptions) {
     this.#options = options;
+    this.#deadlines = new ConsentDeadlines(options.store);
+  }
+
+  /** Refuses new Tasks while consents are overdue. It waits for no read. */
+  async refusal(): Promise<Refusal | undefined> {
+    const states = this.#states ?? (await this.#following.run(async () => this.#states ?? this.#follow()));
+    return overdueMessage(states, this.#options.now()) === undefined ? undefined : CONSENTS_OVERDUE;
   }
 
   /** The reason why the Vault lacks something of its sources, if it does. */
   get problem(): Omit<VaultHealthStatus, 'ready'> | undefined {
+    const overdue = overdueMessage(this.#states ?? [], this.#options.now());
+    if (overdue !== undefined) return { reason: 'ConsentsOverdue', message: overdue };
     const failure = this.#states?.find((state) => state.failure)?.failure;
     if (failure) return { reason: 'SourceFailed', message: `${failure.message}. It is tried again.` };
     return (this.#states?.some(isUnread) ?? true) ? IMPORTING : undefined;
@@ -150,7 +163,8 @@ export class SourceLoader {
   #readThose(isWanted: (state: SourceState) => boolean, request?: ReadRequest): Promise<void> {
     return this.#turns.run(async () => {
       const { store, signal } = this.#options;
-      const [before, states] = [this.#states, await this.#follow()];
+      const [before, states] = [this.#states, await this.#following.run(() => this.#follow())];
+      await this.#saveDeadlines(states);
       const { confirm } = request ?? {};
       if (confirm !== undefined && !states.some(({ source }) => sourceNameOf(source) === confirm))
         throw new ImportError(
@@ -177,7 +191,14 @@ export class SourceLoader {
       const history = known?.history ?? (await historyOf(store, name)) ?? { since: now() };
       states.push(known ?? { name, source, digest, seenAt: now(), history });
     }
+    await this.#deadlines.takeUp(states, this.#states);
     return (this.#states = states);
+  }
+  /** A failure holds up no read, and the next poll tries again. */
+  #saveDeadlines(states: readonly SourceState[]): Promise<void> {
+    return this.#deadlines
+      .save(states)
+      .catch((error: unknown) => this.#options.log.warn({ code: errorCode(error) }, 'the due reads are not saved'));
   }
 
   async #read(state: SourceState, request: ReadRequest | undefined): Promise<void> {
@@ -208,14 +229,17 @@ export class SourceLoader {
       await readAndCompare(state, options, began, isConfirmed || request?.compare === true);
       state.history = { ...state.history, lastRead: { time: began, digest } };
       state.failure = undefined;
+      if (source.consents) state.consentsDueAt = source.schedule && nextTime(source.schedule, began);
     } catch (error) {
       if (signal.aborted) return;
       state.failure = { message: sourceFailure(error), retryAt: retryAt(began, now()) };
+      if (source.consents) state.consentsDueAt = Math.min(state.consentsDueAt ?? began, began);
       log.error({ source: state.name, code: errorCode(error) }, 'a source could not be loaded');
     } finally {
       state.isReading = false;
     }
     if (delivered.length > 0) state.history = { ...state.history, lastDelivery: summaryOf(delivered, now()) };
+    await this.#saveDeadlines(this.#states!);
     await saveHistory(store, state);
   }
 }

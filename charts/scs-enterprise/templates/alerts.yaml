@@ -51,6 +51,20 @@ spec:
           annotations:
             summary: A Vault's source was not read when it was due, or has brought nothing new in time.
             runbook_url: "{{ $runbook }}#vaultsourcelate"
+        - alert: VaultConsentsUnread
+          expr: scs_vault_consents_overdue_timestamp_seconds{ {{- $here }}} > time()
+          for: 15m
+          labels: { severity: warning }
+          annotations:
+            summary: A Vault can't read its consents, and will stop taking new Tasks.
+            runbook_url: "{{ $runbook }}#vaultconsentsunread"
+        - alert: VaultConsentsOverdue
+          expr: scs_vault_consents_overdue_timestamp_seconds{ {{- $here }}} <= time()
+          for: 5m
+          labels: { severity: critical }
+          annotations:
+            summary: A Vault takes no new Task, because its consents are overdue.
+            runbook_url: "{{ $runbook }}#vaultconsentsoverdue"
         - alert: VaultSourceDiffers
           expr: scs_vault_source_differs{ {{- $here }}} == 1
           for: 5m

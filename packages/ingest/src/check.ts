@@ -70,18 +70,20 @@ export interface FileCheck {
 }
 export type Say = (line: string) => void;
 
-/**
- * Throws the ImportError that an import would throw for these losses, given that `rows` rows map.
- */
-export const assertLossesAllowed = (
+/** Returns the error with which an import refuses these losses, given that `rows` rows map. */
+export const refusalForLosses = (
   [first]: readonly RejectedRows[],
   rows: number,
   unmatched: Mapping['unmatched'],
-): void => {
-  if (!first) return;
+): ImportError | undefined => {
+  if (!first) return undefined;
   const fault = `column ${first.column}, row ${first.firstRow}: expected ${first.expected}`;
-  if (unmatched === 'refuse') throw new ImportError('ValueInvalid', fault);
-  if (rows === 0) throw new ImportError('NothingMapped', `no row maps; ${fault}`);
+  if (unmatched === 'refuse') return new ImportError('ValueInvalid', fault);
+  return rows === 0 ? new ImportError('NothingMapped', `no row maps; ${fault}`) : undefined;
+};
+export const assertLossesAllowed = (...file: Parameters<typeof refusalForLosses>): void => {
+  const refusal = refusalForLosses(...file);
+  if (refusal) throw refusal;
 };
 
 /** The file of a check, and how to read the first rows of Parquet, which takes a database. */

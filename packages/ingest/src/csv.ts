@@ -193,11 +193,12 @@ export const parseCsv = function* (content: string): Generator<Omit<CsvRow, 'row
 
 /**
  * Yields the rows in batches of a few thousand, skipping repeated headers. Throws ImportError
- * FormatInvalid with the row's number.
+ * FormatInvalid with the row's number. With `onRaggedRow`, it skips the rows of another width.
  */
 export const csvRows = async function* (
   path: string,
   { encoding, delimiter, names, width, lead }: CsvLayout,
+  onRaggedRow?: (fault: ImportError) => void,
 ): AsyncGenerator<readonly CsvRow[], void> {
   const split = splitter(delimiter);
   let [text, at, row, line] = ['', lead.length, 1, linesIn(lead) + 1];
@@ -222,9 +223,11 @@ export const csvRows = async function* (
           const advice = count > names.length ? '; a value that has the delimiter in it needs quotes' : '';
           const ofR = row === 1 && count === names.length + 1 ? ", and R's row names need a heading" : '';
           const others = count === names.length ? `the rows above have ${width}` : `the header has ${names.length}`;
-          throw fault(`it has ${count} cells and ${others}, ${delimitedBy(delimiter)}${advice}${ofR}`);
-        }
-        rows.push({ cells, row: row++, line });
+          const ragged = fault(`it has ${count} cells and ${others}, ${delimitedBy(delimiter)}${advice}${ofR}`);
+          if (!onRaggedRow) throw ragged;
+          onRaggedRow(ragged);
+        } else rows.push({ cells, row, line });
+        row++;
       }
       line += linesIn(text.slice(at, end));
       at = end;

@@ -26,6 +26,7 @@ export { cellReader } from './cells.ts';
 export {
   sourceLines,
   assertLossesAllowed,
+  refusalForLosses,
   checkFile,
   describeLoss,
   SAMPLE_ROWS,

@@ -119,6 +119,7 @@ export const SourceStatus = z.object({
   message: z.string().max(1024).optional().describe('Why the last read failed, as a code and a sentence.'),
   lastReadTime: time('When the last read began that succeeded').optional(),
   nextReadTime: time('When the next read is due').optional(),
+  overdueTime: time('For consents whose read fails or is slow: from when the Vault takes no new Task').optional(),
   lastDelivery: z
     .object({
       time: time('When it was stored'),

@@ -340,6 +340,14 @@ export const Source = z.object({
   catalog: IcebergCatalog.optional().describe('REST catalog that names the current version of an Iceberg table.'),
   postgres: PostgresSource.optional().describe('Query of a PostgreSQL database, in place of `format` and `path`.'),
   schedule: Schedule.optional().describe('When it is read; without it, at each start and after each change.'),
+  overdueAfterHours: z
+    .int()
+    .min(1)
+    .max(10_000)
+    .optional()
+    .describe(
+      'For consents: hours that a due read may go without success, before the Vault takes no new Task; 24 if absent.',
+    ),
   mapping: Mapping.optional().describe(
     'How columns become canonical attributes; without it they are named after them.',
   ),

@@ -50,6 +50,7 @@ import type { ReceiptFolders } from '../receipts/folders.ts';
 import { RequestRefused } from '../rights/problem.ts';
 import { listDocuments } from '../store/subjects/documents.ts';
 import { readSubjectView } from '../store/subjects/subject-view.ts';
+import { mustErasureWait } from '../store/subjects/awaited-erasures.ts';
 import { accountsReachedBy } from '../store/subjects/twins.ts';
 import type { Maintenance } from '../maintenance.ts';
 import { MAX_SUBJECT_LENGTH } from '../store/subjects/subjects.ts';
@@ -83,7 +84,11 @@ const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<
 const recordConsent = async (store: VaultStore, entry: z.infer<typeof Consent>, say: Say): Promise<AdminOutcome> => {
   const isStranger =
     entry.state === 'revoked' &&
-    (await store.database.readAtOnce((sql) => accountsReachedBy(sql, entry.subject, 'revocation'))).length === 0;
+    (
+      await store.database.readAtOnce((sql) =>
+        accountsReachedBy(sql, entry.subject, 'revocation', store.keys.subjectKey),
+      )
+    ).length === 0;
   await store.consent({ ...entry, time: Date.now() });
   if (isStranger)
     say(
@@ -183,8 +188,15 @@ const answer = async (
       return { ok: true };
     case 'POST /consent':
       return recordConsent(store, Consent.parse(await bodyOf(request)), say);
-    case 'POST /erase':
-      return (await store.erase(Subject.parse(await bodyOf(request)).subject)) ? { ok: true } : unknown;
+    case 'POST /erase': {
+      const asked = Subject.parse(await bodyOf(request));
+      if (await store.erase(asked.subject)) return { ok: true };
+      if (await store.database.read((sql) => mustErasureWait(sql, asked.subject)))
+        say(
+          'note: if the Vault knew this person in another spelling before its restore, it erases them when a file names them.',
+        );
+      return unknown;
+    }
     case 'POST /subject': {
       const asked = Subject.parse(await bodyOf(request));
       await store.logSubjectAccess(asked.subject, 'seen', 'operator');

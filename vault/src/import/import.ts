@@ -15,7 +15,7 @@ import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { withSamePeople } from './computed/same-people.ts';
 import { consentStaging, type ConsentReading } from './delivery/consent-staging.ts';
-import { loadConsents } from './delivery/consents.ts';
+import { loadConsents, loadRevocations } from './delivery/consents.ts';
 import { sourceNameOf, type Delivery, type ImportResult, type Origin, type Progress } from './delivery/delivery.ts';
 import { loadGrants, type Ground } from './delivery/grants.ts';
 import { importOnce, NOTHING, type ImportRequest } from './delivery/import-once.ts';
@@ -232,6 +232,7 @@ export const importConsents = async (
     name,
     readAs: readAs.filter(Boolean).join(' '),
     load: (step) => loadConsents(step, now, undated),
+    loadRefused: (step) => loadRevocations(step, now, undated),
   };
   return importOnce(store, request, progress).catch(withAdvice);
 };

@@ -20,11 +20,15 @@ export interface SourceState {
   /** The time at which this process first saw the source as it is. */
   readonly seenAt: number;
   history: SourceHistory;
+  /** For consents: the time of the first due read that has not succeeded. It may lie ahead. */
+  consentsDueAt?: number | undefined;
   isReading?: boolean;
   failure?: { readonly message: string; readonly retryAt: number } | undefined;
 }
 const HOUR_MS = 3_600_000;
 const SLACK_MS = 300_000;
+/** A read of consents that has been due this long is reported, although it has not failed. */
+const SLOW_READ_MS = HOUR_MS / 2;
 const RETRY_MS = { least: 30_000, most: HOUR_MS / 2 };
 
 /** Throws ImportError ScheduleInvalid. */
@@ -43,11 +47,15 @@ export const nextTime = ({ cron, timeZone = 'UTC' }: Schedule, after: number): n
 export const isUnread = ({ source, digest, seenAt, history: { lastRead } }: SourceState): boolean =>
   lastRead?.digest !== digest || (!source.schedule && lastRead.time < seenAt);
 /** Returns when the read is due that has not yet succeeded, or undefined if there will be none. */
-const dueAt = (state: SourceState): number | undefined => {
+export const dueAt = (state: SourceState): number | undefined => {
   const { source, history, seenAt } = state;
   return isUnread(state) ? seenAt : source.schedule && nextTime(source.schedule, history.lastRead!.time);
 };
-export const nextReadAt = (state: SourceState): number | undefined => state.failure?.retryAt ?? dueAt(state);
+export const nextReadAt = (state: SourceState): number | undefined =>
+  state.failure?.retryAt ?? state.consentsDueAt ?? dueAt(state);
+/** Returns the time from which the Vault takes no new Task, unless the source is read before. */
+export const overdueAt = ({ source, consentsDueAt = Infinity }: SourceState): number =>
+  consentsDueAt + (source.overdueAfterHours ?? 24) * HOUR_MS;
 /** Whether a source that was read in parts is to be compared whole (ADR 0106). */
 export const isComparisonDue = ({ source, digest, history: { compared } }: SourceState, now: number): boolean => {
   const hours = source.schedule?.compareAfterHours ?? 24;
@@ -61,7 +69,8 @@ export const retryAt = (began: number, failed: number): number =>
 
 const lateness = (state: SourceState, now: number): string | undefined => {
   const { source, history, isReading, failure } = state;
-  if (now - (dueAt(state) ?? now) > HOUR_MS && (failure || !isReading)) return 'a read has been due for over an hour';
+  if (now - (state.consentsDueAt ?? dueAt(state) ?? now) > HOUR_MS && (failure || !isReading))
+    return 'a read has been due for over an hour';
   const hours = source.schedule?.lateAfterHours;
   const last = history.lastDelivery ? Date.parse(history.lastDelivery.time) : history.since;
   return hours !== undefined && now - last > hours * HOUR_MS
@@ -74,11 +83,14 @@ export const statusOf = (state: SourceState, now: number): SourceStatus => {
   const { name, history, isReading, failure } = state;
   const [late, next] = [lateness(state, now), nextReadAt(state)];
   const differs = history.compared?.digest === state.digest ? history.compared.differs : undefined;
+  const { consentsDueAt = Infinity } = state;
+  const isAtRisk = consentsDueAt <= (failure ? now : now - SLOW_READ_MS);
   const resting = isUnread(state) ? 'Waiting' : 'Current';
   return {
     name,
     state: failure ? 'Failed' : isReading ? 'Reading' : resting,
     ...(late !== undefined && { late }),
+    ...(isAtRisk && { overdueTime: timeText(overdueAt(state)) }),
     ...(differs !== undefined && { differs: differs.slice(0, 1024) }),
     ...(failure && { message: failure.message.slice(0, 1024) }),
     ...(history.lastRead && { lastReadTime: timeText(history.lastRead.time) }),

@@ -36,12 +36,13 @@ export interface ReadOptions {
 }
 /**
  * Throws CloudError, or an ImportError that names the file. A file or folder without usable rows
- * does not block the others, and is reported at the end.
+ * does not block the others, and is reported at the end. The same holds for any refused file of
+ * consents, because the later ones may have revocations (C4).
  */
 export const readSource = async (source: Source, options: ReadOptions): Promise<ReadOutcome> => {
   const { isComparing = false, isConfirmed = false } = options;
   const { store, places, progress, signal = new AbortController().signal, onDelivery } = options;
-  let firstEmptyError: ImportError | undefined;
+  let firstFault: ImportError | undefined;
   // The same rows are other consents under another mapping, or another kind of names.
   const scope = source.domain ?? `consents ${digestOf([source.consents, await store.database.read(namingOf)])}`;
   const reading: Reading = {
@@ -60,8 +61,8 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
           throw new ImportError('FileMissing', `${name} is not in its bucket`);
         if (!(error instanceof ImportError)) throw error;
         const named = new ImportError(error.code, `${name}: ${error.message}`);
-        if (named.code !== 'NothingMapped') throw named;
-        firstEmptyError ??= named;
+        if (named.code !== 'NothingMapped' && !source.consents) throw named;
+        firstFault ??= named;
         return undefined;
       }
     },
@@ -76,7 +77,7 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     checkSource(store, source);
     return takeBackListed(store, source, say);
   });
-  const outcome = await readerOf(source)(reading);
-  if (firstEmptyError) throw firstEmptyError;
+  const outcome = firstFault ? undefined : await readerOf(source)(reading);
+  if (firstFault) throw firstFault;
   return outcome!;
 };

@@ -170,6 +170,8 @@ export interface TableRequest {
   readonly name: string;
   /** Sees a file's columns before its rows are read, and may refuse it. */
   readonly onColumns?: (columns: readonly FileColumn[]) => void;
+  /** Takes the fault of each CSV row of another width, which is then skipped. */
+  readonly onRaggedRow?: ((fault: ImportError) => void) | undefined;
   /** Without `expected`, any column may be read. */
   readonly rules: { readonly expected?: readonly ImportField[] } & Pick<Mapping, 'csv' | 'sheet'> & Computing;
 }
@@ -182,7 +184,7 @@ export interface OpenTable {
 const CHUNKS_PER_PROGRESS_LINE = 400;
 const openFile = async (
   store: TableHost,
-  { file, name, rules, onColumns }: TableRequest,
+  { file, name, rules, onColumns, onRaggedRow }: TableRequest,
   inputs: readonly string[],
   progress: (line: string) => void,
 ): Promise<OpenTable> => {
@@ -193,7 +195,8 @@ const openFile = async (
     onColumns?.(table.columns);
     return { table, located: (error) => Promise.resolve(error), close: () => Promise.resolve() };
   }
-  const rows = await textRows({ path, format }, wanted ?? [], { csv: { ...rules.csv, encoding }, sheet: rules.sheet });
+  const reading = { csv: { ...rules.csv, encoding }, sheet: rules.sheet };
+  const rows = await textRows({ path, format }, wanted ?? [], reading, onRaggedRow);
   onColumns?.(rows.columns);
   const copy = join(store.folders.incoming, randomUUID());
   const opened = (csv: string, delimiter: string, count?: number): OpenTable => ({

@@ -60,7 +60,9 @@ import {
   type RecordColumn,
   type LocalColumn,
 } from './database/schema.ts';
-import { useNaming } from './subjects/naming.ts';
+import { namesToErase } from './subjects/awaited-erasures.ts';
+import { recordDueReads, type DueReads } from './subjects/due-reads.ts';
+import { journalMissingAliases, useNaming } from './subjects/naming.ts';
 import { recordSignInChanges } from './subjects/sign-in.ts';
 import { sealedPath } from './snapshots/sealed-file.ts';
 import { snapshotById, type DataSnapshot, type StoredSegment } from './snapshots/segment-rows.ts';
@@ -185,6 +187,8 @@ export class VaultStore {
     await database.read((sql) => store.suspensions.load(sql));
     await store.resumeImport();
     await useNaming(store, options.subjects);
+    await journalMissingAliases(store);
+    await store.finishErasures();
     await removeOtherFiles(options.folder, store.#file);
     await removeIncoming(folders.incoming);
     await store.cleanUp();
@@ -371,6 +375,16 @@ export class VaultStore {
     await this.removeOrphans();
     await removeUploads(this.folders.incoming);
     return known;
+  }
+  /** Carries out the erasures that have waited for a name to return after a restore (C4). */
+  async finishErasures(): Promise<void> {
+    for (const name of await this.database.read(namesToErase)) await this.erase(name);
+  }
+  saveDueReads(reads: DueReads, isJournaled: boolean): Promise<void> {
+    return this.#runStep('due-reads', async ({ sql, journal }) => {
+      await recordDueReads(sql, reads);
+      if (isJournaled) journal('due-reads', { reads });
+    });
   }
   /** Lets a key sign requests for the subject (C4). */
   addKey(change: Omit<KeyChange, 'time'>): Promise<KeyChangeOutcome> {

@@ -52,6 +52,7 @@ export interface TaskFollowerOptions extends ReleaseContext {
   readonly log: Logger;
   /** The owners' log learns here of the tasks that have no reservation. */
   readonly uses?: { readonly note: (record: TaskRecord) => Promise<void> };
+  readonly sources?: { readonly refusal: () => Promise<Refusal | undefined> };
   /** The interval between sweeps of the Vault's unfinished tasks. The default is 15 s. */
   readonly sweepMs?: number;
   /**
@@ -162,6 +163,7 @@ export class TaskFollower {
     const refused =
       incidentRefusal(store, { task: record.uid, submitter: record.spec.submitter, nonce: nonceOf(record) }) ??
       (await this.#refusalOrRequest(record)) ??
+      (await this.#options.sources?.refusal()) ??
       (await versionRefusal(record.plan!, this.#options.masters)) ??
       rowsRefusal(record, store.vault, taskPolicy(record, this.#options)!, manifest.segments !== undefined) ??
       (await cachedRollbackRefusal(this.#options));

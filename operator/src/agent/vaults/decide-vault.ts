@@ -86,6 +86,7 @@ export const DEGRADED_REASONS: ReadonlySet<string> = new Set([
   'KeyReplaced',
   'CompactionFailed',
   'SourceFailed',
+  'ConsentsOverdue',
   'BackupFailed',
   'KeysFailed',
   'JournalDeclaredLost',

@@ -1,6 +1,7 @@
 /** Opens a file of any format but Parquet. The Vault and the plugin get the same rows from it. */
 import type { Mapping } from '@scs/protocol/resources';
 import { csvLayout, csvRows, delimitedBy } from '../csv.ts';
+import type { ImportError } from '../import-error.ts';
 import type { FileFormat } from '../text.ts';
 import { jsonLines } from './json-lines.ts';
 import type { FileRows } from './rows.ts';
@@ -11,6 +12,7 @@ export const textRows = async (
   { path, format }: { readonly path: string; readonly format: Exclude<FileFormat, 'parquet'> },
   wanted: readonly string[],
   { csv, sheet }: Pick<Mapping, 'csv' | 'sheet'>,
+  onRaggedRow?: (fault: ImportError) => void,
 ): Promise<FileRows> => {
   if (format === 'jsonl') return jsonLines(path, wanted, csv?.encoding);
   if (format === 'xlsx') return workbookRows(path, wanted, sheet);
@@ -21,6 +23,6 @@ export const textRows = async (
     shape: `, ${delimitedBy(layout.delimiter)}`,
     notes: layout.notes,
     layout,
-    batches: () => csvRows(path, layout),
+    batches: () => csvRows(path, layout, onRaggedRow),
   };
 };

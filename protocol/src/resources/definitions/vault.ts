@@ -132,6 +132,7 @@ export const Vault: Definition = {
         rule: 'has(self.consents) ? !has(self.domain) && !has(self.mapping) && !has(self.takenBack) : has(self.domain)',
         message: 'a source has either a domain, or consents without domain, mapping and takenBack',
       },
+      { rule: '!has(self.overdueAfterHours) || has(self.consents)', message: 'overdueAfterHours is for consents' },
       {
         rule: "!has(self.catalog) || (has(self.format) && self.format == 'iceberg')",
         message: 'catalog is for format: iceberg',

@@ -1,6 +1,8 @@
 /** Stores the staged rows of a file of consents (rule C4). */
 import type { Sql } from '../../store/database/database.ts';
+import type { AccountRange } from '../../store/subjects/accounts.ts';
 import { addConsents, addedConsents, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
+import { unnamedMatchesSql } from '../../store/subjects/aliases.ts';
 import { isAnyErased, LAST_ERASURES } from '../../store/subjects/erasures.ts';
 import { enrol } from '../../store/subjects/people.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
@@ -9,23 +11,24 @@ import type { UnmatchedCount } from '../staging.ts';
 import { idleConsentNotes, lostRevocationNotes } from './consent-notes.ts';
 import type { ImportStep, Loaded } from './import-once.ts';
 import { columnOf, countLeftOut, stagedRowsSql } from './staged-people.ts';
-import { dropUndatedRepeats, type UndatedDelivery } from './undated-revocations.ts';
+import { dropUndatedRepeats, dropUndatedRepeatsOfRefused, type UndatedDelivery } from './undated-revocations.ts';
 
 /**
  * A name that only revokes, and differs from a known subject's in letter case alone, means that
- * subject. It gets no account of its own, unless it may mean several subjects. `carryRevocations`
- * then revokes all of them.
+ * subject. It gets no account of its own, unless it may mean several subjects, or one whom a
+ * restore has left without a name. `carryRevocations` then revokes all of them.
  */
-const applyToOtherCase = async (sql: Sql): Promise<readonly string[]> => {
+const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly string[]> => {
   if (!(await sql.hasRows('people WHERE id IS NULL'))) return [];
   const revokers = '(FROM people WHERE id IS NULL AND written NOT IN (SELECT written FROM spoken WHERE granted))';
   if ((await namingOf(sql)).kind !== 'code' || !(await sql.hasRows(revokers))) return [];
   const count = await sql.bigint(
     `UPDATE people SET id = t.id FROM (
-       SELECT written, min(s.id) AS id FROM ${revokers} p
+       SELECT written, min(s.id) AS id FROM (FROM ${revokers} ANTI JOIN ${unnamedMatchesSql(revokers, 'code')} USING (name)) p
        JOIN (SELECT id, subject FROM subjects UNION ALL SELECT id, name FROM spellings) s ON lower(s.subject) = lower(p.name)
        GROUP BY written HAVING count(DISTINCT s.subject) = 1) t
      WHERE people.written = t.written`,
+    { subjectKey },
   );
   return count === 0n
     ? []
@@ -61,9 +64,9 @@ const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
     ))
   );
 };
-export const carryRevocations = async (sql: Sql): Promise<readonly string[]> => {
+export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<readonly string[]> => {
   if (!(await sql.hasRows('consents WHERE NOT granted'))) return [];
-  await findCarriedRevocations(sql);
+  await findCarriedRevocations(sql, subjectKey, 'entries');
   const count = await sql.countRows('(SELECT DISTINCT id FROM carried)');
   await addConsents(sql, 'carried');
   await sql.run('INSERT INTO entries BY NAME SELECT id, usage, granted, time FROM carried');
@@ -73,18 +76,20 @@ export const carryRevocations = async (sql: Sql): Promise<readonly string[]> => 
     : [`${count} subjects are revoked, because they revoked under another spelling of their name`];
 };
 
-/** Entries from before an erasure are left out, and so are grants that a subject has revoked. */
-export const loadConsents = async (
+/**
+ * Creates `spoken`, the file's decisions. Entries from before an erasure are left out, and so are
+ * grants that a subject has revoked.
+ */
+const selectDecisions = async (
   { sql, staged, subjectKey }: ImportStep,
   now: number,
-  undated?: UndatedDelivery,
-): Promise<Loaded> => {
+): Promise<Pick<Loaded, 'notes' | 'unmatched'>> => {
   const isAnyUnfit = staged.losses.length > 0 || staged.impossible !== undefined;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE spoken AS SELECT number, written, usage, state = 'granted' AS granted, epoch_ms(time) AS time
        FROM ${stagedRowsSql(staged)} ${isAnyUnfit ? 'SEMI JOIN people USING (written)' : ''}`,
   );
-  const notes = [...(await lostRevocationNotes(sql, staged)), ...(await applyToOtherCase(sql))];
+  const notes = [...(await lostRevocationNotes(sql, staged)), ...(await applyToOtherCase(sql, subjectKey))];
   // An undated revocation would pass for newer than the erasure, and bring the name back.
   const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.time = ${now} AND NOT s.granted AND e.id IN (SELECT id FROM nameless)))`;
   const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
@@ -100,6 +105,13 @@ export const loadConsents = async (
         )),
       ];
   if (unmatched.length > 0) await sql.run('DELETE FROM people WHERE written NOT IN (SELECT written FROM spoken)');
+  return { notes, unmatched };
+};
+/** Turns `spoken` into `entries`, which name accounts. Returns the new accounts. */
+const enterDecisions = async (
+  { sql, staged, subjectKey }: ImportStep,
+  undated?: UndatedDelivery,
+): Promise<AccountRange> => {
   const accounts = await enrol(sql, subjectKey, staged.subjects);
   const isUndated = undated
     ? 'EXISTS (FROM decisions d WHERE is_undated AND d.number = s.number AND d.usage = s.usage)'
@@ -108,14 +120,21 @@ export const loadConsents = async (
     `CREATE OR REPLACE TEMP TABLE entries AS SELECT number, id, usage, granted, time, ${isUndated} AS is_undated
        FROM spoken s JOIN people USING (written)`,
   );
+  await sql.dropTables('spoken');
+  return accounts;
+};
+
+export const loadConsents = async (step: ImportStep, now: number, undated?: UndatedDelivery): Promise<Loaded> => {
+  const { sql, subjectKey } = step;
+  const { unmatched, ...selected } = await selectDecisions(step, now);
+  const accounts = await enterDecisions(step, undated);
   await sql.run(
     'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage, is_undated FROM entries WHERE NOT granted',
   );
-  await sql.dropTables('spoken');
   const duplicates = (undated ? await dropUndatedRepeats(sql, undated) : 0n) + (await dropRepeats(sql, now));
   const rows = await sql.countRows('entries');
   await addConsents(sql, 'entries');
-  notes.push(...(await carryRevocations(sql)), ...(await idleConsentNotes(sql)));
+  const notes = [...selected.notes, ...(await carryRevocations(sql, subjectKey)), ...(await idleConsentNotes(sql))];
   await sql.dropTables('revocations');
   return {
     rows,
@@ -124,6 +143,35 @@ export const loadConsents = async (
     deleted: 0n,
     unmatched,
     notes,
+    journaled: addedConsents(sql, 'entries', accounts),
+  };
+};
+
+/** Stores the valid revocations of a refused file, and none of its grants. */
+export const loadRevocations = async (step: ImportStep, now: number, undated?: UndatedDelivery): Promise<Loaded> => {
+  const { sql, seen, subjectKey } = step;
+  await selectDecisions(step, now);
+  // A grant that is not stored is no reason to learn a person's name.
+  await sql.run(
+    'DELETE FROM people WHERE (id IS NULL OR spelling IS NOT NULL) AND written NOT IN (SELECT written FROM spoken WHERE NOT granted)',
+  );
+  const accounts = await enterDecisions(step, undated);
+  const undatedRepeats = undated ? await dropUndatedRepeatsOfRefused(sql, undated, seen.digest) : 0n;
+  await sql.deleteRows('entries WHERE granted');
+  const duplicates = undatedRepeats + (await dropRepeats(sql, now));
+  await addConsents(sql, 'entries');
+  const valid = duplicates + (await sql.countRows('entries'));
+  const notes = [
+    `the file is refused, but ${valid} revocations in its valid rows are stored; its other rows wait for a corrected file`,
+    ...(await carryRevocations(sql, subjectKey)),
+  ];
+  return {
+    rows: await sql.countRows('entries'),
+    duplicates,
+    replaced: 0n,
+    deleted: 0n,
+    unmatched: [],
+    notes: valid > 0n ? notes : [],
     journaled: addedConsents(sql, 'entries', accounts),
   };
 };

@@ -31,7 +31,7 @@ export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground
   await addConsents(sql, 'entries');
   await sql.run('INSERT INTO grounds SELECT id, usage, $basis, $time::BIGINT FROM entries', { basis, time });
   const rows = await sql.countRows('entries');
-  const carried = await carryRevocations(sql);
+  const carried = await carryRevocations(sql, subjectKey);
   const revoked = await sql.countRows(
     `(SELECT DISTINCT id FROM consents SEMI JOIN ${asked} USING (id, usage) GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL})`,
   );

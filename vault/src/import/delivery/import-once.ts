@@ -1,13 +1,14 @@
 /**
  * Each file is imported once, in one transaction, so a crash leaves all or none of it (rules C4,
  * K4). Importing it again adds only the rows of subjects who were erased and have since consented
- * again.
+ * again. A refused file changes nothing, except that its valid revocations take effect.
  */
-import { assertLossesAllowed, findingLine } from '@scs/ingest';
+import { findingLine, refusalForLosses, type ImportError } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
-import { appendEntries } from '../../store/journaling/table.ts';
+import { appendEntries, appendJournal } from '../../store/journaling/table.ts';
 import { unstage } from '../../store/staged.ts';
+import { journalNamesOfImport } from '../../store/subjects/naming.ts';
 import { hasReturned, recordReturned, recordSeen, type SeenFile } from '../../store/subjects/erasures.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { contentOf, digestAs, digestWithPartitions, wasImported } from '../content.ts';
@@ -16,7 +17,7 @@ import { nextImportId, recordReport, type Days } from '../report.ts';
 import type { StagedFile, StagingRules } from '../staging.ts';
 import { withFormatErrors, withTable, type FileTable, type ImportFile } from '../table.ts';
 import type { Delivery, ImportResult, Origin, Progress } from './delivery.ts';
-import { identifyStaged } from './staged-people.ts';
+import { identifyStaged, namesPeople } from './staged-people.ts';
 import type { ImportShape } from '../../store/imports/shapes.ts';
 
 export interface ImportStep {
@@ -56,6 +57,8 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | '
   readonly stage: (sql: Sql, table: FileTable) => Promise<StagedFile>;
   readonly shapeOf?: (staged: StagedFile) => ImportShape;
   readonly load: (step: ImportStep) => Promise<Loaded>;
+  /** Stores the part of a refused file that must not wait for a corrected one. */
+  readonly loadRefused?: (step: ImportStep) => Promise<Loaded>;
 }
 /** The words with which an import's progress says that each of its steps begins. */
 export const IMPORT_STEPS = ['reading the file', 'checking columns and values', 'storing'] as const;
@@ -133,47 +136,87 @@ const tell = (done: ImportResult, progress: Progress): void => {
   else progress(`done: this file was ${done.takenBack ? 'taken back' : 'imported before'}, nothing changed`);
 };
 
+const lostRowsOf = ({ losses, impossible }: StagedFile): ImportResult['unmatched'] => [
+  ...losses.map(({ expected: _said, ...count }) => count),
+  ...(impossible ? [impossible] : []),
+];
+/** The file does not count as imported, and `more` keeps a replay from recording it. */
+const recordRefused = async (
+  step: ImportStep,
+  request: ImportRequest,
+  loaded: Loaded,
+  raggedRows: bigint,
+): Promise<void> => {
+  const { sql, id, seen, staged, subjectKey } = step;
+  const { kind, name: file, origin, reading } = request;
+  const { journaled, ...result } = loaded;
+  for await (const part of journaled) await appendJournal(sql, kind, { ...seen, ...part, more: true });
+  await journalNamesOfImport(sql, subjectKey);
+  const read = lostRowsOf(staged).reduce((sum, { rows }) => sum + BigInt(rows), staged.rows + raggedRows);
+  const imported = { id, time: Date.now(), kind, ...seen, file, source: origin?.name ?? '', reading, read };
+  await recordReport(sql, { ...imported, again: false, days: undefined, shape: undefined }, { ...result, fresh: true });
+};
+interface Refused extends Pick<ImportResult, 'notes'> {
+  readonly refusal: ImportError;
+}
+
 /** Throws ImportError. */
 export const importOnce = async (
   store: VaultStore,
   request: ImportRequest,
   progress: Progress,
 ): Promise<ImportResult> => {
-  const { kind, domain, file, name, origin, rules, readAs, reading, commit } = request;
+  const { kind, domain, file, name, origin, rules, readAs, reading, commit, loadRefused } = request;
   const { subjectKey } = store.keys;
   progress(READING);
   const { digest: content, ensureSame } = await contentOf(file.path);
   const seen = await store.database.read((sql) =>
     digestWithPartitions(sql, { domain, digest: digestAs(content, readAs) }, name, rules),
   );
-  const take = async (sql: Sql, table: FileTable): Promise<ImportResult> => {
-    await commit?.(sql);
+  const ragged: { rows: bigint; first?: ImportError } = { rows: 0n };
+  const noteRagged = (fault: ImportError): void => {
+    ragged.rows++;
+    ragged.first ??= fault;
+  };
+  const onRaggedRow = loadRefused && noteRagged;
+  const refuse = async (step: ImportStep, refusal: ImportError): Promise<Refused> => {
+    if (!loadRefused) throw refusal;
+    const loaded = await withFormatErrors(file, () => loadRefused(step));
+    await ensureSame();
+    if (loaded.rows > 0n) await recordRefused(step, request, loaded, ragged.rows);
+    await unstage(step.sql);
+    return { refusal, notes: loaded.notes };
+  };
+  const take = async (sql: Sql, table: FileTable): Promise<ImportResult | Refused> => {
     const standing = await standingOf(sql, request, seen);
-    if (standing === 'done' || standing === 'taken back') return NOTHING;
+    if (standing === 'done' || standing === 'taken back') {
+      await commit?.(sql);
+      return NOTHING;
+    }
     const again = standing === 'again';
     progress(CHECKING);
     const checked = await request.stage(sql, table);
     const staged = await withFormatErrors(file, () => identifyStaged(sql, checked, subjectKey));
-    // A file that was accepted once is not rejected when one of its subjects returns.
-    if (!again) assertLossesAllowed(staged.losses, Number(staged.rows), rules.unmatched);
-    progress(`${STORING} ${staged.rows} rows`);
     const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey, progress };
+    const refusal = ragged.first ?? refusalForLosses(staged.losses, Number(staged.rows), rules.unmatched);
+    // A file that was accepted once is not rejected when one of its subjects returns.
+    if (refusal && !again) return refuse(step, refusal);
+    await commit?.(sql);
+    progress(`${STORING} ${staged.rows} rows`);
     // A file that changed meanwhile explains any other fault.
     const loading = withFormatErrors(file, () => request.load(step));
     await Promise.allSettled([loading]);
     await ensureSame();
     const { journaled, source = origin?.name ?? '', days, ...loaded } = await loading;
     const { sequence } = await appendEntries(sql, kind, withMore(journaled, seen));
+    if (namesPeople(staged.fields)) await journalNamesOfImport(sql, subjectKey);
     await unstage(sql);
     if (again) await recordReturned(sql, seen, sequence);
     else {
       await saveLocalCounts(sql, domain, staged.local);
       await recordImported(sql, request, seen, sequence);
     }
-    const lost = [
-      ...staged.losses.map(({ expected: _said, ...count }) => count),
-      ...(staged.impossible ? [staged.impossible] : []),
-    ];
+    const lost = lostRowsOf(staged);
     const result = {
       ...loaded,
       fresh: true,
@@ -194,9 +237,13 @@ export const importOnce = async (
   let done = standing === 'taken back' ? { ...NOTHING, takenBack: true as const } : NOTHING;
   // The table is prepared outside the transaction, so that other writes do not wait for it.
   if (standing === 'new' || standing === 'again')
-    done = await withTable(store, { file, name, rules }, progress, (table) =>
-      store.write(`import ${kind}`, (sql) => take(sql, table)),
-    );
+    done = await withTable(store, { file, name, rules, onRaggedRow }, progress, async (table) => {
+      const taken = await store.write(`import ${kind}`, (sql) => take(sql, table));
+      await store.finishErasures();
+      if (!('refusal' in taken)) return taken;
+      for (const note of taken.notes) progress(`note: ${note}`);
+      throw taken.refusal;
+    });
   else if (commit) await store.write(`import ${kind}`, commit);
   // An earlier attempt may have stored the file and then failed to reach the journal's copy.
   else await store.resumeImport();

@@ -9,7 +9,10 @@
 import type { Sql } from '../../store/database/database.ts';
 import type { Delivery } from './delivery.ts';
 
-export interface UndatedDelivery extends Pick<Delivery, 'isAppended' | 'isComplete' | 'isRepeated' | 'isUnordered'> {
+export interface UndatedDelivery extends Pick<
+  Delivery,
+  'isAppended' | 'isComplete' | 'isRepeated' | 'isUnordered' | 'version'
+> {
   /** The source's name, or for a command the digest of its mapping. */
   readonly source: string;
   readonly file: string;
@@ -53,4 +56,22 @@ export const dropUndatedRepeats = async (sql: Sql, delivery: UndatedDelivery): P
   );
   await sql.dropTables('brought');
   return repeats;
+};
+
+/**
+ * A refused file is tried again and again, also after later files. Only the first attempt is a
+ * delivery. Each read of a table has its own version, and so is never such an attempt.
+ */
+export const dropUndatedRepeatsOfRefused = async (
+  sql: Sql,
+  delivery: UndatedDelivery,
+  digest: string,
+): Promise<bigint> => {
+  const key = `refused/${digest}`;
+  if (await sql.hasRows('meta WHERE key = $key', { key }))
+    return sql.deleteRows(
+      'entries e WHERE is_undated AND EXISTS (FROM consents c WHERE c.id = e.id AND c.usage = e.usage AND NOT c.granted)',
+    );
+  if (delivery.version === undefined) await sql.run("INSERT INTO meta VALUES ($key, ''::BLOB)", { key });
+  return dropUndatedRepeats(sql, delivery);
 };

@@ -23,6 +23,8 @@ import { quoteIdentifier, type Database, type Row, type Sql } from './database.t
  * - subjects: the identity behind an account. Erasure deletes the row.
  * - spellings: the subjects whose stored name is not their name's normal form, or leads elsewhere.
  * - nameless: the hashes that lead to an account without a name, after an erasure or a restore.
+ * - aliases: the hashes by which other spellings find an account after a restore.
+ * - awaited_erasures: the erasures that came while a restore had left accounts without names.
  * - consents: the consent history, which is never overwritten. `usage` may also be `matching`.
  * - grounds: the ground that the owner stated for a grant to a whole file, and when.
  * - ledger: micro-rho per account and usage (B5). This view adds the reservations' charges to
@@ -254,6 +256,12 @@ const migrations: readonly (readonly string[])[] = [
   ],
   ['ALTER TABLE import_reports ADD COLUMN shape VARCHAR'],
   ['ALTER TABLE segments ADD COLUMN linked VARCHAR'],
+  [
+    `CREATE TABLE aliases (
+       id BIGINT NOT NULL, normal VARCHAR, folded VARCHAR NOT NULL USING COMPRESSION uncompressed, idle BOOLEAN NOT NULL,
+       records VARCHAR NOT NULL)`,
+    'CREATE TABLE awaited_erasures (folded VARCHAR NOT NULL, last_account BIGINT NOT NULL, sequence BIGINT NOT NULL)',
+  ],
 ];
 export const SCHEMA_VERSION = migrations.length;
 

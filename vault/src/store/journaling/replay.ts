@@ -11,6 +11,9 @@ import { usages } from '@scs/protocol/governance';
 import { consentKinds, KeyChange } from '@scs/protocol/resources';
 import { Incident } from '@scs/protocol/rules';
 import { savePart } from '../dividends/leaves.ts';
+import { AliasEntry, forgetLostRecords, replayAliases } from '../subjects/aliases.ts';
+import { AwaitedErasure, recordAwaitedErasure } from '../subjects/awaited-erasures.ts';
+import { DueReadsEntry, recordDueReads } from '../subjects/due-reads.ts';
 import { eraseAccount } from '../subjects/consents.ts';
 import { forgetOwnRevocation } from '../subjects/decision-rows.ts';
 import { forgetImportedObjects, recordErasure, recordSeen } from '../subjects/erasures.ts';
@@ -110,6 +113,9 @@ const Entry = z.discriminatedUnion('kind', [
     hashes: z.array(z.string()).optional(),
     keys: z.array(OwnedKey).default([]),
   }),
+  AwaitedErasure.extend({ kind: z.literal('awaited-erasure') }),
+  AliasEntry.extend({ kind: z.literal('aliases') }),
+  DueReadsEntry.extend({ kind: z.literal('due-reads') }),
   z.object({
     kind: z.literal('reserve'),
     task,
@@ -288,6 +294,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       return replayAccounts(sql, e.accounts);
     case 'undo': {
       const linking = await beginLinking(sql, records.catalogue, records.subjectKey);
+      await forgetLostRecords(sql);
       await forgetOwnersFrom(linking, e);
       await applyTakeBack(sql, e);
       if (!e.earlier) await forgetLostFile(sql, e);
@@ -316,6 +323,12 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       await restoreKeysOf(await beginLinking(sql, records.catalogue, records.subjectKey), e.account, e.keys);
       await eraseAccount(sql, e.account, records.tables, e.hashes);
       return recordErasure(sql, e.account, sequence, e.time ?? 0n);
+    case 'awaited-erasure':
+      return recordAwaitedErasure(sql, e, sequence);
+    case 'aliases':
+      return replayAliases(sql, e);
+    case 'due-reads':
+      return recordDueReads(sql, e.reads);
     case 'reserve':
     case 'cohort':
     case 'refresh':

@@ -11,6 +11,7 @@ import { appendJournal } from '../journaling/table.ts';
 import { keysOwnedBy } from '../links/key-owners.ts';
 import { eraseRecords } from '../records.ts';
 import { accountReferences, NO_ACCOUNTS, subjectHashSql, type AccountRange, type NewAccounts } from './accounts.ts';
+import { awaitErasure } from './awaited-erasures.ts';
 import { recallName } from './subjects.ts';
 import { accountsReachedBy } from './twins.ts';
 
@@ -94,7 +95,8 @@ export const eraseSubject = async (
   subjectKey: string,
 ): Promise<boolean> => {
   await recallName(sql, name, subjectKey);
-  const reached = await accountsReachedBy(sql, name, 'erasure');
+  await awaitErasure(sql, name, subjectKey);
+  const reached = await accountsReachedBy(sql, name, 'erasure', subjectKey);
   for (const { id, subject } of reached) {
     const hashes = await hashesOfNormalForms(sql, id, subject, subjectKey);
     // The time is never before the subject's latest consent, so that a wrong clock cannot undo the
@@ -146,6 +148,7 @@ export const eraseAccount = async (
   await sql.run('DELETE FROM subject_keys WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM subjects WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM spellings WHERE id = $id::BIGINT', { id });
+  await sql.run('DELETE FROM aliases WHERE id = $id::BIGINT', { id });
   await sql.run(
     `INSERT INTO nameless FROM (SELECT id, hash FROM accounts WHERE id = $id::BIGINT
        UNION SELECT $id::BIGINT, unnest(string_split(nullif($hashes, ''), ','))) EXCEPT FROM nameless WHERE id = $id::BIGINT`,

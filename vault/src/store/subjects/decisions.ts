@@ -6,10 +6,11 @@ import type { ConsentEntry } from '@scs/protocol/rules';
 import type { Sql } from '../database/database.ts';
 import type { Writer, WriterTransaction, WriterView } from '../writer.ts';
 import type { NewAccounts } from './accounts.ts';
+import { updateAliases, WITHOUT_ALIAS } from './aliases.ts';
 import { addDecision, forgetOwnRevocation, journaledDecision, type Decision } from './decision-rows.ts';
 import { forgetImportedObjects } from './erasures.ts';
 import { namesakesOf } from './spellings.ts';
-import { enrolOne, subjectId } from './subjects.ts';
+import { enrolOne, recallName, subjectId } from './subjects.ts';
 import { accountsReachedBy } from './twins.ts';
 
 /**
@@ -56,11 +57,12 @@ const write = async (transaction: WriterTransaction, decision: Decision, account
 const decisionsOf = async (
   { sql, lastAccount }: WriterView,
   entry: ConsentEntry,
+  subjectKey: string,
 ): Promise<readonly Decision[] | undefined> => {
   const found = await namesakesOf(sql, entry.subject);
   const reached =
     entry.state === 'revoked'
-      ? await accountsReachedBy(sql, entry.subject, 'revocation', found)
+      ? await accountsReachedBy(sql, entry.subject, 'revocation', subjectKey, found)
       : found.own.slice(0, 1);
   const decisions: Decision[] = [];
   for (const { id } of reached) decisions.push(await decisionOf(sql, id, entry));
@@ -70,13 +72,16 @@ const decisionsOf = async (
 };
 /** Returns false, and writes nothing, if the decision must wait for the running import. */
 const record = async (transaction: WriterTransaction, entry: ConsentEntry, subjectKey: string): Promise<boolean> => {
-  const { sql } = transaction;
-  const decisions = await decisionsOf(transaction, entry);
+  const { sql, journal, lastAccount } = transaction;
+  if (lastAccount === undefined) await recallName(sql, entry.subject, subjectKey);
+  const decisions = await decisionsOf(transaction, entry, subjectKey);
   if (!decisions) return false;
   for (const decision of decisions) await write(transaction, decision);
   if (decisions.length > 0) return true;
   const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey);
   await write(transaction, await decisionOf(sql, id, entry), accounts);
+  for await (const alias of updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS} WHERE id = ${id}`))
+    journal('aliases', alias);
   return true;
 };
 
@@ -90,13 +95,14 @@ const passingDecisions = async (
   view: WriterView,
   entry: ConsentEntry,
   grants: readonly ConsentEntry[],
+  subjectKey: string,
 ): Promise<readonly Decision[]> => {
   if (entry.state === 'granted' || grants.length > MAX_PASSED_GRANTS) return [];
   const granting = new Set<bigint | undefined>();
   for (const { subject } of grants) granting.add(await subjectId(view.sql, subject));
   // A newcomer's grant has yet to create the account that this revocation must reach.
   if (granting.has(undefined) && (await subjectId(view.sql, entry.subject)) === undefined) return [];
-  const decisions = (await decisionsOf(view, entry)) ?? [];
+  const decisions = (await decisionsOf(view, entry, subjectKey)) ?? [];
   return decisions.some(({ id, wasErased }) => wasErased || granting.has(id)) ? [] : decisions;
 };
 
@@ -127,7 +133,7 @@ export class Decisions {
     try {
       const grants = [...this.#grants].filter(({ usage }) => usage === entry.usage);
       // A grant queues at the bypass too, so that it stays behind a revocation that is turned back.
-      const passing = this.#writer.bypass((view) => passingDecisions(view, dated(view), grants));
+      const passing = this.#writer.bypass((view) => passingDecisions(view, dated(view), grants, this.#subjectKey));
       if (passing && (await passing)) return;
       let isRecorded = await attempt();
       while (!isRecorded) isRecorded = await this.#writer.betweenImports(attempt);

@@ -5,11 +5,12 @@
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES, meantPhoneNumber, NAMING_RULES, normalizeSubject } from '@scs/ingest';
 import type { Database, Sql } from '../database/database.ts';
-import { appendJournal } from '../journaling/table.ts';
+import { appendEntries, appendJournal } from '../journaling/table.ts';
 import { lastAccount, NO_ACCOUNT_RANGE } from './accounts.ts';
+import { caseTwinsSql, updateAliases, WITHOUT_ALIAS, withRecordsSql } from './aliases.ts';
 import { addConsents, addedConsents } from './consents.ts';
 import { respell, savedNaming, saveNaming } from './spellings.ts';
-import { findCarriedRevocations, withRecordsSql } from './twins.ts';
+import { findCarriedRevocations } from './twins.ts';
 
 /**
  * A consent in another spelling has left an account without records beside the real one. Such an
@@ -33,8 +34,8 @@ const markIdleAccounts = async (sql: Sql): Promise<void> => {
   }
   await sql.dropTables('namesakes', 'unused');
 };
-const carryRevocations = async (sql: Sql): Promise<void> => {
-  await findCarriedRevocations(sql);
+const carryRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
+  await findCarriedRevocations(sql, subjectKey, changed);
   if (await sql.hasRows('carried')) {
     await addConsents(sql, 'carried');
     await sql.run(
@@ -64,15 +65,24 @@ const respellSubjects = async (sql: Sql, naming: SubjectNaming, isSameNaming: bo
   await sql.run(`INSERT INTO spellings SELECT *, false FROM ${spelled}`);
   await sql.dropTables('respelled');
   await markIdleAccounts(sql);
-  await carryRevocations(sql);
+};
+
+/** Ends an import that has enrolled `people`, after the entries of its accounts. */
+export const journalNamesOfImport = async (sql: Sql, subjectKey: string): Promise<void> => {
+  // Release 7 journaled no aliases, so a revocation since the restore may have missed these.
+  const returned = `(FROM (FROM people WHERE spelling IS NOT NULL) SEMI JOIN ${WITHOUT_ALIAS} USING (id))`;
+  if (await sql.hasRows(returned)) await carryRevocations(sql, subjectKey, returned);
+  await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS}`, await caseTwinsSql(sql)));
 };
 
 interface Store {
   readonly database: Database;
+  readonly keys: { readonly subjectKey: string };
   write(step: string, work: (sql: Sql) => Promise<void>): Promise<void>;
 }
 /** Runs at each start, and costs a pass over the subjects only if naming or rules have changed. */
 export const useNaming = async (store: Store, naming = CODES): Promise<void> => {
+  const { subjectKey } = store.keys;
   const [saved, hasSubjects] = await store.database.read(
     async (sql) => [await savedNaming(sql), await sql.hasRows('subjects')] as const,
   );
@@ -84,5 +94,22 @@ export const useNaming = async (store: Store, naming = CODES): Promise<void> => 
   await store.write('naming', async (sql) => {
     await save(sql);
     await respellSubjects(sql, naming, isSameNaming);
+    await carryRevocations(sql, subjectKey, 'subjects');
+    await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, 'FROM aliases'));
   });
+};
+
+const ALIASES_PER_STEP = 100_000;
+/** Runs at each start. Aliases are missing after an upgrade, and after a change of the naming. */
+export const journalMissingAliases = async (store: Store): Promise<void> => {
+  const { database, keys } = store;
+  const journal = (ids: string, twins?: string): Promise<void> =>
+    store.write('naming', async (sql) => {
+      await appendEntries(sql, 'aliases', updateAliases(sql, keys.subjectKey, ids, twins));
+    });
+  const twins = `FROM (${await database.read(caseTwinsSql)}) ANTI JOIN aliases USING (id)`;
+  if (await database.read((sql) => sql.hasRows(`(${twins})`))) await journal(twins, twins);
+  const missing = Number(await database.read((sql) => sql.countRows(WITHOUT_ALIAS)));
+  for (let done = 0; done < missing; done += ALIASES_PER_STEP)
+    await journal(`FROM ${WITHOUT_ALIAS} ORDER BY id LIMIT ${ALIASES_PER_STEP}`);
 };

@@ -18,6 +18,7 @@ export const subjectPartitions = (estimate: number, column: string): readonly st
 };
 
 const FORMER_RANK = 2;
+const OTHER_RANK = 4;
 const SPELLED = `(SELECT written, written AS spelling, 0 AS rank FROM mentioned
   UNION ALL SELECT written, tidy, 1 FROM respelled WHERE tidy <> written
   UNION ALL SELECT written, former, ${FORMER_RANK} FROM respelled WHERE former <> tidy AND name IS NOT NULL
@@ -31,9 +32,10 @@ interface Matching {
   readonly estimate: number;
   readonly formerAccounts: number;
   readonly isRespelled: boolean;
+  readonly kind: SubjectNaming['kind'];
 }
 const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
-  const { subjectKey, estimate, formerAccounts, isRespelled } = matching;
+  const { subjectKey, estimate, formerAccounts, isRespelled, kind } = matching;
   await sql.run('CREATE OR REPLACE TEMP TABLE known (written VARCHAR, spelling VARCHAR, rank INTEGER, id BIGINT)');
   for (const part of subjectPartitions(estimate, 'spelling'))
     await sql.run(
@@ -43,16 +45,26 @@ const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
   if (await sql.hasRows('nameless'))
     await sql.run(
       `INSERT INTO known SELECT written, spelling, rank, id FROM (
-         SELECT *, ${subjectHashSql('spelling')} AS hash FROM ${SPELLED} ANTI JOIN known USING (written, rank)) JOIN nameless USING (hash)`,
+         SELECT *, ${subjectHashSql('spelling')} AS hash FROM ${SPELLED} ANTI JOIN known USING (written, rank)) JOIN nameless USING (hash)
+         ANTI JOIN (FROM aliases WHERE idle) USING (id)`,
       { subjectKey },
     );
   // Release 4's form of this name may be the true name of somebody who came later.
   if (isRespelled) await sql.run(`DELETE FROM known WHERE rank = ${FORMER_RANK} AND id > ${formerAccounts}`);
+  const unmatched = `(FROM ${NORMALIZED} ANTI JOIN (FROM known WHERE rank < ${OTHER_RANK}) USING (written))`;
   if (isRespelled || (await sql.hasRows('spellings')))
     await sql.run(
-      `INSERT INTO known SELECT written, spelling, 4, id FROM (FROM ${NORMALIZED} ANTI JOIN known USING (written)) JOIN (
+      `INSERT INTO known SELECT written, spelling, ${OTHER_RANK}, id FROM ${unmatched} JOIN (
          SELECT name, NULL AS spelling, id FROM spellings WHERE NOT idle
          UNION ALL SELECT name, spelling, id FROM known JOIN respelled USING (written)) USING (name)`,
+    );
+  // An account that this file names in its own spelling gets that one back.
+  const aliased = `(SELECT id, ${kind === 'code' ? 'normal' : 'folded'} AS alias FROM aliases SEMI JOIN nameless USING (id) WHERE NOT idle AND alias IS NOT NULL)`;
+  if (await sql.hasRows(aliased))
+    await sql.run(
+      `INSERT INTO known SELECT written, name, ${OTHER_RANK}, id FROM ${unmatched}
+         JOIN (FROM ${aliased} ANTI JOIN known USING (id)) ON alias = ${subjectHashSql('name')}`,
+      { subjectKey },
     );
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE people AS SELECT written, name, former, id, spelling, unfit AND id IS NULL AS unfit FROM ${NORMALIZED} LEFT JOIN (
@@ -72,7 +84,8 @@ const matchExactly = async (sql: Sql, estimate: number): Promise<void> => {
 /**
  * Creates `people` for the column `written` of `source`. A name leads to the account of its exact
  * spelling, else to the one that release 4 made of it, else to that of its normal form, else of
- * another spelling. An account without a name, after an erasure or a restore, is found by its hash.
+ * another spelling. An account without a name, after an erasure or a restore, is found by its hash
+ * or its alias.
  * `id` is NULL for a newcomer, who is `unfit` if the name is not of the Vault's kind. An unfit name
  * with a `former` form is an impossible phone number. `estimate` is about the number of names.
  */
@@ -83,7 +96,7 @@ export const identify = async (sql: Sql, source: string, subjectKey: string, est
     await sql.run(`INSERT INTO mentioned SELECT DISTINCT written FROM ${source} WHERE ${part}`);
   const isRespelled = await respell(sql, 'mentioned', naming);
   if (isRespelled || (await sql.hasRows('(SELECT id FROM nameless UNION ALL SELECT id FROM spellings)')))
-    await matchSpellings(sql, { subjectKey, estimate, formerAccounts, isRespelled });
+    await matchSpellings(sql, { subjectKey, estimate, formerAccounts, isRespelled, kind: naming.kind });
   else await matchExactly(sql, estimate);
   await sql.dropTables('mentioned', 'respelled', 'known');
   return naming;

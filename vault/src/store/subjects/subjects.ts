@@ -4,9 +4,10 @@
  */
 import type { Sql } from '../database/database.ts';
 import { accountHashes, type NewAccounts } from './accounts.ts';
+import { isAnyUnnamed } from './aliases.ts';
 import { STILL_ERASED } from './erasures.ts';
 import { enrol, identify } from './people.ts';
-import { namesakesOf } from './spellings.ts';
+import { nameCodeSql, namesakesOf } from './spellings.ts';
 
 export { MAX_NAME_LENGTH as MAX_SUBJECT_LENGTH } from '@scs/ingest';
 
@@ -20,7 +21,8 @@ export const subjectId = async (sql: Sql, subject: string): Promise<bigint | und
  */
 export const recallName = async (sql: Sql, subject: string, subjectKey: string): Promise<void> => {
   const isErased = `id IN (SELECT id FROM ${STILL_ERASED})`;
-  if (!(await sql.hasRows(`nameless WHERE NOT ${isErased}`))) return;
+  const named = `subjects WHERE name_code = ${nameCodeSql('$subject')} AND subject = $subject`;
+  if (!(await isAnyUnnamed(sql)) || (await sql.hasRows(named, { subject }))) return;
   await sql.run('CREATE OR REPLACE TEMP TABLE recalled AS SELECT $subject AS written', { subject });
   await identify(sql, 'recalled', subjectKey);
   await sql.run(`DELETE FROM people WHERE spelling IS NULL OR ${isErased}`);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rolledBackTables } from '../../testing/subject-tables.ts';
+import { rolledBackTables, SUBJECT_KEY } from '../../testing/subject-tables.ts';
 import { saveNaming } from './spellings.ts';
 import { accountsReachedBy, findCarriedRevocations } from './twins.ts';
 
@@ -18,12 +18,12 @@ test.each([
 ] as const)('C4: the %s of %s, where %j have records', async (act, name, stocked, reached) => {
   await addSubjects(['xy', 'XY', 'a@x.org', 'A@x.org']);
   await addRecords(stocked);
-  expect((await accountsReachedBy(sql, name, act)).map(({ id }) => id)).toEqual(reached);
+  expect((await accountsReachedBy(sql, name, act, SUBJECT_KEY)).map(({ id }) => id)).toEqual(reached);
 });
 
 const carried = async (consents: string): Promise<readonly string[]> => {
   await insert({ consents: `(1, 'marketing', false, 5), ${consents}` });
-  await findCarriedRevocations(sql);
+  await findCarriedRevocations(sql, SUBJECT_KEY, 'subjects');
   return lines('FROM carried');
 };
 const GRANT = "(2, 'marketing', true, 4)";

@@ -5,16 +5,27 @@
  */
 import { guessSubjectKind } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
-import { recordsTable, storedDomains } from '../database/schema.ts';
-import { namesakesOf, namingOf, type NamedAccount, type Namesakes } from './spellings.ts';
+import { isAnyUnnamed, unnamedMatchesSql, withRecordsSql } from './aliases.ts';
+import { namesakesOf, namingOf, normalFormOf, type NamedAccount, type Namesakes } from './spellings.ts';
 
-/** Selects those of the accounts in `ids` that have a record in any domain. */
-export const withRecordsSql = async (sql: Sql, ids: string): Promise<string> => {
-  const domains = [...(await storedDomains(sql)).keys()];
-  const each = domains.map(
-    (domain) => `SELECT DISTINCT subject FROM ${recordsTable(domain)} WHERE subject IN (${ids})`,
-  );
-  return ['SELECT 0::BIGINT WHERE false', ...each].join(' UNION ALL ');
+/** Selects those of the accounts in `ids` that have records, or had some before a restore. */
+const stockedSql = async (sql: Sql, ids: string): Promise<string> =>
+  `${await withRecordsSql(sql, ids)} UNION ALL SELECT id FROM aliases WHERE records = 'lost' AND id IN (${ids})`;
+
+/** Adds the accounts that a restore has left without a name, under the form that found them. */
+const withUnnamed = async (sql: Sql, named: Namesakes, written: string, subjectKey: string): Promise<Namesakes> => {
+  if (!(await isAnyUnnamed(sql))) return named;
+  const naming = await namingOf(sql);
+  const matches = unnamedMatchesSql('(SELECT $name AS name)', naming.kind);
+  const rows = await sql.rows(`SELECT id, is_own, if(is_own, name, lower(name)) AS form FROM ${matches} ORDER BY id`, {
+    name: normalFormOf(written, naming),
+    subjectKey,
+  });
+  const accounts = (isOwn: boolean): NamedAccount[] =>
+    rows
+      .filter((row) => row['is_own'] === isOwn)
+      .map((row) => ({ id: row['id'] as bigint, subject: String(row['form']), idle: false }));
+  return { own: [...named.own, ...accounts(true)], caseTwins: [...named.caseTwins, ...accounts(false)] };
 };
 
 /**
@@ -26,13 +37,15 @@ export const accountsReachedBy = async (
   sql: Sql,
   name: string,
   act: 'revocation' | 'erasure',
+  subjectKey: string,
   found?: Namesakes,
 ): Promise<readonly NamedAccount[]> => {
-  const { own, caseTwins: twins } = found ?? (await namesakesOf(sql, name));
+  const named = found ?? (await namesakesOf(sql, name));
+  const { own, caseTwins: twins } = await withUnnamed(sql, named, name, subjectKey);
   const isCode = guessSubjectKind(name) === 'code';
   if (isCode && act === 'erasure') return own;
   if (isCode && twins.length > 0 && own.length > 0) {
-    const stocked = await withRecordsSql(sql, own.map(({ id }) => id).join());
+    const stocked = await stockedSql(sql, own.map(({ id }) => id).join());
     if (await sql.hasRows(`(${stocked})`)) return own;
   }
   return [...own, ...twins];
@@ -44,19 +57,28 @@ const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-f
 /**
  * Creates the temporary table `carried` (id, usage, granted, time, origin). It has a revocation for
  * each account whose grant is no newer than the revocation of a twin, the `origin`. All stored
- * revocations count, because the grant may arrive after the revocation.
+ * revocations count, because the grant may arrive after the revocation. Unnamed twins are sought only
+ * for the accounts in the table `changed`, since each search takes a hash.
  */
-export const findCarriedRevocations = async (sql: Sql): Promise<void> => {
-  const folded = (await namingOf(sql)).kind === 'code' ? 'lower(name)' : 'name';
+export const findCarriedRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
+  const { kind } = await namingOf(sql);
+  const folded = kind === 'code' ? 'lower(name)' : 'name';
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE twins AS
        SELECT a.id AS origin, b.id, a.name = b.name OR a.caseless AS surely FROM (
          SELECT *, ${folded} AS folded, ${CASELESS} AS caseless FROM ${NAMES} WHERE id IN (SELECT id FROM consents WHERE NOT granted)) a
        JOIN (SELECT *, ${folded} AS folded FROM ${NAMES}) b USING (folded) WHERE a.id <> b.id`,
   );
+  const sought = `(FROM ${NAMES} SEMI JOIN ${changed} USING (id))`;
+  if (await isAnyUnnamed(sql))
+    await sql.run(
+      `INSERT INTO twins SELECT unnest([named.id, unnamed.id]), unnest([unnamed.id, named.id]), is_own OR ${CASELESS}
+         FROM ${sought} named JOIN ${unnamedMatchesSql(sought, kind)} unnamed USING (name)`,
+      { subjectKey },
+    );
   if (await sql.hasRows('twins WHERE NOT surely'))
     await sql.run(
-      `DELETE FROM twins WHERE NOT surely AND origin IN (${await withRecordsSql(sql, 'SELECT origin FROM twins')})`,
+      `DELETE FROM twins WHERE NOT surely AND origin IN (${await stockedSql(sql, 'SELECT origin FROM twins')})`,
     );
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE carried AS

@@ -1,0 +1,75 @@
+/**
+ * A source of consents that can't be read may hold revocations. Once a due read is overdue, the
+ * Vault takes no new Task (rule C4). Only a read that succeeds, or the source's removal, ends that.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { savedDueReads, type DueReads } from '../store/subjects/due-reads.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { refusal } from '../tasks/refusal.ts';
+import { dueAt, isUnread, overdueAt, timeText, type SourceState } from './schedule.ts';
+
+/** The analyst learns neither the source nor its fault. */
+export const CONSENTS_OVERDUE = refusal(
+  'ConsentsOverdue',
+  'this Vault takes no new task, because it could not read its latest consents in time: tell its owner, or ask without it',
+);
+
+/** Tells the owner why the Vault takes no new Task, if that is so. */
+export const overdueMessage = (states: readonly SourceState[], now: number): string | undefined => {
+  const overdue = states.find((state) => overdueAt(state) <= now);
+  if (!overdue) return undefined;
+  const { name, consentsDueAt, failure } = overdue;
+  const why = `The Vault takes no new Task, because a read of the consents in ${name} has been due since ${timeText(consentsDueAt!)}.`;
+  return failure
+    ? `${why} Fix the source, or raise its overdueAfterHours. ${failure.message}.`
+    : `${why} It goes on once that read has succeeded.`;
+};
+
+/** A frequent schedule would fill the journal. After a restore, a deadline may be this much early. */
+const JOURNAL_LAG_MS = 3_600_000;
+const isSlightlyLater = (reads: DueReads, before: DueReads): boolean =>
+  reads.length === before.length &&
+  reads.every(([name, time], i) => {
+    const [formerName, formerTime] = before[i]!;
+    return name === formerName && time >= formerTime && time < formerTime + JOURNAL_LAG_MS;
+  });
+
+const dueReadsOf = (states: readonly SourceState[]): DueReads =>
+  states.flatMap(({ name, consentsDueAt }) => (consentsDueAt === undefined ? [] : [[name, consentsDueAt]]));
+
+/** Carries each source's `consentsDueAt` over restarts, restores and changes of the manifest. */
+export class ConsentDeadlines {
+  readonly #store: VaultStore;
+  #saved: DueReads | undefined;
+  #journaled: DueReads = [];
+
+  constructor(store: VaultStore) {
+    this.#store = store;
+  }
+
+  /** Sets the due times of the `states` that were not there `before`. */
+  async takeUp(states: readonly SourceState[], before: readonly SourceState[] | undefined): Promise<void> {
+    this.#saved ??= await this.#store.database.read(savedDueReads);
+    const known = new Map(before ? dueReadsOf(before) : this.#saved);
+    const ofConsents = states.filter(({ source }) => source.consents);
+    // A source under a new name or path owes the read of the one whose place it takes.
+    const ofRemoved = [...known].filter(([name]) => !ofConsents.some((state) => state.name === name));
+    const inherited = Math.min(...ofRemoved.map(([, time]) => time));
+    for (const state of ofConsents.filter((each) => !before?.includes(each))) {
+      const own = known.get(state.name);
+      state.consentsDueAt = isUnread(state)
+        ? Math.min(own ?? inherited, state.seenAt)
+        : (own ?? Math.min(inherited, dueAt(state) ?? state.seenAt));
+    }
+  }
+
+  /** Throws StoreError and JournalError. */
+  async save(states: readonly SourceState[]): Promise<void> {
+    const reads = dueReadsOf(states);
+    if (isDeepStrictEqual(reads, this.#saved)) return;
+    const isJournaled = reads.length === 0 || !isSlightlyLater(reads, this.#journaled);
+    await this.#store.saveDueReads(reads, isJournaled);
+    this.#saved = reads;
+    if (isJournaled) this.#journaled = reads;
+  }
+}

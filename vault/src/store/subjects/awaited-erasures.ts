@@ -1,0 +1,43 @@
+/**
+ * The journal of release 7 has no aliases. After a restore from it, an erasure of `pat@example.org`
+ * can't find `Pat@example.org` until a file brings that name back. So it waits under a keyed hash,
+ * for the accounts that existed at its time (rule C4).
+ */
+import * as z from 'zod';
+import { Hex32 } from '@scs/protocol/core';
+import { guessSubjectKind } from '@scs/ingest';
+import type { Sql } from '../database/database.ts';
+import { appendJournal } from '../journaling/table.ts';
+import { lastAccount, subjectHashSql } from './accounts.ts';
+import { isAnyUnnamed } from './aliases.ts';
+import { namingOf, normalFormOf } from './spellings.ts';
+
+export const AwaitedErasure = z.object({ folded: Hex32, lastAccount: z.bigint() });
+export const recordAwaitedErasure = (
+  sql: Sql,
+  erasure: z.infer<typeof AwaitedErasure>,
+  sequence: bigint,
+): Promise<void> => sql.append('awaited_erasures', [[erasure.folded, erasure.lastAccount, sequence]]);
+
+/** An erasure takes a code as it is written, so the account's own hash finds that. */
+export const mustErasureWait = async (sql: Sql, written: string): Promise<boolean> =>
+  (await isAnyUnnamed(sql)) && guessSubjectKind(normalFormOf(written, await namingOf(sql))) !== 'code';
+
+export const awaitErasure = async (sql: Sql, written: string, subjectKey: string): Promise<void> => {
+  if (!(await mustErasureWait(sql, written))) return;
+  const naming = await namingOf(sql);
+  const name = normalFormOf(written, naming);
+  const hash = subjectHashSql(naming.kind === 'code' ? 'lower($name)' : '$name');
+  const [folded] = await sql.texts(`SELECT ${hash}`, { name, subjectKey });
+  const erasure = { folded: folded!, lastAccount: await lastAccount(sql) };
+  await recordAwaitedErasure(sql, erasure, (await appendJournal(sql, 'awaited-erasure', erasure)).sequence);
+};
+
+/** Returns the names that have come back, and that an erasure has waited for. */
+export const namesToErase = async (sql: Sql): Promise<readonly string[]> =>
+  (await sql.hasRows('awaited_erasures'))
+    ? sql.texts(
+        `SELECT DISTINCT subject FROM awaited_erasures w JOIN aliases a USING (folded) JOIN subjects USING (id)
+           WHERE a.id <= w.last_account AND NOT EXISTS (FROM erasures e WHERE e.id = a.id AND e.sequence > w.sequence)`,
+      )
+    : [];
