@@ -2,7 +2,7 @@
  * Reads the manifest's sources (rules S1, C5): each when it is new or changed, on its schedule, and
  * again after a failure. One is read at a time, and one that fails holds up no other.
  */
-import type { Source, SourcesReport } from '@scs/protocol/resources';
+import { kindOfSource, type Source, type SourcesReport } from '@scs/protocol/resources';
 import { ImportError } from '@scs/ingest';
 import { errorCode, type Logger } from '@scs/runtime';
 import { ConsentDeadlines, CONSENTS_OVERDUE, overdueMessage } from './import/consent-deadlines.ts';
@@ -214,7 +214,7 @@ export class SourceLoader {
     };
     const onDelivery = (name: string, result: ImportResult, isComparing: boolean): void => {
       // Rows that are only read again bring nothing new.
-      const mayRepeat = source.postgres !== undefined || isRereadDaily(source) || isComparing;
+      const mayRepeat = kindOfSource(source)?.repeatsRows === true || isRereadDaily(source) || isComparing;
       if (result.fresh && (!mayRepeat || changedRows(result) > 0n)) delivered.push({ name, result });
     };
     state.isReading = true;

@@ -51,6 +51,7 @@ export {
   SourcesReport,
   SourceStatus,
 } from './source-reading.ts';
+export { kindOfSource, type SourceKind } from './source-kinds.ts';
 export {
   AzureLocation,
   bucketPlaceOf,

@@ -1,11 +1,10 @@
 /** Finds the sources of a manifest that can't stand beside each other. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Source } from '@scs/protocol/resources';
+import { kindOfSource, type Source } from '@scs/protocol/resources';
 import { ImportError } from '@scs/ingest';
 import { sourceNameOf } from './delivery/delivery.ts';
 
-const isTable = ({ postgres, format }: Source): boolean =>
-  postgres !== undefined || format === 'delta' || format === 'iceberg';
+const isTable = (source: Source): boolean => kindOfSource(source)?.isTable === true;
 const filesOf = ({ path, s3, azure, format }: Source): unknown => [path, s3 ?? azure, format];
 const choiceOf = ({ mapping }: Source): unknown => [mapping?.sheet, mapping?.where];
 

@@ -1,7 +1,7 @@
 /** Reads a source of any kind, by the reader of that kind (`readers/`). */
-import type { Source } from '@scs/protocol/resources';
+import { kindOfSource, type Source, type SourceKind } from '@scs/protocol/resources';
 import { CloudError } from '@scs/runtime/cloud';
-import { ImportError } from '@scs/ingest';
+import { ImportError, type FileFormat } from '@scs/ingest';
 import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { sourceNameOf } from './delivery/delivery.ts';
@@ -14,12 +14,16 @@ import { readLake } from './readers/lake.ts';
 import { readPostgres } from './readers/postgres.ts';
 import { digestOf, type Reading, type ReadOutcome, type SourceLocations, type SourceReader } from './readers/reader.ts';
 
-const readerOf = ({ postgres, format }: Source): SourceReader => {
-  if (postgres) return readPostgres(postgres);
-  if (format === 'delta') return readLake(deltaTable);
-  if (format === 'iceberg') return readLake(icebergTable);
-  if (format === undefined) throw new ImportError('MappingInvalid', 'a source needs format and path, or postgres');
-  return readFiles(format);
+const READERS: Readonly<Record<SourceKind, (source: Source) => SourceReader>> = {
+  postgres: ({ postgres }) => readPostgres(postgres!),
+  delta: () => readLake(deltaTable),
+  iceberg: () => readLake(icebergTable),
+  files: ({ format }) => readFiles(format as FileFormat),
+};
+const readerOf = (source: Source): SourceReader => {
+  const kind = kindOfSource(source);
+  if (!kind) throw new ImportError('MappingInvalid', 'a source needs format and path, or postgres');
+  return READERS[kind.name](source);
 };
 
 export interface ReadOptions {

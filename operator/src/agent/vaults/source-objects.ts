@@ -3,7 +3,7 @@
  * the pod's template, so a source can be added or changed while the Vault runs (ADR 0076).
  */
 import { hash } from 'node:crypto';
-import { VaultSpec, type Vault } from '@scs/protocol/resources';
+import { kindOfSource, VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { Secret } from '../../kube/objects.ts';
@@ -20,13 +20,8 @@ export const sourceSecretName = (vaultObject: string): string => `${vaultObject}
 /** The Vault reports the same digest of the sources that it has taken up. */
 export const sourcesDigest = ({ spec }: Vault): string => hash('sha256', JSON.stringify(VaultSpec.parse(spec).sources));
 
-const portOf = (url: string): number =>
-  Number(/^[^/]*\/\/[^/]*:(\d+)/.exec(url)?.[1] ?? (url.startsWith('https:') ? 443 : 80));
 export const databaseEgress = ({ sources = [] }: Partial<VaultSpec>): readonly object[] => {
-  const ports = new Set([
-    ...sources.flatMap(({ postgres }) => (postgres ? [postgres.port ?? 5432] : [])),
-    ...sources.flatMap(({ catalog }) => (catalog ? [catalog.url, catalog.tokenUrl ?? catalog.url].map(portOf) : [])),
-  ]);
+  const ports = new Set(sources.flatMap((source) => kindOfSource(source)?.ports(source) ?? []));
   return ports.size === 0 ? [] : [{ ports: [...ports].toSorted((a, b) => a - b).map(tcp) }];
 };
 
@@ -44,7 +39,7 @@ export const ensureSourceSecret = async (
   const get = (name: string) => cluster.get<Secret>({ kind: kinds.Secret, namespace: namespace!, name }, { signal });
   const data: Record<string, string> = {};
   const { sources } = VaultSpec.parse(spec);
-  const names = new Set(sources.flatMap(({ postgres, catalog }) => (postgres ?? catalog)?.secret ?? []));
+  const names = new Set(sources.flatMap((source) => kindOfSource(source)?.secret(source) ?? []));
   for (const name of names) {
     const secret = await get(name);
     if (secret?.metadata.labels?.[OPT_IN] !== 'true') continue;

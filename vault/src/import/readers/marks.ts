@@ -3,7 +3,7 @@
  * lie beside the records, so a restore takes both back together. The Vault forgets them when an
  * erased subject returns, whose records may lie anywhere in the sources (C4).
  */
-import type { Source } from '@scs/protocol/resources';
+import { kindOfSource, type Source } from '@scs/protocol/resources';
 import type { Sql } from '../../store/database/database.ts';
 import { returnsSoFar } from '../../store/subjects/erasures.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
@@ -34,9 +34,8 @@ export const markSetter = async (store: VaultStore, place: string) => {
 };
 
 /** A consent begins or ends only when its row is read after that, and the row may never change. */
-export const isRereadDaily = ({ consents, postgres, format }: Partial<Source>): boolean =>
-  (consents?.revokedAt ?? consents?.validFrom) !== undefined &&
-  (postgres !== undefined || format === 'delta' || format === 'iceberg');
+export const isRereadDaily = (source: Source): boolean =>
+  (source.consents?.revokedAt ?? source.consents?.validFrom) !== undefined && kindOfSource(source)?.isTable === true;
 
 /** Reads a mark that is JSON, and returns it with a function that builds the step to move it. */
 export const positionAt = async <Position>(
