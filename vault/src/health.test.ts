@@ -1,6 +1,6 @@
 /** Tests the public content of the health port (B4, C4). */
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { startHealth } from './health.ts';
 import { bought, DOMAIN, fill, granted } from './testing/a-store.ts';
@@ -59,6 +59,25 @@ test.each([
   ['does not answer', true, ['up 0']],
 ])("for a Vault that %s, the chart's alert VaultDown fires: %s", (_, fires, samples) => {
   expect(isVaultDown(samples)).toBe(fires);
+});
+
+test("C4: the chart's alerts on consents read the time from which a source is overdue", async () => {
+  const probes = await startHealth({
+    host: '127.0.0.1',
+    port: 0,
+    health: () => ({ ready: true, reason: 'SourceFailed', message: '' }),
+    isAlive: () => true,
+    sources: () => [
+      { name: 'crm', state: 'Failed', overdueTime: '1970-01-02T00:00:00Z' },
+      { name: 'shop', state: 'Current' },
+    ],
+  });
+  onTestFinished(() => probes.close());
+  const lines = (await (await fetch(`http://127.0.0.1:${probes.port}/metrics`)).text()).split('\n');
+  for (const alert of ['VaultConsentsUnread', 'VaultConsentsOverdue']) {
+    const figure = new RegExp(`alert: ${alert}\\s+expr: (\\w+)`).exec(alerts)![1]!;
+    expect(lines.filter((line) => line.startsWith(figure))).toEqual([`${figure}{source="crm"} 86400`]);
+  }
 });
 
 test.each([

@@ -158,6 +158,17 @@ test('the log has no counts and no rows of revocations', async () => {
   expect(logged).not.toMatch(/\d/);
 });
 
+test('the owner sees counts and the rows that were left out, and the log sees neither', async () => {
+  await writeFile(join(folder, 'a.csv'), 'subject,purchase.day,op\nann,2017-03-01,D\nbob,never,U\n');
+  const [log, said] = [memoryLogger(), [] as string[]];
+  const skipping: Source = { ...sources[0]!, mapping: { ...mapping, unmatched: 'skip' } };
+  await aLoader(() => [skipping], log).readAll((line) => void said.push(line));
+  expect(said.join('\n')).toMatch(/1 updates and 1 deletions.*left out: 1 rows, first row 2.*done: 1 rows/s);
+  const logged = JSON.stringify(log.lines);
+  expect(logged).toMatch(/a.csv: reading the file.*storing rows.*its updates and deletions.*a.csv: done: rows/);
+  expect(logged).not.toMatch(/\d|left out/);
+});
+
 const deliverAt = async (name: string, rows = 'ann,tea\n'): Promise<void> => {
   await mkdir(join(folder, 'in'), { recursive: true });
   await writeFile(join(folder, 'in', name), rows && `subject,purchase.commodity\n${rows}`);

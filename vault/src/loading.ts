@@ -3,7 +3,7 @@
  * again after a failure. One is read at a time, and one that fails holds up no other.
  */
 import { kindOfSource, type Source, type SourcesReport } from '@scs/protocol/resources';
-import { ImportError } from '@scs/ingest';
+import { ImportError, LOGGED } from '@scs/ingest';
 import { errorCode, type Logger } from '@scs/runtime';
 import { ConsentDeadlines, CONSENTS_OVERDUE, overdueMessage } from './import/consent-deadlines.ts';
 import { sourceNameOf } from './import/delivery/delivery.ts';
@@ -78,10 +78,6 @@ const summaryOf = (delivered: readonly Delivered[], now: number): NonNullable<So
   };
 };
 
-/** The log is seen by more people than the Vault's operator too. */
-const withoutCounts = (line: string): string =>
-  line.replaceAll(/\d+ (?:of \d+ )?(rows|records|subjects|revocations)(?:, first row \d+,)?/g, '$1');
-
 /** The operator's wishes for a read outside of the schedule. */
 export interface ReadRequest {
   readonly say: Progress;
@@ -107,14 +103,14 @@ const readAndCompare = async (
   let outcome = await readSource(source, options);
   if (outcome.isPartial) {
     if (!isAsked && !isComparisonDue(state, time)) return;
-    options.progress(`${state.name}: comparing all rows`);
+    options.progress(`${state.name}: comparing all rows`, LOGGED);
     outcome = await readSource(source, { ...options, isComparing: true }).catch((error: unknown) => {
       if (!(error instanceof ImportError) || RETRIED.has(error.code)) throw error;
       return { isPartial: false, differs: `not all rows could be compared: ${sourceFailure(error)}` };
     });
   }
   const { differs } = outcome;
-  if (differs !== undefined) options.progress(`${state.name}: note: ${differs}`);
+  if (differs !== undefined) options.progress(`${state.name}: note: ${differs}`, LOGGED);
   state.history = { ...state.history, compared: { time, digest, differs } };
 };
 
@@ -206,11 +202,10 @@ export class SourceLoader {
     const { source, digest } = state;
     const isConfirmed = request?.confirm === sourceNameOf(source);
     const [began, delivered] = [now(), [] as Delivered[]];
-    const progress = (line: string): void => {
+    const progress: Progress = (line, { logged } = {}) => {
       signal.throwIfAborted();
       request?.say(line);
-      // Only the operator may see which rows were left out, through the admin socket.
-      if (!line.includes(': left out: ')) log.info({ import: withoutCounts(line) }, 'import');
+      if (logged !== undefined) log.info({ import: logged === true ? line : logged }, 'import');
     };
     const onDelivery = (name: string, result: ImportResult, isComparing: boolean): void => {
       // Rows that are only read again bring nothing new.

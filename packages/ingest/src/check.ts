@@ -8,14 +8,15 @@ import { findingLine, printable, shownValue, type Finding } from './findings.ts'
 import { formatColumnNames, partitionsOf, unreadColumns, type UnmatchedReason } from './fields.ts';
 import { inspectParquet } from './formats/parquet.ts';
 import { textRows } from './formats/text-rows.ts';
-import { lastRowNote } from './corrections.ts';
-import { ImportError } from './import-error.ts';
+import { lastRowFault } from './corrections.ts';
+import { describeRowFault, RowError, type ImportError } from './import-error.ts';
 import { lacksHeader } from './guess/header.ts';
 import type { FirstRows } from './guess/profile.ts';
 import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
 import type { MappingProposal } from './propose.ts';
-import { secondRowMessage, sharedKeyMessage } from './notes.ts';
+import { secondRowFault, sharedKeyFault } from './notes.ts';
 import { readFileHead, readTextChunks, type FileFormat } from './text.ts';
+import { noteTexts, type ImportNote } from './import-note.ts';
 
 export const SAMPLE_ROWS = 1000;
 export const SHOWN_RECORDS = 5;
@@ -48,7 +49,7 @@ export interface DryRunResult {
   /** Sorted by their first row. */
   readonly losses: readonly RejectedRows[];
   readonly unread: readonly string[];
-  readonly notes: readonly string[];
+  readonly notes: readonly ImportNote[];
 }
 export interface FileCheck {
   readonly path: string;
@@ -77,9 +78,9 @@ export const refusalForLosses = (
   unmatched: Mapping['unmatched'],
 ): ImportError | undefined => {
   if (!first) return undefined;
-  const fault = `column ${first.column}, row ${first.firstRow}: expected ${first.expected}`;
-  if (unmatched === 'refuse') return new ImportError('ValueInvalid', fault);
-  return rows === 0 ? new ImportError('NothingMapped', `no row maps; ${fault}`) : undefined;
+  const fault = { column: first.column, row: Number(first.firstRow), problem: `expected ${first.expected}` };
+  if (unmatched === 'refuse') return new RowError('ValueInvalid', fault);
+  return rows === 0 ? new RowError('NothingMapped', fault) : undefined;
 };
 export const assertLossesAllowed = (...file: Parameters<typeof refusalForLosses>): void => {
   const refusal = refusalForLosses(...file);
@@ -207,17 +208,17 @@ export const checkFile = async (checking: FileCheck, say: Say): Promise<void> =>
   checking.onResult?.({ mapping, ...result });
   const { rows, key, duplicates, shared, secondRow, findings, records, losses, unread, notes } = result;
   const { changed = 'refuse', unmatched } = mapping;
-  const describeClash = changed === 'replace' ? lastRowNote : sharedKeyMessage;
+  const describeClash = changed === 'replace' ? lastRowFault : sharedKeyFault;
   const clash = shared === undefined || changed === 'add' ? undefined : describeClash(key, shared);
   const refusesClash = changed === 'refuse' && unmatched === 'refuse';
   section(say, 'The first records, as they would be stored:', tableOf(records, checking.attributes));
-  section(say, 'Notes:', notes);
+  section(say, 'Notes:', noteTexts(notes));
   section(say, 'Values that questions would not see as written:', findings.map(findingLine));
   section(say, 'What would be lost:', [
     ...(unread.length > 0 ? [`columns that are not read: ${formatColumnNames(unread)}`] : []),
     ...losses.map(describeLoss),
     ...(duplicates > 0 ? [`${duplicates} rows whose key came before in the file`] : []),
-    ...(clash !== undefined && !refusesClash ? [clash] : []),
+    ...(clash !== undefined && !refusesClash ? [describeRowFault(clash)] : []),
   ]);
   say('');
   say(
@@ -226,6 +227,6 @@ export const checkFile = async (checking: FileCheck, say: Say): Promise<void> =>
   if (losses.length > 0 && mapping.unmatched === 'refuse')
     say('An import would refuse the file. With unmatched: skip it would leave those rows out.');
   assertLossesAllowed(losses, rows, mapping.unmatched);
-  if (clash !== undefined && refusesClash) throw new ImportError('KeyNotUnique', clash);
-  if (secondRow !== undefined) throw new ImportError('KeyNotUnique', secondRowMessage(mapping.subject, secondRow));
+  if (clash !== undefined && refusesClash) throw new RowError('KeyNotUnique', clash);
+  if (secondRow !== undefined) throw new RowError('KeyNotUnique', secondRowFault(mapping.subject, secondRow));
 };

@@ -16,6 +16,7 @@ import {
 import { proposeConsents } from './consent-proposal.ts';
 import { rowsOf } from './guess/profile.ts';
 import { toYamlFlow } from './guess/settings.ts';
+import { noteTexts, type ImportNote } from './import-note.ts';
 
 export interface ConsentTrial {
   /** The number of decisions that map, by usage and state. */
@@ -24,7 +25,7 @@ export interface ConsentTrial {
   readonly first: readonly (readonly string[])[];
   /** Sorted by their first row. */
   readonly losses: readonly RejectedRows[];
-  readonly notes: readonly string[];
+  readonly notes: readonly ImportNote[];
 }
 interface ConsentCheck extends SampledFile {
   readonly mapping: ConsentMapping | undefined;
@@ -62,7 +63,7 @@ export const checkConsentFile = async (checking: ConsentCheck, say: Say): Promis
     first.length === 0 ? [] : aligned([['subject', 'usage', 'state', 'time'], ...first]),
   );
   section(say, 'In all:', counts.map(({ usage, state, rows }) => `${usage}: ${rows} ${state}`).toSorted());
-  section(say, 'Notes:', notes);
+  section(say, 'Notes:', noteTexts(notes));
   section(say, 'What would be lost:', losses.map(describeLoss));
   say('');
   say(

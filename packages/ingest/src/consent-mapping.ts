@@ -3,6 +3,7 @@ import type { ConsentMapping } from '@scs/protocol/resources';
 import type { ImportField } from './fields.ts';
 import { ImportError } from './import-error.ts';
 import { MARKERS, normalizeName } from './spelling.ts';
+import { importNote, type ImportNote } from './import-note.ts';
 
 /** The columns and purposes of one usage, with the mapping's defaults filled in. */
 export interface UsageReading {
@@ -123,9 +124,15 @@ const IF_AGAIN =
 export const consentNotes = (
   absent: readonly string[],
   counts: { readonly silent: number; readonly early: number; readonly ending: number },
-): readonly string[] => [
-  ...(absent.length > 0 ? [`the file has no column ${absent.join(', ')}`] : []),
-  ...(counts.silent > 0 ? [`${counts.silent} rows are of another purpose, or have an empty or ignored state`] : []),
-  ...(counts.early > 0 ? [`${counts.early} rows grant from a time to come, and count ${IF_AGAIN}`] : []),
-  ...(counts.ending > 0 ? [`${counts.ending} rows grant until a time to come, and are revoked ${IF_AGAIN}`] : []),
+): readonly ImportNote[] => [
+  ...(absent.length > 0 ? [importNote('columnAbsent')`the file has no column ${absent.join(', ')}`] : []),
+  ...(counts.silent > 0
+    ? [importNote('rowsUndecided')`${counts.silent} rows are of another purpose, or have an empty or ignored state`]
+    : []),
+  ...(counts.early > 0
+    ? [importNote('consentNotBegun')`${counts.early} rows grant from a time to come, and count ${IF_AGAIN}`]
+    : []),
+  ...(counts.ending > 0
+    ? [importNote('consentEndsLater')`${counts.ending} rows grant until a time to come, and are revoked ${IF_AGAIN}`]
+    : []),
 ];

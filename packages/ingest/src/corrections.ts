@@ -1,6 +1,6 @@
 /** The rules and messages of a mapping's corrections that need no database. */
 import type { Mapping, Replaces } from '@scs/protocol/resources';
-import { ImportError } from './import-error.ts';
+import { ImportError, type RowFault } from './import-error.ts';
 
 const isDay = (text: string): boolean => new Date(text).toJSON()?.slice(0, 10) === text;
 export const replacesProblem = ({ period, from, to }: Replaces): string | undefined => {
@@ -30,7 +30,15 @@ export const parsePeriod = (text: string): Replaces => {
   );
 };
 
-export const changedKeyMessage = (key: string, row: bigint | number): string =>
-  `column ${key}, row ${row}: its subject has a record with this key and other values. For corrections, set mapping.changed: replace. For refunds that carry the sale's key, set mapping.changed: add, or name what tells them apart in mapping.keyWith`;
-export const lastRowNote = (key: string, row: bigint | number): string =>
-  `column ${key}, row ${row}: a later row of the subject has this key and other values, and replaces it; if they are lines of one receipt, name what tells them apart in mapping.keyWith`;
+export const changedKeyFault = (key: string, row: bigint | number): RowFault => ({
+  column: key,
+  row: Number(row),
+  problem:
+    "its subject has a record with this key and other values. For corrections, set mapping.changed: replace. For refunds that carry the sale's key, set mapping.changed: add, or name what tells them apart in mapping.keyWith",
+});
+export const lastRowFault = (key: string, row: bigint | number): RowFault => ({
+  column: key,
+  row: Number(row),
+  problem:
+    'a later row of the subject has this key and other values, and replaces it; if they are lines of one receipt, name what tells them apart in mapping.keyWith',
+});

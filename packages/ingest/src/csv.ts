@@ -5,8 +5,9 @@
 import type { Mapping } from '@scs/protocol/resources';
 import { foldColumnName } from './column-names.ts';
 import { formatColumnNames } from './fields.ts';
-import { ImportError } from './import-error.ts';
+import { describeRowPosition, HeaderError, ImportError } from './import-error.ts';
 import { readFileHead, wrongEncodingMessage, readTextChunks, unreadableFileError } from './text.ts';
+import { importNote, type ImportNote } from './import-note.ts';
 
 export interface CsvLayout {
   readonly encoding: string;
@@ -19,7 +20,7 @@ export interface CsvLayout {
   readonly width: number;
   /** The text before the first row, header included. */
   readonly lead: string;
-  readonly notes: readonly string[];
+  readonly notes: readonly ImportNote[];
 }
 export interface CsvRow {
   readonly cells: readonly string[];
@@ -36,9 +37,6 @@ const OPEN_QUOTE = 'a quote is not closed, or text follows it; a quote within qu
 
 export const delimitedBy = (delimiter: string): string =>
   `delimited by ${delimiter === '\t' ? 'tabs' : `"${delimiter}"`}`;
-/** Adds the line number if it is not simply the row number plus one. */
-export const describeRowPosition = ({ row, line }: Omit<CsvRow, 'cells'>): string =>
-  `, row ${row}${line === row + 1 ? '' : ` (line ${line})`}`;
 /** Escapes text for use in a regular expression. */
 export const escapeForRegex = (text: string): string =>
   text.replaceAll(/\W/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
@@ -161,17 +159,25 @@ export const csvLayout = async (
   if (lead.includes('\ufffd')) throw unreadableFileError('csv', wrongEncodingMessage(encoding), ', in its header');
   // Such a line may be somebody's record, so the message does not quote it.
   if (known.size > 0 && (score === 0 || (score === 1 && cells.some((cell) => /^\d|@/.test(cell)))))
-    throw new ImportError(
-      'ColumnMissing',
-      `the first line is taken as the header, but its ${cells.length} cells, ${delimitedBy(delimiter)}, are not ${formatColumnNames(wanted)}; import --check proposes a mapping, and mapping.csv.columns names the columns of a file without a header`,
+    throw new HeaderError(
+      `the first line is taken as the header, but its ${cells.length} cells, ${delimitedBy(delimiter)}, are not ${formatColumnNames(wanted)}`,
+      'import --check proposes a mapping, and mapping.csv.columns names the columns of a file without a header',
     );
   const names = hasRowNames(text, best, delimiter) ? ['row.names', ...cells] : cells;
   const width = widthOf(names, firstRows(text, lead.length, delimiter, 20));
   const notes = [
-    ...(before > 0 ? [`the header is line ${before + 1}; what stands above it is not read`] : []),
-    ...(lead.length > end && !ruler ? ["Qualtrics' further header rows are not read"] : []),
-    ...(names === cells ? [] : ["the first cell of each row has no heading, and is read as R's row.names"]),
-    ...(width > names.length ? ['each row ends with a delimiter that the header lacks'] : []),
+    ...(before > 0
+      ? [importNote('headerBelowTop')`the header is line ${String(before + 1)}; what stands above it is not read`]
+      : []),
+    ...(lead.length > end && !ruler
+      ? [importNote('headerRowsSkipped')`Qualtrics' further header rows are not read`]
+      : []),
+    ...(names === cells
+      ? []
+      : [importNote('rowNames')`the first cell of each row has no heading, and is read as R's row.names`]),
+    ...(width > names.length
+      ? [importNote('trailingDelimiter')`each row ends with a delimiter that the header lacks`]
+      : []),
   ];
   return { encoding, delimiter, names: names.slice(0, width), width, lead, notes };
 };

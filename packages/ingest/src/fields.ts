@@ -13,6 +13,7 @@ import {
   normalizeName,
   type CellFormat,
 } from './spelling.ts';
+import type { ImportNote } from './import-note.ts';
 
 export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   readonly name: string;
@@ -62,7 +63,7 @@ export interface FileColumn {
   /** The reason why it can't be read. It continues the sentence "column x ...". */
   readonly problem?: string | undefined;
   /** A note for imports that read it. */
-  readonly note?: string | undefined;
+  readonly note?: ImportNote | undefined;
 }
 /** The reason why a record does not map. */
 export type UnmatchedReason =

@@ -9,6 +9,8 @@ import type { Mapping } from '@scs/protocol/resources';
 import { isNationalNumber } from './phone-numbers.ts';
 import { DOUBTFUL_MARKERS, MARKERS, ROUNDED } from './spelling.ts';
 import { asSeen, formerSubject, normalizeEmail, normalizeSubject } from './subject-names.ts';
+import { importNote, type ImportNote } from './import-note.ts';
+import type { RowFault } from './import-error.ts';
 
 export interface IdentifierReading extends Pick<Mapping['attributes'][number], 'hashed' | 'countryCode'> {
   readonly identifier: IdentifierForm;
@@ -115,14 +117,19 @@ export const identifierMappingProblem = (
 };
 
 /** Warns of hashed addresses whose rules differ from the catalogue's for some hosts. */
-export const otherRulesNote = (column: string, { identifier, hashed }: IdentifierReading): string | undefined => {
+export const otherRulesNote = (column: string, { identifier, hashed }: IdentifierReading): ImportNote | undefined => {
   const { kind, normalization = 'uid2' } = identifier;
   if (kind !== 'email' || hashed === undefined || hashed === 'exact' || hashed === normalization) return undefined;
   const hosts = new Set<string>(DOTLESS_HOSTS[hashed]).symmetricDifference(new Set(DOTLESS_HOSTS[normalization]));
-  return `column ${column} is hashed by the rules of ${hashed}, and the catalogue's are those of ${normalization}: addresses at ${[...hosts].join(' or ')} with a dot or a plus will match nobody`;
+  return importNote('otherHashRules', {
+    column,
+  })`column ${column} is hashed by the rules of ${hashed}, and the catalogue's are those of ${normalization}: addresses at ${[...hosts].join(' or ')} with a dot or a plus will match nobody`;
 };
 
 /** An identifier that more subjects of one file have is a placeholder, not a household. */
 export const MAX_SHARING_SUBJECTS = 100;
-export const sharedIdentifierMessage = (column: string, row: bigint | number): string =>
-  `column ${column}, row ${row}: more than ${MAX_SHARING_SUBJECTS} subjects have this identifier, and a join would take them for one person; if it stands for nobody, list it in mapping.missing`;
+export const sharedIdentifierFault = (column: string, row: bigint | number): RowFault => ({
+  column,
+  row: Number(row),
+  problem: `more than ${MAX_SHARING_SUBJECTS} subjects have this identifier, and a join would take them for one person; if it stands for nobody, list it in mapping.missing`,
+});

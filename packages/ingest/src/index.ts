@@ -46,15 +46,7 @@ export {
   uniqueNameOf,
   wordsOf,
 } from './column-names.ts';
-export {
-  csvLayout,
-  csvRows,
-  describeRowPosition,
-  escapeForRegex,
-  MAX_ROW_LENGTH,
-  parseCsv,
-  type CsvLayout,
-} from './csv.ts';
+export { csvLayout, csvRows, escapeForRegex, MAX_ROW_LENGTH, parseCsv, type CsvLayout } from './csv.ts';
 export {
   describeExpected,
   fieldsOf,
@@ -103,7 +95,7 @@ export {
 } from './consent-mapping.ts';
 export { checkConsentFile, type ConsentTrial } from './consent-check.ts';
 export { proposeConsents } from './consent-proposal.ts';
-export { changedKeyMessage, lastRowNote, parsePeriod, replacesProblem } from './corrections.ts';
+export { changedKeyFault, lastRowFault, parsePeriod, replacesProblem } from './corrections.ts';
 export { meantPhoneNumber } from './legacy/former-phone-numbers.ts';
 export { plainPhonePatterns } from './phone-numbers.ts';
 export {
@@ -122,10 +114,12 @@ export {
   MAX_SHARING_SUBJECTS,
   placeholderDigests,
   readIdentifier,
-  sharedIdentifierMessage,
+  sharedIdentifierFault,
   type IdentifierReading,
 } from './identifiers.ts';
-export { ImportError } from './import-error.ts';
+export { HeaderError, ImportError, RowError } from './import-error.ts';
+export { distinctNotes, importNote, noteTexts, type ImportNote, type ImportNoteCode } from './import-note.ts';
+export { LOGGED, ownerOnly, prefixed, saySentence, sentence, type Progress, type Sentence } from './progress.ts';
 export {
   absentNotes,
   cellNote,
@@ -134,8 +128,8 @@ export {
   deletionNote,
   filteredNote,
   matchRateText,
-  secondRowMessage,
-  sharedKeyMessage,
+  secondRowFault,
+  sharedKeyFault,
   type CellNote,
 } from './notes.ts';
 export { propose, type MappingProposal, type ProposalTarget } from './propose.ts';

@@ -2,6 +2,8 @@
 import { formatColumnNames, INSTANT_TYPE, typeFor, type FileColumn, type ImportField } from './fields.ts';
 import { toYamlFlow } from './guess/settings.ts';
 import { otherRulesNote } from './identifiers.ts';
+import { distinctNotes, importNote, type ImportNote } from './import-note.ts';
+import type { RowFault } from './import-error.ts';
 
 export const CELL_NOTES = {
   respelled: 'lost spaces or ="" around the value, or changed their Unicode form',
@@ -20,31 +22,43 @@ export const CELL_NOTES = {
 export type CellNote = keyof typeof CELL_NOTES;
 const SUM_ROW =
   'look like a row of totals, and are stored for a person; to leave them out, use mapping.missing and unmatched: skip';
-export const cellNote = ({ from, kind }: ImportField, note: CellNote, rows: bigint | number): string =>
-  `column ${from}: ${rows} rows ${note === 'doubtful' && kind === 'name' ? SUM_ROW : CELL_NOTES[note]}`;
+export const cellNote = ({ from, kind }: ImportField, note: CellNote, rows: bigint | number): ImportNote =>
+  importNote(note, {
+    column: from,
+  })`column ${from}: ${rows} rows ${note === 'doubtful' && kind === 'name' ? SUM_ROW : CELL_NOTES[note]}`;
 
-export const currenciesNote = (column: string, how: 'signs' | 'names'): string =>
+export const currenciesNote = (column: string, how: 'signs' | 'names'): ImportNote =>
   how === 'signs'
-    ? `column ${column} has several currencies, whose amounts are stored as if they were one; convert them first, or keep one by the attribute's currency and unmatched: skip`
-    : `column ${column} names several currencies, whose amounts are stored as if they were one; convert them first, or keep one by mapping.where`;
+    ? importNote('severalCurrencies', {
+        column,
+      })`column ${column} has several currencies, whose amounts are stored as if they were one; convert them first, or keep one by the attribute's currency and unmatched: skip`
+    : importNote('severalCurrencies', {
+        column,
+      })`column ${column} names several currencies, whose amounts are stored as if they were one; convert them first, or keep one by mapping.where`;
 /** It continues the sentence "column x ...". */
 export const deletionNote = (column: string): string =>
   `seems to mark deleted rows, which count like all others; name it in mapping.deleted, or leave them out by the mapping where: ${toYamlFlow([{ column, is: ['', 'false', 'f', 'no', 'n', '0'] }])}`;
 /** Only a complete match is shown as 100%. */
 export const matchRateText = (matched: number, rows: number): string => `${Math.floor((1000 * matched) / rows) / 10}%`;
-export const filteredNote = (rows: bigint | number): string => `${rows} rows are left out by mapping.where`;
+export const filteredNote = (rows: bigint | number): ImportNote =>
+  importNote('rowsFiltered')`${rows} rows are left out by mapping.where`;
 /** Returns the notes on how the fields' columns are read. */
 export const columnNotes = (
   fields: readonly ImportField[],
   found: readonly (FileColumn | undefined)[],
-): readonly string[] => [
-  ...new Set(
+): readonly ImportNote[] => [
+  ...distinctNotes(
     fields.flatMap((field, i) => {
       const column = found[i];
       if (!column || field.timeZone !== undefined || typeFor(field, column) !== INSTANT_TYPE) return column?.note ?? [];
-      if (field.kind === 'date') return `column ${column.name}: its timestamps (INT96) ${CELL_NOTES.inUtc}`;
+      if (field.kind === 'date')
+        return importNote('inUtc', {
+          column: column.name,
+        })`column ${column.name}: its timestamps (INT96) ${CELL_NOTES.inUtc}`;
       return field.kind === 'timestamp'
-        ? `column ${column.name} has instants, which are stored in UTC; for local times, set mapping.timeZone`
+        ? importNote('inUtc', {
+            column: column.name,
+          })`column ${column.name} has instants, which are stored in UTC; for local times, set mapping.timeZone`
         : (column.note ?? []);
     }),
   ),
@@ -54,16 +68,24 @@ export const columnNotes = (
 ];
 
 /** A Vault that takes part in no join needs no identifier, so the lack of one is not noted. */
-export const absentNotes = (fields: readonly ImportField[], found: readonly unknown[]): readonly string[] => {
+export const absentNotes = (fields: readonly ImportField[], found: readonly unknown[]): readonly ImportNote[] => {
   const absent = fields
     .filter(({ optional, identifier }, i) => optional === 'unmapped' && !identifier && found[i] === undefined)
     .filter(({ of }) => !of?.isDropped)
     .map(({ from }) => from);
   return absent.length === 0
     ? []
-    : [`the file has no column for ${formatColumnNames(absent)}: missing in all its records`];
+    : [importNote('columnAbsent')`the file has no column for ${formatColumnNames(absent)}: missing in all its records`];
 };
-export const secondRowMessage = (subject: string, row: bigint | number): string =>
-  `column ${subject}, row ${row}: an earlier row has this subject, and the table has one row for each; keep one of them, or give the table rows: many`;
-export const sharedKeyMessage = (key: string, row: bigint | number): string =>
-  `column ${key}, row ${row}: an earlier row of the subject has this key and other values, as the lines of a receipt do; name what tells them apart in mapping.keyWith, or replace the key by cumulative: true`;
+export const secondRowFault = (subject: string, row: bigint | number): RowFault => ({
+  column: subject,
+  row: Number(row),
+  problem:
+    'an earlier row has this subject, and the table has one row for each; keep one of them, or give the table rows: many',
+});
+export const sharedKeyFault = (key: string, row: bigint | number): RowFault => ({
+  column: key,
+  row: Number(row),
+  problem:
+    'an earlier row of the subject has this key and other values, as the lines of a receipt do; name what tells them apart in mapping.keyWith, or replace the key by cumulative: true',
+});

@@ -1,13 +1,14 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Progress } from '@scs/ingest';
 import { withProgressReports } from './progress.ts';
 
 test('long work says at which of how many steps it is, until it ends', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const said: string[] = [];
-  const work = async (say: (line: string) => void): Promise<never> => {
-    for (const line of ['reading', 'storing 9 rows', 'note: none']) {
-      say(line);
+  const work = async (say: Progress): Promise<never> => {
+    for (const [line, facts] of [['reading', { step: 0 }], ['storing 9 rows', { step: 1 }], ['note: none']] as const) {
+      say(line, facts);
       await vi.advanceTimersByTimeAsync(10_000);
     }
     throw new Error('torn');

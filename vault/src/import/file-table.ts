@@ -1,5 +1,5 @@
 /** A file as SQL reads it. */
-import type { FileColumn, FileFormat } from '@scs/ingest';
+import type { FileColumn, FileFormat, ImportNote } from '@scs/ingest';
 
 export interface TableColumn extends FileColumn {
   readonly sql: string;
@@ -22,5 +22,5 @@ export interface FileTable {
   readonly shape: string;
   /** The delimiter of a CSV file. */
   readonly delimiter?: string | undefined;
-  readonly notes: readonly string[];
+  readonly notes: readonly ImportNote[];
 }

@@ -5,12 +5,12 @@
  */
 import {
   formerIdentifier,
-  ImportError,
   MAX_SHARING_SUBJECTS,
   normalizeName,
   placeholderDigests,
   readIdentifier,
-  sharedIdentifierMessage,
+  RowError,
+  sharedIdentifierFault,
   type IdentifierReading,
   type ImportField,
 } from '@scs/ingest';
@@ -141,6 +141,6 @@ export const assertNoSharedIdentifier = async (sql: Sql, fields: readonly Import
       `SELECT min(first) AS first FROM (SELECT ${digest} AS digest, min(number) AS first FROM staged WHERE ${digest} IS NOT NULL GROUP BY digest, subject)
          GROUP BY digest HAVING count(*) > ${MAX_SHARING_SUBJECTS} ORDER BY 1 LIMIT 1`,
     );
-    if (crowd) throw new ImportError('IdentifierShared', sharedIdentifierMessage(from, crowd['first'] as bigint));
+    if (crowd) throw new RowError('IdentifierShared', sharedIdentifierFault(from, crowd['first'] as bigint));
   }
 };

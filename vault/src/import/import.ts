@@ -4,6 +4,7 @@ import { domainNamed, isWithoutPeople, ownerLinkOf } from '@scs/protocol/catalog
 import { Mapping, type Replaces, type Source } from '@scs/protocol/resources';
 import {
   hasOneRowPerSubject,
+  HeaderError,
   importAttributesOf,
   ImportError,
   replacesProblem,
@@ -194,8 +195,8 @@ export interface ConsentOptions extends Delivery, ConsentReading {
 }
 const withAdvice = (error: unknown): never => {
   if (!(error instanceof ImportError) || error.code !== 'ColumnMissing') throw error;
-  const [fault] = error.message.split('; import --check');
-  throw new ImportError(error.code, `${fault}; import --consents --check proposes a mapping`);
+  const problem = error instanceof HeaderError ? error.problem : error.message;
+  throw new HeaderError(problem, 'import --consents --check proposes a mapping');
 };
 /**
  * Imports consents. Without a mapping, the columns are subject, usage, state and time. A future

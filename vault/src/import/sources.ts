@@ -1,7 +1,7 @@
 /** Reads a source of any kind, by the reader of that kind (`readers/`). */
 import { kindOfSource, type Source, type SourceKind } from '@scs/protocol/resources';
 import { CloudError } from '@scs/runtime/cloud';
-import { ImportError, type FileFormat } from '@scs/ingest';
+import { ImportError, prefixed, type FileFormat } from '@scs/ingest';
 import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { sourceNameOf } from './delivery/delivery.ts';
@@ -59,7 +59,7 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     isConfirmed,
     named: async (name, work) => {
       try {
-        return await work((line) => progress(`${name}: ${line}`));
+        return await work(prefixed(`${name}: `, progress));
       } catch (error) {
         if (error instanceof CloudError && error.code === 'CloudMissing' && !name.endsWith('/'))
           throw new ImportError('FileMissing', `${name} is not in its bucket`);

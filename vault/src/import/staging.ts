@@ -11,10 +11,12 @@ import {
   describeExpected,
   formatColumnNames,
   ImportError,
+  importNote,
   isDeletionName,
   matchColumns,
   unreadColumns,
   type Finding,
+  type ImportNote,
   type RejectedRows,
 } from '@scs/ingest';
 import { quoteLiteral, type Sql } from '../store/database/database.ts';
@@ -59,7 +61,7 @@ export interface StagedFile {
   /** The identifiers that release 4 read otherwise in some cell. See `formerColumn`. */
   readonly reread: readonly string[];
   readonly unread: readonly string[];
-  readonly notes: readonly string[];
+  readonly notes: readonly ImportNote[];
   readonly findings: readonly Finding[];
   /** The producer of all rows, if no column names one. */
   readonly producer: string | undefined;
@@ -70,7 +72,7 @@ export interface StagedFile {
  * A file is imported only once, so a column that looks like an attribute is rejected rather than
  * skipped. It may be a typo, or belong to a later catalogue.
  */
-const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules): readonly string[] => {
+const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules): readonly ImportNote[] => {
   const unread = columns.map(({ name }) => name);
   const unknown = expected.some(({ optional }) => optional)
     ? columns.find(({ name, isInner }) => !isInner && /^[a-z_]+\.[a-z_]+$/.test(name))?.name
@@ -80,7 +82,9 @@ const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules
       'ColumnUnknown',
       `column ${unknown} is not known; expected ${formatColumnNames(expected.map(({ from }) => from))}`,
     );
-  return unread.length === 0 ? [] : [`columns that are not read: ${formatColumnNames(unread)}`];
+  return unread.length === 0
+    ? []
+    : [importNote('columnsUnread')`columns that are not read: ${formatColumnNames(unread)}`];
 };
 
 const FILLS_NOTHING = "is not read; give it the name of one of the table's columns";
@@ -90,9 +94,11 @@ const changeRulesOf = (expected: readonly ExpectedField[]) => ({
   handled: expected.filter(({ deleted, filter }) => deleted ?? filter).map(({ from }) => from),
 });
 
-const deletionNotes = (unread: readonly TableColumn[], expected: readonly ExpectedField[]): readonly string[] =>
+const deletionNotes = (unread: readonly TableColumn[], expected: readonly ExpectedField[]): readonly ImportNote[] =>
   expected.some(({ of }) => of) && !expected.some(({ name }) => name === 'deleted')
-    ? unread.filter(({ name }) => isDeletionName(name)).map(({ name }) => `column ${name} ${deletionNote(name)}`)
+    ? unread
+        .filter(({ name }) => isDeletionName(name))
+        .map(({ name }) => importNote('deletionsUnmapped', { column: name })`column ${name} ${deletionNote(name)}`)
     : [];
 
 /**
@@ -122,7 +128,9 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       ...absentNotes(expected, found),
       ...columnNotes(expected, found),
       ...unread.flatMap(({ name, expression }) =>
-        expression && attributes.length > 0 ? `computed column ${name} ${FILLS_NOTHING}` : [],
+        expression && attributes.length > 0
+          ? importNote('computedUnread', { column: name })`computed column ${name} ${FILLS_NOTHING}`
+          : [],
       ),
       ...deletionNotes(unread, expected),
       ...(attributes.length > 0 ? await changeLogNotes(sql, table, changeRulesOf(expected)) : []),

@@ -6,13 +6,14 @@ import type { Mapping } from '@scs/protocol/resources';
 import {
   bytesReading,
   CONTROL_CHARACTER,
-  describeRowPosition,
   foldColumnName,
   ImportError,
   inspectParquet,
   INSTANT_TYPE,
+  LOGGED,
   MAX_ROW_LENGTH,
   partitionsOf,
+  RowError,
   SAMPLE_ROWS,
   textRows,
   unreadableFileError,
@@ -20,8 +21,9 @@ import {
   type FileColumn,
   type FileFormat,
   type FileRows,
-  type ImportField,
   type FirstRows,
+  type ImportField,
+  type Progress,
 } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql } from '../store/database/database.ts';
 import { storageFullError } from '../store/database/disk-space.ts';
@@ -154,12 +156,10 @@ const partitioned = (table: FileTable, name: string): FileTable => {
 };
 /** SQL knows only row numbers, so the line of an invalid cell is looked up afterwards. */
 const withLine = async (error: unknown, file: FileRows): Promise<unknown> => {
-  if (!(error instanceof ImportError) || error.code === 'FormatInvalid') return error;
-  const [place, number] = /, row (\d+)(?=:)/.exec(error.message) ?? [];
-  if (place === undefined) return error;
+  if (!(error instanceof RowError)) return error;
   for await (const rows of file.batches()) {
-    const found = rows.find(({ row }) => row === Number(number));
-    if (found) return new ImportError(error.code, error.message.replace(place, describeRowPosition(found)));
+    const found = rows.find(({ row }) => row === error.fault.row);
+    if (found) return new RowError(error.code, { ...error.fault, line: found.line });
   }
   return error;
 };
@@ -186,7 +186,7 @@ const openFile = async (
   store: TableHost,
   { file, name, rules, onColumns, onRaggedRow }: TableRequest,
   inputs: readonly string[],
-  progress: (line: string) => void,
+  progress: Progress,
 ): Promise<OpenTable> => {
   const { path, format, encoding = rules.csv?.encoding } = file;
   const wanted = rules.expected && [...new Set([...wantedColumns(rules.expected), ...inputs])];
@@ -209,7 +209,7 @@ const openFile = async (
   const between = async (more: number): Promise<void> => {
     copied += more;
     if (!(await store.hasFreeSpace())) throw storageFullError();
-    if (++pieces % CHUNKS_PER_PROGRESS_LINE === 0) progress('still reading the file');
+    if (++pieces % CHUNKS_PER_PROGRESS_LINE === 0) progress('still reading the file', LOGGED);
   };
   try {
     const { layout } = rows;
@@ -224,11 +224,7 @@ const openFile = async (
 };
 
 /** Throws ImportError, or StoreError if there is no space to rewrite the file as CSV. */
-export const openTable = async (
-  store: TableHost,
-  request: TableRequest,
-  progress: (line: string) => void,
-): Promise<OpenTable> => {
+export const openTable = async (store: TableHost, request: TableRequest, progress: Progress): Promise<OpenTable> => {
   const { rules } = request;
   if (!rules.computed?.length) return openFile(store, request, [], progress);
   const inputs = await store.database.read((sql) => inputsOfComputed(sql, rules.computed));
@@ -245,7 +241,7 @@ export const openTable = async (
 export const withTable = async <T>(
   store: TableHost,
   request: TableRequest,
-  progress: (line: string) => void,
+  progress: Progress,
   use: (table: FileTable) => Promise<T>,
 ): Promise<T> => {
   const { table, located, close } = await openTable(store, request, progress);

@@ -8,11 +8,12 @@ import { asyncBufferFromFile, parquetMetadataAsync, type ColumnMetaData, type Fi
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
 import type { FileColumn } from '../fields.ts';
 import { describeOtherFormat, ENCRYPTED_PARQUET, readFileStart, unreadableFileError } from '../text.ts';
+import { importNote, type ImportNote } from '../import-note.ts';
 
 export interface ParquetFacts {
   /** A sentence for `import --check`. */
   readonly description: string;
-  readonly notes: readonly string[];
+  readonly notes: readonly ImportNote[];
   /** The facts about columns, by names such as `customer.id`. */
   readonly columns: ReadonlyMap<string, Pick<FileColumn, 'isInt96' | 'problem'>>;
 }
@@ -91,7 +92,11 @@ export const inspectParquet = async (path: string): Promise<ParquetFacts> => {
   }).catch(() => undefined);
   // The reader of the rows decides whether such a file is damaged.
   if (!metadata)
-    return { description: 'Parquet.', notes: ["the file's checksums are not checked"], columns: new Map() };
+    return {
+      description: 'Parquet.',
+      notes: [importNote('checksumsUnchecked')`the file's checksums are not checked`],
+      columns: new Map(),
+    };
   const all = metadata.row_groups.flatMap((group) => group.columns);
   if (all.some(({ crypto_metadata: key }) => key)) throw unreadableFileError('parquet', ENCRYPTED);
   const chunks = all.flatMap(({ meta_data: chunk }) => chunk ?? []);
@@ -118,7 +123,12 @@ export const bytesReading = (
   values: { readonly isUtf8: boolean; readonly hasControls: boolean; readonly least: number; readonly most: number },
 ): Pick<FileColumn, 'type' | 'note' | 'problem'> & { readonly isHex: boolean } => {
   const isHex = (!values.isUtf8 || values.hasControls) && values.least === values.most && values.least >= SHORTEST_ID;
-  if (isHex) return { type: 'VARCHAR', isHex, note: `column ${name} has bytes, which are read as hex in lower case` };
+  if (isHex)
+    return {
+      type: 'VARCHAR',
+      isHex,
+      note: importNote('bytesAsHex', { column: name })`column ${name} has bytes, which are read as hex in lower case`,
+    };
   const problem = values.isUtf8 ? undefined : 'has bytes that are neither text in UTF-8 nor ids of one length';
   return { type: 'VARCHAR', isHex, problem };
 };

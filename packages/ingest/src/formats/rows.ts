@@ -1,6 +1,7 @@
 /** The rows of a file as text, with the types that a Vault gives its columns. */
 import type { CsvLayout, CsvRow } from '../csv.ts';
 import type { FileColumn } from '../fields.ts';
+import type { ImportNote } from '../import-note.ts';
 
 export interface FileRows {
   readonly columns: readonly FileColumn[];
@@ -8,7 +9,7 @@ export interface FileRows {
   readonly description: string;
   /** A description of the layout that is appended to messages about columns. */
   readonly shape: string;
-  readonly notes: readonly string[];
+  readonly notes: readonly ImportNote[];
   /** The layout of a CSV file. */
   readonly layout?: CsvLayout;
   /** Yields the rows in batches. A missing value is an empty text. */

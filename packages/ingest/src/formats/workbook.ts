@@ -4,10 +4,11 @@
  */
 import { foldColumnName } from '../column-names.ts';
 import { formatColumnNames } from '../fields.ts';
-import { ImportError } from '../import-error.ts';
+import { HeaderError, ImportError } from '../import-error.ts';
 import { describeOtherFormat, MAX_FILE_BYTES, readFileStart, unreadableFileError } from '../text.ts';
 import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.ts';
 import { openWorkbook, type WorkbookParts } from './workbook-parts.ts';
+import { importNote, type ImportNote } from '../import-note.ts';
 
 interface Sheet {
   readonly name: string;
@@ -190,10 +191,21 @@ export const workbookRows = async (path: string, wanted: readonly string[], name
     if (!header) continue;
     const names = namesIn(header);
     const others = named === undefined ? visible.filter((other) => other !== sheet) : [];
-    const notes = new Set<string>();
-    if (header.line > 1) notes.add(`the header is line ${header.line}; what stands above it is not read`);
-    if (others.length > 0) notes.add(`sheets that are not read: ${listed(others)}; mapping.sheet chooses one`);
-    const onMerged = () => notes.add('the sheet has merged cells, whose value counts for the first of them alone');
+    const notes = new Set<ImportNote>();
+    if (header.line > 1)
+      notes.add(
+        importNote('headerBelowTop')`the header is line ${String(header.line)}; what stands above it is not read`,
+      );
+    if (others.length > 0)
+      notes.add(
+        importNote('sheetsUnread', {
+          sheets: listed(others),
+        })`sheets that are not read: ${listed(others)}; mapping.sheet chooses one`,
+      );
+    const merged = importNote(
+      'mergedCells',
+    )`the sheet has merged cells, whose value counts for the first of them alone`;
+    const onMerged = () => notes.add(merged);
     const isRecord = ({ cells, line }: TypedRow): boolean =>
       line > header.line && !names.every((name, i) => name === (cells[i] ?? ''));
     const table = await typedRows(names, async function* () {
@@ -203,8 +215,8 @@ export const workbookRows = async (path: string, wanted: readonly string[], name
     return { ...table, description: `Excel workbook, sheet ${sheet.name}.`, shape, notes: [...notes] };
   }
   if (wanted.length === 0) throw unreadableFileError('xlsx', 'it is empty');
-  throw new ImportError(
-    'ColumnMissing',
-    `no row at the top of sheet ${listed(tried)} has the names ${formatColumnNames(wanted)}; import --check proposes a mapping`,
+  throw new HeaderError(
+    `no row at the top of sheet ${listed(tried)} has the names ${formatColumnNames(wanted)}`,
+    'import --check proposes a mapping',
   );
 };

@@ -1,5 +1,5 @@
 /** Gives each file of a trial those computed columns of its mappings that it has the cells for. */
-import { columnFinder, ImportError, type MappingPreset } from '@scs/ingest';
+import { columnFinder, ImportError, importNote, type MappingPreset } from '@scs/ingest';
 import {
   inputsOfComputed,
   keptRows,
@@ -19,7 +19,12 @@ export const withOwnComputed = async (sql: Sql, table: FileTable, settings: Mapp
   for (const one of settings.computed ?? []) {
     const lacking = (await inputsOfComputed(sql, [one])).find((name) => !find(name));
     if (lacking === undefined) computed.push(one);
-    else if (find(one.column)) notes.push(`column ${one.column} is not computed, since the file lacks ${lacking}`);
+    else if (find(one.column))
+      notes.push(
+        importNote('notComputed', {
+          column: one.column,
+        })`column ${one.column} is not computed, since the file lacks ${lacking}`,
+      );
   }
   return { table: await withComputed(sql, { ...table, notes }, { ...settings, computed }), computed };
 };

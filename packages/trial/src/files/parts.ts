@@ -1,7 +1,16 @@
 /** Opens the parts of a folder as one table. Their columns are matched by heading. */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { formatColumnNames, ImportError, partitionsOf, problemOf, signedNameOf } from '@scs/ingest';
+import {
+  distinctNotes,
+  formatColumnNames,
+  importNote,
+  partitionsOf,
+  problemOf,
+  RowError,
+  signedNameOf,
+  type ImportNote,
+} from '@scs/ingest';
 import { asText, quoteLiteral, withFormatErrors, type FileTable, type OpenTable } from '@scs/vault/staging';
 import { inFile, type Scratch } from './scratch.ts';
 
@@ -21,12 +30,13 @@ const contentOf = async ({ path, name }: OpenPart): Promise<string> => {
 /** A Vault imports the same bytes only once. */
 const withoutCopies = async (parts: readonly OpenPart[]) => {
   const originals = new Map<string, OpenPart>();
-  const notes: string[] = [];
+  const notes: ImportNote[] = [];
   for (const part of parts) {
     const content = await contentOf(part);
     const original = originals.get(content);
     if (!original) originals.set(content, part);
-    else if (part.table.rows) notes.push(`left out ${part.name}, which is a copy of ${original.name}`);
+    else if (part.table.rows)
+      notes.push(importNote('copyLeftOut')`left out ${part.name}, which is a copy of ${original.name}`);
   }
   return { parts: [...originals.values()], notes };
 };
@@ -72,15 +82,20 @@ export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]):
   for (const { close } of given) await close();
   for (const [place, { name }] of columns.entries()) {
     const lacking = parts.filter((_, i) => !matched[place]![i] && starts[i] !== starts[i + 1]).map((part) => part.name);
-    if (lacking.length > 0) notes.push(`column ${name} is not in ${formatColumnNames(lacking)}, and is NULL there`);
+    if (lacking.length > 0)
+      notes.push(
+        importNote('columnAbsent', {
+          column: name,
+        })`column ${name} is not in ${formatColumnNames(lacking)}, and is NULL there`,
+      );
   }
   const located = async (error: unknown): Promise<unknown> => {
-    const [place, row] = (error instanceof ImportError && /, row (\d+)(?=:)/.exec(error.message)) || [];
-    const i = starts.findLastIndex((start) => start < Number(row));
+    if (!(error instanceof RowError)) return error;
+    const { code, fault } = error;
+    const i = starts.findLastIndex((start) => start < fault.row);
     const part = parts[i];
-    if (!(error instanceof ImportError) || !place || !part) return error;
-    const message = error.message.replace(place, `, row ${Number(row) - starts[i]!}`);
-    return part.located(new ImportError(error.code, `${part.name}: ${message}`));
+    if (!part) return error;
+    return part.located(new RowError(code, { ...fault, part: part.name, row: fault.row - starts[i]! }));
   };
   const table: FileTable = {
     ...parts[0]!.table,
@@ -88,7 +103,7 @@ export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]):
     number: 'row_number() OVER ()',
     rows: BigInt(starts.at(-1)!),
     columns,
-    notes: [...new Set(parts.flatMap((part) => part.table.notes)), ...notes],
+    notes: [...distinctNotes(parts.flatMap((part) => part.table.notes)), ...notes],
   };
   return { table, located, close: () => Promise.resolve() };
 };

@@ -8,6 +8,7 @@ import {
   ImportError,
   lacksHeader,
   mergedSettings,
+  noteTexts,
   secondHeaderProblem,
   wordsOf,
   type FileColumn,
@@ -124,7 +125,7 @@ const openFile = async (
   if (table.format === 'csv' || table.format === 'xlsx') {
     const first = await firstRows(scratch.sql, keptRows(table, settings), HEADER_ROWS);
     const problem = !settings.csv?.columns && lacksHeader(first) ? NO_HEADER : secondHeaderProblem(first, settings);
-    if (problem) throw new ImportError('FormatInvalid', [problem, ...table.notes].join('; '));
+    if (problem) throw new ImportError('FormatInvalid', [problem, ...noteTexts(table.notes)].join('; '));
   }
   return { ...opened, path, settings };
 };

@@ -2,7 +2,7 @@
 import { sqlNameOf } from '@scs/ingest';
 import type { TrialRecords } from '../records.ts';
 import type { MappedFile } from './import-file.ts';
-import { UNREAD_SHEETS, type OpenData } from './layout.ts';
+import type { OpenData } from './layout.ts';
 
 export interface Account extends Pick<TrialRecords, 'unnamed' | 'reserved' | 'sites' | 'beyondCatalogue'> {
   /** The tables that the statement does not need. */
@@ -37,7 +37,7 @@ export const accountOf = (
     .map(([table]) => table);
   // An unknown name may mean the file that was skipped.
   const skipped = unread.filter(({ reason }) => reason).map(({ path }) => path);
-  const sheets = files.flatMap(({ file }) => file.table.notes.flatMap((note) => UNREAD_SHEETS.exec(note)?.[1] ?? []));
+  const sheets = files.flatMap(({ file }) => file.table.notes.flatMap((note) => note.sheets ?? []));
   return {
     sites: given,
     unneeded,

@@ -7,8 +7,10 @@ import {
   findingLine,
   importAttributesOf,
   ImportError,
-  secondRowMessage,
-  sharedKeyMessage,
+  noteTexts,
+  RowError,
+  secondRowFault,
+  sharedKeyFault,
   tableFieldsOf,
 } from '@scs/ingest';
 import {
@@ -69,7 +71,7 @@ const keptRecords = async ({ sql }: Scratch, staged: StagedFile, mapping: Mappin
   if (key === undefined) return rows;
   const { shared } = await repeatedKeys(sql, staged, rows, mapping);
   if (shared !== undefined && changed === 'refuse' && unmatched === 'refuse')
-    throw new ImportError('KeyNotUnique', sharedKeyMessage(key, shared));
+    throw new RowError('KeyNotUnique', sharedKeyFault(key, shared));
   return recordsSql(rows, mapping);
 };
 
@@ -98,17 +100,17 @@ const imported = async (
     write(scratch, `SELECT subject, ${values.join(', ')} FROM ${records}`),
   );
   const second = needsOneRow && written.people < rows ? await secondRowIn(sql, records) : undefined;
-  if (second !== undefined) throw new ImportError('KeyNotUnique', secondRowMessage(subject, second));
+  if (second !== undefined) throw new RowError('KeyNotUnique', secondRowFault(subject, second));
   const beyond = await rowLimitNotes(sql, catalogue, domain, `read_parquet(${quoteLiteral(written.path)})`);
   await unstage(sql);
   return {
     ...written,
     rows,
     notes: [
-      ...notes,
+      ...noteTexts(notes),
       ...losses.map((loss) => `left out ${describeLoss(loss)}`),
       ...findings.map(findingLine),
-      ...beyond,
+      ...noteTexts(beyond),
     ],
   };
 };

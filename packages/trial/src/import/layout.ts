@@ -33,8 +33,6 @@ interface DataOptions extends ReadOptions {
   readonly mentions?: Mentions | undefined;
 }
 
-export const UNREAD_SHEETS = /^sheets that are not read: (.*);/;
-
 /** An import says these too, but a proposal makes none, and inference may fail before it. */
 export const fileNotes = async (
   { sql }: Scratch,
@@ -45,8 +43,8 @@ export const fileNotes = async (
     const handled = [settings.deleted ?? [], settings.where ?? []].flat().map(({ column }) => column);
     const rules = { handled, hasKey: settings.key !== undefined };
     const ofChanges = await withFormatErrors(table, () => changeLogNotes(sql, table, rules)).catch(inFile(path));
-    const ofLayout = table.notes.filter((note) => parts ?? UNREAD_SHEETS.test(note));
-    notes.push(...[...ofLayout, ...ofChanges].map((note) => `${path}: ${note}`));
+    const ofLayout = table.notes.filter((note) => parts ?? note.code === 'sheetsUnread');
+    notes.push(...[...ofLayout, ...ofChanges].map((note) => `${path}: ${note.text}`));
   }
   return notes;
 };

@@ -57,4 +57,4 @@ export const headingsOf = (columns: readonly TableColumn[]): string =>
 
 /** Ends a refusal with how the files were read, such as which sheets were not. */
 export const layoutNotes = (files: readonly SourceFile[]): string =>
-  files.flatMap(({ path, table }) => table.notes.map((note) => `\nNote: ${path}: ${note}`)).join('');
+  files.flatMap(({ path, table }) => table.notes.map((note) => `\nNote: ${path}: ${note.text}`)).join('');

@@ -63,7 +63,7 @@ test(
     expect(narrow.losses.map(({ column }) => column)).toEqual(['c7', 'c8', 'c9', 'c11']);
     expect(narrow.rows[0]).toMatchObject({ c0: '1', c1: '2', c5: '2024-03-02' });
     expect(wide).toMatchObject({ rows: narrow.rows, losses: narrow.losses });
-    expect(wide.notes.filter((note) => /c(\d|1[0-3])\b/.test(note))).toEqual(narrow.notes);
+    expect(wide.notes.filter((note) => /c(\d|1[0-3])\b/.test(note.text))).toEqual(narrow.notes);
     expect(wide.findings.slice(0, narrow.findings.length)).toEqual(narrow.findings);
   },
 );

@@ -1,5 +1,5 @@
 /** Counts the cells of text that were tidied, or that mark a missing value. */
-import { cellNote, INTEGER_AS_FLOAT, type CellNote } from '@scs/ingest';
+import { cellNote, INTEGER_AS_FLOAT, type CellNote, type ImportNote } from '@scs/ingest';
 import { among, regexMatchSql, type ExpectedField } from '../columns.ts';
 
 const BITS = { respelled: 1, marked: 2, doubtful: 4, floated: 8, empty: 16 };
@@ -19,7 +19,7 @@ export const flagsSql = ({ markers, doubtful = [], kind }: ExpectedField, raw: s
   return `(if(${tidy} <> ${raw}, ${BITS.respelled}, 0) + ${ofMarkers}${floated})::TINYINT`;
 };
 
-export const cellNotes = (field: ExpectedField, counts: FlagCounts): string[] =>
+export const cellNotes = (field: ExpectedField, counts: FlagCounts): ImportNote[] =>
   NOTES.flatMap((note) => {
     const rows = counts.filter(({ key }) => key & BITS[note]).reduce((sum, { value }) => sum + value, 0n);
     return rows > 0n ? cellNote(field, note, rows) : [];

@@ -1,5 +1,5 @@
 /** Recognises a file of changes (change data capture), whose rows are not the table's rows. */
-import { problemOf, toYamlFlow, wordsOf } from '@scs/ingest';
+import { importNote, problemOf, toYamlFlow, wordsOf, type ImportNote } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import type { FileTable } from '../table.ts';
 
@@ -26,9 +26,9 @@ export const changeLogNotes = async (
   sql: Pick<Sql, 'rows'>,
   { columns, source }: Pick<FileTable, 'columns' | 'source'>,
   { hasKey, handled }: ChangeRules,
-): Promise<string[]> => {
+): Promise<ImportNote[]> => {
   if (handled.some(isOperationName)) return [];
-  const notes: string[] = [];
+  const notes: ImportNote[] = [];
   for (const { name, sql: cell } of columns.filter((column) => isOperationName(column.name) && !problemOf(column))) {
     const found = await sql.rows(
       `SELECT min(value) AS value, count(*) AS rows FROM (SELECT trim(${cell}::VARCHAR) AS value FROM ${source})
@@ -42,8 +42,9 @@ export const changeLogNotes = async (
     const values = among(DELETES).map(({ value }) => String(value));
     const deleted = { column: name, values: values.length > 0 ? values : ['D'] };
     notes.push(
-      `column ${name} seems to mark changes, and its ${rowsOf(UPDATES)} updates and ${rowsOf(DELETES)} deletions count as plain rows; ` +
-        `to apply them, give this file the mapping ${toYamlFlow({ key: 'COLUMN', changed: 'replace', deleted })}, where COLUMN identifies a row`,
+      importNote('changeLog', {
+        column: name,
+      })`column ${name} seems to mark changes, and its ${rowsOf(UPDATES)} updates and ${rowsOf(DELETES)} deletions count as plain rows; to apply them, give this file the mapping ${toYamlFlow({ key: 'COLUMN', changed: 'replace', deleted })}, where COLUMN identifies a row`,
     );
   }
   return notes;

@@ -10,6 +10,7 @@ import {
   unmovedInstants,
   type CellNote,
   type ImportField,
+  type ImportNote,
 } from '@scs/ingest';
 import { quoteLiteral } from '../../store/database/database.ts';
 import { cellOf, currencySql, isInexactSql } from '../columns.ts';
@@ -19,7 +20,7 @@ export interface Remark {
   readonly ofRow: string;
   /** Builds the SQL that counts it over all rows. The note is made unless that count is 0. */
   readonly count: (column: string) => string;
-  readonly note: (count: bigint) => string;
+  readonly note: (count: bigint) => ImportNote;
 }
 const counted = (field: ImportField, note: CellNote, ofRow: string): Remark => ({
   ofRow,

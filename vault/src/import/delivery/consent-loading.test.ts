@@ -43,7 +43,8 @@ const addCustomers = async (...names: string[]): Promise<void> => {
 /** The journal gets the rows of `entries`. */
 const added = () => lines('SELECT subject, usage, granted, time FROM entries JOIN subjects USING (id)');
 const consenting = () => lines(`SELECT subject FROM ${CONSENTING} JOIN subjects USING (id)`, { usage: 'marketing' });
-const like = (...patterns: RegExp[]): unknown[] => patterns.map((pattern): unknown => expect.stringMatching(pattern));
+const like = (...patterns: RegExp[]): unknown[] =>
+  patterns.map((pattern): unknown => expect.objectContaining({ text: expect.stringMatching(pattern) as unknown }));
 
 test('a row repeats a stored one only if subject, usage, state and time are the same', async () => {
   await addCustomers('ann', 'bob');
@@ -114,7 +115,7 @@ test('a code in another letter case means the known subject only if it does noth
     '6 false',
     '6 true',
   ]);
-  expect(notes[0]).toMatch(/^2 subjects differ from known ones in letter case alone/);
+  expect(notes[0]?.text).toMatch(/^2 subjects differ from known ones in letter case alone/);
 });
 
 test('a revocation that may mean either of two codes reaches both', async () => {

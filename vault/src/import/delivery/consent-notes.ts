@@ -1,5 +1,5 @@
 /** Says which decisions of an import did nothing, so that no revocation is lost in silence (C4). */
-import { guessSubjectKind } from '@scs/ingest';
+import { guessSubjectKind, importNote, ownerOnly, type ImportNote, type ImportNoteCode } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
@@ -7,35 +7,46 @@ import { namingOf } from '../../store/subjects/spellings.ts';
 import type { StagedFile } from '../staging.ts';
 
 /** Counts the revocations in `from`, which has their rows' `number`. */
-const revocationNote = async (sql: Sql, from: string, what: string): Promise<readonly string[]> => {
+const revocationNote = async (
+  sql: Sql,
+  from: string,
+  code: ImportNoteCode,
+  what: string,
+): Promise<readonly ImportNote[]> => {
   const [row] = await sql.rows(`SELECT count(*) AS rows, min(number) AS first FROM ${from}`);
   const { rows, first } = row as { rows: bigint; first: bigint | null };
-  return rows === 0n ? [] : [`${rows} revocations, first row ${first}, ${what}`];
+  return rows === 0n ? [] : [importNote(code)`${rows} revocations${ownerOnly(`, first row ${first},`)} ${what}`];
 };
 
 /** Counts the revocations in rows that do not map. It needs the table `spoken` of those that do. */
-export const lostRevocationNotes = async (sql: Sql, { losses, impossible }: StagedFile): Promise<readonly string[]> =>
+export const lostRevocationNotes = async (
+  sql: Sql,
+  { losses, impossible }: StagedFile,
+): Promise<readonly ImportNote[]> =>
   losses.length === 0 && !impossible
     ? []
     : revocationNote(
         sql,
         "(FROM checked WHERE state = 'revoked') ANTI JOIN spoken USING (number, usage)",
+        'revocationsUnmapped',
         'are left out, because their rows do not map; those subjects may still consent, so fix the rows',
       );
 
 /** Counts the revocations whose subjects consent all the same. */
-const overruledNotes = async (sql: Sql): Promise<readonly string[]> => {
+const overruledNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const overruled = `revocations SEMI JOIN (
     SELECT id, usage FROM consents SEMI JOIN revocations USING (id, usage) GROUP BY ALL HAVING ${LATEST_CONSENT_SQL}) USING (id, usage)`;
   return [
     ...(await revocationNote(
       sql,
       `${overruled} WHERE NOT is_undated`,
+      'revocationsOverruled',
       'have no effect, because their subjects have a grant with a later time; if they should count, check the times and their zone',
     )),
     ...(await revocationNote(
       sql,
       `${overruled} WHERE is_undated`,
+      'revocationsRepeated',
       'have no effect, because they have no time and came before, and their subjects have consented since; if they are new, give them a time',
     )),
   ];
@@ -43,7 +54,7 @@ const overruledNotes = async (sql: Sql): Promise<readonly string[]> => {
 
 const bare = (name: string): string => `ltrim(regexp_replace(lower(${name}), '\\.0$|[^\\pL\\pN]', '', 'g'), '0')`;
 /** Says how many of the file's subjects have no records, and the likely cause. */
-const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
+const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const withoutRecords = Array.from(
     (await storedDomains(sql)).keys(),
     (domain) => `ANTI JOIN (SELECT subject AS id FROM ${recordsTable(domain)}) USING (id)`,
@@ -54,11 +65,16 @@ const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
   const strangers = await sql.countRows('strangers');
   if (strangers === 0n) return [];
   const all = await sql.countRows('(SELECT DISTINCT id FROM people)');
-  const notes = [`${strangers} of ${all} subjects have no records here, so their consents match nobody yet`];
+  const notes = [
+    importNote(
+      'subjectsWithoutRecords',
+    )`${ownerOnly(`${strangers} of `)}${all} subjects have no records here, so their consents match nobody yet`,
+  ];
   notes.push(
     ...(await revocationNote(
       sql,
       'revocations SEMI JOIN strangers USING (id)',
+      'revocationsOfStrangers',
       'name subjects without records here; they are kept, but stop nobody whose records have another name',
     )),
   );
@@ -73,14 +89,16 @@ const strangerNotes = async (sql: Sql): Promise<readonly string[]> => {
         ? 'export the names as the records have them'
         : `set the Vault's spec.subjects to { kind: ${kind} }`;
     notes.push(
-      `${String(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
+      importNote(
+        'similarNames',
+      )`${Number(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
     );
   }
   return notes;
 };
 
 /** Needs the stored entries, `people`, and `revocations` (number, id, usage, is_undated). */
-export const idleConsentNotes = async (sql: Sql): Promise<readonly string[]> => {
+export const idleConsentNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const notes = [
     ...((await sql.hasRows('revocations')) ? await overruledNotes(sql) : []),
     ...(await strangerNotes(sql)),

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
 import { ConsentMapping } from '@scs/protocol/resources';
+import { noteTexts } from '@scs/ingest';
 import { rolledBackTables } from '../../testing/subject-tables.ts';
 import type { TableColumn } from '../table.ts';
 import { consentStaging, type ConsentReading } from './consent-staging.ts';
@@ -35,7 +36,7 @@ const staged = async ([head, ...rows]: readonly string[], reading: ConsentReadin
   return {
     decisions: rows.map((_, i) => decisionsOf(i + 1)),
     refusals: losses.map(({ column, reason, expected }) => `${column}: ${reason}: ${expected}`),
-    notes,
+    notes: noteTexts(notes),
   };
 };
 const granted = (time: string): string => `granted ${new Date(time).toISOString()}`;

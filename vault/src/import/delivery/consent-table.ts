@@ -205,7 +205,7 @@ export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReadin
       { expected, others: 'ignore', unmatched: mapping.unmatched },
     );
     const losses = staged.losses.map((loss) =>
-      loss.reason === 'Missing' && loss.expected === TIME_EXPECTED ? { ...loss, ...untimedGrant(mapping) } : loss,
+      loss.reason === 'Missing' && loss.column === names.time ? { ...loss, ...untimedGrant(mapping) } : loss,
     );
     return { ...staged, losses };
   });

@@ -1,4 +1,5 @@
 /** Stores the staged rows of a file of consents (rule C4). */
+import { importNote, type ImportNote } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import type { AccountRange } from '../../store/subjects/accounts.ts';
 import { addConsents, addedConsents, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
@@ -18,7 +19,7 @@ import { dropUndatedRepeats, dropUndatedRepeatsOfRefused, type UndatedDelivery }
  * subject. It gets no account of its own, unless it may mean several subjects, or one whom a
  * restore has left without a name. `carryRevocations` then revokes all of them.
  */
-const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly string[]> => {
+const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly ImportNote[]> => {
   if (!(await sql.hasRows('people WHERE id IS NULL'))) return [];
   const revokers = '(FROM people WHERE id IS NULL AND written NOT IN (SELECT written FROM spoken WHERE granted))';
   if ((await namingOf(sql)).kind !== 'code' || !(await sql.hasRows(revokers))) return [];
@@ -32,7 +33,11 @@ const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly 
   );
   return count === 0n
     ? []
-    : [`${count} subjects differ from known ones in letter case alone, and their revocations are applied to those`];
+    : [
+        importNote(
+          'otherCaseRevoked',
+        )`${count} subjects differ from known ones in letter case alone, and their revocations are applied to those`,
+      ];
 };
 const skip = async (
   sql: Sql,
@@ -64,7 +69,7 @@ const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
     ))
   );
 };
-export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<readonly string[]> => {
+export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<readonly ImportNote[]> => {
   if (!(await sql.hasRows('consents WHERE NOT granted'))) return [];
   await findCarriedRevocations(sql, subjectKey, 'entries');
   const count = await sql.countRows('(SELECT DISTINCT id FROM carried)');
@@ -73,7 +78,11 @@ export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<re
   await sql.dropTables('carried');
   return count === 0n
     ? []
-    : [`${count} subjects are revoked, because they revoked under another spelling of their name`];
+    : [
+        importNote(
+          'revocationsCarried',
+        )`${count} subjects are revoked, because they revoked under another spelling of their name`,
+      ];
 };
 
 /**
@@ -162,7 +171,9 @@ export const loadRevocations = async (step: ImportStep, now: number, undated?: U
   await addConsents(sql, 'entries');
   const valid = duplicates + (await sql.countRows('entries'));
   const notes = [
-    `the file is refused, but ${valid} revocations in its valid rows are stored; its other rows wait for a corrected file`,
+    importNote(
+      'onlyRevocationsStored',
+    )`the file is refused, but ${valid} revocations in its valid rows are stored; its other rows wait for a corrected file`,
     ...(await carryRevocations(sql, subjectKey)),
   ];
   return {

@@ -1,10 +1,10 @@
 /** The description of one file that is delivered, and of what its import did. */
 import type { Source } from '@scs/protocol/resources';
-import type { Finding } from '@scs/ingest';
+import type { Finding, ImportNote, Progress } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import type { UnmatchedCount } from '../staging.ts';
 
-export type Progress = (line: string) => void;
+export type { Progress };
 
 export interface Delivery {
   /** The file's display name, including its folders. */
@@ -28,7 +28,7 @@ export interface Delivery {
   /** A reason to distrust the read. It may then remove no more records than it brings. */
   readonly doubt?: string | undefined;
   /** The reader's notes, for the import's report. */
-  readonly notes?: readonly string[] | undefined;
+  readonly notes?: readonly ImportNote[] | undefined;
   /** The names of all files of the source. Those in this file's folder may be its other parts. */
   readonly alongside?: readonly string[] | undefined;
   /** Runs in the import's transaction, even if the file is known. */
@@ -40,6 +40,12 @@ export interface Origin {
   readonly path?: string | undefined;
 }
 export const sourceNameOf = ({ name, path }: Partial<Pick<Source, 'name' | 'path'>>): string => name ?? path ?? '';
+
+/** Reports store these names, and nothing else tells a table's read from a file. Keep their form. */
+export const tableReadName = (source: string, at: number | Date): string =>
+  `${source} at ${at instanceof Date ? `${at.toISOString().slice(0, 19)}Z` : `version ${at}`}`;
+export const isTableReadName = (name: string, source: string): boolean =>
+  name.startsWith(source) && /^ at (version \d+|[\dT:-]+Z)$/.test(name.slice(source.length));
 
 export interface ImportResult {
   /**
@@ -60,7 +66,7 @@ export interface ImportResult {
   /** The number of the source's records that have no row, if `countsGone` asked for it. */
   readonly gone?: bigint;
   readonly unmatched: readonly UnmatchedCount[];
-  /** Sentences about values that were changed or skipped. */
+  /** The texts of the import's notes, as its report keeps them. */
   readonly notes: readonly string[];
   /** They quote the file, so only its owner may see them. */
   readonly findings?: readonly Finding[];

@@ -3,6 +3,7 @@
  * older than any decision, so every revocation wins over it, even one that is imported later.
  */
 import type { ConsentKind } from '@scs/protocol/resources';
+import { importNote } from '@scs/ingest';
 import { addConsents, addedConsents, GROUND_TIME, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { enrol } from '../../store/subjects/people.ts';
 import { carryRevocations } from './consents.ts';
@@ -45,9 +46,11 @@ export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground
     deleted: 0n,
     unmatched,
     notes: [
-      `${ground.usages.join(' and ')}: ${rows} grants on the ground "${basis}"`,
-      ...(revoked > 0n ? [`${revoked} subjects have revoked, and stay so`] : []),
-      ...unmatched.map((erased) => `${erased.rows} rows are of erased subjects, who get no grant`),
+      importNote('groundRecorded')`${ground.usages.join(' and ')}: ${rows} grants on the ground "${basis}"`,
+      ...(revoked > 0n ? [importNote('grantsWithheld')`${revoked} subjects have revoked, and stay so`] : []),
+      ...unmatched.map(
+        (erased) => importNote('grantsWithheld')`${Number(erased.rows)} rows are of erased subjects, who get no grant`,
+      ),
       ...carried,
     ],
     journaled: journaled(),

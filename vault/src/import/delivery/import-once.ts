@@ -3,7 +3,16 @@
  * K4). Importing it again adds only the rows of subjects who were erased and have since consented
  * again. A refused file changes nothing, except that its valid revocations take effect.
  */
-import { findingLine, refusalForLosses, type ImportError } from '@scs/ingest';
+import {
+  findingLine,
+  LOGGED,
+  noteTexts,
+  refusalForLosses,
+  saySentence,
+  sentence,
+  type ImportError,
+  type ImportNote,
+} from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
 import { appendEntries, appendJournal } from '../../store/journaling/table.ts';
@@ -31,7 +40,8 @@ export interface ImportStep {
   readonly subjectKey: string;
   readonly progress: Progress;
 }
-export interface Loaded extends Omit<ImportResult, 'fresh'> {
+export interface Loaded extends Omit<ImportResult, 'fresh' | 'notes'> {
+  readonly notes: readonly ImportNote[];
   /** The contents of the journal entries, in order. There is at least one. */
   readonly journaled: readonly object[] | AsyncIterable<object>;
   /** The name of the source that the records count for, if it is not the request's. */
@@ -125,15 +135,22 @@ const recordImported = async (sql: Sql, { kind }: ImportRequest, seen: SeenFile,
   await recordSeen(sql, seen.digest, sequence);
   await forgetTakeBack(sql, seen.domain, seen.digest);
 };
+const tellNotes = (notes: readonly ImportNote[], progress: Progress): void => {
+  for (const note of notes) saySentence(progress, sentence`note: ${note}`);
+};
+/** Only the owner may see which rows were left out, so those lines are not marked for the log. */
 const tell = (done: ImportResult, progress: Progress): void => {
-  for (const note of done.notes) progress(`note: ${note}`);
   for (const { column, reason, rows, firstRow } of done.unmatched)
     progress(`left out: ${rows} rows, first row ${firstRow}: column ${column}: ${reason}`);
   if (done.duplicates > 0n) progress(`left out: ${done.duplicates} rows that came before`);
-  if (done.replaced > 0n) progress(`replaced: ${done.replaced} records`);
-  if (done.deleted > 0n) progress(`deleted: ${done.deleted} records`);
-  if (done.fresh) progress(`done: ${done.rows} rows`);
-  else progress(`done: this file was ${done.takenBack ? 'taken back' : 'imported before'}, nothing changed`);
+  if (done.replaced > 0n) saySentence(progress, sentence`replaced: ${done.replaced} records`);
+  if (done.deleted > 0n) saySentence(progress, sentence`deleted: ${done.deleted} records`);
+  if (done.fresh) saySentence(progress, sentence`done: ${done.rows} rows`);
+  else
+    saySentence(
+      progress,
+      sentence`done: this file was ${done.takenBack ? 'taken back' : 'imported before'}, nothing changed`,
+    );
 };
 
 const lostRowsOf = ({ losses, impossible }: StagedFile): ImportResult['unmatched'] => [
@@ -154,9 +171,13 @@ const recordRefused = async (
   await journalNamesOfImport(sql, subjectKey);
   const read = lostRowsOf(staged).reduce((sum, { rows }) => sum + BigInt(rows), staged.rows + raggedRows);
   const imported = { id, time: Date.now(), kind, ...seen, file, source: origin?.name ?? '', reading, read };
-  await recordReport(sql, { ...imported, again: false, days: undefined, shape: undefined }, { ...result, fresh: true });
+  await recordReport(
+    sql,
+    { ...imported, again: false, days: undefined, shape: undefined },
+    { ...result, fresh: true, notes: noteTexts(result.notes) },
+  );
 };
-interface Refused extends Pick<ImportResult, 'notes'> {
+interface Refused extends Pick<Loaded, 'notes'> {
   readonly refusal: ImportError;
 }
 
@@ -168,7 +189,7 @@ export const importOnce = async (
 ): Promise<ImportResult> => {
   const { kind, domain, file, name, origin, rules, readAs, reading, commit, loadRefused } = request;
   const { subjectKey } = store.keys;
-  progress(READING);
+  progress(READING, { ...LOGGED, step: 0 });
   const { digest: content, ensureSame } = await contentOf(file.path);
   const seen = await store.database.read((sql) =>
     digestWithPartitions(sql, { domain, digest: digestAs(content, readAs) }, name, rules),
@@ -187,6 +208,7 @@ export const importOnce = async (
     await unstage(step.sql);
     return { refusal, notes: loaded.notes };
   };
+  let notes: readonly ImportNote[] = [];
   const take = async (sql: Sql, table: FileTable): Promise<ImportResult | Refused> => {
     const standing = await standingOf(sql, request, seen);
     if (standing === 'done' || standing === 'taken back') {
@@ -194,7 +216,7 @@ export const importOnce = async (
       return NOTHING;
     }
     const again = standing === 'again';
-    progress(CHECKING);
+    progress(CHECKING, { ...LOGGED, step: 1 });
     const checked = await request.stage(sql, table);
     const staged = await withFormatErrors(file, () => identifyStaged(sql, checked, subjectKey));
     const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey, progress };
@@ -202,7 +224,7 @@ export const importOnce = async (
     // A file that was accepted once is not rejected when one of its subjects returns.
     if (refusal && !again) return refuse(step, refusal);
     await commit?.(sql);
-    progress(`${STORING} ${staged.rows} rows`);
+    progress(`${STORING} ${staged.rows} rows`, { logged: `${STORING} rows`, step: 2 });
     // A file that changed meanwhile explains any other fault.
     const loading = withFormatErrors(file, () => request.load(step));
     await Promise.allSettled([loading]);
@@ -217,11 +239,12 @@ export const importOnce = async (
       await recordImported(sql, request, seen, sequence);
     }
     const lost = lostRowsOf(staged);
+    notes = [...(request.notes ?? []), ...staged.notes, ...loaded.notes];
     const result = {
       ...loaded,
       fresh: true,
       unmatched: [...(again ? [] : lost), ...loaded.unmatched],
-      notes: [...(request.notes ?? []), ...staged.notes, ...loaded.notes],
+      notes: noteTexts(notes),
       ...(!again && staged.findings.length > 0 && { findings: staged.findings }),
     };
     const read = lost.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);
@@ -241,15 +264,16 @@ export const importOnce = async (
       const taken = await store.write(`import ${kind}`, (sql) => take(sql, table));
       await store.finishErasures();
       if (!('refusal' in taken)) return taken;
-      for (const note of taken.notes) progress(`note: ${note}`);
+      tellNotes(taken.notes, progress);
       throw taken.refusal;
     });
   else if (commit) await store.write(`import ${kind}`, commit);
   // An earlier attempt may have stored the file and then failed to reach the journal's copy.
   else await store.resumeImport();
   if (standing === 'done' && rules.sheet !== undefined)
-    progress('note: a workbook is imported once, whatever its sheet; save another sheet as a file of its own');
+    progress('note: a workbook is imported once, whatever its sheet; save another sheet as a file of its own', LOGGED);
   for (const finding of done.findings ?? []) request.tellOwner?.(`note: ${findingLine(finding)}`);
+  tellNotes(notes, progress);
   tell(done, progress);
   return done;
 };

@@ -5,7 +5,7 @@
  * counted, and the noise covers only one person.
  */
 import type { Mapping } from '@scs/protocol/resources';
-import { isAttribute } from '@scs/ingest';
+import { isAttribute, type ImportNote } from '@scs/ingest';
 import { quoteIdentifier } from '../../store/database/database.ts';
 import { KEY_SEPARATOR } from '../../store/database/schema.ts';
 import { keyHashSql, keyRangeSql, shortHashSql } from '../../store/imports/record-keys.ts';
@@ -27,7 +27,7 @@ export interface Changes {
   readonly duplicates?: bigint;
   readonly replaced?: bigint;
   readonly deleted?: bigint;
-  readonly notes?: readonly string[];
+  readonly notes?: readonly ImportNote[];
 }
 
 export const attributesOf = ({ fields }: StagedFile): readonly string[] =>

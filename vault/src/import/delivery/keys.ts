@@ -1,6 +1,16 @@
 /** Decides what a row does whose key came before, in the same file or in another. */
 import type { Mapping } from '@scs/protocol/resources';
-import { changedKeyMessage, ImportError, lastRowNote, sharedKeyMessage, type DryRunResult } from '@scs/ingest';
+import {
+  changedKeyFault,
+  ImportError,
+  importNote,
+  lastRowFault,
+  ownerOnly,
+  RowError,
+  sharedKeyFault,
+  type DryRunResult,
+  type ImportNote,
+} from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { keysTable, recordsTable } from '../../store/database/schema.ts';
 import { amongSql } from '../../store/database/tables.ts';
@@ -63,9 +73,11 @@ const assertOrderNeedless = async ({ sql, staged, mapping }: RecordStep, rule: C
 };
 
 /** A log's delete has the key and the values of the row before it. */
-export const changeLogNote = (key: string): string =>
-  `column ${key}: rows repeat a key; if this is a log of changes, name its deletes in mapping.deleted, or they count as repeats`;
-const logNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): string[] =>
+export const changeLogNote = (key: string): ImportNote =>
+  importNote('changeLog', {
+    column: key,
+  })`column ${key}: rows repeat a key; if this is a log of changes, name its deletes in mapping.deleted, or they count as repeats`;
+const logNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): ImportNote[] =>
   duplicates > 0n && !mapping.deleted ? [changeLogNote(columnOf(staged, 'key'))] : [];
 
 /** The first 64 bits of a whole key's hash, which are quicker to compare than its text. */
@@ -87,9 +99,11 @@ export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
   const duplicates = await sql.deleteRows('incoming WHERE number IN (SELECT number FROM repeats)');
   await sql.dropTables('repeats');
   if (shared === undefined) return { duplicates, notes: step.isUnordered ? logNotes(step, duplicates) : [] };
-  const message = (rule === 'replace' ? lastRowNote : sharedKeyMessage)(columnOf(staged, 'key'), shared);
-  if (rule === 'refuse' && mapping.unmatched !== 'skip') throw new ImportError('KeyNotUnique', message);
-  return { duplicates, notes: [message] };
+  const fault = (rule === 'replace' ? lastRowFault : sharedKeyFault)(columnOf(staged, 'key'), shared);
+  if (rule === 'refuse' && mapping.unmatched !== 'skip') throw new RowError('KeyNotUnique', fault);
+  const { column, row, problem } = fault;
+  const note = importNote('keyShared', { column })`column ${column}${ownerOnly(`, row ${row}`)}: ${problem}`;
+  return { duplicates, notes: [note] };
 };
 
 /** Returns a condition that holds for the records `r` with the key of any row in `from`. */
@@ -117,12 +131,15 @@ const findMatches = async ({ sql, domain, staged }: RecordStep): Promise<boolean
 };
 
 /** A sale that moves to another customer stays with the first one too, unless a row deletes it. */
-const movedNotes = async ({ sql, domain, staged }: RecordStep): Promise<readonly string[]> => {
+const movedNotes = async ({ sql, domain, staged }: RecordStep): Promise<readonly ImportNote[]> => {
   const fresh = '(FROM incoming WHERE NOT deleted AND number NOT IN (SELECT number FROM matches))';
   const rivals = `${fresh} i SEMI JOIN (FROM ${recordsTable(domain)} r WHERE ${await nearSql(sql, fresh)}) r
        ON i."import/key" = r."import/key" AND ${equalSql('i', 'r', ['"import/line"'])}`;
   const moved = await sql.countRows(rivals);
-  const note = `column ${columnOf(staged, 'key')}: ${moved} rows have the key of another subject's record, which stays; to move a record, delete it by mapping.deleted`;
+  const column = columnOf(staged, 'key');
+  const note = importNote('keyMoved', {
+    column,
+  })`column ${column}: ${moved} rows have the key of another subject's record, which stays; to move a record, delete it by mapping.deleted`;
   // Keys that each subject counts for themselves, such as visit 1, 2 and 3, say nothing here.
   return moved === 0n || (await mayRepeatKeys(sql)) ? [] : [note];
 };
@@ -139,7 +156,14 @@ const applyDeletions = async (step: RecordStep): Promise<Changes> => {
   await sql.run('DELETE FROM incoming WHERE deleted');
   return {
     deleted,
-    notes: vain === 0n ? [] : [`${vain} rows delete nothing, because their subject has no record with that key`],
+    notes:
+      vain === 0n
+        ? []
+        : [
+            importNote(
+              'deletesNothing',
+            )`${vain} rows delete nothing, because their subject has no record with that key`,
+          ],
   };
 };
 const applyChanges = async (step: RecordStep): Promise<Changes> => {
@@ -156,10 +180,12 @@ const applyChanges = async (step: RecordStep): Promise<Changes> => {
   const { rows, first } = row as { rows: bigint; first: bigint | null };
   if (first === null) return { duplicates };
   const key = columnOf(staged, 'key');
-  if (rule === 'refuse') throw new ImportError('KeyChanged', changedKeyMessage(key, first));
+  if (rule === 'refuse') throw new RowError('KeyChanged', changedKeyFault(key, first));
   if (rule === 'ignore') await sql.run(`DELETE FROM ${changed}`);
   const notes = [
-    `column ${key}: ${rows} rows have a known key and other values, and are ${rule === 'add' ? 'added' : 'left out'}`,
+    importNote('knownKeysChanged', {
+      column: key,
+    })`column ${key}: ${rows} rows have a known key and other values, and are ${rule === 'add' ? 'added' : 'left out'}`,
   ];
   return { duplicates: rule === 'add' ? duplicates : duplicates + rows, notes };
 };

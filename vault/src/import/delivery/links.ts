@@ -1,6 +1,6 @@
 /** The steps that an import adds for a table with a key or with links (ADR 0133). */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
-import { matchRateText } from '@scs/ingest';
+import { importNote, matchRateText, saySentence, sentence, type ImportNote } from '@scs/ingest';
 import { recordsTable } from '../../store/database/schema.ts';
 import { isNewSql, isParent, sharedWithErased, type Linking } from '../../store/links/follow-links.ts';
 import { keyNumberSql, keyTextSql, saveKeyOwners } from '../../store/links/key-owners.ts';
@@ -73,23 +73,31 @@ const matchesOf = async ({ sql }: Linking, from: StoredTable, link: StoredLink, 
  * Tells the match rate of each link of the new rows, and returns notes on those that fail. A table
  * that arrives whole may follow the rows that link to it, so their rates are told again.
  */
-export const matchNotes = async ({ progress }: RecordStep, linking: Linking, table: StoredTable): Promise<string[]> => {
+export const matchNotes = async (
+  { progress }: RecordStep,
+  linking: Linking,
+  table: StoredTable,
+): Promise<ImportNote[]> => {
   const { sql, tables } = linking;
   const isNew = isNewSql(linking, table.name);
   const isWhole = !(await sql.hasRows(`${recordsTable(table.name)} WHERE NOT ${isNew}`));
-  const notes: string[] = [];
+  const notes: ImportNote[] = [];
   for (const from of tables)
     for (const link of [from.owner ?? [], from.links].flat()) {
       const to = tables.find(({ name }) => name === link.table);
       if (!to || !(from === table || (to === table && isWhole))) continue;
       const { filled, dangling } = await matchesOf(linking, from, link, to, from === table ? isNew : 'true');
       const columns = `${link.columns.join(', ')}${from === table ? '' : ` of ${from.name}`}`;
-      const rate = `${matchRateText(filled - dangling, filled)} of ${filled} rows match`;
+      const rate = sentence`${matchRateText(filled - dangling, filled)} of ${filled} rows match`;
       const whose = to.withoutPeople ? '' : ' of their person';
       // `followLinks` notes the rows that lack a person.
       if (dangling > 0 && link !== from.owner)
-        notes.push(`column ${columns}: ${dangling} rows find no row${whose} in ${to.name} so far; ${rate}`);
-      else if (filled > 0) progress(`link from ${columns} to ${to.name}: ${rate}`);
+        notes.push(
+          importNote('linkUnmatched', {
+            column: columns,
+          })`column ${columns}: ${dangling} rows find no row${whose} in ${to.name} so far; ${rate}`,
+        );
+      else if (filled > 0) saySentence(progress, sentence`link from ${columns} to ${to.name}: ${rate}`);
     }
   return notes;
 };

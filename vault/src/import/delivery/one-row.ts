@@ -1,5 +1,5 @@
 /** Keeps a table's `rows: one-per-subject` true: a subject's new row replaces the held one. */
-import { ImportError, secondRowMessage } from '@scs/ingest';
+import { importNote, RowError, secondRowFault } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
@@ -20,8 +20,7 @@ export const assertOneRowEach = async ({ sql, staged, again }: RecordStep): Prom
   const rows = '(FROM incoming WHERE NOT deleted)';
   if (again) return sql.run(`DELETE FROM incoming WHERE number IN ${laterRowsSql(rows)}`);
   const second = await secondRowIn(sql, rows);
-  if (second !== undefined)
-    throw new ImportError('KeyNotUnique', secondRowMessage(columnOf(staged, 'subject'), second));
+  if (second !== undefined) throw new RowError('KeyNotUnique', secondRowFault(columnOf(staged, 'subject'), second));
 };
 
 /** An old file that is read again for returned subjects must not replace a newer file's rows. */
@@ -44,6 +43,8 @@ export const replaceHeldRows = async (step: RecordStep): Promise<Changes> => {
   const replaced = await removeRecords(sql, domain, { places: 'held', near: 'true' }, id);
   await sql.dropTables('held');
   const several = await sql.countRows(`(SELECT 1 FROM ${records} GROUP BY subject HAVING count(*) > 1)`);
-  const note = `${several} subjects still have several rows from before the table had one for each; import all rows with --replace all`;
+  const note = importNote(
+    'severalRows',
+  )`${several} subjects still have several rows from before the table had one for each; import all rows with --replace all`;
   return { duplicates, replaced, notes: several > 0n ? [note] : [] };
 };

@@ -4,7 +4,7 @@
  */
 import { dirname } from 'node:path/posix';
 import type { Replaces } from '@scs/protocol/resources';
-import { ImportError, type ImportField } from '@scs/ingest';
+import { ImportError, importNote, RowError, type ImportField, type ImportNote } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { withinRangeSql } from '../../store/database/tables.ts';
@@ -60,10 +60,11 @@ const periodOf = async (step: RecordStep, replaces: Replaces): Promise<Period> =
     `SELECT number FROM incoming WHERE NOT deleted AND (${fits}) IS NOT TRUE ORDER BY number LIMIT 1`,
   );
   if (stray)
-    throw new ImportError(
-      'ValueInvalid',
-      `column ${columnOf(staged, attribute)}, row ${String(stray['number'])}: expected ${period ? `a day, because the file replaces each ${period} that it has` : `a day from ${from} to ${to}, the period that the file replaces`}`,
-    );
+    throw new RowError('ValueInvalid', {
+      column: columnOf(staged, attribute),
+      row: Number(stray['number']),
+      problem: `expected ${period ? `a day, because the file replaces each ${period} that it has` : `a day from ${from} to ${to}, the period that the file replaces`}`,
+    });
   if (!period) return { condition: fits, name: quoteLiteral(`${from} to ${to}`), days: { first: from, last: to } };
   // These are the periods of the whole file, including those of people and rows that are left out.
   const filtered = mapping.where
@@ -184,13 +185,18 @@ export const replacePeriod = async (
   const more = (await sql.countRows('(SELECT DISTINCT period FROM held)')) > names.length ? ' and more' : '';
   const replaced = await removeRecords(sql, domain, { places: 'held', near: period.condition }, id);
   await sql.dropTables('periods', 'held', 'unchanged');
-  const notes: string[] = [];
-  if (replaced > 0n && replacement.period !== 'all') notes.push(`records were replaced in ${names.join(', ')}${more}`);
+  const notes: ImportNote[] = [];
+  if (replaced > 0n && replacement.period !== 'all')
+    notes.push(importNote('periodsReplaced')`records were replaced in ${names.join(', ')}${more}`);
   if (others > 0n)
     notes.push(
       replacement.whole
-        ? `${others} records came from other sources or by command, and stay; if this table delivered them under another name, take those imports back`
-        : `${others} records of the same days came from other sources or by command, and stay`,
+        ? importNote(
+            'otherRecordsStay',
+          )`${others} records came from other sources or by command, and stay; if this table delivered them under another name, take those imports back`
+        : importNote(
+            'otherRecordsStay',
+          )`${others} records of the same days came from other sources or by command, and stay`,
     );
   return { duplicates, replaced, notes, source, days: period.days };
 };

@@ -1,5 +1,6 @@
 /** Stores the staged rows of a file of records, with the corrections that its mapping asks for. */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { distinctNotes } from '@scs/ingest';
 import { recordsTable } from '../../store/database/schema.ts';
 import { wasTableLost } from '../../store/imports/lost-records.ts';
 import { saveNameExpressions } from '../../store/imports/name-expressions.ts';
@@ -161,7 +162,7 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
     replaced: sum('replaced'),
     deleted: sum('deleted'),
     unmatched,
-    notes: [...new Set(changes.flatMap(({ notes = [] }) => notes)), ...linkNotes, ...limitNotes],
+    notes: [...distinctNotes(changes.flatMap(({ notes = [] }) => notes)), ...linkNotes, ...limitNotes],
     journaled: newAccounts(accounts).map((entry) => ({ ...entry, ...(computed.length > 0 && { computed }) })),
   };
 };

@@ -1,4 +1,5 @@
 /** Finds the rows without a key that repeat stored records, by their values. */
+import { importNote } from '@scs/ingest';
 import { quoteIdentifier } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
 import { withinRangeSql } from '../../store/database/tables.ts';
@@ -29,8 +30,9 @@ export const dropStoredRows = async (step: RecordStep): Promise<Changes> => ({
 });
 
 const PROBED = 100n;
-const REPEATS_NOTE =
-  'the file repeats records that were held, and they now count twice; if exports overlap, take this import back and set mapping.key, mapping.replaces or mapping.cumulative';
+const REPEATS_NOTE = importNote(
+  'recordsRepeated',
+)`the file repeats records that were held, and they now count twice; if exports overlap, take this import back and set mapping.key, mapping.replaces or mapping.cumulative`;
 /**
  * Tells if a third of the first and last rows are already stored, since an export grows at one end.
  */

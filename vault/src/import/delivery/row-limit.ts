@@ -1,5 +1,6 @@
 /** Tells the owner how much of a table lies beyond its `maxRows`. No row is dropped for it. */
 import { domainNamed, type Catalogue } from '@scs/protocol/catalogue';
+import { importNote, type ImportNote } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 
 /** `rows` is the SQL of the records that have a person. */
@@ -8,7 +9,7 @@ export const rowLimitNotes = async (
   catalogue: Catalogue,
   domain: string,
   rows: string,
-): Promise<string[]> => {
+): Promise<ImportNote[]> => {
   const limit = domainNamed(catalogue, domain)?.maxRows;
   if (limit === undefined) return [];
   const [counted] = await sql.rows(
@@ -18,7 +19,11 @@ export const rowLimitNotes = async (
   const [people = 0, beyond = 0, total = 0] = ['people', 'beyond', 'total'].map((name) => Number(counted?.[name]));
   if (people === 0) return [];
   const percent = Number(((100 * beyond) / total).toPrecision(2));
+  const who = { text: people === 1 ? '1 person has' : `${people} people have`, logged: 'people have' };
+  const share = { text: `${beyond} of ${total} rows (${percent} %)`, logged: 'rows' };
   return [
-    `${people} ${people === 1 ? 'person has' : 'people have'} more rows than maxRows: ${limit}, so ${beyond} of ${total} rows (${percent} %) lie beyond it; all are kept, but answers scale such people down`,
+    importNote(
+      'beyondMaxRows',
+    )`${who} more rows than maxRows: ${String(limit)}, so ${share} lie beyond it; all are kept, but answers scale such people down`,
   ];
 };

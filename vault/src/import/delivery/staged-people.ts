@@ -2,7 +2,7 @@
  * Connects the staged rows with the table `people`. An import stores only the rows of those who are
  * still in that table, so a person is left out by deleting them there.
  */
-import { describeSubjects } from '@scs/ingest';
+import { describeSubjects, importNote, ownerOnly, type ImportNote } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { keyTextSql } from '../../store/links/key-owners.ts';
 import { identify } from '../../store/subjects/people.ts';
@@ -52,8 +52,10 @@ export const leaveOut = async (
   return counts;
 };
 
-const impossibleNote = ({ column, rows, firstRow }: UnmatchedCount): string =>
-  `column ${column}: ${rows} rows, first row ${firstRow}, have a phone number that can't exist, and are left out; check it and spec.subjects.countryCode`;
+const impossibleNote = ({ column, rows, firstRow }: UnmatchedCount): ImportNote =>
+  importNote('impossiblePhone', {
+    column,
+  })`column ${column}: ${Number(rows)} rows${ownerOnly(`, first row ${firstRow},`)} have a phone number that can't exist, and are left out; check it and spec.subjects.countryCode`;
 /**
  * Creates `people`. A row whose name is not of the Vault's kind does not map. An impossible phone
  * number is a typing error, which is counted and refuses no file, unless no row is left.

@@ -1,6 +1,6 @@
 /** Decides whether an import can be taken back, and takes it back (ADR 0074). */
 import type { Source } from '@scs/protocol/resources';
-import { hasOneRowPerSubject, ImportError } from '@scs/ingest';
+import { hasOneRowPerSubject, ImportError, saySentence, sentence, type Sentence } from '@scs/ingest';
 import type { Row, Sql } from '../../store/database/database.ts';
 import { recordsTable, removedTable } from '../../store/database/schema.ts';
 import { areStillKept, KEPT_DAYS } from '../../store/imports/removed-records.ts';
@@ -9,14 +9,11 @@ import { appendJournal } from '../../store/journaling/table.ts';
 import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import { forgetOwnersFrom } from '../../store/links/revise-owners.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
-import { sourceNameOf, type Progress } from './delivery.ts';
+import { isTableReadName, sourceNameOf, type Progress } from './delivery.ts';
 
 const refused = (why: string): ImportError => new ImportError('UndoRefused', why);
 const numbers = (rows: readonly Row[]): string => rows.map((row) => String(row['id'])).join(', ');
 const hasRemoved = (report: Row): boolean => Boolean(report['replaced']) || Boolean(report['deleted']);
-/** The readers name such an import after its source, and the table's version or the time. */
-const isOfTable = ({ source, file }: Row): boolean =>
-  String(file).replace(/ at (version \d+|[\dT:-]+Z)$/, ' at') === `${String(source)} at`;
 
 /**
  * Selects the later imports that built on these. One that replaced the same days may have relied
@@ -41,14 +38,15 @@ const undo = async (
   id: bigint,
   listed: boolean,
   now: number,
-): Promise<readonly string[]> => {
+): Promise<readonly Sentence[]> => {
   const [report] = await sql.rows('FROM import_reports WHERE id = $id::BIGINT', { id });
   if (!report) throw refused(`there is no import ${id}; "vault imports" lists them`);
   if (report['kind'] !== 'records')
     throw refused(
       `import ${id} has consents, whose history is never rewritten; to revoke them, import the file with defaultState: revoked and without time`,
     );
-  if (report['taken_back'] !== null) return [`done: import ${id} was taken back before, nothing changed`];
+  if (report['taken_back'] !== null)
+    return [sentence`done: import ${String(id)} was taken back before, nothing changed`];
   const [domain, digest] = [String(report['domain']), (report['digest'] as string | null) ?? ''];
   const reading = listed ? '' : ((report['reading'] as string | null) ?? '');
   const earlier = await sql.rows(
@@ -81,19 +79,21 @@ const undo = async (
     entry,
   );
   return [
-    ...waiting.map((note) => `note: ${note}`),
+    ...waiting.map((note) => sentence`note: ${note}`),
     ...(repeating.length > 0 && removed > 0n
-      ? [`note: rows that later imports (${numbers(repeating)}) left out as repeats of this one are gone with it`]
-      : []),
-    ...(reading === '' && !listed && digest !== ''
-      ? ['note: a source that still has the file loads it again, unless its takenBack lists the file']
-      : []),
-    ...(isOfTable(report)
       ? [
-          `note: the next read of ${String(report['source'])} brings all its rows again; fix the rows or the mapping before then, or remove the source`,
+          sentence`note: rows that later imports (${numbers(repeating)}) left out as repeats of this one are gone with it`,
         ]
       : []),
-    `done: import ${id} is taken back: ${removed} records are removed, ${restored} records are restored`,
+    ...(reading === '' && !listed && digest !== ''
+      ? [sentence`note: a source that still has the file loads it again, unless its takenBack lists the file`]
+      : []),
+    ...(isTableReadName(String(report['file']), String(report['source']))
+      ? [
+          sentence`note: the next read of ${String(report['source'])} brings all its rows again; fix the rows or the mapping before then, or remove the source`,
+        ]
+      : []),
+    sentence`done: import ${String(id)} is taken back: ${removed} records are removed, ${restored} records are restored`,
   ];
 };
 
@@ -104,7 +104,8 @@ export const undoImport = async (
   progress: Progress,
   now = Date.now(),
 ): Promise<void> => {
-  for (const line of await store.write('import undo', (sql) => undo(store, sql, id, false, now))) progress(line);
+  for (const line of await store.write('import undo', (sql) => undo(store, sql, id, false, now)))
+    saySentence(progress, line);
 };
 
 /** Takes back the imports of the files in the source's `takenBack`. Throws ImportError. */
@@ -124,5 +125,5 @@ export const takeBackListed = async (
   );
   for (const { id } of listed)
     for (const line of await store.write('import undo', (sql) => undo(store, sql, id as bigint, true, Date.now())))
-      progress(line);
+      saySentence(progress, line);
 };

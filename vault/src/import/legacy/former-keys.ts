@@ -3,7 +3,7 @@
  * key still shows that a row came before, but it can't say which record a correction means.
  */
 import type { Mapping } from '@scs/protocol/resources';
-import { changedKeyMessage, ImportError } from '@scs/ingest';
+import { changedKeyFault, RowError } from '@scs/ingest';
 import { keysTable, recordsTable } from '../../store/database/schema.ts';
 import { FORMER_KEY, keyHashSql } from '../../store/imports/record-keys.ts';
 import {
@@ -53,9 +53,9 @@ export const dropFormerRepeats = async (
   if (row) {
     const [key, number] = [columnOf(staged, 'key'), row['number'] as bigint];
     const isCorrection = rule === 'replace' || row['deleted'] === true;
-    throw new ImportError(
+    throw new RowError(
       'KeyChanged',
-      isCorrection ? `column ${key}, row ${number}: ${UNLINKED}` : changedKeyMessage(key, number),
+      isCorrection ? { column: key, row: Number(number), problem: UNLINKED } : changedKeyFault(key, number),
     );
   }
   const ignored = rule === 'ignore' ? await sql.deleteRows(changed) : 0n;

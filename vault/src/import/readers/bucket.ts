@@ -7,7 +7,7 @@ import { open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BucketPlace, S3Location } from '@scs/protocol/resources';
 import { CloudError, PART_BYTES, S3Bucket, type Bucket } from '@scs/runtime/cloud';
-import { ImportError, MAX_FILE_BYTES } from '@scs/ingest';
+import { ImportError, LOGGED, MAX_FILE_BYTES } from '@scs/ingest';
 import { quoteLiteral } from '../../store/database/database.ts';
 import { FETCHED_PREFIX } from '../../store/database/files.ts';
 import type { Progress } from '../import.ts';
@@ -43,7 +43,7 @@ const download = async (
     });
     await output.appendFile(part);
     at += part.length;
-    progress(`fetching, ${Math.floor((100 * at) / bytes)} %`);
+    progress(`fetching, ${Math.floor((100 * at) / bytes)} %`, LOGGED);
   }
   await output.sync();
   return path;

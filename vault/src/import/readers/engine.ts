@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getCACertificates } from 'node:tls';
-import { ImportError, MAX_FILE_BYTES } from '@scs/ingest';
+import { ImportError, LOGGED, MAX_FILE_BYTES } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
 import { quoteLiteral } from '../../store/database/database.ts';
 import { storageFullError } from '../../store/database/disk-space.ts';
@@ -62,7 +62,7 @@ const watch = async ({ store }: Reading, path: string, say: Progress, signal: Ab
     if (now - grewAt > STALLED_MS) throw new ImportError('SourceUnavailable', 'it has sent no rows for an hour');
     if (now - saidAt < PROGRESS_MS) continue;
     saidAt = now;
-    say('still copying');
+    say('still copying', LOGGED);
   }
 };
 

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ImportError, isEmptyFile, readFileChunks, readFileStart, type FileFormat } from '@scs/ingest';
+import { ImportError, isEmptyFile, LOGGED, readFileChunks, readFileStart, type FileFormat } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
 import type { Delivery, Progress } from '../import.ts';
 import { folderOf, type FileStore, type FileVersion } from './file-store.ts';
@@ -30,7 +30,7 @@ const deliverUnpacked = async (reading: Reading, path: string, format: FileForma
   if (!isPacked) return reading.deliver({ path, format }, say, how);
   const unpacked = join(reading.store.folders.incoming, randomUUID());
   try {
-    say('unpacking');
+    say('unpacking', LOGGED);
     await writeFile(unpacked, readFileChunks(path), { mode: 0o600 });
     return await reading.deliver({ path: unpacked, format }, say, how);
   } finally {
@@ -65,14 +65,17 @@ export const readFiles =
         const setTo = await markSetter(store, prefix + name);
         const result = await files.withFile(name, version, say, async (local) =>
           isFolder && (await isEmptyFile(local))
-            ? say('note: not read, because it is empty')
+            ? say('note: not read, because it is empty', LOGGED)
             : deliverUnpacked(reading, local, format, say, { name, alongside: names }),
         );
         if (!result?.takenBack) await writeMarks(store, setTo(version.etag));
       });
     if (known > 0)
       await named(path, async (say) =>
-        say(`done: ${isFolder ? `${known} of its files were` : 'this file was'} imported before, nothing changed`),
+        say(
+          `done: ${isFolder ? `${known} of its files were` : 'this file was'} imported before, nothing changed`,
+          LOGGED,
+        ),
       );
     return { isPartial: false };
   };

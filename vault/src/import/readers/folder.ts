@@ -1,7 +1,7 @@
 /** Selects a source's data files from a folder. */
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import { formatColumnNames, ImportError, printable, type FileFormat } from '@scs/ingest';
+import { formatColumnNames, ImportError, LOGGED, printable, type FileFormat } from '@scs/ingest';
 import type { Progress } from '../import.ts';
 import { parseLog } from './log-text.ts';
 
@@ -97,7 +97,7 @@ export const sortedFiles = async (
 const NAMES_PER_NOTE = 10;
 const sayUnread = (say: Progress, why: string, names: readonly string[]): void => {
   for (let first = 0; first < names.length; first += NAMES_PER_NOTE)
-    say(printable(`note: not read, ${why}: ${names.slice(first, first + NAMES_PER_NOTE).join(', ')}`));
+    say(printable(`note: not read, ${why}: ${names.slice(first, first + NAMES_PER_NOTE).join(', ')}`), LOGGED);
 };
 
 /**

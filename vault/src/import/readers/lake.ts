@@ -4,9 +4,9 @@
  * replaces what the source had. Each copy is checked against the table's log (ADR 0106).
  */
 import { randomUUID } from 'node:crypto';
-import { ImportError } from '@scs/ingest';
+import { ImportError, LOGGED } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
-import { sourceNameOf } from '../delivery/delivery.ts';
+import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
 import { withCopy, type Engine } from './engine.ts';
 import type { FileStore } from './file-store.ts';
 import { positionAt } from './marks.ts';
@@ -124,17 +124,17 @@ export const readLake =
       const { position, moveTo } = await positionAt<Position>(store, place, source);
       const before = position?.readAs === readAs && !isComparing ? position : undefined;
       if (before?.id === version.id) {
-        say(`done: version ${version.number} was read before, nothing changed`);
+        say(`done: version ${version.number} was read before, nothing changed`, LOGGED);
         return { isPartial: !before.isWhole };
       }
       const { url, setup } = await files.forEngine(folder);
       const copy = async (engine: Engine) => copyRows(reading, engine, await table.open(engine, url), before);
-      say(`copying version ${version.number}`);
+      say(`copying version ${version.number}`, LOGGED);
       const folders = [...new Set(['s3:', 's3a:', 's3n:'].map((scheme) => url.replace(/^s3:/, scheme)))];
       const engine = { extensions: ['httpfs', ...table.extensions], setup, folders, explain };
       return withCopy(reading, engine, say, copy, async (path, copied) => {
         await reading.deliver({ path, format: 'parquet' }, say, {
-          name: `${name} at version ${version.number}`,
+          name: tableReadName(name, version.number),
           version: randomUUID(),
           whole: copied.isWhole,
           isUnordered: true,

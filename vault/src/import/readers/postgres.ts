@@ -4,11 +4,22 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { PostgresSource } from '@scs/protocol/resources';
-import { formatColumnNames, hasFractions, ImportError, isInteger, isTime } from '@scs/ingest';
+import {
+  formatColumnNames,
+  hasFractions,
+  ImportError,
+  importNote,
+  isInteger,
+  isTime,
+  LOGGED,
+  saySentence,
+  sentence,
+  type ImportNote,
+} from '@scs/ingest';
 import { sleep } from '@scs/runtime';
 import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import { contentOf } from '../content.ts';
-import { sourceNameOf } from '../delivery/delivery.ts';
+import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
 import { changeLogNote } from '../delivery/keys.ts';
 import { heldBack } from '../delivery/losses.ts';
 import { rulesOf, type Progress } from '../import.ts';
@@ -120,7 +131,7 @@ const lastingTransactions = async ({ rows }: Engine, before: Position, signal: A
 interface Extent {
   readonly condition?: string | undefined;
   readonly next: Position;
-  readonly notes: readonly string[];
+  readonly notes: readonly ImportNote[];
 }
 /** Finds the rows that may be new, and begins the transaction in which they are copied. */
 const beginAtCursor = async (
@@ -152,7 +163,9 @@ const beginAtCursor = async (
   const { floor, tally } = before;
   const floors = { before: floor !== undefined && tally ? { floor, tally } : undefined, next: next.floor };
   const below = source.schedule?.compareAfterHours === 0 ? undefined : await tallyBelow(engine, from, name, floors);
-  const missed = `rows have come behind the cursor ${cursor}, so all rows are read; if this repeats, look for a value far above the others, or raise lookBack`;
+  const missed = importNote('behindCursor', {
+    column: cursor,
+  })`rows have come behind the cursor ${cursor}, so all rows are read; if this repeats, look for a value far above the others, or raise lookBack`;
   return {
     condition:
       floor === undefined || isComparing || below?.hasMissed ? undefined : `${since(before)} OR ${name} IS NULL`,
@@ -165,10 +178,11 @@ const RISKS = `SELECT current_setting('is_superuser') = 'on' AS superuser, pg_is
   EXISTS (SELECT FROM pg_subscription s JOIN pg_database d ON d.oid = s.subdbid WHERE d.datname = current_database()) AS subscriber`;
 const sayRisks = async (engine: Engine, { cursor }: PostgresSource, say: Progress): Promise<void> => {
   const { superuser, standby, subscriber } = await remoteRow(engine, RISKS);
-  if (superuser) say('note: the role is a superuser; give the Vault one that only reads');
+  if (superuser) say('note: the role is a superuser; give the Vault one that only reads', LOGGED);
   if ((standby || subscriber) && cursor !== undefined)
     say(
       `note: a ${standby ? 'standby' : 'logical replica'} does not show the primary's transactions, so lookBack should cover the longest of them`,
+      LOGGED,
     );
 };
 
@@ -181,7 +195,7 @@ const changeLogNotes = async (
   engine: Engine,
   { from, names, columns }: Query & { readonly columns: readonly CopiedColumn[] },
   condition: string,
-): Promise<string[]> => {
+): Promise<ImportNote[]> => {
   if (domain === undefined || mapping?.key === undefined || mapping.deleted || schedule?.compareAfterHours === 0)
     return [];
   const valuesOf = (called: string): string[] =>
@@ -243,7 +257,7 @@ export const readPostgres =
         await sayRisks(engine, postgres, say);
         return copyRows(reading, engine, postgres, position);
       };
-      say('copying from the database');
+      say('copying from the database', LOGGED);
       return withCopy(reading, await engineFor(reading, postgres), say, copy, async (path, copied) => {
         const { isWhole, next, notes, rowSecurity } = copied;
         // With `changed: add`, a cursor's records are a history that the table does not keep.
@@ -253,12 +267,12 @@ export const readPostgres =
         const commit = moveTo({ ...next, content: isComparing ? position.content : content });
         if (content === position.content && !isComparing) {
           await writeMarks(store, commit);
-          say('done: the rows are the same as before, nothing changed');
+          say('done: the rows are the same as before, nothing changed', LOGGED);
           return { isPartial: isComparable };
         }
         const compares = isComparable && isWhole;
         const { gone = 0n } = await reading.deliver({ path, format: 'parquet' }, say, {
-          name: `${name} at ${new Date().toISOString().slice(0, 19)}Z`,
+          name: tableReadName(name, new Date()),
           version: randomUUID(),
           whole: cursor === undefined || (compares && deletedRows === 'remove'),
           countsGone: compares && deletedRows === undefined,
@@ -267,10 +281,10 @@ export const readPostgres =
           isComplete: isWhole,
           isRepeated: isComparing,
           doubt: isWhole && position.allowed === undefined ? rowSecurity : undefined,
-          notes: rowSecurity === undefined ? notes : [...notes, rowSecurity],
+          notes: rowSecurity === undefined ? notes : [...notes, importNote('rowSecurity')`${rowSecurity}`],
           commit,
         });
-        if (gone > 0n) say(`note: ${gone} records stay, though their rows are gone`);
+        if (gone > 0n) saySentence(say, sentence`note: ${gone} records stay, though their rows are gone`);
         return { isPartial: isComparable && !isWhole, differs: gone > 0n ? GONE : undefined };
       });
     });

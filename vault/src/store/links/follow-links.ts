@@ -4,7 +4,7 @@
  * what the tables hold, and not from the order of imports.
  */
 import { storedTables, type Catalogue, type StoredLink, type StoredTable } from '@scs/protocol/catalogue';
-import { ImportError } from '@scs/ingest';
+import { ImportError, importNote, type ImportNote } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
 import { recordsTable, removedTable, storedDomains, VERSION_COLUMN } from '../database/schema.ts';
 import { columnsToKeep } from '../imports/removed-records.ts';
@@ -123,10 +123,14 @@ const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean)
  * Follows a change of the table `changed`, and returns notes on the rows that wait. Throws
  * ImportError KeyNotUnique if it `refuses`, which a replay must not.
  */
-export const followLinks = async (linking: Linking, changed: string, { refuses = true } = {}): Promise<string[]> => {
+export const followLinks = async (
+  linking: Linking,
+  changed: string,
+  { refuses = true } = {},
+): Promise<ImportNote[]> => {
   const { sql, tables } = linking;
   const reached = new Set([changed]);
-  const notes: string[] = [];
+  const notes: ImportNote[] = [];
   for (const table of tables) {
     const { name, owner } = table;
     const parent = tables.find((one) => one.name === owner?.table);
@@ -139,7 +143,9 @@ export const followLinks = async (linking: Linking, changed: string, { refuses =
       const waiting = await sql.countRows(`${recordsTable(name)} WHERE subject < 0`);
       if (waiting > 0n)
         notes.push(
-          `${waiting} rows of ${name} have no person, and are not used until their ${owner.columns.join(', ')} leads to one in ${owner.table}`,
+          importNote(
+            'rowsWithoutPerson',
+          )`${waiting} rows of ${name} have no person, and are not used until their ${owner.columns.join(', ')} leads to one in ${owner.table}`,
         );
     }
     await checkKeys(linking, table, refuses);
