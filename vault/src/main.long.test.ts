@@ -272,6 +272,40 @@ test('a source that fails stops a Vault of no records alone; any other serves on
   expect(await once(server, 'exit')).toEqual([0, null]);
 });
 
+test('C4: a refused file revokes, and a day later the Vault says that its consents are overdue', async () => {
+  const consents = { subject: 'subject', state: 'state', time: ['time'], usages: [{ usage: 'marketing' }] };
+  const sources = [{ format: 'csv', path: 'c.csv', consents }];
+  await writeFile(join(folder, 'spec.json'), JSON.stringify({ ...manifestOf(), sources }));
+  environment['SCS_IMPORT'] = join(folder, 'import');
+  await mkdir(environment['SCS_IMPORT']);
+  const exported = (ann: string, bob: string): string =>
+    `subject,usage,state,time\nann,marketing,${ann},2024-01-01T00:00:00Z\nbob,marketing,${bob},2024-01-01T00:00:00Z\n`;
+  const source = join(folder, 'import', 'c.csv');
+  await writeFile(source, exported('granted', 'granted'));
+  const server = run(['serve']);
+  await expect.poll(() => fetched('/readyz'), { timeout: 150_000 }).toBe(200);
+
+  const odd = exported('revoked', 'pending');
+  const refused = await finished(run(['import', '--consents', '--format', 'csv'], Buffer.from(odd)));
+  expect(refused.code).toBe(1);
+  expect(refused.out + refused.error).toMatch(/1 revocations in its valid rows are stored.*column state, row 2/s);
+  await writeFile(source, odd);
+  expect(await finished(run(['sources']))).toMatchObject({ code: 1 });
+  server.kill('SIGKILL');
+  await once(server, 'exit');
+
+  await writeFile(join(folder, 'tomorrow.mjs'), 'const { now } = Date; Date.now = () => now() + 86_400_000;');
+  environment['NODE_OPTIONS'] = `--import=${join(folder, 'tomorrow.mjs')}`;
+  run(['serve']);
+  await expect.poll(() => fetched('/readyz'), { timeout: 150_000 }).toBe(200);
+  const own = clientOf('alder');
+  await expect.poll(() => own.health({})).toMatchObject({ ready: true, reason: 'ConsentsOverdue' });
+  await writeFile(source, exported('revoked', 'granted'));
+  expect(await finished(run(['sources']))).toMatchObject({ code: 0 });
+  expect(await own.health({})).toMatchObject({ reason: 'Serving' });
+  own.close();
+});
+
 test('a KMS, a bucket for the journal and one for backups, as the manifest names them; a restored process goes on where it was', async () => {
   const moto = await Moto.start();
   running.push(moto.process);

@@ -49,12 +49,25 @@ const consentsOf = ({ consents }: VaultSummary, months: readonly string[]): Over
     }),
   }));
 
-const sourceHealth = ({ name, state, late, differs, message, lastReadTime }: SourceStatus): HealthStatus => {
+const minuteOf = (time = ''): string => `${time.slice(0, 16).replace('T', ' ')} UTC`;
+const sourceHealth = ({
+  name,
+  state,
+  late,
+  differs,
+  message,
+  lastReadTime,
+  overdueTime,
+}: SourceStatus): HealthStatus => {
   const trouble = message ?? late ?? differs;
+  if (overdueTime !== undefined) {
+    const stop = `From ${minuteOf(overdueTime)} until these consents are read, the Vault takes no new Task.`;
+    return { name, mood: 'bad', message: message === undefined ? stop : `${stop} ${message}` };
+  }
   if (trouble !== undefined) return { name, mood: 'bad', message: trouble };
   if (state !== 'Current')
     return { name, mood: 'waiting', message: state === 'Reading' ? 'Being read.' : 'Not read yet.' };
-  return { name, mood: 'good', message: `Read at ${lastReadTime?.slice(0, 16).replace('T', ' ')} UTC.` };
+  return { name, mood: 'good', message: `Read at ${minuteOf(lastReadTime)}.` };
 };
 
 type Uses = VaultSummary['uses'];

@@ -2,13 +2,12 @@
  * A restore leaves accounts without their names, and a name must still find the same people (rules
  * B8, C4). Most accounts are found by the hash of the name in lower or in upper case. Each of the
  * others has an alias, which the journal keeps:
- * - `normal` is the keyed hash of the name's normal form, unless that is the account's own hash.
+ * - `normal` is the keyed hash of the name's normal form, if the name was stored in another form.
  * - `folded` is that of the normal form in lower case, or as it is if the names are not codes.
  * - `idle` is as in `spellings`.
  * - `records` says whether a code that has a twin has records. A replay turns `held` into `lost`.
  */
 import * as z from 'zod';
-import { Hex32 } from '@scs/protocol/core';
 import type { SubjectNaming } from '@scs/protocol/resources';
 import type { Sql } from '../database/database.ts';
 import { recordsTable, storedDomains } from '../database/schema.ts';
@@ -45,22 +44,22 @@ export const withRecordsSql = async (sql: Sql, ids: string): Promise<string> => 
   return ['SELECT 0::BIGINT WHERE false', ...each].join(' UNION ALL ');
 };
 
-const Alias = z.tuple([z.bigint(), Hex32.nullable(), Hex32, z.boolean(), z.enum(['none', 'held', 'lost'])]);
-export const AliasEntry = z.object({ aliases: z.array(Alias).min(1) });
+/** Aliases with commas between them. SQL writes them, which is much quicker than JSON. */
+export const AliasEntry = z.object({ aliases: z.string() });
 export type AliasEntry = z.infer<typeof AliasEntry>;
+const ALIAS_SQL = "concat_ws(' ', id, coalesce(normal, ''), folded, idle, records)";
+const ALIAS = /^(\d{1,18}) ([0-9a-f]{64})? ([0-9a-f]{64}) (true|false) (none|held|lost)$/;
 
 export const replayAliases = async (sql: Sql, { aliases }: AliasEntry): Promise<void> => {
-  await sql.run(`DELETE FROM aliases WHERE id IN (${aliases.map(([id]) => id).join()})`);
-  await sql.append(
-    'aliases',
-    aliases.map(([id, normal, folded, idle, records]) => [
-      id,
-      normal,
-      folded,
-      idle,
-      records === 'none' ? 'none' : 'lost',
-    ]),
-  );
+  const rows = aliases.split(',').map((alias) => {
+    const [, id, normal = null, folded, idle, records] = ALIAS.exec(alias) ?? [];
+    if (id === undefined) throw new RangeError('malformed alias');
+    return [BigInt(id), normal, folded!, idle === 'true', records === 'none' ? 'none' : 'lost'] as const;
+  });
+  const ids = rows.map(([id]) => id);
+  // The range spares a pass over all aliases for each entry.
+  await sql.run(`DELETE FROM aliases WHERE id BETWEEN ${ids[0]} AND ${ids.at(-1)} AND id IN (${ids.join()})`);
+  await sql.append('aliases', rows);
 };
 /** The journal does not say whose records an undone import had. In doubt a revocation reaches. */
 export const forgetLostRecords = (sql: Sql): Promise<void> =>
@@ -83,9 +82,9 @@ export const caseTwinsSql = async (sql: Sql): Promise<string> => {
   return mayHaveAny ? CASE_TWINS : NOBODY;
 };
 
-/** An entry then has at most 40 KB. */
-const ALIASES_PER_ENTRY = 250;
-const ALIASES_PER_READ = 100 * ALIASES_PER_ENTRY;
+/** An entry then has less than 64 KB. */
+const ALIASES_PER_ENTRY = 400;
+const ACCOUNTS_PER_READ = 50_000;
 /**
  * Brings the aliases of the named accounts in the selections `ids` and `twins` up to date, and
  * yields the changes. The caller must journal them after their accounts.
@@ -104,26 +103,29 @@ export const updateAliases = async function* (
   const name = 'coalesce(p.name, s.subject)';
   const folded = (await namingOf(sql)).kind === 'code' ? `lower(${name})` : name;
   const stocked = await withRecordsSql(sql, 'SELECT id FROM aliased WHERE is_twin');
-  const current = `SELECT id, nullif(${subjectHashSql(name)}, a.hash) AS normal, ${subjectHashSql(folded)} AS folded,
+  const current = `SELECT id,
+      CASE WHEN coalesce(p.name, former.normal) IS NOT NULL THEN ${subjectHashSql(name)} END AS normal,
+      ${subjectHashSql(folded)} AS folded,
       coalesce(p.idle, false) AS idle,
       CASE WHEN id IN (${stocked}) THEN 'held' WHEN former.records = 'lost' THEN 'lost' ELSE 'none' END AS records
-    FROM (FROM subjects SEMI JOIN aliased USING (id)) s JOIN accounts a USING (id)
-      LEFT JOIN spellings p USING (id) LEFT JOIN aliases former USING (id)`;
+    FROM (FROM subjects SEMI JOIN aliased USING (id)) s LEFT JOIN spellings p USING (id) LEFT JOIN aliases former USING (id)`;
+  await sql.run(`CREATE OR REPLACE TEMP TABLE changed_aliases AS ${current} ORDER BY id`, { subjectKey });
   await sql.run(
-    `CREATE OR REPLACE TEMP TABLE changed_aliases AS SELECT row_number() OVER (ORDER BY id) AS number, *
-       FROM (${current} EXCEPT FROM aliases SEMI JOIN aliased USING (id))`,
-    { subjectKey },
+    `DELETE FROM changed_aliases c USING aliases a WHERE a.id = c.id AND a.normal IS NOT DISTINCT FROM c.normal
+       AND a.folded = c.folded AND a.idle = c.idle AND a.records = c.records`,
   );
   await sql.run('DELETE FROM aliases WHERE id IN (SELECT id FROM changed_aliases)');
-  await sql.run('INSERT INTO aliases SELECT * EXCLUDE (number) FROM changed_aliases');
+  await sql.run('INSERT INTO aliases FROM changed_aliases');
 
-  const count = Number(await sql.countRows('changed_aliases'));
-  for (let done = 0; done < count; done += ALIASES_PER_READ) {
-    const rows = await sql.rows(
-      `SELECT * EXCLUDE (number) FROM changed_aliases WHERE number > ${done} AND number <= ${done + ALIASES_PER_READ} ORDER BY id`,
+  const pages = await sql.texts(`SELECT DISTINCT (id - id % ${ACCOUNTS_PER_READ})::VARCHAR FROM changed_aliases`);
+  for (const first of pages) {
+    const entries = await sql.texts(
+      `SELECT string_agg(${ALIAS_SQL}, ',' ORDER BY id) FROM (
+         SELECT *, (row_number() OVER (ORDER BY id) - 1) // ${ALIASES_PER_ENTRY} AS entry FROM changed_aliases
+           WHERE id >= ${first} AND id < ${first} + ${ACCOUNTS_PER_READ})
+       GROUP BY entry ORDER BY entry`,
     );
-    for (let at = 0; at < rows.length; at += ALIASES_PER_ENTRY)
-      yield AliasEntry.parse({ aliases: rows.slice(at, at + ALIASES_PER_ENTRY).map(Object.values) });
+    for (const aliases of entries) yield { aliases };
   }
   await sql.dropTables('aliased', 'changed_aliases');
 };
