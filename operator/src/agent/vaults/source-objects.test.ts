@@ -63,7 +63,7 @@ test('a Vault may reach the ports of a catalog and of the server that gives its 
     table: 'a.b',
     tokenUrl: 'https://id.example.org/token',
   };
-  expect(databaseEgress({ sources: [{ catalog }] })).toEqual([
+  expect(databaseEgress({ sources: [{ format: 'iceberg', catalog }] })).toEqual([
     { ports: [443, 19_120].map((port) => ({ port, protocol: 'TCP' })) },
   ]);
 });
