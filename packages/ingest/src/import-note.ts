@@ -1,7 +1,9 @@
 /** A note on an import is a value. Code goes by its `code`, and only people read its text. */
 import { sentence, type Sentence, type SentencePart } from './progress.ts';
 
-/** A notice says how the file was read. After a warning, answers may not be what the owner means. */
+/**
+ * A notice says how the file was read. After a warning, answers may not be what the owner means.
+ */
 const SEVERITIES = {
   headerBelowTop: 'notice',
   headerRowsSkipped: 'notice',

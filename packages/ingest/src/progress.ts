@@ -1,6 +1,6 @@
 /**
- * What an import says while it runs. More people see a Vault's log than its owner, so the log gets
- * only the lines that are marked for it, and no count of rows or people.
+ * An import reports its progress in lines. More people see a Vault's log than its owner, so the log
+ * gets only the lines that are marked for it, and no count of rows or people.
  */
 export interface LineFacts {
   /** `true` lets a log have the line as it is. A text takes the line's place there. */

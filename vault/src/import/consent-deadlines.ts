@@ -25,7 +25,9 @@ export const overdueMessage = (states: readonly SourceState[], now: number): str
     : `${why} It goes on once that read has succeeded.`;
 };
 
-/** A frequent schedule would fill the journal. After a restore, a deadline may be this much early. */
+/**
+ * A frequent schedule would fill the journal. After a restore, a deadline may be this much early.
+ */
 const JOURNAL_LAG_MS = 3_600_000;
 const isSlightlyLater = (reads: DueReads, before: DueReads): boolean =>
   reads.length === before.length &&

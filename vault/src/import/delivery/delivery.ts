@@ -41,7 +41,9 @@ export interface Origin {
 }
 export const sourceNameOf = ({ name, path }: Partial<Pick<Source, 'name' | 'path'>>): string => name ?? path ?? '';
 
-/** Reports store these names, and nothing else tells a table's read from a file. Keep their form. */
+/**
+ * Reports store these names, and nothing else tells a table's read from a file. Keep their form.
+ */
 export const tableReadName = (source: string, at: number | Date): string =>
   `${source} at ${at instanceof Date ? `${at.toISOString().slice(0, 19)}Z` : `version ${at}`}`;
 export const isTableReadName = (name: string, source: string): boolean =>

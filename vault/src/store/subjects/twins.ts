@@ -57,8 +57,8 @@ const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-f
 /**
  * Creates the temporary table `carried` (id, usage, granted, time, origin). It has a revocation for
  * each account whose grant is no newer than the revocation of a twin, the `origin`. All stored
- * revocations count, because the grant may arrive after the revocation. Unnamed twins are sought only
- * for the accounts in the table `changed`, since each search takes a hash.
+ * revocations count, because the grant may arrive after the revocation. Unnamed twins are sought
+ * only for the accounts in the table `changed`, since each search takes a hash.
  */
 export const findCarriedRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
   const { kind } = await namingOf(sql);
