@@ -534,7 +534,7 @@ spec:
                   properties:
                     size:
                       default: 1Gi
-                      description: Size as a Kubernetes quantity.
+                      description: Size as a Kubernetes quantity. A larger one enlarges the claim; none shrinks it.
                       type: string
                       maxLength: 16
                       x-kubernetes-validations:
@@ -548,8 +548,9 @@ spec:
                         - rule: self == '' || size(self) <= 253 && self.matches('^[a-z0-9]+((-+|[.])[a-z0-9]+)*$')
                           message: "this is no name of a StorageClass: lowercase letters, digits, - and ."
                   x-kubernetes-validations:
-                    - rule: self == oldSelf
-                      message: "spec.storage is immutable: a volume can't be exchanged under the records; make another Vault"
+                    - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) ||
+                        self.storageClassName == oldSelf.storageClassName)
+                      message: "spec.storage.storageClassName is immutable: a volume can't be exchanged under the records; make another Vault"
                       reason: FieldValueForbidden
                 resources:
                   default:

@@ -1090,7 +1090,8 @@ topics:
         cause: |-
           The Vault serves, but it can't look after the key that wraps its data key, and might not open after a restart.
         fix: |-
-          The message says why: see `KeyUnavailable` and `KeyRefused` below.
+          The message says why: see `KeyUnavailable` and `KeyRefused` below. If the Secret was overwritten,
+          [put the key back](operate/vault-operations.md#a-deleted-secret) before the Vault restarts.
       NotReady:
         cause: The Vault runs and does not serve.
         fix: |-
@@ -1207,13 +1208,13 @@ topics:
           The Vault's volume has less than 64 MiB left, or an eighth of a small volume. The Vault ends what it has
           begun: commits, releases, revocations and erasures go on. It refuses new tasks with `StorageFull`, and imports
           and backups wait.
-        fix: Enlarge the claim `data-vault-NAME-0` if its storage class allows that. The Vault then goes on by itself.
+        fix: Raise `spec.storage.size`, if the storage class allows expansion. The Vault then goes on by itself.
       CompactionFailed:
         cause: |-
           The Vault serves, but could not cut or merge its [segments](operate/vault-operations.md#segments), so deleted
           records may stay in them for longer than a day. It tries again, at least once an hour.
         fix: |-
-          With `StorageFull`, enlarge the claim `data-vault-NAME-0`, or raise `spec.resources.scratchMiB` if the message
+          With `StorageFull`, raise `spec.storage.size`, or `spec.resources.scratchMiB` if the message
           names the scratch. For other codes, read the Vault's log.
       SnapshotTooLarge:
         cause: |-
@@ -1268,6 +1269,23 @@ topics:
           there. Or [a database's Secret](guides/sources.md#postgresql) lacks `username`, `password` or the label
           `scp.symphony.foundation/source=true`, and only that source waits.
         fix: Create or complete the Secret.
+      DataKeyMissing:
+        cause: |-
+          The Secret `vault-NAME-data-key` is gone, and the Vault has a claim or restores a backup. The agent makes no new
+          key, and neither starts nor replaces the Vault's pod.
+        fix: Do not restart the Vault. [Put the key back](operate/vault-operations.md#a-deleted-secret).
+      ResizeRefused:
+        cause: |-
+          Condition `VolumesSized` is False: Kubernetes refuses to enlarge a claim to the manifest's size. The Vault
+          serves on the smaller volume.
+        fix: |-
+          Raise the namespace's quota, or set `allowVolumeExpansion` in the storage class if its driver can expand.
+          Otherwise put the claim's present size into the manifest.
+      ResizePending:
+        cause: |-
+          Condition `VolumesSized` is False: the claim asks for the manifest's size, and its volume has not grown yet.
+        fix: |-
+          `kubectl describe pvc` shows the driver's progress. Some drivers finish only once you delete the Vault's pod.
       DataKeyOwned:
         cause: |-
           This is an event of a Vault. Older agents made the Vault the owner of its Secret `vault-NAME-data-key`, so
@@ -2513,6 +2531,7 @@ notCodes:
   - JournalCopied
   - LoadBalancer
   - ManifestApplied
+  - VolumesSized
   - MatMul
   - MicroEpsilon
   - MicroRho

@@ -512,6 +512,7 @@ C5:
   code:
     - vault/src/store/budget/study-totals.ts#studyProblem
     - vault/src/permissions/declared-access.ts#DeclaredAccess
+    - vault/src/tasks/live-manifest.ts#LiveManifest
     - protocol/src/rules/members/register-vault.ts#registerVault
     - vault/src/tasks/checks/task-checks.ts#taskRefusal
     - vault/src/store/budget/quotas.ts#quotaProblem
@@ -527,6 +528,7 @@ C5:
     - vault/src/store/journaling/journal-copy.test.ts
     - test/sql/ruled-columns.test.ts
     - vault/src/permissions/declared-access.test.ts
+    - vault/src/tasks/live-manifest.test.ts
 
 B1:
   says: >-

@@ -7,7 +7,7 @@
  *     [--changed <rule>] [--replace <period> [--as-source <name>]]
  *   import --consents [--check] [--mapping <JSON>] [--time-zone <zone of local times>] [file]
  *   import --undo <number of an import>
- *   backup | backups | rotate-key | imports | audiences | requests | summary
+ *   backup | backups | rotate-key | recover-key | imports | audiences | requests | summary
  *   log [--query <filters as JSON>]
  *   decide  < an owner's decision on a statement, as JSON
  *   resume [--submitter <address>]
@@ -153,6 +153,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     case 'backup':
     case 'backups':
     case 'rotate-key':
+    case 'recover-key':
     case 'imports':
     case 'receipts':
     case 'audiences':
@@ -195,7 +196,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     }
     default:
       throw new ConfigError(
-        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary, tables, catalogue`,
+        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, recover-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary, tables, catalogue`,
       );
   }
 };

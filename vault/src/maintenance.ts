@@ -45,6 +45,7 @@ interface JobFailure {
   /** The earliest time of the next attempt, in Unix milliseconds. */
   readonly until: number;
 }
+const KEY_WARNING = 'Do not restart the Vault. If its Secret has lost the key, run kubectl symphony vault recover-key.';
 const REASONS = { keys: 'KeysFailed', backup: 'BackupFailed', compaction: 'CompactionFailed' } as const;
 /**
  * Each attempt at a backup or a compaction may read the whole Vault, so the backoff grows to an
@@ -140,6 +141,12 @@ export class Maintenance {
     log.info({}, 'the file is encrypted under a new data key');
     onDone?.('data key rotated');
   }
+  /** Returns the key that belongs into the Vault's Secret. Throws KeyError. */
+  async recoverKey(): Promise<string> {
+    const key = await this.#options.keeper.wrappingKey();
+    this.#options.log.warn({}, "the Secret's key was handed to an operator");
+    return key;
+  }
 
   async #isDue(): Promise<boolean> {
     const { store, place: storage, manifest, now } = this.#options;
@@ -169,8 +176,9 @@ export class Maintenance {
     } catch (error) {
       const times = (before?.times ?? 0) + 1;
       const [code, why] = [errorCode(error), safeMessageOf(error)];
+      const warning = what === 'keys' && error instanceof KeyError ? ` ${KEY_WARNING}` : '';
       this.#failures.set(what, {
-        health: { reason: REASONS[what], message: `${code}: ${why}. It is tried again.` },
+        health: { reason: REASONS[what], message: `${code}: ${why}. It is tried again.${warning}` },
         times,
         until: now() + pauseAfter(what, times),
       });

@@ -16,7 +16,7 @@ export const STOPPING: VaultHealthStatus = { ready: false, reason: 'Stopping', m
 export const STORAGE_FULL: VaultHealthStatus = {
   ready: false,
   reason: 'StorageFull',
-  message: "the Vault's volume is full: it ends what it began and takes no new work; enlarge its claim",
+  message: "the Vault's volume is full: it ends what it began and takes no new work; raise spec.storage.size",
 };
 export const JOURNAL_UNAVAILABLE: VaultHealthStatus = {
   ready: false,

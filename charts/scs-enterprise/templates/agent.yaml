@@ -61,10 +61,10 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, update]
-  # For the journal's copy and the backups of a Vault. It can neither change nor delete a claim.
+  # For the journal's copy and the backups of a Vault. It enlarges claims, and can't delete one.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
-    verbs: [get, create]
+    verbs: [get, create, patch]
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, create, patch]

@@ -63,7 +63,7 @@ export const vaultStanding = ({ metadata, status }: ShownVault, now: number): He
   const { state, conditions = [] } = currentVaultStatus(status, now);
   const told = conditions.filter(({ type }) => type === 'Ready' || type === 'ManifestApplied');
   const wrong = told.find((condition) => condition.status !== 'True');
-  const asked = conditions.find(({ type }) => type === 'TablesAccepted' || type === 'ColumnsSupplied');
+  const asked = conditions.find(({ type }) => ['TablesAccepted', 'ColumnsSupplied', 'VolumesSized'].includes(type));
   const { reason, message } = wrong ?? asked ?? told[0] ?? { message: 'Its agent has said nothing of it yet.' };
   const isStarted = state === 'Ready' || state === 'Degraded' || state === 'Unknown';
   const ifServing = asked ? 'waiting' : 'good';

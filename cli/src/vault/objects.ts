@@ -8,8 +8,17 @@ import { ignoring } from '@scs/client/core';
 import { currentVaultStatus } from './current-status.ts';
 
 const VaultObject = z.object({ status: VaultStatus.optional() });
+type Entries = Record<string, string>;
+/** The Secret whose key wraps the data key. Its entries are given as text. */
+interface KeySecret {
+  readonly name: string;
+  readonly read: () => Promise<Entries | undefined>;
+  readonly create: (entries: Entries) => Promise<unknown>;
+  readonly patch: (entries: Entries) => Promise<unknown>;
+}
 export interface VaultObjects {
   readonly namespace: string;
+  readonly keySecret: KeySecret;
   /** The state is `Unknown` if the agent's heartbeat is stale. */
   readonly vault: () => Promise<z.infer<typeof VaultObject>>;
   readonly pod: () => Promise<V1Pod | undefined>;
@@ -20,6 +29,36 @@ export interface VaultObjects {
 }
 
 const absent = ignoring('NotFound');
+const merge = setHeaderOptions('Content-Type', PatchStrategy.MergePatch);
+
+const keySecretOf = (
+  core: CoreV1Api,
+  ask: ReturnType<typeof apiCaller>,
+  namespace: string,
+  vault: string,
+): KeySecret => {
+  const name = `vault-${vault}-data-key`;
+  const what = `Secret ${namespace}/${name}`;
+  // Owners select what to back up or delete by the labels that the agent gives.
+  const labels = {
+    'app.kubernetes.io/name': 'scs-vault',
+    'app.kubernetes.io/instance': vault,
+    'app.kubernetes.io/managed-by': 'scs-agent',
+    'app.kubernetes.io/part-of': 'symphony',
+  };
+  return {
+    name,
+    read: async () => {
+      const found = await ask(what, () => core.readNamespacedSecret({ namespace, name })).catch(absent);
+      if (!found) return undefined;
+      return Object.fromEntries(Object.entries(found.data ?? {}).map(([entry, value]) => [entry, atob(value).trim()]));
+    },
+    create: (stringData) =>
+      ask(what, () => core.createNamespacedSecret({ namespace, body: { metadata: { name, labels }, stringData } })),
+    patch: (stringData) =>
+      ask(what, () => core.patchNamespacedSecret({ namespace, name, body: { stringData } }, merge)),
+  };
+};
 
 export const vaultObjects = (invocation: Invocation, name: string): VaultObjects => {
   const config = ownKubeConfig(invocation);
@@ -30,11 +69,11 @@ export const vaultObjects = (invocation: Invocation, name: string): VaultObjects
   const vault = { group: GROUP, version: VERSION, plural: 'vaults', namespace, name };
   const [what, pod, claim] = [`Vault ${namespace}/${name}`, `vault-${name}-0`, `data-vault-${name}-0`];
   const patch = async (body: object): Promise<void> => {
-    const merge = setHeaderOptions('Content-Type', PatchStrategy.MergePatch);
     await ask(what, () => objects.patchNamespacedCustomObject({ ...vault, body }, merge));
   };
   return {
     namespace,
+    keySecret: keySecretOf(core, ask, namespace, name),
     vault: async () => {
       const { status } = VaultObject.parse(await ask(what, () => objects.getNamespacedCustomObject(vault)));
       return { status: status && currentVaultStatus(status, invocation.now().getTime()) };

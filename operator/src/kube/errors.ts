@@ -56,6 +56,9 @@ export const ignoring =
     if (!isApiError(thrown, ...codes)) throw thrown;
   };
 
+/** API errors that need a person. An admission webhook that is down gives `Internal`. */
+export const REFUSALS = ['Invalid', 'BadRequest', 'TooLarge', 'Forbidden', 'Internal'] as const;
+
 const transientCodes: readonly ApiErrorCode[] = ['TooManyRequests', 'Timeout', 'Unavailable', 'Internal', 'Network'];
 
 /** Returns whether the same request may succeed later without intervention. */

@@ -142,7 +142,11 @@ export const VaultSpec = z.object({
     .describe('Limits of privacy loss, narrower than the policy.'),
   storage: z
     .object({
-      size: z.string().max(16).default('1Gi').describe('Size as a Kubernetes quantity.'),
+      size: z
+        .string()
+        .max(16)
+        .default('1Gi')
+        .describe('Size as a Kubernetes quantity. A larger one enlarges the claim; none shrinks it.'),
       storageClassName: z.string().max(253).optional().describe("The cluster's default class if absent."),
     })
     .default({ size: '1Gi' })

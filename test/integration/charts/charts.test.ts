@@ -250,7 +250,6 @@ describe('N10: rights', () => {
       'exec',
       'leases',
       'delete persistentvolumeclaims',
-      'patch persistentvolumeclaims',
     ];
     expect(passed.filter((right) => wrong.some((part) => right.includes(part) && !right.includes('/status')))).toEqual(
       [],
@@ -287,6 +286,7 @@ describe('N10: rights', () => {
     ['update', `vaults.${scp}/finalizers`],
     ['get', 'persistentvolumeclaims'],
     ['create', 'persistentvolumeclaims'],
+    ['patch', 'persistentvolumeclaims'],
     ['create', 'pods'],
     ['delete', 'pods'],
     ['watch', 'pods'],

@@ -120,14 +120,14 @@ describe('immutable', () => {
     expect(stored).toMatchObject({ metadata: { generation: 1, labels: { team: 'a' } }, status: { state: 'accepted' } });
   });
 
-  test("a Vault's enterprise and storage stay; what it offers may change", async () => {
+  test("a Vault's enterprise and storage class stay; what it offers may change", async () => {
     const vault = await cluster.create(aVault('north'));
     const refusal = await failureOf(
       cluster.replace({ ...vault, spec: { ...vault.spec, enterprise: `0x${'c'.repeat(64)}` } }),
     );
     expect(refusal).toMatchObject({ code: 'Invalid', message: expect.stringContaining('one enterprise for good') });
     expect(
-      await failureOf(cluster.replace({ ...vault, spec: { ...vault.spec, storage: { size: '2Gi' } } })),
+      await failureOf(cluster.replace({ ...vault, spec: { ...vault.spec, storage: { size: '1Gi', storageClassName: 'fast' } } })),
     ).toMatchObject({
       code: 'Invalid',
     });

@@ -2,86 +2,23 @@
  * The example's manifest goes through the API server and the agent to the Vault's program, bundled
  * as in its image. The test stands in for the kubelet, which writes volumes and starts the pod.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { encodeGenesis } from '@scs/protocol/governance';
 import type { Vault } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { readConfig } from '@scs/operator/internal/agent/config.ts';
-import { vaultHealth } from '@scs/operator/internal/agent/vaults/vault-health.ts';
-import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
+import { reconcileVault } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, StatefulSet } from '@scs/operator/internal/kube/objects.ts';
 import { startAzurite } from '@scs/vault/testing/cloud/azurite.ts';
-import { run } from '../../../tools/scripts/host/run.ts';
-import { freePorts } from '../../../tools/cluster/ports.ts';
-import { SEAWEED_KEYS } from '../../../tools/cluster/seaweed.ts';
-import { bundleVault } from '../../group/vault-program.ts';
 import { InProcessGroup } from '../masters/group.ts';
+import { agentOf, startVault, writeVolume } from '../vault-pod.ts';
 import { PASSWORD, type Sources } from './system.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const [namespace, name, alder] = ['alder', 'vault-orders', actorKey('alder')];
 const LONG = { timeout: 240_000, interval: 500 };
-
-const writeVolume = async (folder: string, files: Readonly<Record<string, string | Uint8Array>>): Promise<void> => {
-  await mkdir(folder, { recursive: true });
-  for (const [file, content] of Object.entries(files)) {
-    await writeFile(join(folder, '..new'), content);
-    await rename(join(folder, '..new'), join(folder, file));
-  }
-};
-
-/** Starts the Vault's program with the files of its pod in `pod`. */
-const startVault = async (group: InProcessGroup, pod: string, extensions: string, identity: object) => {
-  const { certificatePem, keyPem } = group.tlsOf('alder');
-  await writeVolume(pod, {
-    'genesis.bin': encodeGenesis(group.genesis),
-    'tls.crt': certificatePem,
-    'tls.key': keyPem,
-    key: 'ab'.repeat(32),
-    'access-key-id': SEAWEED_KEYS.accessKeyId,
-    'secret-access-key': SEAWEED_KEYS.secretAccessKey,
-  });
-  await mkdir(join(pod, 'data'));
-  const program = await bundleVault(pod);
-  const [listen, health] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
-  const env = {
-    ...identity,
-    SCS_TLS: pod,
-    SCS_CLOUD: pod,
-    SCS_SCRATCH: pod,
-    SCS_SOURCE_SECRETS: pod,
-    SCS_DATA: join(pod, 'data'),
-    SCS_LISTEN: listen,
-    SCS_HEALTH_LISTEN: health,
-    SCS_VAULT: 'alder/orders',
-    SCS_MASTERS: [0, 1, 2].map((master) => group.environmentOf(master, '')['SCS_LISTEN']).join(','),
-    SCS_GENESIS: join(pod, 'genesis.bin'),
-    SCS_VAULT_SPEC: join(pod, 'spec.json'),
-    SCS_DATA_KEY: join(pod, 'key'),
-    SCS_HTTPFS: join(extensions, 'httpfs.duckdb_extension'),
-    AWS_EC2_METADATA_DISABLED: 'true',
-  };
-  const child = spawn(process.execPath, [program], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  const [log, ended] = [text(child.stdout), once(child, 'exit')];
-  return {
-    listen: listen!,
-    command: (...args: string[]) => run(process.execPath, [program, ...args], { env }),
-    metrics: async () => (await fetch(`http://${health}/metrics`)).text(),
-    stop: async (): Promise<string> => {
-      child.kill('SIGTERM');
-      expect(await ended).toEqual([0, null]);
-      return log;
-    },
-  };
-};
 
 export const runningVaultScenario = (system: () => Sources): void =>
   test('sources of each kind go from the manifest to the status, and change while the Vault runs', async () => {
@@ -107,7 +44,7 @@ export const runningVaultScenario = (system: () => Sources): void =>
     const group = await InProcessGroup.start('sources');
     onTestFinished(() => group.stop());
     await Promise.all([0, 1, 2].map((master) => group.startMaster(master)));
-    const { admin: cluster, genesis, genesisDigest } = group;
+    const { admin: cluster } = group;
     await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
     const apply = (sources: readonly unknown[]) =>
       cluster.apply({ ...manifest, spec: { ...manifest.spec, ...onAzure, sources } });
@@ -117,35 +54,9 @@ export const runningVaultScenario = (system: () => Sources): void =>
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata, stringData };
       return cluster.apply(secret);
     };
-    const [pod, masters] = [join(folder, 'pod'), group.mastersFor('alder')];
-    onTestFinished(() => masters.close());
+    const pod = join(folder, 'pod');
     let vault: Awaited<ReturnType<typeof startVault>> | undefined;
-    const healthOf = vaultHealth(
-      { genesis, address: alder.address, tls: group.tlsOf('alder') },
-      { debug: () => undefined },
-    );
-    const context: VaultContext = {
-      cluster,
-      masters,
-      genesisDigest,
-      founders: genesis.actors,
-      trustDigest: genesisDigest,
-      sizeBands: 4,
-      now: Date.now,
-      config: readConfig({
-        SCS_NAMESPACE: namespace,
-        SCS_GENESIS: '/g',
-        SCS_KEYS: '/k',
-        SCS_TLS: '/t',
-        SCS_MASTERS: 'a:1,b:1,c:1',
-        SCS_IMAGE_VAULT: 'v',
-        SCS_IMAGE_SIDECAR: 's',
-        SCS_IMAGE_EXECUTOR: 'e',
-      }),
-      events: { record: () => undefined },
-      enterprise: alder,
-      healthOf: async (_, declared, signal) => vault && healthOf(vault.listen, declared, signal),
-    };
+    const context = agentOf(group, () => vault?.listen);
     const current = async () =>
       (await cluster.get<Vault & KubeObject>({ kind: kinds.scpKind('Vault'), namespace, name: 'orders' }))!;
     const settle = async (): Promise<Vault['status']> => {

@@ -11,7 +11,7 @@
  *   POST /check-consents?...   like /consents, but stores nothing
  *   POST /upload-key   gives the key with which the client encrypts an upload's kept part
  *   POST /undo?id=<number of an import>
- *   POST /backup, /backups, /rotate-key, /imports, /receipts, /audiences
+ *   POST /backup, /backups, /rotate-key, /recover-key, /imports, /receipts, /audiences
  *   POST /sources[?compare=true&confirm=<name of a source>]
  *   POST /consent {subject, usage, state}
  *   POST /erase {subject}, /subject {subject}, /key {subject, publicKey, remove}
@@ -185,6 +185,9 @@ const answer = async (
     case 'POST /rotate-key':
       say('encrypting the Vault again');
       await upkeep.rotate();
+      return { ok: true };
+    case 'POST /recover-key':
+      say(await upkeep.recoverKey());
       return { ok: true };
     case 'POST /consent':
       return recordConsent(store, Consent.parse(await bodyOf(request)), say);

@@ -96,6 +96,13 @@ export class KeyManager {
     const { dataKey, current } = await this.#unwrapped(of);
     return current ? dataKey : undefined;
   }
+  /** Returns the Secret's key that wraps the data key, even if the Secret has lost it since. */
+  async wrappingKey(): Promise<string> {
+    const known = await this.#read();
+    const key = known && this.#sourceNamed(known.source)?.recall?.(Buffer.from(known.wrapped, 'base64'));
+    if (key === undefined) throw new KeyError('KeyRefused', 'no Secret wraps its data key; see spec.encryption');
+    return key;
+  }
   /** Checks whether the folder holds a Vault. */
   async exists(): Promise<boolean> {
     return existsSync(pathOf(this.#folder)) || existsSync(join(this.#folder, FIRST_FILE));
@@ -112,8 +119,12 @@ export class KeyManager {
     throw new KeyError('KeyFileInvalid', "the Vault's keys.json is damaged: restore it with its file from a backup");
   }
 
+  #sourceNamed(source: KeySource['name']): KeySource | undefined {
+    return [this.#ring.preferred, ...this.#ring.others].find(({ name }) => name === source);
+  }
+
   async #unwrapped({ source, wrapped }: WrappedKey): Promise<{ readonly dataKey: string; readonly current: boolean }> {
-    const from = [this.#ring.preferred, ...this.#ring.others].find(({ name }) => name === source);
+    const from = this.#sourceNamed(source);
     if (!from)
       throw new KeyError('KeyRefused', `the data key is wrapped by a ${source}, which spec.encryption doesn't give`);
     const { dataKey, current } = await from.unwrap(Uint8Array.from(Buffer.from(wrapped, 'base64')));

@@ -15,6 +15,8 @@ export interface KeySource {
    * Throws KeyError.
    */
   unwrap(wrapped: Uint8Array): Promise<{ readonly dataKey: Uint8Array; readonly current: boolean }>;
+  /** Returns the key behind `wrapped` in hex, if this process has used it. A KMS never tells. */
+  recall?(wrapped: Uint8Array): string | undefined;
 }
 
 /** KeyUnavailable is transient. KeyRefused and KeyFileInvalid need an operator. */

@@ -132,6 +132,16 @@ test('a file of before there was a key file opens with the Secret’s key, which
   expect(await store.erase('ann')).toBe(true);
 });
 
+test('a running Vault tells the key that its Secret has lost, and never one that it has left', async () => {
+  await keeperOf(ring(secret())).open();
+  const running = keeperOf(ring(secret()));
+  await running.open();
+  await put('key', 'cd'.repeat(32));
+  await expect(running.rewrapIfNeeded()).rejects.toMatchObject({ code: 'KeyRefused' });
+  await put('previous', await running.wrappingKey());
+  expect([await running.rewrapIfNeeded(), await running.wrappingKey()]).toEqual([true, 'cd'.repeat(32)]);
+});
+
 const ask = (task: string) => ({
   task,
   submitter: 'x',

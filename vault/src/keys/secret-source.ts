@@ -22,6 +22,8 @@ export class SecretSource implements KeySource {
   readonly name = 'secret';
   readonly #file: string;
   readonly #associatedData: Uint8Array;
+  /** Only `recall` reads these, so that a wrong Secret shows before the next restart. */
+  readonly #used = new Set<string>();
   /** `file` is the key's path. Wrapped keys are bound to the name `vault`. */
   constructor(file: string, vault: string) {
     this.#file = file;
@@ -41,8 +43,13 @@ export class SecretSource implements KeySource {
     return HEX_KEY.test(text.trim()) ? [text.trim()] : [];
   }
 
+  recall(wrapped: Uint8Array): string | undefined {
+    return [...this.#used].find((key) => equalBytes(idOf(key), wrapped.subarray(0, ID_BYTES)));
+  }
+
   async wrap(dataKey: Uint8Array): Promise<Uint8Array> {
     const key = await this.key();
+    this.#used.add(key);
     const iv = randomBytes(IV_BYTES);
     const cipher = createCipheriv('aes-256-gcm', wrapping(key), iv).setAAD(this.#associatedData);
     return concat(idOf(key), iv, cipher.update(dataKey), cipher.final(), cipher.getAuthTag());
@@ -57,6 +64,7 @@ export class SecretSource implements KeySource {
         'KeyRefused',
         "neither `key` nor `previous` of the Secret wrapped this Vault's data key: put the right one there",
       );
+    this.#used.add(key);
     const iv = wrapped.subarray(ID_BYTES, ID_BYTES + IV_BYTES);
     try {
       const decipher = createDecipheriv('aes-256-gcm', wrapping(key), iv).setAAD(this.#associatedData);

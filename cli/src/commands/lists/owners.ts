@@ -13,6 +13,7 @@ const vaultConsole = () => import('../enterprise/vault-console.ts');
 const vaultLog = () => import('../enterprise/vault-log.ts');
 const vaultNew = () => import('../enterprise/vault-new.ts');
 const vaultRequests = () => import('../enterprise/vault-requests.ts');
+const vaultRecoverKey = () => import('../enterprise/vault-recover-key.ts');
 const vaultRestore = () => import('../enterprise/vault-restore.ts');
 const vaultResume = () => import('../enterprise/vault-resume.ts');
 const vaultSubject = () => import('../enterprise/vault-subject.ts');
@@ -50,6 +51,7 @@ export const forOwners: readonly ListedCommand[] = [
   listed('vault backups', vault, "list a Vault's backups"),
   listed('vault restore', vaultRestore, 'restore a Vault from a backup'),
   listed('vault rotate-key', vault, 'encrypt a Vault under a new data key'),
+  listed('vault recover-key', vaultRecoverKey, "put a running Vault's key back into its Secret"),
   formerly(
     'agent appoint',
     listed('group appoint-agent', agent, "write the statement that gives an enterprise's agent another key"),

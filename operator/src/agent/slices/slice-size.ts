@@ -5,6 +5,7 @@
 import { guestResources } from '@scs/runtime';
 import type { AgentConfig } from '../config.ts';
 import type { Container } from '../pod-parts.ts';
+import { bytesOf } from '../../kube/quantity.ts';
 
 type Resources = NonNullable<Container['resources']>;
 export interface SliceSize {
@@ -21,11 +22,6 @@ const SIDECAR_BYTES_PER_SUBJECT = 48;
 /** A pod asks for a whole core and the executor's memory from this many subjects on. */
 const SUBJECTS_PER_CORE = 2 ** 20;
 
-/** Reads a Kubernetes quantity of the form that the chart allows, such as 512Mi or 2G. */
-const bytesOf = (quantity: string): number => {
-  const [, number, unit = '', binary] = /^(\d+)(?:([KMGT])(i)?)?$/.exec(quantity) ?? [];
-  return Number(number) * (binary ? 1024 : 1000) ** (unit === '' ? 0 : 'KMGT'.indexOf(unit) + 1);
-};
 const mebibytes = (bytes: number): string => `${Math.ceil(bytes / MIB)}Mi`;
 
 /** The sidecar of an aggregator or a reader holds one message at a time. */

@@ -59,6 +59,8 @@ export interface VaultInput {
   readonly refusalAhead?: Diagnosis | undefined;
   /** The part of the manifest that did not take effect. */
   readonly unapplied?: Diagnosis | undefined;
+  /** Why a volume is smaller than the manifest says. */
+  readonly undersized?: Diagnosis | undefined;
   /** Whether the pod has the agent's own claim for the journal's copy. */
   readonly hasJournalClaim?: boolean;
   /** Whether this agent's Vaults may serve their subjects over HTTPS. */
@@ -131,6 +133,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     ...subjectsServed(input),
     ...joinsPrivate(input),
     ...manifestApplied(input),
+    ...volumesSized(input),
     ...sourcesMatch(sources),
     ...approvalsInForce(approvals),
     ...requestsAnswered(vault, waitingRequests),
@@ -210,6 +213,10 @@ const joinsPrivate = ({ vault: { metadata, spec }, simulated }: VaultInput): New
 /** This condition exists only while part of the manifest has no effect. */
 const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
   unapplied ? unmet('ManifestApplied', unapplied.reason, unapplied.message) : [];
+
+/** This condition exists only while a volume is smaller than the manifest says. */
+const volumesSized = ({ undersized }: VaultInput): NewCondition[] =>
+  undersized ? unmet('VolumesSized', undersized.reason, undersized.message) : [];
 
 /** This condition exists only while a source differs from its records (ADR 0106). */
 const sourcesMatch = (sources: NonNullable<VaultStatus['sources']>): NewCondition[] => {
@@ -292,6 +299,7 @@ const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding =>
       'WrongEnterprise',
       `spec.enterprise is not the enterprise of this namespace. Set it to ${enterprise}.`,
     );
+  if (input.unapplied?.reason === 'DataKeyMissing') return { state: 'Degraded', ...input.unapplied };
   if (input.refusalAhead) return { state: 'Degraded', ...input.refusalAhead };
   if (!health) {
     const trouble = diagnosePod(pod) ?? lastTermination(pod) ?? input.unapplied;

@@ -35,12 +35,14 @@ export const signedDeclaration = (vault: Vault, seed: string, genesisDigest: str
 /** Agents up to release 7 put this digest on the pod, and so restarted it for every change. */
 const formerRestartDigest = (spec: VaultSpec): string => hash('sha256', JSON.stringify({ ...spec, sources: [] }));
 
+const STOPS_ROLLOUT = ['ObjectRefused', 'DataKeyMissing'];
+
 /** Returns undefined if the Vault enforces the present spec. */
 export const whyNotEnforced = (facts: EnforcementFacts, report: EnforcementReport): Diagnosis | undefined => {
   const { vault, pod, unapplied } = facts;
   const spec = VaultSpec.parse(withAllowedRights(vault, facts).spec);
   if (report.specDigest === specDigest(spec)) return undefined;
-  const refused = unapplied?.reason === 'ObjectRefused' ? unapplied.message : undefined;
+  const refused = unapplied && STOPS_ROLLOUT.includes(unapplied.reason) ? unapplied.message : undefined;
   if (report.specDigest === undefined) {
     const startedFor = pod?.metadata.annotations?.[RESTART_DIGEST];
     if (startedFor === formerRestartDigest(spec)) return undefined;

@@ -21,6 +21,7 @@ const BLOCKING: ReadonlySet<string> = new Set([
   'JournalUnavailable',
   'JournalDeclaredLost',
   'KeyRefused',
+  'DataKeyMissing',
 ]);
 
 /** Keeps the last known time while the Vault is down, because that is when people need it. */

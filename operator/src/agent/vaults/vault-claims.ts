@@ -1,16 +1,20 @@
 /**
  * Creates claims for a Vault's journal and backups if the manifest names no location (rule B8, ADR
- * 0055). They are separate claims because a StatefulSet's claim templates are immutable.
+ * 0055). They are separate claims because a StatefulSet's claim templates are immutable. For the
+ * same reason, a larger size goes to the claims themselves.
  */
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
-import { ignoring, isApiError } from '../../kube/errors.ts';
+import { ignoring, isApiError, REFUSALS } from '../../kube/errors.ts';
 import * as kinds from '../../kube/kinds.ts';
-import type { PersistentVolumeClaim } from '../../kube/objects.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../kube/objects.ts';
+import { bytesOf } from '../../kube/quantity.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import { unownedMetadata, vaultObjectName, type OwnClaims } from './vault-objects.ts';
 
 type ClaimPurpose = keyof OwnClaims;
+const VOLUMES = ['data', 'journal', 'backup'] as const;
+type VolumePurpose = (typeof VOLUMES)[number];
 
 /** The Vault's file holds the journal too, so a claim of the same size never fills first. */
 const defaultSize = ({ storage, backup }: VaultSpec, purpose: ClaimPurpose): string =>
@@ -18,8 +22,27 @@ const defaultSize = ({ storage, backup }: VaultSpec, purpose: ClaimPurpose): str
     ? storage.size.replace(/[0-9.]+/, (number) => String(Math.ceil(Number(number) * (backup.keep + 1))))
     : storage.size;
 
-const claimName = ({ metadata }: Vault, purpose: ClaimPurpose): string =>
+const sizeOf = (spec: VaultSpec, purpose: VolumePurpose): string =>
+  purpose === 'data' ? spec.storage.size : (spec[purpose]?.size ?? defaultSize(spec, purpose));
+
+const claimName = ({ metadata }: Vault, purpose: VolumePurpose): string =>
   `${purpose}-${vaultObjectName(metadata.name)}-0`;
+
+const claimOf = (cluster: Pick<Cluster, 'get'>, vault: Vault, purpose: VolumePurpose, signal: AbortSignal) =>
+  cluster.get<PersistentVolumeClaim>(
+    { kind: kinds.PersistentVolumeClaim, namespace: vault.metadata.namespace!, name: claimName(vault, purpose) },
+    { signal },
+  );
+
+/** Returns the name of a claim that a Vault of this name has or has left, if there is one. */
+export const existingClaim = async (
+  cluster: Pick<Cluster, 'get'>,
+  vault: Vault,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  for (const purpose of VOLUMES) if (await claimOf(cluster, vault, purpose, signal)) return claimName(vault, purpose);
+  return undefined;
+};
 
 export const ownClaim = (vault: Vault, purpose: ClaimPurpose): PersistentVolumeClaim => {
   const spec = VaultSpec.parse(vault.spec);
@@ -31,7 +54,7 @@ export const ownClaim = (vault: Vault, purpose: ClaimPurpose): PersistentVolumeC
     spec: {
       accessModes: ['ReadWriteOnce'],
       ...(storageClassName && { storageClassName }),
-      resources: { requests: { storage: spec[purpose]?.size ?? defaultSize(spec, purpose) } },
+      resources: { requests: { storage: sizeOf(spec, purpose) } },
     },
   };
 };
@@ -45,7 +68,7 @@ export interface EnsuredClaims {
   readonly refused?: Diagnosis;
 }
 
-/** Creates the missing claims, and never changes or deletes one. Throws ApiError. */
+/** Creates the missing claims, and never deletes one. Throws ApiError. */
 export const ensureClaims = async (
   cluster: Pick<Cluster, 'get' | 'create'>,
   vault: Vault,
@@ -54,10 +77,7 @@ export const ensureClaims = async (
 ): Promise<EnsuredClaims> => {
   const ensure = async (purpose: ClaimPurpose, wanted: boolean): Promise<string | undefined> => {
     const name = claimName(vault, purpose);
-    const found = await cluster.get(
-      { kind: kinds.PersistentVolumeClaim, namespace: vault.metadata.namespace!, name },
-      { signal },
-    );
+    const found = await claimOf(cluster, vault, purpose, signal);
     // A journal's claim stays mounted until it is deleted, so that the Vault can move its entries.
     if (!wanted) return found && !found.metadata.deletionTimestamp ? name : undefined;
     if (!found) await cluster.create(ownClaim(vault, purpose), { signal }).catch(ignoring('AlreadyExists'));
@@ -78,4 +98,64 @@ export const ensureClaims = async (
       },
     };
   }
+};
+
+/** Returns the size in the claim template of an existing StatefulSet, which can't change. */
+export const templateSize = async (
+  cluster: Pick<Cluster, 'get'>,
+  { metadata }: Vault,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  const ref = { kind: kinds.StatefulSet, namespace: metadata.namespace!, name: vaultObjectName(metadata.name) };
+  const set = await cluster.get<StatefulSet>(ref, { signal });
+  return set?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.['storage'];
+};
+
+const growClaim = async (
+  cluster: Pick<Cluster, 'apply'>,
+  { metadata: { name, namespace }, spec, status }: PersistentVolumeClaim,
+  size: string,
+  signal: AbortSignal,
+): Promise<Diagnosis | undefined> => {
+  // A claim has no capacity until it is bound, and can't grow before.
+  const capacity = status?.capacity?.['storage'];
+  const isSmaller = (quantity = size): boolean => bytesOf(quantity) < bytesOf(size);
+  if (!isSmaller(capacity)) return undefined;
+  const gap = `Claim ${name} has ${capacity}, and the manifest asks for ${size}.`;
+  const larger: PersistentVolumeClaim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name, namespace: namespace! },
+    spec: { resources: { requests: { storage: size } } },
+  };
+  try {
+    if (isSmaller(spec?.resources?.requests?.['storage'])) await cluster.apply(larger, { signal });
+  } catch (thrown) {
+    if (!isApiError(thrown, ...REFUSALS)) throw thrown;
+    return { reason: 'ResizeRefused', message: `${gap} Kubernetes refuses to enlarge it: ${thrown.message}` };
+  }
+  const said = status?.conditions?.flatMap(({ message }) => message ?? []).join(' ');
+  const progress = said || `It is being enlarged. If it stays so: kubectl -n ${namespace} describe pvc ${name}`;
+  return { reason: 'ResizePending', message: `${gap} ${progress}` };
+};
+
+/** Enlarges the agent's claims, and never shrinks one. Returns why one is still too small. */
+export const growClaims = async (
+  cluster: Pick<Cluster, 'get' | 'apply'>,
+  vault: Vault,
+  signal: AbortSignal,
+): Promise<Diagnosis | undefined> => {
+  const spec = VaultSpec.parse(vault.spec);
+  const isUsed = {
+    data: true,
+    journal: !namesLocation(spec.journal),
+    backup: spec.backup && !namesLocation(spec.backup),
+  };
+  const gaps: Diagnosis[] = [];
+  for (const purpose of VOLUMES.filter((volume) => isUsed[volume])) {
+    const claim = await claimOf(cluster, vault, purpose, signal);
+    const gap = claim && (await growClaim(cluster, claim, sizeOf(spec, purpose), signal));
+    if (gap) gaps.push(gap);
+  }
+  return gaps.find(({ reason }) => reason === 'ResizeRefused') ?? gaps[0];
 };

@@ -167,6 +167,7 @@ export const vaultStatefulSet = (
   vault: Vault,
   config: Pick<AgentConfig, PodSetting> & { readonly trustDigest: string },
   own: OwnClaims = {},
+  templateSize?: string,
 ): StatefulSet => {
   const labels = labelsOf(vault);
   const spec = VaultSpec.parse(vault.spec);
@@ -249,7 +250,14 @@ export const vaultStatefulSet = (
             genesisVolume(),
             tlsVolume(),
             { name: 'spec', configMap: { name } },
-            { name: 'data-key', secret: { secretName: `${name}-data-key`, defaultMode: 0o440 } },
+            {
+              name: 'data-key',
+              secret: {
+                secretName: `${name}-data-key`,
+                defaultMode: 0o440,
+                ...(spec.encryption?.kms && { optional: true }),
+              },
+            },
             { name: 'sources', secret: { secretName: sourceSecretName(name), defaultMode: 0o440, optional: true } },
             memoryVolume('tmp', `${resources.scratchMiB}Mi`),
             ...places.volumes,
@@ -265,7 +273,7 @@ export const vaultStatefulSet = (
           spec: {
             accessModes: ['ReadWriteOnce'],
             ...(storage.storageClassName && { storageClassName: storage.storageClassName }),
-            resources: { requests: { storage: storage.size } },
+            resources: { requests: { storage: templateSize ?? storage.size } },
           },
         },
       ],

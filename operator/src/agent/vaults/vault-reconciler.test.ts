@@ -308,3 +308,25 @@ test.each(['Forbidden', 'Internal', 'Timeout'] as const)(
     expect(declared).toEqual([expect.stringContaining('retail.purchase')]);
   },
 );
+
+const KMS = { encryption: { kms: { keyId: 'alias/vaults', region: 'eu-central-1' } } };
+const mounting = (optional: boolean) => ({
+  metadata: {},
+  spec: { volumes: [{ name: 'data-key', secret: { optional } }] },
+});
+test.each([
+  ['is new', '', {}, undefined, ['Secret', 'StatefulSet']],
+  ['has a volume', 'data', {}, undefined, []],
+  ['has only its journal left', 'journal', {}, undefined, []],
+  ['comes from a backup', '', { backup: { restore: 'latest' } }, undefined, []],
+  ['runs under a KMS', 'data', KMS, mounting(true), ['StatefulSet']],
+  ['has yet to move to its KMS', 'data', KMS, mounting(false), []],
+])('B8: the objects made for a Vault that lacks its Secret and %s', async (_, claim, more, pod, made) => {
+  const found: Record<string, unknown> = { [`${claim}-vault-shoppers-0`]: { metadata: {} }, 'vault-shoppers-0': pod };
+  const written: unknown[] = [];
+  const write = async <T extends KubeObject>(object: T) => (written.push(object.kind), object);
+  const context = contextOf({ get: async <T>({ name }: ObjectRef) => found[name] as T, create: write, apply: write });
+  const spec = VaultSpec.parse({ ...vault.spec, ...more });
+  await reconcileVault(context, { ...vault, spec }, new Map(), new AbortController().signal);
+  expect(written.filter((kind) => kind === 'Secret' || kind === 'StatefulSet')).toEqual(made);
+});

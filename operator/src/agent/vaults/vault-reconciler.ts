@@ -1,11 +1,10 @@
 /** Reconciles a Vault: creates its objects, checks its health and registers it with the masters. */
-import { randomBytes } from 'node:crypto';
 import { publicKeyOf, signStatement } from '@scs/protocol/core';
 import type { VaultOffer } from '@scs/protocol/log';
 import type { Vault, VaultStatus } from '@scs/protocol/resources';
 import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
 import type { Cluster } from '../../kube/client.ts';
-import { ignoring, isApiError } from '../../kube/errors.ts';
+import { isApiError, REFUSALS } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { Pod, Secret, Service, StatefulSet } from '../../kube/objects.ts';
@@ -14,6 +13,7 @@ import type { Requeue } from '../../kube/work-queue.ts';
 import type { AgentConfig } from '../config.ts';
 import { isActorName, namedActors, unknownActors, withAddresses, type ActorDirectory } from './actor-names.ts';
 import { predictRegistrationFailure } from './admission.ts';
+import { ensureDataKey } from './data-key.ts';
 import { decideVault, isNormalReason, type VaultHealth, type VaultInput } from './decide-vault.ts';
 import { signedDeclaration, type SignedDeclaration } from './enforcement.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
@@ -22,14 +22,12 @@ import { withAllowedRights } from './rights-objects.ts';
 import { unknownRuleName } from './rule-names.ts';
 import { ensureSourceSecret, sourceSecretName } from './source-objects.ts';
 import { isStale } from './stale-pod.ts';
-import { ensureClaims } from './vault-claims.ts';
+import { ensureClaims, growClaims, templateSize } from './vault-claims.ts';
 import {
   metadataOf,
-  withoutVaultOwner,
   rightsService,
   vaultAddress,
   vaultConfigMap,
-  vaultDataKey,
   vaultNetworkPolicy,
   vaultObjectName,
   vaultService,
@@ -105,6 +103,7 @@ export const reconcileVault = async (
       refusal: refusals.get(key),
       refusalAhead: ahead,
       unapplied: unapplied ?? (health && (unknownActors(actors) ?? misnamed)),
+      undersized: isOurs ? await growClaims(cluster, vault, signal) : undefined,
       hasJournalClaim: hasJournalClaim(vault, pod, config.journalClaims && unapplied?.reason !== 'ClaimRefused'),
       subjectRights: config.subjectRights,
       simulated: context.simulated,
@@ -134,9 +133,6 @@ export interface RegistrationFailure {
   readonly message: string;
 }
 
-/** API errors that need a person. An admission webhook that is down gives `Internal`. */
-const REFUSALS = ['Invalid', 'BadRequest', 'TooLarge', 'Forbidden', 'Internal'] as const;
-
 /** Applies the Vault's objects. Returns the reason if part of the manifest has no effect. */
 const ensureObjects = async (
   context: VaultContext,
@@ -147,7 +143,9 @@ const ensureObjects = async (
   const { cluster, config, trustDigest } = context;
   const vault = withAllowedRights(asked, config);
   try {
-    await ensureDataKey(context, vault, signal);
+    const withoutKey = await ensureDataKey(context, vault, pod, signal);
+    // The running pod may hold the last copy of the key, so nothing may replace it.
+    if (withoutKey) return withoutKey;
     const secret = metadataOf(vault, sourceSecretName(vaultObjectName(vault.metadata.name)));
     const withoutPassword = await ensureSourceSecret(cluster, vault, secret, signal);
     await cluster.apply(vaultConfigMap(vault, publicKeyOf(context.enterprise.seed)), { signal });
@@ -155,7 +153,8 @@ const ensureObjects = async (
     await ensureRightsService(context, vault, signal);
     await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
     const { own, refused } = await ensureClaims(cluster, vault, config.journalClaims, signal);
-    const set = await cluster.apply(vaultStatefulSet(vault, { ...config, trustDigest }, own), { signal });
+    const size = await templateSize(cluster, vault, signal);
+    const set = await cluster.apply(vaultStatefulSet(vault, { ...config, trustDigest }, own, size), { signal });
     if (isStale(set, pod)) {
       // The pod is deleted only if it is unchanged, so one that has just become ready stays.
       const { uid, resourceVersion } = pod.metadata;
@@ -220,44 +219,6 @@ const ensureRightsService = async (context: VaultContext, vault: Vault, signal: 
   const uid = found?.metadata?.uid;
   if (uid === undefined || !found?.metadata?.ownerReferences?.some((owner) => owner.uid === vault.metadata.uid)) return;
   await cluster.delete(ref, { uid, signal });
-};
-
-/** Uses create and never apply, so that a retry or a second agent cannot replace a key in use. */
-const ensureDataKey = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<void> => {
-  const { cluster } = context;
-  const wanted = vaultDataKey(vault, randomBytes(32).toString('hex'));
-  const found = await cluster.get<Secret>(kinds.refOf(wanted), { signal });
-  if (found) return disownDataKey(context, vault, found, signal);
-  await cluster.create(wanted, { signal }).catch(ignoring('AlreadyExists'));
-};
-
-/**
- * Removes the Vault from the owners of its key. The update is conditional, so a concurrent key
- * rotation wins and the next reconcile tries again.
- */
-const disownDataKey = async (
-  { cluster, events }: VaultContext,
-  vault: Vault,
-  key: Secret,
-  signal: AbortSignal,
-): Promise<void> => {
-  const released = withoutVaultOwner(key);
-  if (!released) return;
-  try {
-    await cluster.replace(released, { signal });
-  } catch (thrown) {
-    // Some clusters, such as OpenShift, require delete permission to change owners.
-    if (!isApiError(thrown, 'Forbidden')) throw thrown;
-    const { name, namespace } = key.metadata;
-    const patch = `kubectl -n ${namespace} patch secret ${name} --type=merge -p '{"metadata":{"ownerReferences":null}}'`;
-    events.record({
-      regarding: kinds.identityOf(vault),
-      type: 'Warning',
-      reason: 'DataKeyOwned',
-      action: 'Reconcile',
-      note: `Deleting this Vault would delete its data key, Secret ${name}, and nobody could read its volume again. The agent may not change that. Run: ${patch}`,
-    });
-  }
 };
 
 const certifiedVault = async ({ masters }: VaultContext, key: string, signal: AbortSignal): Promise<CertifiedVault> => {

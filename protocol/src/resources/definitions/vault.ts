@@ -86,7 +86,13 @@ export const Vault: Definition = {
       },
     ],
     'spec.enterprise': [immutable('spec.enterprise', 'a Vault belongs to one enterprise for good')],
-    'spec.storage': [immutable('spec.storage', "a volume can't be exchanged under the records; make another Vault")],
+    'spec.storage': [
+      {
+        rule: 'has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)',
+        message:
+          "spec.storage.storageClassName is immutable: a volume can't be exchanged under the records; make another Vault",
+      },
+    ],
     spec: [
       {
         rule: '!has(self.sources) || has(self.importVolumeClaim) || self.sources.all(s, has(s.s3) || has(s.azure) || has(s.postgres))',

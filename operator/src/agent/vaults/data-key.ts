@@ -1,0 +1,83 @@
+/** Looks after the Secret whose key wraps a Vault's data key (rule B8). */
+import { randomBytes } from 'node:crypto';
+import type { Vault } from '@scs/protocol/resources';
+import type { Cluster } from '../../kube/client.ts';
+import { ignoring, isApiError } from '../../kube/errors.ts';
+import type { EventRecorder } from '../../kube/events.ts';
+import * as kinds from '../../kube/kinds.ts';
+import type { Pod, Secret } from '../../kube/objects.ts';
+import type { Diagnosis } from '../pod-diagnosis.ts';
+import { existingClaim } from './vault-claims.ts';
+import { vaultDataKey, withoutVaultOwner } from './vault-objects.ts';
+
+interface KeyContext {
+  readonly cluster: Pick<Cluster, 'get' | 'create' | 'replace'>;
+  readonly events: Pick<EventRecorder, 'record'>;
+}
+
+/**
+ * Makes a key only for a Vault without data. A new key would open nothing, and a tool that restores
+ * missing objects would leave it in place. Returns the reason if the Vault must not start again.
+ */
+export const ensureDataKey = async (
+  context: KeyContext,
+  vault: Vault,
+  pod: Pod | undefined,
+  signal: AbortSignal,
+): Promise<Diagnosis | undefined> => {
+  const { cluster } = context;
+  const wanted = vaultDataKey(vault, randomBytes(32).toString('hex'));
+  const found = await cluster.get<Secret>(kinds.refOf(wanted), { signal });
+  if (found) return void (await disownDataKey(context, vault, found, signal));
+  const claim = await existingClaim(cluster, vault, signal);
+  // Unlike apply, create lets neither a retry nor a second agent replace a key in use.
+  if (claim === undefined && vault.spec.backup?.restore === undefined)
+    return void (await cluster.create(wanted, { signal }).catch(ignoring('AlreadyExists')));
+  if (usesKms(vault, pod)) return undefined;
+  const { name, namespace } = vault.metadata;
+  const secret = wanted.metadata.name;
+  const data = claim === undefined ? 'the backup in spec.backup.restore' : `claim ${claim}`;
+  const advice =
+    pod?.status?.phase === 'Running'
+      ? `Do not restart the Vault. Run: kubectl symphony vault recover-key ${name} -n ${namespace}`
+      : `Put your copy of it back. Only if this Vault never had data, run: kubectl -n ${namespace} create secret generic ${secret} --from-literal=key=$(openssl rand -hex 32)`;
+  return {
+    reason: 'DataKeyMissing',
+    message: `Secret ${secret} is missing, and no other key opens ${data}. ${advice}`,
+  };
+};
+
+/** A pod that started before the manifest named a KMS still depends on the Secret. */
+const usesKms = ({ spec }: Vault, pod: Pod | undefined): boolean => {
+  const mounted = pod?.spec?.volumes?.find(({ name }) => name === 'data-key')?.secret;
+  return spec.encryption?.kms !== undefined && (mounted === undefined || mounted.optional === true);
+};
+
+/**
+ * Removes the Vault from the owners of its key. The update is conditional, so a concurrent key
+ * rotation wins and the next reconcile tries again.
+ */
+const disownDataKey = async (
+  { cluster, events }: KeyContext,
+  vault: Vault,
+  key: Secret,
+  signal: AbortSignal,
+): Promise<void> => {
+  const released = withoutVaultOwner(key);
+  if (!released) return;
+  try {
+    await cluster.replace(released, { signal });
+  } catch (thrown) {
+    // Some clusters, such as OpenShift, require delete permission to change owners.
+    if (!isApiError(thrown, 'Forbidden')) throw thrown;
+    const { name, namespace } = key.metadata;
+    const patch = `kubectl -n ${namespace} patch secret ${name} --type=merge -p '{"metadata":{"ownerReferences":null}}'`;
+    events.record({
+      regarding: kinds.identityOf(vault),
+      type: 'Warning',
+      reason: 'DataKeyOwned',
+      action: 'Reconcile',
+      note: `Deleting this Vault would delete its data key, Secret ${name}, and nobody could read its volume again. The agent may not change that. Run: ${patch}`,
+    });
+  }
+};
