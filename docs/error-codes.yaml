@@ -882,6 +882,12 @@ topics:
       SourceAmbiguous:
         cause: The file could replace the records of several sources.
         fix: Name one with `--as-source`.
+      ImportOutOfOrder:
+        cause: A restore lost this file and an earlier one, and one of the two may replace or delete the other's records.
+        fix: Import the [missing files](operate/vault-operations.md#missing-imports) oldest first, or waive the earlier one.
+      ImportNotMissing:
+        cause: '`--waive` names no missing import of an offered table. It may have returned, or been waived before.'
+        fix: Take the ID or the table from a `MISSING` line of `kubectl symphony vault imports`.
       UndoRefused:
         cause: The import can't be taken back, or not before later ones.
         fix: First undo the imports that the message lists.
@@ -1450,8 +1456,12 @@ topics:
           Keep that copy and the Vault's Secret. Put the volume back, or run `kubectl symphony vault restore`, which also
           works [without a backup](operate/vault-operations.md#without-a-backup).
       RecordsMissing:
-        cause: A restore has left tables empty that had records. The Vault answers no Task, because it would count nobody.
-        fix: Import the files of the tables in the message again, or take those tables out of `spec.domains`.
+        cause: |-
+          The Vault was restored, or its volume rolled back, and it lacks later imports. It answers no Task on their
+          tables, because the counts would be too low.
+        fix: |-
+          The owner lists them with `kubectl symphony vault imports`, and
+          [imports or waives each](operate/vault-operations.md#missing-imports).
       SpareKeysMissing:
         cause: The file `spare-keys.json` is not beside the journal's copy. It was deleted, or the Vault never wrote it.
         fix: Put back that file, a backup or a copy of the volume, of whatever age.

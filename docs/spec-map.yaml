@@ -687,8 +687,10 @@ B8:
     A Vault keeps budgets, consents and erasures in one hash-chained journal, and a copy of each
     entry is stored outside its volume before the entry takes effect. A restored Vault serves
     nothing until it has caught up with that copy. The Vault's keys lie wrapped beside the copy, so
-    it can be restored without a backup.
+    it can be restored without a backup. It answers no task on a table whose imports it has lost,
+    until they return or its owner waives them.
   code:
+    - vault/src/store/imports/lost-imports.ts#missingImports
     - vault/src/keys/spare-keys.ts#keepSpareKeys
     - protocol/src/rules/execution/journal.ts#journalFault
     - vault/src/store/journaling/table.ts#appendJournal
@@ -699,6 +701,7 @@ B8:
     - vault/src/backup/backup.ts#restoreBackup
     - vault/src/tasks/checks/rollback-check.ts#nextJournalHead
   test:
+    - vault/src/import/missing.test.ts
     - vault/src/tasks/checks/rollback-check.test.ts
     - protocol/src/rules/members/register-vault.test.ts
     - protocol/src/rules/lying-proposer.test.ts

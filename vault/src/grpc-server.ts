@@ -64,7 +64,7 @@ export interface ServerOptions extends ReleaseContext {
   readonly authorities: Authorities;
   readonly log: Logger;
   readonly health: () => VaultHealthStatus;
-  /** True while the Vault waits for its first records, as after a restore. */
+  /** True while the Vault waits for its first records. */
   readonly lacksRecords?: () => boolean;
   readonly sources?: () => SourcesReport | undefined;
   readonly rules?: () => RulesReport | undefined;

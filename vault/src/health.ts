@@ -104,7 +104,7 @@ export const startHealth = async (options: HealthOptions): Promise<VaultProbes> 
         return serves ? [] : [`${reason}: ${message}`];
       },
       metrics: () => {
-        ready.set(health().ready ? 1 : 0);
+        ready.set(health().ready && health().reason !== 'RecordsMissing' ? 1 : 0);
         waiting.set(waitingRequests?.() ?? 0);
         suspended.set(suspendedSubmitters?.() ?? 0);
         change.set(isChangeWaiting?.() ? 1 : 0);

@@ -7,6 +7,7 @@
  *     [--changed <rule>] [--replace <period> [--as-source <name>]]
  *   import --consents [--check] [--mapping <JSON>] [--time-zone <zone of local times>] [file]
  *   import --undo <number of an import>
+ *   import --waive <ID of a missing import, or a table>
  *   backup | backups | rotate-key | recover-key | imports | audiences | requests | summary
  *   log [--query <filters as JSON>]
  *   decide  < an owner's decision on a statement, as JSON
@@ -56,6 +57,7 @@ const options = {
   compare: { type: 'boolean', default: false },
   confirm: { type: 'string' },
   undo: { type: 'string' },
+  waive: { type: 'string' },
   grant: { type: 'string' },
   basis: { type: 'string' },
   'time-zone': { type: 'string' },
@@ -132,6 +134,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
       return { ok: true };
     case 'import': {
       if (values.undo !== undefined) return callAdminSocket(data, 'undo', { query: { id: values.undo }, say });
+      if (values.waive !== undefined) return callAdminSocket(data, 'waive', { query: { which: values.waive }, say });
       const { format, check, mapping, encoding, changed, replace, 'as-source': asSource } = values;
       if (format !== undefined && !fileFormats.some((known) => known === format))
         throw new ConfigError(`--format is one of ${fileFormats.join(', ')}`);

@@ -10,6 +10,7 @@ import { makeBackup, timeOfBackup } from './backup/backup.ts';
 import { readEnvironment } from './config.ts';
 import { openVault, type OpenVault } from './open-vault.ts';
 import { backupStorageOf } from './external-storage.ts';
+import { waiveImports } from './import/missing.ts';
 import { missingRecords, readinessOf } from './readiness.ts';
 import { CONSENTING } from './store/subjects/consents.ts';
 import { manifestOf } from './testing/a-group.ts';
@@ -193,7 +194,7 @@ describe('B8: without a backup', () => {
     await loseVolume();
     const { store, lastRestore } = await start();
     expect([store.keys, lastRestore]).toEqual([keys, { request: 'first', backup: 'none' }]);
-    expect(await missingRecords(store)).toMatchObject({ ready: false, reason: 'RecordsMissing' });
+    expect(await missingRecords(store)).toMatchObject({ ready: true, reason: 'RecordsMissing' });
     expect([await store.erase('dee'), await store.erase('cem'), await store.erase('nobody')]).toEqual([
       true,
       false,
@@ -202,6 +203,7 @@ describe('B8: without a backup', () => {
     // This export is none of the files that the Vault has seen.
     const everybody = ['ann', 'bob', 'cem', 'dee'];
     await fill(store, everybody.map(bought), everybody.map(granted));
+    await waiveImports(store, DOMAIN, () => undefined);
     expect([await subjects(), await consenting(), await missingRecords(store)]).toEqual([
       ['ann', 'bob'],
       ['ann'],

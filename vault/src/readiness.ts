@@ -2,11 +2,12 @@
  * The health states of an open Vault, as its condition and `kubectl describe vault` show them
  * (rules B2, B8).
  */
+import { missingImportsNotice } from '@scs/protocol/resources';
 import { errorCode } from '@scs/runtime';
 import { CloudError } from '@scs/runtime/cloud';
 import { ImportError } from '@scs/ingest';
 import { JournalError } from './journal/copy.ts';
-import { tablesToImportAgain } from './store/imports/lost-records.ts';
+import { missingSummary } from './import/missing.ts';
 import { isJournalLost } from './store/journaling/replay.ts';
 import type { VaultHealthStatus } from './grpc-server.ts';
 import type { VaultStore } from './store/vault-store.ts';
@@ -44,12 +45,12 @@ export const IMPORTING: Omit<VaultHealthStatus, 'ready'> = {
   reason: 'Importing',
   message: 'the sources of the manifest are being loaded',
 };
-/** Returns undefined unless a restore has left some of the offered tables empty. */
+/** The pod stays ready, because subjects keep their rights and the other tables are served. */
 export const missingRecords = async (store: VaultStore): Promise<VaultHealthStatus | undefined> => {
-  const tables = await store.database.read((sql) => tablesToImportAgain(sql, store.domains));
-  if (tables.length === 0) return undefined;
-  const message = `the restore brought back no records of ${tables.join(', ')}, so the Vault answers no Task. Import their files again, or take these tables out of spec.domains`;
-  return { ready: false, reason: 'RecordsMissing', message };
+  const missing = await store.database.read((sql) => missingSummary(sql, store.domains));
+  if (!missing) return undefined;
+  const { reason, message } = missingImportsNotice(missing, store.vault);
+  return { ready: true, reason, message };
 };
 /** Only the messages of these errors are sure to quote no data. */
 export const sourceFailure = (error: unknown): string => {

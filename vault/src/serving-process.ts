@@ -81,12 +81,14 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   let catalogues: Catalogues | undefined;
   const tables = manifest.domains.map(({ name }) => name);
   let hasServed = false;
+  let missing: VaultHealthStatus | undefined;
   const broken = new AbortController();
   const ending = AbortSignal.any([signal, broken.signal]);
   let maintenance: Maintenance | undefined;
   let access: DeclaredAccess | undefined;
   const health = (): VaultHealthStatus => {
     if (ending.aborted) return STOPPING;
+    if (readiness === SERVING && missing) return missing;
     const problem = readiness.ready ? (catalogues?.problemWith(tables) ?? sources?.problem) : undefined;
     if (problem) return { ...problem, ready: hasServed };
     if (readiness === SERVING && !hasServed) return { ...IMPORTING, ready: false };
@@ -217,13 +219,13 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   // While the masters are unreachable, the known versions apply.
   const learn = () => catalogues.learnInForce().then(() => policies.learnInForce());
   const learning = every(CATALOGUE_MS, learn, 'the catalogue or the policy in force is not known');
-  hasServed = (await hasImports(store)) && !(await missingRecords(store));
+  missing = await missingRecords(store);
+  hasServed = missing !== undefined || (await hasImports(store));
   readiness = SERVING;
   const loaded = Promise.withResolvers<void>();
   const loading = every(SOURCES_POLL_MS, () => readDueSources(sources, log, loaded.resolve));
   // Without any records, the Vault's answers would be useless.
   if (!hasServed) await Promise.race([loaded.promise, loading]);
-  await awaitRecords(store, (status) => (readiness = status), ending);
   hasServed = true;
   if (ending.aborted) return;
   log.info({ port: server.port }, 'serving');
@@ -231,6 +233,13 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const loops = Promise.all([
     every(READINESS_POLL_MS, async () => (readiness = await readinessOf(store))),
     follower.run(ending),
+    every(
+      READINESS_POLL_MS,
+      () => awaitRecords(store, (found) => (missing = found), ending),
+      'missing imports are not known',
+    ),
+    // Lost imports should not wait for their sources' schedules.
+    missing && sources.readAll(() => undefined).catch(logUnfollowed(log)),
     every(MAINTENANCE_MS, () => maintenance.runDueJobs()),
     every(MAINTENANCE_MS, () => removeAbandonedUploads(store.folders.incoming, now())),
     every(COMPACTION_MS, () => maintenance.compact()),
@@ -238,7 +247,8 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     every(MANIFEST_POLL_MS, async () => enforcement.refusal ?? access.retry(), 'an approval is not journaled yet'),
     every(RULE_NOTES_MS, sealRules),
     uses.run(ending),
-    every(DIVIDENDS_MS, () => dividends.runOnce(), 'dividends are not done; trying again'),
+    // Producers' shares follow from the records.
+    every(DIVIDENDS_MS, async () => missing ?? dividends.runOnce(), 'dividends are not done; trying again'),
     bucket && every(BUCKET_SWEEP_MS, () => bucket.sweep()),
     receipts && every(PARSE_BATCH_MS, () => receipts.sendDueBatches(), 'parse tasks are not logged; trying again'),
     folders?.run(ending),
@@ -249,15 +259,15 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   if (broken.signal.aborted) throw new StoreError('StoreBroken', "the Vault's file must be opened again", undefined);
 };
 
-/** To its group, a Vault that lacks a table's records is still away, so fits go on waiting. */
+/** Shows that imports are missing, and returns once none is. */
 const awaitRecords = async (
   store: VaultStore,
-  show: (status: VaultHealthStatus) => void,
+  show: (missing: VaultHealthStatus | undefined) => void,
   signal: AbortSignal,
 ): Promise<void> => {
   while (!signal.aborted) {
     const missing = await missingRecords(store);
-    show(missing ?? SERVING);
+    show(missing);
     if (!missing) return;
     await sleep(RECORDS_POLL_MS, signal);
   }
@@ -302,10 +312,11 @@ const repeater =
     }
   };
 
+const logUnfollowed = (log: Logger) => (error: unknown) =>
+  log.error({ code: errorCode(error) }, 'the sources are not followed');
+
 /** `onLoaded` is called whenever the Vault has all of its sources. */
 const readDueSources = async (sources: SourceLoader, log: Logger, onLoaded: () => void): Promise<void> => {
-  await sources
-    .readDue()
-    .catch((error: unknown) => log.error({ code: errorCode(error) }, 'the sources are not followed'));
+  await sources.readDue().catch(logUnfollowed(log));
   if (!sources.problem) onLoaded();
 };

@@ -8,6 +8,8 @@ const Report = z.object({
   kind: z.string(),
   domain: z.string(),
   file: z.string(),
+  source: z.string().default(''),
+  lost: z.object({ id: z.string(), waived: z.string().nullable() }).optional(),
   rows: z.string(),
   stored: z.string(),
   duplicates: z.string(),
@@ -46,8 +48,32 @@ const qualityLines = (producers: z.infer<typeof Report>['producers']): string[] 
   return [`held: ${counted(records, 'record')} of ${whose}, ${percent} % complete`];
 };
 
+const MISSING_ADVICE = [
+  '',
+  'The Vault answers no Task on a table with a missing import. For each, oldest first, do one of these:',
+  '  - Import the same file again, with the same options. The ID is the start of its SHA-256.',
+  '  - Import a new export of the whole table, with --replace all.',
+  '  - For a file of a source, put it back there and run "vault sources".',
+  '  - If its rows are gone, or came in another file, run "vault import --waive ID", or "--waive TABLE" for all.',
+];
+export const missingAdvice = (printed: readonly unknown[]): string[] =>
+  printed.some((one) => Report.parse(one).lost?.waived === null) ? MISSING_ADVICE : [];
+
+type Report = z.infer<typeof Report>;
+const lostLines = ({ time, domain, file, source }: Report, { id, waived }: NonNullable<Report['lost']>): string[] => {
+  const what = time
+    ? `${inSeconds(time)}  ${domain}  ${file || '(standard input)'}`
+    : `${domain}  (an earlier release noted no name or time)`;
+  return [
+    `${waived ? 'lost' : 'MISSING'} ${id}  ${what}`,
+    ...(source ? [`  source: ${source}`] : []),
+    ...(waived ? [`  waived: ${inSeconds(waived)}`] : []),
+  ];
+};
+
 export const importLines = (printed: unknown): string[] => {
   const report = Report.parse(printed);
+  if (report.lost) return lostLines(report, report.lost);
   const { id, time, kind, domain, file, rows, stored, duplicates, replaced, deleted, takenBack } = report;
   return [
     `${id ? `import ${id}  ` : ''}${inSeconds(time)}  ${domain || kind}  ${file || '(standard input)'}`,

@@ -28,6 +28,7 @@ export {
   domainNamed,
   isWithoutPeople,
   namesItsPerson,
+  ownerChainOf,
   ownerLinkOf,
   storedFields,
   storedTables,

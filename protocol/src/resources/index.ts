@@ -99,4 +99,10 @@ export {
 } from './vault-rules.ts';
 export { ApprovalEntry, MAX_STUDY_LENGTH, type ApprovalStatus } from './vault-approvals.ts';
 export { currentAddress, KeyChange, withFormerAddresses } from './key-changes.ts';
-export { HOW_TO_SUPPLY, tableNotices, TablesReport } from './tables-report.ts';
+export {
+  HOW_TO_SUPPLY,
+  missingImportsNotice,
+  tableNotices,
+  TablesReport,
+  type MissingImports,
+} from './tables-report.ts';

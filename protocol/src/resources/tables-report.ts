@@ -2,6 +2,15 @@
 import * as z from 'zod';
 import { someOf } from '../core/lists.ts';
 
+/** The imports that a restore lost, and that have neither returned nor been waived (B8). */
+const MissingImports = z.object({
+  count: z.int(),
+  tables: z.array(z.string()),
+  /** The first few, each by its file and time. */
+  named: z.array(z.string()),
+});
+export type MissingImports = z.infer<typeof MissingImports>;
+
 export const TablesReport = z.object({
   /** The group has voted for other tables than those that the owner has accepted. */
   isChangeWaiting: z.boolean(),
@@ -9,14 +18,28 @@ export const TablesReport = z.object({
   unsupplied: z.record(z.string(), z.array(z.string())),
   /** The unsupplied columns that the owner has yet to import or declare. */
   awaited: z.array(z.string()),
+  missing: MissingImports.optional(),
 });
 export type TablesReport = z.infer<typeof TablesReport>;
 
 export const HOW_TO_SUPPLY =
   'Import all rows with vault import --replace all, or read a database with vault sources --compare. If the stored rows are complete as they are, list the fields that you supply in spec.domains[].fields.';
 
+export const missingImportsNotice = ({ count, tables, named }: MissingImports, vault: string) => {
+  const [namespace, name] = vault.split('/');
+  const others = count > named.length ? ` and ${count - named.length} more` : '';
+  const files = named.length > 0 ? `: ${named.join(', ')}${others}` : '';
+  const sentences = [
+    `Since a restore, the Vault lacks ${count === 1 ? '1 import' : `${count} imports`}${files}.`,
+    `It answers no Task on ${someOf(tables, 3)}.`,
+    'Import the files again, oldest first; those of spec.sources come by themselves.',
+    `For the list, and for files that are gone: kubectl symphony vault imports ${name} -n ${namespace}`,
+  ];
+  return { type: 'RecordsComplete', reason: 'RecordsMissing', message: sentences.join(' ') };
+};
+
 /** Returns the conditions that are false, for the Vault's status and the owners' console. */
-export const tableNotices = ({ isChangeWaiting, awaited }: TablesReport, vault: string) => {
+export const tableNotices = ({ isChangeWaiting, awaited, missing }: TablesReport, vault: string) => {
   const [namespace, name] = vault.split('/');
   const waiting = {
     type: 'TablesAccepted',
@@ -28,5 +51,9 @@ export const tableNotices = ({ isChangeWaiting, awaited }: TablesReport, vault: 
     reason: 'ColumnNotSupplied',
     message: `Answers say that this Vault does not supply ${someOf(awaited, 3)}. ${HOW_TO_SUPPLY}`,
   };
-  return [...(isChangeWaiting ? [waiting] : []), ...(awaited.length > 0 ? [lacking] : [])];
+  return [
+    ...(missing ? [missingImportsNotice(missing, vault)] : []),
+    ...(isChangeWaiting ? [waiting] : []),
+    ...(awaited.length > 0 ? [lacking] : []),
+  ];
 };

@@ -14,6 +14,7 @@ import { FolderBackupStorage } from '@scs/vault/internal/backup/storage.ts';
 import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';
 import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { ReceiptFolders } from '@scs/vault/internal/receipts/folders.ts';
+import { noteLostImport } from '@scs/vault/internal/store/imports/lost-imports.ts';
 import { readSubjectConsents, readSubjectRecords } from '@scs/vault/internal/store/subjects/subject-view.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aCannedReader, aReadingVault } from '@scs/vault/testing/a-reading-vault.ts';
@@ -281,4 +282,15 @@ test.each([
   await writeFile(at('kubeconfig'), server.kubeconfig);
   const environment = { PATH: dirname(await ensureKubectl()) };
   expect((await vault('backups', ['--kubeconfig', at('kubeconfig')], { environment })).err).toContain(sentence);
+});
+
+test('B8: a missing import is listed, and waived by the ID in that list', async () => {
+  const delivery = { file: 'march.csv', source: '', time: 0n, corrects: false, again: false };
+  await store.database.write((sql) =>
+    noteLostImport(sql, { domain: DOMAIN, digest: 'ab'.repeat(32) }, 1000n, delivery),
+  );
+  const line = `abababababab  1970-01-01T00:00:00Z  ${DOMAIN}  march.csv`;
+  expect(await printed('imports')).toMatch(new RegExp(`^MISSING ${line}$.*--waive ID`, 'ms'));
+  expect(await printed('import', '--waive', 'abababababab')).toMatch(/^waived: march.csv/);
+  expect(await printed('imports')).toMatch(new RegExp(`lost ${line}\n  waived: \\S+$`));
 });

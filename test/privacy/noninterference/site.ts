@@ -3,6 +3,7 @@ import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { vi } from 'vitest';
 import { importConsents, importRecords } from '@scs/vault/internal/import/import.ts';
+import { missingSummary, waiveImports } from '@scs/vault/internal/import/missing.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { OURS, ROASTERY } from '@scs/vault/testing/a-group.ts';
 import { copiedIn, openStore } from '@scs/vault/testing/a-store.ts';
@@ -70,9 +71,13 @@ export class Site implements AsyncDisposable {
       this.#hasBackup = true;
       return this.#whileStopped(() => this.#copy('data', 'backup'));
     },
-    restore: () => {
+    restore: async () => {
       this.#mayLackAnn = true;
-      return this.#hasBackup && this.#whileStopped(() => this.#copy('backup', 'data'));
+      if (!this.#hasBackup) return;
+      await this.#whileStopped(() => this.#copy('backup', 'data'));
+      // Without a waiver, the rest of the script would meet only refusals.
+      const missing = await this.store.database.read((sql) => missingSummary(sql, TABLES));
+      for (const table of missing?.tables ?? []) await waiveImports(this.store, table, quiet);
     },
     'an hour passes': () => pass(HOUR_MS),
     'a month passes': async () => {

@@ -14,15 +14,15 @@ import type { Site } from './site.ts';
 export type YearEvent = (pilot: Pilot, site: Site) => Promise<void>;
 
 export const peopleWithdraw: YearEvent = async (_, site) => {
-  const [revoking, erasing] = site.consenting.filter((patient) => patient !== FAITHFUL) as [number, number];
+  const [revoking, erasing] = site.declared.consenting.filter((patient) => patient !== FAITHFUL) as [number, number];
   await site.must('consent', { subject: nameOf(revoking), usage: 'analytics', state: 'revoked' });
-  site.revoked.add(revoking);
+  site.declared.revoke(revoking);
   await site.must('erase', { subject: nameOf(erasing) });
-  site.erased.add(erasing);
+  site.declared.erase(erasing);
 };
 
 export const patientsAreEnrolled: YearEvent = async (_, site) => {
-  site.patients += 40;
+  site.declared.patients += 40;
   await Promise.all([site.importAll(), site.spec.backup && site.must('backup')]);
 };
 
@@ -45,7 +45,7 @@ export const columnIsAdded: YearEvent = async (pilot, late) => {
   }
   const question = ['sql', `SELECT count(*) AS patients FROM ${TABLE} WHERE ${column}`, '--budget', '2%', '-o', 'json'];
   const truthAt = (some: readonly Site[]): number =>
-    some.flatMap(({ consenting }) => consenting.filter(hasFinding)).length;
+    some.flatMap(({ declared }) => declared.consenting.filter(hasFinding)).length;
   const partial = expectNear(await pilot.must(...question), truthAt(sites.filter((site) => site !== late)));
   expect(partial.warnings.join()).toContain(`not supplied by ${late.vault}`);
   await supplyColumns(late);

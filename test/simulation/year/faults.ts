@@ -1,5 +1,5 @@
 /** The faults of a simulated year. Each ends with no step but those that the product prints. */
-import { cp, mkdir, rm } from 'node:fs/promises';
+import { cp, rm } from 'node:fs/promises';
 import { expect } from 'vitest';
 import type { PlainFit } from '@scs/client';
 import type { VaultPart } from '@scs/protocol/task';
@@ -45,15 +45,9 @@ export const oldVolumeIsPutBack: YearEvent = async (pilot, site) => {
 };
 
 const loseAndRestore = async (pilot: Pilot, site: Site): Promise<void> => {
-  await site.stop();
-  await rm(site.at('data'), { recursive: true });
-  await mkdir(site.at('data'));
-  await site.start();
-  const [, advice = ''] = /run: kubectl symphony ([^.]+)/.exec(site.said.message) ?? [];
-  const printed = await pilot.must(...advice.split(' '), '--yes');
-  expect(printed).toMatch(/^Import .*again/m);
-  if (!site.spec.backup) expect(site.said.reason).toBe('RecordsMissing');
-  await site.importAll();
+  const printed = await pilot.loseAndRestore(site);
+  expect(printed).toMatch(site.spec.backup ? /no missing import/ : /lacks \d+ imports?: patients-\d+.csv/);
+  for (const { file } of await site.missingImports()) await site.importFile(file);
 };
 
 export const volumeIsLost: YearEvent = async (pilot, site) => {

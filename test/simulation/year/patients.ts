@@ -13,17 +13,19 @@ columns:
 ${['smoker', 'died', ...laterColumns].map((column) => `  ${column}: boolean`).join('\n')}
 `;
 
-export const nameOf = (patient: number): string => `patient-${patient}`;
+export const nameOf = (patient: number): string => `patient-${patient}@example.org`;
 /** The value of every column that is added later. */
 export const hasFinding = (patient: number): boolean => patient % 3 === 0;
 
-/** An export has everybody, as the hospital's database knows nothing of the Vault's erasures. */
-export const exportOf = (patients: number, laterColumns: readonly string[]): string => {
+/** An export has everybody from `first` on, as the hospital's database knows of no erasure. */
+export const exportOf = (patients: number, laterColumns: readonly string[], first = 0): string => {
   const rows = Array.from({ length: patients }, (_, patient) => {
     const smokes = patient % 20 < 10;
     const died = patient % 10 < (smokes ? 5 : 2);
     const age = 40 + (Math.floor(patient / 20) % 40);
     return [nameOf(patient), age, smokes, died, ...laterColumns.map(() => hasFinding(patient))];
   });
-  return [['subject', 'age', 'smoker', 'died', ...laterColumns], ...rows].map((row) => `${row.join()}\n`).join('');
+  return [['subject', 'age', 'smoker', 'died', ...laterColumns], ...rows.slice(first)]
+    .map((row) => `${row.join()}\n`)
+    .join('');
 };

@@ -1,5 +1,5 @@
 /** A pilot of three hospitals in one process, under a calendar that the test advances. */
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { vi } from 'vitest';
 import { parse } from 'yaml';
@@ -122,6 +122,16 @@ export class Pilot implements AsyncDisposable {
     await site.importAll();
     await site.register();
     this.sites.push(site);
+  }
+
+  /** Empties the Vault's volume, runs the command that it then advises, and returns the output. */
+  async loseAndRestore(site: Site): Promise<string> {
+    await site.stop();
+    rmSync(site.at('data'), { recursive: true });
+    mkdirSync(site.at('data'));
+    await site.start();
+    const [, advice = ''] = /run: kubectl symphony ([^.]+)/.exec(site.said.message) ?? [];
+    return this.must(...advice.split(' '), '--yes');
   }
 
   /** Runs a command of the plugin. */

@@ -1,12 +1,15 @@
 /** The promises that must hold after every event of a simulated year. */
 import { expect } from 'vitest';
 import type { PlainAnswer } from '@scs/client';
+import type { TaskRecord } from '@scs/protocol/task';
 import type { SubjectUse } from '@scs/vault/internal/store/subjects/subject-view.ts';
 import { nameOf, TABLE } from './patients.ts';
 import type { Pilot } from './pilot.ts';
 import type { Site } from './site.ts';
 
-export const QUESTION = ['sql', `SELECT count(*) AS patients FROM ${TABLE}`, '--fresh', '-o', 'json'];
+const COUNT = `SELECT count(*) AS patients FROM ${TABLE}`;
+export const QUESTION = ['sql', COUNT, '--fresh', '-o', 'json'];
+export const OF_ANY_SITE = ['--quorum', '1', '--budget', '0.2%', '-o', 'json'];
 /** This patient never revokes, and so is charged for every task. */
 export const FAITHFUL = 0;
 
@@ -23,20 +26,34 @@ export const expectNear = (printed: string, truth: number): PlainAnswer => {
   return answer;
 };
 
-/** Noise would hide one revoked person, so each site's exact count is checked too. */
-export const expectAnswer = async (pilot: Pilot): Promise<void> => {
-  const { sites } = pilot;
-  const counts = sites.map(({ consenting }) => consenting.length);
-  const { tasks } = expectNear(
-    await pilot.must(...QUESTION),
-    counts.reduce((all, one) => all + one),
+/** Noise would hide one revoked person, so the model judges each site's exact count. */
+const expectAsDeclared = ({ masters, sites }: Pilot, printed: string): TaskRecord => {
+  const { name, coverage } = (JSON.parse(printed) as PlainAnswer).tasks.at(-1)!;
+  const task = masters.tasks.find((one) => one.name === name)!;
+  const counts = sites.flatMap(({ vault, computed, declared }) =>
+    (computed.get(task.uid) ?? []).map(([exact]) => ({ vault, declared, count: Number(exact) / ONE_PERSON })),
   );
-  const { uid, survivors } = pilot.masters.tasks.find(({ name }) => name === tasks.at(-1)!.name)!;
-  expect(survivors).toEqual(sites.map(({ vault }) => vault));
-  expect(sites.map(({ computed }) => computed.get(uid)?.map(([count]) => Number(count) / ONE_PERSON))).toEqual(
-    counts.map((count) => [count]),
+  for (const { vault, declared, count } of counts) {
+    const breach = declared.breachBy(task.spec.submitter, count);
+    if (breach) throw new Error(`${vault}: ${breach}`);
+  }
+  expect(counts.map(({ vault }) => vault)).toEqual(task.survivors);
+  expect(coverage?.complete).toBe(counts.length === sites.length);
+  expectNear(
+    printed,
+    counts.reduce((all, { count }) => all + count, 0),
   );
+  return task;
 };
+
+export const expectAnswer = async (pilot: Pilot): Promise<void> => {
+  const { survivors } = expectAsDeclared(pilot, await pilot.must(...QUESTION));
+  expect(survivors).toEqual(pilot.sites.map(({ vault }) => vault));
+};
+
+/** Asks during a fault. A site may stay away, but one that answers must do so as declared. */
+export const askWhoeverAnswers = async (pilot: Pilot, statement = COUNT): Promise<TaskRecord> =>
+  expectAsDeclared(pilot, await pilot.must('sql', statement, '--fresh', ...OF_ANY_SITE));
 
 /** Each task that saw records is in the Vault's own ledger, and no year is overspent. */
 export const expectBudgetKept = async ({ world }: Pilot, site: Site): Promise<void> => {
@@ -55,6 +72,6 @@ export const expectBudgetKept = async ({ world }: Pilot, site: Site): Promise<vo
 };
 
 export const expectErasuresKept = async (site: Site): Promise<void> => {
-  for (const patient of site.erased)
+  for (const patient of site.declared.erased)
     expect(await site.command('subject', { subject: nameOf(patient) })).toMatchObject({ code: 'SubjectUnknown' });
 };

@@ -1,11 +1,12 @@
 /** Leads a pilot through a list of events, and checks its promises after each. */
 import fc from 'fast-check';
 import * as changes from './changes.ts';
+import * as declarations from './declarations.ts';
 import * as faults from './faults.ts';
 import { DAY_MS, Pilot } from './pilot.ts';
 import { expectAnswer, expectBudgetKept, expectErasuresKept } from './promises.ts';
 
-const events = { ...changes, ...faults };
+const events = { ...changes, ...declarations, ...faults };
 type EventName = keyof typeof events;
 
 export interface Step {

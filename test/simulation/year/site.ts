@@ -2,10 +2,17 @@
  * A hospital in a simulated year. It runs the Vault's whole program on folders that stand for its
  * volumes, and real sidecars and executors. This class does the work of its agent and kubelet.
  */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { RESTORE_BACKUP, RESTORE_REQUEST, TablesReport, VaultSpec, type Vault } from '@scs/protocol/resources';
+import {
+  RESTORE_BACKUP,
+  RESTORE_REQUEST,
+  tableNotices,
+  TablesReport,
+  VaultSpec,
+  type Vault,
+} from '@scs/protocol/resources';
 import { isSliceDue } from '@scs/protocol/rules';
 import { mayAggregate } from '@scs/protocol/task';
 import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
@@ -22,8 +29,10 @@ import { restorableCondition } from '@scs/operator/internal/agent/vaults/restora
 import { callAdminSocket, importFrom } from '@scs/vault/internal/admin/client.ts';
 import type { AdminOutcome } from '@scs/vault/internal/admin/outcome.ts';
 import { readConfig, readEnvironment } from '@scs/vault/internal/config.ts';
+import type { LostReport } from '@scs/vault/internal/import/missing.ts';
 import { serve } from '@scs/vault/internal/serving-process.ts';
 import { httpfsExtension } from '../../../vault/scripts/fetch-extensions.ts';
+import { Declared } from './declared.ts';
 import type { YearMasters } from './masters.ts';
 import { exportOf, PATIENTS, TABLE } from './patients.ts';
 
@@ -35,14 +44,17 @@ const succeeded = (outcome: AdminOutcome): Extract<AdminOutcome, { ok: true }> =
   return outcome;
 };
 
+interface PatientFile {
+  readonly text: string;
+  readonly replace?: 'all';
+}
+
 export class Site {
   readonly name: string;
   readonly vault: string;
   spec: VaultSpec;
-  patients = PATIENTS;
+  readonly declared = new Declared(PATIENTS);
   readonly columns: string[] = [];
-  readonly revoked = new Set<number>();
-  readonly erased = new Set<number>();
   /** The exact sums of each run of the executor, before the noise, by task. */
   readonly computed = new Map<string, (readonly string[])[]>();
   /** With false, the pods of slices stay pending. Aggregators run through every fault. */
@@ -53,6 +65,8 @@ export class Site {
   #address = '';
   #process: { readonly stop: AbortController; readonly ended: Promise<void> } | undefined;
   readonly #pods = new Map<string, Promise<TestEnclave>>();
+  /** The owner keeps each file that it has imported, by name. */
+  readonly #files = new Map<string, PatientFile>();
   readonly #group: WorldGroup;
   readonly #masters: YearMasters;
   readonly #folder: string;
@@ -64,7 +78,7 @@ export class Site {
     this.#group = group;
     this.#masters = masters;
     this.#folder = folder;
-    for (const volume of ['data', 'journal', 'backups']) mkdirSync(this.at(volume), { recursive: true });
+    for (const volume of ['data', 'journal', 'backups', 'import']) mkdirSync(this.at(volume), { recursive: true });
     writeFileSync(this.at('key'), digestOf(`secret of ${name}`));
   }
 
@@ -72,17 +86,16 @@ export class Site {
     return join(this.#folder, name);
   }
 
-  /** The patients whom an answer must count. */
-  get consenting(): number[] {
-    const all = Array.from({ length: this.patients }, (_, patient) => patient);
-    return all.filter((patient) => !this.revoked.has(patient) && !this.erased.has(patient));
+  #writeManifest(): void {
+    this.declared.submitters = [this.spec.actors].flat();
+    writeFileSync(this.at('spec.json'), JSON.stringify(this.spec));
   }
 
   /** Returns once the Vault serves, waits for its owner, or has ended with an error. */
   async start(): Promise<void> {
     await this.stop();
     this.#address = `127.0.0.1:${await freePort()}`;
-    writeFileSync(this.at('spec.json'), JSON.stringify(this.spec));
+    this.#writeManifest();
     const environment = readEnvironment({
       ...this.#group.environmentOf(this.name, this.#folder),
       SCS_VAULT: this.vault,
@@ -92,6 +105,7 @@ export class Site {
       SCS_SCRATCH: this.at('scratch'),
       SCS_JOURNAL: this.at('journal'),
       SCS_BACKUP: this.at('backups'),
+      SCS_IMPORT: this.at('import'),
       SCS_HTTPFS: await httpfsExtension(),
       SCS_LISTEN: this.#address,
       SCS_THREADS: '1',
@@ -109,7 +123,8 @@ export class Site {
   async stop(): Promise<void> {
     const running = this.#process;
     // A real process would end with its backup, and here that would go on beside the next start.
-    if (running && this.spec.backup && this.said.reason === 'Serving' && this.#isBackupDue()) await this.must('backup');
+    if (running && this.spec.backup && this.#health?.ready && this.said === this.#health && this.#isBackupDue())
+      await this.must('backup');
     this.#process = undefined;
     await this.#endPods((key) => key.startsWith('slice'));
     running?.stop.abort();
@@ -133,12 +148,16 @@ export class Site {
     this.#masters.changed();
   }
 
+  get #tables(): TablesReport {
+    return TablesReport.parse(JSON.parse(this.#health!.tables));
+  }
+
   /** Tells the masters of a new or changed offer. */
   async register(): Promise<void> {
     await this.#leave();
     const { publicKey, noiseKeyCommitment, journalSequence: sequence, journalHead: head } = this.#health!;
     const { actors, sizeBand } = this.spec;
-    const domains = withUnsupplied(this.spec.domains, TablesReport.parse(JSON.parse(this.#health!.tables)).unsupplied);
+    const domains = withUnsupplied(this.spec.domains, this.#tables.unsupplied);
     const revision = (this.#masters.world.state.get('vault', this.vault)?.revision ?? 0) + 1;
     const offer = { publicKey, noiseKeyCommitment, domains, actors, sizeBand, revision, journal: { sequence, head } };
     const fault = this.#masters.decide(registerCommand(this.#group, anOffer(this.vault, offer)));
@@ -152,6 +171,13 @@ export class Site {
     await this.register();
   }
 
+  /** The changed manifest reaches the running Vault, but no new pod starts and no offer is made. */
+  async applyWithoutRollout(spec: VaultSpec): Promise<void> {
+    this.spec = spec;
+    this.#writeManifest();
+    await this.#leave();
+  }
+
   /** Runs one of the owner's commands. */
   async command(verb: string, body: object = {}): Promise<AdminOutcome> {
     return callAdminSocket(this.at('data'), verb, { body: JSON.stringify(body) });
@@ -161,16 +187,45 @@ export class Site {
   }
 
   async importAll(): Promise<void> {
-    const query = {
-      domain: TABLE,
-      format: 'csv',
-      replace: 'all',
-      grant: 'analytics',
-      basis: 'The study was approved.',
-    };
-    const input = Readable.from([Buffer.from(exportOf(this.patients, this.columns))]);
+    await this.#importNew({ text: exportOf(this.declared.patients, this.columns), replace: 'all' });
+  }
+  /** Imports a file that has only the new patients, and returns its name. */
+  enrol(count: number): Promise<string> {
+    const first = this.declared.patients;
+    this.declared.patients += count;
+    return this.#importNew({ text: exportOf(first + count, this.columns, first) });
+  }
+  async #importNew(file: PatientFile): Promise<string> {
+    const name = `patients-${this.#files.size + 1}.csv`;
+    this.#files.set(name, file);
+    await this.importFile(name);
+    return name;
+  }
+  async importFile(name: string): Promise<void> {
+    const { text, replace } = this.#files.get(name)!;
+    const query = { domain: TABLE, format: 'csv', name, replace, grant: 'analytics', basis: 'The study was approved.' };
+    const input = Readable.from([Buffer.from(text)]);
     succeeded(await importFrom({ data: this.at('data'), kind: 'records', query, input, say: () => undefined }));
-    await this.#leave('RecordsMissing', 'Importing');
+    await this.#leave('Importing');
+  }
+
+  async missingImports(): Promise<LostReport[]> {
+    const lines: string[] = [];
+    succeeded(await callAdminSocket(this.at('data'), 'imports', { say: (line) => lines.push(line) }));
+    return lines
+      .map((line) => JSON.parse(line) as LostReport)
+      .filter(({ kind, lost }) => kind === 'lost' && !lost.waived);
+  }
+  async waive(which: string): Promise<void> {
+    succeeded(await callAdminSocket(this.at('data'), 'waive', { query: { which } }));
+  }
+
+  /** Exports the consents to the import volume, and returns once the Vault has read its sources. */
+  readConsents(text: string): Promise<AdminOutcome> {
+    const [path, anHourAgo] = [this.at('import/consents.csv'), new Date(Date.now() - HOUR_MS)];
+    writeFileSync(path, text);
+    utimesSync(path, anHourAgo, anHourAgo);
+    return this.command('sources');
   }
 
   /** Answers the plugin's request for the Vault's object. A patch may ask for a restore. */
@@ -186,7 +241,8 @@ export class Site {
     const ready = { type: 'Ready', status: reason === 'Serving' ? 'True' : 'False', reason, message };
     const vault = { metadata: { namespace: this.name, name: 'hospital' }, spec: this.spec } as Vault;
     const restorable = restorableCondition({ vault, ready, hasJournalCopy: true, health: undefined });
-    const conditions = [ready, restorable].map((condition) => ({ ...condition, lastTransitionTime: '' }));
+    const notices = tableNotices(this.#tables, this.vault).map((notice) => ({ ...notice, status: 'False' }));
+    const conditions = [ready, restorable, ...notices].map((condition) => ({ ...condition, lastTransitionTime: '' }));
     const isOpen = !['Opening', 'Importing'].includes(reason);
     const lastRestore: unknown = isOpen && this.#health?.lastRestore ? JSON.parse(this.#health.lastRestore) : undefined;
     return { ...vault, status: { conditions, lastRestore } };

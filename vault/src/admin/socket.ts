@@ -11,6 +11,7 @@
  *   POST /check-consents?...   like /consents, but stores nothing
  *   POST /upload-key   gives the key with which the client encrypts an upload's kept part
  *   POST /undo?id=<number of an import>
+ *   POST /waive?which=<ID of a missing import, or a table>
  *   POST /backup, /backups, /rotate-key, /recover-key, /imports, /receipts, /audiences
  *   POST /sources[?compare=true&confirm=<name of a source>]
  *   POST /consent {subject, usage, state}
@@ -40,6 +41,7 @@ import { ActivationError, type ActivationCommands } from '../activation/commands
 import { WebhookError } from '../activation/webhook.ts';
 import { BackupError } from '../backup/storage.ts';
 import { ImportError } from '@scs/ingest';
+import { lostReports, waiveImports } from '../import/missing.ts';
 import { importReports } from '../import/report.ts';
 import { JournalError } from '../journal/copy.ts';
 import { KeyError } from '../keys/key-source.ts';
@@ -166,6 +168,10 @@ const answer = async (
       return { ok: true, key: uploadKeyOf(store.keys) };
     case 'POST /undo':
       return takeImportBack(store, url, say);
+    case 'POST /waive':
+      await waiveImports(store, url.searchParams.get('which') ?? '', say);
+      for (const notice of await noticesOf({ store, tables })) say(`note: ${notice}`);
+      return { ok: true };
     case 'POST /backup':
       say(await upkeep.backup(() => say('copying the Vault')));
       return { ok: true };
@@ -174,6 +180,7 @@ const answer = async (
       return { ok: true };
     case 'POST /imports':
       for (const report of await importReports(store)) say(JSON.stringify(report));
+      for (const report of await lostReports(store)) say(JSON.stringify(report));
       return { ok: true };
     case 'POST /sources':
       return readSources(sources, url, say);

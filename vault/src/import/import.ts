@@ -24,6 +24,7 @@ import { loadRecords } from './delivery/records.ts';
 import { stage, type StagedFile, type StagingRules } from './staging.ts';
 import { namesPeople } from './delivery/staged-people.ts';
 import type { ImportFile } from './table.ts';
+import type { Supersedes } from '../store/imports/lost-imports.ts';
 import type { ImportShape } from '../store/imports/shapes.ts';
 
 export type { Delivery, ImportResult, Progress };
@@ -106,6 +107,16 @@ const shapeOf = (
   };
 };
 
+const supersededBy = (
+  { origin, asSource, isComplete, mapping }: RecordOptions,
+  replaces: Replaces | undefined,
+): Supersedes | undefined => {
+  if (isComplete) return 'source';
+  if (replaces?.period !== 'all') return origin && mapping?.cumulative ? 'file' : undefined;
+  if (replaces.delivery === 'folder') return 'folders';
+  return (origin ?? asSource) === undefined ? 'table' : 'source';
+};
+
 /**
  * Imports a domain's records. Without a mapping, the columns are `subject` and the attributes, by
  * their short or full names. Throws ImportError.
@@ -145,6 +156,7 @@ export const importRecords = (
     readAs: version,
     reading: hash('sha256', JSON.stringify([mapping, replaces, ...described])),
     corrects: hasOneRow || replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
+    supersedes: supersededBy(options, replaces),
     stage: async (sql, table) => withSamePeople(sql, store.catalogue, domain, await stage(sql, table, rules)),
     shapeOf: (staged) => shapeOf(staged, file, origin?.name ?? asSource, isFull),
     load: (step) =>

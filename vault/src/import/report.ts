@@ -12,6 +12,7 @@ import type { VaultStore } from '../store/vault-store.ts';
 import type { ImportResult } from './delivery/delivery.ts';
 import { findingOf } from './findings.ts';
 import type { UnmatchedCount } from './staging.ts';
+import type { Supersedes } from '../store/imports/lost-imports.ts';
 import type { ImportShape } from '../store/imports/shapes.ts';
 
 export interface ImportReport {
@@ -79,19 +80,20 @@ interface Imported extends Pick<ImportReport, 'kind' | 'domain' | 'file' | 'sour
   readonly again: boolean;
   readonly days: Days | undefined;
   readonly shape: ImportShape | undefined;
+  readonly supersedes?: Supersedes | undefined;
 }
 export const recordReport = (sql: Sql, imported: Imported, result: ImportResult): Promise<void> => {
-  const { days = { first: null, last: null }, reading = null, ...rest } = imported;
+  const { days = { first: null, last: null }, reading = null, supersedes = null, ...rest } = imported;
   const { rows, duplicates, replaced, deleted } = result;
   const unmatched = JSON.stringify(result.unmatched);
   const notes = JSON.stringify(result.notes);
   const findings = JSON.stringify(SavedFindings.parse(result.findings ?? []));
   const shape = JSON.stringify(imported.shape) ?? null;
   return sql.run(
-    `INSERT INTO import_reports (id, time, kind, domain, file, source, digest, reading, again, first_day, last_day, rows, stored, duplicates, replaced, deleted, unmatched, notes, findings, shape)
+    `INSERT INTO import_reports (id, time, kind, domain, file, source, digest, reading, again, first_day, last_day, rows, stored, duplicates, replaced, deleted, unmatched, notes, findings, shape, supersedes)
        VALUES ($id::BIGINT, $time::BIGINT, $kind, $domain, $file, $source, $digest, $reading, $again, $first::DATE, $last::DATE,
-         $read::BIGINT, $rows::BIGINT, $duplicates::BIGINT, $replaced::BIGINT, $deleted::BIGINT, $unmatched, $notes, $findings, $shape)`,
-    { ...rest, ...days, reading, rows, duplicates, replaced, deleted, unmatched, notes, findings, shape },
+         $read::BIGINT, $rows::BIGINT, $duplicates::BIGINT, $replaced::BIGINT, $deleted::BIGINT, $unmatched, $notes, $findings, $shape, $supersedes)`,
+    { ...rest, ...days, reading, rows, duplicates, replaced, deleted, unmatched, notes, findings, shape, supersedes },
   );
 };
 

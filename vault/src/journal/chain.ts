@@ -24,6 +24,7 @@ export type JournalKind =
   | 'lost'
   | 'records'
   | 'undo'
+  | 'waive'
   | 'consents'
   | 'consent'
   | 'subject-key'

@@ -34,6 +34,7 @@ import { encodeReadSet } from '../store/snapshots/read-set.ts';
 import { rowsRefusal } from './ranges/join-rows.ts';
 import { MANIFEST_PENDING, refusal, type Refusal } from './refusal.ts';
 import { reportBackIfAbsent } from './report-back.ts';
+import { missingRecordsRefusal } from './checks/records-check.ts';
 import { cachedRollbackRefusal } from './checks/rollback-check.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
 import { StoreError } from '../store/database/database.ts';
@@ -168,6 +169,10 @@ export class TaskFollower {
       rowsRefusal(record, store.vault, taskPolicy(record, this.#options)!, manifest.segments !== undefined) ??
       (await cachedRollbackRefusal(this.#options));
     if (refused) return { kind: 'refused', ...refused };
+    const missing = await missingRecordsRefusal(record.plan!, this.#options);
+    // A refusal would end a training that has begun. Without an answer, it waits for this Vault.
+    if (missing && (record.spec.round?.number ?? 1) > 1) throw new AnswerPostponed(missing.code, missing.message);
+    if (missing) return { kind: 'refused', ...missing };
     const use = ownLine(record, this.#options);
     if (!use) return { kind: 'refused', ...refusal('SpecInvalid', 'the record of the task is malformed') };
     const plan = record.plan!;

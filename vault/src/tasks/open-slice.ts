@@ -29,6 +29,7 @@ import { modelKeyOf, noiseSeed } from './noise-seed.ts';
 import { sealInput, type SealedPart } from './ranges/sealed-stream.ts';
 import { refusal, type Refusal } from './refusal.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
+import { missingRecordsRefusal } from './checks/records-check.ts';
 import { cachedRollbackRefusal } from './checks/rollback-check.ts';
 import { decodeReadSet, encodeReadSet, withoutKept, withoutSteps } from '../store/snapshots/read-set.ts';
 import type { Contents } from '../store/snapshots/segment-rows.ts';
@@ -143,7 +144,10 @@ export const admitEnclave = async (
   const refused = stored
     ? joinRefusal(record, context)
     : (taskRefusal(record, context) ?? runRefusal(reservation, context) ?? (await cachedRollbackRefusal(context)));
-  return refused ?? unbound ?? { record, reservation, stored };
+  const missing = stored ? undefined : await missingRecordsRefusal(record.plan!, context);
+  // The task was reserved before a restore. On this code its sidecar waits, and asks again.
+  const notYet = missing && refusal('NotReady', missing.message);
+  return refused ?? unbound ?? notYet ?? { record, reservation, stored };
 };
 
 /** Throws MastersUnavailable and StoreError. */

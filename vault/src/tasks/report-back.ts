@@ -2,6 +2,7 @@
 import { signStatement, versionHas } from '@scs/protocol/core';
 import { decodeRecord } from '@scs/protocol/log';
 import { isVaultAbsent } from '@scs/protocol/rules';
+import { missingImports } from '../store/imports/lost-imports.ts';
 import { certifiedProtocolVersion } from './certified.ts';
 import { cachedRollbackRefusal } from './checks/rollback-check.ts';
 import type { StatementSender } from './statements.ts';
@@ -19,6 +20,8 @@ export const reportBackIfAbsent = async (sender: StatementSender): Promise<void>
   // A refusal would end the trainings that wait for this Vault.
   const refused = await cachedRollbackRefusal(sender);
   if (refused) return;
+  const missing = await store.database.read((sql) => missingImports(sql, store.domains));
+  if (missing.length > 0) return;
   const statement = { vault: store.vault, since: record.away.since };
   const signature = signStatement(store.keys.signSeed, 'vault.return', genesisDigest, statement);
   await masters.submit({ type: 'vault.return', statement, signature }, { timeoutMs: TIMEOUT_MS });

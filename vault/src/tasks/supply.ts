@@ -8,6 +8,7 @@ import { tablesUsed } from '@scs/protocol/plan';
 import type { TablesReport, VaultSpec } from '@scs/protocol/resources';
 import type { ColumnRead } from '@scs/protocol/rules';
 import { MAX_UNSUPPLIED, RECEIPT_DOMAIN, wholeTable, type TaskRecord } from '@scs/protocol/task';
+import { missingSummary } from '../import/missing.ts';
 import type { Sql } from '../store/database/database.ts';
 import { laterFields, standingImports } from '../store/imports/shapes.ts';
 import { eventsOf } from '../store/tasks/task-events.ts';
@@ -85,7 +86,8 @@ export const tablesReport = (context: SupplyContext): Promise<TablesReport> =>
       if (lacking.length > 0) report.unsupplied[table] = lacking.map(({ column }) => column).toSorted();
       report.awaited.push(...lacking.filter(({ isAwaited }) => isAwaited).map(({ column }) => column));
     }
-    return report;
+    const missing = await missingSummary(sql, context.store.domains);
+    return { ...report, ...(missing && { missing }) };
   });
 
 /**

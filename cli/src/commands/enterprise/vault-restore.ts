@@ -21,19 +21,19 @@ const failure = (name: string, words: string): ScsError => {
   return relayedError(code, `Vault ${name} was not restored: ${message}.`);
 };
 
-/** Returns the id of the restored backup. */
+/** Returns the lines that tell of the finished restore. */
 const follow = async (
   { err, signal }: Invocation,
   objects: VaultObjects,
   name: string,
   request: string,
-): Promise<string> => {
+): Promise<string[]> => {
   let [shown, silent] = ['', 0];
   for (;;) {
     const [{ status }, pod] = await Promise.all([objects.vault(), objects.pod()]);
     const outcome = status?.lastRestore?.request === request ? status.lastRestore : undefined;
     if (outcome?.error !== undefined) throw failure(name, `${outcome.error}. It goes on with the data that it had`);
-    if (outcome) return outcome.backup;
+    if (outcome) return restoredLines(name, outcome.backup, status);
     const isOurs = pod?.metadata?.annotations?.[RESTORE_REQUEST] === request;
     const container = isOurs ? pod.status?.containerStatuses?.[0] : undefined;
     const ended = container?.state?.terminated ?? container?.lastState?.terminated;
@@ -88,16 +88,13 @@ const sourceText = (which: string, { lastBackupTime }: VaultStatus): string => {
   return lastBackupTime ? `its last backup, of ${lastBackupTime}` : 'its last backup';
 };
 
-const restoredLines = (name: string, id: string): string[] =>
+const restoredLines = (name: string, id: string, { conditions = [] }: VaultStatus = {}): string[] => [
   id === NO_BACKUP
-    ? [
-        `Vault ${name} is restored from its journal, with its keys and every consent, revocation, erasure and charge.`,
-        'Import all its files again; erased people are left out. The files of spec.sources come by themselves.',
-      ]
-    : [
-        `Vault ${name} is restored from backup ${id}, with every later consent, revocation, erasure and charge.`,
-        'Import again what came after the backup. The files of spec.sources come by themselves.',
-      ];
+    ? `Vault ${name} is restored from its journal, with its keys and every consent, revocation, erasure and charge.`
+    : `Vault ${name} is restored from backup ${id}, with every later consent, revocation, erasure and charge.`,
+  conditions.find(({ type }) => type === 'RecordsComplete')?.message ??
+    'It reports no missing import. A Vault before release 0.8.0 reports none: import again what came after its backup.',
+];
 
 const run = async (invocation: Invocation<'backup', 'new-volume' | 'yes'>, name: string): Promise<void> => {
   const given = invocation.text('backup');
@@ -127,8 +124,7 @@ const run = async (invocation: Invocation<'backup', 'new-volume' | 'yes'>, name:
   if (newVolume) await objects.deleteDataClaim();
   await objects.annotate({ [RESTORE_REQUEST]: request, [RESTORE_BACKUP]: which });
   try {
-    const id = await follow(invocation, objects, name, request);
-    for (const line of restoredLines(name, id)) invocation.out(line);
+    for (const line of await follow(invocation, objects, name, request)) invocation.out(line);
   } finally {
     // A leftover request would overwrite a volume that somebody puts back later.
     if (!invocation.signal.aborted) await objects.annotate({ [RESTORE_BACKUP]: null });

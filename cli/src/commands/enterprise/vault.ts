@@ -4,7 +4,7 @@ import { readMapping } from '../../import/mapping.ts';
 import { outputOption, type CliCommand } from '../../shell/command.ts';
 import { formatOf } from '../../shell/options.ts';
 import { forwardedArguments } from '../../shell/programs.ts';
-import { importLines } from '../../vault/import-lines.ts';
+import { importLines, missingAdvice } from '../../vault/import-lines.ts';
 import { awaitRegistration } from '../../vault/starting.ts';
 import { sendImport } from '../../vault/upload.ts';
 import { eachLine, vaultCommand } from '../../vault/verb.ts';
@@ -29,6 +29,7 @@ export const vaultImport = vaultCommand({
     '-f FILE --grant USAGES --basis TEXT',
     '--consents -f FILE [--check]',
     '--undo NUMBER',
+    '--waive ID|TABLE',
   ],
   about: 'Sends a file of this machine to the Vault, once that runs. The same file a second time adds nothing.',
   options: {
@@ -57,6 +58,7 @@ export const vaultImport = vaultCommand({
     replace: { value: 'PERIOD', help: 'the file replaces the records of 2026-03, 2026-03-02..2026-03-08, or all' },
     'as-source': { value: 'NAME', help: 'the source whose records it replaces, if the period has those of several' },
     undo: { value: 'NUMBER', help: 'take back the import that "vault imports" lists under this number' },
+    waive: { value: 'ID|TABLE', help: "answer without an import that a restore lost, or without all of a table's" },
     format: { value: 'FORMAT', help: 'csv, parquet, jsonl or xlsx (default: what the first bytes say)' },
     encoding: { value: 'NAME', help: 'encoding of a CSV file, such as latin1' },
     'time-zone': {
@@ -66,6 +68,11 @@ export const vaultImport = vaultCommand({
     name: { value: 'NAME', help: "the file's name in reports (default: its own)" },
   },
   run: async (invocation, vault) => {
+    if (invocation.text('waive') !== undefined) {
+      if ((invocation.text('file') ?? invocation.text('undo')) !== undefined)
+        throw new UsageError('--waive takes neither a file nor --undo. Run one command for each.');
+      return vault.call();
+    }
     if (invocation.text('undo') !== undefined) {
       if (invocation.text('file') !== undefined)
         throw new UsageError('--undo takes no file. Take the import back, then load the file.');
@@ -88,14 +95,14 @@ export const vaultImport = vaultCommand({
 
 export const vaultImports = vaultCommand({
   verb: 'imports',
-  about: 'Shows the latest imports, oldest first.',
+  about: 'Shows the latest imports, oldest first, and then those that a restore lost.',
   options: { output: outputOption('text, or json with the figures of each producer') },
   run: async (invocation, vault) => {
     const format = formatOf(invocation, ['text', 'json']);
     const reports = (await vault.lines()).map((line): unknown => JSON.parse(line));
     if (format === 'json') invocation.out(JSON.stringify(reports, null, 2));
     else if (reports.length === 0) invocation.err(`Vault ${vault.name} has no imports.`);
-    else invocation.out(reports.flatMap(importLines).join('\n'));
+    else invocation.out([...reports.flatMap(importLines), ...missingAdvice(reports)].join('\n'));
   },
 });
 

@@ -86,6 +86,7 @@ export const DEGRADED_REASONS: ReadonlySet<string> = new Set([
   'CatalogueNotAccepted',
   'ApprovalEntryInvalid',
   'KeyReplaced',
+  'RecordsMissing',
   'CompactionFailed',
   'SourceFailed',
   'ConsentsOverdue',
@@ -239,7 +240,7 @@ const submittersServed = ({ vault: { metadata }, health }: VaultInput): NewCondi
   return suspended > 0 ? unmet('SubmittersServed', 'SubmitterSuspended', message) : [];
 };
 
-/** These conditions exist only while a change of tables needs the owner (S1). */
+/** These conditions exist only while a table needs the owner (S1, B8). */
 const tableConditions = ({ vault: { metadata }, health }: VaultInput): NewCondition[] => {
   const notices = health?.tables ? tableNotices(health.tables, `${metadata.namespace}/${metadata.name}`) : [];
   return notices.flatMap(({ type, reason, message }) => unmet(type, reason, message));

@@ -14,7 +14,7 @@ import type { TaskProof } from '../result/proof.ts';
 import { coverageOfRounds, outageWarning, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
 import { notesOn, type FitAnswer } from './answer.ts';
 import type { TrainingQuote } from './quote.ts';
-import { isSuppliedSince, storedWithoutColumns } from '../task/unsupplied.ts';
+import { isSuppliedSince, storedWithGaps } from '../task/unsupplied.ts';
 
 const VAULT_LEFT = 'A Vault dropped out between the rounds, so they describe different people. Fit again.';
 const SUPPLY_CHANGED = 'A Vault supplied a column in only some rounds, so they describe different data. Fit again.';
@@ -55,7 +55,7 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
     warnings: [
       coverageWarning(coverage) ?? [],
       outageWarning(proof) ?? [],
-      stored ? storedWithoutColumns((proof.training?.parent ?? proof.task).metadata.name, coverage) : [],
+      stored ? storedWithGaps((proof.training?.parent ?? proof.task).metadata.name, coverage) : [],
       unansweredWarning(records.flatMap(({ reviews = [] }) => reviews)) ?? [],
     ].flat(),
     tasks: [

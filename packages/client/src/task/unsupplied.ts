@@ -4,6 +4,9 @@ import type { AskedVault } from './vault-availability.ts';
 
 type Lacking = Pick<Coverage, 'unsupplied'> | undefined;
 
+/** An outage or a restore leaves a Vault out for one of these reasons. */
+const MAY_PASS: ReadonlySet<string> = new Set(['Refused', 'NoAnswer', 'NoOutput']);
+
 const isWholeTable = (column: string): boolean => column.endsWith('.*');
 
 /** An offer says nothing exact about a whole table, so such an answer stays in use. */
@@ -13,11 +16,15 @@ export const isSuppliedSince = (coverage: Lacking, vaults: readonly AskedVault[]
     return !now.some(isWholeTable) && columns.some((column) => !isWholeTable(column) && !now.includes(column));
   });
 
-/** An offer follows an import only after some seconds, so each reuse says how to ask again. */
-export const storedWithoutColumns = (task: string, coverage: Lacking): string[] =>
-  coverage?.unsupplied
+/** No offer says at once that a gap has closed, so each reuse says how to ask again. */
+export const storedWithGaps = (task: string, coverage: Coverage | undefined): string[] => [
+  ...(coverage?.missing.some(({ reason }) => MAY_PASS.has(reason))
+    ? [`task/${task} was answered without those Vaults. If they have come back since, --fresh asks again.`]
+    : []),
+  ...(coverage?.unsupplied
     ? [`task/${task} was answered without those columns. If they have been imported since, --fresh asks again.`]
-    : [];
+    : []),
+];
 
 /** Warns before anything is paid. `readsIn` gives the question's columns in a Vault. */
 export const supplyWarnings = (

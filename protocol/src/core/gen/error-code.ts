@@ -228,6 +228,8 @@ export type ErrorCode =
   | 'ImageForeign'
   | 'ImageInvalid'
   | 'ImagesChanged'
+  | 'ImportNotMissing'
+  | 'ImportOutOfOrder'
   | 'Importing'
   | 'InitdataInvalid'
   | 'InitdataMissing'

@@ -14,6 +14,7 @@ import {
   type ImportNote,
 } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
+import { missingImports, type JournaledDelivery, type Supersedes } from '../../store/imports/lost-imports.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
 import { appendEntries, appendJournal } from '../../store/journaling/table.ts';
 import { unstage } from '../../store/staged.ts';
@@ -22,6 +23,7 @@ import { hasReturned, recordReturned, recordSeen, type SeenFile } from '../../st
 import type { VaultStore } from '../../store/vault-store.ts';
 import { contentOf, digestAs, digestWithPartitions, wasImported } from '../content.ts';
 import { saveLocalCounts } from '../local-attributes.ts';
+import { assertReturnsInOrder } from '../missing.ts';
 import { nextImportId, recordReport, type Days } from '../report.ts';
 import type { StagedFile, StagingRules } from '../staging.ts';
 import { withFormatErrors, withTable, type FileTable, type ImportFile } from '../table.ts';
@@ -62,6 +64,7 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | '
   readonly reading?: string;
   /** The file replaces or deletes records, so it matters what was imported after it. */
   readonly corrects?: boolean;
+  readonly supersedes?: Supersedes | undefined;
   /** Receives the lines that quote values of the file. */
   readonly tellOwner?: Progress | undefined;
   readonly stage: (sql: Sql, table: FileTable) => Promise<StagedFile>;
@@ -87,11 +90,11 @@ export const NOTHING: ImportResult = {
  * Marks all entries but the last with `more`, so that a partial replay does not count the file as
  * imported.
  */
-const withMore = async function* (parts: Loaded['journaled'], seen: SeenFile): AsyncGenerator<object, void> {
+const withMore = async function* (parts: Loaded['journaled'], common: object): AsyncGenerator<object, void> {
   let before: object | undefined;
   for await (const part of parts) {
     if (before) yield { ...before, more: true };
-    before = { ...seen, ...part };
+    before = { ...common, ...part };
   }
   if (before) yield before;
 };
@@ -188,6 +191,7 @@ export const importOnce = async (
   progress: Progress,
 ): Promise<ImportResult> => {
   const { kind, domain, file, name, origin, rules, readAs, reading, commit, loadRefused } = request;
+  const { corrects = false, supersedes } = request;
   const { subjectKey } = store.keys;
   progress(READING, { ...LOGGED, step: 0 });
   const { digest: content, ensureSame } = await contentOf(file.path);
@@ -217,6 +221,9 @@ export const importOnce = async (
     }
     const again = standing === 'again';
     progress(CHECKING, { ...LOGGED, step: 1 });
+    // A source reads its files in their order.
+    const missing = origin ? [] : await missingImports(sql, [domain]);
+    const returning = missing.find(({ digest }) => digest === seen.digest);
     const checked = await request.stage(sql, table);
     const staged = await withFormatErrors(file, () => identifyStaged(sql, checked, subjectKey));
     const step = { sql, id: await nextImportId(sql), seen, staged, again, subjectKey, progress };
@@ -230,7 +237,19 @@ export const importOnce = async (
     await Promise.allSettled([loading]);
     await ensureSame();
     const { journaled, source = origin?.name ?? '', days, ...loaded } = await loading;
-    const { sequence } = await appendEntries(sql, kind, withMore(journaled, seen));
+    const time = Date.now();
+    const delivery: JournaledDelivery = {
+      file: name,
+      source,
+      time: BigInt(time),
+      corrects,
+      again,
+      ...(returning && { position: returning.position }),
+      ...(supersedes && { supersedes }),
+      ...(days && { days }),
+    };
+    const common = kind === 'records' ? { ...seen, delivery } : seen;
+    const { sequence } = await appendEntries(sql, kind, withMore(journaled, common));
     if (namesPeople(staged.fields)) await journalNamesOfImport(sql, subjectKey);
     await unstage(sql);
     if (again) await recordReturned(sql, seen, sequence);
@@ -251,9 +270,10 @@ export const importOnce = async (
     const shape = request.shapeOf?.(staged);
     await recordReport(
       sql,
-      { id: step.id, time: Date.now(), kind, ...seen, file: name, source, reading, again, days, read, shape },
+      { id: step.id, time, kind, ...seen, file: name, source, reading, again, days, read, shape, supersedes },
       result,
     );
+    if (returning) await assertReturnsInOrder(sql, returning, corrects);
     return result;
   };
   const standing = await store.database.read((sql) => standingOf(sql, request, seen));

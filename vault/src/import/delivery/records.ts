@@ -2,7 +2,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { distinctNotes } from '@scs/ingest';
 import { recordsTable } from '../../store/database/schema.ts';
-import { wasTableLost } from '../../store/imports/lost-records.ts';
+import { hasLostImports } from '../../store/imports/lost-imports.ts';
 import { saveNameExpressions } from '../../store/imports/name-expressions.ts';
 import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import { insertRecords } from '../../store/records.ts';
@@ -36,7 +36,7 @@ const leaveOutErased = async (
   replaces: boolean,
 ): Promise<readonly UnmatchedCount[]> => {
   if (!(await isAnyErased(sql))) return [];
-  const since = mayRepeat || (await wasTableLost(sql, seen.domain)) ? 0n : await firstSeen(sql, seen);
+  const since = mayRepeat || (await hasLostImports(sql, seen.domain)) ? 0n : await firstSeen(sql, seen);
   if (since === undefined) return [];
   const erased = `id IN (SELECT id FROM ${STILL_ERASED} WHERE sequence > ${since})`;
   // A period's delivery also says which records a person does not have.

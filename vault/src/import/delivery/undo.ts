@@ -10,6 +10,7 @@ import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import { forgetOwnersFrom } from '../../store/links/revise-owners.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { isTableReadName, sourceNameOf, type Progress } from './delivery.ts';
+import { waiveTakenBack } from '../missing.ts';
 
 const refused = (why: string): ImportError => new ImportError('UndoRefused', why);
 const numbers = (rows: readonly Row[]): string => rows.map((row) => String(row['id'])).join(', ');
@@ -116,6 +117,7 @@ export const takeBackListed = async (
 ): Promise<void> => {
   const { domain = '', takenBack = [] } = source;
   if (takenBack.length === 0) return;
+  await waiveTakenBack(store, sourceNameOf(source), takenBack, progress);
   const listed = await store.database.read((sql) =>
     sql.rows(
       `SELECT id FROM import_reports WHERE domain = $domain AND coalesce(source, $source) = $source AND taken_back IS NULL AND again IS NOT TRUE

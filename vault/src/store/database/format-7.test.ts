@@ -1,4 +1,7 @@
 /** The seventh release's Vault in `testing/release-c2e230c1/study` opens whole, and goes on. */
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { TaskFollower } from '../../tasks/follower.ts';
@@ -8,6 +11,7 @@ import { manifest, recorded, releasedStore, releasedWorld, WRITTEN_AT } from '..
 import { openBackup, openVolume } from '../../testing/released-stores.ts';
 import { shownToOwners, vaultOf, verdictOn, type ReleasedVault } from '../../testing/released-vault.ts';
 import { shownBy } from '../../testing/store-contents.ts';
+import { missingImports } from '../imports/lost-imports.ts';
 import { firstBrokenSequence } from '../journaling/table.ts';
 import { readSubjectUses } from '../subjects/subject-view.ts';
 
@@ -42,7 +46,15 @@ describe.each([
     );
   });
 
-  // The backup lacks two imports.
+  test('B8: knows which imports it lacks', async () => {
+    const { world, store } = vault;
+    const lost = kind === 'backup' ? ['patient-late.csv', 'visit-late.csv'] : [];
+    const missing = await store.database.read((sql) => missingImports(sql, store.domains));
+    expect(missing.map(({ digest }) => digest)).toEqual(
+      lost.map((name) => hash('sha256', readFileSync(join(releasedStore(world).path, 'import', name)))),
+    );
+  });
+
   if (kind === 'volume')
     test("C4, C5: a further step adds to the study's total, and charges those who still consent", async () => {
       const { world, store } = vault;

@@ -19,6 +19,7 @@ import { loadDump } from '../../testing/load-dump.ts';
 import { chargesOf, plainSegment, snapshotRows } from '../../testing/store-contents.ts';
 import { CONSENTING } from '../subjects/consents.ts';
 import { featuresOf } from '../snapshots/features.ts';
+import { unreturnedImports } from '../imports/lost-imports.ts';
 import { firstBrokenSequence } from '../journaling/table.ts';
 import { SCHEMA_VERSION } from './schema.ts';
 import { readSubjectRecords } from '../subjects/subject-view.ts';
@@ -208,6 +209,7 @@ test("from a backup of release 9573b453: the journal's copy brings the later cha
 });
 
 const expectWhole = async (store: VaultStore): Promise<void> => {
+  expect(await store.database.read(unreturnedImports)).toEqual([]);
   expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
   expect(await store.reservation('t1')).toMatchObject({ state: 'committed', used: 7n });
   expect(await store.output('t1')).toMatchObject({ envelope: 'e1', height: 4n });

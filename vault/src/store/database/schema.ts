@@ -12,6 +12,7 @@ import {
 } from '@scs/protocol/catalogue';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import { COHORTS_MIGRATION } from '../budget/ledger-schema.ts';
+import { LOST_IMPORTS_MIGRATION } from '../imports/lost-imports-schema.ts';
 import { SEGMENTS_MIGRATION } from '../snapshots/segment-rows.ts';
 import { nameCodeSql } from '../subjects/spellings.ts';
 import { quoteIdentifier, type Database, type Row, type Sql } from './database.ts';
@@ -46,6 +47,7 @@ import { quoteIdentifier, type Database, type Row, type Sql } from './database.t
  * - import_reports: the rows that a file added, and the values that did not map and why. Only the
  *   operator sees them. Records refer to their report by `id`.
  * - seen_files: the sequence at which each file of records first came, even before a restore.
+ * - lost_imports: the imports that the journal replayed without their records (B8).
  * - taken_back: the files that a source does not load again with the same mapping.
  * - source_objects: how far each source was read (`import/readers/marks.ts`).
  * - local_attributes: names, types and counts of non-canonical columns per import, never their
@@ -262,6 +264,7 @@ const migrations: readonly (readonly string[])[] = [
        records VARCHAR NOT NULL)`,
     'CREATE TABLE awaited_erasures (folded VARCHAR NOT NULL, last_account BIGINT NOT NULL, sequence BIGINT NOT NULL)',
   ],
+  LOST_IMPORTS_MIGRATION,
 ];
 export const SCHEMA_VERSION = migrations.length;
 

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import type { Sql } from '../database/database.ts';
-import { wasTableLost } from './lost-records.ts';
+import { hasLostImports } from './lost-imports.ts';
 
 export const NameExpressions = z.array(z.object({ field: z.string(), sql: z.string() }));
 export type NameExpressions = z.infer<typeof NameExpressions>;
@@ -33,7 +33,7 @@ export const bindingExpressions = async (sql: Sql, domain: string): Promise<Name
   // Release 6 and earlier computed nothing, and saved nothing.
   const saved = NameExpressions.parse(JSON.parse(json ?? '[]'));
   const hasRowsIn = (table: string) => sql.hasRows(`${table} WHERE domain = $domain`, { domain });
-  if ((await hasRowsIn('imports')) || (await wasTableLost(sql, domain))) return saved;
+  if ((await hasRowsIn('imports')) || (await hasLostImports(sql, domain))) return saved;
   const wasImported = json !== undefined || (await hasRowsIn('import_reports'));
   return wasImported && (await dependsOnNames(sql)) ? saved : undefined;
 };

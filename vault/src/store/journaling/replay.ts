@@ -23,7 +23,7 @@ import { recordFeatureSet } from '../snapshots/features.ts';
 import { beginLinking, followLinks } from '../links/follow-links.ts';
 import { OwnedKey } from '../links/key-owners.ts';
 import { forgetOwnersFrom, restoreKeysOf } from '../links/revise-owners.ts';
-import { forgetLostFile, noteLostFile } from '../imports/lost-records.ts';
+import { applyWaiver, forgetLostImport, JournaledDelivery, noteLostImport, Waiver } from '../imports/lost-imports.ts';
 import { NameExpressions, saveNameExpressions } from '../imports/name-expressions.ts';
 import { applyTakeBack, forgetTakeBack, TakeBack } from '../imports/take-back.ts';
 import { nextHead, type JournalEntry, type JournalHead } from '../../journal/chain.ts';
@@ -71,8 +71,11 @@ const Entry = z.discriminatedUnion('kind', [
     domain: z.string(),
     digest: z.string(),
     computed: NameExpressions.default([]),
+    delivery: JournaledDelivery.optional(),
+    more: z.literal(true).exactOptional(),
   }),
   TakeBack.extend({ kind: z.literal('undo') }),
+  Waiver.extend({ kind: z.literal('waive') }),
   /**
    * `more` means that further entries of the same file follow. If the copy ends before them, the
    * file must be imported again.
@@ -288,7 +291,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       return markJournalLost(sql);
     case 'records':
       await recordSeen(sql, e.digest, sequence);
-      await noteLostFile(sql, e);
+      if (!e.more) await noteLostImport(sql, e, sequence, e.delivery);
       await saveNameExpressions(sql, e.domain, e.computed);
       await forgetTakeBack(sql, e.domain, e.digest);
       return replayAccounts(sql, e.accounts);
@@ -296,10 +299,12 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       const linking = await beginLinking(sql, records.catalogue, records.subjectKey);
       await forgetLostRecords(sql);
       await forgetOwnersFrom(linking, e);
+      await forgetLostImport(sql, e);
       await applyTakeBack(sql, e);
-      if (!e.earlier) await forgetLostFile(sql, e);
       return void (await followLinks(linking, e.domain, { refuses: false }));
     }
+    case 'waive':
+      return applyWaiver(sql, e);
     case 'consents':
       await replayAccounts(sql, e.accounts);
       await replayConsents(sql, e);

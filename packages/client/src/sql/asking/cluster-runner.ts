@@ -32,7 +32,7 @@ import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-t
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
-import { isSuppliedSince, storedWithoutColumns } from '../../task/unsupplied.ts';
+import { isSuppliedSince, storedWithGaps } from '../../task/unsupplied.ts';
 
 interface Waiting extends Pick<WaitOptions, 'onProgress'> {
   readonly kube: KubeAccess;
@@ -200,7 +200,7 @@ const storedTasks = async (
       if (!isEnough || !resolved || !readsSameColumns(resolved, tables)) return undefined;
       if (isSuppliedSince(release.coverage, vaults)) return undefined;
       const later = laterPeriodWarning(task, release.createdAt, vaults) ?? [];
-      const outdated = [storedWithoutColumns(release.task, release.coverage), later].flat().join(' ');
+      const outdated = [storedWithGaps(release.task, release.coverage), later].flat().join(' ');
       return outdated === '' ? release : { ...release, outdated };
     } catch (error) {
       // Paying again is right only if the stored result is of no use, and not if it is out of
