@@ -57,7 +57,7 @@ def read_numbers(path: Path) -> pd.DataFrame:
     """Takes the guard against spreadsheet formulas off the texts."""
     table = pd.read_csv(path, dtype=dict.fromkeys(KEYS, str), keep_default_na=False, na_values=[""])
     for key in KEYS:
-        table[key] = table[key].fillna("").str.replace(r"^'([=+\-@\t\r])", r"\1", regex=True)
+        table[key] = table[key].fillna("").str.replace(r"(^|[;\t\r\n])'(\x22*[=+\-@\t\r])", r"\1\2", regex=True)
     return table
 
 

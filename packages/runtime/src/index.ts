@@ -19,3 +19,4 @@ export { readAtMost } from './read-at-most.ts';
 export { close, listen } from './server.ts';
 export { logIfSlow } from './slow-operations.ts';
 export { writeTerminationMessage } from './termination-message.ts';
+export { withoutFormulas } from './spreadsheet.ts';

@@ -3,14 +3,15 @@
  * so wherever it goes. An empty line separates the statements of a report.
  */
 import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
+import { withoutFormulas } from '@scs/runtime';
 import { boundPhrase } from './bounds.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
 import { distinctNames, figuresOf, plainText, shownRows } from './values.ts';
 import { unsuppliedCsv } from '../../task/unsupplied.ts';
 
-/** Texts come from other people, and a spreadsheet runs one that begins like a formula. */
+/** Texts come from other people, and a spreadsheet runs one that looks like a formula. */
 export const textField = (text: string): string => {
-  const inert = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
+  const inert = withoutFormulas(text);
   return /[",\r\n]/.test(inert) || inert === '' ? `"${inert.replaceAll('"', '""')}"` : inert;
 };
 
