@@ -229,7 +229,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   hasServed = true;
   if (ending.aborted) return;
   log.info({ port: server.port }, 'serving');
-  follower = new TaskFollower({ ...context, uses, sources, onDone: probes.countTask });
+  follower = new TaskFollower({ ...context, uses, sources, signatureClock: now, onDone: probes.countTask });
   const loops = Promise.all([
     every(READINESS_POLL_MS, async () => (readiness = await readinessOf(store))),
     follower.run(ending),

@@ -90,6 +90,7 @@ export {
 export { ActorReference } from '../core/schemas.ts';
 export {
   DEFAULT_WAIT_DAYS,
+  MAX_WAIT_DAYS,
   MAX_SEALED_RULE_LENGTH,
   permittedActors,
   ruleFor,

@@ -104,6 +104,7 @@ export {
   Training,
   widestModel,
   withoutNameSuffix,
+  MAX_OUTAGE_MS,
 } from './rounds.ts';
 export {
   audienceCommitment,

@@ -46,6 +46,7 @@ import { pilotTerms } from './pilot.ts';
 import { computationDigest, ownLine } from '../uses/lines.ts';
 import { refuseChanged } from './checks/reservation-check.ts';
 import { endExpiredTasks } from './expiry.ts';
+import { signatureAgeRefusal } from './checks/signature-age.ts';
 import { unsuppliedFor } from './supply.ts';
 
 export interface TaskFollowerOptions extends ReleaseContext {
@@ -54,6 +55,8 @@ export interface TaskFollowerOptions extends ReleaseContext {
   /** The owners' log learns here of the tasks that have no reservation. */
   readonly uses?: { readonly note: (record: TaskRecord) => Promise<void> };
   readonly sources?: { readonly refusal: () => Promise<Refusal | undefined> };
+  /** The clock by which a pilot's signatures expire. Without it, none does. */
+  readonly signatureClock?: () => number;
   /** The interval between sweeps of the Vault's unfinished tasks. The default is 15 s. */
   readonly sweepMs?: number;
   /**
@@ -236,8 +239,9 @@ export class TaskFollower {
 
   /** A task that lacks nothing but approval leaves a request for the owners (ADR 0119). */
   async #refusalOrRequest(record: TaskRecord): Promise<Refusal | undefined> {
-    const { manifest, approvals } = this.#options;
-    const refused = taskRefusal(record, this.#options);
+    const { genesis, manifest, approvals, signatureClock } = this.#options;
+    const expired = signatureClock && signatureAgeRefusal(record, genesis, signatureClock());
+    const refused = expired ?? taskRefusal(record, this.#options);
     if (refused === MANIFEST_PENDING) throw new AnswerPostponed(refused.code, refused.message);
     const rule = ruleFor(manifest, record.spec.submitter);
     const policy = taskPolicy(record, this.#options);
