@@ -36,7 +36,7 @@ const layers = [
 const phases = ['parse', 'bind', 'lower', 'split', 'assemble'];
 const planner = '^packages/planner/src/';
 /** The parts of the planner that the reader of a result needs too. */
-const sharedByPlanner = `${planner}(entry-points/|)(errors|formats|postgres)[/.]`;
+const sharedByPlanner = `${planner}(entry-points/|)(errors|formats|marks|postgres)[/.]`;
 const pure = { path: '^protocol/src/', pathNot: tests };
 /** Where the protocol may use node:crypto (ADR 0002): hashing, signatures, certificates, keyed noise. */
 const cryptography = '^protocol/src/(core/encoding/hash|core/keys|attestation/x509|privacy/keyed-random)\\.ts$';
@@ -140,7 +140,7 @@ module.exports = {
       from: { path: '^(packages/[^/]+|cli)/', pathNot: tests },
       to: {
         path: '^packages/(planner|statistics)/src/',
-        pathNot: '^$1/|/src/(entry-points/|(errors|estimates|tuning)\\.ts$)',
+        pathNot: '^$1/|/src/(entry-points/|(errors|estimates|marks|tuning)\\.ts$)',
       },
     },
     {

@@ -152,8 +152,8 @@ topics:
         cause: A task that costs SYM carries no signature.
         fix: Submit it by `kubectl symphony submit`, or sign it by `kubectl symphony sign -f task.yaml`.
       AuthorizationExpired:
-        cause: The signature expired before the masters saw the task.
-        fix: Sign again.
+        cause: The signature expired before the masters saw the task, or long before a pilot's Vault did.
+        fix: Sign again. If a Vault refuses a new signature too, its owner checks the clock of its node.
       NonceReused:
         cause: Each signature serves once.
         fix: Sign again. Don't create a deleted Task again from the same signed manifest.
@@ -474,7 +474,7 @@ topics:
         cause: |-
           An approval was planned with another definition of a table than the Vault serves, so its text could count other
           people there. Either the table has changed since the review, or an older plugin did not name its tables.
-        fix: Review and approve it again, with the plugin of the Vault's release. In the console, reload the page first.
+        fix: Review and approve it again, with the plugin of the Vault's release. The console sees new tables within a minute.
       CatalogueNotAccepted:
         cause: A vote has added or changed a table, and the Vault serves only the tables that its owner has accepted.
         fix: The owner [reads and accepts the change](guides/table-changes.md#accept-the-change) with `vault accept-tables`.

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { aPilot } from '@scs/protocol/testing/pilot.ts';
 import { loadPostgres } from '@scs/client/postgres';
+import { reviewRequest } from '@scs/client/sql';
 import { cohortContext, planCohort, planSteps, readStudy, studyToApprove } from '@scs/client/study';
 import { Approvals } from '@scs/vault/internal/permissions/approvals.ts';
 import { ROASTERY } from '@scs/vault/testing/a-group.ts';
@@ -92,4 +93,39 @@ test('a change of another table stops no decision, and a new column voids no app
 test('the pin has a table that the text names and the plan does not read', async () => {
   const { catalogue } = await plannedText(`WITH unused AS (SELECT subject FROM study.patient) ${COUNT}`);
   expect(Object.keys(catalogue)).toEqual(['study.patient', 'study.prescription']);
+});
+
+test('a page shows an exclusion only if it runs', async () => {
+  const { approvals, exactCount } = await aHospital(PEOPLE, MANIFEST);
+  const all = 'SELECT subject, died FROM study.patient';
+  const seen = [];
+  // PostgreSQL reads a no-break space as a letter, so the second is the table's alias.
+  for (const ending of ['WHERE NOT died', 'WHERE\u00a0NOT\u00a0died']) {
+    const { decision, page, size } = await aStudy({ sql: `${all} ${ending}` });
+    await approvals.decide(decision);
+    seen.push([page['cohort'], page['marks']?.length, await exactCount(size)]);
+  }
+  expect(seen).toEqual([
+    [[`${all} WHERE NOT (died)`], 0, 205],
+    [[`${all} AS "where\\u{a0}not\\u{a0}died"`], 1, 235],
+  ]);
+});
+
+test('a page that release 7 has stored gets its marks when it is read', async () => {
+  const { approvals } = await aHospital(PEOPLE, MANIFEST);
+  const { decision } = await aStudy({ sql: 'SELECT subject, died FROM study.patient' });
+  const page: [string, string[]][] = [['cohort', ['FROM patient WHERE\u00a0adult']]];
+  const stored = await approvals.decide({ ...decision, study: { ...decision.study, page } });
+  expect((await reviewRequest(stored, hospitalTables())).study?.page).toEqual([
+    ['cohort', ['FROM patient WHERE\\u{a0}adult']],
+    ['marks', [expect.stringContaining('invisible')]],
+  ]);
+});
+
+test("a table's name in a review can't pass for a filter", async () => {
+  const { approvals, exactCount } = await aHospital(PEOPLE, MANIFEST);
+  const name = '"patient AS (SELECT * FROM study.patient WHERE NOT died), one"';
+  const planned = await plannedText(`WITH ${name} AS (SELECT subject FROM study.patient) SELECT count(*) FROM patient`);
+  const { statement } = await reviewRequest(await approvals.decide(adding(planned)), hospitalTables());
+  expect([await exactCount(planned), statement]).toEqual([235, expect.stringContaining(`WITH ${name} AS`)]);
 });

@@ -1,5 +1,6 @@
 /** Lets the owners' console reach a Vault as the commands do, by `kubectl exec` (ADR 0120). */
 import { text } from 'node:stream/consumers';
+import { semanticVersion } from '@scs/protocol/catalogue';
 import { VaultSummary } from '@scs/protocol/rules';
 import { reviewRequest } from '@scs/client/sql';
 import type { ShownUse } from '@scs/console/api';
@@ -20,6 +21,7 @@ const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView>
   return {
     members: group.members,
     nameOf,
+    semanticVersion: semanticVersion(group.catalogue),
     log: async (query) => {
       const found: ShownUse[] = [];
       await readLog(invocation, vault, group, query, (use) => found.push(use));

@@ -3,7 +3,7 @@ import { percentText } from '@scs/protocol/core';
 import { needsCoins, type Policy } from '@scs/protocol/governance';
 import { personLossText, privacyLoss } from '@scs/protocol/privacy';
 import { stateAt } from '@scs/protocol/rules';
-import { approvalOf, inOneLine, parameterText, type ReviewedRequest } from '@scs/client/sql';
+import { approvalOf, inOneLine, marksFact, parameterText, type ReviewedRequest } from '@scs/client/sql';
 import { templateFacts, type Fact } from './template-facts.ts';
 
 export interface RequestView {
@@ -67,6 +67,7 @@ export const requestFacts = (request: ReviewedRequest, policy: Policy | undefine
     return `${table}: ${read.join(', ') || 'no column'}`;
   });
   return [
+    marksFact(request.statement === undefined ? request.plan : [request.statement]),
     ['preliminary', request.planned?.isPreliminary ? [PRELIMINARY] : []],
     ...templateFacts(approvalOf(request)),
     ['reads', columns],

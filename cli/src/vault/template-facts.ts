@@ -7,13 +7,13 @@ import {
   type StatementRequest,
   type Template,
 } from '@scs/protocol/rules';
-import { useOfRows } from '@scs/client/sql';
+import { markQuoted, useOfRows } from '@scs/client/sql';
 
 export type Fact = readonly [name: string, lines: readonly string[]];
 
 const OPERATORS: Readonly<Record<string, string>> = { eq: '=', ne: '<>', lt: '<', le: '<=', gt: '>', ge: '>=' };
 const comparisonText = ({ column, op, constants }: Template['open'][number]): string => {
-  const list = constants.map((value) => `'${String(value).replaceAll("'", "''")}'`).join(', ');
+  const list = constants.map((value) => `'${markQuoted(String(value)).replaceAll("'", "''")}'`).join(', ');
   return op === 'in' ? `(${list}) for ${column}` : `${column} ${OPERATORS[op]} ${list}`;
 };
 

@@ -19,10 +19,11 @@ import {
   type SignedPlan,
   type Statement,
 } from '@scs/protocol/sql';
+import { asCodePoints, markQuoted } from './marks.ts';
 
-/** The submitter chooses names and texts, so none may begin a line or steer a terminal. */
+/** The submitter chooses names and texts, so none may steer a terminal or pass for another. */
 const quoted = (text: string, quote: string): string => {
-  const escaped = text.replaceAll(/[\p{C}\p{Zl}\p{Zp}\\]/gu, (one) => `\\u{${one.codePointAt(0)!.toString(16)}}`);
+  const escaped = markQuoted(text.replaceAll('\\', asCodePoints));
   return `${quote}${escaped.replaceAll(quote, quote + quote)}${quote}`;
 };
 const nameText = (name: string): string => (/^[a-z_][a-z\d_.]*$/.test(name) ? name : quoted(name, '"'));

@@ -225,7 +225,7 @@ test.each(['</title><img id=x>', '" id="x', '&lt; & <!--', '=1+1', '@a,=1\n=2', 
   "users' text stays text: %j",
   async (text) => {
     const written = filesOf(await aStudyResult(text, false));
-    expect(selected(written['report.html'], 'h1, pre').map((part) => part.textContent)).toEqual([text, text]);
+    expect(selected(written['report.html'], 'h1, pre').map((part) => part.textContent)).toEqual([text, text, text]);
     const { csv = [], marked = [] } = Object.groupBy(Object.keys(written), (name) =>
       name.endsWith('.csv') ? 'csv' : 'marked',
     );

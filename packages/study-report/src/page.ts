@@ -1,4 +1,5 @@
 /** The report as one HTML file. It has no script, and loads nothing. */
+import { hasMarks, markConfusable, MARKS_EXPLAINED } from '@scs/client/sql';
 import type { StudyResult } from '@scs/client/study';
 import { EMPTY, marginCell } from './cells.ts';
 import { markup, type Content, type Markup } from './markup.ts';
@@ -104,8 +105,19 @@ const linkedWarnings = (reported: ReportedStep): Markup[] => {
   return [...warnings, ...changedConclusions(reported)].map((warning) => markup`${link} ${warning}`);
 };
 
+/** The file has prose too, so it is marked only if its SQL gives a reason. */
+const sources = ({ definitions, file }: StudyResult): Markup => {
+  const isMarked = definitions.some(([, sql]) => hasMarks(sql));
+  return markup`<h3>The SQL that ran</h3>
+${warningList(isMarked ? [MARKS_EXPLAINED] : [])}
+${definitions.map(([name, sql]) => markup`<p class="notes">${name}</p><pre>${sql}</pre>\n`)}
+<h3>The study's file</h3>
+<p class="notes">SHA-256 <code>${file.digest}</code></p>
+<pre>${isMarked ? file.text.replaceAll(/[^\t\r\n]+/g, markConfusable) : file.text}</pre>`;
+};
+
 export const reportPage = (study: StudyResult, steps: readonly ReportedStep[], now: Date): string => {
-  const { title, rehearsal, file } = study;
+  const { title, rehearsal } = study;
   const summary = [findingsTable(steps), ...(rehearsal?.repeats ? [repeatsTable(rehearsal.repeats)] : [])]
     .filter(({ rows }) => rows.length > 0)
     .map((table) => exhibitElement(table, study));
@@ -125,9 +137,7 @@ ${results(study, steps)}
 <h2>Appendix</h2>
 ${exhibitElement(budgetTable(study), study)}
 ${!rehearsal && VERIFYING}
-<h3>The study's file</h3>
-<p class="notes">SHA-256 <code>${file.digest}</code></p>
-<pre>${file.text}</pre>
+${sources(study)}
 </main></body></html>
 `.source;
 };

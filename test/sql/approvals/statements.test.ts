@@ -194,7 +194,7 @@ describe('an owner is shown what will run', () => {
     const { statement } = await review(
       '-- Only counts.\nSELECT sum(spend) AS U&"a\\001b[2J\\000ab\\202e" FROM purchase',
     );
-    expect(statement).toBe(String.raw`SELECT sum(spend) AS "a\u{1b}[2J b\u{202e}" FROM purchase`);
+    expect(statement).toBe(String.raw`SELECT sum(spend) AS "a\u{1b}[2J\u{a}b\u{202e}" FROM purchase`);
   });
 
   test.each(['SELECT count(*) FROM purchase', 'SELECT nothing'])('the plan in place of "%s"', async (sql) => {

@@ -2,14 +2,14 @@
 import { hash } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import type { Catalogue } from '@scs/protocol/catalogue';
+import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { formatSym } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { CPU_OVERRUN, ListedUse, useChecker, type Incident, type UseQuery } from '@scs/protocol/rules';
 import { besideVault, connect, findGenesis, policyInForce, withCurrentMasters } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
-import { describePlan, inOneLine, reviewRequest, useOfRows } from '@scs/client/sql';
 import type { ShownUse } from '@scs/console/api';
+import { describePlan, inOneLine, markQuoted, reviewRequest, useOfRows } from '@scs/client/sql';
 import { membersOf, type Member } from '../../governance/members.ts';
 import type { Invocation } from '../../shell/command.ts';
 import { execInVault } from '../exec.ts';
@@ -73,7 +73,7 @@ const describe = async (use: ListedUse, catalogue: Catalogue): Promise<Described
   const { sql, sqlPlan, terms, round } = use;
   const task = `${use.class}${round === undefined ? '' : `, round ${round}`}`;
   if (sqlPlan === undefined)
-    return { statement: null, runs: terms === undefined ? null : inOneLine(`${task}: ${terms}`), plan: [] };
+    return { statement: null, runs: terms === undefined ? null : markQuoted(`${task}: ${terms}`), plan: [] };
   // The review compares only the text with the plan, so the rest of a request may be anything.
   const rest = { number: 1, state: 'approved', time: 0, class: 'query', usage: 'analytics' } as const;
   const request = { ...rest, submitter: use.submitter, parameters: [], tables: [], reads: [], partners: [] };
@@ -86,8 +86,8 @@ const describe = async (use: ListedUse, catalogue: Catalogue): Promise<Described
 const MAX_DESCRIBED = 2000;
 const described = new Map<string, Described>();
 /** Planning a text is most of a line's cost, and reports are asked again and again. */
-const describeOnce = async (use: ListedUse, catalogue: Catalogue): Promise<Described> => {
-  const key = hash('sha256', JSON.stringify([use.sql, use.sqlPlan, use.terms, use.class, use.round]));
+const describeOnce = async (use: ListedUse, catalogue: Catalogue, version: string): Promise<Described> => {
+  const key = hash('sha256', JSON.stringify([version, use.sql, use.sqlPlan, use.terms, use.class, use.round]));
   const found = described.get(key) ?? (await describe(use, catalogue));
   if (described.size >= MAX_DESCRIBED) described.clear();
   described.set(key, found);
@@ -119,7 +119,7 @@ const percentOf = ({ microRho, limit }: ListedUse, share: number): number | null
 const MAX_VALUE_LENGTH = 200;
 const differencesOf = ({ difference }: ListedUse): string[] =>
   Object.entries(difference?.certified ?? {}).map(([field, value]) => {
-    const text = inOneLine(`${field}: ${String(value ?? 'none')}`);
+    const text = markQuoted(inOneLine(`${field}: ${String(value ?? 'none')}`));
     return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}...` : text;
   });
 
@@ -161,11 +161,12 @@ export const readLog = async (
     const problem = use.journalProblem ?? problemOf(use, use.proof ?? '');
     return problem === undefined ? { verified: 'ok' } : { verified: 'failed', problem: inOneLine(problem) };
   };
+  const version = semanticVersion(catalogue);
   let rest = query;
   const read = async (output: Readable): Promise<void> => {
     for await (const line of createInterface({ input: output })) {
       const use = ListedUse.parse(JSON.parse(line));
-      const shown = shownUse(use, nameOf(use.submitter), await describeOnce(use, catalogue), policy);
+      const shown = shownUse(use, nameOf(use.submitter), await describeOnce(use, catalogue, version), policy);
       take(query.verify ? { ...shown, ...verdictOf(use) } : shown);
       rest = { ...rest, after: { time: use.time, uid: use.uid }, limit: rest.limit && rest.limit - 1 };
     }

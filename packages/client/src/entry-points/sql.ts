@@ -71,6 +71,8 @@ export { doubtsIn, JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter 
 export { answerOfProof, answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';
 export { catalogueOf } from '../verify/bundle.ts';
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
+export { hasMarks, markConfusable, markQuoted, MARKS_EXPLAINED } from '@scs/planner/marks';
+export { marksFact } from '../review/page-marks.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
 export { findingOf, withFinding } from '../sql/asking/preliminary.ts';

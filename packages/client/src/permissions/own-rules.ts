@@ -4,6 +4,7 @@ import { DEFAULT_WAIT_DAYS, type SealedRule } from '@scs/protocol/resources';
 import { allowsTable, hasEnded, type Parameter, type RuleNote } from '@scs/protocol/rules';
 import { openRuleNote } from '@scs/proto';
 import { readPublicFile, readSeed } from '../keys/key-folder.ts';
+import { markInvisible } from '@scs/planner/marks';
 
 export interface OwnRule extends RuleNote {
   readonly vault: string;
@@ -30,10 +31,7 @@ export const ownRulesIn = async (vaults: readonly RuledVault[], keys: string | u
 };
 
 /** Another party wrote the text, so it may neither begin a line nor steer a terminal. */
-export const inOneLine = (text: string): string =>
-  text
-    .replaceAll(/[ \t\r\n]+/g, ' ')
-    .replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`);
+export const inOneLine = (text: string): string => markInvisible(text.replaceAll(/[ \t\r\n]+/g, ' '));
 
 export const parameterText = ({ column, values, from, to }: Parameter): string => {
   if (values) return `${column}=${values.join(',')}`;

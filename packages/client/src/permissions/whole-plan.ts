@@ -26,6 +26,9 @@ import {
   type SqlSource,
 } from '@scs/planner';
 import { loadPostgres, type Postgres } from '@scs/planner/postgres';
+import { markConfusable, markQuoted } from '@scs/planner/marks';
+import { storedPage } from '../review/page-marks.ts';
+import { SqlPrinter } from '../review/sql-printer.ts';
 import { inOneLine } from './own-rules.ts';
 import { pinOf, type PlannedText } from './pin.ts';
 
@@ -110,8 +113,8 @@ const fitText = ({ kind, label, time, event, by, formula, risks }: FitSpec): str
 /** Says what a Task does with the rows of its statement. `terms` are those of its request. */
 export const useOfRows = (terms: string): string => {
   const { audience, fit } = RowsTerms.parse(JSON.parse(terms));
-  if (fit) return inOneLine(fitText(fit));
-  if (!audience) return inOneLine(terms);
+  if (fit) return markConfusable(inOneLine(fitText(fit)));
+  if (!audience) return markQuoted(terms);
   const part =
     audience.best === undefined ? 'all' : `about the first ${Number((100 * Number(audience.best)).toFixed(4))}%`;
   const hours = Number((audience.expiresSeconds / 3600).toFixed(2));
@@ -136,15 +139,10 @@ const checked = (request: StatementRequest, text: string, catalogue: Catalogue, 
   const isDecided = request.state === 'approved' || request.isTextChecked;
   if (!isDecided && !isCovered(request, [{ ...whole, parts: partsOf(whole) }], tablesOf(catalogue)))
     return { problem: "the plan has the text's sums, but with weights, groups or bounds of its own" };
-  const statements = postgres.parse(text).flatMap(({ stmt }) => (stmt ? [postgres.deparse(stmt)] : []));
+  const statements = new SqlPrinter(catalogue, postgres).statements(text);
   // The submitter chooses the findings, and they decide the plan as constants do.
-  statements.push(
-    ...postgres
-      .scan(text)
-      .map((token) => token.text)
-      .filter(hasFindings),
-  );
-  return { statement: statements.map(inOneLine).join(';\n'), planned: { ...planned, sql: text } };
+  const findings = postgres.scan(text).flatMap((token) => (hasFindings(token.text) ? markQuoted(token.text) : []));
+  return { statement: [...statements, ...findings].join(';\n'), planned: { ...planned, sql: text } };
 };
 
 /** PostgreSQL computes a text's constants, and a stranger's text can take any time. */
@@ -171,13 +169,13 @@ export const reviewRequest = async (request: StatementRequest, catalogue: Catalo
   const { sql = '', sqlPlan, terms = '', study } = request;
   if (study) {
     const plan = study.steps.flatMap((step) => [`step ${step.name}`, ...describePlan(step.sqlPlan).lines]);
-    return { ...request, summary: `the study ${study.name}`, plan };
+    return { ...request, study: { ...study, page: storedPage(study.page) }, summary: `the study ${study.name}`, plan };
   }
   if (sqlPlan === undefined)
     return {
       ...request,
       summary: `a Task of class ${request.class}, with exactly these terms`,
-      plan: [inOneLine(terms)],
+      plan: [markQuoted(terms)],
     };
   const found = await checkedInTime(request, sql, catalogue);
   const { summary, lines } = describePlan(approvalOf({ ...request, ...found }).sqlPlan ?? sqlPlan);

@@ -19,7 +19,7 @@ import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
 import { errorAt, percentOf, percentText, withFields } from './file.ts';
-import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
+import { printedCohort, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import type { PaidRun, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, microRhoOf, Run } from './runs.ts';
 import { sitesTable } from './sites.ts';
@@ -112,15 +112,34 @@ export const stepResult = (
   return { name, title, where, sql: source.text, ...paid, warnings: all, ...answered };
 };
 
+const definitionsOf = (study: PlannedStudy): StudyResult['definitions'] => {
+  const { sql, criteria } = printedCohort(study);
+  return [
+    ['Cohort', sql],
+    ...criteria.map(({ label, condition }) => [`Criterion: ${label}`, condition] as const),
+    ...study.steps.flatMap(({ title, spec }) =>
+      spec.kind === 'sql' ? [[`Step: ${title}`, study.printer.statement(spec.sql)] as const] : [],
+    ),
+  ];
+};
+
 export const studyResult = (
-  { file, catalogue, sites, rows }: PlannedStudy,
+  study: PlannedStudy,
   { warnings, ...outcome }: Pick<StudyResult, 'steps' | 'spent' | 'warnings' | 'rehearsal'>,
 ): StudyResult => {
+  const { file, catalogue, sites, rows } = study;
   const { text, digest, spec } = file;
   const { name, title, purpose, usage, cohort, labels } = spec;
   const described = { name, title, purpose, usage, cohort, labels, file: { text, digest }, catalogue };
   const units = new Map(rows.columns.map((column) => [column.name, column.unit]));
-  return { ...described, units, vaults: sites, warnings: [...warnings, ...rows.warnings], ...outcome };
+  return {
+    ...described,
+    definitions: definitionsOf(study),
+    units,
+    vaults: sites,
+    warnings: [...warnings, ...rows.warnings],
+    ...outcome,
+  };
 };
 
 const spendingWarnings = ({ file }: PlannedStudy, { runs, percent }: StudyResult['spent']): string[] => {

@@ -9,10 +9,11 @@ import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
 import { inOneLine } from '../permissions/own-rules.ts';
 import { pinOf } from '../permissions/pin.ts';
 import { useIn } from '../permissions/ruled-quote.ts';
+import { withMarksFact } from '../review/page-marks.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import { inMicroRho, spendingOf, unitsOf } from './budget.ts';
 import { percentOf } from './file.ts';
-import type { PlannedStep, PlannedStudy } from './plan.ts';
+import { printedCohort, type PlannedStep, type PlannedStudy } from './plan.ts';
 
 const columnLines = ({ steps }: PlannedStudy): string[] => {
   const uses = steps.flatMap(({ question, tables }) => {
@@ -67,7 +68,8 @@ export const studyToApprove = (
   context: QuoteContext,
   { allows, limits }: Readonly<Record<'allows' | 'limits', readonly string[]>>,
 ): ApprovedStudy & { readonly catalogue: CataloguePin } => {
-  const { file, sql, criteria, steps, catalogue, postgres } = study;
+  const { file, steps, catalogue, postgres } = study;
+  const { sql, criteria } = printedCohort(study);
   const { name, title, purpose, budget } = file.spec;
   const microRho = inMicroRho(percentOf(budget), unitsOf(context));
   const page: ApprovedStudy['page'] = [
@@ -87,7 +89,7 @@ export const studyToApprove = (
   return {
     name,
     microRho: String(microRho),
-    page: page.map(([heading, lines]) => [heading, lines.map(inOneLine)]),
+    page: withMarksFact(page.map(([heading, lines]) => [heading, lines.map(inOneLine)])),
     steps: steps.map((step) => ({ name: step.name, ...step.question })),
     catalogue: pinOf(texts, catalogue, postgres),
   };

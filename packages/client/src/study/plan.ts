@@ -25,6 +25,8 @@ import { columnNamed } from '../cohort/columns.ts';
 import { planComparison } from '../cohort/comparison.ts';
 import type { CohortAnalysis } from '../cohort/analysis.ts';
 import { useOfRows, wholePlan } from '../permissions/whole-plan.ts';
+import { markConfusable } from '@scs/planner/marks';
+import { SqlPrinter } from '../review/sql-printer.ts';
 import { agreedChoice, vaultsOption } from '../sql/asking/budget-request.ts';
 import { atField, errorAt, invalid, type Path, type StudyFile } from './file.ts';
 import { planFlow, type Criterion } from './flow.ts';
@@ -44,6 +46,8 @@ export interface PlannedCohort extends Planning {
   readonly criteria: readonly Criterion[];
   readonly rows: PlannedRows;
   readonly choice: VaultChoice | undefined;
+  /** All SQL goes through it before a person reads it. */
+  readonly printer: SqlPrinter;
 }
 
 interface Asked {
@@ -77,6 +81,7 @@ export type PlannedStep = Asked &
     readonly name: string;
     readonly title: string;
     readonly spec: StepSpec;
+    /** The condition of its subgroup, as printed for people. */
     readonly where: string | undefined;
     /** The planner's warnings about the step's own SQL. Those about the cohort are left out. */
     readonly warnings: readonly string[];
@@ -132,12 +137,12 @@ export const planCohort = (planning: Planning): PlannedCohort => {
   }
   for (const column of Object.keys(labels)) atField(file, ['labels', column], () => columnNamed(rows, column, []));
   const choice = atField(file, ['vaults'], () => agreedChoice(rows, vaultsOption(vaults), '--vaults'));
-  return { ...planning, sql, criteria, rows, choice };
+  return { ...planning, sql, criteria, rows, choice, printer: new SqlPrinter(planning.catalogue, postgres) };
 };
 
 const analysed = <Kind extends string, Result>(cohort: PlannedCohort, kind: Kind, analysis: CohortAnalysis<Result>) => {
   const { sql, weight, outputs } = analysis;
-  return { ...reportOf(cohort, sql), kind, analysis, weight, outputs, isOnCohort: true };
+  return { ...reportOf(cohort, sql), kind, analysis, weight, outputs: outputs.map(markConfusable), isOnCohort: true };
 };
 
 /** An adjusted model of 17 terms needs about 14 times the budget of a crude comparison. */
@@ -155,7 +160,13 @@ const planSql = (cohort: PlannedCohort, sql: string, path: Path): Asked & Method
   const planned = reportOf(cohort, whole(piece));
   const { statements, join } = planned.report;
   const weight = WEIGHTS.aggregate * distinctAggregates(statements).length;
-  return { ...planned, kind: 'sql', weight, outputs: [`the answer to ${piece}`], isOnCohort: isOnCohort && !join };
+  return {
+    ...planned,
+    kind: 'sql',
+    weight,
+    outputs: [`the answer to ${cohort.printer.statement(piece)}`],
+    isOnCohort: isOnCohort && !join,
+  };
 };
 
 type FitStepSpec = Extract<StepSpec, { kind: FitOptions['kind'] }>;
@@ -250,7 +261,7 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
   const method = planMethod(subgroup ?? cohort, spec, path, sites);
   const written = method.kind === 'sql' ? method.report.statements[0] : subgroup?.rows;
   const warnings = written?.warnings.filter((warning) => !cohort.rows.warnings.includes(warning)) ?? [];
-  return { ...method, name, title, spec, where: subgroup?.where, warnings };
+  return { ...method, name, title, spec, where: subgroup && cohort.printer.condition(subgroup.where), warnings };
 };
 
 /** Throws ScsError. */
@@ -258,6 +269,12 @@ export const planSteps = (cohort: PlannedCohort, sites: readonly string[]): Plan
   ...cohort,
   sites,
   steps: Object.entries(cohort.file.spec.steps).map(([name, spec]) => planStep(cohort, name, spec, sites)),
+});
+
+/** The cohort's statement and criteria, as printed for people. */
+export const printedCohort = ({ sql, criteria, printer }: PlannedCohort): Pick<PlannedCohort, 'sql' | 'criteria'> => ({
+  sql: printer.statement(sql),
+  criteria: criteria.map(({ label, condition }) => ({ label, condition: printer.condition(condition) })),
 });
 
 /** A step has one answer, or one from each site. */

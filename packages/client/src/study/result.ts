@@ -85,6 +85,8 @@ export interface Repeats {
 export interface StudyResult extends Pick<StudySpec, 'name' | 'title' | 'purpose' | 'usage' | 'cohort' | 'labels'> {
   /** The study's file, with its SHA-256 in hex. */
   readonly file: { readonly text: string; readonly digest: string };
+  /** The cohort, its criteria and the steps of SQL, each printed from its parse tree. */
+  readonly definitions: readonly (readonly [name: string, sql: string])[];
   readonly catalogue: Catalogue;
   /** The units of the cohort's columns, as far as they have one. */
   readonly units: ReadonlyMap<string, string | undefined>;

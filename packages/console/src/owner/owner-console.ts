@@ -60,9 +60,10 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
   /** An approval is of the review that the page was given, and a text is planned only once. */
   const reviews = new Map<number, { readonly of: string; readonly reviewed: ReviewedRequest }>();
   const review = async (asked: StatementRequest): Promise<ReviewedRequest> => {
-    const of = JSON.stringify(asked);
+    const group = await view();
+    const of = JSON.stringify([asked, group.semanticVersion]);
     const known = reviews.get(asked.number);
-    const reviewed = known?.of === of ? known.reviewed : await (await view()).review(asked);
+    const reviewed = known?.of === of ? known.reviewed : await group.review(asked);
     reviews.set(asked.number, { of, reviewed });
     return reviewed;
   };

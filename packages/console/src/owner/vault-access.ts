@@ -11,6 +11,8 @@ export type StudyDecision = Extract<Decision, { kind: 'study' }>;
 export interface VaultView {
   readonly members: readonly { readonly address: string; readonly role: string }[];
   readonly nameOf: (address: string) => string;
+  /** The digest of the catalogue with which it reviews. */
+  readonly semanticVersion: string;
   log(query: UseQuery): Promise<ShownUse[]>;
   review(request: StatementRequest): Promise<ReviewedRequest>;
   card(request: ReviewedRequest): RequestCard;

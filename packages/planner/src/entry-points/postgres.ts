@@ -1,6 +1,14 @@
 /** The embedded PostgreSQL, its syntax trees, and the quoting of names. */
 export { nameQuoter, quoteAlways, quoteLiteral } from '../postgres/names.ts';
-export { loadPostgres, PostgresError, readOnly, type Postgres, type Row, type Rows } from '../postgres/postgres.ts';
+export {
+  haveSameTree,
+  loadPostgres,
+  PostgresError,
+  readOnly,
+  type Postgres,
+  type Row,
+  type Rows,
+} from '../postgres/postgres.ts';
 export {
   allOf,
   as,

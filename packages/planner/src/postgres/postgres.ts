@@ -6,6 +6,7 @@
 import zlib from 'node:zlib';
 import type { Node, RawStmt, ScanToken } from 'libpg-query';
 import { postgresFile, type PostgresFile } from '../../postgres-files.ts';
+import { unambiguous } from './unambiguous-tree.ts';
 
 export type Row = readonly (string | null)[];
 
@@ -48,9 +49,23 @@ const CHUNK_BYTES = 10 * 1024 ** 2;
 const unpacked = async (name: PostgresFile): Promise<Uint8Array<ArrayBuffer>> =>
   zlib.zstdDecompressSync(await postgresFile(name), { chunkSize: CHUNK_BYTES });
 
+const withoutPositions = (key: string, value: unknown): unknown =>
+  /(location|list_start|list_end|stmt_len)$/.test(key) ? undefined : value;
+
+/** False if either text does not parse. */
+export const haveSameTree = (one: string, other: string, postgres: Pick<Postgres, 'parse'>): boolean => {
+  const treeOf = (text: string): string => JSON.stringify(postgres.parse(text), withoutPositions);
+  try {
+    return treeOf(one) === treeOf(other);
+  } catch (error) {
+    if (error instanceof PostgresError) return false;
+    throw error;
+  }
+};
+
 const startParser = async (): Promise<Pick<Postgres, 'parse' | 'scan' | 'deparse'>> => {
   const { loadModule, parseSync, scanSync, hasSqlDetails } = await import('libpg-query');
-  const { deparseSync } = await import('pgsql-deparser');
+  const { deparseSync, QuoteUtils } = await import('pgsql-deparser');
   await loadModule({ wasm: await unpacked('parser') });
   const located = <T>(call: () => T): T => {
     try {
@@ -60,11 +75,18 @@ const startParser = async (): Promise<Pick<Postgres, 'parse' | 'scan' | 'deparse
       throw new PostgresError(error.message, hasSqlDetails(error) ? error.sqlDetails?.cursorPosition : undefined);
     }
   };
-  return {
-    parse: (text) => located(() => parseSync(text).stmts ?? []),
-    scan: (text) => located(() => scanSync(text).tokens),
-    deparse: (node) => deparseSync(node, { pretty: false }),
+  const parse: Postgres['parse'] = (text) => located(() => parseSync(text).stmts ?? []);
+  const deparse: Postgres['deparse'] = (node) => {
+    const plain = deparseSync(node, { pretty: false });
+    const exact = deparseSync(
+      unambiguous(node, (name) => QuoteUtils.quoteIdentifier(name)),
+      { pretty: false },
+    );
+    // Stored presentations hold the plain text, so it stays wherever it is right.
+    const start = 'SelectStmt' in node ? '' : 'SELECT ';
+    return plain === exact || haveSameTree(start + plain, start + exact, { parse }) ? plain : exact;
   };
+  return { parse, scan: (text) => located(() => scanSync(text).tokens), deparse };
 };
 
 const startServer = async (): Promise<Pick<Postgres, 'query' | 'exchange' | 'functions'>> => {

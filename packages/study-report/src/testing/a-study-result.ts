@@ -139,6 +139,7 @@ export const aStudyResult = async (text: string, isRehearsal: boolean): Promise<
     title: text,
     purpose: text,
     usage: 'analytics',
+    definitions: [[text, text]],
     cohort: { sql: text, criteria: { [text]: text } },
     labels: { creatinine: text, days: text },
     file: { text, digest: '0'.repeat(64) },

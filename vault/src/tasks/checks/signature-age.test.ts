@@ -9,7 +9,7 @@ const EXPIRY = '2026-01-10T00:00:00Z';
 test("A4, N5: a pilot's Vault takes a signature only as long as honest masters could bring it", async () => {
   const { world, context } = await aVaultUnderLiars();
   const record = world.task(world.submit(asking().expiring(EXPIRY)));
-  const round = { ...record, spec: { ...record.spec, round: { parent: 'fit', number: 1 } } };
+  const round = { ...record, spec: { ...record.spec, round: { of: 'fit', number: 1 } } };
   for (const [task, last] of [
     [record, '2026-01-10T01:10:00Z'],
     [{ ...record, resumedAt: 1 }, '2026-04-10T01:10:00Z'],

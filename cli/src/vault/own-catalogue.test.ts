@@ -1,0 +1,28 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import type { Invocation } from '../shell/command.ts';
+import { catalogueOfVault } from './own-catalogue.ts';
+
+const served = { domains: [], canonicalAttributes: [], queryAttributes: [] };
+const TOO_OLD = 'Usage: unknown command\ncommand terminated with exit code 2';
+
+/** A fake kubectl answers one verb, and fails with `failure` for any other. */
+const askVault = (verb: string, failure: string) => {
+  const folder = mkdtempSync(join(tmpdir(), 'scs-catalogue-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const script = `#!/bin/sh\ncase "$*" in *${verb}) echo '${JSON.stringify({ served })}';; *) echo '${failure}' >&2; exit 1;; esac`;
+  writeFileSync(join(folder, 'kubectl'), script, { mode: 0o755 });
+  const { signal } = new AbortController();
+  const invocation: Partial<Invocation> = { signal, text: () => undefined, flag: () => false, variable: () => folder };
+  return catalogueOfVault(invocation as Invocation, 'patients', aGenesis());
+};
+
+test.each(['catalogue', 'tables'])('C5: an owner plans with what the Vault answers to %s', async (verb) =>
+  expect(await askVault(verb, TOO_OLD)).toEqual(served),
+);
+
+test("C5: the masters' catalogue does not replace that of a Vault that is away", () =>
+  expect(askVault('none', 'unexpected EOF')).rejects.toMatchObject({ code: 'VaultUnreachable' }));

@@ -1,0 +1,24 @@
+/** Explains the marks on a study's page. */
+import type { ApprovedStudy } from '@scs/protocol/rules';
+import { hasMarks, markConfusable, MARKS_EXPLAINED } from '@scs/planner/marks';
+
+type Page = ApprovedStudy['page'];
+
+const MARKS = 'marks';
+const WITH_SQL = new Set(['cohort', 'criteria', 'outputs']);
+
+/** It has no line if nothing is marked. */
+export const marksFact = (lines: readonly string[]): Page[number] => [
+  MARKS,
+  lines.some(hasMarks) ? [MARKS_EXPLAINED] : [],
+];
+
+export const withMarksFact = (page: Page): Page => [...page, marksFact(page.flatMap(([, lines]) => lines))];
+
+/** A page of release 7 lacks that heading, and has its SQL as the submitter wrote it. */
+export const storedPage = (page: Page): Page =>
+  page.some(([heading]) => heading === MARKS)
+    ? page
+    : withMarksFact(
+        page.map(([heading, lines]) => [heading, WITH_SQL.has(heading) ? lines.map(markConfusable) : lines]),
+      );
