@@ -2,6 +2,7 @@
  * Implements `import --check` for the Vault and the plugin. It takes or proposes a mapping, tries
  * it on the whole file, and stores nothing.
  */
+import { textsOf } from '@scs/protocol/core';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { findingLine, printable, shownValue, type Finding } from './findings.ts';
@@ -16,7 +17,7 @@ import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
 import type { MappingProposal } from './propose.ts';
 import { secondRowFault, sharedKeyFault } from './notes.ts';
 import { readFileHead, readTextChunks, type FileFormat } from './text.ts';
-import { noteTexts, type ImportNote } from './import-note.ts';
+import type { ImportNote } from './import-note.ts';
 
 export const SAMPLE_ROWS = 1000;
 export const SHOWN_RECORDS = 5;
@@ -212,7 +213,7 @@ export const checkFile = async (checking: FileCheck, say: Say): Promise<void> =>
   const clash = shared === undefined || changed === 'add' ? undefined : describeClash(key, shared);
   const refusesClash = changed === 'refuse' && unmatched === 'refuse';
   section(say, 'The first records, as they would be stored:', tableOf(records, checking.attributes));
-  section(say, 'Notes:', noteTexts(notes));
+  section(say, 'Notes:', textsOf(notes));
   section(say, 'Values that questions would not see as written:', findings.map(findingLine));
   section(say, 'What would be lost:', [
     ...(unread.length > 0 ? [`columns that are not read: ${formatColumnNames(unread)}`] : []),

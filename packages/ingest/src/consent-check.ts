@@ -2,6 +2,7 @@
  * Implements `import --consents --check` for the Vault and the plugin. It takes or proposes a
  * mapping, tries it on the whole file, and stores nothing.
  */
+import { textsOf } from '@scs/protocol/core';
 import type { ConsentMapping } from '@scs/protocol/resources';
 import {
   aligned,
@@ -16,7 +17,7 @@ import {
 import { proposeConsents } from './consent-proposal.ts';
 import { rowsOf } from './guess/profile.ts';
 import { toYamlFlow } from './guess/settings.ts';
-import { noteTexts, type ImportNote } from './import-note.ts';
+import type { ImportNote } from './import-note.ts';
 
 export interface ConsentTrial {
   /** The number of decisions that map, by usage and state. */
@@ -63,7 +64,7 @@ export const checkConsentFile = async (checking: ConsentCheck, say: Say): Promis
     first.length === 0 ? [] : aligned([['subject', 'usage', 'state', 'time'], ...first]),
   );
   section(say, 'In all:', counts.map(({ usage, state, rows }) => `${usage}: ${rows} ${state}`).toSorted());
-  section(say, 'Notes:', noteTexts(notes));
+  section(say, 'Notes:', textsOf(notes));
   section(say, 'What would be lost:', losses.map(describeLoss));
   say('');
   say(

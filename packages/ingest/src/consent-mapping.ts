@@ -125,14 +125,14 @@ export const consentNotes = (
   absent: readonly string[],
   counts: { readonly silent: number; readonly early: number; readonly ending: number },
 ): readonly ImportNote[] => [
-  ...(absent.length > 0 ? [importNote('columnAbsent')`the file has no column ${absent.join(', ')}`] : []),
+  ...(absent.length > 0 ? [importNote('column-absent')`the file has no column ${absent.join(', ')}`] : []),
   ...(counts.silent > 0
-    ? [importNote('rowsUndecided')`${counts.silent} rows are of another purpose, or have an empty or ignored state`]
+    ? [importNote('rows-undecided')`${counts.silent} rows are of another purpose, or have an empty or ignored state`]
     : []),
   ...(counts.early > 0
-    ? [importNote('consentNotBegun')`${counts.early} rows grant from a time to come, and count ${IF_AGAIN}`]
+    ? [importNote('consent-not-begun')`${counts.early} rows grant from a time to come, and count ${IF_AGAIN}`]
     : []),
   ...(counts.ending > 0
-    ? [importNote('consentEndsLater')`${counts.ending} rows grant until a time to come, and are revoked ${IF_AGAIN}`]
+    ? [importNote('consent-ends-later')`${counts.ending} rows grant until a time to come, and are revoked ${IF_AGAIN}`]
     : []),
 ];

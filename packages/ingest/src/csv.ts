@@ -167,16 +167,16 @@ export const csvLayout = async (
   const width = widthOf(names, firstRows(text, lead.length, delimiter, 20));
   const notes = [
     ...(before > 0
-      ? [importNote('headerBelowTop')`the header is line ${String(before + 1)}; what stands above it is not read`]
+      ? [importNote('header-below-top')`the header is line ${String(before + 1)}; what stands above it is not read`]
       : []),
     ...(lead.length > end && !ruler
-      ? [importNote('headerRowsSkipped')`Qualtrics' further header rows are not read`]
+      ? [importNote('header-rows-skipped')`Qualtrics' further header rows are not read`]
       : []),
     ...(names === cells
       ? []
-      : [importNote('rowNames')`the first cell of each row has no heading, and is read as R's row.names`]),
+      : [importNote('row-names')`the first cell of each row has no heading, and is read as R's row.names`]),
     ...(width > names.length
-      ? [importNote('trailingDelimiter')`each row ends with a delimiter that the header lacks`]
+      ? [importNote('trailing-delimiter')`each row ends with a delimiter that the header lacks`]
       : []),
   ];
   return { encoding, delimiter, names: names.slice(0, width), width, lead, notes };

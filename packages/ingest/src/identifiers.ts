@@ -121,7 +121,7 @@ export const otherRulesNote = (column: string, { identifier, hashed }: Identifie
   const { kind, normalization = 'uid2' } = identifier;
   if (kind !== 'email' || hashed === undefined || hashed === 'exact' || hashed === normalization) return undefined;
   const hosts = new Set<string>(DOTLESS_HOSTS[hashed]).symmetricDifference(new Set(DOTLESS_HOSTS[normalization]));
-  return importNote('otherHashRules', {
+  return importNote('other-hash-rules', {
     column,
   })`column ${column} is hashed by the rules of ${hashed}, and the catalogue's are those of ${normalization}: addresses at ${[...hosts].join(' or ')} with a dot or a plus will match nobody`;
 };

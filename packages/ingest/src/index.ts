@@ -118,7 +118,7 @@ export {
   type IdentifierReading,
 } from './identifiers.ts';
 export { HeaderError, ImportError, RowError } from './import-error.ts';
-export { distinctNotes, importNote, noteTexts, type ImportNote, type ImportNoteCode } from './import-note.ts';
+export { ADVISE_MAPPING, importNote, type ImportNote } from './import-note.ts';
 export { LOGGED, ownerOnly, prefixed, saySentence, sentence, type Progress, type Sentence } from './progress.ts';
 export {
   absentNotes,

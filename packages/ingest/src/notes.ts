@@ -1,8 +1,9 @@
 /** The warnings of imports and checks. None of them quotes a value from the file. */
+import { distinctNotes, type NoteCode } from '@scs/protocol/core';
 import { formatColumnNames, INSTANT_TYPE, typeFor, type FileColumn, type ImportField } from './fields.ts';
 import { toYamlFlow } from './guess/settings.ts';
 import { otherRulesNote } from './identifiers.ts';
-import { distinctNotes, importNote, type ImportNote } from './import-note.ts';
+import { importNote, type ImportNote } from './import-note.ts';
 import type { RowFault } from './import-error.ts';
 
 export const CELL_NOTES = {
@@ -20,19 +21,31 @@ export const CELL_NOTES = {
   unidentified: 'have a placeholder, or a garbled or impossible value, and are stored without this identifier',
 } as const;
 export type CellNote = keyof typeof CELL_NOTES;
+const CELL_NOTE_CODES: Readonly<Record<CellNote, NoteCode>> = {
+  respelled: 'cells-respelled',
+  marked: 'cells-missing',
+  doubtful: 'cells-doubtful',
+  floated: 'ids-as-floats',
+  placeholder: 'placeholder-days',
+  inUtc: 'in-utc',
+  ownOffset: 'own-offset',
+  ownClock: 'own-clock',
+  rounded: 'cells-rounded',
+  unidentified: 'identifiers-unusable',
+};
 const SUM_ROW =
   'look like a row of totals, and are stored for a person; to leave them out, use mapping.missing and unmatched: skip';
 export const cellNote = ({ from, kind }: ImportField, note: CellNote, rows: bigint | number): ImportNote =>
-  importNote(note, {
+  importNote(CELL_NOTE_CODES[note], {
     column: from,
   })`column ${from}: ${rows} rows ${note === 'doubtful' && kind === 'name' ? SUM_ROW : CELL_NOTES[note]}`;
 
 export const currenciesNote = (column: string, how: 'signs' | 'names'): ImportNote =>
   how === 'signs'
-    ? importNote('severalCurrencies', {
+    ? importNote('several-currencies', {
         column,
       })`column ${column} has several currencies, whose amounts are stored as if they were one; convert them first, or keep one by the attribute's currency and unmatched: skip`
-    : importNote('severalCurrencies', {
+    : importNote('several-currencies', {
         column,
       })`column ${column} names several currencies, whose amounts are stored as if they were one; convert them first, or keep one by mapping.where`;
 /** It continues the sentence "column x ...". */
@@ -41,7 +54,7 @@ export const deletionNote = (column: string): string =>
 /** Only a complete match is shown as 100%. */
 export const matchRateText = (matched: number, rows: number): string => `${Math.floor((1000 * matched) / rows) / 10}%`;
 export const filteredNote = (rows: bigint | number): ImportNote =>
-  importNote('rowsFiltered')`${rows} rows are left out by mapping.where`;
+  importNote('rows-filtered')`${rows} rows are left out by mapping.where`;
 /** Returns the notes on how the fields' columns are read. */
 export const columnNotes = (
   fields: readonly ImportField[],
@@ -52,11 +65,11 @@ export const columnNotes = (
       const column = found[i];
       if (!column || field.timeZone !== undefined || typeFor(field, column) !== INSTANT_TYPE) return column?.note ?? [];
       if (field.kind === 'date')
-        return importNote('inUtc', {
+        return importNote('in-utc', {
           column: column.name,
         })`column ${column.name}: its timestamps (INT96) ${CELL_NOTES.inUtc}`;
       return field.kind === 'timestamp'
-        ? importNote('inUtc', {
+        ? importNote('in-utc', {
             column: column.name,
           })`column ${column.name} has instants, which are stored in UTC; for local times, set mapping.timeZone`
         : (column.note ?? []);
@@ -75,7 +88,11 @@ export const absentNotes = (fields: readonly ImportField[], found: readonly unkn
     .map(({ from }) => from);
   return absent.length === 0
     ? []
-    : [importNote('columnAbsent')`the file has no column for ${formatColumnNames(absent)}: missing in all its records`];
+    : [
+        importNote(
+          'column-absent',
+        )`the file has no column for ${formatColumnNames(absent)}: missing in all its records`,
+      ];
 };
 export const secondRowFault = (subject: string, row: bigint | number): RowFault => ({
   column: subject,

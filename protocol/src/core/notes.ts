@@ -52,7 +52,7 @@ export const prefixedNote = (prefix: string, note: Note, about: NoteSubject = {}
  * Leaves out the notes that would repeat a sentence, either an earlier one of theirs or one of
  * `said`.
  */
-export function distinctNotes(notes: readonly Note[], said: readonly Note[] = []): Note[] {
+export function distinctNotes<N extends Note>(notes: readonly N[], said: readonly Note[] = []): N[] {
   const seen = new Set(textsOf(said));
   return notes.filter(({ text }) => {
     const isNew = !seen.has(text);

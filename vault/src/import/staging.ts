@@ -84,7 +84,7 @@ const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules
     );
   return unread.length === 0
     ? []
-    : [importNote('columnsUnread')`columns that are not read: ${formatColumnNames(unread)}`];
+    : [importNote('columns-unread')`columns that are not read: ${formatColumnNames(unread)}`];
 };
 
 const FILLS_NOTHING = "is not read; give it the name of one of the table's columns";
@@ -98,7 +98,7 @@ const deletionNotes = (unread: readonly TableColumn[], expected: readonly Expect
   expected.some(({ of }) => of) && !expected.some(({ name }) => name === 'deleted')
     ? unread
         .filter(({ name }) => isDeletionName(name))
-        .map(({ name }) => importNote('deletionsUnmapped', { column: name })`column ${name} ${deletionNote(name)}`)
+        .map(({ name }) => importNote('deletions-unmapped', { column: name })`column ${name} ${deletionNote(name)}`)
     : [];
 
 /**
@@ -129,7 +129,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       ...columnNotes(expected, found),
       ...unread.flatMap(({ name, expression }) =>
         expression && attributes.length > 0
-          ? importNote('computedUnread', { column: name })`computed column ${name} ${FILLS_NOTHING}`
+          ? importNote('computed-unread', { column: name })`computed column ${name} ${FILLS_NOTHING}`
           : [],
       ),
       ...deletionNotes(unread, expected),

@@ -94,7 +94,7 @@ export const inspectParquet = async (path: string): Promise<ParquetFacts> => {
   if (!metadata)
     return {
       description: 'Parquet.',
-      notes: [importNote('checksumsUnchecked')`the file's checksums are not checked`],
+      notes: [importNote('checksums-unchecked')`the file's checksums are not checked`],
       columns: new Map(),
     };
   const all = metadata.row_groups.flatMap((group) => group.columns);
@@ -127,7 +127,7 @@ export const bytesReading = (
     return {
       type: 'VARCHAR',
       isHex,
-      note: importNote('bytesAsHex', { column: name })`column ${name} has bytes, which are read as hex in lower case`,
+      note: importNote('bytes-as-hex', { column: name })`column ${name} has bytes, which are read as hex in lower case`,
     };
   const problem = values.isUtf8 ? undefined : 'has bytes that are neither text in UTF-8 nor ids of one length';
   return { type: 'VARCHAR', isHex, problem };

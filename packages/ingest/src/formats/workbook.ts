@@ -194,16 +194,16 @@ export const workbookRows = async (path: string, wanted: readonly string[], name
     const notes = new Set<ImportNote>();
     if (header.line > 1)
       notes.add(
-        importNote('headerBelowTop')`the header is line ${String(header.line)}; what stands above it is not read`,
+        importNote('header-below-top')`the header is line ${String(header.line)}; what stands above it is not read`,
       );
     if (others.length > 0)
       notes.add(
-        importNote('sheetsUnread', {
+        importNote('sheets-unread', {
           sheets: listed(others),
         })`sheets that are not read: ${listed(others)}; mapping.sheet chooses one`,
       );
     const merged = importNote(
-      'mergedCells',
+      'merged-cells',
     )`the sheet has merged cells, whose value counts for the first of them alone`;
     const onMerged = () => notes.add(merged);
     const isRecord = ({ cells, line }: TypedRow): boolean =>

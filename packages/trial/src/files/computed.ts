@@ -21,7 +21,7 @@ export const withOwnComputed = async (sql: Sql, table: FileTable, settings: Mapp
     if (lacking === undefined) computed.push(one);
     else if (find(one.column))
       notes.push(
-        importNote('notComputed', {
+        importNote('not-computed', {
           column: one.column,
         })`column ${one.column} is not computed, since the file lacks ${lacking}`,
       );

@@ -1,8 +1,8 @@
 /** Opens the parts of a folder as one table. Their columns are matched by heading. */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { distinctNotes } from '@scs/protocol/core';
 import {
-  distinctNotes,
   formatColumnNames,
   importNote,
   partitionsOf,
@@ -36,7 +36,7 @@ const withoutCopies = async (parts: readonly OpenPart[]) => {
     const original = originals.get(content);
     if (!original) originals.set(content, part);
     else if (part.table.rows)
-      notes.push(importNote('copyLeftOut')`left out ${part.name}, which is a copy of ${original.name}`);
+      notes.push(importNote('copy-left-out')`left out ${part.name}, which is a copy of ${original.name}`);
   }
   return { parts: [...originals.values()], notes };
 };
@@ -84,7 +84,7 @@ export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]):
     const lacking = parts.filter((_, i) => !matched[place]![i] && starts[i] !== starts[i + 1]).map((part) => part.name);
     if (lacking.length > 0)
       notes.push(
-        importNote('columnAbsent', {
+        importNote('column-absent', {
           column: name,
         })`column ${name} is not in ${formatColumnNames(lacking)}, and is NULL there`,
       );

@@ -1,5 +1,6 @@
 /** Opens files, each with the settings that the user's mappings have for it. */
 import { basename, join, resolve, sep } from 'node:path';
+import { textsOf } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '@scs/client/errors';
 import {
@@ -8,7 +9,6 @@ import {
   ImportError,
   lacksHeader,
   mergedSettings,
-  noteTexts,
   secondHeaderProblem,
   wordsOf,
   type FileColumn,
@@ -125,7 +125,7 @@ const openFile = async (
   if (table.format === 'csv' || table.format === 'xlsx') {
     const first = await firstRows(scratch.sql, keptRows(table, settings), HEADER_ROWS);
     const problem = !settings.csv?.columns && lacksHeader(first) ? NO_HEADER : secondHeaderProblem(first, settings);
-    if (problem) throw new ImportError('FormatInvalid', [problem, ...noteTexts(table.notes)].join('; '));
+    if (problem) throw new ImportError('FormatInvalid', [problem, ...textsOf(table.notes)].join('; '));
   }
   return { ...opened, path, settings };
 };

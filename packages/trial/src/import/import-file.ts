@@ -1,4 +1,5 @@
 /** Imports one file with a Vault's own staging, and writes its records as a Vault stores them. */
+import { textsOf } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import {
@@ -7,7 +8,6 @@ import {
   findingLine,
   importAttributesOf,
   ImportError,
-  noteTexts,
   RowError,
   secondRowFault,
   sharedKeyFault,
@@ -107,10 +107,10 @@ const imported = async (
     ...written,
     rows,
     notes: [
-      ...noteTexts(notes),
+      ...textsOf(notes),
       ...losses.map((loss) => `left out ${describeLoss(loss)}`),
       ...findings.map(findingLine),
-      ...noteTexts(beyond),
+      ...textsOf(beyond),
     ],
   };
 };

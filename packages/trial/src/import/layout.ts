@@ -43,7 +43,7 @@ export const fileNotes = async (
     const handled = [settings.deleted ?? [], settings.where ?? []].flat().map(({ column }) => column);
     const rules = { handled, hasKey: settings.key !== undefined };
     const ofChanges = await withFormatErrors(table, () => changeLogNotes(sql, table, rules)).catch(inFile(path));
-    const ofLayout = table.notes.filter((note) => parts ?? note.code === 'sheetsUnread');
+    const ofLayout = table.notes.filter((note) => parts ?? note.code === 'sheets-unread');
     notes.push(...[...ofLayout, ...ofChanges].map((note) => `${path}: ${note.text}`));
   }
   return notes;

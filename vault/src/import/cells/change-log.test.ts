@@ -1,6 +1,6 @@
+import { textsOf } from '@scs/protocol/core';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, expect, test } from 'vitest';
-import { noteTexts } from '@scs/ingest';
 import { sqlOn } from '../../store/database/sql.ts';
 import { changeLogNotes, type ChangeRules } from './change-log.ts';
 
@@ -26,5 +26,5 @@ test.each<[string, string, string | undefined, Partial<ChangeRules>?]>([
   const source = `(SELECT unnest(split('${cells}', ',')) AS c0)`;
   const columns = [{ name, type: 'VARCHAR', sql: 'c0' }];
   const notes = await changeLogNotes(sql, { source, columns }, { hasKey: false, handled: [], ...rules });
-  expect(/values: \[(.*)\]/.exec(noteTexts(notes).join())?.[1]).toBe(mark);
+  expect(/values: \[(.*)\]/.exec(textsOf(notes).join())?.[1]).toBe(mark);
 });

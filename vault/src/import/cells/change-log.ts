@@ -42,7 +42,7 @@ export const changeLogNotes = async (
     const values = among(DELETES).map(({ value }) => String(value));
     const deleted = { column: name, values: values.length > 0 ? values : ['D'] };
     notes.push(
-      importNote('changeLog', {
+      importNote('change-log', {
         column: name,
       })`column ${name} seems to mark changes, and its ${rowsOf(UPDATES)} updates and ${rowsOf(DELETES)} deletions count as plain rows; to apply them, give this file the mapping ${toYamlFlow({ key: 'COLUMN', changed: 'replace', deleted })}, where COLUMN identifies a row`,
     );

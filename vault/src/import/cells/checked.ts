@@ -1,5 +1,6 @@
 /** One pass over a file, which parses and checks every cell. */
-import { distinctNotes, filteredNote, importNote, NOT_MISSING, type CellProblem } from '@scs/ingest';
+import { distinctNotes } from '@scs/protocol/core';
+import { filteredNote, importNote, NOT_MISSING, type CellProblem } from '@scs/ingest';
 import { quoteIdentifier, type Sql } from '../../store/database/database.ts';
 import { normalizeNameSql } from '../../store/subjects/spellings.ts';
 import { among, asText, cellOf, readField, type ExpectedField } from '../columns.ts';
@@ -197,7 +198,7 @@ export const check = async (sql: Sql, table: FileTable, pass: Pass) => {
       ...distinctNotes(texts.flatMap((input) => cellNotes(input.field, flagsIn(kept, input)))),
       ...(filtered ? [filteredNote(filtered['rows'] as bigint)] : []),
       ...remarks.flatMap(({ note }, i) => (right?.[`remark${i}`] ? [note(right[`remark${i}`] as bigint)] : [])),
-      ...(counts.length === 0 ? [importNote('noRows')`the file has no rows`] : []),
+      ...(counts.length === 0 ? [importNote('no-rows')`the file has no rows`] : []),
     ],
   };
 };

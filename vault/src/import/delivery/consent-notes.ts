@@ -1,5 +1,6 @@
 /** Says which decisions of an import did nothing, so that no revocation is lost in silence (C4). */
-import { guessSubjectKind, importNote, ownerOnly, type ImportNote, type ImportNoteCode } from '@scs/ingest';
+import type { NoteCode } from '@scs/protocol/core';
+import { guessSubjectKind, importNote, ownerOnly, type ImportNote } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
@@ -7,12 +8,7 @@ import { namingOf } from '../../store/subjects/spellings.ts';
 import type { StagedFile } from '../staging.ts';
 
 /** Counts the revocations in `from`, which has their rows' `number`. */
-const revocationNote = async (
-  sql: Sql,
-  from: string,
-  code: ImportNoteCode,
-  what: string,
-): Promise<readonly ImportNote[]> => {
+const revocationNote = async (sql: Sql, from: string, code: NoteCode, what: string): Promise<readonly ImportNote[]> => {
   const [row] = await sql.rows(`SELECT count(*) AS rows, min(number) AS first FROM ${from}`);
   const { rows, first } = row as { rows: bigint; first: bigint | null };
   return rows === 0n ? [] : [importNote(code)`${rows} revocations${ownerOnly(`, first row ${first},`)} ${what}`];
@@ -28,7 +24,7 @@ export const lostRevocationNotes = async (
     : revocationNote(
         sql,
         "(FROM checked WHERE state = 'revoked') ANTI JOIN spoken USING (number, usage)",
-        'revocationsUnmapped',
+        'revocations-unmapped',
         'are left out, because their rows do not map; those subjects may still consent, so fix the rows',
       );
 
@@ -40,13 +36,13 @@ const overruledNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
     ...(await revocationNote(
       sql,
       `${overruled} WHERE NOT is_undated`,
-      'revocationsOverruled',
+      'revocations-overruled',
       'have no effect, because their subjects have a grant with a later time; if they should count, check the times and their zone',
     )),
     ...(await revocationNote(
       sql,
       `${overruled} WHERE is_undated`,
-      'revocationsRepeated',
+      'revocations-repeated',
       'have no effect, because they have no time and came before, and their subjects have consented since; if they are new, give them a time',
     )),
   ];
@@ -67,14 +63,14 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const all = await sql.countRows('(SELECT DISTINCT id FROM people)');
   const notes = [
     importNote(
-      'subjectsWithoutRecords',
+      'subjects-without-records',
     )`${ownerOnly(`${strangers} of `)}${all} subjects have no records here, so their consents match nobody yet`,
   ];
   notes.push(
     ...(await revocationNote(
       sql,
       'revocations SEMI JOIN strangers USING (id)',
-      'revocationsOfStrangers',
+      'revocations-of-strangers',
       'name subjects without records here; they are kept, but stop nobody whose records have another name',
     )),
   );
@@ -90,7 +86,7 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
         : `set the Vault's spec.subjects to { kind: ${kind} }`;
     notes.push(
       importNote(
-        'similarNames',
+        'similar-names',
       )`${Number(similar['subjects'])} subjects without records differ from known ones only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
     );
   }

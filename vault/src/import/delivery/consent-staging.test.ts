@@ -1,8 +1,8 @@
 /** Each row of a file of consents becomes its decisions, or is refused (rule C4). */
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
+import { textsOf } from '@scs/protocol/core';
 import { ConsentMapping } from '@scs/protocol/resources';
-import { noteTexts } from '@scs/ingest';
 import { rolledBackTables } from '../../testing/subject-tables.ts';
 import type { TableColumn } from '../table.ts';
 import { consentStaging, type ConsentReading } from './consent-staging.ts';
@@ -36,7 +36,7 @@ const staged = async ([head, ...rows]: readonly string[], reading: ConsentReadin
   return {
     decisions: rows.map((_, i) => decisionsOf(i + 1)),
     refusals: losses.map(({ column, reason, expected }) => `${column}: ${reason}: ${expected}`),
-    notes: noteTexts(notes),
+    notes: textsOf(notes),
   };
 };
 const granted = (time: string): string => `granted ${new Date(time).toISOString()}`;

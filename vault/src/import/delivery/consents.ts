@@ -35,7 +35,7 @@ const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly 
     ? []
     : [
         importNote(
-          'otherCaseRevoked',
+          'other-case-revoked',
         )`${count} subjects differ from known ones in letter case alone, and their revocations are applied to those`,
       ];
 };
@@ -80,7 +80,7 @@ export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<re
     ? []
     : [
         importNote(
-          'revocationsCarried',
+          'revocations-carried',
         )`${count} subjects are revoked, because they revoked under another spelling of their name`,
       ];
 };
@@ -172,7 +172,7 @@ export const loadRevocations = async (step: ImportStep, now: number, undated?: U
   const valid = duplicates + (await sql.countRows('entries'));
   const notes = [
     importNote(
-      'onlyRevocationsStored',
+      'only-revocations-stored',
     )`the file is refused, but ${valid} revocations in its valid rows are stored; its other rows wait for a corrected file`,
     ...(await carryRevocations(sql, subjectKey)),
   ];

@@ -46,10 +46,10 @@ export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground
     deleted: 0n,
     unmatched,
     notes: [
-      importNote('groundRecorded')`${ground.usages.join(' and ')}: ${rows} grants on the ground "${basis}"`,
-      ...(revoked > 0n ? [importNote('grantsWithheld')`${revoked} subjects have revoked, and stay so`] : []),
+      importNote('ground-recorded')`${ground.usages.join(' and ')}: ${rows} grants on the ground "${basis}"`,
+      ...(revoked > 0n ? [importNote('grants-withheld')`${revoked} subjects have revoked, and stay so`] : []),
       ...unmatched.map(
-        (erased) => importNote('grantsWithheld')`${Number(erased.rows)} rows are of erased subjects, who get no grant`,
+        (erased) => importNote('grants-withheld')`${Number(erased.rows)} rows are of erased subjects, who get no grant`,
       ),
       ...carried,
     ],

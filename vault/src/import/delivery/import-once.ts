@@ -3,10 +3,10 @@
  * K4). Importing it again adds only the rows of subjects who were erased and have since consented
  * again. A refused file changes nothing, except that its valid revocations take effect.
  */
+import { textsOf } from '@scs/protocol/core';
 import {
   findingLine,
   LOGGED,
-  noteTexts,
   refusalForLosses,
   saySentence,
   sentence,
@@ -177,7 +177,7 @@ const recordRefused = async (
   await recordReport(
     sql,
     { ...imported, again: false, days: undefined, shape: undefined },
-    { ...result, fresh: true, notes: noteTexts(result.notes) },
+    { ...result, fresh: true, notes: textsOf(result.notes) },
   );
 };
 interface Refused extends Pick<Loaded, 'notes'> {
@@ -263,7 +263,7 @@ export const importOnce = async (
       ...loaded,
       fresh: true,
       unmatched: [...(again ? [] : lost), ...loaded.unmatched],
-      notes: noteTexts(notes),
+      notes: textsOf(notes),
       ...(!again && staged.findings.length > 0 && { findings: staged.findings }),
     };
     const read = lost.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);

@@ -74,7 +74,7 @@ const assertOrderNeedless = async ({ sql, staged, mapping }: RecordStep, rule: C
 
 /** A log's delete has the key and the values of the row before it. */
 export const changeLogNote = (key: string): ImportNote =>
-  importNote('changeLog', {
+  importNote('change-log', {
     column: key,
   })`column ${key}: rows repeat a key; if this is a log of changes, name its deletes in mapping.deleted, or they count as repeats`;
 const logNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): ImportNote[] =>
@@ -102,7 +102,7 @@ export const dropRepeatsInFile = async (step: RecordStep): Promise<Changes> => {
   const fault = (rule === 'replace' ? lastRowFault : sharedKeyFault)(columnOf(staged, 'key'), shared);
   if (rule === 'refuse' && mapping.unmatched !== 'skip') throw new RowError('KeyNotUnique', fault);
   const { column, row, problem } = fault;
-  const note = importNote('keyShared', { column })`column ${column}${ownerOnly(`, row ${row}`)}: ${problem}`;
+  const note = importNote('key-shared', { column })`column ${column}${ownerOnly(`, row ${row}`)}: ${problem}`;
   return { duplicates, notes: [note] };
 };
 
@@ -137,7 +137,7 @@ const movedNotes = async ({ sql, domain, staged }: RecordStep): Promise<readonly
        ON i."import/key" = r."import/key" AND ${equalSql('i', 'r', ['"import/line"'])}`;
   const moved = await sql.countRows(rivals);
   const column = columnOf(staged, 'key');
-  const note = importNote('keyMoved', {
+  const note = importNote('key-moved', {
     column,
   })`column ${column}: ${moved} rows have the key of another subject's record, which stays; to move a record, delete it by mapping.deleted`;
   // Keys that each subject counts for themselves, such as visit 1, 2 and 3, say nothing here.
@@ -161,7 +161,7 @@ const applyDeletions = async (step: RecordStep): Promise<Changes> => {
         ? []
         : [
             importNote(
-              'deletesNothing',
+              'deletes-nothing',
             )`${vain} rows delete nothing, because their subject has no record with that key`,
           ],
   };
@@ -183,7 +183,7 @@ const applyChanges = async (step: RecordStep): Promise<Changes> => {
   if (rule === 'refuse') throw new RowError('KeyChanged', changedKeyFault(key, first));
   if (rule === 'ignore') await sql.run(`DELETE FROM ${changed}`);
   const notes = [
-    importNote('knownKeysChanged', {
+    importNote('known-keys-changed', {
       column: key,
     })`column ${key}: ${rows} rows have a known key and other values, and are ${rule === 'add' ? 'added' : 'left out'}`,
   ];

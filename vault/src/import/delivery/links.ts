@@ -93,7 +93,7 @@ export const matchNotes = async (
       // `followLinks` notes the rows that lack a person.
       if (dangling > 0 && link !== from.owner)
         notes.push(
-          importNote('linkUnmatched', {
+          importNote('link-unmatched', {
             column: columns,
           })`column ${columns}: ${dangling} rows find no row${whose} in ${to.name} so far; ${rate}`,
         );

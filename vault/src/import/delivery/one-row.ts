@@ -44,7 +44,7 @@ export const replaceHeldRows = async (step: RecordStep): Promise<Changes> => {
   await sql.dropTables('held');
   const several = await sql.countRows(`(SELECT 1 FROM ${records} GROUP BY subject HAVING count(*) > 1)`);
   const note = importNote(
-    'severalRows',
+    'several-rows',
   )`${several} subjects still have several rows from before the table had one for each; import all rows with --replace all`;
   return { duplicates, replaced, notes: several > 0n ? [note] : [] };
 };

@@ -187,15 +187,15 @@ export const replacePeriod = async (
   await sql.dropTables('periods', 'held', 'unchanged');
   const notes: ImportNote[] = [];
   if (replaced > 0n && replacement.period !== 'all')
-    notes.push(importNote('periodsReplaced')`records were replaced in ${names.join(', ')}${more}`);
+    notes.push(importNote('periods-replaced')`records were replaced in ${names.join(', ')}${more}`);
   if (others > 0n)
     notes.push(
       replacement.whole
         ? importNote(
-            'otherRecordsStay',
+            'other-records-stay',
           )`${others} records came from other sources or by command, and stay; if this table delivered them under another name, take those imports back`
         : importNote(
-            'otherRecordsStay',
+            'other-records-stay',
           )`${others} records of the same days came from other sources or by command, and stay`,
     );
   return { duplicates, replaced, notes, source, days: period.days };

@@ -1,6 +1,6 @@
 /** Stores the staged rows of a file of records, with the corrections that its mapping asks for. */
+import { distinctNotes } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { distinctNotes } from '@scs/ingest';
 import { recordsTable } from '../../store/database/schema.ts';
 import { hasLostImports } from '../../store/imports/lost-imports.ts';
 import { saveNameExpressions } from '../../store/imports/name-expressions.ts';

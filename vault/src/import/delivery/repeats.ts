@@ -31,7 +31,7 @@ export const dropStoredRows = async (step: RecordStep): Promise<Changes> => ({
 
 const PROBED = 100n;
 const REPEATS_NOTE = importNote(
-  'recordsRepeated',
+  'records-repeated',
 )`the file repeats records that were held, and they now count twice; if exports overlap, take this import back and set mapping.key, mapping.replaces or mapping.cumulative`;
 /**
  * Tells if a third of the first and last rows are already stored, since an export grows at one end.

@@ -23,7 +23,7 @@ export const rowLimitNotes = async (
   const share = { text: `${beyond} of ${total} rows (${percent} %)`, logged: 'rows' };
   return [
     importNote(
-      'beyondMaxRows',
+      'beyond-max-rows',
     )`${who} more rows than maxRows: ${String(limit)}, so ${share} lie beyond it; all are kept, but answers scale such people down`,
   ];
 };

@@ -53,7 +53,7 @@ export const leaveOut = async (
 };
 
 const impossibleNote = ({ column, rows, firstRow }: UnmatchedCount): ImportNote =>
-  importNote('impossiblePhone', {
+  importNote('impossible-phone', {
     column,
   })`column ${column}: ${Number(rows)} rows${ownerOnly(`, first row ${firstRow},`)} have a phone number that can't exist, and are left out; check it and spec.subjects.countryCode`;
 /**

@@ -163,7 +163,7 @@ const beginAtCursor = async (
   const { floor, tally } = before;
   const floors = { before: floor !== undefined && tally ? { floor, tally } : undefined, next: next.floor };
   const below = source.schedule?.compareAfterHours === 0 ? undefined : await tallyBelow(engine, from, name, floors);
-  const missed = importNote('behindCursor', {
+  const missed = importNote('behind-cursor', {
     column: cursor,
   })`rows have come behind the cursor ${cursor}, so all rows are read; if this repeats, look for a value far above the others, or raise lookBack`;
   return {
@@ -281,7 +281,7 @@ export const readPostgres =
           isComplete: isWhole,
           isRepeated: isComparing,
           doubt: isWhole && position.allowed === undefined ? rowSecurity : undefined,
-          notes: rowSecurity === undefined ? notes : [...notes, importNote('rowSecurity')`${rowSecurity}`],
+          notes: rowSecurity === undefined ? notes : [...notes, importNote('row-security')`${rowSecurity}`],
           commit,
         });
         if (gone > 0n) saySentence(say, sentence`note: ${gone} records stay, though their rows are gone`);

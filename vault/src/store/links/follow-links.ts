@@ -144,7 +144,7 @@ export const followLinks = async (
       if (waiting > 0n)
         notes.push(
           importNote(
-            'rowsWithoutPerson',
+            'rows-without-person',
           )`${waiting} rows of ${name} have no person, and are not used until their ${owner.columns.join(', ')} leads to one in ${owner.table}`,
         );
     }
