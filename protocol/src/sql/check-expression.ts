@@ -15,12 +15,12 @@ import {
   timestampTraces,
   type Traced,
 } from './lineage.ts';
-import { isTextFunction } from './free-text.ts';
-import type { ColumnType, Constant, Expression, FunctionName } from './plan-expressions.ts';
+import { isOfKind, isTextFunction, resultType, type FunctionName } from './functions.ts';
+import type { Constant, Expression } from './plan-expressions.ts';
 import { MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_NODES } from './plan.ts';
 import { malformed, PlanError, tooLarge, type PlanPath } from './problem.ts';
 import type { Table, TableColumn } from './tables.ts';
-import { caseParts, resultType } from './types.ts';
+import { caseParts, type ColumnType } from './types.ts';
 
 /** All that the checker knows of a value. A column that is only renamed keeps the same object. */
 export interface Checked extends Traced {
@@ -136,22 +136,19 @@ export const checkComparison = (op: FunctionName, a: Checked, b: Checked, path: 
   return { ...derived('boolean', [a, b], comparisonCuts(op, a, b, path)), ranges: comparisonRange(op, a, b, path) };
 };
 
-const COMPARISONS = new Set<FunctionName>(['eq', 'ne', 'lt', 'le', 'gt', 'ge', 'same']);
-const SELECTIONS = new Set<FunctionName>(['least', 'greatest', 'coalesce', 'case']);
-
 const checkCall = (op: FunctionName, args: readonly Checked[], path: PlanPath): Checked => {
   if (op !== 'isNull') refuseKeys(args, path);
   const types = args.map((arg) => arg.type);
   const type = resultType(op, types);
   if (!type) throw malformed(`${op} does not take (${types.slice(0, 8).join(', ')})`, path);
-  if (COMPARISONS.has(op)) return checkComparison(op, args[0]!, args[1]!, path);
+  if (isOfKind(op, 'comparison')) return checkComparison(op, args[0]!, args[1]!, path);
   const value = derived(type, args);
   if (op === 'and') return { ...value, ranges: [...union(args.map(({ ranges }) => ranges))] };
   if (op === 'isNull') return value;
   if (isTextFunction(op)) return checkTextCall(op, args, value, path);
-  if (!SELECTIONS.has(op) && [type, ...types].includes('timestamp'))
+  if (!isOfKind(op, 'selection') && [type, ...types].includes('timestamp'))
     return { ...value, isAttribute: op === 'toDate' && args[0]!.isAttribute, traces: timestampTraces(op, type, args) };
-  if (!SELECTIONS.has(op)) return { ...value, traces: arithmeticTraces(op, type, args) };
+  if (!isOfKind(op, 'selection')) return { ...value, traces: arithmeticTraces(op, type, args) };
   const results = op === 'case' ? caseParts(args).results : args;
   return { ...value, traces: selectionTraces(results), shows: union(results.map(({ shows }) => shows)) };
 };

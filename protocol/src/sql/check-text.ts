@@ -1,6 +1,7 @@
 /** Checks the functions and the sums of free text (rules S2, B4, ADR 0115). */
 import { bitCount, type KeyBits } from './key-search.ts';
 import type { Traced } from './lineage.ts';
+import type { TextFunction } from './functions.ts';
 import {
   canSeek,
   floatingPlaces,
@@ -8,7 +9,6 @@ import {
   MAX_FLOATING_PLACES,
   MAX_TEXT_CHARACTERS,
   patternParts,
-  type TextFunction,
 } from './free-text.ts';
 import type { Statement } from './plan.ts';
 import { malformed, PlanError, type PlanPath } from './problem.ts';

@@ -1,6 +1,6 @@
 /** The numbers and dates of a plan, which it writes as text. */
 import { dayNumber } from '../core/dates.ts';
-import type { ValueType } from './plan-expressions.ts';
+import type { ValueType } from './types.ts';
 
 export const DECIMAL_DIGITS = 9;
 /** A decimal is held as a whole number of these parts of one. */

@@ -64,6 +64,14 @@ export {
 } from './key-search.ts';
 export { noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
 export {
+  givesFreeText,
+  isRealFunction,
+  resultType,
+  type FunctionName,
+  type RealFunction,
+  type TextFunction,
+} from './functions.ts';
+export {
   canSeek,
   floatingPlaces,
   MAX_FLOATING_PLACES,
@@ -73,21 +81,15 @@ export {
   prefixOf,
   UNNAMED_TEXT,
   type PatternPart,
-  type TextFunction,
 } from './free-text.ts';
 export {
   Constant,
   dateParts,
   Expression,
-  isRealFunction,
   MAX_LIST_LENGTH,
   periods,
-  type ColumnType,
   type DatePart,
-  type FunctionName,
   type Period,
-  type RealFunction,
-  type ValueType,
 } from './plan-expressions.ts';
 export {
   Aggregate,
@@ -119,7 +121,7 @@ export { givesRows, MAX_ROW_COLUMNS, RowsPlan } from './rows-plan.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { linkedColumn, linkedField, linkedName, waysFrom, withLinkedColumns, type Step } from './linked-columns.ts';
 export { LinkPath, LinkStep, tableOf, tablesOf, type Table, type TableColumn, type TableLink } from './tables.ts';
-export { caseParts, commonType, isTime, resultType } from './types.ts';
+export { caseParts, commonType, isTime, type ColumnType, type ValueType } from './types.ts';
 export {
   hopFiles,
   linkedFiles,

@@ -4,14 +4,9 @@
  */
 import { compareTexts, DAY_MICROS, DECIMAL_ONE, MAX_DAY, MIN_DAY } from './constants.ts';
 import { INSTANT, tooFine, type Cut, type Origin, type Stride } from './granularity.ts';
-import {
-  MIRRORED,
-  type Constant,
-  type DatePart,
-  type FunctionName,
-  type Period,
-  type ValueType,
-} from './plan-expressions.ts';
+import type { FunctionName } from './functions.ts';
+import { MIRRORED, type Constant, type DatePart, type Period } from './plan-expressions.ts';
+import type { ValueType } from './types.ts';
 import type { PlanPath } from './problem.ts';
 
 /** How a value depends on an origin. */
@@ -113,6 +108,7 @@ export const timestampTraces = (op: FunctionName, type: ValueType, args: readonl
         : obscured([{ traces: [trace] }]),
     );
   if (op === 'subtract' && type === 'integer' && areOwnDays(first, second)) return [];
+  if (op !== 'add' && op !== 'subtract') return obscured(args);
   if (!first || micros === undefined || type !== 'timestamp') return obscured(args);
   return moved(first, 1, (op === 'add' ? micros : -micros) / Number(DAY_MICROS));
 };

@@ -14,8 +14,7 @@ import {
 } from '../catalogue/catalogue.ts';
 import { identifiersOf, type Identifier } from '../catalogue/identifiers.ts';
 import { domainNamed, isWithoutPeople, keyOf } from '../catalogue/links.ts';
-import type { ColumnType } from './plan-expressions.ts';
-import { isNumber, isTime } from './types.ts';
+import { isNumber, isTime, type ColumnType } from './types.ts';
 
 export const MAX_LINK_STEPS = 8;
 export const LinkStep = z.strictObject({

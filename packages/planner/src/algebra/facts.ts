@@ -74,7 +74,7 @@ const extreme = (sets: readonly ValueSet[], pick: (x: number, y: number) => numb
 /** The least such divisor gives a quotient far above any real one, which is useless as a bound. */
 const isWideDivisor = ({ low, high }: ValueSet): boolean => low > 0 && high > 1e5 * low && high < 1e15;
 
-const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
+const ofCall = (op: Exclude<FunctionName, 'case'>, sets: readonly ValueSet[]): ValueSet => {
   const [a, b] = [sets[0]!, sets[1] ?? ZERO];
   const type = numberType(a, b);
   if (isRealFunction(op)) return realValues(op, a, b);
@@ -141,8 +141,23 @@ const ofCall = (op: FunctionName, sets: readonly ValueSet[]): ValueSet => {
       return extreme(sets, Math.max);
     case 'coalesce':
       return { ...sets.reduce(union), nullable: sets.every(({ nullable }) => nullable) };
-    default:
-      return anyOf('boolean', op !== 'isNull' && op !== 'same' && sets.some(({ nullable }) => nullable));
+    case 'isNull':
+    case 'same':
+      return anyOf('boolean', false);
+    case 'and':
+    case 'or':
+    case 'not':
+    case 'eq':
+    case 'ne':
+    case 'lt':
+    case 'le':
+    case 'gt':
+    case 'ge':
+    case 'like':
+      return anyOf(
+        'boolean',
+        sets.some(({ nullable }) => nullable),
+      );
   }
 };
 

@@ -34,21 +34,26 @@ const positiveEnds = ({ type, low, high }: ValueSet): readonly number[] => {
 /** Each function is monotonic in each argument, within the limits that are tested here. */
 export const realValues = (op: RealFunction, a: ValueSet, b: ValueSet): ValueSet => {
   const nullable = a.nullable || b.nullable;
-  if (op === 'exp') return spanning([a.low, a.high].map(Math.exp), nullable);
-  if (op === 'sqrt')
-    return spanning(
-      [a.low, a.high].map((x) => Math.sqrt(Math.max(x, 0))),
-      nullable || a.low < 0,
-    );
-  if (op === 'ln') return spanning(positiveEnds(a).map(Math.log), nullable || a.low <= 0);
-  if (op === 'log') {
-    if (a.low < 2) return anyOf('decimal', true);
-    const results = positiveEnds(a).flatMap((base) => positiveEnds(b).map((x) => Math.log(x) / Math.log(base)));
-    return spanning(results, nullable || b.low <= 0);
+  switch (op) {
+    case 'exp':
+      return spanning([a.low, a.high].map(Math.exp), nullable);
+    case 'sqrt':
+      return spanning(
+        [a.low, a.high].map((x) => Math.sqrt(Math.max(x, 0))),
+        nullable || a.low < 0,
+      );
+    case 'ln':
+      return spanning(positiveEnds(a).map(Math.log), nullable || a.low <= 0);
+    case 'log': {
+      if (a.low < 2) return anyOf('decimal', true);
+      const results = positiveEnds(a).flatMap((base) => positiveEnds(b).map((x) => Math.log(x) / Math.log(base)));
+      return spanning(results, nullable || b.low <= 0);
+    }
+    case 'power':
+      if (a.low < 0 || (a.low === 0 && b.low < 0)) return anyOf('decimal', true);
+      return spanning(
+        [a.low, a.high].flatMap((base) => [b.low, b.high].map((exponent) => base ** exponent)),
+        nullable,
+      );
   }
-  if (a.low < 0 || (a.low === 0 && b.low < 0)) return anyOf('decimal', true);
-  return spanning(
-    [a.low, a.high].flatMap((base) => [b.low, b.high].map((exponent) => base ** exponent)),
-    nullable,
-  );
 };

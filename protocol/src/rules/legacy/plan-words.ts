@@ -5,8 +5,7 @@
 import type { Rejection } from '../../core/rejection.ts';
 import { decodeReportPlan, NO_PLAN } from '../../sql/encoding.ts';
 import { isJoin } from '../../sql/join/plan.ts';
-import { malformed, PlanError } from '../../sql/problem.ts';
-import { NEWEST_PROTOCOL, versionHas } from '../../core/protocol-version.ts';
+import { PlanError } from '../../sql/problem.ts';
 
 const FUNCTIONS = `and or not isNull eq ne lt le gt ge same add subtract multiply divide modulo negate abs toDecimal
   round floor ceil trunc addMonths least greatest coalesce case`;
@@ -54,12 +53,6 @@ const isKnown = (part: unknown): boolean => {
     const values = VALUES_OF_FIELD.get(field);
     return known.includes(field) && (values ? wordsOf(values).includes(String(value)) : isKnown(value));
   });
-};
-
-/** Older releases' schemas lack these functions. Canonical JSON spells each in one way. */
-export const checkTextEdits = (sqlPlan: string, version = NEWEST_PROTOCOL): void => {
-  if (!versionHas(version, 'textEdits') && /"op":"(splitPart|replace)"/.test(sqlPlan)) throw malformed(NO_PLAN);
-  if (!versionHas(version, 'textNumbers') && sqlPlan.includes('"op":"toNumber"')) throw malformed(NO_PLAN);
 };
 
 /** Undefined also for a text that is no plan at all, which the resolution rejects by itself. */

@@ -24,7 +24,7 @@ import { columnOf, tablesOf } from '../../sql/tables.ts';
 import { withJoin } from '../joins/join-plan.ts';
 import { all, invalid, resolved, type Derived, type Resolved } from './outcome.ts';
 import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './semantics.ts';
-import { checkTextEdits } from '../legacy/plan-words.ts';
+import { checkFunctionVersions } from '../../sql/check-version.ts';
 
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */
 const MAX_RESULT_BYTES = 850 * 1024;
@@ -102,7 +102,7 @@ const resolveScans = (
 
 const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, policy: Policy): Resolved<Resolution> => {
   const plan = decodeReportPlan(text);
-  checkTextEdits(text, semantics.version);
+  checkFunctionVersions(plan, semantics.version);
   const parts = isJoin(plan) ? plan.sides : [plan];
   const scans = resolveScans(parts, semantics);
   if (!scans.ok) return scans;
@@ -147,7 +147,7 @@ export const resolveRows = (
 ): Resolved<Resolution> =>
   orRefused(() => {
     const plan = decodeSignedPlan(terms.sqlPlan ?? '');
-    checkTextEdits(terms.sqlPlan ?? '', semantics.version);
+    checkFunctionVersions(plan, semantics.version);
     if (!givesRows(plan)) throw malformed('it is a report, and this task takes a row for each person');
     const { length: given } = plan.rows.columns;
     const taken = compute.program.kind === 'module' ? 0 : featuresOf(compute.program).length;

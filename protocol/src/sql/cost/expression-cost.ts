@@ -1,8 +1,15 @@
 /** The tariff of a plan's expressions (cost.ts), and the attributes that decide their values. */
 import { MAX_DAY, MIN_DAY } from '../constants.ts';
-import { isRealFunction, type DatePart, type Expression, type FunctionName, type Period } from '../plan-expressions.ts';
+import {
+  FUNCTIONS,
+  isOfKind,
+  isRealFunction,
+  isTextFunction,
+  type FunctionName,
+  type TextFunction,
+} from '../functions.ts';
+import type { DatePart, Expression, Period } from '../plan-expressions.ts';
 import { searchCost, TEXT_COSTS, textFunctionCost } from './text-cost.ts';
-import { isTextFunction, type TextFunction } from '../free-text.ts';
 
 /** The most values that each of some attributes can have, NULL included. */
 export type Attributes = ReadonlyMap<string, number>;
@@ -51,50 +58,6 @@ export const computing = (rows: number, values: readonly Costed[]): number => {
 /** A signed plan does not tell a column's type, or how many values it has. */
 export const scanned = (name: string): Costed => asAttribute(step(1, []), name, Infinity);
 
-/** The cost of each argument, among integers and among decimals. */
-type Costs = readonly [integers: number, decimals: number];
-const COMPARISON: Costs = [2, 9];
-const ROUNDING: Costs = [0, 400];
-const OF_FUNCTION: Readonly<Record<Exclude<FunctionName, TextFunction>, Costs>> = {
-  and: [2, 2],
-  or: [2, 2],
-  not: [2, 2],
-  isNull: [1, 1],
-  eq: COMPARISON,
-  ne: COMPARISON,
-  lt: COMPARISON,
-  le: COMPARISON,
-  gt: COMPARISON,
-  ge: COMPARISON,
-  same: [4, 12],
-  add: [20, 20],
-  subtract: [20, 20],
-  multiply: [35, 450],
-  divide: [220, 320],
-  modulo: [200, 220],
-  negate: [30, 30],
-  abs: [30, 30],
-  toDecimal: [0, 0],
-  round: ROUNDING,
-  floor: ROUNDING,
-  ceil: ROUNDING,
-  trunc: ROUNDING,
-  toTimestamp: [35, 35],
-  toDate: [40, 40],
-  timeOfDay: [40, 40],
-  addMonths: [220, 220],
-  monthsBetween: [220, 220],
-  yearsBetween: [220, 220],
-  exp: [400, 400],
-  ln: [450, 450],
-  log: [400, 400],
-  sqrt: [200, 200],
-  power: [450, 450],
-  least: [30, 50],
-  greatest: [30, 50],
-  coalesce: [22, 40],
-  case: [17, 30],
-};
 const TO_DECIMAL = 50;
 /** A product of an integer and a decimal, of which one is a small constant. */
 const SCALING = 120;
@@ -108,15 +71,14 @@ const MAX_COMPARED_NUMBERS = 128;
 /** The calendar is slower for a computed date, which may lie in any century. */
 const [PERIOD, COMPUTED_PERIOD] = [25, 180];
 
-const CONDITIONS = new Set<FunctionName>(['and', 'or', 'not', 'isNull', 'eq', 'ne', 'lt', 'le', 'gt', 'ge', 'same']);
-const ROUNDINGS = new Set<FunctionName>(['round', 'floor', 'ceil', 'trunc']);
+const isCondition = (op: FunctionName): boolean => isOfKind(op, 'logic') || isOfKind(op, 'comparison');
 
 const isConstant = ({ cost, args, attribute }: Costed): boolean => cost === 0 && args.length === 0 && !attribute;
 
 const calledOnText = (op: TextFunction, operands: readonly Expression[], args: readonly Costed[]): Costed => {
   const cost = textFunctionCost(op, operands);
-  if (op === 'toNumber') return step(cost, args, 'decimal');
-  if (op === 'like' || op === 'length') return step(cost, args, op === 'like' ? 'boolean' : undefined);
+  const type = FUNCTIONS[op].result;
+  if (type !== 'text') return step(cost, args, type === 'integer' ? undefined : type);
   const { attribute } = args[0]!;
   const result = step(cost, args, 'open');
   return attribute
@@ -126,17 +88,17 @@ const calledOnText = (op: TextFunction, operands: readonly Expression[], args: r
 
 const called = (op: Exclude<FunctionName, TextFunction>, args: readonly Costed[]): Costed => {
   if (op !== 'isNull' && args.some(({ type }) => type === 'open'))
-    return step(TEXT_COSTS.copy * args.length, args, CONDITIONS.has(op) ? 'boolean' : 'open');
+    return step(TEXT_COSTS.copy * args.length, args, isCondition(op) ? 'boolean' : 'open');
   if ((op === 'and' || op === 'or') && args.length === 1) return args[0]!;
-  if (isRealFunction(op)) return step(OF_FUNCTION[op][1] * args.length, args, 'decimal');
+  if (isRealFunction(op)) return step(FUNCTIONS[op].cost[1] * args.length, args, 'decimal');
   const isDecimal = op === 'toDecimal' || args.some(({ type }) => type === 'decimal');
   const varying = args.filter((arg) => !isConstant(arg));
   const converted = isDecimal ? varying.filter(({ type }) => type === undefined).length : 0;
   const texts = varying.filter(({ type }) => type === 'text').length;
-  const recoded = CONDITIONS.has(op) && texts < 2 ? 0 : texts;
-  const cost = OF_FUNCTION[op][Number(isDecimal)]! * args.length + TO_DECIMAL * converted + LOOKUP * recoded;
-  if (CONDITIONS.has(op)) return step(cost, args, 'boolean');
-  return step(cost, args, ROUNDINGS.has(op) ? undefined : isDecimal ? 'decimal' : args.at(-1)!.type);
+  const recoded = isCondition(op) && texts < 2 ? 0 : texts;
+  const cost = FUNCTIONS[op].cost[Number(isDecimal)]! * args.length + TO_DECIMAL * converted + LOOKUP * recoded;
+  if (isCondition(op)) return step(cost, args, 'boolean');
+  return step(cost, args, isOfKind(op, 'rounding') ? undefined : isDecimal ? 'decimal' : args.at(-1)!.type);
 };
 
 /** Such a product fits into 128 bits and needs no rounding, so nothing is divided. */
@@ -181,7 +143,9 @@ export const costed = (expression: Expression, columns: ReadonlyMap<string, Cost
   if (expression.op === 'in') {
     const { length } = expression.list;
     const compared =
-      length > MAX_COMPARED_NUMBERS ? searching(length) : 2 * COMPARISON[Number(value.type === 'decimal')]! * length;
+      length > MAX_COMPARED_NUMBERS
+        ? searching(length)
+        : 2 * FUNCTIONS.eq.cost[Number(value.type === 'decimal')]! * length;
     const isText = value.type === 'text' || expression.list.some((item) => !/^-?\d/.test(String(item)));
     return step(isText ? Math.min(LOOKUP, compared) : compared, [value], 'boolean');
   }

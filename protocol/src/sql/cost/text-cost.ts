@@ -1,6 +1,7 @@
 /** The tariff of steps over free text (cost.ts). */
 import { runsOf, type KeyBits } from '../key-search.ts';
-import { floatingPlaces, patternParts, prefixOf, type TextFunction } from '../free-text.ts';
+import { FUNCTIONS, type TextFunction } from '../functions.ts';
+import { floatingPlaces, patternParts, prefixOf } from '../free-text.ts';
 import type { Expression } from '../plan-expressions.ts';
 
 export const TEXT_COSTS = {
@@ -11,18 +12,6 @@ export const TEXT_COSTS = {
   group: 700,
 };
 
-const OF_FUNCTION: Readonly<Record<TextFunction, number>> = {
-  lower: 3000,
-  upper: 3000,
-  trim: 1500,
-  length: 200,
-  substring: 100,
-  right: 1200,
-  like: 1500,
-  splitPart: 4000,
-  replace: 4500,
-  toNumber: 6000,
-};
 /** To pass one character on the way to a part of the text. */
 const CHARACTER = 6;
 /** For each `_` behind a `%`. */
@@ -37,14 +26,14 @@ export const searchCost = (texts: number): number => {
 const patternCost = (pattern: string): number => {
   const parts = patternParts(pattern) ?? [];
   if (prefixOf(parts) !== undefined) return TEXT_COSTS.compare;
-  return OF_FUNCTION.like + FLOATING_PLACE * floatingPlaces(parts);
+  return FUNCTIONS.like.cost + FLOATING_PLACE * floatingPlaces(parts);
 };
 
 export const textFunctionCost = (op: TextFunction, args: readonly Expression[]): number => {
   const constants = args.flatMap((arg) => (arg.op === 'constant' ? [String(arg.value)] : []));
   if (op === 'like') return patternCost(constants.at(-1) ?? '');
   const passed = op === 'substring' ? constants.reduce((sum, count) => sum + Number(count), 0) : 0;
-  return OF_FUNCTION[op] + CHARACTER * passed;
+  return FUNCTIONS[op].cost + CHARACTER * passed;
 };
 
 /** For each text of a person: its fingerprint, and each byte that is fetched and added up. */

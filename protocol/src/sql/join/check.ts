@@ -25,8 +25,8 @@ import {
 import { checkGraph, checkRelations, checkSize, checkStatement } from '../check.ts';
 import { checkCuts, type Cut } from '../granularity.ts';
 import { tablesIn, type Columns } from '../plan-tables.ts';
-import { isTextFunction } from '../free-text.ts';
-import { isRealFunction, type ValueType } from '../plan-expressions.ts';
+import { isRealFunction, isTextFunction } from '../functions.ts';
+import type { ValueType } from '../types.ts';
 import { malformed, PlanError, tooLarge, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
 import { nodesIn } from './parts.ts';

@@ -1,7 +1,15 @@
 /** The joiner's expressions as gates. */
 import { constantNumber, DAY_MICROS, MAX_DAY, MIN_DAY } from '../constants.ts';
-import type { Constant, Expression, FunctionName, ValueType } from '../plan-expressions.ts';
-import { caseParts, resultType } from '../types.ts';
+import {
+  isOfKind,
+  isRealFunction,
+  isTextFunction,
+  resultType,
+  type FunctionName,
+  type FunctionOfKind,
+} from '../functions.ts';
+import type { Constant, Expression } from '../plan-expressions.ts';
+import { caseParts, type ValueType } from '../types.ts';
 import { monthsLater, partOf, spansBetween, startOf } from './calendar.ts';
 import type { Gates } from './gates.ts';
 import { JOINED_TIMES } from './row.ts';
@@ -72,10 +80,12 @@ export const extreme = (g: Gates, op: 'min' | 'max', values: readonly Wires[]): 
   return onlyWhere(g, g.or(values.map(({ known }) => known)), { type: only!.type, number, known: g.one });
 };
 
-/** The functions that give NULL for any NULL. */
-const strictNumber = (g: Gates, op: FunctionName, type: ValueType, a: number, b: number): number => {
+/** The joiner's functions that give NULL for any NULL. */
+type StrictFunction = 'not' | Exclude<FunctionOfKind<'comparison' | 'arithmetic'>, 'same' | 'toDecimal'>;
+
+const strictNumber = (g: Gates, op: StrictFunction, type: ValueType, a: number, b: number): number => {
   const quotient = (): number => g.apply('divide', a, g.select(g.by('equal', b, 0), g.one, b));
-  const numbers: Partial<Record<FunctionName, () => number>> = {
+  const numbers: Record<StrictFunction, () => number> = {
     not: () => g.not(a),
     eq: () => g.apply('equal', a, b),
     ne: () => g.not(g.apply('equal', a, b)),
@@ -100,8 +110,7 @@ const strictNumber = (g: Gates, op: FunctionName, type: ValueType, a: number, b:
     monthsBetween: () => spansBetween(g, saturated(g, 'date', a), saturated(g, 'date', b), 1),
     yearsBetween: () => spansBetween(g, saturated(g, 'date', a), saturated(g, 'date', b), 12),
   };
-  // The functions that round leave an integer as it is.
-  return numbers[op]?.() ?? a;
+  return numbers[op]();
 };
 
 const junction = (g: Gates, op: 'and' | 'or', args: readonly Wires[]): Wires => {
@@ -128,12 +137,16 @@ const callWires = (g: Gates, op: FunctionName, args: readonly Wires[]): Wires =>
     const { conditions, results } = caseParts(args);
     return results.reduceRight((rest, one, i) => chosen(g, conditions[i]!.number, one, rest));
   }
+  if (op === 'toDecimal' || isRealFunction(op) || isTextFunction(op))
+    throw new RangeError(`${op} has no gates, and the plan's check refuses it after a join`);
   const type = resultType(
     op,
     args.map((arg) => arg.type),
   )!;
   const hasDivisor = op === 'divide' || op === 'modulo' ? g.not(g.by('equal', b.number, 0)) : g.one;
-  const number = saturated(g, type, strictNumber(g, op, type, a.number, b.number));
+  // The joiner has no fractions, so there is nothing to round.
+  const exact = isOfKind(op, 'rounding') ? a.number : strictNumber(g, op, type, a.number, b.number);
+  const number = saturated(g, type, exact);
   return onlyWhere(g, g.and(a.known, b.known, hasDivisor), { type, number, known: g.one });
 };
 

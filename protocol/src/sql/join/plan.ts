@@ -12,7 +12,8 @@
  * 10^15. Its work is the same for each identifier, so it may group and pair by any expression.
  */
 import * as z from 'zod';
-import { Expression, name, valueTypes } from '../plan-expressions.ts';
+import { Expression, name } from '../plan-expressions.ts';
+import { valueTypes } from '../types.ts';
 import { MAX_COLUMNS, MAX_RELATIONS, MAX_STATEMENTS, Relation, SqlPlan, Statement } from '../plan.ts';
 import { ColumnSource } from '../sources.ts';
 

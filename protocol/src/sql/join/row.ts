@@ -5,7 +5,8 @@
 import { groupNames } from '../../catalogue/catalogue.ts';
 import { compareTexts, MAX_DAY, MIN_DAY } from '../constants.ts';
 import { UNNAMED_TEXT } from '../free-text.ts';
-import type { Constant, ValueType } from '../plan-expressions.ts';
+import type { Constant } from '../plan-expressions.ts';
+import type { ValueType } from '../types.ts';
 import type { Relation } from '../plan.ts';
 import type { ResolvedSql } from '../sources.ts';
 import { nodesIn } from './parts.ts';

@@ -1,7 +1,7 @@
 /** For tests: plans drawn from a seed, with every operator and function, that pass the checker. */
 import { checkPlan } from '../../sql/check.ts';
-import { dateParts, periods, valueTypes } from '../../sql/plan-expressions.ts';
-import type { ColumnType, Constant, Expression, ValueType } from '../../sql/plan-expressions.ts';
+import { dateParts, periods, type Constant, type Expression } from '../../sql/plan-expressions.ts';
+import { valueTypes, type ColumnType, type ValueType } from '../../sql/types.ts';
 import type { Aggregate, Contribution, Relation, SqlPlan, Statement } from '../../sql/plan.ts';
 import { PlanError } from '../../sql/problem.ts';
 import type { Table } from '../../sql/tables.ts';

@@ -1,6 +1,8 @@
 /** For tests: a small catalogue, and short ways to write a SQL plan by hand. */
 import type { Catalogue, QueryAttribute } from '../../catalogue/catalogue.ts';
-import type { Constant, Expression, FunctionName, ValueType } from '../../sql/plan-expressions.ts';
+import type { FunctionName } from '../../sql/functions.ts';
+import type { Constant, Expression } from '../../sql/plan-expressions.ts';
+import type { ValueType } from '../../sql/types.ts';
 import type { Contribution, Dimension, Relation, SqlPlan, Sum, SumsStatement } from '../../sql/plan.ts';
 
 export const DOMAIN = 'retail.purchase';

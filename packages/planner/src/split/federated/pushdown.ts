@@ -3,7 +3,13 @@
  * the top down, for as little as will do: rows that agree in some keys may be merged, as long as
  * their partial aggregates are kept. This is the eager aggregation of Yan and Larson (1995).
  */
-import { MAX_EXPRESSION_NODES, type Aggregate, type Expression, type ValueType } from '@scs/protocol/sql';
+import {
+  givesFreeText,
+  MAX_EXPRESSION_NODES,
+  type Aggregate,
+  type Expression,
+  type ValueType,
+} from '@scs/protocol/sql';
 import type { EventCut } from '../../algebra/product.ts';
 import { Refusal } from '../../refusal.ts';
 import type { PartialAggregate, NamedExpression, PersonRelation, RelationTree } from '../../algebra/relation.ts';
@@ -80,15 +86,13 @@ export const partition = <T>(items: readonly T[], holds: (item: T) => boolean): 
   items.filter((item) => !holds(item)),
 ];
 
-const TEXT_PARTS = new Set<string>(['lower', 'upper', 'trim', 'substring', 'right', 'splitPart', 'replace']);
-
 const isColumnOrItsDate = (expression: Expression): boolean =>
   (expression.op === 'toDate' ? expression.args[0] : expression)?.op === 'column';
 
 /** Columns, their calendar periods and parts of their text are all that a slice can group by. */
 export const isLeaf = (expression: Expression): boolean =>
   isColumnOrItsDate(expression) ||
-  ('args' in expression && TEXT_PARTS.has(expression.op) && isLeaf(expression.args[0]!)) ||
+  ('args' in expression && givesFreeText(expression.op) && isLeaf(expression.args[0]!)) ||
   ((expression.op === 'dateTrunc' || expression.op === 'datePart') && isColumnOrItsDate(expression.value));
 
 /** The leaves from which the expressions can be computed. A day makes its periods needless. */
