@@ -69,7 +69,7 @@ const checkedAuthorities = ({ genesis, tls, manifest }: VaultConfig): ReturnType
 
 /** Serves until `signal` aborts. Throws ConfigError and StoreError when it can't start. */
 export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<void> => {
-  const { environment: env, genesis, genesisDigest, manifest, tls } = given;
+  const { environment: env, manifest, tls } = given;
   const log = pino({ level: env.SCS_LOG_LEVEL, base: { vault: env.SCS_VAULT } });
   const config = {
     ...given,
@@ -129,51 +129,9 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   const place = backupStorageOf(config);
   maintenance = new Maintenance({ store, keeper, spareKeys, place, manifest, log, now, onDone: probes.countTask });
   const activation = activationCommands({ store, manifest, keyFolder: env.SCS_ACTIVATION, log, now });
-  const masters = createMasters({
-    addresses: env.SCS_MASTERS,
-    tls,
-    genesis,
-    genesisDigest,
-    reading: vaultReading(store.vault),
-    onFault: (master, code) => log.warn({ master, code }, 'a master did not serve'),
-  });
-  cleanup.defer(() => masters.close());
-  catalogues = new Catalogues(genesis, masters, store.learn.bind(store), acceptedVersion(genesis, manifest));
-  const policies = new PolicyCache(genesis, masters);
-  const pace = new ReplyDelay({ now: () => performance.now(), sleep });
-  approvals = await Approvals.open(store, manifest, now);
-  access = new DeclaredAccess({ store, masters, manifest, approvals, catalogues });
-  const enforcement: LiveManifest = new LiveManifest({
-    manifest,
-    vault: store.vault,
-    genesisDigest,
-    mountedSpec: () => readManifest(env),
-    agentKey: () => readAgentKey(env),
-    apply: async () => {
-      await access.apply();
-      await Promise.race([sealRules(), sleep(SEALING_MS)]);
-    },
-    onEnforced: () => approvals.onDecision?.(),
-    log,
-    now: () => performance.now(),
-  });
-  const context = {
-    store,
-    enforcement,
-    masters,
-    genesis,
-    genesisDigest,
-    manifest,
-    catalogues,
-    policies,
-    pace,
-    approvals,
-    log,
-    now,
-  };
-  const notes = new RuleNotes({ ...context, access });
-  const sealRules = (): Promise<void> =>
-    notes.refresh().catch((error: unknown) => log.warn({ code: errorCode(error) }, 'a rule is not sealed yet'));
+  const { context, notes, sealRules } = await taskServices(config, store, log, cleanup);
+  const { policies, enforcement } = context;
+  ({ catalogues, approvals, access } = context);
   uses = new UseLog(context);
   const places = sourceLocations(config);
   // Sources come from the mounted file, because their passwords arrive in the same way.
@@ -208,10 +166,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       dividends,
       receipts,
       onRefusal: probes.countRightsRefusal,
-      ...parseHostPort(env.SCS_RIGHTS_LISTEN),
-      certificate: env.SCS_RIGHTS_TLS,
-      client: env.SCS_RIGHTS_CLIENT,
-      page: env.SCS_RIGHTS_PAGE,
+      ...rightsSettings(config),
     });
     cleanup.defer(() => rights.close());
   }
@@ -272,6 +227,65 @@ const awaitRecords = async (
     await sleep(RECORDS_POLL_MS, signal);
   }
 };
+
+/** Connects to the masters, and builds what decides whether a task may run here. */
+const taskServices = async (config: VaultConfig, store: VaultStore, log: Logger, cleanup: AsyncDisposableStack) => {
+  const { environment: env, genesis, genesisDigest, manifest, tls } = config;
+  const masters = createMasters({
+    addresses: env.SCS_MASTERS,
+    tls,
+    genesis,
+    genesisDigest,
+    reading: vaultReading(store.vault),
+    onFault: (master, code) => log.warn({ master, code }, 'a master did not serve'),
+  });
+  cleanup.defer(() => masters.close());
+  const catalogues = new Catalogues(genesis, masters, store.learn.bind(store), acceptedVersion(genesis, manifest));
+  const policies = new PolicyCache(genesis, masters);
+  const pace = new ReplyDelay({ now: () => performance.now(), sleep });
+  const approvals = await Approvals.open(store, manifest, now);
+  const access = new DeclaredAccess({ store, masters, manifest, approvals, catalogues });
+  const enforcement: LiveManifest = new LiveManifest({
+    manifest,
+    vault: store.vault,
+    genesisDigest,
+    mountedSpec: () => readManifest(env),
+    agentKey: () => readAgentKey(env),
+    apply: async () => {
+      await access.apply();
+      await Promise.race([sealRules(), sleep(SEALING_MS)]);
+    },
+    onEnforced: () => approvals.onDecision?.(),
+    log,
+    now: () => performance.now(),
+  });
+  const context = {
+    store,
+    enforcement,
+    masters,
+    genesis,
+    genesisDigest,
+    manifest,
+    catalogues,
+    policies,
+    pace,
+    approvals,
+    access,
+    log,
+    now,
+  };
+  const notes = new RuleNotes(context);
+  const sealRules = (): Promise<void> =>
+    notes.refresh().catch((error: unknown) => log.warn({ code: errorCode(error) }, 'a rule is not sealed yet'));
+  return { context, notes, sealRules };
+};
+
+const rightsSettings = ({ environment: env }: VaultConfig) => ({
+  ...parseHostPort(env.SCS_RIGHTS_LISTEN),
+  certificate: env.SCS_RIGHTS_TLS,
+  client: env.SCS_RIGHTS_CLIENT,
+  page: env.SCS_RIGHTS_PAGE,
+});
 
 const sourceLocations = (config: VaultConfig): SourceLocations => ({
   folder: config.environment.SCS_IMPORT,

@@ -28,11 +28,16 @@ export const ensureDataKey = async (
   const { cluster } = context;
   const wanted = vaultDataKey(vault, randomBytes(32).toString('hex'));
   const found = await cluster.get<Secret>(kinds.refOf(wanted), { signal });
-  if (found) return void (await disownDataKey(context, vault, found, signal));
+  if (found) {
+    await disownDataKey(context, vault, found, signal);
+    return undefined;
+  }
   const claim = await existingClaim(cluster, vault, signal);
   // Unlike apply, create lets neither a retry nor a second agent replace a key in use.
-  if (claim === undefined && vault.spec.backup?.restore === undefined)
-    return void (await cluster.create(wanted, { signal }).catch(ignoring('AlreadyExists')));
+  if (claim === undefined && vault.spec.backup?.restore === undefined) {
+    await cluster.create(wanted, { signal }).catch(ignoring('AlreadyExists'));
+    return undefined;
+  }
   if (usesKms(vault, pod)) return undefined;
   const { name, namespace } = vault.metadata;
   const secret = wanted.metadata.name;
