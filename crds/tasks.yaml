@@ -85,8 +85,9 @@ spec:
         openAPIV3Schema:
           type: object
           description: A question to the data of several Vaults, with the consent of those it is about, within their privacy
-            budget, paid from escrow. The spec is immutable and signed by the actor who pays; the status is what the
-            masters certified.
+            budget, paid from escrow. The spec is immutable. The masters run a Task that its submitter has signed, and
+            certify its status. An unsigned Task is left to the signer (chart scs-signer), which submits signed Tasks
+            for it and puts the answer into the Secret NAME-result.
           required:
             - spec
           properties:
@@ -114,7 +115,7 @@ spec:
                   type: string
                   maxLength: 66
                   pattern: ^0x[0-9a-f]{64}$
-                  description: Account address of the actor who pays.
+                  description: Account address of the actor who pays. Signing fills it in.
                 usage:
                   type: string
                   enum:
@@ -304,12 +305,12 @@ spec:
                   minLength: 1
                   maxLength: 32768
                 sqlPlan:
-                  description: The typed plan of spec.sql as JSON, which is what runs. kubectl symphony submit and sign fill it in.
+                  description: The typed plan of spec.sql as JSON, which is what runs. Signing fills it in.
                   type: string
                   minLength: 1
                   maxLength: 131072
                 join:
-                  description: The Vaults whose people spec.sql matches. kubectl symphony sql fills it in.
+                  description: The Vaults whose people spec.sql matches. Signing fills it in.
                   type: object
                   properties:
                     vaults:
@@ -351,6 +352,14 @@ spec:
                       type: string
                       maxLength: 8
                       pattern: ^0[.][0-9]{1,6}$
+                    models:
+                      description: Path of each fitted model that spec.sql names in score(NAME). Only kubectl symphony reads files, relative
+                        to the manifest.
+                      type: object
+                      additionalProperties:
+                        type: string
+                        minLength: 1
+                        maxLength: 1024
                   required:
                     - expiresSeconds
                 compute:
@@ -637,8 +646,14 @@ spec:
                             - features
                             - parameters
                           description: kubectl symphony submit fills it in where the manifest has `file`.
-                      required:
-                        - model
+                        file:
+                          description: Path of the trained model, in place of model. Only kubectl symphony reads files, relative to the manifest.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                      x-kubernetes-validations:
+                        - rule: has(self.model) != has(self.file)
+                          message: set one of model and file
                     program:
                       description: The submitter's own program, which sees one subject at a time.
                       type: object
@@ -688,9 +703,17 @@ spec:
                           minimum: 1
                           maximum: 100000
                           format: int64
+                        file:
+                          description: Path of the WebAssembly module, in place of spec.module. Only kubectl symphony reads files, relative to the
+                            manifest.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
                       required:
-                        - digest
                         - inputs
+                      x-kubernetes-validations:
+                        - rule: has(self.digest) || has(self.file)
+                          message: a program needs file, or the digest of spec.module
                     output:
                       type: object
                       properties:
@@ -1048,9 +1071,17 @@ spec:
                           minimum: 1
                           maximum: 100000
                           format: int64
+                        file:
+                          description: Path of the WebAssembly module, in place of spec.module. Only kubectl symphony reads files, relative to the
+                            manifest.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
                       required:
-                        - digest
                         - inputs
+                      x-kubernetes-validations:
+                        - rule: has(self.digest) || has(self.file)
+                          message: a program needs file, or the digest of spec.module
                   required:
                     - domain
                     - model
@@ -1205,12 +1236,12 @@ spec:
                   properties:
                     quorum:
                       default: 2
-                      description: Fewest Vaults that must deliver. In a manifest for kubectl symphony, "all" stands for the number of Vaults
-                        that can.
-                      type: integer
+                      description: 'Fewest Vaults that must deliver: a number, or "all" for all that can. A signed Task has a number.'
+                      x-kubernetes-int-or-string: true
                       minimum: 1
                       maximum: 1000
-                      format: int64
+                      maxLength: 3
+                      pattern: ^all$
                     vaults:
                       description: Which Vaults of the domain are asked; all if absent. The others spend and earn nothing.
                       type: object
@@ -1248,10 +1279,10 @@ spec:
                   type: string
                   maxLength: 64
                   pattern: ^[0-9a-f]{64}$
-                  description: X25519 public key that the result is sealed to; kubectl symphony submit fills it in from the key folder.
+                  description: X25519 public key that the result is sealed to. Signing fills it in.
                 deadlineSeconds:
-                  default: 600
-                  description: Longest time from admission to verification.
+                  description: Longest time from admission to verification. Signing fills in the policy's longest. A signed Task without
+                    it has 600.
                   type: integer
                   minimum: 10
                   maximum: 86400
@@ -1297,7 +1328,8 @@ spec:
                     - of
                     - number
                 authorization:
-                  description: The actor's signature over the rest of the spec (kubectl symphony submit or sign).
+                  description: The actor's signature over the rest of the spec, from kubectl symphony submit or sign. Leave it out for the
+                    signer (chart scs-signer).
                   type: object
                   properties:
                     publicKey:
@@ -1327,11 +1359,9 @@ spec:
                     - signature
               required:
                 - class
-                - submitter
                 - usage
                 - privacy
                 - maxFee
-                - resultKey
               x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: "spec is immutable: it is signed and judged once (T7); submit another task under another name. Deleting this
@@ -1341,8 +1371,24 @@ spec:
                   message: a task of class query needs spec.query or spec.sql
                 - rule: "!has(self.sql) || self.class != 'parse' && !has(self.query) && !has(self.compute) && !has(self.train)"
                   message: spec.sql stands in place of spec.query, spec.compute or spec.train
-                - rule: has(self.sql) == has(self.sqlPlan)
-                  message: spec.sql and spec.sqlPlan go together; kubectl symphony submit and sign fill in the plan
+                - rule: has(self.sql) || !has(self.sqlPlan)
+                  message: spec.sqlPlan goes with spec.sql
+                - rule: "!has(self.authorization) && !has(self.round) || (has(self.submitter))"
+                  message: a signed Task needs spec.submitter
+                - rule: "!has(self.authorization) && !has(self.round) || (has(self.resultKey))"
+                  message: a signed Task needs spec.resultKey
+                - rule: "!has(self.authorization) && !has(self.round) || (type(self.coordination.quorum) == int)"
+                  message: a signed Task has a number in spec.coordination.quorum
+                - rule: "!has(self.authorization) && !has(self.round) || (!has(self.sql) || has(self.sqlPlan))"
+                  message: a signed Task with spec.sql needs spec.sqlPlan; kubectl symphony submit and sign fill in the plan
+                - rule: "!has(self.authorization) && !has(self.round) || (!self.?compute.program.file.hasValue())"
+                  message: a signed Task names no file in spec.compute.program.file
+                - rule: "!has(self.authorization) && !has(self.round) || (!self.?compute.score.file.hasValue())"
+                  message: a signed Task names no file in spec.compute.score.file
+                - rule: "!has(self.authorization) && !has(self.round) || (!self.?train.program.file.hasValue())"
+                  message: a signed Task names no file in spec.train.program.file
+                - rule: "!has(self.authorization) && !has(self.round) || (!self.?audience.models.hasValue())"
+                  message: a signed Task names no file in spec.audience.models
                 - rule: "!has(self.join) || has(self.sql)"
                   message: "spec.join goes with spec.sql: a join gives noised totals, and never an audience or kept features, which would
                     tell a Vault whom its partners know"
@@ -1389,6 +1435,22 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                   format: int64
+                signer:
+                  description: What the signer made of an unsigned Task.
+                  type: object
+                  properties:
+                    task:
+                      description: Name of the signed Task that answers, or that runs now.
+                      type: string
+                      maxLength: 63
+                    namespace:
+                      description: Its namespace in the masters' cluster.
+                      type: string
+                      maxLength: 63
+                    secret:
+                      description: Secret beside this Task that holds the answer.
+                      type: string
+                      maxLength: 253
                 envelopeDigest:
                   description: Digest of the certified envelope (E2).
                   type: string

@@ -29,6 +29,13 @@ const probeTask = (namespace: string, annotations: Record<string, string>): Task
     maxFee: '0',
     resultKey: '0'.repeat(64),
     deadlineSeconds: 10,
+    // Only a signed Task needs a stamp. The API server does not verify the signature.
+    authorization: {
+      publicKey: '0'.repeat(64),
+      nonce: '0'.repeat(32),
+      expiry: '1970-01-01T00:00:00Z',
+      signature: '0'.repeat(128),
+    },
   },
 });
 

@@ -6,7 +6,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { encodeCanonical, INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import { needsWeightedFits } from '@scs/protocol/plan';
 import { Command, MAX_TASK_BYTES, type State } from '@scs/protocol/log';
-import { SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol/resources';
+import { isUnsigned, SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol/resources';
 import { isTerminal, rowsSectionOf } from '@scs/protocol/rules';
 import type { Clock, Logger } from '@scs/runtime';
 import type { z } from 'zod';
@@ -131,6 +131,8 @@ export class TaskObjects {
     this.#cluster = cluster;
     const handleChange = (change: Change<TaskObject>): void => {
       const { uid } = change.object.metadata;
+      // It is the signer's, unless an older master has put it into the log.
+      if (change.object.spec && isUnsigned(change.object.spec) && !isAdmitted(uid ?? '')) return;
       if (uid !== undefined && change.type === 'deleted') this.#byUid.delete(uid);
       else if (uid !== undefined) this.#byUid.set(uid, change.object);
       onChange(change);

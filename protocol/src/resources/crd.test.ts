@@ -40,8 +40,8 @@ test.each(definitions.map((d) => [d.kind, d] as const))(
 );
 
 test.each([
-  ['a union', z.object({ x: z.union([z.string(), z.int()]) })],
-  ['a record', z.object({ x: z.record(z.string(), z.string()) })],
+  ['a union', z.object({ x: z.union([z.string(), z.boolean()]) })],
+  ['a map of anything', z.object({ x: z.record(z.string(), z.unknown()) })],
   ['a tuple', z.object({ x: z.tuple([z.string()]) })],
   ['a bigint', z.object({ x: z.bigint() })],
   ['anything', z.object({ x: z.unknown() })],

@@ -13,19 +13,32 @@ export interface Schema {
   properties?: Record<string, Schema>;
   required?: string[];
   items?: Schema;
+  anyOf?: Schema[];
+  additionalProperties?: Schema | boolean;
   [keyword: string]: unknown;
 }
 
 /** zod may emit these keywords, but a structural schema may not contain them. */
-const refused = ['anyOf', 'oneOf', 'not', '$ref', 'const', 'prefixItems', 'additionalProperties'];
+const refused = ['anyOf', 'oneOf', 'not', '$ref', 'const', 'prefixItems'];
+
+/** Kubernetes has one union, of an integer and a string. Their bounds stand side by side. */
+function asIntOrString(schema: Schema): Schema {
+  const bounds = schema.anyOf?.map(({ type: _type, ...rest }) => rest) ?? [];
+  delete schema.anyOf;
+  return Object.assign(schema, { 'x-kubernetes-int-or-string': true }, ...bounds);
+}
 
 /**
  * Throws a TypeError where zod gave something that the API server would refuse or silently prune.
  */
 function structural(schema: Schema, path: string): Schema {
+  if (schema.anyOf?.map(({ type }) => type).join() === 'integer,string') return asIntOrString(schema);
   for (const keyword of refused)
     if (keyword in schema) throw new TypeError(`${path} can't be a structural schema: ${keyword}`);
   if (schema.type === undefined) throw new TypeError(`${path} has no single type`);
+  if (schema.additionalProperties !== undefined && schema.properties)
+    throw new TypeError(`${path} must be either a map or an object that drops unknown fields`);
+  if (typeof schema.additionalProperties === 'object') structural(schema.additionalProperties, `${path}.*`);
   if (schema.type === 'integer') schema['format'] = 'int64';
   for (const [name, property] of Object.entries(schema.properties ?? {})) structural(property, `${path}.${name}`);
   if (schema.items !== undefined) structural(schema.items, `${path}[]`);

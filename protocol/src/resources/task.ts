@@ -78,7 +78,7 @@ export const DEFAULT_QUORUM = 2;
 /** The fields that the actor signs, with defaults filled in. */
 export const TaskTerms = z.object({
   class: z.enum(taskClasses).describe('The kind of work. Parse takes no Task: see spec.receipts of a Vault.'),
-  submitter: Address.describe('Account address of the actor who pays.'),
+  submitter: Address.describe('Account address of the actor who pays. Signing fills it in.'),
   usage: z.enum(usages).describe('The usage category that data subjects must have consented to.'),
   query: Query.optional().describe('The question; for class query.'),
   sql: z
@@ -94,7 +94,7 @@ export const TaskTerms = z.object({
     .min(1)
     .max(MAX_PLAN_BYTES)
     .optional()
-    .describe('The typed plan of spec.sql as JSON, which is what runs. kubectl symphony submit and sign fill it in.'),
+    .describe('The typed plan of spec.sql as JSON, which is what runs. Signing fills it in.'),
   join: z
     .object({
       vaults: z
@@ -104,7 +104,7 @@ export const TaskTerms = z.object({
         .describe('Each must name all others as its partners, and all must deliver.'),
     })
     .optional()
-    .describe('The Vaults whose people spec.sql matches. kubectl symphony sql fills it in.'),
+    .describe('The Vaults whose people spec.sql matches. Signing fills it in.'),
   audience: Audience.optional().describe(
     'Each Vault keeps the people whom spec.sql selects; for class compute and usage marketing, in place of spec.compute.',
   ),
@@ -127,14 +127,7 @@ export const TaskTerms = z.object({
     .describe('The limits on what the answer may reveal about a person.'),
   coordination: z
     .object({
-      quorum: z
-        .int()
-        .min(1)
-        .max(1000)
-        .default(DEFAULT_QUORUM)
-        .describe(
-          'Fewest Vaults that must deliver. In a manifest for kubectl symphony, "all" stands for the number of Vaults that can.',
-        ),
+      quorum: z.int().min(1).max(1000).default(DEFAULT_QUORUM),
       vaults: VaultChoice.optional().describe(
         'Which Vaults of the domain are asked; all if absent. The others spend and earn nothing.',
       ),
@@ -142,10 +135,15 @@ export const TaskTerms = z.object({
     .default({ quorum: DEFAULT_QUORUM })
     .describe('How the Vaults work together.'),
   maxFee: Decimal.describe('Most SYM that the task may cost.'),
-  resultKey: PublicKey.describe(
-    'X25519 public key that the result is sealed to; kubectl symphony submit fills it in from the key folder.',
-  ),
-  deadlineSeconds: z.int().min(10).max(86_400).default(600).describe('Longest time from admission to verification.'),
+  resultKey: PublicKey.describe('X25519 public key that the result is sealed to. Signing fills it in.'),
+  deadlineSeconds: z
+    .int()
+    .min(10)
+    .max(86_400)
+    .default(600)
+    .describe(
+      "Longest time from admission to verification. Signing fills in the policy's longest. A signed Task without it has 600.",
+    ),
 });
 export const Authorization = z.object({
   publicKey: PublicKey.describe("The actor's Ed25519 key."),
@@ -169,7 +167,7 @@ export const TaskSpec = TaskTerms.extend({
     'Which round of a training this Task is. The masters create such Tasks (I1).',
   ),
   authorization: Authorization.optional().describe(
-    "The actor's signature over the rest of the spec (kubectl symphony submit or sign).",
+    "The actor's signature over the rest of the spec, from kubectl symphony submit or sign. Leave it out for the signer (chart scs-signer).",
   ),
 });
 
@@ -193,6 +191,14 @@ export const TaskStatus = z.object({
     .describe('Why it was rejected or timed out, or why a training stopped, as a stable PascalCase code (T6).'),
   message: z.string().max(2048).optional().describe('The problem and its remedy, or the Vaults that the result lacks.'),
   observedGeneration: z.int().min(0).optional().describe('Generation of the spec that this status is about.'),
+  signer: z
+    .object({
+      task: z.string().max(63).optional().describe('Name of the signed Task that answers, or that runs now.'),
+      namespace: z.string().max(63).optional().describe("Its namespace in the masters' cluster."),
+      secret: z.string().max(253).optional().describe('Secret beside this Task that holds the answer.'),
+    })
+    .optional()
+    .describe('What the signer made of an unsigned Task.'),
   envelopeDigest: DigestHex.optional().describe('Digest of the certified envelope (E2).'),
   epoch: z.int().min(0).optional().describe('Epoch of admission.'),
   policyVersion: z.int().min(0).optional().describe('Policy version that it is judged under (G1).'),

@@ -15,6 +15,7 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../../../tools/cluster/api.ts';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
+import { minimalSpec } from '../crds/objects.ts';
 import { clusterOf, scp, scsValues, SUBMITTERS } from './installed.ts';
 import { installed } from './rig.ts';
 
@@ -31,6 +32,7 @@ const specOf = (submitter: string) => ({
   privacy: { epsilon: '0.5', minimumResultCardinality: 20 },
   maxFee: '25',
   resultKey: 'b'.repeat(64),
+  authorization: minimalSpec.authorization,
 });
 const aTask = (name: string, submitter = actorKey('nobody yet').address, stamp?: string): KubeObject =>
   ({

@@ -5,7 +5,7 @@ export const apiVersion = 'scp.symphony.foundation/v1alpha1';
 export const address = `0x${'a'.repeat(64)}`;
 export const digest = 'd'.repeat(64);
 
-/** The least that a submitter has to write. */
+/** The least that a signed Task has. Its signature is well-formed, but wrong. */
 export const minimalSpec = {
   class: 'query',
   submitter: address,
@@ -21,7 +21,15 @@ export const minimalSpec = {
   privacy: { epsilon: '0.5', minimumResultCardinality: 20 },
   maxFee: '25',
   resultKey: 'b'.repeat(64),
+  authorization: { publicKey: 'c'.repeat(64), nonce: 'c'.repeat(32), expiry: '2030-01-01T00:00:00Z', signature: 'c'.repeat(128) },
 } as const;
+export const unsignedSpec = {
+  ...minimalSpec,
+  submitter: undefined,
+  resultKey: undefined,
+  authorization: undefined,
+  coordination: { quorum: 'all' },
+};
 export type Json = Record<string, unknown>;
 export const aTask = (name: string, spec: Json = { ...minimalSpec }): KubeObject & { spec: Json } => ({
   apiVersion,
@@ -49,6 +57,12 @@ export const aSlice = (name: string, spec: Json = {}): KubeObject & { spec: Json
     deadline: '2030-01-01T00:00:00Z',
     ...spec,
   },
+});
+export const aComputation = (compute: Json): Json => ({
+  ...minimalSpec,
+  class: 'compute',
+  query: undefined,
+  compute: { domain: 'd', output: {}, ...compute },
 });
 export const aMeasure = (measure: Json): Json => ({ ...minimalSpec, query: { domain: 'd', measures: [measure] } });
 export const anAttribute = { name: 'size', domain: 'retail.purchase', local: 'SIZE', type: 'string', kind: 'hash', groups: 8 };

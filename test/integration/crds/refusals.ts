@@ -1,5 +1,5 @@
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { aMeasure, anAttribute, aPredicate, address, aSlice, aSource, aTask, aVault, minimalSpec, rights } from './objects.ts';
+import { aComputation, aMeasure, anAttribute, aPredicate, address, aSlice, aSource, aTask, aVault, minimalSpec, rights, unsignedSpec } from './objects.ts';
 
 /** Objects that a schema rejects, with the field that the error names. */
 export const bounds: readonly (readonly [what: string, object: KubeObject, answer: string])[] = [
@@ -8,6 +8,8 @@ export const bounds: readonly (readonly [what: string, object: KubeObject, answe
     ['an address of another form', aTask('x', { ...minimalSpec, submitter: '0xABC' }), 'spec.submitter'],
     ['an amount as a number', aTask('x', { ...minimalSpec, maxFee: 25 }), 'spec.maxFee'],
     ['an amount with too many digits', aTask('x', { ...minimalSpec, maxFee: '1.123456789' }), 'spec.maxFee'],
+    ['a quorum of none', aTask('x', { ...minimalSpec, coordination: { quorum: 0 } }), 'spec.coordination.quorum'],
+    ['a quorum in other words', aTask('x', { ...unsignedSpec, coordination: { quorum: 'any' } }), 'spec.coordination.quorum'],
     ['a deadline out of bounds', aTask('x', { ...minimalSpec, deadlineSeconds: 9 }), 'spec.deadlineSeconds'],
     ['a day that is none', aTask('x', aPredicate({ attribute: 'a', from: 'monday' })), 'from'],
     [
@@ -42,6 +44,11 @@ export const bounds: readonly (readonly [what: string, object: KubeObject, answe
 /** Objects that a CEL rule rejects, with the rule's advice. */
 export const rules: readonly (readonly [what: string, object: KubeObject, answer: string])[] = [
     ['SQL without its plan', aTask('x', { ...minimalSpec, query: undefined, sql: 'SELECT 1' }), 'fill in the plan'],
+    ['a signed quorum of all', aTask('x', { ...minimalSpec, coordination: { quorum: 'all' } }), 'a signed Task has a number'],
+    ['a signed Task without a key', aTask('x', { ...minimalSpec, resultKey: undefined }), 'needs spec.resultKey'],
+    ['a signed path', aTask('x', aComputation({ score: { file: 'model.json' } })), 'names no file'],
+    ['a score without a model', aTask('x', aComputation({ score: {} })), 'one of model and file'],
+    ['a program without a module', aTask('x', aComputation({ program: { inputs: ['a'] } })), 'a program needs file'],
     ['SQL beside a query', aTask('x', { ...minimalSpec, sql: 'SELECT 1', sqlPlan: '{}' }), 'in place of spec.query'],
     ['a query task without a query', aTask('x', { ...minimalSpec, query: undefined }), 'needs spec.query'],
     ['a query in a task of another class', aTask('x', { ...minimalSpec, class: 'train' }), 'spec.query is for tasks of class query'],

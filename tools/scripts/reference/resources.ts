@@ -69,6 +69,8 @@ const constraintsOf = (schema: Schema): string[] => {
 const typeOf = (schema: Schema, headings: Headings): string => {
   if (schema.items) return `list of ${typeOf(schema.items, headings)}`;
   if (schema.properties) return link('object', headings.get(shapeOf(schema))!);
+  if (typeof schema.additionalProperties === 'object') return `map of ${typeOf(schema.additionalProperties, headings)}`;
+  if (schema['x-kubernetes-int-or-string']) return 'integer or string';
   const format = formatOf(schema);
   if (format !== undefined) return `string (${link(format, 'Formats')})`;
   return schema['format'] === 'date-time' ? 'string (RFC 3339 time)' : schema.type!;

@@ -1,5 +1,6 @@
 import type { Definition, Validation } from '../definition.ts';
-import { TaskSpec, TaskStatus } from '../task.ts';
+import { WrittenTaskSpec } from '../task-manifest.ts';
+import { TaskStatus } from '../task.ts';
 import { age, immutable, nameAtMost, reason, state } from './parts.ts';
 
 /**
@@ -26,6 +27,27 @@ const predicateRules: readonly Validation[] = [
   dayRule('until'),
 ];
 
+const ifSigned = (rule: string, message: string): Validation => ({
+  rule: `!has(self.authorization) && !has(self.round) || (${rule})`,
+  message,
+});
+/** A signed Task has everything that signing fills in, so it is a valid `TaskSpec`. */
+const signedRules: readonly Validation[] = [
+  ifSigned('has(self.submitter)', 'a signed Task needs spec.submitter'),
+  ifSigned('has(self.resultKey)', 'a signed Task needs spec.resultKey'),
+  ifSigned('type(self.coordination.quorum) == int', 'a signed Task has a number in spec.coordination.quorum'),
+  ifSigned(
+    '!has(self.sql) || has(self.sqlPlan)',
+    'a signed Task with spec.sql needs spec.sqlPlan; kubectl symphony submit and sign fill in the plan',
+  ),
+  ...['compute.program.file', 'compute.score.file', 'train.program.file', 'audience.models'].map((path) =>
+    ifSigned(`!self.?${path}.hasValue()`, `a signed Task names no file in spec.${path}`),
+  ),
+];
+const programRules: readonly Validation[] = [
+  { rule: 'has(self.digest) || has(self.file)', message: 'a program needs file, or the digest of spec.module' },
+];
+
 export const Task: Definition = {
   kind: 'Task',
   plural: 'tasks',
@@ -33,8 +55,9 @@ export const Task: Definition = {
   namespaced: true,
   description:
     'A question to the data of several Vaults, with the consent of those it is about, within their privacy budget, paid from escrow. ' +
-    'The spec is immutable and signed by the actor who pays; the status is what the masters certified.',
-  spec: TaskSpec,
+    'The spec is immutable. The masters run a Task that its submitter has signed, and certify its status. ' +
+    'An unsigned Task is left to the signer (chart scs-signer), which submits signed Tasks for it and puts the answer into the Secret NAME-result.',
+  spec: WrittenTaskSpec,
   status: TaskStatus,
   columns: [
     { name: 'Class', jsonPath: '.spec.class', description: 'parse, query, compute or train.' },
@@ -80,10 +103,8 @@ export const Task: Definition = {
         rule: "!has(self.sql) || self.class != 'parse' && !has(self.query) && !has(self.compute) && !has(self.train)",
         message: 'spec.sql stands in place of spec.query, spec.compute or spec.train',
       },
-      {
-        rule: 'has(self.sql) == has(self.sqlPlan)',
-        message: 'spec.sql and spec.sqlPlan go together; kubectl symphony submit and sign fill in the plan',
-      },
+      { rule: 'has(self.sql) || !has(self.sqlPlan)', message: 'spec.sqlPlan goes with spec.sql' },
+      ...signedRules,
       {
         rule: '!has(self.join) || has(self.sql)',
         message:
@@ -112,6 +133,9 @@ export const Task: Definition = {
       { rule: "self.epsilon.matches('[1-9]')", message: 'epsilon must be above zero' },
       { rule: "!self.epsilon.matches('[.][0-9]{7}')", message: 'epsilon has six decimals at most' },
     ],
+    'spec.compute.program': programRules,
+    'spec.train.program': programRules,
+    'spec.compute.score': [{ rule: 'has(self.model) != has(self.file)', message: 'set one of model and file' }],
     'spec.compute.where[]': predicateRules,
     'spec.train.where[]': predicateRules,
     'spec.query.where[]': predicateRules,
