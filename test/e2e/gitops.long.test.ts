@@ -1,14 +1,17 @@
 /** Owners without pods/exec follow docs/guides/gitops.md on a pilot's pods. Only alder approves. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { GROUP, VERSION, type Task, type Vault } from '@scs/protocol/resources';
 import { step } from '../../tools/scripts/host/progress.ts';
+import { stateFolder } from '../../tools/scripts/testing/cluster-folders.ts';
+import { volumeObject } from '../../tools/cluster/volumes.ts';
 import { repository } from '../../tools/demo/folders.ts';
 import { until } from '../../tools/demo/system.ts';
 import { admitMembers, HOSPITALS, PATIENTS } from '../group/pilot-members.ts';
 import { PATIENCE_MS } from './installation/system.ts';
+import { CLUSTER } from './names.ts';
 import { useOwnCluster } from './own-cluster.ts';
 import { foundStudyGroup, untilExplained, type StudyGroup } from './study-group.ts';
 
@@ -48,19 +51,15 @@ const appointOwner = (name: string): Promise<string> =>
 
 /** Plays the hospital's systems, which write to a volume. */
 const exportRecords = async (name: string): Promise<void> => {
-  const { kubectl } = pilot;
-  await kubectl.apply({
+  const volumeName = `exports-of-${name}`;
+  const folder = join(stateFolder(CLUSTER), 'volumes', volumeName);
+  await mkdir(folder);
+  await pilot.kubectl.apply(volumeObject(volumeName, folder), {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name: 'exports', namespace: name },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    spec: { volumeName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   });
-  const volume = await until(
-    'the volume',
-    PATIENCE_MS,
-    async () => (await kubectl('get', 'pvc/exports', '-n', name, '-o=jsonpath={.spec.volumeName}')) || undefined,
-  );
-  const folder = await kubectl('get', `pv/${volume}`, '-o=jsonpath={.spec.local.path}');
   const lines = (await readFile(inGroup('records', name, 'study.patient.csv'), 'utf8')).split('\n', PATIENTS + 1);
   const patients = lines.slice(1).map((line) => line.split(','));
   const consents = patients.map(([id]) => `${id},given,2021-01-01T00:00:00Z`);
