@@ -3,13 +3,12 @@ import * as z from 'zod';
 import { Catalogue, semanticVersion } from '@scs/protocol/catalogue';
 import { HOW_TO_SUPPLY } from '@scs/protocol/resources';
 import { sleep } from '@scs/runtime';
-import { besideVault, connect, findGenesis } from '@scs/client/cluster';
 import { ScsError, UsageError } from '@scs/client/core';
-import { rulesWithOverride } from '../../genesis/catalogue-file.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirm.ts';
 import { GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { execInVault } from '../../vault/exec.ts';
+import { VOTED_TABLES_OPTION, votedRules } from '../../vault/manifest/voted-rules.ts';
 import { vaultObjects } from '../../vault/objects.ts';
 import { tableChangeLines } from '../../vault/table-change.ts';
 import { eachLine, vaultName } from '../../vault/verb.ts';
@@ -50,11 +49,9 @@ const checkedDigest = (invocation: Invocation<'digest'>, version: string): strin
 };
 
 /** Only the Vault has the tables that it accepted last, so this compares with the genesis. */
-const printVersion = async (given: Invocation<'digest' | 'catalogue'>, vault: string): Promise<void> => {
-  const invocation = besideVault(given);
+const printVersion = async (invocation: Invocation<'digest' | 'catalogue'>, vault: string): Promise<void> => {
   const { out, err } = invocation;
-  const { genesis } = await findGenesis(invocation, () => connect(invocation));
-  const { catalogue, isCurrent } = await rulesWithOverride(invocation, genesis);
+  const { genesis, catalogue, isCurrent } = await votedRules(invocation);
   if (!isCurrent)
     throw new UsageError(
       "The tables in force are not known. Name the masters' cluster with --context, or give --catalogue.",
@@ -71,13 +68,13 @@ const printVersion = async (given: Invocation<'digest' | 'catalogue'>, vault: st
 };
 
 export const vaultAcceptTables = defineCommand({
-  usage: 'kubectl symphony vault accept-tables NAME -n NAMESPACE [--digest DIGEST] [--print]',
+  usage: 'kubectl symphony vault accept-tables NAME -n NAMESPACE [--digest DIGEST] [--print [--catalogue FILE]]',
   about: `Shows how the group's tables differ from those that the Vault serves, and asks whether you accept that.
 It then sets spec.semanticVersion, and waits for the Vault to restart.`,
   options: {
     digest: { value: 'DIGEST', help: 'accept exactly this version, without being asked; a script needs it' },
     print: { help: 'only show the change, and print spec.semanticVersion for your manifest; needs no pods/exec' },
-    catalogue: { value: 'FILE', help: 'with --print: the table file, in place of the tables that the cluster shows' },
+    ...VOTED_TABLES_OPTION,
     ...GENESIS_OPTIONS,
     ...VAULT_OPTIONS,
   },

@@ -81,7 +81,8 @@ test('a forged or misplaced entry fails, with its line and its cause', async () 
 test('after a vote, the check goes by the files of that vote', async () => {
   const manifest = withEntries(await entryOf(STUDY, LATER));
   expect((await check(manifest)).out).toContain('another definition of study.patient. Give --catalogue');
-  expect((await check(manifest, LATER)).code).toBe(0);
+  const unrelated = aFile('lab.yaml', 'table: study.lab\ncolumns: { urgent: boolean }');
+  expect(await check(manifest, LATER, '--catalogue', unrelated)).toMatchObject({ code: 0, err: '' });
   const lowered = aFile('policy.yaml', 'kind: policy\nset: { privacy.actorShareBasisPoints: 100 }');
   const { out, err } = await check(manifest, LATER, '--policy', lowered);
   expect(out, err).toContain('Its total or its page');

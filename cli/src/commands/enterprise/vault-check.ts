@@ -2,14 +2,13 @@
 import * as z from 'zod';
 import { Change, changedPolicy, type Policy } from '@scs/protocol/governance';
 import { GROUP, VaultSpec } from '@scs/protocol/resources';
-import { besideVault, connect, findGenesis } from '@scs/client/cluster';
 import { parseWithSchema, parseYamlDocuments, parseYamlWithSchema, readText, ScsError } from '@scs/client/core';
 import { inOneLine } from '@scs/client/sql';
-import { rulesWithOverride } from '../../genesis/catalogue-file.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
 import { checkEntry } from '../../vault/manifest/check-entry.ts';
 import { invalidEntry, type GroupRules } from '../../vault/manifest/plan-entry.ts';
+import { VOTED_TABLES_OPTION, votedRules } from '../../vault/manifest/voted-rules.ts';
 import { factLines } from '../../vault/request-lines.ts';
 
 const AnyVault = z.object({ apiVersion: z.string().startsWith(`${GROUP}/`), kind: z.literal('Vault') });
@@ -46,13 +45,11 @@ const votedPolicy = async (before: Policy, file: string): Promise<Policy> => {
   return policy;
 };
 
-const groupOf = async (given: Invocation<'catalogue' | 'policy'>): Promise<GroupRules> => {
-  const invocation = besideVault(given);
-  const { genesis } = await findGenesis(invocation, () => connect(invocation));
-  const rules = await rulesWithOverride(invocation, genesis);
+const groupOf = async (invocation: Invocation<'catalogue' | 'policy'>): Promise<GroupRules> => {
+  const rules = await votedRules(invocation);
   let { policy } = rules;
   for (const file of invocation.texts('policy')) policy = await votedPolicy(policy, file);
-  return { genesis, catalogue: rules.catalogue, policy };
+  return { ...rules, policy };
 };
 
 export const vaultCheck = defineCommand({
@@ -61,7 +58,7 @@ export const vaultCheck = defineCommand({
 It prints what each entry allows. With --genesis it needs no cluster, so a pull request can run it.`,
   options: {
     file: { short: 'f', value: 'FILE', help: 'manifests with at least one Vault; repeatable; - reads standard input' },
-    catalogue: { value: 'FILE', help: 'the table file, if the group has changed its tables since the genesis' },
+    ...VOTED_TABLES_OPTION,
     policy: { value: 'FILE', help: 'a change of the policy since the genesis, as it was proposed; repeatable' },
     ...GENESIS_OPTIONS,
     context: KUBE_OPTIONS.context,

@@ -8,7 +8,6 @@ import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { inOneLine, plannedForApproval, reviewRequest, type ReviewedRequest } from '@scs/client/sql';
 import { isStudyText } from '@scs/client/study';
-import { rulesWithOverride } from '../../genesis/catalogue-file.ts';
 import { membersOf } from '../../governance/members.ts';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirm.ts';
@@ -19,6 +18,7 @@ import { reviewStudy, type StudyReview } from '../../study/review.ts';
 import { addressOf } from '../../vault/log/read-log.ts';
 import { asBlock, entryName, printEntry, studyEntry } from '../../vault/manifest/print-entry.ts';
 import { catalogueOfVault } from '../../vault/own-catalogue.ts';
+import { VOTED_TABLES_OPTION, votedRules } from '../../vault/manifest/voted-rules.ts';
 import { factLines, requestLines } from '../../vault/request-lines.ts';
 import { approveRequest, decide, listRequests, stillAllowing } from '../../vault/requests.ts';
 import { vaultName } from '../../vault/verb.ts';
@@ -138,9 +138,7 @@ const printFile = async (given: Invocation<FileOption | 'catalogue'>, vault: str
   if (given.text('digest') !== undefined) throw new UsageError('--print approves nothing. Leave out --digest.');
   const actor = given.required('for');
   const { isStudy, source, usage, parameters } = await fileToApprove(given, file);
-  const invocation = besideVault(given);
-  const { genesis } = await findGenesis(invocation, () => connect(invocation));
-  const group = { genesis, ...(await rulesWithOverride(invocation, genesis)) };
+  const group = await votedRules(given);
   if (isStudy) return printEntry(given, await studyEntry(given, source, { actor, vault }, group), file, group);
   const { sql } = await plannedText(source, {}, group.catalogue, todayOption(given));
   const heading = { name: entryName(actor, file), actor, usage, ...(parameters.length > 0 && { parameters }) };
@@ -216,7 +214,7 @@ export const vaultApprove = defineCommand({
   usage: `kubectl symphony vault approve NAME NUMBER -n NAMESPACE [--parameter COLUMN]
 kubectl symphony vault approve NAME -n NAMESPACE -f report.sql --for SUBMITTER [--parameter COLUMN]
 kubectl symphony vault approve NAME -n NAMESPACE -f study.yaml --for SUBMITTER [--digest DIGEST]
-kubectl symphony vault approve NAME -n NAMESPACE -f FILE --for SUBMITTER --print
+kubectl symphony vault approve NAME -n NAMESPACE -f FILE --for SUBMITTER --print [--catalogue FILE]
 kubectl symphony vault approve NAME -n NAMESPACE --renew`,
   about: `Lets a submitter whose rule says "statements: approved" ask a statement, as often as its budget allows.
 For a study, it shows the page and asks. The Vault then holds all steps within the study's total budget.`,
@@ -237,7 +235,7 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
     },
     'plan-only': { help: "approve only the request's plan, as you must if its text was not shown" },
     print: { help: 'only print the entry for spec.approvals, and approve nothing; needs no pods/exec' },
-    catalogue: { value: 'FILE', help: "with --print: the table file, if the Vault's tables are not those in force" },
+    ...VOTED_TABLES_OPTION,
     renew: { help: 'plan all approved texts again, if the notes of an upgrade say so' },
     ...GENESIS_OPTIONS,
     ...VAULT_OPTIONS,

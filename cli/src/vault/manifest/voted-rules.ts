@@ -1,0 +1,24 @@
+/** Finds the tables and the policy by which a manifest is written, without asking its Vault. */
+import { besideVault, connect, findGenesis, rulesInForce, type RulesInForce } from '@scs/client/cluster';
+import { changedCatalogue } from '../../genesis/catalogue-file.ts';
+import type { Invocation, Options } from '../../shell/command.ts';
+import type { GroupRules } from './plan-entry.ts';
+
+export const VOTED_TABLES_OPTION = {
+  catalogue: {
+    value: 'FILE',
+    help: 'go by the genesis and the table files of these votes, in their order; repeatable',
+  },
+} satisfies Options;
+
+/** Throws ScsError. */
+export const votedRules = async (given: Invocation<'catalogue'>): Promise<GroupRules & RulesInForce> => {
+  const invocation = besideVault(given);
+  const { genesis } = await findGenesis(invocation, () => connect(invocation));
+  const rules = { genesis, ...(await rulesInForce(invocation, genesis)) };
+  const files = invocation.texts('catalogue');
+  if (files.length === 0) return rules;
+  let { catalogue } = genesis;
+  for (const file of files) catalogue = await changedCatalogue(file, catalogue);
+  return { ...rules, catalogue, isCurrent: true };
+};
