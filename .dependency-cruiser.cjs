@@ -48,6 +48,32 @@ const usersOfSpecQuery = [
   '^packages/client/src/(printing/print-result|submit/(expected-error|resolve-task)|status/task-summary)\\.ts$',
   '^packages/console/src/(console|result-view)\\.ts$',
 ];
+/** These files meet the logs, stores or results of older releases, and hand them to a folder `legacy`. */
+const usersOfLegacy = [
+  'cli/src/masters/status-table.ts',
+  'enclave-sidecar/src/aggregator/aggregator.ts',
+  'packages/client/src/fit/joined/answer.ts',
+  'packages/client/src/sql/task-answer.ts',
+  'packages/client/src/sql/text-check.ts',
+  'packages/client/src/status/task-summary.ts',
+  'packages/ingest/src/index.ts',
+  'packages/ingest/src/subject-names.ts',
+  'packages/statistics/src/fit/statistics.ts',
+  'protocol/src/log/commands.ts',
+  'protocol/src/log/state.ts',
+  'protocol/src/plan/index.ts',
+  'protocol/src/plan/models/training.ts',
+  'protocol/src/rules/apply.ts',
+  'protocol/src/rules/governance/proposals.ts',
+  'protocol/src/rules/members/register-vault.ts',
+  'protocol/src/rules/resolution/resolve-task.ts',
+  'protocol/src/rules/resolution/width.ts',
+  'vault/src/import/delivery/keys.ts',
+  'vault/src/import/delivery/records.ts',
+  'vault/src/tasks/open-slice.ts',
+  'vault/src/tasks/ranges/read-range.ts',
+  'vault/src/tasks/release.ts',
+];
 
 module.exports = {
   forbidden: [
@@ -166,6 +192,13 @@ module.exports = {
       severity: 'error',
       from: { pathNot: [tests, '/spec-query/', ...usersOfSpecQuery] },
       to: { path: '/spec-query/|^packages/client/src/entry-points/query\\.ts$' },
+    },
+    {
+      name: 'legacy-gets-no-new-user',
+      comment: 'Convert an old format where it is read, so that the rest of the code knows only today’s.',
+      severity: 'error',
+      from: { pathNot: [tests, '/legacy/', ...usersOfLegacy.map((file) => `^${file}$`)] },
+      to: { path: '/legacy/', pathNot: '^node_modules/' },
     },
     {
       name: 'runtime-stands-alone',
