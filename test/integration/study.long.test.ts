@@ -48,7 +48,8 @@ steps:
 const EDITED = STUDY.replace('outcome: cents,', 'outcome: cents, where: cents >= 700,');
 const RAISED = EDITED.replace('45%', '50%');
 
-interface Printed extends Pick<StudyResult, 'spent' | 'warnings'> {
+interface Printed extends Pick<StudyResult, 'spent'> {
+  readonly warnings: readonly string[];
   readonly steps: [{ answer: Flow }, object, { answer: Comparison }, { answer: PlainFit }, object];
 }
 

@@ -2,6 +2,7 @@
  * From a report to its printed answer, through the real compiler and noise, with simulated Tasks.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { choicesOf } from '@scs/console/internal/spec-query/choices.ts';
 import { sqlOfQuestion } from '@scs/console/internal/spec-query/form-sql.ts';
 import { answerView, unitsIn } from '@scs/console/internal/sql/sql-view.ts';
@@ -148,7 +149,7 @@ describe('Tasks and budget', () => {
       await prepared(vaults, 'SELECT category, age_band, sum(spend) FROM purchase GROUP BY 1, 2', { rho: 0.001 }),
       1500,
     );
-    expect(drowned!.warnings).toEqual([expect.stringContaining('Noise will probably drown sum(spend)')]);
+    expect(textsOf(drowned!.warnings)).toEqual([expect.stringContaining('Noise will probably drown sum(spend)')]);
   });
 
   test('a bound that noise hides is guessed, and the answer says so first, also when it is stored', async () => {

@@ -1,5 +1,6 @@
 /** Ranks, suppression and totals don't mislead, on generated visits to a clinic (ADR 0098). */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
 import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
 import { total } from '@scs/statistics/internal/numbers/total.ts';
@@ -82,7 +83,7 @@ describe('a rank', { timeout: 60_000 }, () => {
       `SELECT ward, rank() OVER (ORDER BY sum(cost) DESC) ${KNOWN} GROUP BY 1`,
     );
     expect(finiteRanks(statements[0]!.result, 1).toSorted()).toEqual(['a', 'b', 'c', 'twin']);
-    expect(tables[0]!.notes).toContain('A rank is unbounded where the cell is mostly noise.');
+    expect(textsOf(tables[0]!.notes)).toContain('A rank is unbounded where the cell is mostly noise.');
   });
 
   const BY_SEX = `SELECT sex, ward, rank() OVER (PARTITION BY sex ORDER BY sum(cost) DESC) AS place ${KNOWN} GROUP BY 1, 2`;
@@ -104,7 +105,7 @@ describe('a top list', { timeout: 60_000 }, () => {
   test.each([2, 1000])('of %i says nothing where its cut is clear', async (count) => {
     const { statements, tables } = await asked(top(count));
     expect(statements[0]!.result.ranking?.uncertainRows).toEqual([]);
-    expect(tables[0]!.notes.join()).not.toContain('uncertain');
+    expect(textsOf(tables[0]!.notes).join()).not.toContain('uncertain');
   });
 
   test('names the row at a close cut in every format', async () => {
@@ -121,7 +122,9 @@ describe('a top list', { timeout: 60_000 }, () => {
   test('by a condition on a rank is uncertain only beside a suppressed cell', async () => {
     const ranked = `SELECT sex, ward, rank() OVER (PARTITION BY sex ORDER BY sum(cost) DESC) ${KNOWN} GROUP BY 1, 2`;
     const { tables } = await asked(`SELECT sex, ward FROM (${ranked}) ranked WHERE rank = 1`, { rho: 2 });
-    expect(tables[0]!.notes[0]).toMatch(/1 of its 2 rows may not belong in it \(F \/ b\)\. A suppressed cell may/);
+    expect(textsOf(tables[0]!.notes)[0]).toMatch(
+      /1 of its 2 rows may not belong in it \(F \/ b\)\. A suppressed cell may/,
+    );
   });
 });
 

@@ -1,5 +1,6 @@
 /** Intervals hold the true value, on generated patients with long tails (ADR 0096). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
@@ -127,7 +128,7 @@ test('a histogram that the data have outgrown gives no estimate, and a fresh que
   await asked(BY_WARD, earlier);
   const later = { ...grownGroup.runner({ seed: 2 }), stored: () => earlier.stored() };
   const stale = await asked(BY_WARD, later, { fresh: true, keepsBounds: true });
-  expect(stale.tables[0]!.notes[0]).toMatch(/^May be biased: .* --fresh finds a new one/);
+  expect(textsOf(stale.tables[0]!.notes)[0]).toMatch(/^May be biased: .* --fresh finds a new one/);
   const fresh = await asked(BY_WARD, later, { fresh: true });
   expect(later.requests.map(({ purpose }) => purpose)).toEqual(['answer', 'bounds', 'answer']);
   expect(fresh.tables[0]!.result.columns[1]!.noiseOnly).toBe(false);

@@ -1,5 +1,6 @@
 /** Roll-ups and filters that follow from a stored table, held against the truth. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
@@ -67,7 +68,7 @@ test('a roll-up or a filter of a stored table is free, and its intervals hold th
     const { paid, tables } = await asked(text, ANY_ACCURACY);
     const { result, notes } = tables[0]!;
     expect([text, paid, result.rows.length]).toEqual([text, [], truth!.rows.length]);
-    expect(notes.at(-1)).toContain('follow from a finer table');
+    expect(textsOf(notes).at(-1)).toContain('follow from a finer table');
     for (const [row, values] of result.rows.entries())
       for (const [column, { text: shown, interval }] of values.entries()) {
         const exact = truth!.rows[row]![column]!.text;

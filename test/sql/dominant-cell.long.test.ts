@@ -1,5 +1,6 @@
 /** A stored table tells how to weigh cells, and which questions are not worth asking (ADR 0099). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
@@ -55,7 +56,13 @@ const asked = async (text: string, runner: LocalRunner, more: Partial<BudgetRequ
   const [truth] = await group.truth(report, postgres);
   const { result, answers } = answer.statements[0]!;
   const isWeighted = answers[0]!.weights!.some(Boolean);
-  return { ...answer, result, isWeighted, notes: answer.tables[0]!.notes.join(), numbers: compared(result, truth!) };
+  return {
+    ...answer,
+    result,
+    isWeighted,
+    notes: textsOf(answer.tables[0]!.notes).join(),
+    numbers: compared(result, truth!),
+  };
 };
 
 const SPEND = 'SELECT department, sum(spend) FROM purchase GROUP BY 1';

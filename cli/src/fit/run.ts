@@ -15,7 +15,7 @@ export type FitOutcome = { readonly quote: FitQuote } | { readonly answer: FitAn
 
 const warn = ({ err }: Invocation, { planned, warnings }: FitQuote): void => {
   if (planned.today) err(`current_date is ${planned.today}.`);
-  for (const warning of warnings) err(`Warning: ${warning}`);
+  for (const warning of warnings) err(`Warning: ${warning.text}`);
 };
 
 const PROGRESS_MS = 5000;

@@ -115,7 +115,7 @@ test.each([
   };
   expect(expectedError(plan, { vaults: 3 })).toMatchObject({
     errors: [{ figure: `±${halfWidth95}` }, { figure: '±10' }],
-    warnings,
+    warnings: warnings.map((text: unknown) => ({ text })),
   });
 });
 

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { noteOf } from '@scs/protocol/core';
 import { lookalikeOf } from '@scs/client/fit';
 import type { LookalikeDesign } from '@scs/planner/internal/formats/model-file.ts';
 import { decodeSavedResult, type TaskProof } from '@scs/client/internal/result/proof.ts';
@@ -123,7 +124,9 @@ describe('a lookalike', () => {
     const answer = await answerOfTask(await presentationIn(task), release);
     const model: unknown = JSON.parse(readFileSync(at('released/lookalike.model'), 'utf8'));
     expect(lookalikeOf(answer)?.statistics.model).toEqual(model);
-    expect(lookalikeOf(withPlanForText(answer, task, 'Another key signed this Task.'))).toBeUndefined();
+    expect(
+      lookalikeOf(withPlanForText(answer, task, noteOf('foreign-task', 'Another key signed this Task.'))),
+    ).toBeUndefined();
   });
 
   test('C5: is allowed by an approval from release 5', () => {

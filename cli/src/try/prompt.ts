@@ -24,7 +24,7 @@ export const runPrompt = async (
   trial: Trial,
   answer: (text: string) => Promise<void>,
 ): Promise<void> => {
-  err(trial.warning);
+  err(trial.warning.text);
   err(HELP);
   let typed = '';
   for await (const line of terminal(() => (typed === '' ? 'try> ' : '...> '))) {

@@ -35,10 +35,10 @@ const trialOptions = (invocation: Given): TrialOptions => {
     ...askOptions(lacking(invocation, 'quorum', 'max-fee', 'name', 'fresh')),
     runs: runsOption(invocation),
     signal,
-    onQuote: ({ preparation: { report }, warnings, paceWarning }) => {
+    onQuote: ({ preparation: { report }, warnings }) => {
       if (report.today) err(`current_date is ${report.today}.`);
       // A trial spends nothing, so it does not matter how long the budget would last.
-      for (const warning of warnings) if (warning !== paceWarning) err(`Warning: ${warning}`);
+      for (const { code, text } of warnings) if (code !== 'budget-pace') err(`Warning: ${text}`);
     },
   };
 };

@@ -1,6 +1,6 @@
 /** The library's face: it checks a program's options, and gives a session's answers as objects. */
 import * as z from 'zod';
-import { formatSym, parseSym } from '@scs/protocol/core';
+import { formatSym, parseSym, textsOf } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import { FitSpec } from '@scs/protocol/plan';
 import type { SqlSource } from '@scs/planner';
@@ -131,7 +131,7 @@ export const connect = async (options: ConnectOptions = {}): Promise<Client> => 
   const keys = keysIfGiven(settings);
   await Promise.all([session.rules(), keys === undefined ? undefined : readPublicFile(keys)]);
   const onQuote = ({ warnings }: Pick<Quote, 'warnings'>): void => {
-    for (const warning of warnings) settings.err(`Warning: ${warning}`);
+    for (const warning of textsOf(warnings)) settings.err(`Warning: ${warning}`);
   };
   return {
     tables: async () => (await session.tables()).map(tableJson),

@@ -58,6 +58,8 @@ export interface FitView {
   readonly figure?: CurvesView | EffectsView | undefined;
   readonly tables: readonly { readonly title: string; readonly rows: TextTable; readonly below: readonly string[] }[];
   readonly notes: readonly string[];
+  /** The indices of the critical notes, if there are any. */
+  readonly criticalNotes?: readonly number[];
   /** Each holds what `result -o FORMAT` prints, in base64. */
   readonly files: readonly { readonly format: 'csv' | 'json' | 'model' | 'onnx'; readonly content: string }[];
 }

@@ -110,10 +110,14 @@ export interface AnswerTable {
   readonly columns: readonly AnswerColumn[];
   readonly rows: readonly AnswerRow[];
   readonly notes: readonly string[];
+  /** The indices of the critical notes, if there are any. */
+  readonly criticalNotes?: readonly number[];
 }
 export interface AnswerView {
   /** They are shown above the numbers and in each saved picture. */
   readonly warnings: readonly string[];
+  /** The index of the warning that says not to trust a fit. */
+  readonly verdict?: number;
   readonly tables: readonly AnswerTable[];
   /** A fit has this in place of tables. */
   readonly fit?: FitView;

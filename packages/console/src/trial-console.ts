@@ -37,11 +37,11 @@ export const runTrialConsole = async (
   };
   const actor = { value: { name: 'Trial', kind: 'submitter' } };
   const around: RoutesOf<Pick<ConsoleApi, 'session' | 'rights' | 'tasks'>> = {
-    session: async () => ({ context: 'this machine', namespace: 'trial', actor, usages, trial: trial.warning }),
+    session: async () => ({ context: 'this machine', namespace: 'trial', actor, usages, trial: trial.warning.text }),
     rights: async () => ({ health: false }),
     tasks: async () => ({ revision: 0, changed: [], deleted: [], listed: true }),
   };
-  settings.err(trial.warning);
+  settings.err(trial.warning.text);
   return showPage(sources, {
     port: 0,
     routes: { ...sqlRoutes(sources), ...around },

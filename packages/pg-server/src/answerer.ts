@@ -2,7 +2,7 @@
  * Gets a question's rows from the session, which reuses stored results and holds the caps. All that
  * the plugin would print beside an answer goes to the client as notices.
  */
-import { formatSym } from '@scs/protocol/core';
+import { formatSym, textsOf, type Note } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
 import { ScsError, type Settings as ClientSettings } from '@scs/client/core';
 import {
@@ -161,7 +161,7 @@ export class Answerer {
           for (const one of question.notices) notify(one);
           if (quote.isStored) return;
           isPaid = true;
-          beforePayment = quote.warnings.map(warning);
+          beforePayment = textsOf(quote.warnings).map(warning);
           for (const one of [notice(priceNote(quote)), ...beforePayment]) notify(one);
           this.#terminal.err(`${priceNote(quote)} ${shortText(question)}`);
         },
@@ -176,14 +176,18 @@ export class Answerer {
 
   #noticesOf(answer: ReportAnswer, display: Display): Notice[] {
     const table = answer.tables[0]!;
-    const notes = [
-      ...table.notes,
+    const explanations = [
       ...boundLines(table.result),
       ...errorNotes(table.result, display),
-      ...taskNotes(answer, this.#terminal.now()),
+      ...textsOf(taskNotes(answer, this.#terminal.now())),
     ];
-    const withSeverity = (note: string): Notice => (note.startsWith('May be biased') ? warning(note) : notice(note));
-    return [...answer.warnings.map(inSettings).map(warning), ...notes.map(inSettings).map(withSeverity)];
+    const asNotice = ({ severity, text }: Note): Notice =>
+      severity === 'critical' ? warning(inSettings(text)) : notice(inSettings(text));
+    return [
+      ...textsOf(answer.warnings).map(inSettings).map(warning),
+      ...table.notes.map(asNotice),
+      ...explanations.map(inSettings).map(notice),
+    ];
   }
 
   /**

@@ -1,5 +1,6 @@
 /** The parts into which the planner splits a report. */
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
+import type { Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
 import type {
@@ -100,13 +101,17 @@ export interface OutputColumn {
 }
 
 /** Where its presentation has indices, it has references. */
-export interface PlannedStatement extends Readonly<Omit<PresentedStatement, 'blocks' | 'aggregates' | 'columns'>> {
+export interface PlannedStatement extends Readonly<
+  Omit<PresentedStatement, 'blocks' | 'aggregates' | 'columns' | 'notes'>
+> {
   readonly title: string | undefined;
   readonly blocks: readonly Block[];
   readonly aggregates: readonly PrivateAggregate[];
   readonly columns: readonly OutputColumn[];
   /** For example that some codes of a list match nothing. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
+  /** These stay with the stored answer. */
+  readonly notes: readonly Note[];
   /** While any is open, the aggregates hold placeholders and serve only the quote. */
   readonly preliminary?: readonly PreliminaryQuestion[];
 }

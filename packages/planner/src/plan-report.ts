@@ -13,6 +13,7 @@
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
+import { distinctNotes } from '@scs/protocol/core';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { relationsIn, withColumnsLinkedIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from './postgres/postgres.ts';
@@ -26,7 +27,6 @@ import { translateExpression } from './lower/expression.ts';
 import { preliminariesOf, type PlannedStatement, type Report } from './model.ts';
 import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
-import { SUBJECT_LEAVES_VAULT } from './split/federated/partial-aggregate.ts';
 import { planOutermost, planQuery } from './split/query.ts';
 import { Refusal, type SqlSource } from './refusal.ts';
 import type { Context } from './bind/scope.ts';
@@ -73,7 +73,7 @@ export const contextOf = ({ choices, select }: ParsedStatement, base: Base, repo
   outermost: select,
   blocks: [],
   selection: { measures: [], isAggregated: false },
-  warnings: new Set(),
+  warnings: [],
   named: new Map(),
   outer: [],
   planQuery,
@@ -117,9 +117,9 @@ const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']):
     postProcessing: postProcessingOf(select, postgres),
     unlimitedPostProcessing: postProcessingOf(unlimited, postgres),
     aggregatesChosenRows: context.selection.isAggregated,
-    warnings: [...context.warnings],
+    warnings: distinctNotes(context.warnings),
     preliminary: [...questions.open.values()],
-    notes: [...questions.notes],
+    notes: distinctNotes(questions.notes),
     mayBeBiased: questions.mayBeBiased,
   };
   if (blocks.length > 0) checkAggregates(statement.aggregates, over, base.tables, parsed.text);
@@ -129,12 +129,16 @@ const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']):
   return statement;
 };
 
+const isUnknownColumn = ({ detail }: Refusal, name: string): boolean =>
+  detail?.kind === 'unknownColumn' && detail.column === name;
+
 /** The identifier takes the subject's place in a join, and so it does in all advice. */
-export const refusalInJoin = ({ code, message, location }: Refusal, { name }: Identifier): Refusal => {
+export const refusalInJoin = (refusal: Refusal, { name }: Identifier): Refusal => {
+  const { code, message, location, detail } = refusal;
   const instead = `write ${name} in place of subject.`;
-  if (message === SUBJECT_LEAVES_VAULT)
+  if (detail?.kind === 'subjectLeavesVault')
     return new Refusal(code, `${message} Outside of that subquery, ${instead}`, location);
-  if (message.startsWith('There is no column subject.'))
+  if (isUnknownColumn(refusal, 'subject'))
     return new Refusal(code, `This statement matches people by ${name}, so ${instead}`, location);
   return new Refusal(code, message.replaceAll(/(?<!on its )\bsubject\b/g, name), location);
 };
@@ -151,7 +155,7 @@ const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) =
 
 /** Only a join has the column `vault`. Elsewhere the Vaults' parts are masked and added up. */
 const withAdviceOnVaults = (error: unknown, table: Table | undefined): unknown => {
-  if (!(error instanceof Refusal) || !table || !error.message.startsWith('There is no column vault.')) return error;
+  if (!(error instanceof Refusal) || !table || !isUnknownColumn(error, 'vault')) return error;
   const message = `Only a join has the column vault, because other answers are one sum over all Vaults. Ask each Vault in a question of its own, as in FROM ${table.name}(vaults => 'alder/main'). kubectl symphony describe ${table.name} lists them.`;
   return new Refusal(error.code, message, error.location);
 };

@@ -4,6 +4,7 @@
  */
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import {
   MAX_ROW_COLUMNS,
@@ -47,7 +48,7 @@ export interface RowColumn extends Value {
 export interface PlannedRows extends Pick<SignedText, 'source' | 'today'> {
   readonly tables: readonly Table[];
   readonly vaults: VaultChoice | undefined;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
   /** The name under which the statement selects the person. */
   readonly subject: string;
   /** Whether a report over these rows knows that a person has one, without grouping them. */
@@ -106,10 +107,12 @@ const planPeople = (select: SelectStmt, context: Context) => {
   return { ...query, relation: project(rows, named), columns };
 };
 
-const limitWarnings = (relation: PersonRelation): string[] =>
-  overflowsIn(relation).map(
-    ({ limit }) =>
+const limitWarnings = (relation: PersonRelation): Note[] =>
+  overflowsIn(relation).map(({ limit }) =>
+    noteOf(
+      'join-limit',
       `A join pairs at most ${limit} rows of a person, the latest, and nothing counts who has more. Raise the limit with events => in FROM.`,
+    ),
   );
 
 const rowsPlan = (tables: readonly Table[], relation: PersonRelation, integers: readonly Expression[]): RowsPlan => {
@@ -165,7 +168,7 @@ export const planRows = (
       ...signed,
       tables: withColumnsLinkedIn([relation], tables, context.tables),
       vaults: matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start }]),
-      warnings: [...new Set([...context.warnings, ...limitWarnings(relation)])],
+      warnings: distinctNotes([...context.warnings, ...limitWarnings(relation)]),
       subject: columns.find(({ value }) => value.type === 'subject')!.name,
       isPerPerson: isPerPerson(relation),
       columns: columns.flatMap(({ name, value }, i) => {

@@ -15,16 +15,23 @@ export type RefusalCode =
   | 'SqlTooManyCells'
   | 'SqlTooFine';
 
+/** Marks the refusals that a later phase recovers from, or has better advice for. */
+type RefusalDetail =
+  | { readonly kind: 'unknownColumn'; readonly column: string }
+  | { readonly kind: 'subjectLeavesVault' | 'tooCorrelated' };
+
 /** The planner throws it. `located` turns it into the error that a user reads. */
 export class Refusal extends Error {
   readonly code: RefusalCode;
   /** A byte offset in the text. */
   readonly location: number | undefined;
+  readonly detail: RefusalDetail | undefined;
   /** `at` is a part of the syntax tree, or a byte offset. */
-  constructor(code: RefusalCode, message: string, at: object | number | undefined) {
+  constructor(code: RefusalCode, message: string, at: object | number | undefined, detail?: RefusalDetail) {
     super(message);
     this.code = code;
     this.location = typeof at === 'number' ? at : locationOf(at);
+    this.detail = detail;
   }
 }
 

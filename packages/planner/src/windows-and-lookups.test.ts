@@ -1,5 +1,6 @@
 /** The refusals of windows, ages and lookups, and a lookup's text. test/sql has their meaning. */
 import { beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { lookupOfTexts, lookupsOfObjects } from '@scs/client/internal/sql/lookup-rows.ts';
 import { headingOf } from '@scs/client/internal/sql/output/text.ts';
 import { loadPostgres, type Postgres } from './postgres/postgres.ts';
@@ -124,7 +125,9 @@ test('the signed text has the day of an age and the named columns of a lookup, a
   expect(report.source.text).not.toContain('secret');
   const [first] = report.statements;
   expect([first!.title, first!.aggregates[0]!.dimensions[0]!.cells]).toEqual(['By shelf', ['Heißgetränke', 'dry']]);
-  expect(first!.warnings).toEqual(["category has no value 'TEA', so it matches nothing. Did you mean 'TEAS'?"]);
+  expect(textsOf(first!.warnings)).toEqual([
+    "category has no value 'TEA', so it matches nothing. Did you mean 'TEAS'?",
+  ]);
   const keysOf = ({ statements }: typeof report) => statements.map(({ aggregates }) => aggregates[0]!.key);
   expect(keysOf(planReport(report.source, catalogue, postgres))).toEqual(keysOf(report));
 });
@@ -220,7 +223,9 @@ test('a list may have codes that the catalogue lacks, which leave its plan as it
     plan(`SELECT count(*) FROM purchase WHERE category IN (${list})`).statements[0]!;
   const published = statementOf("'A', 'COFFEE', 'B', 'C', 'D'");
   expect(published.aggregates[0]!.key).toBe(statementOf("'COFFEE'").aggregates[0]!.key);
-  expect(published.warnings).toEqual(["category has no value 'A', 'B', 'C' and 1 more, so these match nothing."]);
+  expect(textsOf(published.warnings)).toEqual([
+    "category has no value 'A', 'B', 'C' and 1 more, so these match nothing.",
+  ]);
 });
 
 test("a file's column has the type that all its cells fit", () => {

@@ -1,5 +1,6 @@
 import { parseHTML } from 'linkedom';
 import { assert, beforeAll, describe, expect, test } from 'vitest';
+import { noteOf } from '@scs/protocol/core';
 import { notesOn } from '@scs/client/fit';
 import type { BaselineTable, StepResult, StudyResult } from '@scs/client/study';
 import { withWarnings } from './csv.ts';
@@ -85,7 +86,10 @@ test('an outcome that a formula spells with capitals keeps its label', () => {
 test("a statement's figure has the notes on its numbers", () => {
   const step = study.steps.find(({ name }) => name === 'wards');
   assert(step?.kind === 'sql');
-  const answer = { ...step.answer, tables: step.answer.tables.map((table) => ({ ...table, notes: ['Biased.'] })) };
+  const answer = {
+    ...step.answer,
+    tables: step.answer.tables.map((table) => ({ ...table, notes: [noteOf('clipping-uncorrected', 'Biased.')] })),
+  };
   expect(filesOf({ ...study, steps: [{ ...step, answer }] })['wards.svg']).toContain('Biased.');
 });
 
@@ -171,7 +175,11 @@ test('a fit that stopped has its warning, and no estimate', () => {
   const statistics = { trusted: false, problems: [], people: null, incomplete: null, coefficients: [], curves: [] };
   const steps = study.steps
     .filter((step) => step.kind === 'fit')
-    .map((step): StepResult => ({ ...step, warnings: ['Too few.'], answer: { ...step.answer, statistics } }));
+    .map((step): StepResult => ({
+      ...step,
+      warnings: [noteOf('fit-suppressed', 'Too few.')],
+      answer: { ...step.answer, statistics },
+    }));
   const page = filesOf({ ...study, steps })['report.html'];
   expect(selected(page, 'section > :not(h3)').map((part) => part.textContent)).toEqual(
     steps.flatMap(() => ['Too few.', 'This step gave no estimates.']),

@@ -1,4 +1,5 @@
 /** Turns a finished study into its report, and the CSV and SVG files that lie beside it. */
+import { distinctNotes, textsOf } from '@scs/protocol/core';
 import type { StepResult, StudyResult } from '@scs/client/study';
 import { baselineSection } from './baseline.ts';
 import { comparisonSection } from './comparison.ts';
@@ -40,12 +41,12 @@ const reported = (step: StepResult, study: StudyResult, now: Date): ReportedStep
     ...section,
     step,
     exhibits: section.exhibits.map((exhibit) => ({ ...exhibit, caption: inSubgroup(exhibit.caption, step) })),
-    warnings: step.warnings.filter((warning) => !study.warnings.includes(warning)),
+    warnings: distinctNotes(step.warnings, study.warnings),
   };
 };
 
 const stepFiles = ({ step, exhibits, csv, warnings: own }: ReportedStep, study: StudyResult): ReportFile[] => {
-  const warnings = [...(study.rehearsal ? [`${REHEARSAL_MARK}.`] : []), ...study.warnings, ...own];
+  const warnings = [...(study.rehearsal ? [`${REHEARSAL_MARK}.`] : []), ...textsOf([...study.warnings, ...own])];
   const pictures = exhibits
     .filter((exhibit) => 'svg' in exhibit)
     .map(({ svg, caption, notes }, i) => ({
@@ -62,7 +63,7 @@ export const reportFiles = (result: StudyResult, now: Date): ReportFile[] => {
   // Every file of a rehearsal has its own mark, which the terminal's line would repeat.
   const study = {
     ...result,
-    warnings: result.warnings.filter((line) => !result.rehearsal || !line.startsWith('NOT PRIVATE')),
+    warnings: result.warnings.filter(({ code }) => code !== 'study-rehearsal'),
   };
   return [
     { name: 'report.html', content: reportPage(study, steps, now) },

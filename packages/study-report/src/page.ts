@@ -1,4 +1,5 @@
 /** The report as one HTML file. It has no script, and loads nothing. */
+import { textsOf } from '@scs/protocol/core';
 import { hasMarks, markConfusable, MARKS_EXPLAINED } from '@scs/client/sql';
 import type { StudyResult } from '@scs/client/study';
 import { EMPTY, marginCell } from './cells.ts';
@@ -94,7 +95,7 @@ const results = (study: StudyResult, steps: readonly ReportedStep[]): Markup[] =
       lead,
       exhibits,
     }) => markup`<section id="step-${step.name}"><h3>${inSubgroup(step.title, step)}</h3>
-${warningList(warnings)}${lead && markup`<p>${lead}</p>`}
+${warningList(textsOf(warnings))}${lead && markup`<p>${lead}</p>`}
 ${exhibits.length > 0 ? exhibits.map(numbered) : markup`<p>This step gave no estimates.</p>`}</section>\n`,
   );
 };
@@ -102,7 +103,7 @@ ${exhibits.length > 0 ? exhibits.map(numbered) : markup`<p>This step gave no est
 const linkedWarnings = (reported: ReportedStep): Markup[] => {
   const { step, warnings } = reported;
   const link = markup`<a href="#step-${step.name}"><b>${inSubgroup(step.title, step)}:</b></a>`;
-  return [...warnings, ...changedConclusions(reported)].map((warning) => markup`${link} ${warning}`);
+  return [...textsOf(warnings), ...changedConclusions(reported)].map((warning) => markup`${link} ${warning}`);
 };
 
 /** The file has prose too, so it is marked only if its SQL gives a reason. */
@@ -121,7 +122,7 @@ export const reportPage = (study: StudyResult, steps: readonly ReportedStep[], n
   const summary = [findingsTable(steps), ...(rehearsal?.repeats ? [repeatsTable(rehearsal.repeats)] : [])]
     .filter(({ rows }) => rows.length > 0)
     .map((table) => exhibitElement(table, study));
-  const warnings = [...study.warnings, ...steps.flatMap(linkedWarnings)];
+  const warnings = [...textsOf(study.warnings), ...steps.flatMap(linkedWarnings)];
   return markup`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="content-security-policy" content="${POLICY}">

@@ -1,6 +1,7 @@
 /** A regression: its forest plot, its table, and the sentences that name its estimator. */
-import type { Coefficient, Estimate, FitStatistics } from '@scs/client';
-import { mainTerms, summaryLines, termName, type FitAnswer } from '@scs/client/fit';
+import { textsOf } from '@scs/protocol/core';
+import type { Coefficient, Estimate } from '@scs/client';
+import { mainTerms, summaryLines, termName, type FitAnswer, type FitNumbers } from '@scs/client/fit';
 import { effectsOf, RATIOS, capitalizeFirst } from '@scs/console/figures';
 import { EMPTY, inPercent, intervalCell, LIST, NOISE_AND_SAMPLING, numberText, pCell, withMinus } from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
@@ -63,7 +64,7 @@ const regressionData = ({
   coefficients,
   jointTests = [],
   risks,
-}: FitStatistics): Datum[] => [
+}: FitNumbers): Datum[] => [
   ...dataOf({}, { people, events, incomplete, auc }),
   ...coefficients.flatMap((one) =>
     dataOf({ variable: one.term }, { coef: one, std_err: one.standardError, ratio: ratioOf(one), p: one.p }),
@@ -83,7 +84,7 @@ const regressionData = ({
   ),
 ];
 
-const riskRows = ({ risks }: FitStatistics): Row[] => {
+const riskRows = ({ risks }: FitNumbers): Row[] => {
   if (!risks) return [];
   return [
     { label: 'Risk if nobody is exposed, %', cells: [intervalCell(inPercent(risks.unexposed)), EMPTY] },
@@ -119,7 +120,7 @@ const forestPlots = (answer: FitAnswer, caption: string, termLabel: (term: strin
   const effects = view.effects.map((one) => ({ ...one, term: termLabel(one.term), text: withMinus(one.text) }));
   const notes = [
     'Lines are 95 % confidence intervals for sampling error and noise. Each term is adjusted for all others.',
-    ...answer.notes.filter((note) => note.startsWith('A term that interacts')),
+    ...textsOf(answer.notes.filter(({ code }) => code === 'interaction-meaning')),
   ];
   return [{ caption, svg: drawn({ ...view, effects }), notes }];
 };
@@ -131,7 +132,7 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
   const termLabel = (name: string): string => terms.get(name)?.label ?? name;
   const measure = capitalizeFirst(RATIOS[fit.kind] ?? 'coefficient');
   const outcome = labelOf(fit.label ?? fit.event ?? '');
-  const termRows = ({ coefficients }: FitStatistics): Row[] =>
+  const termRows = ({ coefficients }: FitNumbers): Row[] =>
     coefficients
       .filter(({ term }) => fit.kind === 'linear' || terms.has(term))
       .map((one) => ({
@@ -139,7 +140,7 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
         label: termLabel(one.term),
         cells: [intervalCell(ratioOf(one) ?? one, ratioOf(one) !== undefined), pCell(one.p)],
       }));
-  const testRows = ({ jointTests = [] }: FitStatistics): Row[] =>
+  const testRows = ({ jointTests = [] }: FitNumbers): Row[] =>
     jointTests.map(({ of, degreesOfFreedom, p }) => ({
       key: of,
       label: `Joint test of ${termLabel(of)} (${degreesOfFreedom} df)`,
@@ -156,7 +157,7 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
       // The rows name their references already.
       notes: [
         "A number's estimate is for one unit of it.",
-        ...answer.notes.filter((note) => !note.startsWith('Listed values')),
+        ...textsOf(answer.notes.filter(({ code }) => code !== 'reference-values')),
       ],
     },
     {
@@ -187,6 +188,6 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
       ...risks.slice(2).map((row) => ({ ...row, label: `${row.label} (${exposed})` })),
     ],
     methods: methodsOf(answer, variables, names),
-    csv: longCsv<FitStatistics>(regressionData, statistics, withoutNoise),
+    csv: longCsv<FitNumbers>(regressionData, statistics, withoutNoise),
   };
 };

@@ -1,4 +1,5 @@
 /** The form that every kind of step takes, before it becomes HTML, SVG and CSV. */
+import type { Note } from '@scs/protocol/core';
 import type { StepResult } from '@scs/client/study';
 import type { Svg } from './svg.ts';
 
@@ -53,7 +54,7 @@ export interface Section {
 export interface ReportedStep extends Section {
   readonly step: StepResult;
   /** Those of the whole study are not repeated here. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
 }
 
 export const inSubgroup = (text: string, { where }: StepResult): string => (where ? `${text}, where ${where}` : text);

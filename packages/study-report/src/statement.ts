@@ -1,5 +1,6 @@
 /** The answer to SQL, with the table and the charts that the console shows. */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { textsOf } from '@scs/protocol/core';
 import { answerCsv, unsampledNote, type PrintableAnswer } from '@scs/client/sql';
 import {
   figureOf,
@@ -67,7 +68,7 @@ const chartsOf = (table: AnswerTable, general: readonly string[]): Picture[] =>
   });
 
 export const statementSection = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): Section => {
-  const general = unsampledNote(answer);
+  const general = textsOf(unsampledNote(answer));
   const { tables } = answerView(answer, catalogue, now);
   return {
     exhibits: tables.flatMap((table) => [...chartsOf(table, general), tableOf(table, general)]),

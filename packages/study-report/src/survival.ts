@@ -1,6 +1,7 @@
 /** Kaplan-Meier curves, with their table. */
-import type { FitStatistics, SurvivalCurve } from '@scs/client';
-import { medianText, type FitAnswer } from '@scs/client/fit';
+import { textsOf } from '@scs/protocol/core';
+import type { SurvivalCurve } from '@scs/client';
+import { medianText, type FitAnswer, type FitNumbers } from '@scs/client/fit';
 import { formatRoughly } from '@scs/client/sql';
 import { curvesOf } from '@scs/console/figures';
 import { EMPTY, inPercent, intervalCell, marginCell, numberText, pCell } from './cells.ts';
@@ -18,7 +19,7 @@ const BANDS =
 const BY_PERIOD =
   'To check for proportional hazards, the unadjusted hazard ratio was also estimated in each half of the compared time.';
 
-const survivalData = ({ people: all, incomplete, curves, logRank }: FitStatistics): Datum[] => [
+const survivalData = ({ people: all, incomplete, curves, logRank }: FitNumbers): Datum[] => [
   ...dataOf({}, { people: all, incomplete, log_rank_p: logRank?.p }),
   ...curves.flatMap(
     ({ group, people, events, median, hazardRatio, hazardRatioByPeriod: periods, censoredEarly, points }) => [
@@ -67,7 +68,7 @@ export const survivalSection = (answer: FitAnswer, { labelOf, groupOf, withUnit,
   const hasCensored = curves.some(({ censoredEarly }) => censoredEarly);
   const end = formatRoughly(Number(answer.fit.columns?.[0]?.high));
   const last = Math.min(...curves.map(({ points }) => points.length)) - 1;
-  const rowsOf = (from: FitStatistics): Row[] => {
+  const rowsOf = (from: FitNumbers): Row[] => {
     // The truth may have curves that the noise hides.
     const same = curves.map(({ group }) => from.curves.find((one) => one.group === group));
     const row = (label: string, cellOf: (curve: SurvivalCurve) => Cell): Row => ({
@@ -95,7 +96,7 @@ export const survivalSection = (answer: FitAnswer, { labelOf, groupOf, withUnit,
       ...(curves.length > 1 ? compared : []),
     ];
   };
-  const findingsOf = (from: FitStatistics): Row[] =>
+  const findingsOf = (from: FitNumbers): Row[] =>
     from.curves
       .filter((curve) => curve.hazardRatio && !isReference(curve))
       .map((curve) => {
@@ -127,7 +128,7 @@ export const survivalSection = (answer: FitAnswer, { labelOf, groupOf, withUnit,
         notes: [
           `Time: ${withUnit(time)}.`,
           ...(hasCensored ? ['People who were censored within the last step count in part.'] : []),
-          ...answer.notes,
+          ...textsOf(answer.notes),
         ],
       },
     ];
@@ -146,6 +147,6 @@ export const survivalSection = (answer: FitAnswer, { labelOf, groupOf, withUnit,
       ...(hasPeriods ? [BY_PERIOD] : []),
       COMPLETE_CASES,
     ],
-    csv: longCsv<FitStatistics>(survivalData, statistics, withoutNoise),
+    csv: longCsv<FitNumbers>(survivalData, statistics, withoutNoise),
   };
 };

@@ -1,11 +1,12 @@
 /** Compares many draws of a fit's noise with the fit without noise. */
-import type { Estimate, FitStatistics, PlainFit } from '@scs/client';
+import type { Estimate, PlainFit } from '@scs/client';
+import type { FitNumbers } from '@scs/client/fit';
 
 /** `neutral` is the value that means no effect. */
 type Named = readonly [name: string, estimate: Estimate | undefined, neutral?: number];
 
 /** `truth` fixes the time of a curve's point, and the group that ratios compare with. */
-const numbersOf = ({ coefficients, curves, risks, auc }: FitStatistics, truth: FitStatistics): Named[] => {
+const numbersOf = ({ coefficients, curves, risks, auc }: FitNumbers, truth: FitNumbers): Named[] => {
   const [reference, trueReference] = [curves, truth.curves].map((all) => all.find((one) => one.hazardRatio)?.group);
   const { points: times = [] } = truth.curves[0] ?? {};
   const middle = times.length >> 1;
@@ -28,7 +29,7 @@ const numbersOf = ({ coefficients, curves, risks, auc }: FitStatistics, truth: F
 
 const holds = ({ low, high }: Estimate, value: number): boolean => low <= value && value <= high;
 
-export const comparedRuns = (runs: readonly FitStatistics[], truth: FitStatistics): NonNullable<PlainFit['runs']> => {
+export const comparedRuns = (runs: readonly FitNumbers[], truth: FitNumbers): NonNullable<PlainFit['runs']> => {
   const drawn = Map.groupBy(
     runs.flatMap((run) => numbersOf(run, truth)),
     ([name]) => name,

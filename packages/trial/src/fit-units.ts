@@ -1,4 +1,5 @@
 /** Compares the sites' units in the rows of a fit. */
+import type { Note } from '@scs/protocol/core';
 import { tablesOf } from '@scs/protocol/sql';
 import type { SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -12,7 +13,7 @@ export const fitUnitNotes = async (
   source: SqlSource,
   asked: readonly { readonly vault: string }[],
   signal?: AbortSignal,
-): Promise<string[]> => {
+): Promise<Note[]> => {
   const postgres = await loadPostgres();
   const { catalogue, renamed } = namedAsIn(source, records, postgres);
   const stored = records.stored

@@ -1,9 +1,10 @@
 /** Fits a model to a trial's files as a group would, beside the same fit without noise. */
 import { randomUUID } from 'node:crypto';
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { withRecordCap, type PlanTraining } from '@scs/protocol/plan';
 import { roundPlans } from '@scs/protocol/rules';
-import type { FitOptions, FitStatistics } from '@scs/client';
+import type { FitOptions } from '@scs/client';
 import { UsageError } from '@scs/client/errors';
 import {
   askLookalike,
@@ -21,6 +22,7 @@ import {
   type FitAnswer,
   type FitQuote,
   type TrainingQuote,
+  type FitNumbers,
 } from '@scs/client/fit';
 import { planRows, todayOf, type Report, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -37,7 +39,7 @@ import { fitUnitNotes } from './fit-units.ts';
 import { unaskedWarnings, withUnknownNames } from './unasked.ts';
 
 type TrialFitQuote =
-  | (TrainingQuote & { readonly unasked: readonly string[] })
+  | (TrainingQuote & { readonly unasked: readonly Note[] })
   | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
 
 const LENT = 'The policy gives training no budget, so a group would refuse this fit. The trial uses that of analytics.';
@@ -51,12 +53,12 @@ const withTrainingBudget = (policy: Policy): Policy => {
 /** A trial has no budget to save, so it warns of two things that a group refuses. */
 const lenient = <Quote extends FitQuote>(quote: Quote, { privacy }: Policy): Quote => {
   const { obstacle, quoteContext, warnings } = quote;
-  const lent = privacy.subjectLimitMicroRho[quoteContext.terms.usage] === 0n ? [LENT] : [];
+  const lent = privacy.subjectLimitMicroRho[quoteContext.terms.usage] === 0n ? [noteOf('budget-lent', LENT)] : [];
   if (obstacle?.code !== 'TooFewPeople') return { ...quote, warnings: [...warnings, ...lent] };
   return {
     ...quote,
     obstacle: undefined,
-    warnings: [...warnings, ...lent, `A group would refuse this fit. ${obstacle.message}`],
+    warnings: [...warnings, ...lent, noteOf('too-few-people', `A group would refuse this fit. ${obstacle.message}`)],
   };
 };
 
@@ -95,15 +97,15 @@ const forPlainFit = (training: PlanTraining): PlanTraining =>
     ? { ...training, rounds: Math.max(training.rounds, PLAIN_ROUNDS) }
     : training;
 
-const plainNotes = ({ weighting, people }: FitStatistics): string[] => {
+const plainNotes = ({ weighting, people }: FitNumbers): Note[] => {
   if (!weighting || !people) return [];
   const exception = weighting.removed.value * people.value > 0.01 ? ', but for its most extreme outliers' : '';
-  return [`The fit without noise is the plain one. It has no weights${exception}.`];
+  return [noteOf('plain-fit', `The fit without noise is the plain one. It has no weights${exception}.`)];
 };
 
 interface TrialFitOptions extends Pick<TrialOptions, 'seed' | 'runs' | 'signal'> {
   readonly onQuote?: ((quote: FitQuote) => void) | undefined;
-  readonly onRun?: (drawn: FitStatistics) => void;
+  readonly onRun?: (drawn: FitNumbers) => void;
 }
 
 /** Throws ScsError, or the reason of `signal`. */

@@ -1,4 +1,5 @@
 /** Explains an interval that missed the truth: what clipping took, and which bound would do. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { assemble, overOf, type Report } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { ignoring } from '@scs/client/core';
@@ -77,7 +78,7 @@ const boundOptions = async ({ group, report, answer }: Asked, index: number, { b
 };
 
 /** One note for each column in which clipping explains a miss. `compared` has the truths. */
-export const missNotes = async (asked: Asked, index: number, compared: StatementResult): Promise<string[]> => {
+export const missNotes = async (asked: Asked, index: number, compared: StatementResult): Promise<Note[]> => {
   const { columns, rows } = compared;
   const missed = [...columns.entries()].filter(([i, { bounds }]) => bounds && rows.some((row) => isMiss(row[i]!)));
   const exact = missed.length > 0 && (await clippedTruth(asked, index).catch(ignoring('SqlFailed')));
@@ -99,7 +100,11 @@ export const missNotes = async (asked: Asked, index: number, compared: Statement
     const remedy =
       options && ` ${options} would keep ${100 * (1 - NOTABLE_LOSS)} % of what people add, with more noise.`;
     notes.push(
-      `An interval missed. Clipping moved ${number} by ${Math.round(100 * share)} %, from ${formatRoughly(truth)} to ${formatRoughly(clipped)}.${remedy}`,
+      noteOf(
+        'interval-missed',
+        `An interval missed. Clipping moved ${number} by ${Math.round(100 * share)} %, from ${formatRoughly(truth)} to ${formatRoughly(clipped)}.${remedy}`,
+        { columns: [column.name] },
+      ),
     );
   }
   return notes;

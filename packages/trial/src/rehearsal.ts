@@ -1,7 +1,8 @@
 /** Prices and runs a study on a trial's files, with the shares that a group would use. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
-import type { Estimate, FitStatistics } from '@scs/client';
-import { mainTerms, vaultNamesOf, type FitAnswer } from '@scs/client/fit';
+import type { Estimate } from '@scs/client';
+import { mainTerms, vaultNamesOf, type FitAnswer, type FitNumbers } from '@scs/client/fit';
 import { loadPostgres } from '@scs/client/postgres';
 import {
   checkRunnable,
@@ -28,10 +29,13 @@ import type { FileRecords } from './local-data/file-records.ts';
 import { trialFitter } from './fit.ts';
 import { offersOf } from './offers.ts';
 import { namedAsIn } from './table-names.ts';
-import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
+import { Trial, type TrialOptions } from './trial.ts';
 import { unaskedWarnings, withUnknownNames } from './unasked.ts';
 
-const NOT_PRIVATE = 'NOT PRIVATE: this is a rehearsal on local files. It shows the truth, and protects nobody.';
+const NOT_PRIVATE = noteOf(
+  'study-rehearsal',
+  'NOT PRIVATE: this is a rehearsal on local files. It shows the truth, and protects nobody.',
+);
 
 export interface RehearsalOptions extends Pick<TrialOptions, 'runs' | 'seed' | 'signal'> {
   readonly onProgress?: (step: string, run: number) => void;
@@ -48,7 +52,7 @@ interface Rehearsed {
   readonly answer: StepAnswer;
   readonly effects?: readonly Effect[];
   /** Those of its Tasks, unless the answer holds them. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Note[];
 }
 
 const conclusionOf = (estimate: Estimate | null | undefined, neutral = 0): Conclusion => {
@@ -57,9 +61,9 @@ const conclusionOf = (estimate: Estimate | null | undefined, neutral = 0): Concl
 };
 
 /** A fit that is not trusted concludes nothing. */
-const effectsOfFit = ({ fit, withoutNoise }: FitAnswer, drawn: readonly FitStatistics[]): Effect[] => {
+const effectsOfFit = ({ fit, withoutNoise }: FitAnswer, drawn: readonly FitNumbers[]): Effect[] => {
   const truth = withoutNoise!;
-  const effectOf = (of: string, concluded: (statistics: FitStatistics) => Conclusion): Effect => ({
+  const effectOf = (of: string, concluded: (statistics: FitNumbers) => Conclusion): Effect => ({
     of,
     conclusion: concluded(truth),
     drawn: drawn.map((one) => (one.trusted ? concluded(one) : 'inconclusive')),
@@ -89,9 +93,9 @@ const repeatsOf = (effects: readonly [step: string, Effect][], runs: number): Re
 };
 
 /** The study says it once for all steps. */
-const withoutTrialWarning = <Answer extends { readonly warnings: readonly string[] }>(answer: Answer): Answer => ({
+const withoutTrialWarning = <Answer extends { readonly warnings: readonly Note[] }>(answer: Answer): Answer => ({
   ...answer,
-  warnings: answer.warnings.filter((warning) => warning !== TRIAL_WARNING),
+  warnings: answer.warnings.filter(({ code }) => code !== 'local-trial'),
 });
 
 /** Its methods throw ScsError. */
@@ -151,8 +155,8 @@ export class Rehearsal {
     if (step.kind === 'sql')
       return { answer: { kind: step.kind, answer: withoutTrialWarning(await this.#trial.ask(source, asking)) } };
     if (step.kind === 'fit') {
-      const drawn: FitStatistics[] = [];
-      const onRun = (statistics: FitStatistics): void => {
+      const drawn: FitNumbers[] = [];
+      const onRun = (statistics: FitNumbers): void => {
         drawn.push(statistics);
         onProgress?.(name, drawn.length);
       };

@@ -7,6 +7,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
+import { noteOf, type Note } from '@scs/protocol/core';
 import { ignoring } from '@scs/client/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
@@ -48,8 +49,14 @@ export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' |
   readonly runs?: number | undefined;
 }
 
-export const TRIAL_WARNING = 'This is a trial on this machine: it shows the truth, and protects nothing.';
-const DUMMY_WARNING = 'This is dummy data: the rows are made up, and no number says anything about real people.';
+export const TRIAL_WARNING = noteOf(
+  'local-trial',
+  'This is a trial on this machine: it shows the truth, and protects nothing.',
+);
+const DUMMY_WARNING = noteOf(
+  'dummy-data',
+  'This is dummy data: the rows are made up, and no number says anything about real people.',
+);
 
 interface Planned {
   readonly report: Report;
@@ -65,7 +72,7 @@ interface Asked {
   readonly stored: readonly StoredTable[];
   readonly isDummy: boolean;
   /** They name the other Vaults. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
 }
 
 const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): ScsError | undefined => {
@@ -126,9 +133,14 @@ const firstAnswer = async (draw: (run: number) => Promise<ReportAnswer>, runs: n
   }
 };
 
-const runsNote = ({ leastShown }: Comparison, runs: number): string[] =>
+const runsNote = ({ leastShown }: Comparison, runs: number): Note[] =>
   leastShown < runs
-    ? [`Error and coverage are of the runs that showed a number. For one number, these were ${leastShown} of ${runs}.`]
+    ? [
+        noteOf(
+          'runs-without-number',
+          `Error and coverage are of the runs that showed a number. For one number, these were ${leastShown} of ${runs}.`,
+        ),
+      ]
     : [];
 
 export class Trial {
@@ -144,7 +156,7 @@ export class Trial {
   }
 
   /** The line that says what an answer is worth. */
-  get warning(): string {
+  get warning(): Note {
     return this.#records.isDummy ? DUMMY_WARNING : TRIAL_WARNING;
   }
 
@@ -272,7 +284,7 @@ export class Trial {
       const drawn = run === first ? answer : await draw(run).catch(unlessRefused);
       for (const [i, { result }] of drawn?.tables.entries() ?? []) comparisons[i]?.add(result);
     }
-    const misses: string[][] = [];
+    const misses: Note[][] = [];
     for (const [i, { result }] of comparisons.entries())
       misses.push(await missNotes({ group: asked.group, report: exact, answer }, i, result));
     const isDefaultBudget = [options.budget, options.epsilon, options.within].every((one) => one === undefined);

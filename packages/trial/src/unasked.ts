@@ -1,4 +1,5 @@
 /** Names what a question did not reach: the sites that lack a table, and what was not loaded. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { matchingVaults } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
@@ -11,7 +12,7 @@ export const unaskedWarnings = (
   vaults: readonly TrialVault[],
   tables: readonly Table[],
   { vaults: asked, terms }: Quote['quoteContext'],
-): string[] => {
+): Note[] => {
   const linked = tables.flatMap(({ columns }) => columns.flatMap(({ reads = [] }) => reads.map(({ table }) => table)));
   const needed = new Set([...tables.map(({ name }) => name), ...linked]);
   const all = Array.from(sites, ([vault, own]: [string, readonly string[]]) => ({ vault, own }));
@@ -19,7 +20,11 @@ export const unaskedWarnings = (
     const lacking = [...needed.difference(new Set(vaults.find((one) => one.vault === vault)?.tables))];
     // A join needs only one side of each Vault, and its quote names those that it leaves out.
     if (asked.some((one) => one.vault === vault) || lacking.length < (terms.joined ? needed.size : 1)) return [];
-    return `${vault} was not asked, because it has no table ${lacking.join(' or ')}. Its tables are ${own.join(', ')}.`;
+    return noteOf(
+      'vaults-not-asked',
+      `${vault} was not asked, because it has no table ${lacking.join(' or ')}. Its tables are ${own.join(', ')}.`,
+      { sites: [vault] },
+    );
   });
 };
 

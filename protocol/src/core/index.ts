@@ -43,7 +43,7 @@ export {
 export { MerkleMap, verifyEntryPath, type EvictedValueLoader } from './merkle.ts';
 export { moveAbort } from './move-abort.ts';
 export { nearestName } from './nearest-name.ts';
-export type { NoteCode } from './note-codes.ts';
+export { isNoteCode, type NoteCode } from './note-codes.ts';
 export {
   distinctNotes,
   type Note,

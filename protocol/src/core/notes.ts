@@ -5,8 +5,8 @@
 import { NOTE_SEVERITIES, type NoteCode } from './note-codes.ts';
 
 /**
- * `info` explains a result, a `warning` can change a decision, and `critical` says not to use a
- * number.
+ * `info` explains a result, a `warning` can change a decision, and `critical` says that the
+ * numbers may be wrong beyond their intervals.
  */
 export type NoteSeverity = 'info' | 'warning' | 'critical';
 

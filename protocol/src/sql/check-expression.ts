@@ -92,7 +92,8 @@ export const derived = (type: ColumnType, args: readonly Checked[], cuts: readon
 
 export const columnIn = ({ columns }: Pick<Scope, 'columns'>, name: string, path: PlanPath): Checked => {
   const found = columns.get(name);
-  if (!found) throw malformed(`the input has no column ${name}`, path);
+  if (!found)
+    throw new PlanError('Malformed', `the input has no column ${name}`, path, { kind: 'missingColumn', column: name });
   return found;
 };
 

@@ -68,7 +68,11 @@ export const checkScan = (
 ): CheckedRelation => {
   const found = columns.map((name, i): readonly [string, Checked] => {
     const column = table.columns.find((candidate) => candidate.name === name);
-    if (!column) throw new PlanError('UnknownColumn', `${table.name} has no column ${name}`, [...path, 'columns', i]);
+    if (!column)
+      throw new PlanError('UnknownColumn', `${table.name} has no column ${name}`, [...path, 'columns', i], {
+        kind: 'missingColumn',
+        column: name,
+      });
     scannedTables.set(column, table.name);
     const itself = new Set([column]);
     const attribute = { isAttribute: true, perSubject: false, reads: itself, shows: itself };
@@ -85,7 +89,7 @@ export const checkGroupKey = (
   if (isAttribute || perSubject || hasFixedWork) return;
   const problem =
     'within one person, only columns and calendar periods can be grouped by or counted as distinct, because the work must not follow from a condition; group by the expression in the outermost query, or use FILTER';
-  throw new PlanError('WorkDependsOnData', problem, path);
+  throw new PlanError('WorkDependsOnData', problem, path, { kind: 'groupedByCondition' });
 };
 
 /** Gives each origin a copy, so that later cuts of the copy don't meet those of the original. */

@@ -104,8 +104,13 @@ const familyOf = (period: Stride): string | number => {
   return period === 'quarter' || period === 'year' ? 'month' : period;
 };
 
-export const tooFine = ({ name, minimumDays }: TableColumn, problem: string, path: PlanPath): PlanError =>
-  new PlanError('TooFine', `${name} is asked in ranges of at least ${minimumDays} days, and ${problem}`, path);
+export const tooFine = (
+  { name, minimumDays }: TableColumn,
+  problem: string,
+  path: PlanPath,
+  detail?: PlanError['detail'],
+): PlanError =>
+  new PlanError('TooFine', `${name} is asked in ranges of at least ${minimumDays} days, and ${problem}`, path, detail);
 
 /** The days that any of the cuts' origins can have. */
 export const remainingDays = (cuts: readonly Cut[]): { readonly from: number; readonly until: number } => {

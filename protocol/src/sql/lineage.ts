@@ -200,6 +200,7 @@ export const cutsOf = ({ traces }: Traced, { below, above, classOf }: Test, path
         origin.column,
         'this can tell single days apart; use a range of fixed days, or date_trunc with a longer period',
         path,
+        { kind: 'singleDays' },
       );
     const days = [
       ...below.map((number) => daysAt(trace, number)[0]),

@@ -20,15 +20,22 @@ export type PlanProblemCode =
 /** Keys and indices that lead from the plan to one of its parts, such as relations, 2, where. */
 export type PlanPath = readonly (string | number)[];
 
+/** Tells apart the problems of one code for which the planner has advice of its own. */
+type PlanProblemDetail =
+  | { readonly kind: 'missingColumn'; readonly column: string }
+  | { readonly kind: 'singleDays' | 'groupedByCondition' };
+
 export class PlanError extends Error {
   readonly code: PlanProblemCode;
   readonly path: PlanPath;
+  readonly detail: PlanProblemDetail | undefined;
   /** The message is a clause in lower case without a full stop. */
-  constructor(code: PlanProblemCode, message: string, path: PlanPath = []) {
+  constructor(code: PlanProblemCode, message: string, path: PlanPath = [], detail?: PlanProblemDetail) {
     super(message);
     this.name = 'PlanError';
     this.code = code;
     this.path = path;
+    this.detail = detail;
   }
 }
 

@@ -1,5 +1,6 @@
 /** A baseline table is one Task, and its figures agree with those computed from the rows. */
 import { afterAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { planBaseline } from '@scs/client/internal/cohort/baseline.ts';
 import type { BaselineSpec, BaselineTable, BaselineVariable, Figure } from '@scs/statistics/internal/cohort/model.ts';
 import { cohortText } from '@scs/client/internal/cohort/text.ts';
@@ -106,7 +107,7 @@ test("more bins narrow a median's interval, which still holds", async () => {
 
 test('the table shows the missing values that stand out, and names the columns that it lacks', () => {
   expect(noised.variables.filter(({ hasMissing }) => hasMissing).map(({ name }) => name)).toEqual(['creatinine']);
-  expect(noised.warnings).toEqual([expect.stringContaining('leaves out a column: cost has no narrow range')]);
+  expect(textsOf(noised.warnings)).toEqual([expect.stringContaining('leaves out a column: cost has no narrow range')]);
   const lines = cohortText(noised, exact);
   expect(lines[0]).toMatch(/not treated +treated +SMD +\| without noise/);
   expect(lines.join('\n')).toMatch(/creatinine, median.*\n {2}IQR.*\n {2}missing, %/);
@@ -118,11 +119,11 @@ test('an empty group is suppressed, and a reference comes first', async () => {
   );
   expect(table.groups.map(({ value }) => value)).toEqual(['lung', 'heart', "children's", 'eye']);
   expect(table.variables[0]!.differences.map(Boolean)).toEqual([false, true, true, false]);
-  expect(table.warnings.join()).toContain('"eye" is suppressed');
+  expect(textsOf(table.warnings).join()).toContain('"eye" is suppressed');
 });
 
 test("a refusal's advice works, and a column that nobody has is all missing", async () => {
-  const advice = /CASE.* AS cost/.exec(noised.warnings[0]!)![0];
+  const advice = /CASE.* AS cost/.exec(textsOf(noised.warnings)[0]!)![0];
   const { exact: table } = await asked(planBaseline({}, cohortOf(`SELECT subject, ${advice} FROM patient;`)));
   expect(table.variables).toMatchObject([{ groups: [null], missing: [{ share: { value: 1 } }] }]);
 });
@@ -143,7 +144,7 @@ test('a range that is far too wide is warned of', async () => {
   const { noised: table } = await asked(
     planBaseline({ means: ['b'] }, cohortOf(`SELECT subject, ${wide} AS a, ${wide} AS b FROM patient`)),
   );
-  expect(table.warnings.join()).toMatch(/values of a lie in one bin.*deviation of b is mostly noise/);
+  expect(textsOf(table.warnings).join()).toMatch(/values of a lie in one bin.*deviation of b is mostly noise/);
 });
 
 test.each<[BaselineSpec, unknown[], string]>([

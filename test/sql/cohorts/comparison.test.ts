@@ -1,5 +1,6 @@
 /** A comparison agrees with the textbook without noise, and its intervals hold with it. */
 import { afterAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { planComparison } from '@scs/client/internal/cohort/comparison.ts';
 import type { ComparisonSpec, Figure } from '@scs/statistics/internal/cohort/model.ts';
 import { cohortText } from '@scs/client/internal/cohort/text.ts';
@@ -122,7 +123,7 @@ test.each(LONG_RUN ? SCENARIOS : SCENARIOS.slice(0, 1))(
 );
 
 test('a mean in a wide range gets advice', () => {
-  expect(answers.mean.noised.warnings).toEqual([expect.stringContaining('creatinine may reach from 0 to 30')]);
+  expect(textsOf(answers.mean.noised.warnings)).toEqual([expect.stringContaining('creatinine may reach from 0 to 30')]);
   expect(answers.mean.exact.warnings).toEqual([]);
 });
 

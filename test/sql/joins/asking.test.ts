@@ -1,5 +1,6 @@
 /** From a join's text to its printed answer, through the real joiner and noise. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
@@ -156,7 +157,7 @@ describe('J2: the Vaults of a join', () => {
   test('are those that have a partner, and each adds its whole noise', async () => {
     const quoteContext = await quoteContextOf(OVERLAP, [...agreeing, slot('cedar/main'), slot('elm/main', everybody)]);
     expect(quoteContext).toMatchObject({ terms: { joined: MEMBERS }, quorum: 3, setting: { draws: 3 } });
-    expect(leftOutWarnings(quoteContext).join()).toMatch(/will lack cedar\/main .*elm\/main/);
+    expect(textsOf(leftOutWarnings(quoteContext)).join()).toMatch(/will lack cedar\/main .*elm\/main/);
   });
 
   const named = (names: string): string => OVERLAP.replace('purchase', `purchase(vaults => '${names}')`);
@@ -189,7 +190,7 @@ describe('J2: the Vaults of a join', () => {
     const quoteContext = await quoteContextOf(text, [...others, slot('birch/main', everybody, 'Away')]);
     const requests = plannedRequests(await prepare(plan(text), budgetRequest, setting, { stored: async () => [] }));
     expect(obstacleTo(requests, { ...quoteContext, leftRho: Infinity })).toBeUndefined();
-    expect(leftOutWarnings(quoteContext)).toEqual([
+    expect(textsOf(leftOutWarnings(quoteContext))).toEqual([
       'birch/main missed an earlier Task, and may still be away. This Task then fails, and costs nothing.',
     ]);
   });

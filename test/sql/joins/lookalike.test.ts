@@ -1,6 +1,7 @@
 /** A model whose label comes from a join, through the real joiner and noise (ADR 0126). */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { fitAnswerView, fitEstimateView } from '@scs/console/internal/sql/fit-view.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import type { PlainFit } from '@scs/client';
@@ -84,7 +85,7 @@ test.each([
   ['features are collinear', statement(`${LINES}, 2 * least(count(*), 12) AS twice`), 'spread of lines, twice'],
 ])('the fit is not to be trusted if %s', async (_, text, problem) => {
   const { statistics } = await fitLookalike(group, text, RHO, 1);
-  expect([statistics.trusted, statistics.problems.join()]).toEqual([false, expect.stringContaining(problem)]);
+  expect([statistics.trusted, textsOf(statistics.problems).join()]).toEqual([false, expect.stringContaining(problem)]);
 });
 
 test('with --data, the same fit without noise stands beside it', async () => {

@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { textsOf } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { fileRecords, Trial, type FileOptions } from '@scs/trial';
 
@@ -46,7 +47,10 @@ export const tried = async (files: Files, statement: string, options: Partial<Fi
     const source = { text: statement, name: 'The statement' };
     const { warnings, tables } = await new Trial(records).ask(source, { budget: 90, noise: false });
     // SCS's own sums equal the truth unless such a note says otherwise.
-    lines.push(...warnings, ...tables[0]!.notes.filter((note) => /plain SQL|\bunits?\b|\/main/.test(note)));
+    lines.push(
+      ...textsOf(warnings),
+      ...textsOf(tables[0]!.notes).filter((note) => /plain SQL|\bunits?\b|\/main/.test(note)),
+    );
     return { value: Number(tables[0]!.result.rows[0]?.at(-1)?.trial?.truth), said: said() };
   } catch (cause) {
     if (!(cause instanceof ScsError)) throw cause;

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { withFinding } from '@scs/client/internal/sql/asking/preliminary.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
@@ -81,7 +82,11 @@ test.each(CASES)('%s', async (text, rows, note) => {
   expect(shown).toEqual(
     rows.map((row) => row.map((one): unknown => (typeof one === 'number' ? expect.closeTo(one, 1) : one))),
   );
-  expect(tables[0]!.notes.filter((one) => one.includes('NULL for')).join()).toMatch(note ?? /^$/);
+  expect(
+    textsOf(tables[0]!.notes)
+      .filter((one) => one.includes('NULL for'))
+      .join(),
+  ).toMatch(note ?? /^$/);
 });
 
 test("a row that names another person's is noted", () =>
@@ -90,7 +95,7 @@ test("a row that names another person's is noted", () =>
 test('a join of tables that find their person through a link raises no alarm about 64 events', async () => {
   const text = 'SELECT count(*) FROM lab a JOIN lab b USING (rental_id)';
   const { notes, result } = (await trial.ask({ text, name: 'statement' }, { seed: 1 })).tables[0]!;
-  expect(notes.join()).not.toContain('64 events');
+  expect(textsOf(notes).join()).not.toContain('64 events');
   expect(result.rows[0]![0]!.interval!.low).toBeGreaterThan(6000);
 });
 
@@ -112,7 +117,7 @@ test('a trial lists the names in a table without people', async () => {
 
 test('a text that holds a noised number gets a note', async () => {
   const { tables } = await trial.ask({ text: "SELECT count(*) || ' people' AS size FROM customer", name: 'statement' });
-  expect(tables[0]!.notes.join()).toContain('size depends on noise');
+  expect(textsOf(tables[0]!.notes).join()).toContain('size depends on noise');
 });
 
 const planWhere = (condition: string) =>
@@ -129,7 +134,7 @@ test.each([
   ["seen = '2023-07-01'", false],
 ])('whether %s orders a text against a date: %s', async (condition, isWarned) => {
   const { warnings } = (await planWhere(condition)).statements[0]!;
-  expect(warnings.join().includes('not as a date')).toBe(isWarned);
+  expect(textsOf(warnings).join().includes('not as a date')).toBe(isWarned);
 });
 
 test.each([

@@ -2,6 +2,7 @@
 import { zstdDecompressSync } from 'node:zlib';
 import { PGlite } from '@electric-sql/pglite';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import { planMismatch } from '@scs/planner/internal/assemble/plan-mismatch.ts';
@@ -157,7 +158,7 @@ test('the statements of a join follow from their text, although one adds a table
 
 test("tables without declared keys keep release 5's product, and a warning names its late equality", () => {
   const [statement] = plan('SELECT count(*) FROM visit JOIN prescription USING (subject, dose)').statements;
-  expect(statement!.warnings.join()).toContain("limits a person's rows before it compares");
+  expect(textsOf(statement!.warnings).join()).toContain("limits a person's rows before it compares");
 });
 
 test('a product pairs the latest rows, and the answer counts the people who had more', async () => {
@@ -167,7 +168,7 @@ test('a product pairs the latest rows, and the answer counts the people who had 
        GROUP BY subject HAVING count(*) > 2) more`,
   );
   expect(answer.tables[0]!.result.clipped?.value).toBe(counted[0]!.people);
-  expect(answer.tables[0]!.notes.join()).toContain('the latest 2 events of study.prescription');
+  expect(textsOf(answer.tables[0]!.notes).join()).toContain('the latest 2 events of study.prescription');
 
   const sum = (prescriptions: string): string =>
     `SELECT sum(started - DATE '2024-01-01') FROM diagnosis JOIN ${prescriptions} r USING (subject) WHERE dose > 1`;

@@ -1,5 +1,6 @@
 /** `--check` and the quote look at the same Vaults, where a report reads several tables. */
 import { expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import type { KubeAccess } from '@scs/client/internal/kube/client.ts';
 import { withAbsentSites } from '@scs/client/internal/sql/asking/absent-sites.ts';
@@ -36,7 +37,7 @@ test('the quote names a site that has the patients, but not the one table that i
   const warningsOn = async (table: string): Promise<string[]> => {
     const report = await plan(`SELECT count(*) FROM ${table}`);
     const context = await reportQuoteContext(report, aPolicy(), termsOf({}), kube);
-    return leftOutWarnings(await withAbsentSites(context, report.tables, aHospitalCatalogue(), kube));
+    return textsOf(leftOutWarnings(await withAbsentSites(context, report.tables, aHospitalCatalogue(), kube)));
   };
   expect(await warningsOn('diagnosis')).toEqual([expect.stringContaining('not asked: east/main.')]);
   expect(await warningsOn('patient')).toEqual([]);
@@ -46,7 +47,7 @@ test('the quote names a Vault that does not permit the submitter, before any bud
   const kube = clusterWith({ 'study.patient': ['north/main'] });
   const context = await reportQuoteContext(await plan('SELECT count(*) FROM patient'), aPolicy(), termsOf({}), kube);
   const availability = { ...context.availability!, unable: [{ vault: 'east/main', reason: 'ActorNotPermitted' }] };
-  expect(leftOutWarnings({ ...context, availability })).toEqual([
+  expect(textsOf(leftOutWarnings({ ...context, availability }))).toEqual([
     'The answer will lack east/main (does not permit the submitter).',
   ]);
 });

@@ -1,5 +1,6 @@
 /** Keys that nobody listed are found by `ask`, over the real executor and noise (ADR 0115). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
@@ -45,7 +46,7 @@ test('the commonest long and non-ASCII keys are found within the quote, are kept
   expect(keysOf(truth!)).toContain('急性気管支炎 2 (disorder)');
   expect(keysOf(answer.statements[0]!.result)).toEqual(keysOf(truth!));
   expect(keysOf(truth!).indexOf('(other)')).toBe(5);
-  expect(answer.tables[0]!.notes.join()).toMatch(/A private search chose 5 values/);
+  expect(textsOf(answer.tables[0]!.notes).join()).toMatch(/A private search chose 5 values/);
   for (const requests of [quoted, runner.requests, answer.tasks])
     expect(requests.map(({ purpose }) => purpose)).toEqual(['keys', 'keys', 'bounds', 'answer']);
   expect(totalOf(runner.requests)).toBeLessThanOrEqual(totalOf(quoted) + 1e-5);
@@ -94,7 +95,7 @@ test('a top list leaves nobody out, also beside a longer table of the same text'
   const [truth] = await group.truth(reportOf(sql), postgres, answer);
   expect(truth!.rows.flat().map(({ text }) => text)).toEqual(['a', '900', null, '700', 'b', '600', '(other)', '300']);
   expect(answer.statements.map(({ result }) => keysOf(result))).toEqual([keysOf(truth!), [null, 'b', 'c', 'd']]);
-  expect(answer.tables[1]!.notes.join()).toMatch(/A private search found 4 .* without the LIMIT/);
+  expect(textsOf(answer.tables[1]!.notes).join()).toMatch(/A private search found 4 .* without the LIMIT/);
   for (const { plan, text } of runner.requests)
     expect(planMismatch(encodeSqlPlan(plan), reportOf(text), tablesOf(catalogue))).toBeUndefined();
 });

@@ -1,6 +1,7 @@
 /** Without noise and bounds, a statement over free text gives what PostgreSQL gives. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { LocalGroup } from '@scs/trial';
@@ -109,7 +110,7 @@ test('a code that is text matches a number by its digits, with a warning', async
   using snapshot = await snapshotOf(['7', '007', '12'].map((code) => ({ subject: code, code })));
   const sql = 'SELECT count(*) FILTER (WHERE code = 7), count(*) FILTER (WHERE code IN (7, 12)) FROM diagnosis';
   expect(await rowsOf(sql, groupOf(snapshot))).toEqual([['1', '2']]);
-  expect(reportOf(sql).statements[0]!.warnings).toEqual([expect.stringContaining("not '007'")]);
+  expect(textsOf(reportOf(sql).statements[0]!.warnings)).toEqual([expect.stringContaining("not '007'")]);
 });
 
 test('a text counts up to its 128th character, and case is that of Unicode', async () => {

@@ -1,5 +1,6 @@
 /** Without noise and bounds, each type of column means what it means in PostgreSQL. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
@@ -203,7 +204,9 @@ test.each([
   ["'10' <= stage", "'9' comes after '10'. To compare numbers, write 10 <= stage::int."],
   ["stage NOT BETWEEN '1' AND '9'", "'10' comes before '9'. To compare numbers, write stage::int NOT BETWEEN 1 AND 9."],
 ])('%s orders digits as text, and gets a warning', (condition, warning) =>
-  expect(reportOf(counts(condition)).statements[0]!.warnings).toEqual([`stage holds digits as text, where ${warning}`]),
+  expect(textsOf(reportOf(counts(condition)).statements[0]!.warnings)).toEqual([
+    `stage holds digits as text, where ${warning}`,
+  ]),
 );
 
 test('an order that is the same for texts and numbers gets no warning', () => {

@@ -1,5 +1,6 @@
 /** Statements that need preliminary Tasks, and distinct counts, asked with noise. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { rhoFor } from '@scs/client/internal/sql/asking/request.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { formatOf } from '@scs/planner/internal/formats/presentation.ts';
@@ -83,7 +84,7 @@ test.each([
   expect(result.rows.map(([key]) => key!.text)).toEqual(Object.keys(truth));
   for (const [i, count] of Object.values(truth).entries())
     expect(Math.abs(Number(result.rows[i]![1]!.text) - count)).toBeLessThan(25);
-  expect(notes[0]).toMatch(note);
+  expect(textsOf(notes)[0]).toMatch(note);
   expect(result.columns[1]!.noiseOnly).toBe(purposes.includes('subquery'));
   expect(result.rows[0]![1]!.interval!.high === Infinity).toBe(purposes.includes('subquery'));
   for (const list of [tasks, quoted]) expect(list.map(({ purpose }) => purpose)).toEqual(purposes);
@@ -102,7 +103,7 @@ test.each(['code', "date_trunc('year', hired)"])(
   async (key) => {
     const { result, notes } = await asked(`SELECT ${key}, count(*) FROM staff WHERE team = 'd' GROUP BY 1`);
     expect(result.rows).toEqual([]);
-    expect(notes[0]).toContain('found no common value');
+    expect(textsOf(notes)[0]).toContain('found no common value');
   },
 );
 
@@ -126,12 +127,12 @@ test('any text in a finding stays inside its comment', () => {
 test("a distinct count hides one person's value, and its interval allows for it", async () => {
   const { result, notes, tasks } = await asked('SELECT count(DISTINCT team) FROM staff');
   expect(result.rows).toEqual([[{ text: '3', interval: { low: 3, high: 5 } }]]);
-  expect(notes).toEqual([expect.stringContaining('lower limit')]);
+  expect(textsOf(notes)).toEqual([expect.stringContaining('lower limit')]);
   expect(tasks).toHaveLength(1);
 });
 
 test('a distinct count of a key says that a shared value counts for each person', () => {
-  expect(reportOf('SELECT count(DISTINCT desk) FROM staff').statements[0]!.warnings).toEqual([
+  expect(textsOf(reportOf('SELECT count(DISTINCT desk) FROM staff').statements[0]!.warnings)).toEqual([
     expect.stringContaining('once for each person'),
   ]);
   expect(reportOf('SELECT count(DISTINCT (subject, desk)) FROM staff').statements[0]!.warnings).toEqual([]);

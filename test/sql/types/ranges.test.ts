@@ -1,5 +1,6 @@
 /** A declared range gives intervals that hold, however long the tail is (ADR 0114). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { estimateNotes } from '@scs/client/internal/sql/output/clipping-notes.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { askedOften, labCatalogue, labSnapshot } from './lab-values.ts';
@@ -40,7 +41,7 @@ test('without a range, a mean allows for the few whom noise hides, and leads to 
   );
   expect(columns[0]!.coverage).toBeGreaterThanOrEqual(0.9);
   expect(columns[0]!.halfWidth).toBeLessThan(0.1);
-  expect(estimateNotes(answers[0]!.result)[0]).toMatch(
+  expect(textsOf(estimateNotes(answers[0]!.result))[0]).toMatch(
     /sum\(creatinine\).*less often than 95 %.*declare a narrow range/,
   );
 });

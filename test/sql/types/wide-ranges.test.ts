@@ -1,5 +1,6 @@
 /** Means and deviations find their bound within a wide declared range. */
 import { afterAll, describe, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { reviewRequest } from '@scs/client/internal/permissions/whole-plan.ts';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { total } from '@scs/statistics/internal/numbers/total.ts';
@@ -88,7 +89,7 @@ test("a bound at the range's end clips nobody, and needs no search", async () =>
   const { asks, requests } = anAnalyst({}, false);
   const { numbers, notes } = await asks(MEAN, { bounds: new Map([['sum(creatinine)', 100_000]]) });
   expect(numbers[0]!.value).toBeCloseTo(meanOf(values), 0);
-  expect(notes.join()).not.toContain('biased');
+  expect(textsOf(notes).join()).not.toContain('biased');
   expect(requests).toHaveLength(1);
 });
 
@@ -171,7 +172,9 @@ test('an answer that misses its target names a budget that meets it, and so does
   const { asks, prepared } = anAnalyst({}, false);
   const text = 'SELECT avg(age) FROM result';
   const { notes } = await asks(text, { rho: 0.0001, target });
-  const [, percent] = /target of 5% takes about --budget ([\d.]+)%, or [\d.]+ times the people/.exec(notes.join())!;
+  const [, percent] = /target of 5% takes about --budget ([\d.]+)%, or [\d.]+ times the people/.exec(
+    textsOf(notes).join(),
+  )!;
   const [{ value, low, high } = { value: 0, low: 0, high: 0 }] = (await asks(text, { rho: Number(percent) / 100 }))
     .numbers;
   expect((high - low) / 2 / value).toBeCloseTo(0.05, 2);

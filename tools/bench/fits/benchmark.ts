@@ -1,6 +1,7 @@
 /** The coverage and the width of the intervals of fits, beside statsmodels and lifelines. */
 import { range, stepsOf } from '@scs/protocol/plan';
-import type { Estimate, FitStatistics } from '@scs/client';
+import type { Estimate } from '@scs/client';
+import type { FitNumbers } from '@scs/client/fit';
 import { fitRows } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { step } from '../../scripts/host/progress.ts';
@@ -21,7 +22,7 @@ const timesOf = ({
 
 /** In the peers' order. */
 const numbersOf = (
-  { coefficients, curves }: FitStatistics,
+  { coefficients, curves }: FitNumbers,
   times: readonly number[],
 ): Record<string, readonly (Estimate | undefined)[]> => ({
   coefficients,
@@ -44,7 +45,7 @@ const sampledRows = async (
   runs: number,
 ): Promise<string[][]> => {
   const { name, design, rows } = population;
-  const fits: FitStatistics[] = [];
+  const fits: FitNumbers[] = [];
   const uniform = seededUniform(people);
   for (const seed of range(runs))
     fits.push(

@@ -2,7 +2,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
-import type { Estimate, FitOptions, FitStatistics } from '@scs/client';
+import type { Estimate, FitOptions } from '@scs/client';
+import type { FitNumbers } from '@scs/client/fit';
 import { fileRecords, privateFolder, studyPolicy, Trial, trialFitter, type FileRecords } from '@scs/trial';
 import { step } from '../../scripts/host/progress.ts';
 import { publicDataSet } from '../public-data.ts';
@@ -45,7 +46,7 @@ const lifelinesFit = async (file: string, kind: string, columns: string) => {
 
 const privateFits = async (records: FileRecords, columns: string, options: FitOptions, runs: number) => {
   const source = { name: 'The statement', text: `SELECT subject, ${columns} FROM person` };
-  const drawn: FitStatistics[] = [];
+  const drawn: FitNumbers[] = [];
   const { fit } = trialFitter(records, studyPolicy());
   const { withoutNoise, trial } = await fit(source, {
     ...options,
@@ -67,7 +68,7 @@ const comparedRow = (
   name: string,
   truth: Estimate,
   { drawn, exact }: Awaited<ReturnType<typeof privateFits>>,
-  pick: (fit: FitStatistics) => Estimate | undefined,
+  pick: (fit: FitNumbers) => Estimate | undefined,
   isRatio = true,
 ): string[] => {
   const all = drawn.map((fit) => pick(fit) ?? { value: truth.value, low: 0, high: Infinity });
@@ -101,7 +102,7 @@ const curveRows = async (file: string, records: FileRecords, runs: number) => {
   const fits = await privateFits(records, CURVES, { kind: 'survival', by: 'high', budget: BUDGETS.curves }, runs);
   const rows = ['false', 'true'].flatMap((high, g) =>
     DAYS.map((day, i) => {
-      const pick = ({ curves }: FitStatistics) =>
+      const pick = ({ curves }: FitNumbers) =>
         curves.find(({ group }) => group === high)?.points.find(({ time }) => time === day);
       return comparedRow(
         `flchain: survival at day ${day}, high ${high}`,

@@ -80,7 +80,7 @@ const sampleIn = (folder: string, { people, rows, vaults = 1 }: Case, seed: numb
 
 const percent = (share: number): string => (100 * share).toFixed(1);
 const isWarned = ({ answer }: Redraw): boolean =>
-  answer.tables[0]!.notes.some((note) => note.includes('may be higher'));
+  answer.tables[0]!.notes.some(({ code }) => code === 'bound-far-below-limit');
 
 const figuresOf = (draws: readonly Redraw[]): string[] => {
   const numbers = draws.flatMap((draw) =>

@@ -110,7 +110,7 @@ const plannedSpec = async (invocation: Given, { catalogue, policy }: Genesis): P
   };
   const planned = planAudience(source, audience, catalogue, await loadPostgres(), todayOption(invocation));
   if (planned.today) invocation.err(`current_date is ${planned.today}.`);
-  for (const warning of planned.warnings) invocation.err(`Warning: ${warning}`);
+  for (const warning of planned.warnings) invocation.err(`Warning: ${warning.text}`);
   const vaults = agreedChoice(planned, vaultsOption(chosen), '--vaults');
   const keys = keysIfGiven(invocation);
   return TaskSpec.parse({
@@ -178,7 +178,7 @@ const run = async (invocation: Given): Promise<void> => {
   const rules = { ...genesis, catalogue, policy };
   const { spec, resolved } = await quoted(settings, await plannedSpec(settings, rules), rules);
   if (explains) return invocation.out(format === 'json' ? resolvedJson(resolved) : resolvedLines(resolved).join('\n'));
-  for (const warning of resolved.warnings) invocation.err(warning);
+  for (const warning of resolved.warnings) invocation.err(warning.text);
   const name = await create(settings, spec, genesis);
   printAnswer(invocation, format, await answerOf(settings, name));
   invocation.err(

@@ -1,4 +1,5 @@
 /** `sql`: asks statements and prints their answers. */
+import { distinctNotes } from '@scs/protocol/core';
 import { UsageError, withTexts } from '@scs/client/core';
 import { isOffline, tryCluster } from '@scs/client/cluster';
 import {
@@ -75,7 +76,8 @@ const check = async (invocation: Given, source: SqlSource, format: string): Prom
     invocation.err(
       `No Vault was looked at. A join on ${join.identifier.name} needs other Vaults for each table. Tables of the same Vault are joined on subject.`,
     );
-  for (const warning of new Set(statements.flatMap(({ warnings }) => warnings))) invocation.err(`Warning: ${warning}`);
+  for (const warning of distinctNotes(statements.flatMap(({ warnings }) => warnings)))
+    invocation.err(`Warning: ${warning.text}`);
   const shapes = statements.map(({ text, columns }) => ({ sql: text, columns: columns.map(({ name }) => name) }));
   if (format === 'json') invocation.out(JSON.stringify({ statements: shapes }, null, 2));
   else
@@ -121,7 +123,7 @@ const run = async (invocation: Given): Promise<void> => {
   const destination = await destinationOption(invocation, today);
   const onQuote = ({ preparation: { report }, warnings }: Quote): void => {
     if (report.today) invocation.err(`current_date is ${report.today}.`);
-    for (const warning of warnings) invocation.err(`Warning: ${warning}`);
+    for (const warning of warnings) invocation.err(`Warning: ${warning.text}`);
   };
   const onProgress = progressPrinter(invocation);
   const answer = await new Session(invocation).ask(source, {

@@ -92,7 +92,7 @@ For spec.sql it first runs a small Task where bounds are missing, out of the man
     );
     if (replaced)
       invocation.out(`It replaces a task of that name that failed (${replaced.status?.reason}) and cost nothing.`);
-    for (const warning of warnings) invocation.out(warning);
+    for (const warning of warnings) invocation.out(warning.text);
     if (invocation.flag('wait') && !dryRun)
       await followTaskToEnd(invocation, () => kube.task(metadata.name, metadata.namespace));
   },

@@ -1,4 +1,5 @@
 /** An analysis of a cohort: the SQL that it asks, and how it reads the answer. */
+import type { Note } from '@scs/protocol/core';
 import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 
 /** The budget of an analysis, and the guessed size of its cohort. */
@@ -18,7 +19,7 @@ export interface CohortAnalysis<Result> {
   /** Says in plain words what is released. */
   readonly outputs: readonly string[];
   /** These are known before asking. The result repeats them. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Note[];
   /** One line on the expected noise. */
   readonly precision: (setting: ExpectedSetting) => string;
   /** Reads the answer to `sql`. Without noise, a median is still interpolated. */

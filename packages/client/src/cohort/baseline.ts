@@ -1,4 +1,5 @@
 /** A cohort's baseline table, as one report. docs/design/cohorts.md explains the estimators. */
+import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { MAX_SUMS } from '@scs/protocol/sql';
 import { formatRoughly, total, Z95 } from '@scs/statistics/numbers';
 import { COARSE_BINS, isNumber, type RowColumn } from '@scs/planner';
@@ -42,14 +43,17 @@ const variablesOf = ({ by, variables: chosen, means = [], bins = COARSE_BINS }: 
     chosen?.map((name, i) => columnNamed(cohort, name, ['variables', i])) ??
     cohort.columns.filter(({ name }) => name !== by);
   const variables: Variable[] = [];
-  const omissions: string[] = [];
+  const omissions: Note[] = [];
   for (const column of new Set([...columns, ...averaged])) {
     const variable = averaged.includes(column) ? meanVariable(column) : variableOf(column, bins);
     if (typeof variable !== 'string') variables.push(variable);
     else if (chosen) throw new SpecError(['variables', chosen.indexOf(column.name)], variable);
-    else omissions.push(`The table leaves out a column: ${variable}`);
+    else
+      omissions.push(
+        noteOf('variable-omitted', `The table leaves out a column: ${variable}`, { columns: [column.name] }),
+      );
   }
-  if (variables.length === 0) throw new SpecError([], ['The table has no variable.', ...omissions].join(' '));
+  if (variables.length === 0) throw new SpecError([], ['The table has no variable.', ...textsOf(omissions)].join(' '));
   return { variables, omissions };
 };
 
@@ -94,10 +98,18 @@ const methodsOf = (variables: readonly Variable[], by: string | undefined): stri
   ];
 };
 
-const coarseWarning = ({ kind, column: { name } }: Variable): string =>
+const coarseWarning = ({ kind, column: { name } }: Variable): Note =>
   kind === 'mean'
-    ? `The standard deviation of ${name} is mostly noise. Narrow its limits in the cohort, or show its median.`
-    : `Most values of ${name} lie in one bin, so its median and quartiles are rough. Narrow its limits in the cohort, or raise the step's bins.`;
+    ? noteOf(
+        'noisy-deviation',
+        `The standard deviation of ${name} is mostly noise. Narrow its limits in the cohort, or show its median.`,
+        { columns: [name] },
+      )
+    : noteOf(
+        'rough-median',
+        `Most values of ${name} lie in one bin, so its median and quartiles are rough. Narrow its limits in the cohort, or raise the step's bins.`,
+        { columns: [name] },
+      );
 
 /** Throws SpecError. */
 export const planBaseline = (spec: BaselineSpec, cohort: Cohort): CohortAnalysis<BaselineTable> => {

@@ -1,4 +1,5 @@
 /** Compares the risks, rates or means of two groups of a cohort, by one statement. */
+import { noteOf } from '@scs/protocol/core';
 import { formatRoughly, Z95 } from '@scs/statistics/numbers';
 import { NOT_NEGATIVE } from '@scs/statistics/answer';
 import { centringOf } from '@scs/planner/formats';
@@ -188,14 +189,26 @@ export const planComparison = (spec: ComparisonSpec, cohort: Cohort): CohortAnal
           ...groupWarnings(statements, groups),
           ...(first!.isNoisy || second!.isNoisy
             ? [
-                `Noise far outweighs sampling error, because ${outcome.name} may reach ${rangeText(outcome)}. Narrower limits in the cohort would lower it.`,
+                noteOf(
+                  'noisy-outcome',
+                  `Noise far outweighs sampling error, because ${outcome.name} may reach ${rangeText(outcome)}. Narrower limits in the cohort would lower it.`,
+                  { columns: [outcome.name] },
+                ),
               ]
             : []),
-          ...timeless.map(
-            ({ label }) => `Noise hides the time at risk of "${label}". Narrow the limits of ${spec.time}.`,
+          ...timeless.map(({ label }) =>
+            noteOf(
+              'noisy-time-at-risk',
+              `Noise hides the time at risk of "${label}". Narrow the limits of ${spec.time}.`,
+              { columns: spec.time ? [spec.time] : [] },
+            ),
           ),
           ...(contrast.difference && !contrast.ratio
-            ? [`There is no ratio, because a ${measure} may be zero or less.`]
+            ? [
+                noteOf('no-ratio', `There is no ratio, because a ${measure} may be zero or less.`, {
+                  columns: [outcome.name],
+                }),
+              ]
             : []),
         ],
         methods: [

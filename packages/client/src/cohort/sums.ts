@@ -1,4 +1,5 @@
 /** Writes the aggregates whose bounds are known beforehand, and reads their noised sums. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { levelsOf, withoutFaintCells } from '@scs/statistics/answer';
 import { centringOf } from '@scs/planner/formats';
 import { quoteAlways } from '@scs/planner/postgres';
@@ -53,9 +54,14 @@ export const sumsIn = ({ statement, answers }: AnsweredStatement, group: Group):
     });
 };
 
-export const groupWarnings = (statements: readonly AnsweredStatement[], groups: readonly CohortGroup[]): string[] => [
+export const groupWarnings = (statements: readonly AnsweredStatement[], groups: readonly CohortGroup[]): Note[] => [
   ...statements.flatMap(clippingNote).slice(0, 1),
   ...groups
     .filter(({ people }) => !people)
-    .map(({ label }) => `The group "${label}" is suppressed, because too few of its people stand out from the noise.`),
+    .map(({ label }) =>
+      noteOf(
+        'group-suppressed',
+        `The group "${label}" is suppressed, because too few of its people stand out from the noise.`,
+      ),
+    ),
 ];

@@ -1,4 +1,5 @@
 /** Planning, quoting and printing a model that is fitted to a statement. */
+export type { FitNumbers } from '@scs/statistics/fit';
 export { fitWarnings, notesOn, plainFit, type FitAnswer } from '../fit/answer.ts';
 export { clippedFit } from '../fit/clip.ts';
 export { subjectsNeededFor } from '../fit/forecast.ts';

@@ -50,7 +50,7 @@ export { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
 export { answerCsv, textField } from '../sql/output/csv.ts';
 export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { answerJson } from '../sql/output/json.ts';
-export { guessedWarning, PROVISIONAL, taskNotes } from '../sql/output/notes.ts';
+export { guessedWarning, taskNotes } from '../sql/output/notes.ts';
 export { describePlan } from '@scs/planner';
 export { unsampledNote } from '../sql/output/sampling.ts';
 export type { PrintableAnswer, PrintableTable } from '../sql/output/printable-answer.ts';

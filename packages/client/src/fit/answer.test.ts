@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { bloodPressure, designWith, fitRows, followUp } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { notesOn } from './answer.ts';
 import { countText } from './output/figures.ts';
@@ -10,14 +11,14 @@ test('a legacy regression names its ranges only if it is not to be trusted', asy
     sample(500, 1),
   );
   const notes = (trusted: boolean) =>
-    notesOn({ kind: 'linear', columns: [...design.columns] }, { ...statistics, trusted }).join();
+    textsOf(notesOn({ kind: 'linear', columns: [...design.columns] }, { ...statistics, trusted })).join();
   expect(notes(false)).toContain('pressure from 70 to 200.');
   expect(notes(true)).not.toContain('ranges');
 });
 
 test('a hazard ratio says which times it leaves out', async () => {
   const statistics = await fitRows(followUp.design, followUp.sample(500, 1));
-  expect(notesOn({ kind: 'survival' }, statistics).join()).toContain('A hazard ratio leaves out');
+  expect(textsOf(notesOn({ kind: 'survival' }, statistics)).join()).toContain('A hazard ratio leaves out');
 });
 
 test.each([

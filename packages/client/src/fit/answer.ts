@@ -1,8 +1,9 @@
 /** A fit with all that its reader needs: warnings, notes, and the Task behind it. */
+import { noteOf, prefixedNote, textsOf, type Note } from '@scs/protocol/core';
 import type { FitSpec } from '@scs/protocol/plan';
-import type { Estimate, Weighting } from '@scs/statistics/estimates';
+import type { Estimate, FitStatistics, Weighting } from '@scs/statistics/estimates';
 import { formatRoughly } from '@scs/statistics/numbers';
-import type { ModelStatistics } from '@scs/statistics/fit';
+import type { FitNumbers, ModelStatistics } from '@scs/statistics/fit';
 import type { PlainFit } from '../api/fit.ts';
 import { answerOf } from '../sql/output/json.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
@@ -12,7 +13,7 @@ export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 
   readonly fit: FitSpec;
   readonly statistics: ModelStatistics;
   readonly withoutNoise?: ModelStatistics;
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
 }
 
 const percentText = ({ value, low, high }: Estimate): string =>
@@ -21,20 +22,35 @@ const percentText = ({ value, low, high }: Estimate): string =>
 const weightingNotes = (
   { kind, label, time }: FitSpec,
   { removed, skewed, residuals, longestExposure }: Weighting,
-): string[] => {
+): Note[] => {
   const notes = [
-    `People with unusual features count less, which removed ${percentText(removed)} of all weight. Where the model is wrong, that moves a coefficient from the plain fit's.`,
+    noteOf(
+      'people-weighted',
+      `People with unusual features count less, which removed ${percentText(removed)} of all weight. Where the model is wrong, that moves a coefficient from the plain fit's.`,
+    ),
     skewed.length > 0 &&
-      `Intervals reach further towards zero for ${skewed.join(', ')}, as far values often flatten a plain slope.`,
+      noteOf(
+        'intervals-widened',
+        `Intervals reach further towards zero for ${skewed.join(', ')}, as far values often flatten a plain slope.`,
+        { terms: skewed },
+      ),
     residuals &&
-      `${label} counts as at most ${formatRoughly(residuals.limit)} ${kind === 'poisson' ? 'above a usual prediction, and more above a high one' : 'from its prediction'}. That clipped ${percentText(residuals.clipped)} of the people. Coefficients describe the clipped label, and intervals reach further out where one side was clipped more.`,
+      noteOf(
+        'residuals-clipped',
+        `${label} counts as at most ${formatRoughly(residuals.limit)} ${kind === 'poisson' ? 'above a usual prediction, and more above a high one' : 'from its prediction'}. That clipped ${percentText(residuals.clipped)} of the people. Coefficients describe the clipped label, and intervals reach further out where one side was clipped more.`,
+        { columns: label ? [label] : [] },
+      ),
     longestExposure &&
-      `${time} counts as at most ${formatRoughly(longestExposure)}, and the events of a longer one in proportion.`,
+      noteOf(
+        'exposure-clipped',
+        `${time} counts as at most ${formatRoughly(longestExposure)}, and the events of a longer one in proportion.`,
+        { columns: time ? [time] : [] },
+      ),
   ];
   return notes.flatMap((note) => note || []);
 };
 
-export const notesOn = (fit: FitSpec, { coefficients, curves, auc, trusted, weighting }: ModelStatistics): string[] => {
+export const notesOn = (fit: FitSpec, { coefficients, curves, auc, trusted, weighting }: ModelStatistics): Note[] => {
   const { kind, columns = [] } = fit;
   const references = columns
     .slice(0, -1)
@@ -47,26 +63,50 @@ export const notesOn = (fit: FitSpec, { coefficients, curves, auc, trusted, weig
   const notes = [
     [
       !trusted && !weighting && coefficients.length > 0 && ranges.length > 0,
-      `The noise grows with the ranges: ${ranges.join(', ')}.`,
+      noteOf('wide-ranges', `The noise grows with the ranges: ${ranges.join(', ')}.`),
     ],
-    [coefficients.length > 0, 'Standard errors, p-values and intervals hold both sampling and noise.'],
+    [
+      coefficients.length > 0,
+      noteOf('interval-meaning', 'Standard errors, p-values and intervals hold both sampling and noise.'),
+    ],
     [
       kind === 'cox',
-      'Each hazard ratio is adjusted for the other features. If it changes with time or along a feature, early times and usual values count more than in a plain Cox model.',
+      noteOf(
+        'hazard-ratio-meaning',
+        'Each hazard ratio is adjusted for the other features. If it changes with time or along a feature, early times and usual values count more than in a plain Cox model.',
+      ),
     ],
-    [coefficients.length > 0 && references.length > 0, `Listed values are compared with ${references.join(', ')}.`],
+    [
+      coefficients.length > 0 && references.length > 0,
+      noteOf('reference-values', `Listed values are compared with ${references.join(', ')}.`),
+    ],
     [
       curves.length > 0,
-      'Curves, medians, ratios and the test hold both sampling and noise. A band holds at each time by itself.',
+      noteOf(
+        'interval-meaning',
+        'Curves, medians, ratios and the test hold both sampling and noise. A band holds at each time by itself.',
+      ),
     ],
-    [curves.length > 0, `The curves have steps of ${columns[0]?.step}, and end where too few people are at risk.`],
-    [curves.length > 1, 'A hazard ratio leaves out the times after the one that it names, when too few are at risk.'],
+    [
+      curves.length > 0,
+      noteOf('curve-steps', `The curves have steps of ${columns[0]?.step}, and end where too few people are at risk.`),
+    ],
+    [
+      curves.length > 1,
+      noteOf(
+        'hazard-ratio-meaning',
+        'A hazard ratio leaves out the times after the one that it names, when too few are at risk.',
+      ),
+    ],
     [
       coefficients.length > 0 && columns.some(({ interacts }) => interacts),
-      "A term that interacts has its own row's effect where the other is 0, or at its reference.",
+      noteOf(
+        'interaction-meaning',
+        "A term that interacts has its own row's effect where the other is 0, or at its reference.",
+      ),
     ],
-    [auc !== undefined, 'The AUC is measured on the people to whom the model was fitted.'],
-    [true, `The intervals of counts${auc ? ' and of the AUC' : ''} cover noise alone.`],
+    [auc !== undefined, noteOf('auc-in-sample', 'The AUC is measured on the people to whom the model was fitted.')],
+    [true, noteOf('interval-meaning', `The intervals of counts${auc ? ' and of the AUC' : ''} cover noise alone.`)],
   ] as const;
   return [
     ...notes.flatMap(([applies, note]) => (applies ? note : [])),
@@ -74,18 +114,24 @@ export const notesOn = (fit: FitSpec, { coefficients, curves, auc, trusted, weig
   ];
 };
 
-export const fitWarnings = ({ warnings, statistics: { problems, cautions = [] } }: FitAnswer): string[] => [
+export const fitWarnings = ({ warnings, statistics: { problems, cautions = [] } }: FitAnswer): Note[] => [
   ...warnings,
-  ...problems.map((problem, i) => (i === 0 ? `Do not trust this fit. ${problem}` : problem)),
+  ...problems.map((problem, i) => (i === 0 ? prefixedNote('Do not trust this fit. ', problem) : problem)),
   ...cautions,
 ];
+
+const plainStatistics = (statistics: ModelStatistics): FitStatistics => {
+  const { problems, cautions } = statistics;
+  const numbers: FitNumbers = statistics;
+  return { ...numbers, problems: textsOf(problems), ...(cautions && { cautions: textsOf(cautions) }) };
+};
 
 /** In JSON, an infinite number is null. */
 export const plainFit = (answer: FitAnswer, now: Date): PlainFit => {
   const { sql, statistics, withoutNoise, runs, notes } = answer;
   const { kind, label, time, event, by, formula } = answer.fit;
   return {
-    warnings: fitWarnings(answer),
+    warnings: textsOf(fitWarnings(answer)),
     kind,
     label,
     time,
@@ -93,10 +139,10 @@ export const plainFit = (answer: FitAnswer, now: Date): PlainFit => {
     by,
     ...(formula !== undefined && { formula }),
     sql,
-    ...statistics,
-    notes,
+    ...plainStatistics(statistics),
+    notes: textsOf(notes),
     tasks: answerOf({ ...answer, tables: [] }, now).tasks,
-    ...(withoutNoise && { withoutNoise }),
+    ...(withoutNoise && { withoutNoise: plainStatistics(withoutNoise) }),
     ...(runs && { runs }),
   };
 };

@@ -2,7 +2,7 @@
  * `fit --clip`: a first Task finds a limit for each number, as it does for a report's means and
  * deviations. The limits then stand in the signed statement, as if the user had written them.
  */
-import { formatEpsilon, formatSym, parseSym } from '@scs/protocol/core';
+import { formatEpsilon, formatSym, noteOf, parseSym } from '@scs/protocol/core';
 import { quoteAlways } from '@scs/planner/postgres';
 import {
   columnsUsed,
@@ -140,8 +140,12 @@ export const clippedFit = async (
   );
   const outcome =
     ranges.length > 0
-      ? `This is a model of clipped values: ${ranges.join(', ')}. Its intervals need not hold the coefficients of the unclipped ones.`
-      : 'No number was clipped, because no narrower range stood out.';
+      ? noteOf(
+          'features-clipped',
+          `This is a model of clipped values: ${ranges.join(', ')}. Its intervals need not hold the coefficients of the unclipped ones.`,
+          { columns: numbers.filter((_, i) => limits[i] !== undefined).map(({ name }) => name) },
+        )
+      : noteOf('nothing-clipped', 'No number was clipped, because no narrower range stood out.');
   const searched = paid.map((task) => ({ ...task, purpose: 'bounds' as const, stored: false, domains: [] }));
   const whole = { budget: percentOfEpoch(cost.rho, quoteContext), privacyLoss: cost.privacyLoss };
   return {

@@ -3,8 +3,15 @@
  * made-up rows, each of which stands for many people.
  */
 import { noiseDraws, stepsOf } from '@scs/protocol/plan';
-import type { Estimate, FitStatistics } from '@scs/statistics/estimates';
-import { fitInProcess, totalsOfRows, withoutNoise, type FitNoise, type RoundTotals } from '@scs/statistics/fit';
+import type { Estimate } from '@scs/statistics/estimates';
+import {
+  fitInProcess,
+  totalsOfRows,
+  withoutNoise,
+  type FitNoise,
+  type RoundTotals,
+  type FitNumbers,
+} from '@scs/statistics/fit';
 import type { FitDesign } from '@scs/planner/formats';
 import type { FitExplanation } from '../api/explanation.ts';
 import { assumptionsOf, madeUpPeople, type Expectations } from './expectations.ts';
@@ -14,10 +21,7 @@ export type FitForecast = Pick<FitExplanation, 'peopleNeeded' | 'forecasts' | 'a
 const halfWidth = (estimate: Estimate | undefined): number =>
   estimate ? (estimate.high - estimate.low) / 2 : Infinity;
 
-const halfWidthsOf = (
-  { columns, training }: FitDesign,
-  { coefficients, curves }: FitStatistics,
-): Map<string, number> => {
+const halfWidthsOf = ({ columns, training }: FitDesign, { coefficients, curves }: FitNumbers): Map<string, number> => {
   const widths = new Map(coefficients.slice(training.kind === 'cox' ? 0 : 1).map((one) => [one.term, halfWidth(one)]));
   const [first, second] = curves;
   if (first) widths.set('survival half-way', halfWidth(first.points[Math.ceil(stepsOf(columns[0]!) / 2)]));

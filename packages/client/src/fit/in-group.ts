@@ -1,6 +1,6 @@
 /** Quotes a fit from what a cluster shows, and runs it there as one Task. */
 import { randomBytes } from 'node:crypto';
-import { formatSym, INTRODUCED_IN } from '@scs/protocol/core';
+import { formatSym, INTRODUCED_IN, noteOf } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import type { FitSpec } from '@scs/protocol/plan';
 import { API_VERSION } from '@scs/protocol/resources';
@@ -26,7 +26,7 @@ interface Group extends Pick<RulesInForce, 'catalogue' | 'policy'>, Pick<Connect
 /** Says why the legacy method is used although the group has the weighted one, if it is. */
 const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): string | undefined => {
   if (legacy.storedIn !== undefined) return 'it is stored. --fresh fits again';
-  if (newest.quoteContext.approvalWarnings?.length && !legacy.quoteContext.approvalWarnings?.length)
+  if (newest.quoteContext.lacksApproval && !legacy.quoteContext.lacksApproval)
     return 'the owners have approved only that. With --formula, you ask them for the weighted one';
   const { maxFee } = newest.quoteContext.terms;
   const isCheapEnough = maxFee !== undefined && legacy.cost.price <= maxFee && maxFee < newest.cost.price;
@@ -69,7 +69,10 @@ export const quoteInGroup = async (
   const legacy = await quoteOf(older);
   const reason = reasonForLegacy(newest, legacy);
   if (reason === undefined) return newest;
-  const warning = `This fit has the older method, which needs narrow ranges, because ${reason}.`;
+  const warning = noteOf(
+    'older-method',
+    `This fit has the older method, which needs narrow ranges, because ${reason}.`,
+  );
   const planned = { ...legacy.planned, warnings: [...legacy.planned.warnings, warning] };
   return { ...legacy, planned, warnings: [...legacy.warnings, warning] };
 };

@@ -1,6 +1,6 @@
 /** A fit's Task and price, and the reason why fitting would fail or be of no use. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { explain, formatEpsilon, formatSym, parseEpsilon, rhoOfEpsilon } from '@scs/protocol/core';
+import { explain, formatEpsilon, formatSym, noteOf, parseEpsilon, rhoOfEpsilon, type Note } from '@scs/protocol/core';
 import type { Plan } from '@scs/protocol/plan';
 import { privacyLoss } from '@scs/protocol/privacy';
 import type { TaskSpec } from '@scs/protocol/resources';
@@ -30,7 +30,7 @@ export interface FitQuote {
   readonly noise: Pick<FitNoise, 'vaults'>;
   readonly forecast: FitForecast;
   readonly obstacle: ScsError | undefined;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
   /** The Task that holds this fit already. */
   readonly storedIn?: string | undefined;
   /** Whether a lookalike's join is answered already. Its cost is then zero. */
@@ -77,8 +77,11 @@ const resolvedPlan = (spec: TaskSpec, { policy }: QuoteContext, catalogue: Catal
   return resolution.value.plan;
 };
 
-export const tooFewWarning = (needed: number, most: number): string =>
-  `At this budget the fit needs about ${formatNumber(needed)} people, and there are at most ${formatNumber(most)}. Expect much noise. Fewer columns help, and so does a larger --budget, up to the limit of one Task.`;
+export const tooFewWarning = (needed: number, most: number): Note =>
+  noteOf(
+    'too-few-people',
+    `At this budget the fit needs about ${formatNumber(needed)} people, and there are at most ${formatNumber(most)}. Expect much noise. Fewer columns help, and so does a larger --budget, up to the limit of one Task.`,
+  );
 
 /** With less than this part of the people that it needs, a fit is mostly noise. */
 const HOPELESS = 0.1;
@@ -139,7 +142,7 @@ export const fitQuoteOf = async (
     obstacle:
       quoteContext.ruleObstacle ??
       spendingObstacle(cost, quoteContext) ??
-      (isHopeless ? new ScsError('TooFewPeople', tooFew) : undefined),
+      (isHopeless ? new ScsError('TooFewPeople', tooFew.text) : undefined),
     warnings: [...planned.warnings, ...leftOutWarnings(quoteContext), ...(hasTooFew && !isHopeless ? [tooFew] : [])],
   };
 };

@@ -1,11 +1,11 @@
 /** Reads a fit from its Task's proof, and finds one that is stored. Neither needs the planner. */
 import { isDeepStrictEqual } from 'node:util';
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
-import { fromHex, parseEpsilon, rhoOfEpsilon, unlessMalformed } from '@scs/protocol/core';
+import { fromHex, noteOf, parseEpsilon, rhoOfEpsilon, unlessMalformed, type Note } from '@scs/protocol/core';
 import { range, roundRho, tablesRead, total, trainingOf } from '@scs/protocol/plan';
 import { privacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
-import { coverageOf, coverageWarning, decodeEnvelope, unansweredWarning, type TaskRecord } from '@scs/protocol/task';
+import { coverageOf, decodeEnvelope, unansweredWarning, type TaskRecord } from '@scs/protocol/task';
 import { statisticsUnder } from '@scs/statistics/fit';
 import { ScsError } from '../errors.ts';
 import { taskFactsOf } from '../result/facts.ts';
@@ -15,13 +15,20 @@ import { coverageOfRounds, outageWarning, recordsOfRounds, roundsSpentInVain } f
 import { notesOn, type FitAnswer } from './answer.ts';
 import type { TrainingQuote } from './quote.ts';
 import { isSuppliedSince, storedWithGaps } from '../task/unsupplied.ts';
+import { incompleteNotes, unconfirmedNotes } from '../result/notes.ts';
 
-const VAULT_LEFT = 'A Vault dropped out between the rounds, so they describe different people. Fit again.';
-const SUPPLY_CHANGED = 'A Vault supplied a column in only some rounds, so they describe different data. Fit again.';
+const VAULT_LEFT = noteOf(
+  'rounds-differ',
+  'A Vault dropped out between the rounds, so they describe different people. Fit again.',
+);
+const SUPPLY_CHANGED = noteOf(
+  'rounds-differ',
+  'A Vault supplied a column in only some rounds, so they describe different data. Fit again.',
+);
 
 const LAST_VERSION_OF_LEGACY_CURVES = 6n;
 
-const changeBetween = (rounds: readonly TaskRecord[], vaults: number): string | undefined => {
+const changeBetween = (rounds: readonly TaskRecord[], vaults: number): Note | undefined => {
   if (rounds.some(({ survivors = [] }) => survivors.length > vaults)) return VAULT_LEFT;
   const lacking = rounds.map((round) => coverageOf(round)?.unsupplied);
   return lacking.every((one) => isDeepStrictEqual(one, lacking[0])) ? undefined : SUPPLY_CHANGED;
@@ -53,10 +60,10 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
     statistics: change ? { ...statistics, trusted: false, problems: [change, ...statistics.problems] } : statistics,
     notes: notesOn(fit, statistics),
     warnings: [
-      coverageWarning(coverage) ?? [],
+      incompleteNotes(coverage),
       outageWarning(proof) ?? [],
       stored ? storedWithGaps((proof.training?.parent ?? proof.task).metadata.name, coverage) : [],
-      unansweredWarning(records.flatMap(({ reviews = [] }) => reviews)) ?? [],
+      unconfirmedNotes(unansweredWarning(records.flatMap(({ reviews = [] }) => reviews))),
     ].flat(),
     tasks: [
       {

@@ -2,7 +2,7 @@
  * Predicts a training's quality from public figures alone. The training guide has the rule of
  * thumb.
  */
-import { formatEpsilon } from '@scs/protocol/core';
+import { formatEpsilon, noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { hasLearner, trainingOf, type Plan } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
@@ -39,12 +39,12 @@ const count = (n: number): string => n.toLocaleString('en-US');
 export const forecastText = ({ subjectsNeeded, subjectsAtMost }: Forecast, over: string): string =>
   `close to that without noise if ${count(subjectsNeeded)} subjects take part; there are at most ${count(subjectsAtMost)} in ${over}`;
 
-export const forecastWarnings = (
-  { atBest, subjectsNeeded, subjectsAtMost }: Forecast,
-  microEpsilon: bigint,
-): string[] =>
+export const forecastWarnings = ({ atBest, subjectsNeeded, subjectsAtMost }: Forecast, microEpsilon: bigint): Note[] =>
   atBest === 'good'
     ? []
     : [
-        `The model will be ${atBest === 'weak' ? 'weakened by' : 'mostly'} noise: at epsilon ${formatEpsilon(microEpsilon)} it needs about ${count(subjectsNeeded)} subjects, and the size bands allow ${count(subjectsAtMost)}. Raise epsilon, or use fewer features.`,
+        noteOf(
+          'too-few-people',
+          `The model will be ${atBest === 'weak' ? 'weakened by' : 'mostly'} noise: at epsilon ${formatEpsilon(microEpsilon)} it needs about ${count(subjectsNeeded)} subjects, and the size bands allow ${count(subjectsAtMost)}. Raise epsilon, or use fewer features.`,
+        ),
       ];

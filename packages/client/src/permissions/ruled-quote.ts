@@ -3,6 +3,7 @@
  * an approval may be out of date, so it only warns, and the Vault decides.
  */
 import { identifierName } from '@scs/protocol/catalogue';
+import { noteOf, textsOf } from '@scs/protocol/core';
 import { DEFAULT_WAIT_DAYS } from '@scs/protocol/resources';
 import { ruleRefusal, standingOf, type ColumnRead, type Question } from '@scs/protocol/rules';
 import {
@@ -117,12 +118,13 @@ export const withRulesOn = async (
     const refused = ruleRefusal(rule, { usage, time, ...useAt(vault) });
     return refused ? [{ vault, code: refused.code, sentence: `In ${vault}, ${refused.message}.` }] : [];
   });
-  const sentences = refusals.map(({ sentence }) => sentence);
+  const refusing = refusals.map(({ vault, sentence }) => noteOf('rule-refuses', sentence, { sites: [vault] }));
   const approvals = rules
     .filter(({ vault }) => refusals.every((refused) => refused.vault !== vault))
     .flatMap((own) => {
       const partners = joined.map(({ vault }) => vault).filter((vault) => vault !== own.vault);
-      return approvalWarning(own, { ...use, usage, partners, sqlPlan: encodeSqlPlan(plan) }, time) ?? [];
+      const text = approvalWarning(own, { ...use, usage, partners, sqlPlan: encodeSqlPlan(plan) }, time);
+      return text === undefined ? [] : noteOf('approval-lacking', text, { sites: [own.vault] });
     });
   const spare = vaults.length - quorum;
   const [first] = refusals.length > spare ? refusals : [];
@@ -132,9 +134,9 @@ export const withRulesOn = async (
     ...context,
     setting: settingUnder(rules, context.setting),
     leftRho: Math.min(context.leftRho, shares[spare] ?? Infinity),
-    ruleObstacle: first && new ScsError(first.code, [...sentences, advice].join(' ')),
-    ruleWarnings: first ? [] : [...sentences, ...approvals, ...lacking],
-    approvalWarnings: approvals,
+    ruleObstacle: first && new ScsError(first.code, [...textsOf(refusing), advice].join(' ')),
+    ruleWarnings: first ? [] : [...refusing, ...approvals, ...lacking],
+    lacksApproval: approvals.length > 0,
   };
 };
 

@@ -9,14 +9,15 @@ import type { Printer } from './printer.ts';
 export const FORMATS = ['text', 'csv', 'json'] as const;
 
 export const printAnswer = (
-  { out, err, now }: Printer,
+  { out, err, now, onNotes }: Printer,
   format: (typeof FORMATS)[number],
   answer: PrintableAnswer,
 ): void => {
+  const notes = [...answer.warnings, ...answer.tables.flatMap((table) => table.notes), ...taskNotes(answer, now())];
+  onNotes?.(notes);
   if (format === 'json') return out(answerJson(answer, now()));
   if (format === 'text') return out(answerLines(answer, now()).join('\n'));
   // A sentence above the header would break the programs that read CSV.
-  for (const line of [...answer.warnings, ...answer.tables.flatMap(({ notes }) => notes), ...taskNotes(answer, now())])
-    err(line);
+  for (const { text } of notes) err(text);
   out(answerCsv(answer));
 };

@@ -1,4 +1,5 @@
 /** Prints a fit, for `fit` and for `result`. */
+import { textsOf } from '@scs/protocol/core';
 import type { FitSpec } from '@scs/protocol/plan';
 import { parseFormula } from '@scs/planner';
 import { ScsError, UsageError } from '../errors.ts';
@@ -7,6 +8,7 @@ import { fitLines } from '../fit/output/text.ts';
 import { fitWarnings, plainFit, type FitAnswer } from '../fit/answer.ts';
 import type { Printer } from './printer.ts';
 import { fittedOnnx } from '../model/onnx.ts';
+import { taskNotes } from '../sql/output/notes.ts';
 
 export const FIT_FORMATS = ['text', 'json', 'csv', 'model', 'onnx'] as const;
 export type FitFormat = (typeof FIT_FORMATS)[number];
@@ -29,11 +31,12 @@ export const fitJson = (answer: FitAnswer, now: Date): string =>
   JSON.stringify({ trial: answer.trial, ...plainFit(answer, now) }, null, 2);
 
 /** Throws ScsError. */
-export const printFit = ({ out, outBytes, err, now }: Printer, format: FitFormat, answer: FitAnswer): void => {
+export const printFit = ({ out, outBytes, err, now, onNotes }: Printer, format: FitFormat, answer: FitAnswer): void => {
   checkFitFormat(answer.fit, format);
+  onNotes?.([...fitWarnings(answer), ...answer.notes, ...taskNotes({ ...answer, tables: [] }, now())]);
   if (format === 'text') return out(fitLines(answer, now()).join('\n'));
   if (format === 'json') return out(fitJson(answer, now()));
-  for (const warning of fitWarnings(answer)) err(warning);
+  for (const warning of textsOf(fitWarnings(answer))) err(warning);
   if (format === 'csv') return out(fitCsv(answer));
   const { model } = answer.statistics;
   if (!model) throw new ScsError('NoModel', 'The fit gave no model.');

@@ -1,4 +1,5 @@
 /** Prints a training's result. */
+import { noteOf } from '@scs/protocol/core';
 import { coverageWarning, unansweredWarning, type TaskResult } from '@scs/protocol/task';
 import { hasLearner, trainingOf } from '@scs/protocol/plan';
 import { ScsError } from '../errors.ts';
@@ -10,6 +11,7 @@ import { cardLines } from '../model/card-lines.ts';
 import { modelCardOf, type ModelCard, type TrainingOutcome } from '../model/card.ts';
 import { toScoringModel } from '../model/for-scoring.ts';
 import { onnxOf } from '../model/onnx.ts';
+import { incompleteNotes, unconfirmedNotes } from '../result/notes.ts';
 
 const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutcome => {
   const { metadata, spec, status } = proof.training?.parent ?? proof.task;
@@ -69,6 +71,12 @@ export const showModel = (
 ): void => {
   const trained = trainedOf(proof, opened);
   const card = modelCardOf(trained);
+  const findings = modelCardOf({ ...trained, unconfirmed: undefined }).warnings;
+  printer.onNotes?.([
+    ...incompleteNotes(card.coverage),
+    ...unconfirmedNotes(trained.unconfirmed),
+    ...findings.map(({ message }) => noteOf('training-finding', message)),
+  ]);
   if (format === 'text') return printer.out(cardLines(card).join('\n'));
   if (format === 'json') return printer.out(JSON.stringify(card, null, 2));
   const incomplete = coverageWarning(card.coverage);

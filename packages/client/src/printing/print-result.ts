@@ -2,14 +2,15 @@
  * Opens the result of any kind of Task, and writes it in one format. It does not verify the proof.
  */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
-import { isPilot, PILOT_CAVEAT, type Genesis } from '@scs/protocol/governance';
+import type { Note } from '@scs/protocol/core';
+import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { UsageError } from '../errors.ts';
 import { openProof } from '../result/open-proof.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
 import { queryAnswer } from '../spec-query/answer.ts';
-import { PROVISIONAL } from '../sql/output/notes.ts';
+import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
 import { releaseOf } from '../sql/asking/cluster-runner.ts';
 import { printFit, type FitFormat } from './print-fit.ts';
 import { showModel, type ScoringOptions } from './print-model.ts';
@@ -28,8 +29,8 @@ export interface ResultOptions extends ScoringOptions {
 export interface ResultFile {
   /** Text has no final newline. */
   readonly content: Buffer;
-  /** The warnings and notes for which the format has no place. They may quote the answer. */
-  readonly notes: readonly string[];
+  /** All warnings and notes, whether or not the content has them. Texts may quote the answer. */
+  readonly notes: readonly Note[];
 }
 
 /** A result carries its catalogue, unless it is the one in the genesis. */
@@ -57,18 +58,24 @@ export const printResult = async (printer: Printer, proof: TaskProof, options: R
   }
   if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
   showModel(printer, format, proof, opened, options);
-  if (record && isPilot(record)) printer.err(PILOT_CAVEAT);
-  else if (format === 'text' && task.status?.result?.provisional) printer.out(PROVISIONAL);
+  if (record && isPilot(record)) {
+    printer.onNotes?.([OF_PILOT]);
+    printer.err(OF_PILOT.text);
+  } else if (task.status?.result?.provisional) {
+    printer.onNotes?.([PROVISIONAL]);
+    if (format === 'text') printer.out(PROVISIONAL.text);
+  }
 };
 
 /** Returns what `printResult` prints, and throws as it does. */
 export const resultFileOf = async (proof: TaskProof, options: ResultOptions, now: Date): Promise<ResultFile> => {
   const parts: Uint8Array[] = [];
-  const notes: string[] = [];
+  const notes: Note[] = [];
   const printer: Printer = {
     out: (line) => parts.push(Buffer.from(parts.length > 0 ? `\n${line}` : line)),
     outBytes: (bytes) => parts.push(bytes),
-    err: (line) => notes.push(line),
+    err: () => undefined,
+    onNotes: (some) => notes.push(...some),
     now: () => now,
   };
   await printResult(printer, proof, options);

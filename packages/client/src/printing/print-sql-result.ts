@@ -73,7 +73,10 @@ export const printSqlResult = async (
   });
   const warning = await uncheckedWarning(task, keys, findCatalogue);
   if (foundBoundsOnly(release)) {
-    if (warning) printer.err(warning);
+    if (warning) {
+      printer.onNotes?.([warning]);
+      printer.err(warning.text);
+    }
     if (release.plan.statements.some(searchesKeys)) return printKeys(printer, tableFormat(given), release);
     return printNorms(printer, tableFormat(given), release, presentation.histogramLabels);
   }

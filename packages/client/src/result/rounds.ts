@@ -1,4 +1,5 @@
 /** The facts of a training that only all of its rounds together tell. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { coverageFrom, coverageOf, type Coverage, type TaskRecord } from '@scs/protocol/task';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import type { TaskProof } from './proof.ts';
@@ -23,9 +24,12 @@ export const roundsSpentInVain = ({ training }: TaskProof): number[] =>
     spentBudget ? round : [],
   );
 
-export const outageWarning = (proof: TaskProof): string | undefined => {
+export const outageWarning = (proof: TaskProof): Note | undefined => {
   if (!proof.training?.parent.status?.training?.interrupted) return undefined;
   const lost = roundsSpentInVain(proof);
   const cost = lost.length > 0 ? `It cost the budget of round ${lost.join(' and ')} once more` : 'It cost no budget';
-  return `An outage interrupted this fit. ${cost}. If a site's records changed meanwhile, the rounds describe different people.`;
+  return noteOf(
+    'fit-interrupted',
+    `An outage interrupted this fit. ${cost}. If a site's records changed meanwhile, the rounds describe different people.`,
+  );
 };

@@ -8,14 +8,14 @@
  * A vector is a table of its own, before that of the count.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { formatEpsilon } from '@scs/protocol/core';
+import { formatEpsilon, noteOf, type Note } from '@scs/protocol/core';
 import { epsilonShare, noiseSharesText, type PlanMeasure } from '@scs/protocol/plan';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
 import type { TaskRecord, TaskResult } from '@scs/protocol/task';
 import { formatNumber, type Interval } from '@scs/statistics/numbers';
 import type { ResultColumn, ResultValue } from '@scs/statistics/answer';
 import { factsOf, taskFactsOf, type ResultFacts } from '../result/facts.ts';
-import { suppressedCellsNote } from '../sql/output/notes.ts';
+import { suppressedCellsText } from '../sql/output/notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from '../sql/output/printable-answer.ts';
 import { resultCsv } from './csv.ts';
 import { countHalfWidth, vectorHalfWidth } from './interval.ts';
@@ -101,37 +101,53 @@ const columnName = ({ spec }: Opened, measure: PlanMeasure, index: number): stri
   return `p${(100 * measure.rank.numerator) / measure.rank.denominator}_${attribute}`;
 };
 
-const measureNotes = (opened: Opened, measure: PlanMeasure, index: number): string[] => {
+const measureNotes = (opened: Opened, measure: PlanMeasure, index: number): Note[] => {
   const { result, catalogue } = opened;
   const name = columnName(opened, measure, index);
   const label = measureWords(measure, catalogue)?.label ?? measure.column;
   const meaning = `${name} is the ${measureName(measure)}${label === measure.column ? '' : ` (${label})`}`;
-  if (measure.kind !== 'quantile') return [`${meaning}, with ${clippingOf(measure)}.`];
+  if (measure.kind !== 'quantile')
+    return [noteOf('measure-meaning', `${meaning}, with ${clippingOf(measure)}.`, { columns: [name] })];
   const withoutInterval = result.cells.flatMap((cell) => {
     const note = cell.count === undefined ? undefined : displayMeasure(result, cell, index).note;
-    return note === undefined ? [] : [`${name} (${cell.label}) has ${note}.`];
+    return note === undefined
+      ? []
+      : [noteOf('no-interval', `${name} (${cell.label}) has ${note}.`, { columns: [name] })];
   });
   return [
-    `${meaning}, with each subject's total rounded down to the grid ${measure.grid.join(', ')}.`,
+    noteOf(
+      'measure-meaning',
+      `${meaning}, with each subject's total rounded down to the grid ${measure.grid.join(', ')}.`,
+      { columns: [name] },
+    ),
     ...withoutInterval,
   ];
 };
 
-const suppressionNotes = ({ spec, plan }: Opened, { result }: Cells): string[] => {
+const suppressionNotes = ({ spec, plan }: Opened, { result }: Cells): Note[] => {
   if (result.suppressed.length === 0) return [];
   const suppression = plan && suppressionOf(spec, plan);
-  return [suppressedCellsNote(result, suppression?.below ?? 'the minimum'), suppression?.why ?? []].flat();
+  return [
+    noteOf('cells-suppressed', suppressedCellsText(result, suppression?.below ?? 'the minimum')),
+    suppression?.why ? noteOf('threshold-raised', suppression.why) : [],
+  ].flat();
 };
 
-const noiseNotes = (result: TaskResult): string[] => {
+const noiseNotes = (result: TaskResult): Note[] => {
   const vaults = result.vaults === 1 ? '1 Vault, with' : `${result.vaults} Vaults, each with`;
   const epsilon = formatEpsilon(epsilonShare(result));
   const noise = result.noiseShares
     ? `discrete Gaussian at epsilon ${epsilon}, of which ${noiseSharesText(result.noiseShares, result.vaults)}`
     : `${vaults} discrete Laplace at epsilon ${epsilon}`;
   return [
-    `Noise: ${noise}. It moves a count by at most ±${formatNumber(countHalfWidth(result))} in 95 of 100 cases.`,
-    'Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.',
+    noteOf(
+      'noise-size',
+      `Noise: ${noise}. It moves a count by at most ±${formatNumber(countHalfWidth(result))} in 95 of 100 cases.`,
+    ),
+    noteOf(
+      'interval-meaning',
+      'Where few people match, a cell may be shown only because noise lifted it: then the truth lies below its interval.',
+    ),
   ];
 };
 
@@ -167,10 +183,16 @@ const countsOf = (opened: Opened): Content => {
 
 type Vector = NonNullable<TaskResult['vector']>;
 
-const vectorNotes = ({ result, plan }: Opened, vector: Vector): string[] => {
-  if (!vector.values && result.cells[0]?.count === undefined) return ['The vector is suppressed with its count.'];
+const vectorNotes = ({ result, plan }: Opened, vector: Vector): Note[] => {
+  if (!vector.values && result.cells[0]?.count === undefined)
+    return [noteOf('cells-suppressed', 'The vector is suppressed with its count.')];
   if (!vector.values)
-    return ['The vector is suppressed: fewer people than the minimum could make up each of its sums.'];
+    return [
+      noteOf(
+        'cells-suppressed',
+        'The vector is suppressed: fewer people than the minimum could make up each of its sums.',
+      ),
+    ];
   const clipping = clippingNote(vector.bound, plan);
   const width = formatNumber(vectorHalfWidth(vector, result));
   const hidden = vector.values.flatMap((value, i) => (value === null ? [vector.names?.[i] ?? `place ${i}`] : []));
@@ -180,11 +202,18 @@ const vectorNotes = ({ result, plan }: Opened, vector: Vector): string[] => {
       : `${formatNumber(hidden.length)} of ${formatNumber(vector.length)}`;
   return [
     ...(hidden.length > 0
-      ? [`A sum is suppressed where fewer people than the minimum could make it up: ${which}.`]
+      ? [
+          noteOf(
+            'cells-suppressed',
+            `A sum is suppressed where fewer people than the minimum could make it up: ${which}.`,
+          ),
+        ]
       : []),
-    `Noise: discrete Gaussian. It moves a sum by at most ±${width} in 95 of 100 cases.`,
-    ...(vector.length > 1 ? ['Each interval holds by itself, so among 20 sums, expect one that misses.'] : []),
-    ...(clipping ? [`Note that ${clipping}.`] : []),
+    noteOf('noise-size', `Noise: discrete Gaussian. It moves a sum by at most ±${width} in 95 of 100 cases.`),
+    ...(vector.length > 1
+      ? [noteOf('interval-meaning', 'Each interval holds by itself, so among 20 sums, expect one that misses.')]
+      : []),
+    ...(clipping ? [noteOf('vector-clipped', `Note that ${clipping}.`)] : []),
   ];
 };
 

@@ -1,6 +1,6 @@
 /** The result of `spec.query` or `spec.compute` as JSON, in the form that programs rely on. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { formatEpsilon } from '@scs/protocol/core';
+import { formatEpsilon, textsOf } from '@scs/protocol/core';
 import type { Plan } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
 import type { ResultFacts } from '../result/facts.ts';
@@ -38,7 +38,7 @@ const cellJson = (result: TaskResult, cell: TaskResult['cells'][number], catalog
 };
 
 export const resultJson = (result: TaskResult, catalogue?: Catalogue, facts: ResultFacts = {}): string => {
-  const warnings = resultWarnings(result, facts);
+  const warnings = textsOf(resultWarnings(result, facts));
   return JSON.stringify(
     {
       profile: facts.profile,

@@ -1,12 +1,14 @@
 /** The warnings that precede the numbers of `spec.query` and `spec.compute` in every format. */
-import { coverageWarning, type TaskResult } from '@scs/protocol/task';
+import { noteOf, type Note } from '@scs/protocol/core';
+import type { TaskResult } from '@scs/protocol/task';
 import type { ResultFacts } from '../result/facts.ts';
 import { displayCount, displayMeasure, measureName } from './measures.ts';
 import { vectorSums } from './vector.ts';
+import { incompleteNotes, unconfirmedNotes } from '../result/notes.ts';
 
 const MAX_NAMED_NUMBERS = 5;
 
-const noiseWarning = (result: TaskResult, { plan }: ResultFacts): string | undefined => {
+const noiseWarning = (result: TaskResult, { plan }: ResultFacts): Note | undefined => {
   const ofCells = result.cells.flatMap((cell) => {
     if (cell.count === undefined) return [];
     const measures = (result.measures ?? []).filter(
@@ -24,10 +26,8 @@ const noiseWarning = (result: TaskResult, { plan }: ResultFacts): string | undef
     ofVector.length > 0 && result.vector!.length > 1
       ? 'All numbers of a vector get the noise that its largest needs: ask for small ones in a task of their own.'
       : 'Raise epsilon, lower the bounds, or ask about more people.';
-  return `Mostly noise: ${names.slice(0, MAX_NAMED_NUMBERS).join(', ')}${more}. ${advice}`;
+  return noteOf('mostly-noise', `Mostly noise: ${names.slice(0, MAX_NAMED_NUMBERS).join(', ')}${more}. ${advice}`);
 };
 
-export const resultWarnings = (result: TaskResult, facts: ResultFacts): string[] =>
-  [coverageWarning(facts.coverage), facts.unconfirmed, noiseWarning(result, facts)].filter(
-    (warning) => warning !== undefined,
-  );
+export const resultWarnings = (result: TaskResult, facts: ResultFacts): Note[] =>
+  [incompleteNotes(facts.coverage), unconfirmedNotes(facts.unconfirmed), noiseWarning(result, facts) ?? []].flat();

@@ -3,6 +3,7 @@
  * names, which are checked against the plan first (ADR 0105).
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { describePlan } from '@scs/planner';
 import { ignoring } from '../errors.ts';
@@ -23,16 +24,19 @@ export const uncheckedWarning = async (
   task: SignedTask,
   keys: string,
   findCatalogue: () => Promise<Catalogue | undefined>,
-): Promise<string | undefined> => {
+): Promise<Note | undefined> => {
   if (presentationIn(task).kind === 'absent' || (await isSignedWith(task, keys))) return undefined;
   const { problem, skipped } = await sqlCheck(task, await findCatalogue());
   if ((problem ?? skipped) === undefined) return undefined;
   const { summary } = describePlan(task.spec.sqlPlan ?? '');
-  return `Another key signed this Task, and its column names may not say what ran (${problem ?? skipped}). It ran a ${summary}. kubectl symphony status shows the whole plan.`;
+  return noteOf(
+    'foreign-task',
+    `Another key signed this Task, and its column names may not say what ran (${problem ?? skipped}). It ran a ${summary}. kubectl symphony status shows the whole plan.`,
+  );
 };
 
 /** Puts the warning first, and the plan in the place of each statement's text, title and model. */
-export const withPlanForText = (answer: PrintableAnswer, { spec }: SignedTask, warning: string): PrintableAnswer => {
+export const withPlanForText = (answer: PrintableAnswer, { spec }: SignedTask, warning: Note): PrintableAnswer => {
   const { summary, lines } = describePlan(spec.sqlPlan ?? '');
   const sql = [summary, ...lines].map((line) => `-- ${line}`).join('\n');
   return {

@@ -6,7 +6,8 @@
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { extendedNumber, presentationJson } from '@scs/planner/formats';
+import { isNoteCode, noteOf, textsOf, type Note } from '@scs/protocol/core';
+import { extendedNumber, presentationJson, storedNote } from '@scs/planner/formats';
 import { ScsError } from '../errors.ts';
 import type { PrintableAnswer } from './output/printable-answer.ts';
 
@@ -19,11 +20,19 @@ const Value = z.object({
   isWithheld: z.boolean().optional(),
 });
 /** A stored format: later releases may only add optional fields. */
+const names = z.array(z.string()).exactOptional();
+const NoteKind = z.object({
+  code: z.string(),
+  about: z.object({ table: z.string().exactOptional(), columns: names, terms: names, sites: names }),
+});
+
 const Printed = z.array(
   z.object({
     rows: z.array(z.array(Value.extend({ clipped: Value.optional() }))),
     suppressed: z.array(z.array(z.union([z.string(), z.boolean(), z.null()]))),
     notes: z.array(z.string()),
+    /** One for each note. Releases 6 and 7 neither write nor read it. */
+    noteKinds: z.array(NoteKind).optional(),
   }),
 );
 type Printed = z.infer<typeof Printed>;
@@ -35,8 +44,10 @@ const NONCE_BYTES = 12;
 const keyOf = (resultSeed: string, sealedResult: Uint8Array): Buffer =>
   createHmac('sha256', resultSeed).update('scs printed numbers').update(sealedResult).digest();
 
-export const printedOf = ({ tables }: PrintableAnswer): Printed =>
-  Printed.parse(JSON.parse(presentationJson(tables.map(({ result, notes }) => ({ ...result, notes })))));
+export const printedOf = ({ tables }: PrintableAnswer): Printed => {
+  const printed = tables.map(({ result, notes }) => ({ ...result, notes: textsOf(notes), noteKinds: notes }));
+  return Printed.parse(JSON.parse(presentationJson(printed)));
+};
 
 export const sealPrinted = (printed: Printed, resultSeed: string, sealedResult: Uint8Array): string => {
   const nonce = randomBytes(NONCE_BYTES);
@@ -62,18 +73,29 @@ export const openPrinted = (text: string, resultSeed: string, sealedResult: Uint
   }
 };
 
-const RECOMPUTED =
-  'This result does not store its printed numbers. Its intervals are recomputed, and may differ from those that an earlier release printed.';
-const KEPT =
-  'These are the numbers that were saved, and this release computes others from the proven sums. To see those, remove the field printed from a copy of the file.';
+const RECOMPUTED = noteOf(
+  'intervals-recomputed',
+  'This result does not store its printed numbers. Its intervals are recomputed, and may differ from those that an earlier release printed.',
+);
+const KEPT = noteOf(
+  'saved-numbers',
+  'These are the numbers that were saved, and this release computes others from the proven sums. To see those, remove the field printed from a copy of the file.',
+);
+
+const notesIn = ({ notes, noteKinds }: Printed[number]): Note[] =>
+  notes.map((text, i) => {
+    const kind = noteKinds?.[i];
+    return kind && isNoteCode(kind.code) ? noteOf(kind.code, text, kind.about) : storedNote(text);
+  });
 
 export const asPrinted = <Answer extends PrintableAnswer>(answer: Answer, printed: Printed | undefined): Answer => {
   if (!printed) return { ...answer, warnings: [...answer.warnings, RECOMPUTED] };
   const current = printedOf(answer);
   if (current.every(({ rows }, i) => isDeepStrictEqual(rows, printed[i]?.rows))) return answer;
   const tables = answer.tables.map((table, i) => {
-    const { notes, ...numbers } = printed[i] ?? current[i]!;
-    return { ...table, notes, result: { ...table.result, ...numbers } };
+    const saved = printed[i] ?? current[i]!;
+    const { rows, suppressed } = saved;
+    return { ...table, notes: notesIn(saved), result: { ...table.result, rows, suppressed } };
   });
   return { ...answer, tables, warnings: [...answer.warnings, KEPT] };
 };

@@ -3,7 +3,8 @@
  * same result from a folder.
  */
 import * as z from 'zod';
-import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { isPilot } from '@scs/protocol/governance';
 import { withKeysOf, type Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import { fitWarnings, type FitAnswer } from '../fit/answer.ts';
@@ -14,11 +15,11 @@ import { releaseOf } from '../sql/asking/cluster-runner.ts';
 import { presentationOf } from '../sql/asking/present.ts';
 import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 import { MILLION } from '../sql/asking/request.ts';
-import { PROVISIONAL } from '../sql/output/notes.ts';
+import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
-import { errorAt, percentOf, percentText, withFields } from './file.ts';
+import { errorAt, percentOf, percentText, noteWithFields } from './file.ts';
 import { printedCohort, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import type { PaidRun, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, microRhoOf, Run } from './runs.ts';
@@ -91,8 +92,8 @@ export const openStep = async (
 
 const advisingFields = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] => ({
   ...statistics,
-  problems: statistics.problems.map(withFields),
-  ...(statistics.cautions && { cautions: statistics.cautions.map(withFields) }),
+  problems: statistics.problems.map(noteWithFields),
+  ...(statistics.cautions && { cautions: statistics.cautions.map(noteWithFields) }),
 });
 
 const fitInStudy = (answer: FitAnswer): FitAnswer => ({
@@ -108,7 +109,7 @@ export const stepResult = (
 ): StepResult => {
   const answered = given.kind === 'fit' ? { ...given, answer: fitInStudy(given.answer) } : given;
   const own = answered.kind === 'fit' ? fitWarnings(answered.answer) : answered.answer.warnings;
-  const all = [...new Set([...warnings, ...own, ...planned])];
+  const all = distinctNotes([...warnings, ...own, ...planned]);
   return { name, title, where, sql: source.text, ...paid, warnings: all, ...answered };
 };
 
@@ -142,13 +143,19 @@ export const studyResult = (
   };
 };
 
-const spendingWarnings = ({ file }: PlannedStudy, { runs, percent }: StudyResult['spent']): string[] => {
+const spendingWarnings = ({ file }: PlannedStudy, { runs, percent }: StudyResult['spent']): Note[] => {
   const replaced = [...new Set(runs.filter(({ outcome }) => outcome === 'replaced').map(({ step }) => step))];
   const warnings = [
     replaced.length > 0 &&
-      `These steps were changed or removed after they had run: ${replaced.join(', ')}. Intervals and p-values don't allow for a choice among answers.`,
+      noteOf(
+        'steps-replaced',
+        `These steps were changed or removed after they had run: ${replaced.join(', ')}. Intervals and p-values don't allow for a choice among answers.`,
+      ),
     percent > percentOf(file.spec.budget) &&
-      `The study has spent ${percentText(percent)}, which is more than its budget of ${file.spec.budget}.`,
+      noteOf(
+        'study-overspent',
+        `The study has spent ${percentText(percent)}, which is more than its budget of ${file.spec.budget}.`,
+      ),
   ];
   return warnings.flatMap((warning) => warning || []);
 };
@@ -164,7 +171,7 @@ export const resultOfRuns = async (
 ): Promise<StudyResult> => {
   const spentOn = (some: readonly Run[]) => spendingOf(microRhoOf(some), new Set(vaultsIn(some)).size, units);
   const steps: StepResult[] = [];
-  const caveats = new Set<string>();
+  const caveats = new Set<Note>();
   for (const step of study.steps) {
     const [answer, sources] = await openStep(study, step, runs, proofs);
     const answering = runsAnswering(study, step, runs);
@@ -175,7 +182,7 @@ export const resultOfRuns = async (
     const warnings = sources.flatMap((source) => source.warnings);
     steps.push(stepResult(step, answer, { spent: spentOn(used), tasks: used.map(({ task }) => task), warnings }));
     for (const task of sources.flatMap(({ tasks }) => tasks)) {
-      if (isPilot(task)) caveats.add(PILOT_CAVEAT);
+      if (isPilot(task)) caveats.add(OF_PILOT);
       if (task.provisional) caveats.add(PROVISIONAL);
     }
   }

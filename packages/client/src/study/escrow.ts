@@ -1,5 +1,5 @@
 /** Foretells whether the submitter's escrow pays for all of a study's open steps (rule K2). */
-import { formatSym } from '@scs/protocol/core';
+import { formatSym, noteOf } from '@scs/protocol/core';
 import { parseChainInteger, type Ledger } from '../chain/ledger.ts';
 import { ScsError } from '../errors.ts';
 import type { StudyQuote } from './quote.ts';
@@ -20,7 +20,12 @@ export const checkEscrow = async (
   { submitter, price, locked }: Payment,
 ): Promise<EscrowCheck> => {
   const unchecked = (why: string): EscrowCheck => ({
-    warnings: [`your escrow is not checked, and the study may stop unless it has ${formatSym(price)} SYM free. ${why}`],
+    warnings: [
+      noteOf(
+        'escrow-unchecked',
+        `your escrow is not checked, and the study may stop unless it has ${formatSym(price)} SYM free. ${why}`,
+      ),
+    ],
   });
   if (!ledger) return unchecked('Give --chain-url to check it.');
   try {

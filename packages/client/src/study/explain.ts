@@ -1,5 +1,5 @@
 /** Prints a study's shares, precision and obstacles, before anything is paid. */
-import { formatSym } from '@scs/protocol/core';
+import { formatSym, textsOf } from '@scs/protocol/core';
 import { needsCoins } from '@scs/protocol/governance';
 import { personLossText } from '@scs/protocol/privacy';
 import { inOneLine } from '../permissions/own-rules.ts';
@@ -42,9 +42,9 @@ export const studyExplanation = (quote: StudyQuote) => {
       percent,
       precision: orders[0]?.precision ?? [],
       assumes: orders[0]?.assumes,
-      warnings: [...new Set(orders.flatMap(({ warnings }) => warnings))],
+      warnings: [...new Set(orders.flatMap(({ warnings }) => textsOf(warnings)))],
     })),
-    warnings: quote.warnings,
+    warnings: textsOf(quote.warnings),
     obstacles: obstacles.map(({ message }) => message),
   };
 };
@@ -57,7 +57,7 @@ export const quoteWarnings = (quote: StudyQuote): string[] => {
   const ofSteps = [...Map.groupBy(all, ({ warning }) => warning)].map(
     ([warning, steps]) => `Warning for ${steps.map(({ name }) => name).join(', ')}: ${warning}`,
   );
-  return [...quote.warnings.map((warning) => `Warning: ${warning}`), ...ofSteps];
+  return [...textsOf(quote.warnings).map((warning) => `Warning: ${warning}`), ...ofSteps];
 };
 
 export const studyExplainLines = (quote: StudyQuote): string[] => {

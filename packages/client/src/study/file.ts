@@ -1,5 +1,6 @@
 /** Reads a study's file, and leads every refusal back to its line. */
 import { hash } from 'node:crypto';
+import type { Note } from '@scs/protocol/core';
 import { SqlError } from '@scs/planner';
 import { MAX_STUDY_LENGTH } from '@scs/protocol/resources';
 import { SpecError } from '../cohort/columns.ts';
@@ -46,6 +47,8 @@ export const withFields = (message: string): string =>
     .replaceAll(/(?:--|option )(until|rounds|risks|expect|formula|vaults|usage|budget|by|time)\b/g, 'the field $1')
     .replaceAll(/(?<=\.) [^.]*(--clip|set --quorum)[^.]*\./g, '')
     .replace(/, or ask for a partial answer[^.]*/, '');
+
+export const noteWithFields = (note: Note): Note => ({ ...note, text: withFields(note.text) });
 
 /** `before` is the part of the field's text that comes before the cause. */
 export const errorAt = (file: StudyFile, path: Path, cause: ScsError, before?: string): ScsError => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { noteOf } from '@scs/protocol/core';
 import { flowOf } from './flow.ts';
 
 const criteria = ['a', 'b'].map((label) => ({ label, condition: label }));
@@ -10,7 +11,7 @@ test('the chart adds up, and the totals before a suppressed count allow for it',
       { excluded: { value: 100, high: 100 }, remaining: { value: 500, high: 560 } },
       { excluded: null, remaining: { value: 500, high: 500 } },
     ],
-    warnings: [expect.stringContaining('below 60')],
+    warnings: [noteOf('cells-suppressed', expect.stringContaining('below 60'))],
   });
 });
 

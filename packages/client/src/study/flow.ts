@@ -1,4 +1,5 @@
 /** Counts the people whom each criterion excludes. Each person is in exactly one count. */
+import { noteOf } from '@scs/protocol/core';
 import type { Figure } from '@scs/statistics/cohort';
 import { formatRoughly, Z95 } from '@scs/statistics/numbers';
 import { quoteAlways } from '@scs/planner/postgres';
@@ -31,7 +32,10 @@ export const flowOf = (criteria: readonly Criterion[], { counts, deviation, thre
       high: Math.ceil(value + margin + hidden),
     };
   };
-  const suppressed = `A count below ${threshold} is suppressed. The totals before it lack those people, and their intervals allow for them.`;
+  const suppressed = noteOf(
+    'cells-suppressed',
+    `A count below ${threshold} is suppressed. The totals before it lack those people, and their intervals allow for them.`,
+  );
   return {
     kind: 'flow',
     assessed: sumOf(counts),

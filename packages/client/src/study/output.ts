@@ -1,4 +1,5 @@
 /** Prints a finished study, as text or as JSON. */
+import { textsOf, type Note } from '@scs/protocol/core';
 import { lossText } from '@scs/protocol/privacy';
 import type { Figure } from '@scs/statistics/cohort';
 import { formatNumber } from '@scs/statistics/numbers';
@@ -42,7 +43,7 @@ const withoutCost = <Answer extends { readonly trial?: unknown }>({ trial: _tria
 });
 
 const answerText = (step: StepResult, now: Date): string => {
-  const { warnings } = step;
+  const warnings = textsOf(step.warnings);
   if (step.kind === 'sql') return answerLines({ ...step.answer, tasks: [] }, now).join('\n');
   if (step.kind === 'fit') return fitLines(withoutCost(step.answer), now).join('\n');
   if (step.kind === 'flow') return [...warnings, ...flowLines(step.answer, step.truth)].join('\n');
@@ -78,21 +79,28 @@ const spentText = ({ rehearsal, spent: { percent, privacyLoss, runs } }: StudyRe
 export const studyText = (result: StudyResult, now: Date): string => {
   const { title, warnings, steps, rehearsal } = result;
   return [
-    [`# ${inOneLine(title)}`, ...warnings].join('\n'),
+    [`# ${inOneLine(title)}`, ...textsOf(warnings)].join('\n'),
     ...steps.map((step) => stepText(step, now)),
     ...(rehearsal?.repeats ? [repeatsText(rehearsal.repeats)] : []),
     spentText(result),
   ].join('\n\n');
 };
 
+const withTexts = (part: { readonly warnings: readonly Note[] }): object => ({
+  ...part,
+  warnings: textsOf(part.warnings),
+});
+
 const plainStep = (step: StepResult, now: Date): object => {
-  if (step.kind === 'sql') return { ...step, answer: { trial: step.answer.trial, ...answerOf(step.answer, now) } };
-  return step.kind === 'fit' ? { ...step, answer: { trial: step.answer.trial, ...plainFit(step.answer, now) } } : step;
+  const plain = withTexts(step);
+  if (step.kind === 'sql') return { ...plain, answer: { trial: step.answer.trial, ...answerOf(step.answer, now) } };
+  if (step.kind === 'fit') return { ...plain, answer: { trial: step.answer.trial, ...plainFit(step.answer, now) } };
+  return { ...plain, answer: withTexts(step.answer), truth: step.truth && withTexts(step.truth) };
 };
 
 /** The open end of an interval is null. */
 export const studyJson = (result: StudyResult, now: Date): string => {
   const { warnings, rehearsal, name, title, purpose, file, vaults, spent, steps } = result;
-  const plain = { warnings, rehearsal, name, title, purpose, digest: file.digest, vaults, spent };
+  const plain = { warnings: textsOf(warnings), rehearsal, name, title, purpose, digest: file.digest, vaults, spent };
   return JSON.stringify({ ...plain, steps: steps.map((step) => plainStep(step, now)) }, null, 2);
 };

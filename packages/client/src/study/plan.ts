@@ -3,6 +3,7 @@
  * the Vaults, so an analyst and an owner get the same plans.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { distinctNotes, type Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
 import type { BaselineTable, Comparison } from '@scs/statistics/cohort';
@@ -84,7 +85,7 @@ export type PlannedStep = Asked &
     /** The condition of its subgroup, as printed for people. */
     readonly where: string | undefined;
     /** The planner's warnings about the step's own SQL. Those about the cohort are left out. */
-    readonly warnings: readonly string[];
+    readonly warnings: readonly Note[];
   };
 
 export interface PlannedStudy extends PlannedCohort {
@@ -260,7 +261,7 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
   const title = spec.title ?? (spec.kind === 'sql' ? name : TITLES[spec.kind]);
   const method = planMethod(subgroup ?? cohort, spec, path, sites);
   const written = method.kind === 'sql' ? method.report.statements[0] : subgroup?.rows;
-  const warnings = written?.warnings.filter((warning) => !cohort.rows.warnings.includes(warning)) ?? [];
+  const warnings = distinctNotes(written?.warnings ?? [], cohort.rows.warnings);
   return { ...method, name, title, spec, where: subgroup && cohort.printer.condition(subgroup.where), warnings };
 };
 

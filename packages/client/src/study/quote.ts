@@ -1,5 +1,5 @@
 /** Prices all steps of a study, and finds all that would stop one of them. It pays nothing. */
-import { formatEpsilon } from '@scs/protocol/core';
+import { formatEpsilon, type Note } from '@scs/protocol/core';
 import type { SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../api/options.ts';
 import { ScsError } from '../errors.ts';
@@ -9,7 +9,7 @@ import type { Quote } from '../sql/asking/quote.ts';
 import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
-import { errorAt, failingAt, percentOf, percentText, withFields, type StudyFile } from './file.ts';
+import { errorAt, failingAt, noteWithFields, percentOf, percentText, withFields, type StudyFile } from './file.ts';
 import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { fitPrecision, sqlPrecision } from './precision.ts';
 import {
@@ -43,7 +43,7 @@ export interface Order extends Charge {
   readonly precision: readonly string[];
   /** The data that a fit's forecast assumes. */
   readonly assumes?: string | undefined;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
   readonly obstacle: ScsError | undefined;
 }
 
@@ -65,7 +65,7 @@ export interface StudyQuote extends Standing {
   readonly steps: readonly StepQuote[];
   readonly obstacles: readonly ScsError[];
   /** These concern the whole study. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
 }
 
 export const ordersOf = ({ steps }: Pick<StudyQuote, 'steps'>): Order[] => steps.flatMap(({ orders }) => orders);
@@ -117,10 +117,15 @@ const quotedStep = async (
     };
   }
   const quote = await quoter.quote(step.source, options);
-  const { cost, quoteContext, warnings, paceWarning } = quote;
+  const { cost, quoteContext, warnings } = quote;
   const tasks = plannedRequests(quote.preparation).length;
   if (step.kind === 'sql')
-    return { ...quote, tasks, precision: sqlPrecision(quote), warnings: warnings.filter((one) => one !== paceWarning) };
+    return {
+      ...quote,
+      tasks,
+      precision: sqlPrecision(quote),
+      warnings: warnings.filter(({ code }) => code !== 'budget-pace'),
+    };
   const expected = step.where === undefined ? file.spec.cohort.people : undefined;
   const people = expected && expected / sitesAsked(study, step).length;
   const precision = [step.analysis.precision({ rho: cost.rho, draws: quoteContext.setting.draws, people })];
@@ -159,7 +164,7 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     precision,
     assumes: assumes && withFields(assumes),
     // The study as a whole is held against the approvals, and against the budget that is left.
-    warnings: warnings.filter((one) => !quoteContext.approvalWarnings?.includes(one)).map(withFields),
+    warnings: warnings.filter(({ code }) => code !== 'approval-lacking').map(noteWithFields),
     obstacle: obstacle?.code === 'BudgetExhausted' ? undefined : obstacle,
   };
 };

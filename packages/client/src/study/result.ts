@@ -1,5 +1,6 @@
 /** A finished study, as the terminal and the report get it. */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import type { Note } from '@scs/protocol/core';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { BaselineTable, Comparison, Figure } from '@scs/statistics/cohort';
 import type { FitAnswer } from '../fit/answer.ts';
@@ -24,7 +25,7 @@ export interface Flow {
   readonly included: Figure | null;
   /** A noised count below this is suppressed. */
   readonly threshold: number;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
   readonly methods: readonly string[];
 }
 
@@ -56,7 +57,7 @@ export type StepResult = StepAnswer & {
   readonly spent: Spending;
   readonly tasks: readonly string[];
   /** All that its reader must see, those of `answer` included. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
 };
 
 /** One Task that the study has paid for. */
@@ -94,7 +95,7 @@ export interface StudyResult extends Pick<StudySpec, 'name' | 'title' | 'purpose
   readonly rehearsal?: { readonly repeats?: Repeats | undefined } | undefined;
   readonly vaults: readonly string[];
   /** These concern the whole study. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
   readonly steps: readonly StepResult[];
   /** It includes failed and replaced runs. A rehearsal has no runs, and gives a group's cost. */
   readonly spent: Spending & { readonly runs: readonly PaidRun[] };

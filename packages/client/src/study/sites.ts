@@ -1,4 +1,5 @@
 /** Sets the baseline tables of single Vaults side by side. */
+import { prefixedNote } from '@scs/protocol/core';
 import type { BaselineTable, BaselineVariable, VariableSummary } from '@scs/statistics/cohort';
 
 /** All tables come from one statement, so a variable has the same form in each. */
@@ -31,7 +32,9 @@ export const sitesTable = (vaults: readonly string[], tables: readonly BaselineT
         differences: all.map(() => null),
       };
     }),
-    warnings: tables.flatMap(({ warnings }, i) => warnings.map((warning) => `${vaults[i]}: ${warning}`)),
+    warnings: tables.flatMap(({ warnings }, i) =>
+      warnings.map((warning) => prefixedNote(`${vaults[i]}: `, warning, { sites: [vaults[i]!] })),
+    ),
     methods,
   };
 };

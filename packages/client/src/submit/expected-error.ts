@@ -1,4 +1,5 @@
 /** Predicts an answer's noise from the plan alone, for `resolve` and the console. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import {
   hasThreshold,
   reportOf,
@@ -94,12 +95,16 @@ const errorsOf = (plan: Plan, sum: NoisedSum): NumberError[] => {
   ];
 };
 
-const drowningWarnings = (drowned: readonly NumberError[]): string[] =>
+const drowningWarnings = (drowned: readonly NumberError[]): Note[] =>
   [...Map.groupBy(drowned, ({ advice }) => advice)].map(([advice, errors]) => {
     const names = errors.slice(0, MAX_NAMED).map(({ name }) => name);
     const more = errors.length > names.length ? ` and ${errors.length - names.length} more` : '';
     const subjects = grouped(Math.min(...errors.map((error) => error.subjects)));
-    return `Noise will drown ${names.join(', ')}${more}, unless far more than ${subjects} subjects stand behind the number. ${advice}.`;
+    return noteOf(
+      'noise-expected',
+      `Noise will drown ${names.join(', ')}${more}, unless far more than ${subjects} subjects stand behind the number. ${advice}.`,
+      { columns: errors.map(({ name }) => name) },
+    );
   });
 
 /**
@@ -112,13 +117,16 @@ const THRESHOLD_IN_SQL = { misses: 15, needs: 20, instead: 'WHERE' };
 const thresholdForecast = (
   { compute, epsilon, sql }: Plan,
   subjectsInVault: number,
-): { errors: ExpectedError[]; warnings: string[] } => {
+): { errors: ExpectedError[]; warnings: Note[] } => {
   const bestPerMillion = compute?.output.kind === 'audience' ? compute.output.bestPerMillion : undefined;
   if (bestPerMillion === undefined) return { errors: [], warnings: [] };
   const { misses, needs, instead } = sql ? THRESHOLD_IN_SQL : THRESHOLD;
   const overEpsilon = (subjects: number): number => (subjects * 1e6) / Number(epsilon);
   const needed = (overEpsilon(needs) * 1e6) / bestPerMillion;
-  const warning = `A Vault in which fewer than ${grouped(needed)} subjects take part will often select nobody. Raise best or epsilon, or select by ${instead}.`;
+  const warning = noteOf(
+    'empty-audience-expected',
+    `A Vault in which fewer than ${grouped(needed)} subjects take part will often select nobody. Raise best or epsilon, or select by ${instead}.`,
+  );
   return {
     errors: [
       {
@@ -138,7 +146,7 @@ export const expectedError = (
   plan: Plan,
   sum: NoisedSum,
   subjectsAtMost = 0,
-): { readonly errors: readonly ExpectedError[]; readonly warnings: readonly string[] } => {
+): { readonly errors: readonly ExpectedError[]; readonly warnings: readonly Note[] } => {
   if (reportOf(plan) || trainingOf(plan.compute)) return { errors: [], warnings: [] };
   const errors = errorsOf(plan, sum);
   const inCell = subjectsAtMost / plan.group.cells.length;
@@ -155,7 +163,9 @@ export const expectedError = (
     warnings: [
       ...drowningWarnings(drowned),
       ...threshold.warnings,
-      ...(clipping ? [`The sums may be too low: ${clipping}. Leave bound out to avoid that.`] : []),
+      ...(clipping
+        ? [noteOf('vector-clipped', `The sums may be too low: ${clipping}. Leave bound out to avoid that.`)]
+        : []),
     ],
   };
 };

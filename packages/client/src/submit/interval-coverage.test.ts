@@ -1,5 +1,6 @@
 /** The intervals of `result` contain the truth under the noise that slices really draw (B7). */
 import { expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { noiseOutput, outputParts, vectorOf, type Plan } from '@scs/protocol/plan';
 import { quantileOfHistogram } from '@scs/protocol/privacy';
 import { decodeTaskResult, encodeTaskResult, withQuantileRanges, type TaskResult } from '@scs/protocol/task';
@@ -116,7 +117,7 @@ test('features of different sizes: the small one is announced as noise, marked, 
     { name: 'spent', kind: 'sum' as const, attribute: 'spend', most: 10_000 },
   ];
   const { plan: small, warnings } = resolved(computing({ features, output: { vector: {} } }, aTask().epsilon('0.1')));
-  expect(warnings).toContainEqual(
+  expect(textsOf(warnings)).toContainEqual(
     expect.stringMatching(/^Noise will drown records, .* The noise follows spent, .* a task of its own\.$/),
   );
   const truth = [101_415n, 18_000_000n];
@@ -132,7 +133,7 @@ test('features of different sizes: the small one is announced as noise, marked, 
     LEAST_HITS,
   );
   const negative = results.find(({ vector }) => vector.values[0]! < 0n)!;
-  expect(resultWarnings(negative, { plan: small })[0]).toMatch(/^Mostly noise: records\. /);
+  expect(textsOf(resultWarnings(negative, { plan: small }))[0]).toMatch(/^Mostly noise: records\. /);
 });
 
 test.each([
@@ -143,5 +144,8 @@ test.each([
     ['Noise will drown each count, unless far more than 497 subjects stand behind the number. Raise epsilon.'],
   ],
 ])('at epsilon %s, resolve expects %s on a count', (epsilon, figure, warnings) =>
-  expect(resolved(aTask().epsilon(epsilon))).toMatchObject({ expected: { errors: [{ figure }] }, warnings }),
+  expect(resolved(aTask().epsilon(epsilon))).toMatchObject({
+    expected: { errors: [{ figure }] },
+    warnings: warnings.map((text: unknown) => ({ text })),
+  }),
 );

@@ -1,7 +1,7 @@
 /**
  * Fills in `spec.sqlPlan` of a manifest that has `spec.sql`, for `submit`, `sign` and `resolve`.
  */
-import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
+import { distinctNotes, formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
 import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
@@ -121,7 +121,7 @@ const withBoundsFound = async (
       : 'A Task finds the bounds';
   settings.err(`${first} first, out of the manifest's budget${price > 0n ? ` and ${amount} of its maxFee` : ''}.`);
   const { bounded } = await findBounds(preparation, runner);
-  for (const warning of guessedWarning(faintSums(bounded))) settings.err(warning);
+  for (const warning of guessedWarning(faintSums(bounded))) settings.err(warning.text);
   const { text, plan, presentation, epsilon, histograms } = requestFor(bounded)!;
   const maxFee = formatSym(parseSym(spec.maxFee) - price);
   const privacy = { ...spec.privacy, epsilon: formatEpsilon(epsilon) };
@@ -182,7 +182,7 @@ export const planManifest = async (
   const source = { text: written.sql, name: `spec.sql of ${file}`, models: manifest.models };
   if (written.audience) {
     const audience = planAudience(source, written.audience, catalogue, postgres, today);
-    for (const warning of audience.warnings) given.err(`Warning: ${warning}`);
+    for (const warning of audience.warnings) given.err(`Warning: ${warning.text}`);
     return { spec: { ...withSignedText(manifest, audience), sqlPlan: audience.sqlPlan } };
   }
   const lookalike = written.fit && planLookalike(source, written.fit, catalogue, postgres, today);
@@ -195,7 +195,7 @@ export const planManifest = async (
       { catalogue, policy, genesis },
       today,
     );
-    for (const warning of warnings) given.err(`Warning: ${warning}`);
+    for (const warning of warnings) given.err(`Warning: ${warning.text}`);
     return { spec: { ...withSignedText(manifest, text), fit, sqlPlan: encodeSqlPlan(plan) } };
   }
   if (written.class === 'train')
@@ -205,8 +205,8 @@ export const planManifest = async (
   const report = planReport({ ...source, lookalike: manifest.lookalike }, catalogue, postgres, today);
   // `resolve` shows these in its forecast.
   if (signs)
-    for (const warning of new Set(report.statements.flatMap(({ warnings }) => warnings)))
-      given.err(`Warning: ${warning}`);
+    for (const warning of distinctNotes(report.statements.flatMap(({ warnings }) => warnings)))
+      given.err(`Warning: ${warning.text}`);
   const chosen = withSignedText(manifest, report);
   if (!report.table) throw invalid(`spec.sql of ${file} reads no table. See kubectl symphony tables.`);
   const isPlanned =

@@ -8,10 +8,13 @@ import {
   formatEpsilon,
   formatSym,
   NEWEST_PROTOCOL,
-  percentText,
+  noteOf,
   parseEpsilon,
   parseSym,
+  percentText,
+  textsOf,
   versionHas,
+  type Note,
   type Rejection,
 } from '@scs/protocol/core';
 import { affiliationInGenesis, isPilot, needsCoins, type Genesis, type Policy } from '@scs/protocol/governance';
@@ -76,7 +79,7 @@ export interface ExpectedAccuracy {
   readonly errors: readonly ExpectedError[];
   readonly privacyLoss: PrivacyLoss;
   /** These also appear among the task's warnings. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
 }
 export interface ResolvedTask {
   readonly expected: ExpectedAccuracy;
@@ -89,7 +92,7 @@ export interface ResolvedTask {
   readonly semanticVersion: string;
   readonly policy: Policy;
   readonly policyVersion: number;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
   /** Present for a training. */
   readonly forecast?: Forecast;
   readonly suppression: Suppression;
@@ -167,7 +170,7 @@ export const resolveTask = (
     policy,
     policyVersion: policy.version,
     warnings: [
-      ...warnings,
+      ...warnings.map((text) => noteOf('attribute-deprecated', text)),
       ...(forecast ? forecastWarnings(forecast, plan.epsilon) : []),
       ...(plan.microRho > share.microRho && !trainingOf(plan.compute) ? [aboveShareWarning(plan, share)] : []),
       ...expected.warnings,
@@ -235,7 +238,7 @@ export const withAvailability = (
     ...(availability.isVersionKnown ? [VERSION_WARNING] : []),
     ...resolved.expected.warnings,
   ];
-  const others = resolved.warnings.filter((warning) => !superseded.includes(warning));
+  const others = resolved.warnings.filter(({ code }) => superseded.every((one) => one.code !== code));
   return {
     ...resolved,
     expected,
@@ -259,8 +262,11 @@ const shareOf = (policy: Policy, { usage, overlapBound }: Plan): ResolvedTask['s
   const basisPoints = policy.privacy.actorShareBasisPoints;
   return { microRho: (vaultLimit(policy, usage, overlapBound) * BigInt(basisPoints)) / 10_000n, basisPoints };
 };
-const aboveShareWarning = ({ microRho }: Plan, share: ResolvedTask['share']): string =>
-  `The task will be rejected: it takes ${percentText(microRho, share.microRho)} of your share. Lower epsilon.`;
+const aboveShareWarning = ({ microRho }: Plan, share: ResolvedTask['share']): Note =>
+  noteOf(
+    'rejection-expected',
+    `The task will be rejected: it takes ${percentText(microRho, share.microRho)} of your share. Lower epsilon.`,
+  );
 
 /** Returns the size bands of the largest set of Vaults that could be asked. */
 const largestBands = ({ coordination }: TaskSpec, { policy, catalogue }: Genesis, plan: Plan): number[] => {
@@ -435,7 +441,7 @@ export const resolvedLines = (resolved: ResolvedTask): string[] => {
     ...(resolved.forecast ? [line('quality', forecastText(resolved.forecast, resolved.quotes.at(-1)!.over))] : []),
     ...(needsCoins(resolved.policy) ? priceLines(resolved) : []),
     ...(suppression.why === undefined ? [] : [line('note', suppression.why)]),
-    ...warnings.map((warning) => line('warning', warning)),
+    ...warnings.map((warning) => line('warning', warning.text)),
   ];
 };
 
@@ -446,6 +452,8 @@ export const resolvedJson = (resolved: ResolvedTask, budget?: object): string =>
   return JSON.stringify(
     {
       ...rest,
+      expected: { ...rest.expected, warnings: textsOf(rest.expected.warnings) },
+      warnings: textsOf(rest.warnings),
       plan: { ...plan, epsilon: formatEpsilon(plan.epsilon), microRho: Number(plan.microRho) },
       quotes: quotes.map(({ over, amount }) => ({ over, amount: formatSym(amount) })),
       ...(price && { price: { ...price, amount: formatSym(price.amount) } }),

@@ -1,6 +1,7 @@
 /**
  * Plans, signs and submits a Task manifest. A caller may record the signed Task before it submits.
  */
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
 import { ScsError } from '../errors.ts';
@@ -39,7 +40,7 @@ export interface Submission {
   readonly created: Task;
   /** A Task of the same name that had failed at no cost. */
   readonly replaced?: Task;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
 }
 
 interface SubmitPreview {
@@ -130,6 +131,6 @@ export const submitSigned = async (
     (resolved && vaults ? withAvailability(resolved, vaults, quorum) : resolved) ?? {};
   return {
     ...(await createOrReplace(kube, task, dryRun)),
-    warnings: suppression?.why === undefined ? warnings : [suppression.why, ...warnings],
+    warnings: suppression?.why === undefined ? warnings : [noteOf('threshold-raised', suppression.why), ...warnings],
   };
 };

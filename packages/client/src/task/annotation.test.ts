@@ -205,7 +205,7 @@ describe('a result that is sealed to the key of another than its signer', () => 
   ])('shows the plan for the text if it %s', async (_, annotation, reason) => {
     expect(await warningFor('roastery', annotation())).toBeUndefined();
     const warning = (await warningFor('alder', annotation()))!;
-    expect(warning).toMatch(new RegExp(`${reason}.*It ran a report on retail.purchase \\(brand\\)`));
+    expect(warning.text).toMatch(new RegExp(`${reason}.*It ran a report on retail.purchase \\(brand\\)`));
     const answer = await answerOfTask(withStatement({ title: 'Harmless' }), release);
     const { warnings, tables } = withPlanForText(answer, carrying(annotation()), warning);
     expect(warnings[0]).toBe(warning);

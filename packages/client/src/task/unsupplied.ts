@@ -1,6 +1,8 @@
 /** Compares the columns that an answer lacked with those that the Vaults supply now (rule S1). */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { mergedUnsupplied, unsuppliedText, type Coverage } from '@scs/protocol/task';
 import type { AskedVault } from './vault-availability.ts';
+import { aboutLacking } from '../result/notes.ts';
 
 type Lacking = Pick<Coverage, 'unsupplied'> | undefined;
 
@@ -17,12 +19,22 @@ export const isSuppliedSince = (coverage: Lacking, vaults: readonly AskedVault[]
   });
 
 /** No offer says at once that a gap has closed, so each reuse says how to ask again. */
-export const storedWithGaps = (task: string, coverage: Coverage | undefined): string[] => [
+export const storedWithGaps = (task: string, coverage: Coverage | undefined): Note[] => [
   ...(coverage?.missing.some(({ reason }) => MAY_PASS.has(reason))
-    ? [`task/${task} was answered without those Vaults. If they have come back since, --fresh asks again.`]
+    ? [
+        noteOf(
+          'outdated-result',
+          `task/${task} was answered without those Vaults. If they have come back since, --fresh asks again.`,
+        ),
+      ]
     : []),
   ...(coverage?.unsupplied
-    ? [`task/${task} was answered without those columns. If they have been imported since, --fresh asks again.`]
+    ? [
+        noteOf(
+          'outdated-result',
+          `task/${task} was answered without those columns. If they have been imported since, --fresh asks again.`,
+        ),
+      ]
     : []),
 ];
 
@@ -30,14 +42,18 @@ export const storedWithGaps = (task: string, coverage: Coverage | undefined): st
 export const supplyWarnings = (
   vaults: readonly AskedVault[],
   readsIn: (vault: string) => readonly string[],
-): string[] => {
+): Note[] => {
   const lacking = vaults.flatMap(({ vault, unsupplied }) => {
     const columns = unsupplied ? readsIn(vault).filter((column) => unsupplied.includes(column)) : [];
     return columns.length > 0 ? [{ vault, columns }] : [];
   });
   if (lacking.length === 0) return [];
   return [
-    `Some columns are not supplied by ${unsuppliedText(mergedUnsupplied(lacking))}. Wait for their import, or choose the other Vaults.`,
+    noteOf(
+      'columns-unsupplied',
+      `Some columns are not supplied by ${unsuppliedText(mergedUnsupplied(lacking))}. Wait for their import, or choose the other Vaults.`,
+      aboutLacking({ unsupplied: lacking }),
+    ),
   ];
 };
 

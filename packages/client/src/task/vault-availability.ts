@@ -1,5 +1,5 @@
 /** Predicts from the Domain objects which Vaults a task would ask (rules C1, K1, M4). */
-import { INTRODUCED_IN, nearestName } from '@scs/protocol/core';
+import { INTRODUCED_IN, nearestName, noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { noiseSharesOf, sharedNoiseOf, type NoiseShares, type Plan } from '@scs/protocol/plan';
 import {
@@ -51,7 +51,10 @@ export interface VaultRequirements extends Pick<TaskSpec, 'class' | 'usage'> {
 const NO_PROGRAM = 'does not allow this program';
 const FEATURES_VERSION = `version ${INTRODUCED_IN.keptFeatureEvidence} of the protocol`;
 const OLD_VERSION = `keeps features only under ${FEATURES_VERSION}`;
-export const VERSION_WARNING = `Keeping features needs ${FEATURES_VERSION}. This group began with an earlier one, and the version in force is not known here. Until it is activated, the Vaults refuse the task, which costs nothing.`;
+export const VERSION_WARNING = noteOf(
+  'version-unknown',
+  `Keeping features needs ${FEATURES_VERSION}. This group began with an earlier one, and the version in force is not known here. Until it is activated, the Vaults refuse the task, which costs nothing.`,
+);
 
 export const ownProgram = ({ compute }: Plan): string | undefined =>
   compute?.program.kind === 'module' ? compute.program.digest : undefined;
@@ -196,32 +199,45 @@ export const checkQuorum = (availability: VaultAvailability, quorum: number, pla
   throw new ScsError('QuorumUnreachable', able.length > 0 ? `${why} ${advice}` : why);
 };
 
-export const PROGRAM_WARNING =
-  "A Vault refuses a submitter's own program unless its spec.programs allows it, and it is not known here whether these Vaults do. A refusal costs nothing.";
+export const PROGRAM_WARNING = noteOf(
+  'program-unknown',
+  "A Vault refuses a submitter's own program unless its spec.programs allows it, and it is not known here whether these Vaults do. A refusal costs nothing.",
+);
 
 /** `setting` is the place where the user can lower the quorum. A join has none. */
-export const awayWarnings = ({ able, away }: VaultAvailability, quorum: number, setting?: string): string[] => {
+export const awayWarnings = ({ able, away }: VaultAvailability, quorum: number, setting?: string): Note[] => {
   if (away.length === 0) return [];
   const present = able.length - away.length;
   const missed = `${listed(away)} missed an earlier Task, and may still be away.`;
-  if (present >= quorum) return [`${missed} The answer is then incomplete.`];
+  if (present >= quorum) return [noteOf('vaults-away', `${missed} The answer is then incomplete.`, { sites: away })];
   const instead = present > 0 && setting ? ` For a partial answer, set ${setting} to ${present}.` : '';
-  return [`${missed} This Task then fails, and costs nothing.${instead}`];
+  return [noteOf('vaults-away', `${missed} This Task then fails, and costs nothing.${instead}`, { sites: away })];
 };
 
-export const availabilityWarnings = (availability: VaultAvailability, quorum: number): string[] => {
+export const availabilityWarnings = (availability: VaultAvailability, quorum: number): Note[] => {
   const { able, unable, hindered, programUnknown } = availability;
-  if (able.length < quorum) return [`The task will be rejected. ${shortfall(availability, quorum)}`];
+  if (able.length < quorum)
+    return [noteOf('rejection-expected', `The task will be rejected. ${shortfall(availability, quorum)}`)];
   const answering = able.length - hindered.length;
   const missing = [...unable, ...(answering >= quorum ? hindered : [])];
   const otherwise = answering > 0 ? `, or set spec.coordination.quorum to ${answering} for a result without them` : '';
   return [
     ...(answering < quorum && hindered.length > 0
       ? [
-          `The task needs ${quorum} Vaults and will be rejected while these can't answer: ${missingText(hindered)}. Wait${otherwise}.`,
+          noteOf(
+            'rejection-expected',
+            `The task needs ${quorum} Vaults and will be rejected while these can't answer: ${missingText(hindered)}. Wait${otherwise}.`,
+            { sites: hindered.map(({ vault }) => vault) },
+          ),
         ]
       : []),
-    ...(missing.length > 0 ? [`The result will lack ${missingText(missing)}.`] : []),
+    ...(missing.length > 0
+      ? [
+          noteOf('vaults-lacking', `The result will lack ${missingText(missing)}.`, {
+            sites: missing.map(({ vault }) => vault),
+          }),
+        ]
+      : []),
     ...awayWarnings(availability, quorum, 'spec.coordination.quorum'),
     ...(programUnknown ? [PROGRAM_WARNING] : []),
   ];

@@ -27,7 +27,8 @@ interface FitCardProps {
   readonly file: string;
   readonly warnings: readonly string[];
 }
-export const FitCard = ({ fit: { title, summary, figure, tables, notes, files }, file, warnings }: FitCardProps) => {
+export const FitCard = ({ fit, file, warnings }: FitCardProps) => {
+  const { title, summary, figure, tables, notes, files } = fit;
   const actions = (
     <div class="row tools screen-only" role="group" aria-label="Download the fit">
       {files.map(({ format, content }) => (
@@ -49,7 +50,7 @@ export const FitCard = ({ fit: { title, summary, figure, tables, notes, files },
           <Paragraphs of={table.below} />
         </div>
       ))}
-      <Notes notes={notes} />
+      <Notes {...fit} />
     </Card>
   );
 };

@@ -40,7 +40,7 @@ const Tile = ({ table, title, draw }: { readonly table: AnswerTable; readonly ti
           </div>
         ))}
         {figures.length === 0 && <Numbers table={table} title={title} isWhole />}
-        <Notes notes={table.notes} />
+        <Notes {...table} />
         <details>
           <summary>{figures.length > 0 ? 'Numbers and SQL' : 'SQL'}</summary>
           {figures.length > 0 && <Numbers table={table} title={title} isWhole />}
@@ -71,13 +71,13 @@ interface FileProps {
   readonly proofs: readonly TaskProof[];
   readonly draw: Draw;
 }
-const SavedAnswer = ({ answer: { warnings, tables, origin, costs }, title, proofs, draw }: FileProps) => (
+const SavedAnswer = ({ answer: { warnings, verdict, tables, origin, costs }, title, proofs, draw }: FileProps) => (
   <>
     <div>
       <h1>{title}</h1>
       <p class="quiet">Saved on {formatMoment(new Date().toISOString())}.</p>
     </div>
-    <Warnings warnings={warnings} />
+    <Warnings warnings={warnings} verdict={verdict} />
     <div class="report-tiles">
       {titlesOf(tables).map((own, i) => (
         <Tile table={tables[i]!} title={own} draw={draw} />

@@ -13,15 +13,18 @@ export const titlesOf = (tables: readonly AnswerTable[]): string[] =>
     .map(({ title, columns }) => title ?? titleOfColumns(columns))
     .map((title, i, all) => (all.indexOf(title) < i ? `${title} (${i + 1})` : title));
 
-const toneOf = (warning: string): string => (warning.startsWith('Do not trust') ? 'bad' : 'waiting');
-
 interface WarningsProps {
   readonly warnings: readonly string[];
+  readonly verdict: AnswerView['verdict'];
   readonly said?: string | undefined;
 }
 /** `said` is a warning that the page shows already. */
-export const Warnings = ({ warnings, said }: WarningsProps) => (
-  <>{warnings.map((warning) => warning !== said && <p class={`verdict ${toneOf(warning)}`}>{warning}</p>)}</>
+export const Warnings = ({ warnings, verdict, said }: WarningsProps) => (
+  <>
+    {warnings.map(
+      (warning, i) => warning !== said && <p class={`verdict ${i === verdict ? 'bad' : 'waiting'}`}>{warning}</p>,
+    )}
+  </>
 );
 
 interface ReportProps {

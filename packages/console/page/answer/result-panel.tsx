@@ -66,7 +66,7 @@ export const ResultPanel = ({ named, said, version }: ResultPanelProps) => (
   <LoadedView loaded={useApi('result', named, { version })} doing="Opening the result with your key">
     {(result) => (
       <>
-        <Warnings warnings={result.warnings} said={said} />
+        <Warnings warnings={result.warnings} verdict={result.answer?.verdict} said={said} />
         <OpenedResult result={result} named={named} />
       </>
     )}

@@ -155,11 +155,11 @@ export const Numbers = (props: NumbersProps) => {
   );
 };
 
-export const Notes = ({ notes }: Pick<AnswerTable, 'notes'>) =>
+export const Notes = ({ notes, criticalNotes = [] }: Pick<AnswerTable, 'notes' | 'criticalNotes'>) =>
   notes.length === 0 ? null : (
     <ul class="notes quiet" aria-label="Notes">
-      {notes.map((note) => (
-        <li class={note.startsWith('May be biased') ? 'grave' : ''}>{note}</li>
+      {notes.map((note, i) => (
+        <li class={criticalNotes.includes(i) ? 'grave' : ''}>{note}</li>
       ))}
     </ul>
   );
@@ -215,7 +215,7 @@ export const TableCard = ({ table, title, file, warnings, saveCsv }: TableCardPr
       <div class={`stack close ${figure ? 'print-only' : ''}`}>
         <Numbers table={table} title={title} />
       </div>
-      <Notes notes={table.notes} />
+      <Notes {...table} />
       {table.sql && <pre class="print-only">{table.sql}</pre>}
     </Card>
   );

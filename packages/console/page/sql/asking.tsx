@@ -115,7 +115,7 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
       </Waiting>
     );
   if ('problem' in outcome) return <ProblemNotice problem={outcome.problem} />;
-  const { warnings, tasks } = outcome.value;
+  const { warnings, verdict, tasks } = outcome.value;
   const title = tiled ? firstComment(sql) : undefined;
   return (
     <>
@@ -132,7 +132,7 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
           <PrintButton />
         </div>
       </div>
-      <Warnings warnings={warnings} />
+      <Warnings warnings={warnings} verdict={verdict} />
       <Report answer={outcome.value} tiled={tiled} />
     </>
   );

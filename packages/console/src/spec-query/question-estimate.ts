@@ -1,4 +1,5 @@
 /** Predicts a question's price and noise, and how often the budget allows it. */
+import { textsOf } from '@scs/protocol/core';
 import { domainsRead } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
 import { availabilityOf, quorumOfAll, vaultsByGenesis, withQuorum } from '@scs/client/tasks';
@@ -53,7 +54,7 @@ export const estimateQuestion = (written: TaskSpec, all: boolean, now: ConsoleGr
     privacyLoss: lossView(privacyLoss, answering),
     quorum,
     suppressedBelow: resolved.suppression.below,
-    warnings: resolved.warnings,
+    warnings: textsOf(resolved.warnings),
     budget: now.problem ? { problem: now.problem } : { value: budget },
   };
 };

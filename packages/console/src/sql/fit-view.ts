@@ -1,4 +1,5 @@
 /** Presents a fit and its forecast to the page, with the figures that the terminal prints. */
+import { textsOf } from '@scs/protocol/core';
 import {
   estimateText,
   fitTables,
@@ -14,7 +15,7 @@ import { printFit } from '@scs/client/results';
 import type { ConsoleSettings } from '../settings.ts';
 import type { CurveView, EffectsView, FitView, TextTable } from '../api-fit.ts';
 import type { AnswerView, SqlEstimate } from '../api-sql.ts';
-import { costView, originOf, withFieldNames } from './sql-view.ts';
+import { costView, notesView, originOf, withFieldNames } from './sql-view.ts';
 
 const rowsOf = (columns: readonly { readonly cells: readonly string[] }[]): TextTable =>
   columns[0]?.cells.map((_, row) => columns.map(({ cells }) => cells[row] ?? '')) ?? [];
@@ -25,7 +26,7 @@ export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
   return {
     ...costView({ ...quote, isStored, cost: isStored ? { ...cost, price: 0n, rho: 0 } : cost }),
     findsBounds: false,
-    statements: [{ cells: 0, errors: [], warnings: warnings.map(withFieldNames) }],
+    statements: [{ cells: 0, errors: [], warnings: textsOf(warnings).map(withFieldNames) }],
     forecast: {
       peopleNeeded: peopleNeededText(forecast),
       intervals: rowsOf(forecastColumns(forecast)),
@@ -80,15 +81,18 @@ export const curvesOf = ({ statistics }: FitAnswer): CurveView[] =>
 export const fitAnswerView = (answer: FitAnswer, settings: Pick<ConsoleSettings, 'now'>): AnswerView => {
   const { fit, statistics, notes, tasks } = answer;
   const curves = curvesOf(answer);
+  const warnings = fitWarnings(answer);
+  const verdict = warnings.findIndex(({ severity }) => severity === 'critical');
   return {
-    warnings: fitWarnings(answer).map(withFieldNames),
+    warnings: textsOf(warnings).map(withFieldNames),
+    ...(verdict >= 0 && { verdict }),
     tables: [],
     fit: {
       title: fitTitle(fit, statistics.lookalike !== undefined),
       summary: summaryLines(answer, 'Fitted'),
       figure: curves.length > 0 ? { time: fit.time ?? '', curves } : effectsOf(answer),
       tables: fitTables(answer).map(({ title, columns, below }) => ({ title, rows: rowsOf(columns), below })),
-      notes: statistics.people ? notes : [],
+      ...notesView(statistics.people ? notes : []),
       files: filesOf(answer, settings),
     },
     ...originOf({ ...answer, tables: [] }, settings.now()),

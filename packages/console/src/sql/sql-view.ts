@@ -1,5 +1,6 @@
 /** Presents tables, quotes of SQL, and answers to the page. */
 import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
+import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import type { Constant } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/core';
 import {
@@ -29,7 +30,16 @@ import {
   type ResultValue,
   type ShownTable,
 } from '@scs/client/sql';
-import type { AnswerRow, AnswerValue, AnswerView, JoinStarterView, SqlEstimate, TableView, Unit } from '../api-sql.ts';
+import type {
+  AnswerRow,
+  AnswerTable,
+  AnswerValue,
+  AnswerView,
+  JoinStarterView,
+  SqlEstimate,
+  TableView,
+  Unit,
+} from '../api-sql.ts';
 import { lossView, priceText } from '../cost-view.ts';
 
 const CURRENCIES = [
@@ -129,8 +139,9 @@ export const costView = ({ quoteContext, cost, obstacle, isStored }: Priced): Co
 });
 
 export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
-  const { preparation, quoteContext, paceWarning } = quote;
-  const general = [...leftOutWarnings(quoteContext), ...(paceWarning ? [withFieldNames(paceWarning)] : [])];
+  const { preparation, quoteContext } = quote;
+  const pace = quote.warnings.filter(({ code }) => code === 'budget-pace');
+  const general = [...textsOf(leftOutWarnings(quoteContext)), ...textsOf(pace).map(withFieldNames)];
   const { tables } = preparation.report;
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
@@ -139,7 +150,7 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
     statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,
-      warnings: [...(i === 0 ? general : []), ...warnings],
+      warnings: [...(i === 0 ? general : []), ...textsOf(warnings)],
       errors: columns.flatMap(({ name, isSum, sums }) =>
         sums.map(({ label, unit, halfWidth, timesBound, percent }) => ({
           column: name,
@@ -199,13 +210,18 @@ const rowsOf = ({ groupBy, result: { columns, rows, suppressed, cells } }: Print
   return isInOrder ? [...shown, ...gaps].toSorted((a, b) => cellOf(a) - cellOf(b)) : [...shown, ...gaps];
 };
 
+export const notesView = (notes: readonly Note[]): Pick<AnswerTable, 'notes' | 'criticalNotes'> => {
+  const criticalNotes = notes.flatMap(({ severity }, i) => (severity === 'critical' ? [i] : []));
+  return { notes: textsOf(notes), ...(criticalNotes.length > 0 && { criticalNotes }) };
+};
+
 /** A reader must still see that an answer is old or provisional. */
 export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, 'origin' | 'costs'> => {
-  const lines = taskNotes(answer, now).map((line) => line.replace('; --fresh asks again', ''));
-  const costs = lines.filter((line) => answer.tasks.some(({ task }) => line.includes(`task/${task}`)));
+  const notes = taskNotes(answer, now, { namesFlags: false });
+  const costs = textsOf(notes.filter(({ code }) => code === 'task-cost'));
   const [oldest] = answer.tasks.flatMap((task) => (task.stored ? task.createdAt.toISOString() : [])).toSorted();
   const stored = oldest ? [`This uses a stored result of ${oldest.slice(0, 16).replace('T', ' ')} UTC.`] : [];
-  return { origin: [...stored, ...lines.filter((line) => !costs.includes(line))], costs };
+  return { origin: [...stored, ...textsOf(notes.filter(({ code }) => code !== 'task-cost'))], costs };
 };
 
 /** Adds a column of clipped values for each whose own intervals are far wider. */
@@ -222,7 +238,7 @@ export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: D
   const answering = answer.tables.flatMap(({ tasks }) => tasks);
   const unitOf = unitsIn(catalogue, ...answering.flatMap(({ domains }) => domains));
   return {
-    warnings: answer.warnings,
+    warnings: textsOf(answer.warnings),
     tables: answer.tables.map((table) => {
       const { title, sql, notes } = table;
       const result = withClipped(table.result);
@@ -239,12 +255,16 @@ export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: D
           ...unitOf(column.unit),
         })),
         rows: rowsOf({ ...table, result }),
-        notes: [
-          ...(names ? [`These columns follow from noised numbers and have no interval: ${names}.`] : []),
+        ...notesView([
+          ...(names
+            ? [noteOf('no-interval', `These columns follow from noised numbers and have no interval: ${names}.`)]
+            : []),
           ...notes,
-          ...boundLines(table.result),
-          ...(result.columns.length > table.result.columns.length ? [CLIPPED_COLUMN] : []),
-        ],
+          ...[
+            ...boundLines(table.result),
+            ...(result.columns.length > table.result.columns.length ? [CLIPPED_COLUMN] : []),
+          ].map((text) => noteOf('stated-bounds', text)),
+        ]),
       };
     }),
     ...originOf(answer, now),

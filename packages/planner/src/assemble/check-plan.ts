@@ -74,8 +74,8 @@ export const resolvedPlan = (plan: ReportPlan, known: readonly Table[]): Resolve
 };
 
 /** A PlanError's clauses as sentences. */
-export const sentencesOf = ({ message }: PlanError, tables: readonly Table[]): string => {
-  if (message.endsWith(` has no column ${VAULT}`))
+export const sentencesOf = ({ message, detail }: PlanError, tables: readonly Table[]): string => {
+  if (detail?.kind === 'missingColumn' && detail.column === VAULT)
     return 'A slice groups by a key before its Vault has a name. Group by vault in the outer query, or choose Vaults with vaults => in FROM.';
   const [problem, ...advice] = message.split('; ');
   const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
@@ -84,13 +84,13 @@ export const sentencesOf = ({ message }: PlanError, tables: readonly Table[]): s
 };
 
 /** The masters' messages are part of their log and can't change, so advice is added here. */
-const hintFor = ({ message }: PlanError, plan: SignedPlan, tables: readonly Table[]): string => {
+const hintFor = ({ detail }: PlanError, plan: SignedPlan, tables: readonly Table[]): string => {
   if (isJoin(plan))
-    return message.includes('single days apart')
+    return detail?.kind === 'singleDays'
       ? " Such a day can be compared with another table's only if that has a granularity too."
       : '';
   const key = tables.find(({ name }) => name === plan.domain)?.columns.find(({ type }) => type === 'key')?.name;
-  return key !== undefined && message.includes('can be grouped by or counted as distinct')
+  return key !== undefined && detail?.kind === 'groupedByCondition'
     ? ` To ask what else is in a ${key}, join nothing and write WHERE ${key} IN (SELECT ${key} FROM ${plan.domain} WHERE ...).`
     : '';
 };

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import type { SelectStmt } from 'libpg-query';
+import { noteOf, type Note } from '@scs/protocol/core';
 import { as, rewrite } from '../postgres/syntax-tree.ts';
 import type { Preliminaries } from '../bind/scope.ts';
 import type { Block, OutputColumn, PlannedStatement, PreliminaryQuestion } from '../model.ts';
@@ -35,7 +36,7 @@ const statementOf = (block: Block, text: string): PlannedStatement => {
     unlimitedPostProcessing: postProcessing,
     aggregatesChosenRows: false,
     warnings: [],
-    notes: ['This Task only prepared the statement. A later Task holds its answer.'],
+    notes: [noteOf('preliminary-task', 'This Task only prepared the statement. A later Task holds its answer.')],
   };
 };
 
@@ -51,16 +52,19 @@ const placeholderOf = ({ keyCount, groupings, measures }: Block): Finding => {
 const rounded = (number: string | number | null | undefined): string =>
   number === null || number === undefined ? 'unknown' : String(Number(Number(number).toPrecision(6)));
 
-const subqueryNote = ({ rows, intervals }: Finding): string => {
+const subqueryNote = ({ rows, intervals }: Finding): Note => {
   const values = intervals?.map(([low, high], i) => `${rounded(rows[0]?.[i])} (${rounded(low)} to ${rounded(high)})`);
   const result = values?.join(' and ') ?? `${rows.length} cells that were not suppressed`;
-  return `May be biased: a subquery across people was answered first, with noise, and gave ${result}. Its error leaves the intervals open. To close them, write that result into the statement.`;
+  return noteOf(
+    'noised-subquery',
+    `May be biased: a subquery across people was answered first, with noise, and gave ${result}. Its error leaves the intervals open. To close them, write that result into the statement.`,
+  );
 };
 
 export class PreliminaryQuestions implements Preliminaries {
   /** The unanswered ones by their ids. Each may hold placeholders for those before it. */
   readonly open = new Map<string, PreliminaryQuestion>();
-  readonly notes = new Set<string>();
+  readonly notes: Note[] = [];
   mayBeBiased = false;
   readonly #cells = new Map<Block, string>();
   readonly #text: string;
@@ -81,7 +85,7 @@ export class PreliminaryQuestions implements Preliminaries {
 
   cellsOf(block: Block): string {
     const finding = this.answerTo(block, 'subquery', SUBQUERY_SHARE) ?? placeholderOf(block);
-    this.notes.add(subqueryNote(finding));
+    this.notes.push(subqueryNote(finding));
     this.mayBeBiased = true;
     const names = columnsOf(block).map(({ name }) => [name, name.replace('value', 'shown')]);
     const rows = finding.rows.map((row) => names.flatMap((both, i) => both.map((name) => [name, row[i]] as const)));

@@ -1,7 +1,7 @@
 /** The names that a part of a statement can use, and what they stand for. */
 import type { ColumnRef, CommonTableExpr, Node, SelectStmt } from 'libpg-query';
 import type { Identifier } from '@scs/protocol/catalogue';
-import { nearestName } from '@scs/protocol/core';
+import { nearestName, type Note, type NoteSubject } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
 import type { Postgres } from '../postgres/postgres.ts';
@@ -76,7 +76,7 @@ export interface Preliminaries {
   answerTo(block: Block, purpose: PreliminaryQuestion['purpose'], share: number): Finding | undefined;
   /** The block's noised cells as JSON, or placeholders. */
   cellsOf(block: Block): string;
-  readonly notes: Set<string>;
+  readonly notes: Note[];
   mayBeBiased: boolean;
 }
 
@@ -102,7 +102,7 @@ export interface Context {
   /** Collects the measures that choose rows, and whether chosen rows are aggregated again. */
   readonly selection: { readonly measures: MeasureReference[]; isAggregated: boolean };
   /** Collects what the submitter should know before paying. */
-  readonly warnings: Set<string>;
+  readonly warnings: Note[];
   /** Absent for a fit, an audience and a join across Vaults. */
   readonly preliminary?: Preliminaries | undefined;
   readonly named: ReadonlyMap<string, NamedQuery>;
@@ -121,10 +121,13 @@ export interface Scope {
   readonly computed?: (node: Node) => Value | undefined;
 }
 
+/** A computed value has no column to name. */
+export const aboutColumn = (source: Value['source']): NoteSubject => (source ? { columns: [source.name] } : {});
+
 /** A warning comes before payment, and a note stays with the stored answer. */
-export const warnAndNote = ({ warnings, preliminary }: Context, text: string): void => {
-  warnings.add(text);
-  preliminary?.notes.add(text);
+export const warnAndNote = ({ warnings, preliminary }: Context, note: Note): void => {
+  warnings.push(note);
+  preliminary?.notes.push(note);
 };
 
 export const translate = (node: Node, scope: Scope): Value => scope.context.translate(node, scope);
@@ -192,7 +195,10 @@ export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]
   const nearest = isValue ? `'${name}', in single quotes` : nearestName(name, known);
   const person = known.includes('subject') ? ' The column that names the person is called subject.' : '';
   const hint = nearest === undefined ? `The columns are ${known.join(', ')}.${person}` : `Did you mean ${nearest}?`;
-  throw new Refusal('SqlUnknownName', `There is no column ${name}. ${hint}`, reference);
+  throw new Refusal('SqlUnknownName', `There is no column ${name}. ${hint}`, reference, {
+    kind: 'unknownColumn',
+    column: name,
+  });
 };
 
 export interface GroupKey {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { withTableFile } from '@scs/client/internal/tables/table-file.ts';
 import { loadPostgres } from '../postgres/postgres.ts';
 import { planReport } from '../plan-report.ts';
@@ -12,7 +13,8 @@ columns:
   age: { type: integer, range: [0, 120], nullable: false }`;
 const catalogue = withTableFile(TABLE, 'study.yaml', 'CatalogueInvalid');
 const postgres = await loadPostgres();
-const ofReport = (text: string) => planReport({ text, name: 'it' }, catalogue, postgres).statements[0]!.warnings;
+const ofReport = (text: string) =>
+  textsOf(planReport({ text, name: 'it' }, catalogue, postgres).statements[0]!.warnings);
 
 test.each([
   ['least(level, 20)', '', true],
@@ -28,7 +30,7 @@ test.each([
 ])('%s %s fills in a value: %s', (value, where, fills) => {
   const warnings = fills ? [expect.stringContaining('turns a missing level into its limit')] : [];
   const text = `SELECT subject, ${value} AS x FROM patient ${where}`;
-  expect(planRows({ text, name: 'it' }, catalogue, postgres).warnings).toEqual(warnings);
+  expect(textsOf(planRows({ text, name: 'it' }, catalogue, postgres).warnings)).toEqual(warnings);
   expect(ofReport(`SELECT avg(${value}) FROM patient ${where}`)).toEqual(warnings);
 });
 

@@ -1,5 +1,6 @@
 /** Warns where `least` or `greatest` turns a missing value into its limit, as in PostgreSQL. */
 import type { Node } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import type { Expression } from '@scs/protocol/sql';
 import { as, findAll, namesOf } from '../postgres/syntax-tree.ts';
 import { assuming, unless, valuesOf, type Facts } from '../algebra/facts.ts';
@@ -45,7 +46,11 @@ export const warnOfFilledNull = (
   const argument = args[expressions.indexOf(values[0]!)]!;
   const name = namesOf(findAll('ColumnRef', argument)[0]?.fields).at(-1) ?? 'x';
   const value = as('ColumnRef', argument) ? name : '...';
-  scope.context.warnings.add(
-    `${op} turns a missing ${name} into its limit. To keep it missing, write CASE WHEN ${value} IS NOT NULL THEN ${op}(...) END. To fill it in, use coalesce.`,
+  scope.context.warnings.push(
+    noteOf(
+      'null-becomes-limit',
+      `${op} turns a missing ${name} into its limit. To keep it missing, write CASE WHEN ${value} IS NOT NULL THEN ${op}(...) END. To fill it in, use coalesce.`,
+      { columns: as('ColumnRef', argument) ? [name] : [] },
+    ),
   );
 };

@@ -1,5 +1,6 @@
 /** The functions and casts that a plan computes itself. `evaluate` takes all others. */
 import type { FuncCall, Node, TypeCast } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import { dateParts, periods, type Expression, type RealFunction } from '@scs/protocol/sql';
 import { inWholeNumbers } from './integer-division.ts';
 import { as, functionName, lastName } from '../postgres/syntax-tree.ts';
@@ -238,7 +239,12 @@ const withDigits = (time: Value, digits: number, { context }: Scope): Value => {
   const columns = time.source ? [time.source] : context.tables.flatMap((table) => table.columns);
   if (columns.every(({ type, minimumDays }) => type !== 'timestamp' || minimumDays === 0))
     return { expression: roundedTime(time.expression, digits), type: INSTANT };
-  context.warnings.add(`The cast to timestamp(${digits}) does not round, because the catalogue hides the time of day.`);
+  context.warnings.push(
+    noteOf(
+      'time-not-rounded',
+      `The cast to timestamp(${digits}) does not round, because the catalogue hides the time of day.`,
+    ),
+  );
   return time;
 };
 

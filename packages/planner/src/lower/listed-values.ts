@@ -1,5 +1,5 @@
 /** Holds the texts of a statement against the values that the catalogue lists for a column. */
-import { nearestName } from '@scs/protocol/core';
+import { nearestName, noteOf } from '@scs/protocol/core';
 import type { TableColumn } from '@scs/protocol/sql';
 import { Refusal } from '../refusal.ts';
 import type { Scope } from '../bind/scope.ts';
@@ -46,7 +46,13 @@ export const listedItems = (
   if (context.preliminary?.mayBeBiased && source.type !== 'text') return kept;
   if (kept.some(({ expression }) => constantIn(expression) !== null)) {
     const hint = nearest === undefined || unlisted.length > 1 ? '' : ` Did you mean ${nearest}?`;
-    context.warnings.add(`${lacks}, so ${unlisted.length > 1 ? 'these match' : 'it matches'} nothing.${hint}`);
+    context.warnings.push(
+      noteOf(
+        'value-matches-nothing',
+        `${lacks}, so ${unlisted.length > 1 ? 'these match' : 'it matches'} nothing.${hint}`,
+        { columns: [source.name] },
+      ),
+    );
     return kept;
   }
   const all =
@@ -80,8 +86,12 @@ export const warnOfTextOrder = (
     const misplaced = source.values.find((value) => isMisplaced(value, limit));
     if (misplaced === undefined) continue;
     const order = `'${misplaced}' comes ${misplaced < limit ? 'before' : 'after'} '${limit}'`;
-    context.warnings.add(
-      `${source.name} holds digits as text, where ${order}. To compare numbers, write ${advice(asNumberText(source))}.`,
+    context.warnings.push(
+      noteOf(
+        'digits-ordered-as-text',
+        `${source.name} holds digits as text, where ${order}. To compare numbers, write ${advice(asNumberText(source))}.`,
+        { columns: [source.name] },
+      ),
     );
     return;
   }

@@ -1,5 +1,6 @@
 /** Comparisons and arithmetic of the person's part, with PostgreSQL's rules for types. */
 import type { A_Expr, Node } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
 import { as, binaryOperation, lastName, locationOf, nameNodes } from '../postgres/syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
@@ -8,7 +9,7 @@ import { isOpenValue, freeTextPattern } from './free-text.ts';
 import { READ_AS_DATE, warnOfTextDates } from './text-dates.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
-import { translate, type Scope } from '../bind/scope.ts';
+import { aboutColumn, translate, type Scope } from '../bind/scope.ts';
 import {
   and,
   booleanValue,
@@ -124,8 +125,12 @@ const asCode = (item: Value, tested: Value, scope: Scope): Value => {
   const code: Value = { expression: constant('text', digits), type: 'text' };
   if (tested.source?.values?.every((text) => /^(0|-?[1-9]\d*)$/.test(text))) return code;
   if (!isOpenValue(tested, scope)) return item;
-  scope.context.warnings.add(
-    `${tested.source?.name ?? 'A compared value'} is text, so a number such as 7 matches '7', and not '007' or '7.0'.`,
+  scope.context.warnings.push(
+    noteOf(
+      'number-compared-with-text',
+      `${tested.source?.name ?? 'A compared value'} is text, so a number such as 7 matches '7', and not '007' or '7.0'.`,
+      aboutColumn(tested.source),
+    ),
   );
   return code;
 };
@@ -166,8 +171,11 @@ export const compare = (operator: string, left: Value, right: Value, scope: Scop
     value.type === 'unknown' && isInterval(type) ? coerce(value, type, scope, at) : value;
   const sides = [beside(left, right), beside(right, left)];
   if (sides.some(({ months }) => months))
-    scope.context.warnings.add(
-      "In a comparison of intervals, a month has 30 days and a year 360, as in PostgreSQL. For the calendar's, write later < earlier + interval '1 year'.",
+    scope.context.warnings.push(
+      noteOf(
+        'month-of-thirty-days',
+        "In a comparison of intervals, a month has 30 days and a year 360, as in PostgreSQL. For the calendar's, write later < earlier + interval '1 year'.",
+      ),
     );
   return call(COMPARISONS[operator]!, ...expressionsOf(unify(sides.map(withoutMonths), scope, at)));
 };

@@ -1,5 +1,6 @@
 /** Joins and subqueries that pair a subject's rows with several rows of the same subject. */
 import type { Node, SelectStmt, SubLink } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import type { Expression, ValueType } from '@scs/protocol/sql';
 import { as, binaryOperation, findOwn, locationOf, targetsOf } from '../postgres/syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
@@ -65,7 +66,7 @@ const beside = (left: Scope, right: Scope, pairs: readonly Pair[], at: object) =
     bindings: [...left.bindings, ...bindingsWhere(TRUE)],
   };
   if (!left.context.hasDeclaredKeys && others.length > 0 && isLimited(both.relation))
-    left.context.warnings.add(LATE_EQUALITY);
+    left.context.warnings.push(noteOf('late-equality', LATE_EQUALITY));
   const compared = values.map((value, i) => carriedValue(value, carried[i]!, TRUE)).slice(right.bindings.length);
   const holds = and(
     ...tying.map((pair) => isPresent(pair.left, left.relation)),

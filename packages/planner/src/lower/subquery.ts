@@ -66,7 +66,8 @@ interface Decorrelated {
 const MIRRORED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 const TOO_CORRELATED =
   'This subquery can refer to the outer row by equalities only. Write EXISTS, or compute the value for each subject in WITH and JOIN it.';
-const tooCorrelated = (at: object): Refusal => new Refusal('SqlUnsupported', TOO_CORRELATED, at);
+const tooCorrelated = (at: object): Refusal =>
+  new Refusal('SqlUnsupported', TOO_CORRELATED, at, { kind: 'tooCorrelated' });
 
 const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorrelated => {
   const { scope, conditions } = fromScope(select, context);
@@ -381,7 +382,7 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
   try {
     return byEqualities(link, scope);
   } catch (error) {
-    if (!(error instanceof Refusal) || error.message !== TOO_CORRELATED) throw error;
+    if (!(error instanceof Refusal) || error.detail?.kind !== 'tooCorrelated') throw error;
     scope.relation = relation;
     if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, within));
     if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, context)) {

@@ -3,11 +3,12 @@
  * may fail a Task, so the others give NULL, and a warning says so.
  */
 import type { Node, TypeCast } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import { quoteLiteral } from '../postgres/names.ts';
 import { columnNode } from '../postgres/syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { call, constantIn, isWhole, onlyIf, type SqlType, type Value } from '../algebra/value.ts';
-import { warnAndNote, type Scope } from '../bind/scope.ts';
+import { aboutColumn, warnAndNote, type Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 import { evaluate, evaluateSql } from './evaluate.ts';
 
@@ -17,7 +18,11 @@ export const freeTextAsNumber = ({ expression, source }: Value, type: SqlType, {
   const number = call('toNumber', expression);
   warnAndNote(
     context,
-    `${source?.name ?? 'A cast value'} is free text. Its cast gives NULL for each value that is no ${isWhole(type) ? 'whole ' : ''}number, such as '<5' or '1,5'.`,
+    noteOf(
+      'cast-gives-null',
+      `${source?.name ?? 'A cast value'} is free text. Its cast gives NULL for each value that is no ${isWhole(type) ? 'whole ' : ''}number, such as '<5' or '1,5'.`,
+      aboutColumn(source),
+    ),
   );
   if (!isWhole(type)) return { expression: number, type };
   const whole = call('trunc', number);
@@ -43,7 +48,11 @@ export const castListedText = (node: Node, cast: TypeCast, text: Value, type: Sq
     const more = unfit.size > SHOWN_VALUES ? ` and ${unfit.size - SHOWN_VALUES} more` : '';
     warnAndNote(
       scope.context,
-      `The cast of ${text.source?.name ?? 'a text'} to ${type} gives NULL for ${shown}${more}.`,
+      noteOf(
+        'cast-gives-null',
+        `The cast of ${text.source?.name ?? 'a text'} to ${type} gives NULL for ${shown}${more}.`,
+        aboutColumn(text.source),
+      ),
     );
     const kept: Value = {
       type: 'text',

@@ -1,7 +1,8 @@
 /** Warns where a text is ordered against a date. PostgreSQL orders them by their characters too. */
+import { noteOf } from '@scs/protocol/core';
 import { valuesOf } from '../algebra/facts.ts';
 import type { Value } from '../algebra/value.ts';
-import { warnAndNote, type Scope } from '../bind/scope.ts';
+import { aboutColumn, warnAndNote, type Scope } from '../bind/scope.ts';
 
 const MONTH = '(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*';
 const DATE_FORMS = [
@@ -25,6 +26,10 @@ export const warnOfTextDates = (sides: readonly Value[], { context, relation }: 
   if (lists.every(Boolean) && ORDERED_FORMS.some((form) => known.every((value) => form.test(value)))) return;
   warnAndNote(
     context,
-    `${text.source?.name ?? 'A compared value'} is text, so it is ordered by its characters and not as a date. The answer is wrong unless both sides are written as YYYY-MM-DD. ${READ_AS_DATE}`,
+    noteOf(
+      'date-ordered-as-text',
+      `${text.source?.name ?? 'A compared value'} is text, so it is ordered by its characters and not as a date. The answer is wrong unless both sides are written as YYYY-MM-DD. ${READ_AS_DATE}`,
+      aboutColumn(text.source),
+    ),
   );
 };

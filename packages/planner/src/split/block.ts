@@ -112,7 +112,7 @@ const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
     throw new Refusal('SqlUnsupported', 'A cell holds a number of at most 15 digits. Group by the text itself.', node);
   const cells = [...points.map((point) => toConstant(set.type, point)), ...(set.nullable ? [null] : [])];
   // A placeholder, or a search that found nothing, may leave no row.
-  if (cells.length === 0 && scope.context.preliminary?.notes.size) cells.push(null);
+  if (cells.length === 0 && scope.context.preliminary?.notes.length) cells.push(null);
   if (cells.length === 0)
     throw new Refusal(
       'SqlInvalid',

@@ -3,6 +3,7 @@
  * become a condition, as if the user had written WHERE x IN (...).
  */
 import type { Node } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import type { Constant, Dimension, Expression } from '@scs/protocol/sql';
 import { locationOf } from '../postgres/syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
@@ -141,8 +142,11 @@ const searched = (axis: Axis, room: number, scope: Scope, at: Node): number[] | 
 
 const noteFound = (list: readonly Constant[], { context }: Scope, at: Node): void => {
   const some = list.length > 1 ? `${list.length} values from ${list[0]} to ${list.at(-1)}` : `only ${list[0]}`;
-  context.preliminary?.notes.add(
-    `A private search ${list.length > 0 ? `chose ${some}` : 'found no common value'} for ${context.postgres.deparse(at)}. Rows with other values are left out, also of sums over the cells. To choose the values yourself, limit them in WHERE.`,
+  context.preliminary?.notes.push(
+    noteOf(
+      'cells-searched',
+      `A private search ${list.length > 0 ? `chose ${some}` : 'found no common value'} for ${context.postgres.deparse(at)}. Rows with other values are left out, also of sums over the cells. To choose the values yourself, limit them in WHERE.`,
+    ),
   );
 };
 

@@ -4,6 +4,7 @@
  * preliminary Task finds the pairs, and the post-processing writes the names in.
  */
 import type { Node, SelectStmt } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import { MAX_DIMENSIONS, MAX_SQL_OUTPUT_VALUES, type Constant, type Expression } from '@scs/protocol/sql';
 import { OTHER_KEY } from '../formats/found-keys.ts';
 import { valuesOf } from '../algebra/facts.ts';
@@ -129,8 +130,12 @@ export const foundLabels = ({ key, labels }: Labelled, scope: Scope) => {
   const { preliminary, postgres } = scope.context;
   const name = key.value.source?.name ?? postgres.deparse(key.node);
   const others = keepsOthers ? `show ${OTHER_KEY} there` : 'are left out, also of totals and ranks';
-  preliminary?.notes.add(
-    `A private search found the columns that depend on ${name} for ${named.length} of its ${values.length} values. Any others ${others}. Rows to which a Vault gives a different name are left out. Grouping by the key alone or by its name alone needs no such search.`,
+  preliminary?.notes.push(
+    noteOf(
+      'cells-searched',
+      `A private search found the columns that depend on ${name} for ${named.length} of its ${values.length} values. Any others ${others}. Rows to which a Vault gives a different name are left out. Grouping by the key alone or by its name alone needs no such search.`,
+      { columns: [name] },
+    ),
   );
   const agree = places.map((place, i) => {
     const expected = found.map(({ own }) => own[i]!);

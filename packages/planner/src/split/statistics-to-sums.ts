@@ -2,6 +2,7 @@
  * Turns each aggregate across people into the sums that get noise, and a statistic of those sums.
  */
 import type { FuncCall, Node } from 'libpg-query';
+import { noteOf } from '@scs/protocol/core';
 import { MAX_EDGES, MAX_LIST_LENGTH, type Contribution, type Expression } from '@scs/protocol/sql';
 import type { Statistic } from '../formats/presentation.ts';
 import { as, columnNode, functionName, rewrite } from '../postgres/syntax-tree.ts';
@@ -255,8 +256,12 @@ export class Measures {
     const { key, links = [] } = tables.find(({ name }) => name === source.attribute.domain) ?? {};
     const checked = [key, links.find(({ owner }) => owner)?.columns];
     if (checked.some((columns) => columns?.join() === source.name)) return;
-    warnings.add(
-      `${source.name} is a key, so a value that people share counts once for each person. If you mean that, count(DISTINCT (${person}, ${source.name})) says so.`,
+    warnings.push(
+      noteOf(
+        'shared-key',
+        `${source.name} is a key, so a value that people share counts once for each person. If you mean that, count(DISTINCT (${person}, ${source.name})) says so.`,
+        { columns: [source.name] },
+      ),
     );
   }
 

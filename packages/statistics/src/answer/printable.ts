@@ -3,6 +3,7 @@
  * references, and the cells' keys come from the plan. All printing starts from here, so it never
  * depends on the planner.
  */
+import type { Note } from '@scs/protocol/core';
 import type { Contribution, Dimension, SumsStatement } from '@scs/protocol/sql';
 import { ScsError } from '@scs/planner/errors';
 import {
@@ -12,6 +13,7 @@ import {
   type PresentedSum,
   type Statistic,
   type WithLimit,
+  storedNote,
 } from '@scs/planner/formats';
 import type { NormHistogram } from './clipping/histogram.ts';
 import { limitUnder, withLimit, type JoinSize } from './row-limit.ts';
@@ -42,7 +44,8 @@ export interface PrintableColumn extends Omit<PresentedColumn, 'measures' | 'key
   readonly key?: { readonly block: PrintableBlock; readonly index: number } | undefined;
 }
 
-export interface PrintableStatement extends Omit<PresentedStatement, 'title' | 'aggregates' | 'columns'> {
+export interface PrintableStatement extends Omit<PresentedStatement, 'title' | 'aggregates' | 'columns' | 'notes'> {
+  readonly notes: readonly Note[];
   readonly title: string | undefined;
   readonly aggregates: readonly PrintableAggregate[];
   readonly columns: readonly PrintableColumn[];
@@ -110,6 +113,7 @@ export const printableStatement = (
   return {
     ...statement,
     title,
+    notes: (statement.notes ?? []).map(storedNote),
     aggregates: aggregates.map((one, i) => printableAggregate(one, itemAt(blocks, one.block), itemAt(sources, i))),
     columns: columns.map((column) => ({
       ...column,

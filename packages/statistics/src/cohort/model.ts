@@ -1,4 +1,5 @@
 /** The specs and the results of a cohort's two analyses: a baseline table and a comparison. */
+import type { Note } from '@scs/protocol/core';
 
 /** All names are columns of the cohort. */
 export interface BaselineSpec {
@@ -72,7 +73,7 @@ export type BaselineVariable = VariableSummary & {
 };
 
 interface CohortResult {
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
   /** Sentences for a paper's section on methods. They name the estimators, and no column. */
   readonly methods: readonly string[];
 }

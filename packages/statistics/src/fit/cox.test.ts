@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { range } from '@scs/protocol/plan';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { seededUniform } from '../numbers/gaussian.ts';
@@ -84,5 +85,5 @@ test.each<[string, (row: PlainRow) => PlainRow, RegExp]>([
   ['all events in one step', (row) => row.with(2, row[2]! / 100), /--until/],
 ])('with %s, the fit is not to be trusted', async (_, change, problem) => {
   for (const rho of [undefined, 2])
-    expect((await fitRows(design, patients(2000, 1).map(change), rho)).problems.join(' ')).toMatch(problem);
+    expect(textsOf((await fitRows(design, patients(2000, 1).map(change), rho)).problems).join(' ')).toMatch(problem);
 });

@@ -1,4 +1,5 @@
 /** The input and the output of each kind's statistics. */
+import type { Note } from '@scs/protocol/core';
 import type { ModelState } from '@scs/protocol/plan';
 import type { FitDesign, FittedModel } from '@scs/planner/formats';
 import type { Estimate, FitStatistics } from '../estimates.ts';
@@ -11,10 +12,14 @@ export interface FitOutcome extends FitDesign {
   readonly countNoise: number;
 }
 
-export interface FitFindings extends Partial<Omit<FitStatistics, 'trusted'>> {
+/** The part that the library's form of a fit shares with the one that has notes. */
+export type FitNumbers = Omit<FitStatistics, 'problems' | 'cautions'>;
+
+export interface FitFindings extends Partial<Omit<FitNumbers, 'trusted'>> {
   readonly people: Estimate;
   readonly incomplete: Estimate;
   readonly model?: FittedModel;
   /** Each is a reason not to trust the fit. */
-  readonly problems: readonly string[];
+  readonly problems: readonly Note[];
+  readonly cautions?: readonly Note[];
 }

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { inner, range, type FitColumn } from '@scs/protocol/plan';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { Estimate } from '../estimates.ts';
@@ -213,6 +214,6 @@ describe.each([undefined, 0.5])('at rho %s, a fit is not to be trusted', (rho) =
   ];
   test.each(cases)('with %s: %s', async (_, kind, columns, rows, problem) => {
     const { trusted, problems } = await fitRows(designOf(kind, ...columns), rows, rho);
-    expect([trusted, problems.join(' ')]).toEqual([false, expect.stringMatching(problem)]);
+    expect([trusted, textsOf(problems).join(' ')]).toEqual([false, expect.stringMatching(problem)]);
   });
 });

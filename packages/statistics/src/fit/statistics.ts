@@ -1,16 +1,16 @@
 /** Turns the last round of a fit into its numbers, and says whether they can be trusted. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { ModelState } from '@scs/protocol/plan';
 import type { FittedModel } from '@scs/planner/formats';
-import type { FitStatistics } from '../estimates.ts';
 import { coxFindings } from './legacy/cox.ts';
 import { regressionFindings } from './legacy/regression.ts';
 import { weightedFindings } from './weighted/findings.ts';
 import { around, mapped } from './estimates.ts';
-import type { FitFindings, FitOutcome } from './findings.ts';
+import type { FitFindings, FitNumbers, FitOutcome } from './findings.ts';
 import { survivalFindings } from './survival.ts';
 import { treeFindings } from './trees.ts';
 
-export interface ModelStatistics extends FitStatistics {
+export interface ModelStatistics extends FitNumbers, Pick<FitFindings, 'problems' | 'cautions'> {
   readonly model?: FittedModel;
 }
 
@@ -21,17 +21,30 @@ const findingsOf = (outcome: FitOutcome): FitFindings => {
   return outcome.training.kind === 'trees' ? treeFindings(outcome) : regressionFindings(outcome);
 };
 
-const roundProblems = ({ columns, training, state }: FitOutcome): string[] => {
+const roundProblems = ({ columns, training, state }: FitOutcome): Note[] => {
   const { name } = columns.at(-1)!;
   if (state.stop === 'labels')
-    return [`${name} has one value, or noise alone explains its rarer one. Change the label, or raise the budget.`];
+    return [
+      noteOf(
+        'constant-label',
+        `${name} has one value, or noise alone explains its rarer one. Change the label, or raise the budget.`,
+        { columns: [name] },
+      ),
+    ];
   if (state.rounds < training.rounds && !state.stop)
     return [
-      `${training.weighted ? 'The fit ended' : 'This is the model'} after round ${state.rounds} of ${training.rounds}. kubectl symphony status of the fit's Task says why it went no further.`,
+      noteOf(
+        'fit-unfinished',
+        `${training.weighted ? 'The fit ended' : 'This is the model'} after round ${state.rounds} of ${training.rounds}. kubectl symphony status of the fit's Task says why it went no further.`,
+      ),
     ];
   const { value = 0, noise = 0 } = state.quality ?? {};
   return value - 2 * noise >= 980
-    ? [`Some feature all but equals ${name}. Remove what is not known before it is.`]
+    ? [
+        noteOf('label-leaked', `Some feature all but equals ${name}. Remove what is not known before it is.`, {
+          columns: [name],
+        }),
+      ]
     : [];
 };
 
@@ -49,7 +62,10 @@ const NOTHING = { people: null, incomplete: null, coefficients: [], curves: [] }
 /** `state` is undefined where the aggregator suppressed it. Never throws. */
 export const statisticsOf = (given: Omit<FitOutcome, 'state'>, state: ModelState | undefined): ModelStatistics => {
   if (!state) {
-    const problem = `The noised count of people without a NULL is below ${given.threshold}. Widen the statement, or raise the budget.`;
+    const problem = noteOf(
+      'fit-suppressed',
+      `The noised count of people without a NULL is below ${given.threshold}. Widen the statement, or raise the budget.`,
+    );
     return { ...NOTHING, trusted: false, problems: [problem] };
   }
   const outcome = { ...given, state };

@@ -1,4 +1,5 @@
 /** Survival curves by group, and their comparison. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import {
   range,
   stepsOf,
@@ -28,12 +29,20 @@ const timeProblems = (
   time: FitColumn,
   { negative, noise }: LifeTables,
   curves: readonly Pick<SurvivalCurve, 'points'>[],
-): string[] => {
+): Note[] => {
   const isCoarse = curves.some(({ points }) =>
     points.some(({ high }, i) => i > 0 && points[i - 1]!.low - high > COARSE_DROP),
   );
-  const coarse = `Many events fall into one step of ${time.step}. End the follow-up earlier with --until, for shorter steps.`;
-  const early = `About ${formatNumber(negative)} people have a negative ${time.name}, and are left out. Check how it is computed, or leave them out with WHERE.`;
+  const coarse = noteOf(
+    'coarse-steps',
+    `Many events fall into one step of ${time.step}. End the follow-up earlier with --until, for shorter steps.`,
+    { columns: [time.name] },
+  );
+  const early = noteOf(
+    'negative-times',
+    `About ${formatNumber(negative)} people have a negative ${time.name}, and are left out. Check how it is computed, or leave them out with WHERE.`,
+    { columns: [time.name] },
+  );
   return [...(negative > 0.5 + 4 * noise ? [early] : []), ...(isCoarse && !isExact(time) ? [coarse] : [])];
 };
 
@@ -86,7 +95,11 @@ export const survivalFindings = ({ columns, training, state, threshold, hasLegac
     .filter((group) => !compared.includes(group))
     .map((group) => {
       const whose = by ? ` with ${by.name} = ${nameOf(group)}` : '';
-      return `Too few ${shown.includes(group) ? 'events' : 'people'}${whose} stand out from the noise. Widen the statement, or raise the budget.`;
+      return noteOf(
+        'faint-curve',
+        `Too few ${shown.includes(group) ? 'events' : 'people'}${whose} stand out from the noise. Widen the statement, or raise the budget.`,
+        { columns: by ? [by.name] : [] },
+      );
     });
   return {
     people: noisedCount(people.values[0]!, people.noise),
@@ -98,7 +111,7 @@ export const survivalFindings = ({ columns, training, state, threshold, hasLegac
 };
 
 /** The reasons not to trust the times of a Cox model. Its saved results keep their verdict. */
-export const lifeTableProblems = (time: FitColumn, table: Measured, threshold: number): string[] => {
+export const lifeTableProblems = (time: FitColumn, table: Measured, threshold: number): Note[] => {
   const tables = lifeTablesOf(table, 1);
   return timeProblems(time, tables, [
     { points: kaplanMeier(tables.groups[0]!, timesOf(time), table.noise, threshold, true) },

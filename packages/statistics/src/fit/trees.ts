@@ -1,4 +1,5 @@
 /** Boosted trees, with thresholds in the units of their columns. */
+import { noteOf } from '@scs/protocol/core';
 import { ONE, roundRho, treesOf, type Tree } from '@scs/protocol/plan';
 import type { ModelTree } from '@scs/planner/formats';
 import { extentOf, featureTerms, termName } from './terms.ts';
@@ -39,9 +40,12 @@ export const treeFindings = ({ columns, training, state, countNoise }: FitOutcom
         trees: treesOf(state.parameters).map((tree) => nodeOf(tree, 0, 0)),
       },
     }),
-    problems: constant.map(
-      (term) =>
+    problems: constant.map((term) =>
+      noteOf(
+        'constant-feature',
         `${termName(term)} varies no more than the noise does. Remove it, narrow its range, or raise the budget.`,
+        { terms: [termName(term)] },
+      ),
     ),
   };
 };

@@ -1,4 +1,5 @@
 /** A finished study with a step of every kind. Its fits are real, and its other numbers made up. */
+import { noteOf } from '@scs/protocol/core';
 import type { FitColumn, FitSpec } from '@scs/protocol/plan';
 import { notesOn } from '@scs/client/fit';
 import {
@@ -88,7 +89,15 @@ const aStatement = (text: string): PrintableAnswer => {
   ];
   const rows = ['north', text].map((ward) => [{ text: ward }, { text: '500', interval: { low: 480, high: 520 } }]);
   const result = { columns, rows, cells: 2, suppressed: [], scaledDown: undefined, clipped: undefined };
-  const table = { title: text, sql: text, result, groupBy: undefined, bounds: [], notes: [text], tasks: [] };
+  const table = {
+    title: text,
+    sql: text,
+    result,
+    groupBy: undefined,
+    bounds: [],
+    notes: [noteOf('cells-suppressed', text)],
+    tasks: [],
+  };
   return { warnings: [], tasks: [], tables: [table] };
 };
 
@@ -156,7 +165,7 @@ export const aStudyResult = async (text: string, isRehearsal: boolean): Promise<
       sql: text,
       spent: { rho: 0.01, percent: 5, privacyLoss },
       tasks: [name],
-      warnings: name === 'adjusted' ? [`${text} did not answer.`] : [],
+      warnings: name === 'adjusted' ? [noteOf('incomplete-result', `${text} did not answer.`)] : [],
     })),
     spent: { rho: 0.08, percent: 40, privacyLoss, runs: isRehearsal ? [] : unused },
   };

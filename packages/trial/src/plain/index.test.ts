@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { tablesOf } from '@scs/protocol/sql';
 import { loadPostgres, type Row } from '@scs/client/postgres';
 import { withTableFile } from '@scs/client/tables';
@@ -85,7 +86,11 @@ test.for<[string, number[], RegExp]>([
 ])('the truth of SELECT %s', { timeout: 30_000 }, async ([text, truths, note]) => {
   const { tables } = await trial.ask({ text: `SELECT ${text}`, name: 'test' }, { budget: 90, noise: false });
   const { result, notes } = tables[0]!;
-  expect(notes.filter((one) => /truth|plain SQL/.test(one)).join(' ')).toMatch(note);
+  expect(
+    textsOf(notes)
+      .filter((one) => /truth|plain SQL/.test(one))
+      .join(' '),
+  ).toMatch(note);
   expect(result.rows.flat().flatMap((value) => value.trial?.truth ?? [])).toEqual(truths);
 });
 

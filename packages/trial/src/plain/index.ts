@@ -2,6 +2,7 @@
  * The truth of a trial: the user's own statement, run by a plain SQL engine on the pooled rows
  * (ADR 0117). Neither the planner nor the executor computes it, so it can show their faults.
  */
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
 import { OTHER_KEY, type PlannedStatement } from '@scs/client/planner';
 import { PostgresError, type Postgres } from '@scs/client/postgres';
@@ -16,7 +17,7 @@ import { plainStatement } from './statement.ts';
 export interface Truth {
   /** A row's truth is in the first of these that has the row. */
   readonly results: readonly StatementResult[];
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
 }
 
 interface Sources {
@@ -37,8 +38,7 @@ const causesIn = (planned: PlannedStatement): string[] =>
       'A percentile is read from a histogram.',
     planned.aggregates.some(({ clipped }) => clipped) &&
       'A many-to-many join keeps a limited number of matches for each row.',
-    planned.notes?.some((note) => note.startsWith('A private search')) &&
-      'The search for cells leaves out rare values.',
+    planned.notes.some(({ code }) => code === 'cells-searched') && 'The search for cells leaves out rare values.',
     /\b(row_number|lag|lead|first_value|last_value|distinct\s+on)\b/i.test(planned.text) &&
       'If rows tie in ORDER BY, each engine may choose another.',
     isSearched(planned) && `Rare values of a free text are grouped as ${OTHER_KEY}.`,
@@ -47,12 +47,14 @@ const causesIn = (planned: PlannedStatement): string[] =>
 const independentTruth = async (planned: PlannedStatement, own: OwnResults, sources: Sources): Promise<Truth> => {
   const { scratch, postgres, tables, stored } = sources;
   const statement = plainStatement(planned.text, tables, postgres);
-  const notes = statement.ownWords.map((word) => `Only SCS has ${word}.`);
+  const notes = statement.ownWords.map((word) => noteOf('only-in-scs', `Only SCS has ${word}.`));
   await scratch.sql.run("SET memory_limit = '1GiB'");
   const pool = await poolOf(scratch.sql, statement, stored);
   const small = await inPostgres(statement, pool, scratch.sql, postgres).catch((cause: unknown) => {
     if (!(cause instanceof PostgresError)) throw cause;
-    notes.push(`PostgreSQL fails on this statement (${cause.message}), so the truth is DuckDB's.`);
+    notes.push(
+      noteOf('truth-by-duckdb', `PostgreSQL fails on this statement (${cause.message}), so the truth is DuckDB's.`),
+    );
   });
   const [first = [], all = first] = small ?? (await inDuckDb(statement, pool, scratch.sql, postgres));
   const limited = shapedLike(own[0], first);
@@ -61,10 +63,11 @@ const independentTruth = async (planned: PlannedStatement, own: OwnResults, sour
   if (difference) {
     const causes = [...(await pool.causes()), ...causesIn(planned)].join(' ');
     const unknown = `The cause is not known, and the truth is ${small ? 'PostgreSQL' : 'DuckDB'}'s. The manual's page on SQL lists where SCS differs.`;
-    notes.push(`Even without noise, SCS would ${difference}. ${causes || unknown}`);
+    notes.push(noteOf('differs-without-noise', `Even without noise, SCS would ${difference}. ${causes || unknown}`));
   }
   const others = own.map((result) => ({ ...result, rows: result.rows.filter(isOfOthers) }));
-  if (others[0]!.rows.length > 0) notes.push(`Only SCS has the row ${OTHER_KEY}, whose truth is its own sum.`);
+  if (others[0]!.rows.length > 0)
+    notes.push(noteOf('only-in-scs', `Only SCS has the row ${OTHER_KEY}, whose truth is its own sum.`));
   return { results: [limited, unlimited, ...others], notes };
 };
 
@@ -75,7 +78,10 @@ export const plainTruth = async (planned: PlannedStatement, own: OwnResults, sou
     sources.scratch.signal.throwIfAborted();
     if (!(cause instanceof Error)) throw cause;
     const [reason] = cause.message.split('\n');
-    const note = `This truth is not independent: it is SCS's own result without noise, because plain SQL failed (${reason}).`;
+    const note = noteOf(
+      'truth-not-independent',
+      `This truth is not independent: it is SCS's own result without noise, because plain SQL failed (${reason}).`,
+    );
     return { results: own, notes: [note] };
   });
 };

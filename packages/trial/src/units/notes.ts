@@ -3,6 +3,7 @@
  * show that, because it mixes the same units.
  */
 import type { SelectStmt } from 'libpg-query';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
 import type { Postgres } from '@scs/client/postgres';
 import { allOf, as, conjuncts, findAll, lastName, walk } from '@scs/client/syntax-tree';
@@ -83,7 +84,7 @@ const haveOtherUnits = (a: Cell, b: Cell): boolean => {
 const differ = ([a, b]: readonly [Cell, Cell]): boolean =>
   haveOtherUnits(a, b) || (a.vault !== b.vault && Math.min(a.rows, b.rows) >= MIN_ROWS && haveOtherScales(a, b));
 
-const noteOn = (cells: readonly Cell[], { column, unit, strata }: Measure): string[] => {
+const noteOn = (cells: readonly Cell[], { column, unit, strata }: Measure): Note[] => {
   const groups = [...Map.groupBy(cells, ({ stratum }) => JSON.stringify(stratum)).values()];
   const [first, ...others] = groups.filter((own) => pairsOf(own).some(differ));
   if (!first) return [];
@@ -97,12 +98,15 @@ const noteOn = (cells: readonly Cell[], { column, unit, strata }: Measure): stri
   const finding = haveOtherUnits(...pair)
     ? `The asked rows mix units of ${column}${where}: its median is ${medians.join(', ')}. Convert ${column} and ${unit}`
     : `The sites differ in ${column}${where}: its median is ${medians.join(', ')}. If their units differ, convert it`;
-  return [printable(`${finding} by a mapping such as computed: [{ column: ${column}, sql: "${column} / FACTOR" }].`)];
+  const text = printable(
+    `${finding} by a mapping such as computed: [{ column: ${column}, sql: "${column} / FACTOR" }].`,
+  );
+  return [noteOf('units-differ', text, { columns: [column], sites: [...new Set(pair.map(({ vault }) => vault))] })];
 };
 
 const notesOn = async (measure: Measure, statement: PlainStatement, pool: Pool, { scratch, postgres }: Sources) => {
   const { whole, asked } = queriesOf(measure, statement.select, postgres);
-  const from = async (select: SelectStmt, tables = pool.tables): Promise<string[]> => {
+  const from = async (select: SelectStmt, tables = pool.tables): Promise<Note[]> => {
     const [rows = []] = await inDuckDb({ ...statement, select }, { ...pool, tables }, scratch.sql, postgres);
     const cells = rows.map(([count, quartiles, vault, unit, ...stratum]): Cell => {
       const [low = 0, median = 0, high = 0] = JSON.parse(quartiles!) as number[];
@@ -117,9 +121,9 @@ const notesOn = async (measure: Measure, statement: PlainStatement, pool: Pool, 
 };
 
 /** `text` is one statement that the planner has accepted. */
-export const unitNotes = async (text: string, sources: Sources): Promise<string[]> => {
+export const unitNotes = async (text: string, sources: Sources): Promise<Note[]> => {
   const { scratch, postgres, tables, stored } = sources;
-  const notes: string[] = [];
+  const notes: Note[] = [];
   try {
     const statement = plainStatement(text, tables, postgres);
     const measures = measuresOf(statement).filter(
@@ -133,7 +137,9 @@ export const unitNotes = async (text: string, sources: Sources): Promise<string[
   } catch (cause) {
     scratch.signal.throwIfAborted();
     if (!(cause instanceof Error)) throw cause;
-    notes.push(`The sites' units could not be compared (${cause.message.split('\n')[0]}).`);
+    notes.push(
+      noteOf('units-not-compared', `The sites' units could not be compared (${cause.message.split('\n')[0]}).`),
+    );
   }
-  return [...new Set(notes)];
+  return distinctNotes(notes);
 };

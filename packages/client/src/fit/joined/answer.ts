@@ -1,4 +1,5 @@
 /** Turns the answer of a lookalike's join into the fit that is printed, with its model file. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { inner } from '@scs/protocol/plan';
 import type { Estimate } from '@scs/statistics/estimates';
 import type { LookalikeDesign, ModelTerm } from '@scs/planner/formats';
@@ -23,8 +24,11 @@ import type { PrintableAnswer } from '../../sql/output/printable-answer.ts';
 import type { FitAnswer } from '../answer.ts';
 
 const NOTES = [
-  'The model ranks people. Its coefficients have no intervals, and its score is only roughly a probability.',
-  'The intervals of counts and means cover noise alone. People with a NULL are left out.',
+  noteOf(
+    'ranking-model',
+    'The model ranks people. Its coefficients have no intervals, and its score is only roughly a probability.',
+  ),
+  noteOf('interval-meaning', 'The intervals of counts and means cover noise alone. People with a NULL are left out.'),
 ];
 const NO_INFERENCE = { incomplete: null, coefficients: [], curves: [] };
 
@@ -33,17 +37,29 @@ const meanIn = (term: ModelTerm, { value, deviation }: Noised): Estimate => {
   return mapped(around(value, deviation), (share) => low + width * Math.min(1, Math.max(0, share)));
 };
 
-const problemsOf = ({ label, terms }: LookalikeDesign, { isClear, hiddenTerms }: Discriminant): string[] => {
-  const hidden = hiddenTerms.map((i) => termName(terms[i]!)).join(', ');
-  const unclear = `Noise and chance may explain how the people with ${label} differ. Select other features, or raise the budget.`;
-  const collinear = `Noise hides the spread of ${hidden}. Leave out what nearly repeats a feature or the label, narrow the ranges, or raise the budget.`;
-  return [...(isClear ? [] : [unclear]), ...(hidden ? [collinear] : [])];
+const problemsOf = ({ label, terms }: LookalikeDesign, { isClear, hiddenTerms }: Discriminant): Note[] => {
+  const hidden = hiddenTerms.map((i) => termName(terms[i]!));
+  const unclear = noteOf(
+    'no-clear-difference',
+    `Noise and chance may explain how the people with ${label} differ. Select other features, or raise the budget.`,
+    { columns: [label] },
+  );
+  const collinear = noteOf(
+    'effect-hidden',
+    `Noise hides the spread of ${hidden.join(', ')}. Leave out what nearly repeats a feature or the label, narrow the ranges, or raise the budget.`,
+    { terms: hidden },
+  );
+  return [...(isClear ? [] : [unclear]), ...(hidden.length > 0 ? [collinear] : [])];
 };
 
 const statisticsOf = (design: LookalikeDesign, moments: Moments | undefined): ModelStatistics => {
   const { label, terms } = design;
   if (!moments) {
-    const problem = `Too few people have ${label}, or too few lack it. Ask for the overlap with --usage training, to see how many match and consent.`;
+    const problem = noteOf(
+      'fit-suppressed',
+      `Too few people have ${label}, or too few lack it. Ask for the overlap with --usage training, to see how many match and consent.`,
+      { columns: [label] },
+    );
     return { ...NO_INFERENCE, people: null, trusted: false, problems: [problem] };
   }
   const { yes, no } = moments;

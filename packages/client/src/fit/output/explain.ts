@@ -1,5 +1,5 @@
 /** Prints a fit's cost and the expected width of its intervals, before anything is paid. */
-import { formatSym } from '@scs/protocol/core';
+import { formatSym, textsOf } from '@scs/protocol/core';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
 import { formatNumber } from '@scs/statistics/numbers';
@@ -20,7 +20,7 @@ export const fitExplanationOf = (quote: FitQuote): FitExplanation => {
     price: formatSym(cost.price),
     budget: { rho: cost.rho, epochRho, leftRho },
     privacyLoss: cost.privacyLoss,
-    warnings: [...(obstacle ? [obstacle.message] : []), ...warnings],
+    warnings: [...(obstacle ? [obstacle.message] : []), ...textsOf(warnings)],
     ...forecast,
   };
 };

@@ -1,5 +1,7 @@
 /** A fit for the terminal. The console shows the same tables. */
-import type { Coefficient, Estimate, FitStatistics, SurvivalCurve } from '@scs/statistics/estimates';
+import { textsOf } from '@scs/protocol/core';
+import type { Coefficient, Estimate, SurvivalCurve } from '@scs/statistics/estimates';
+import type { FitNumbers } from '@scs/statistics/fit';
 import { formatRoughly } from '@scs/statistics/numbers';
 import { taskNotes } from '../../sql/output/notes.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
@@ -38,7 +40,7 @@ const coefficientColumns = (coefficients: readonly Coefficient[], plain: readonl
   ];
 };
 
-const testTable = ({ jointTests = [] }: FitStatistics): FitTable => {
+const testTable = ({ jointTests = [] }: FitNumbers): FitTable => {
   const column = columnsOver(jointTests);
   const columns = [
     ...column('joint test', ({ of }) => of, false),
@@ -94,7 +96,7 @@ const ratioText = (ratio: NonNullable<SurvivalCurve['hazardRatio']>): string =>
   ratio.low === ratio.high ? '1' : `${estimateText(ratio, true)} until ${formatRoughly(ratio.until)}`;
 
 /** `at` is the index of the time whose survival is shown. */
-const curveTable = (title: string, { curves, logRank }: FitStatistics, by: string, at: number): FitTable => {
+const curveTable = (title: string, { curves, logRank }: FitNumbers, by: string, at: number): FitTable => {
   const column = columnsOver(curves);
   const survival = `survival at ${formatRoughly(curves[0]?.points[at]?.time ?? 0)}`;
   return {
@@ -186,7 +188,7 @@ export const summaryLines = ({ statistics, withoutNoise }: FitAnswer, opening: s
 export const fitLines = (answer: FitAnswer, now: Date): string[] => {
   const { fit, statistics, notes } = answer;
   const sections = [
-    fitWarnings(answer),
+    textsOf(fitWarnings(answer)),
     summaryLines(answer, `${fitTitle(fit, statistics.lookalike !== undefined)},`),
     statistics.curves.length > 0 ? curveChart(statistics.curves, fit.time ?? '') : [],
     ...fitTables(answer).map(({ title, columns, below }) => [
@@ -194,8 +196,8 @@ export const fitLines = (answer: FitAnswer, now: Date): string[] => {
       ...tableLines(columns),
       ...below,
     ]),
-    statistics.people ? notes.map((note) => `- ${note}`) : [],
-    taskNotes({ ...answer, tables: [] }, now),
+    statistics.people ? textsOf(notes).map((note) => `- ${note}`) : [],
+    textsOf(taskNotes({ ...answer, tables: [] }, now)),
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 };

@@ -121,7 +121,10 @@ export const ask = async (
   const answered = report.statements.map((planned) => {
     const answers = planned.aggregates.flatMap(({ key }) => answerTo(key) ?? []);
     // A fresh answer is printed from the same form as one that is opened later.
-    return { statement: printableStatement(presentedStatement(planned), answers), answers };
+    return {
+      statement: { ...printableStatement(presentedStatement(planned), answers), notes: planned.notes },
+      answers,
+    };
   });
   const statements: AnsweredStatement[] = [];
   for (const [i, { statement, answers }] of answered.entries()) {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiException } from '@kubernetes/client-node';
 import { afterAll, expect, test, vi } from 'vitest';
+import { noteOf } from '@scs/protocol/core';
 import { generateSealKey } from '@scs/proto';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { tablesOf, withSources } from '@scs/protocol/sql';
@@ -116,7 +117,7 @@ test.each([
     await opened.of(task, async () => ({ release, vaults: SERVING, resolved }));
     const vaults = quoteContext.vaults.map((vault) => ({ ...vault, unsupplied }));
     const [stored] = await clusterRunner(connection, { ...quoteContext, vaults }).stored();
-    const warned = { ...release, outdated: expect.stringContaining('--fresh') };
+    const warned = { ...release, outdated: noteOf('outdated-result', expect.stringContaining('--fresh')) };
     expect(await stored!.open()).toEqual(isReused ? warned : undefined);
   },
 );
@@ -153,7 +154,7 @@ test.each([
   const later = await aRunner(undefined, catalogue, { first, last: now });
   Object.assign(later.task.metadata, { annotations: createTask.mock.calls[0]![0].metadata.annotations });
   const release = await reopened(later);
-  expect(release!.outdated).toEqual(warns ? expect.stringContaining(`alder/shoppers until ${now}`) : undefined);
+  expect(release!.outdated?.text).toEqual(warns ? expect.stringContaining(`alder/shoppers until ${now}`) : undefined);
 });
 
 test.each([

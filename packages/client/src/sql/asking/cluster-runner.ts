@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { formatEpsilon, formatSym, once, parseEpsilon, RecentCache } from '@scs/protocol/core';
+import { formatEpsilon, formatSym, noteOf, once, parseEpsilon, RecentCache, textsOf } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
 import { reportOf } from '@scs/protocol/plan';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
@@ -200,8 +200,8 @@ const storedTasks = async (
       if (!isEnough || !resolved || !readsSameColumns(resolved, tables)) return undefined;
       if (isSuppliedSince(release.coverage, vaults)) return undefined;
       const later = laterPeriodWarning(task, release.createdAt, vaults) ?? [];
-      const outdated = [storedWithGaps(release.task, release.coverage), later].flat().join(' ');
-      return outdated === '' ? release : { ...release, outdated };
+      const outdated = [textsOf(storedWithGaps(release.task, release.coverage)), later].flat().join(' ');
+      return outdated === '' ? release : { ...release, outdated: noteOf('outdated-result', outdated) };
     } catch (error) {
       // Paying again is right only if the stored result is of no use, and not if it is out of
       // reach.

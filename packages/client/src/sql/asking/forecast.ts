@@ -1,4 +1,5 @@
 /** The error that each column of a statement will have, before anything is paid. */
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
 import { withoutMiddles } from '@scs/planner/formats';
 import {
@@ -29,7 +30,8 @@ import { rhoFor } from './request.ts';
 import type { ReleasedAnswer } from './stored/reuse.ts';
 import { finalBudgets } from './tasks.ts';
 
-export interface StatementForecast extends Omit<Explanation['statements'][number], 'title' | 'sql'> {
+export interface StatementForecast extends Omit<Explanation['statements'][number], 'title' | 'sql' | 'warnings'> {
+  readonly warnings: readonly Note[];
   readonly statement: PlannedStatement;
 }
 export type ColumnForecast = StatementForecast['columns'][number];
@@ -45,7 +47,7 @@ const relativeError = (cells: number, { sum, rho }: SumBudget, people: number, d
 
 const cellsText = (cells: number): string => `${cells.toLocaleString('en-US')} ${cells === 1 ? 'cell' : 'cells'}`;
 
-const warningsOf = (budget: AggregateBudget, preparation: Preparation, population: number | undefined): string[] => {
+const warningsOf = (budget: AggregateBudget, preparation: Preparation, population: number | undefined): Note[] => {
   const { aggregate } = budget;
   const { draws, threshold } = preparation.setting;
   const histograms = histogramsOf(aggregate, preparation).values();
@@ -65,11 +67,17 @@ const warningsOf = (budget: AggregateBudget, preparation: Preparation, populatio
   // A person who is in the root of the cells counts as the root of that in all of them together.
   const weight = aggregate.sums[0]!.maxNorm <= 1 ? 1 : cells ** 0.25;
   const filled = Math.floor((people * weight) / threshold);
-  const warnings = drowned.map(
-    ({ sum }) =>
+  const warnings = drowned.map(({ sum }) =>
+    noteOf(
+      'noise-expected',
       `Noise will probably drown ${sum.label}, with ${peopleText} over ${cellsText(cells)}. Use fewer cells or more budget.`,
+      { columns: [sum.label] },
+    ),
   );
-  const sparse = `A cell needs ${threshold} people to be shown, so ${peopleText} will probably fill no more than ${filled} of ${cellsText(cells)}.${cells > 1 ? ' Use coarser cells.' : ''}`;
+  const sparse = noteOf(
+    'suppression-expected',
+    `A cell needs ${threshold} people to be shown, so ${peopleText} will probably fill no more than ${filled} of ${cellsText(cells)}.${cells > 1 ? ' Use coarser cells.' : ''}`,
+  );
   return filled < cells ? [...warnings, sparse] : warnings;
 };
 
@@ -134,7 +142,7 @@ export const forecast = (preparation: Preparation, population?: number, period?:
       columns: columns.filter(({ measures }) => measures.length > 0).map((column) => columnOf(statement, column)),
       warnings: [
         ...statement.warnings,
-        ...(period ? new Set(report.tables.flatMap((table) => periodWarnings(statement, table, period))) : []),
+        ...(period ? distinctNotes(report.tables.flatMap((table) => periodWarnings(statement, table, period))) : []),
         ...asked.flatMap((budget) => warningsOf(budget, preparation, population)),
       ],
     };

@@ -1,4 +1,5 @@
 /** Warns of a statement that reads days for which the Vaults say that they have no records. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { formatDay, parseDay, type Table } from '@scs/protocol/sql';
 import { assuming, column, scan, valuesOf, type Facts, type PlannedStatement, type RelationTree } from '@scs/planner';
 
@@ -22,22 +23,24 @@ const scansIn = (relation: RelationTree, table: Table): Facts[] => {
 };
 
 /** A period names no column, so a table with several dates gets no warning. */
-export const periodWarnings = ({ aggregates }: PlannedStatement, table: Table, period: StatedPeriod): string[] => {
+export const periodWarnings = ({ aggregates }: PlannedStatement, table: Table, period: StatedPeriod): Note[] => {
   const [date, ...otherDates] = table.columns.filter(({ type }) => type === 'date');
   if (!date || otherDates.length > 0) return [];
   const first = parseDay(period.first) ?? -Infinity;
   const last = parseDay(period.last) ?? Infinity;
   const covered = `The Vaults say that they cover ${period.first} to ${period.last}`;
+  const warning = (days: string): Note =>
+    noteOf('outside-period', `${covered}, and this reads ${days}.`, { table: table.name, columns: [date.name] });
   return aggregates
     .flatMap(({ relation }) => scansIn(relation, table))
     .flatMap((facts) => {
       const { low, high } = valuesOf(column(date.name), facts);
       if (low > high) return [];
-      if (high < first || low > last) return [`${covered}, and this reads none of those days.`];
+      if (high < first || low > last) return [warning('none of those days')];
       const outside = [
         ...(Number.isFinite(low) && low < first ? [`from ${formatDay(low)}`] : []),
         ...(Number.isFinite(high) && high > last ? [`up to ${formatDay(high)}`] : []),
       ];
-      return outside.length > 0 ? [`${covered}, and this reads days ${outside.join(' ')}.`] : [];
+      return outside.length > 0 ? [warning(`days ${outside.join(' ')}`)] : [];
     });
 };

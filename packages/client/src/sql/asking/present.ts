@@ -1,4 +1,5 @@
 /** Writes down what printing needs of planned statements, as the presentation of their Task. */
+import { textsOf } from '@scs/protocol/core';
 import { searchesKeys, type ReportPlan } from '@scs/protocol/sql';
 import type { Presentation, PresentedStatement } from '@scs/planner/formats';
 import type { PlannedStatement } from '@scs/planner';
@@ -48,7 +49,7 @@ export const presentedStatement = (statement: PlannedStatement): PresentedStatem
     refinesCells: true,
     allowsForSelection: true,
     statesBounds: true,
-    ...(statement.notes?.length && { notes: statement.notes, mayBeBiased: statement.mayBeBiased }),
+    ...(statement.notes.length > 0 && { notes: textsOf(statement.notes), mayBeBiased: statement.mayBeBiased }),
     ...(statement.lookalike && { lookalike: statement.lookalike }),
   };
 };

@@ -1,5 +1,5 @@
 /** Reads a table's Vaults, the budget that is left, and prices from the policy and the cluster. */
-import { formatSym, rhoOfEpsilon } from '@scs/protocol/core';
+import { formatSym, noteOf, rhoOfEpsilon, type Note } from '@scs/protocol/core';
 import { overlapOf, type Policy, type Usage } from '@scs/protocol/governance';
 import { noiseDraws, type NoiseShares } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
@@ -83,9 +83,9 @@ export interface QuoteContext {
   /** Set if the Vaults' rules for this submitter leave no quorum. */
   readonly ruleObstacle?: ScsError | undefined;
   /** These say whose approval is needed, and which Vaults will refuse or lack a column. */
-  readonly ruleWarnings?: readonly string[];
-  /** Those of them that are about an approval. */
-  readonly approvalWarnings?: readonly string[];
+  readonly ruleWarnings?: readonly Note[];
+  /** Whether an owner has yet to approve the question. */
+  readonly lacksApproval?: boolean;
 }
 
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
@@ -205,14 +205,26 @@ export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string 
  * A join's result is complete without the Vaults that it lacks, so only its quote can name them.
  * Any other asker may want to wait for an owner's permission, as after a change of keys.
  */
-const lackWarnings = ({ able, unable }: VaultAvailability, isJoined: boolean): string[] => {
+const lackWarnings = ({ able, unable }: VaultAvailability, isJoined: boolean): Note[] => {
   const named = isJoined ? unable : unable.filter(({ reason }) => reason === 'ActorNotPermitted');
-  return named.length > 0 && able.length > 0 ? [`The answer will lack ${missingText(named)}.`] : [];
+  return named.length > 0 && able.length > 0
+    ? [
+        noteOf('vaults-lacking', `The answer will lack ${missingText(named)}.`, {
+          sites: named.map(({ vault }) => vault),
+        }),
+      ]
+    : [];
 };
 
 /** Names the Vaults that will not answer, or not yet. */
-export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarnings = [] }: QuoteContext): string[] => [
-  ...(absent ? [`These Vaults offer only other tables, and are not asked: ${absent.join(', ')}.`] : []),
+export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarnings = [] }: QuoteContext): Note[] => [
+  ...(absent
+    ? [
+        noteOf('vaults-not-asked', `These Vaults offer only other tables, and are not asked: ${absent.join(', ')}.`, {
+          sites: absent,
+        }),
+      ]
+    : []),
   ...(availability ? lackWarnings(availability, terms.joined !== undefined) : []),
   ...(availability ? awayWarnings(availability, quorum, terms.joined ? undefined : '--quorum') : []),
   ...ruleWarnings,

@@ -1,4 +1,5 @@
 /** The price of a report, its expected errors, and the reason why asking it would fail. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { costProblem } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
@@ -25,17 +26,21 @@ export interface Quote {
   /** The reason why asking would fail. */
   readonly obstacle: ScsError | undefined;
   /** These say why the answer may be of little use, and which Vaults a join lacks. */
-  readonly warnings: readonly string[];
-  /** The one of them that says how long the budget lasts. */
-  readonly paceWarning?: string | undefined;
+  readonly warnings: readonly Note[];
   readonly isStored: boolean;
 }
 
-const roundedBounds = ({ budgets, known }: Preparation): string[] =>
+const roundedBounds = ({ budgets, known }: Preparation): Note[] =>
   budgets.flatMap(({ aggregate, sums }) =>
     sums
       .filter(({ source, bound }, i) => source === 'given' && bound !== known.given.get(aggregate.sumKeys[i]!))
-      .map(({ sum, bound }) => `The bound of ${sum.label} is ${boundText(bound)}, the next one that approvals allow.`),
+      .map(({ sum, bound }) =>
+        noteOf(
+          'bound-rounded',
+          `The bound of ${sum.label} is ${boundText(bound)}, the next one that approvals allow.`,
+          { columns: [sum.label] },
+        ),
+      ),
   );
 
 /** Without a runner, no answer is stored. Pays nothing. Throws ScsError. */
@@ -61,7 +66,6 @@ export const quoteOf = async (
       ...(pace ? [pace] : []),
       ...forecastIn(preparation, quoteContext).flatMap(({ warnings }) => warnings),
     ],
-    paceWarning: pace,
     isStored: requests.length === 0,
   };
 };

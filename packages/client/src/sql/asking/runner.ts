@@ -1,6 +1,7 @@
 /**
  * The port through which reports become Tasks. The asking logic knows nothing else of a cluster.
  */
+import type { Note } from '@scs/protocol/core';
 import type { NoiseShares } from '@scs/protocol/plan';
 import type { ReportPlan } from '@scs/protocol/sql';
 import type { Presentation } from '@scs/planner/formats';
@@ -27,7 +28,7 @@ export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'his
   readonly joined?: readonly string[] | undefined;
   readonly noiseShares?: NoiseShares | undefined;
   /** Set on a stored result: the warning that a Vault has announced a later period since. */
-  readonly outdated?: string | undefined;
+  readonly outdated?: Note | undefined;
   readonly numbers: readonly (bigint | null)[];
   /** With a cap, the last number counts the people above it. */
   readonly recordCap?: number | undefined;

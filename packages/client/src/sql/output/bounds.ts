@@ -1,4 +1,5 @@
 /** Names the bounds of clipped numbers in the user's terms, and warns where they may mislead. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { ResultColumn, ShownValue, StatedBound, StatementResult } from '@scs/statistics/answer';
 import { NOTABLE } from '@scs/statistics/tuning';
 import { formatRoughly } from '@scs/statistics/numbers';
@@ -52,7 +53,7 @@ export const boundLines = ({ columns, rows }: StatementResult): string[] => {
   );
 };
 
-export const limitNotes = ({ columns, scaledDown, cells, suppressed }: StatementResult): string[] => {
+export const limitNotes = ({ columns, scaledDown, cells, suppressed }: StatementResult): Note[] => {
   const bounds = suppressed.length < cells ? columns.flatMap((column) => column.bounds ?? []) : [];
   const far = Map.groupBy(
     bounds.filter(({ isFarBelowLimit }) => isFarBelowLimit),
@@ -60,11 +61,19 @@ export const limitNotes = ({ columns, scaledDown, cells, suppressed }: Statement
   );
   const notes = [...far].map(([sum, [first]]) => {
     const { norm } = first!.limit!;
-    return `The total may be higher: the table allows a person ${amountText(first!, norm)}, far above the bound, and noise can hide a few such people. --bound "${sum}=${Math.ceil(norm)}" counts them, with more noise.`;
+    return noteOf(
+      'bound-far-below-limit',
+      `The total may be higher: the table allows a person ${amountText(first!, norm)}, far above the bound, and noise can hide a few such people. --bound "${sum}=${Math.ceil(norm)}" counts them, with more noise.`,
+      { columns: [sum] },
+    );
   });
   if (!scaledDown || !bounds.some(({ isExceeded }) => isExceeded)) return notes;
   return [
     ...notes,
-    `${peopleText(scaledDown)} have more rows than the table declares, and count only in part. To count them in full, raise its maxRows.`,
+    noteOf(
+      'max-rows-exceeded',
+      `${peopleText(scaledDown)} have more rows than the table declares, and count only in part. To count them in full, raise its maxRows.`,
+      { columns: bounds.filter(({ isExceeded }) => isExceeded).map(({ sum }) => sum) },
+    ),
   ];
 };

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { unitsOf } from '@scs/protocol/sql';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { cappedPeople, cappedWarning } from './capped.ts';
@@ -20,7 +21,7 @@ test.for([
 ])('B4: the warning for a noised count of $count capped people', ({ count, value, warning }) => {
   const release = { ...RELEASE, recordCap: 100_000, numbers: [null, count * unitsOf('1').bound] };
   expect(cappedPeople(release)?.value).toBe(value);
-  expect(cappedWarning(release).join()).toMatch(warning);
+  expect(textsOf(cappedWarning(release)).join()).toMatch(warning);
 });
 
 test('X4: a result without a cap has no count', () =>

@@ -1,4 +1,5 @@
 /** The people whom a Task left out, because they had more records than the cap (rule B4). */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { noiseDraws } from '@scs/protocol/plan';
 import { readCapped, type Estimate } from '@scs/protocol/sql';
 import { mostPeople, type People } from '@scs/statistics/answer';
@@ -19,9 +20,12 @@ export const hasCappedPeople = (release: ReleasedTask): boolean => {
   return count !== undefined && count.values[0]! > CLEAR_DEVIATIONS * count.deviation;
 };
 
-export const cappedWarning = (release: ReleasedTask): string[] => {
+export const cappedWarning = (release: ReleasedTask): Note[] => {
   if (!hasCappedPeople(release)) return [];
   return [
-    `${peopleText(cappedPeople(release)!)} are left out, because each has more than ${formatNumber(release.recordCap!)} records in the tables read. So the numbers may be biased. Ask the Vaults' owners whether one ID stands for many people.`,
+    noteOf(
+      'people-capped',
+      `${peopleText(cappedPeople(release)!)} are left out, because each has more than ${formatNumber(release.recordCap!)} records in the tables read. So the numbers may be biased. Ask the Vaults' owners whether one ID stands for many people.`,
+    ),
   ];
 };

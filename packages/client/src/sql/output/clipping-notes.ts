@@ -1,4 +1,5 @@
 /** The sentences that say what clipping did to an answer, and how much (ADR 0096). */
+import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import type { AddedBack, NoEstimate, People, StatementResult } from '@scs/statistics/answer';
 import { formatNumber } from '@scs/statistics/numbers';
 
@@ -14,18 +15,24 @@ const REASONS: Readonly<Record<NoEstimate, string>> = {
 };
 
 /** This is the gravest note. */
-export const biasNotes = ({ scaling, scaledDown }: StatementResult): string[] => {
+export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): Note[] => {
   const reasons = (scaling?.withoutEstimate ?? []).map((reason) => REASONS[reason]);
   if (reasons.length === 0) return [];
   const who = scaledDown ? peopleText(scaledDown).toLowerCase() : 'some people';
-  return [`May be biased: ${who} were clipped, and nothing is added back for them. ${reasons.join(' ')}`];
+  return [
+    noteOf(
+      'clipping-uncorrected',
+      `May be biased: ${who} were clipped, and nothing is added back for them. ${reasons.join(' ')}`,
+      { columns: columns.filter(({ noiseOnly }) => noiseOnly).map(({ name }) => name) },
+    ),
+  ];
 };
 
 /** Estimates of people have one significant digit, or two from a hundred on. */
 const roughPeople = (people: number): string =>
   formatNumber(Number(Math.max(2, people).toPrecision(people < 100 ? 1 : 2)));
 
-const addedBackNote = (sums: readonly AddedBack[], isShared: boolean): string[] => {
+const addedBackNote = (sums: readonly AddedBack[], isShared: boolean): Note[] => {
   const [first] = sums;
   if (!first) return [];
   const percents = sums.map(({ share }) => Math.max(1, Math.round(100 * share)));
@@ -34,23 +41,29 @@ const addedBackNote = (sums: readonly AddedBack[], isShared: boolean): string[] 
   const people = roughPeople(Math.max(...sums.map((sum) => sum.people)));
   const together = isShared ? ' All cells share that correction, so they err together.' : '';
   return [
-    `${subject} an estimated ${range} % for about ${people} people who were clipped.${together} No interval allows for a few people far above all others.`,
+    noteOf(
+      'clipping-corrected',
+      `${subject} an estimated ${range} % for about ${people} people who were clipped.${together} No interval allows for a few people far above all others.`,
+      { columns: sums.map(({ sum }) => sum) },
+    ),
   ];
 };
 
-const noteAbout = (sums: readonly string[], sentence: (names: string) => string): string[] =>
-  sums.length > 0 ? [sentence(sums.join(', '))] : [];
+const noteAbout = (code: NoteCode, sums: readonly string[], sentence: (names: string) => string): Note[] =>
+  sums.length > 0 ? [noteOf(code, sentence(sums.join(', ')), { columns: sums })] : [];
 
-export const estimateNotes = ({ scaling, columns, rows }: StatementResult): string[] =>
+export const estimateNotes = ({ scaling, columns, rows }: StatementResult): Note[] =>
   scaling
     ? [
         ...noteAbout(
+          'hidden-outliers',
           scaling.withOutliers,
           (sums) =>
             `Noise may hide outliers that hold part of ${sums}. The intervals are wider for that, and still hold less often than 95 % if some lie very far out. To rule them out, declare a narrow range and ${columns.some(({ bounds }) => bounds) ? 'a low maxRows' : 'rows: one-per-subject'}, or put CASE WHEN x IS NOT NULL THEN least(x, LIMIT) END around each person's value or count.`,
         ),
         ...addedBackNote(scaling.addedBack, rows.length > 1 && columns.some(({ bounds }) => bounds)),
         ...noteAbout(
+          'both-signs',
           scaling.withBothSigns,
           (sums) =>
             `People add to ${sums} with both signs. The part of the heaviest can't be added back, and widens the intervals on both sides.`,

@@ -1,5 +1,5 @@
 /** Prints a report's cost and accuracy before anything is paid. */
-import { formatEpsilon, formatSym } from '@scs/protocol/core';
+import { formatEpsilon, formatSym, textsOf } from '@scs/protocol/core';
 import { noiseSharesText } from '@scs/protocol/plan';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
@@ -41,7 +41,7 @@ const statementLines = ({ statement, cells, storedIn, columns, warnings }: State
       : `${cells} ${cells === 1 ? 'cell' : 'cells'}${stored}`,
     ...(columns.length > 0 ? tableLines([0, 1].map((i) => ({ cells: rows.map((row) => row[i]!) }))) : []),
     ...(carried ? [`A person's row ${room} ${carried} in each Vault.`] : []),
-    ...warnings.map((warning) => `Warning: ${warning}`),
+    ...textsOf(warnings).map((warning) => `Warning: ${warning}`),
   ];
 };
 
@@ -111,7 +111,7 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
     ...(noiseShares ? [line('shared noise', noiseSharesText(noiseShares, vaults.length))] : []),
     line('privacy loss', personLossText(privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
-    ...leftOutWarnings(quoteContext).map((warning) => line('warning', warning)),
+    ...textsOf(leftOutWarnings(quoteContext)).map((warning) => line('warning', warning)),
     ...(obstacle ? [line('warning', obstacle.message)] : []),
     ...forecastLines(preparation, quoteContext),
   ];
@@ -145,11 +145,12 @@ export const explainJson = (preparation: Preparation, quoteContext: QuoteContext
     },
     privacyLoss,
     threshold: quoteContext.setting.threshold,
-    warnings: obstacle ? [obstacle.message] : [...(quoteContext.ruleWarnings ?? [])],
+    warnings: obstacle ? [obstacle.message] : textsOf(quoteContext.ruleWarnings ?? []),
     statements: forecastIn(preparation, quoteContext).map(({ statement, ...rest }) => ({
       title: statement.title,
       sql: statement.text,
       ...rest,
+      warnings: textsOf(rest.warnings),
     })),
   };
 };
@@ -157,5 +158,5 @@ export const explainJson = (preparation: Preparation, quoteContext: QuoteContext
 /** A quote's obstacle may also be the session's cap. */
 export const explanationOf = (quote: Pick<Quote, 'preparation' | 'quoteContext' | 'obstacle'>): Explanation => ({
   ...explainJson(quote.preparation, quote.quoteContext),
-  warnings: quote.obstacle ? [quote.obstacle.message] : [...(quote.quoteContext.ruleWarnings ?? [])],
+  warnings: quote.obstacle ? [quote.obstacle.message] : textsOf(quote.quoteContext.ruleWarnings ?? []),
 });

@@ -1,5 +1,5 @@
 /** An answer as plain objects. In JSON, the open end of an interval is null. */
-import { formatEpsilon } from '@scs/protocol/core';
+import { formatEpsilon, textsOf } from '@scs/protocol/core';
 import type { ResultColumn, ResultValue } from '@scs/statistics/answer';
 import type { AnsweringTask, PlainAnswer, Row, Statement } from '../../api/answer.ts';
 import { boundPhrase } from './bounds.ts';
@@ -57,7 +57,7 @@ const statementJson = (table: PrintableTable): Statement => {
     })),
     bounds,
     tasks: tasks.map(({ task }) => task),
-    notes,
+    notes: textsOf(notes),
   };
 };
 
@@ -82,7 +82,7 @@ const taskJson = (printable: PrintableTask, now: Date): AnsweringTask => {
 };
 
 export const answerOf = ({ warnings, tables, tasks }: PrintableAnswer, now: Date): PlainAnswer => ({
-  warnings,
+  warnings: textsOf(warnings),
   statements: tables.map(statementJson),
   tasks: tasks.map((task) => taskJson(task, now)),
 });

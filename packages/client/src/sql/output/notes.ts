@@ -1,9 +1,9 @@
 /** The sentences beside an answer: what is missing from it, what is biased, and what it cost. */
 import { identifierName } from '@scs/protocol/catalogue';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
-import { coverageWarning } from '@scs/protocol/task';
 import { personLossText } from '@scs/protocol/privacy';
-import { isPilot, PILOT_CAVEAT } from '@scs/protocol/governance';
+import { isPilot } from '@scs/protocol/governance';
 import { clipsWithinLimit, populationOf, type PrintableStatement, type StatementResult } from '@scs/statistics/answer';
 import { countsValues, foundKeysIn, OTHER_KEY } from '@scs/planner/formats';
 import { dominantPart } from '../asking/bounds/dominant-cell.ts';
@@ -15,6 +15,7 @@ import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable
 import { rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
 import { estimateNotes, biasNotes, peopleText } from './clipping-notes.ts';
+import { incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
 
 const MAX_NAMED_CELLS = 6;
 
@@ -24,7 +25,7 @@ export const releasesOf = (statements: readonly AnsweredStatement[]): ReleasedTa
   ).values(),
 ];
 
-export const suppressedCellsNote = (
+export const suppressedCellsText = (
   { suppressed, cells, hasFaintCells }: StatementResult,
   threshold: number | string,
 ): string => {
@@ -35,16 +36,22 @@ export const suppressedCellsNote = (
   return `${suppressed.length} of ${cells} cells ${suppressed.length === 1 ? 'is' : 'are'} suppressed${which}, because ${why}.`;
 };
 
-const suppressionNote = ({ statement, answers, result }: AnsweredStatement): string[] => {
+const suppressionNote = ({ statement, answers, result }: AnsweredStatement): Note[] => {
   if (result.suppressed.length === 0) return [];
-  const note = suppressedCellsNote(result, Math.max(...answers.map(({ release }) => release.threshold)));
+  const text = suppressedCellsText(result, Math.max(...answers.map(({ release }) => release.threshold)));
   const withheld = result.columns.filter((_, i) => result.rows.some((row) => row[i]!.isWithheld));
   if (withheld.length > 0)
     return [
-      `${note} The others would mislead, so ${withheld.map(({ name }) => name).join(', ')} is withheld. Group more coarsely, or list the common values in WHERE.`,
+      noteOf(
+        'column-withheld',
+        `${text} The others would mislead, so ${withheld.map(({ name }) => name).join(', ')} is withheld. Group more coarsely, or list the common values in WHERE.`,
+        { columns: withheld.map(({ name }) => name) },
+      ),
     ];
   const isComputed = statement.columns.some(({ direct, measures }) => !direct && measures.length > 0);
-  return [isComputed && result.cells > 1 ? `${note} Totals and ranks leave them out.` : note];
+  return [
+    noteOf('cells-suppressed', isComputed && result.cells > 1 ? `${text} Totals and ranks leave them out.` : text),
+  ];
 };
 
 /** Such as "the latest 16 events of retail.purchase". Undefined if rows have room for all. */
@@ -56,7 +63,7 @@ export const carriedText = ({ aggregates }: PrintableStatement): string | undefi
   return parts.size > 0 ? `the latest ${[...parts].join(' and ')}` : undefined;
 };
 
-export const clippingNote = ({ statement, answers, result: { clipped, scaling } }: AnsweredStatement): string[] => {
+export const clippingNote = ({ statement, answers, result: { clipped, scaling } }: AnsweredStatement): Note[] => {
   if (!clipped || !scaling?.isClipped) return [];
   const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
   const more =
@@ -64,10 +71,18 @@ export const clippingNote = ({ statement, answers, result: { clipped, scaling } 
   const room = answers.some(({ release }) => isJoin(release.plan)) ? 'carries' : 'is joined with';
   if (clipped.interval.low <= 0)
     return [
-      `May be biased: noise hides whether anybody had more than a row ${room}, which is ${carriedText(statement)} in each Vault. If nobody has, say so by maxRows in the table file.`,
+      noteOf(
+        'join-clipped',
+        `May be biased: noise hides whether anybody had more than a row ${room}, which is ${carriedText(statement)} in each Vault. If nobody has, say so by maxRows in the table file.`,
+        { table: domain },
+      ),
     ];
   return [
-    `May be biased: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault. Narrow WHERE${more}.`,
+    noteOf(
+      'join-clipped',
+      `May be biased: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault. Narrow WHERE${more}.`,
+      { table: domain },
+    ),
   ];
 };
 
@@ -75,69 +90,90 @@ export const clippingNote = ({ statement, answers, result: { clipped, scaling } 
 export const matchedBy = ({ plan }: Pick<ReleasedTask, 'plan'>): string | undefined =>
   isJoin(plan) ? identifierName(plan.identifier) : undefined;
 
-const matchingNote = ({ answers: [first], result: { suppressed, cells } }: AnsweredStatement): string[] => {
+const matchingNote = ({ answers: [first], result: { suppressed, cells } }: AnsweredStatement): Note[] => {
   const name = first && matchedBy(first.release);
   if (!name) return [];
-  const doubt = `If you expected more people, ask the Vaults' owners whether all spell and hash ${name} by the same rules, without a salt, and have imported the consents to matching.`;
+  const doubt = noteOf(
+    'few-matches',
+    `If you expected more people, ask the Vaults' owners whether all spell and hash ${name} by the same rules, without a salt, and have imported the consents to matching.`,
+    { columns: [name] },
+  );
   return [
     ...(suppressed.length === cells ? [doubt] : []),
-    `People are matched by ${name} in ${first.release.joined?.join(', ') ?? 'the Vaults'}, and no other Vault was asked. Somebody who has no ${name} or another one in a Vault, or does not consent to matching there, looks like a stranger to it.`,
+    noteOf(
+      'people-matched',
+      `People are matched by ${name} in ${first.release.joined?.join(', ') ?? 'the Vaults'}, and no other Vault was asked. Somebody who has no ${name} or another one in a Vault, or does not consent to matching there, looks like a stranger to it.`,
+      { columns: [name], sites: first.release.joined ?? [] },
+    ),
   ];
 };
 
-const dominanceNote = ({ statement: { aggregates }, answers }: AnsweredStatement): string[] => {
+const dominanceNote = ({ statement: { aggregates }, answers }: AnsweredStatement): Note[] => {
   const [part] = answers.flatMap((answer, i) => dominantPart(aggregates[i]!, answer, answer.release.plan) ?? []);
   if (!part) return [];
   return [
-    `${part.value ?? 'NULL'} sets the noise of all cells. Asked again with --fresh, or for other days, the small cells get less noise, unless a Vault takes only approved statements.`,
+    noteOf(
+      'dominant-cell',
+      `${part.value ?? 'NULL'} sets the noise of all cells. Asked again with --fresh, or for other days, the small cells get less noise, unless a Vault takes only approved statements.`,
+    ),
   ];
 };
 
-const derivationNote = ({ answers }: AnsweredStatement): string[] =>
+const derivationNote = ({ answers }: AnsweredStatement): Note[] =>
   answers.some(({ rollUp }) => rollUp)
-    ? ['The numbers follow from a finer table that is stored. --fresh asks for them directly.']
+    ? [noteOf('rolled-up', 'The numbers follow from a finer table that is stored. --fresh asks for them directly.')]
     : [];
 
-const foundKeysNotes = ({ statement, result }: AnsweredStatement): string[] => {
+const foundKeysNotes = ({ statement, result }: AnsweredStatement): Note[] => {
   const { aggregates, postProcessing, unlimitedPostProcessing } = statement;
   const showsOthers = result.rows.flat().some(({ text }) => text === OTHER_KEY);
   const place =
     postProcessing.sql === unlimitedPostProcessing.sql || showsOthers
       ? 'which ORDER BY puts last'
       : 'which you see without the LIMIT';
-  const noteOn = (count: number, isTopList = false): string => {
+  const noteOn = (count: number, isTopList = false): Note => {
     if (count === 0)
-      return `No value of the free text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`;
+      return noteOf(
+        'no-keys-found',
+        `No value of the free text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`,
+      );
     const values = count === 1 ? 'value' : 'values';
-    return isTopList
+    const text = isTopList
       ? `A private search chose ${count} ${values} for this list. All others are in the row ${OTHER_KEY}. The search goes by people, not by rows, and can miss a value, above all a long one or one near the end of the list. Without the LIMIT you see all that it found.`
       : `A private search found ${count} common ${values} of the free text. All others are in the row ${OTHER_KEY}, ${place}. The search can miss a value, above all a long one.`;
+    return noteOf('keys-searched', text);
   };
   const notes = aggregates.flatMap(({ dimensions, isTopList }) =>
     dimensions.flatMap((one) => foundKeysIn(one) ?? []).map(({ keys }) => noteOn(keys.length, isTopList)),
   );
-  return [...new Set(notes)];
+  return distinctNotes(notes);
 };
 
-const DISTINCT_NOTE =
-  'A distinct count is a lower limit: it counts the values that enough people have to stand out from the noise. Its interval reaches up to the number of possible values.';
+const DISTINCT_NOTE = noteOf(
+  'distinct-lower-limit',
+  'A distinct count is a lower limit: it counts the values that enough people have to stand out from the noise. Its interval reaches up to the number of possible values.',
+);
 
 const TEXT_OIDS = new Set([25, 1042, 1043]);
 
 /** A text such as '54.05%' looks exact. */
-const noisedTextNote = ({ columns }: StatementResult): string[] =>
+const noisedTextNote = ({ columns }: StatementResult): Note[] =>
   columns
     .filter(({ noised, type }) => noised && TEXT_OIDS.has(type))
-    .map(
-      ({ name }) => `${name} depends on noise, and a text has no interval. Select its numbers too, to see their error.`,
+    .map(({ name }) =>
+      noteOf(
+        'noised-text',
+        `${name} depends on noise, and a text has no interval. Select its numbers too, to see their error.`,
+        { columns: [name] },
+      ),
     );
 
 /** The gravest note comes first. */
-export const statementNotes = (answered: AnsweredStatement): string[] => [
+export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...biasNotes(answered.result),
   ...clippingNote(answered),
   ...limitNotes(answered.result),
-  ...(answered.statement.notes ?? []).map((note) => note.replaceAll(/[\s\p{C}]+/gu, ' ')),
+  ...answered.statement.notes.map((note) => ({ ...note, text: note.text.replaceAll(/[\s\p{C}]+/gu, ' ') })),
   ...(countsValues(answered.statement) ? [DISTINCT_NOTE] : []),
   ...noisedTextNote(answered.result),
   ...foundKeysNotes(answered),
@@ -150,10 +186,14 @@ export const statementNotes = (answered: AnsweredStatement): string[] => [
   ...derivationNote(answered),
 ];
 
-export const guessedWarning = (guessed: readonly string[]): string[] =>
+export const guessedWarning = (guessed: readonly string[]): Note[] =>
   guessed.length > 0
     ? [
-        `Too few people stood out from the noise to find a bound for ${guessed.join(', ')}. It was guessed, so these numbers may be far too low or mostly noise. Raise the budget, or give --bound.`,
+        noteOf(
+          'bound-guessed',
+          `Too few people stood out from the noise to find a bound for ${guessed.join(', ')}. It was guessed, so these numbers may be far too low or mostly noise. Raise the budget, or give --bound.`,
+          { columns: guessed },
+        ),
       ]
     : [];
 
@@ -168,10 +208,10 @@ const guessedIn = ({ statement, answers }: AnsweredStatement): string[] =>
   );
 
 /** A reader must see these before any number. */
-export const warningsOf = ({ statements }: { readonly statements: readonly AnsweredStatement[] }): string[] => [
-  ...new Set(
+export const warningsOf = ({ statements }: { readonly statements: readonly AnsweredStatement[] }): Note[] => [
+  ...distinctNotes(
     releasesOf(statements).flatMap(({ coverage, warning, outdated }) =>
-      [coverageWarning(coverage) ?? [], warning ?? [], outdated ?? []].flat(),
+      [incompleteNotes(coverage), unconfirmedNotes(warning), outdated ?? []].flat(),
     ),
   ),
   ...releasesOf(statements).flatMap(cappedWarning),
@@ -200,27 +240,31 @@ const DEEDS = {
   answer: 'was answered by',
 };
 
-const taskNote = (printable: PrintableTask, now: Date): string => {
+const taskNote = (printable: PrintableTask, now: Date, namesFlags: boolean): Note => {
   const { task, purpose, stored, vaults, chosen, coverage, privacyLoss, price } = printable;
   const covered = `${vaults} of ${coverage?.total ?? vaults} Vaults${chosen ? ` (${chosen})` : ''}`;
   if (stored)
-    return `Stored result of task/${task}, ${ageText(ageSeconds(printable, now))} old, from ${covered}. It cost nothing; --fresh asks again.`;
+    return noteOf(
+      'task-cost',
+      `Stored result of task/${task}, ${ageText(ageSeconds(printable, now))} old, from ${covered}. It cost nothing${namesFlags ? '; --fresh asks again' : ''}.`,
+    );
   const costs = [
     ...(price === undefined ? [] : [`${price} SYM`]),
     ...(privacyLoss ? [personLossText(privacyLoss, privacyLoss.vaults)] : []),
   ];
-  return `task/${task} ${DEEDS[purpose]} ${[covered, ...costs].join(', ')}.`;
+  return noteOf('task-cost', `task/${task} ${DEEDS[purpose]} ${[covered, ...costs].join(', ')}.`);
 };
 
-export const PROVISIONAL = 'Provisional: the challenge window is still open.';
-
-const trialNote = ({ budget, privacyLoss, vaults }: PrintableTrial): string =>
-  `A group would take ${budget} of your budget for this, at a privacy loss of ${personLossText(privacyLoss, vaults)}.`;
+const trialNote = ({ budget, privacyLoss, vaults }: PrintableTrial): Note =>
+  noteOf(
+    'trial-cost',
+    `A group would take ${budget} of your budget for this, at a privacy loss of ${personLossText(privacyLoss, vaults)}.`,
+  );
 
 /** The meaning of the intervals, and a line for each Task behind the answer or one for a trial. */
-export const taskNotes = (answer: PrintableAnswer, now: Date): string[] => [
+export const taskNotes = (answer: PrintableAnswer, now: Date, { namesFlags = true } = {}): Note[] => [
   ...unsampledNote(answer),
-  ...(answer.trial ? [trialNote(answer.trial)] : answer.tasks.map((task) => taskNote(task, now))),
+  ...(answer.trial ? [trialNote(answer.trial)] : answer.tasks.map((task) => taskNote(task, now, namesFlags))),
   ...(answer.tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
-  ...(answer.tasks.some(isPilot) ? [PILOT_CAVEAT] : []),
+  ...(answer.tasks.some(isPilot) ? [OF_PILOT] : []),
 ];

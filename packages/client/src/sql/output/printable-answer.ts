@@ -2,6 +2,7 @@
  * The one form in which results reach the terminal, the console and the library. The answer to SQL
  * (`asking/report-answer.ts`) and the result of `spec.query` (`query/answer.ts`) both take it.
  */
+import type { Note } from '@scs/protocol/core';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { Constant } from '@scs/protocol/sql';
 import type { LookalikeDesign } from '@scs/planner/formats';
@@ -39,7 +40,7 @@ export interface PrintableTable {
   readonly bounds: readonly { readonly sum: string; readonly bound: number }[];
   /** Absent means noise. */
   readonly intervalsCover?: Statement['intervalsCover'];
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
   /** The Tasks that hold its numbers. */
   readonly tasks: readonly PrintableTask[];
 }
@@ -57,7 +58,7 @@ export interface PrintableAnswer {
   /** Set if no group gave the answer. */
   readonly trial?: PrintableTrial;
   /** A reader must see these before any number. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Note[];
   readonly tables: readonly PrintableTable[];
   /** Those that were paid for come first. */
   readonly tasks: readonly PrintableTask[];

@@ -1,13 +1,16 @@
 /** The sentences about ranks and top lists that can't be trusted (ADR 0098). */
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { StatementResult } from '@scs/statistics/answer';
 import { plainText } from './values.ts';
 
 const MAX_NAMED_ROWS = 6;
 
-const topListNote = ({ columns, rows, ranking }: StatementResult): string[] => {
+const topListNote = ({ columns, rows, ranking }: StatementResult): Note[] => {
   const uncertain = ranking?.uncertainRows ?? [];
   if (uncertain.length === 0)
-    return ranking?.hasHiddenRival ? ['The top list is uncertain: a suppressed cell may belong in it.'] : [];
+    return ranking?.hasHiddenRival
+      ? [noteOf('top-list-uncertain', 'The top list is uncertain: a suppressed cell may belong in it.')]
+      : [];
   const names = uncertain.map((row) =>
     columns
       .flatMap((column, i) => (column.noised ? [] : [plainText(column, rows[row]![i]!.text ?? 'NULL')]))
@@ -18,14 +21,15 @@ const topListNote = ({ columns, rows, ranking }: StatementResult): string[] => {
   const why = ranking?.hasHiddenRival
     ? 'A suppressed cell may come first. Leave rare values out with WHERE, or group more coarsely.'
     : 'Other rows are too close to tell apart. More budget would help.';
-  return [`The top list is uncertain: ${subject} may not belong in it${which}. ${why}`];
+  return [noteOf('top-list-uncertain', `The top list is uncertain: ${subject} may not belong in it${which}. ${why}`)];
 };
 
 const REASONS = { rival: 'a rival is suppressed', noise: 'the cell is mostly noise' };
 
-const openRanksNote = ({ ranking }: StatementResult): string[] => {
+const openRanksNote = ({ ranking }: StatementResult): Note[] => {
   const reasons = new Set(ranking?.openRanks.map(({ reason }) => REASONS[reason]));
-  return reasons.size > 0 ? [`A rank is unbounded where ${[...reasons].toSorted().join(' or ')}.`] : [];
+  const code = ranking?.openRanks.some(({ reason }) => reason === 'rival') ? 'rival-suppressed' : 'rank-unbounded';
+  return reasons.size > 0 ? [noteOf(code, `A rank is unbounded where ${[...reasons].toSorted().join(' or ')}.`)] : [];
 };
 
-export const rankingNotes = (result: StatementResult): string[] => [...topListNote(result), ...openRanksNote(result)];
+export const rankingNotes = (result: StatementResult): Note[] => [...topListNote(result), ...openRanksNote(result)];

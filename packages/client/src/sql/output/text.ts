@@ -1,4 +1,5 @@
 /** An answer for the terminal. */
+import { textsOf, type NoteCode } from '@scs/protocol/core';
 import type { TrialFacts } from '@scs/statistics/estimates';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
 import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
@@ -109,7 +110,16 @@ export const headingOf = ({ title, text }: { readonly title: string | undefined;
 };
 
 /** Nothing in a table shows that it lacks rows or has wrong ones, so each table says that. */
-const ABOUT_ROWS = /suppressed|top list|private search/;
+const ABOUT_ROWS = new Set<NoteCode>([
+  'cells-suppressed',
+  'column-withheld',
+  'rival-suppressed',
+  'top-list-uncertain',
+  'keys-searched',
+  'cells-searched',
+]);
+
+const bulleted = (text: string): string => `- ${text}`;
 
 /** `said` holds the notes of the earlier tables, which a report does not repeat. */
 const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined, said: Set<string>): string[] => {
@@ -119,15 +129,16 @@ const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined, said:
   const hasMarks = rows.some(({ values }) => values.some(isMarked));
   const unbounded = columns.filter((column) => column.noised && !isNumberColumn(column)).map(({ name }) => name);
   const withClipped = columns.map((_, i) => showsClipped(table.result, i));
-  const notes = [
+  const isNew = (line: string): boolean => !said.has(line);
+  const before = [
     ...(hasMarks ? ["* Mostly noise: the interval can't tell this number from zero."] : []),
     ...(unbounded.length > 0
       ? [`- These columns follow from noised numbers and have no interval: ${unbounded.join(', ')}.`]
       : []),
-    ...table.notes.map((note) => `- ${note}`),
-    ...boundLines(table.result).map((line) => `- ${line}`),
-    ...(withClipped.includes(true) ? [`- ${CLIPPED_COLUMN}`] : []),
-  ].filter((note) => !said.has(note) || ABOUT_ROWS.test(note));
+  ];
+  const own = table.notes.filter(({ code, text }) => ABOUT_ROWS.has(code) || isNew(bulleted(text)));
+  const after = [...boundLines(table.result), ...(withClipped.includes(true) ? [CLIPPED_COLUMN] : [])].map(bulleted);
+  const notes = [...before.filter(isNew), ...textsOf(own).map(bulleted), ...after.filter(isNew)];
   for (const note of notes) said.add(note);
   return [
     ...tableLines(
@@ -146,12 +157,12 @@ export const answerLines = (answer: PrintableAnswer, now: Date): string[] => {
   const { warnings, tables } = answer;
   const said = new Set<string>();
   const sections = [
-    warnings,
+    textsOf(warnings),
     ...tables.map((table) => [
       ...(tables.length > 1 ? [headingOf({ title: table.title, text: table.sql })] : []),
       ...linesOf(table, answer.trial, said),
     ]),
-    taskNotes(answer, now),
+    textsOf(taskNotes(answer, now)),
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 };

@@ -57,8 +57,10 @@ export const localUse = ({ operator, inputs, use }: PersonRelation): TableUse | 
     : undefined;
 };
 
-export const SUBJECT_LEAVES_VAULT =
+const SUBJECT_LEAVES_VAULT =
   'A subject and a key mean nothing outside of their Vault. Join the tables of one Vault in a subquery of their own, with the same choice of Vaults for each.';
+export const subjectLeavesVault = (at: object | number | undefined): Refusal =>
+  new Refusal('SqlUnsupported', SUBJECT_LEAVES_VAULT, at, { kind: 'subjectLeavesVault' });
 
 const inSlices = (name: string): boolean => name !== VAULT;
 
@@ -131,7 +133,7 @@ export const pushIntoSlice = (
     ...asked.terms.flatMap(({ fn, value }) => (fn === 'countDistinct' && value ? [value] : [])),
   ];
   const subject = leaving.find((value) => columnsIn(value).some((name) => isSubjectKey(relation, name)));
-  if (subject) throw new Refusal('SqlUnsupported', SUBJECT_LEAVES_VAULT, origins.get(subject));
+  if (subject) throw subjectLeavesVault(origins.get(subject));
   // A key's values could lie in several groups that are added up later, and count in each.
   const scattered = asked.terms.find(
     ({ fn, within }) => fn === 'countDistinct' && !keys.every((key) => within.some((one) => keyOf(one) === keyOf(key))),

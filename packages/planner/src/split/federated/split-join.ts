@@ -28,7 +28,7 @@ import {
 } from '../../algebra/value.ts';
 import { describedCuts } from '../../algebra/cuts.ts';
 import { overflowsIn } from '../../algebra/product.ts';
-import { clippingOf, pushIntoSlice, localUse, SUBJECT_LEAVES_VAULT } from './partial-aggregate.ts';
+import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
 import { splitPair } from './split-pair.ts';
 import {
   conjunctsOf,
@@ -150,7 +150,7 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
       "Across Vaults, a window or DISTINCT ON takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table. For the first row of a join, write JOIN LATERAL (... ORDER BY ... LIMIT 1).";
     throw new Refusal('SqlUnsupported', message, origins.get(operator));
   }
-  if (operator.op === 'product') throw new Refusal('SqlUnsupported', SUBJECT_LEAVES_VAULT, origins.get(operator));
+  if (operator.op === 'product') throw subjectLeavesVault(origins.get(operator));
   if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
   if (operator.op !== 'join')
     return { tree: filtered(ANYBODY, conditions), keys, terms: terms.map(ofOneRow), required: [] };

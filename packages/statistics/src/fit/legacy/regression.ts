@@ -1,4 +1,5 @@
 /** A regression's table, in the units of its columns. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { fromParameters, regressionSums, type Standardization } from '@scs/protocol/plan';
 import type { ModelTerm } from '@scs/planner/formats';
 import type { Coefficient } from '../../estimates.ts';
@@ -8,12 +9,18 @@ import { countedPeople, mapped } from '../estimates.ts';
 import type { FitFindings, FitOutcome } from '../findings.ts';
 import { inferenceOf, type Inference } from './inference.ts';
 
-const NOT_CONVERGED =
-  'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.';
+const NOT_CONVERGED = noteOf(
+  'not-converged',
+  'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.',
+);
 
-export const inferenceProblems = ({ hidden, hasConverged }: Inference, terms: readonly ModelTerm[]): string[] => {
+export const inferenceProblems = ({ hidden, hasConverged }: Inference, terms: readonly ModelTerm[]): Note[] => {
   const named = terms.map(termName).filter((_, i) => hidden.some((direction) => direction.includes(i + 1)));
-  const unclear = `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it, narrow it with --clip, or raise the budget.`;
+  const unclear = noteOf(
+    'effect-hidden',
+    `The data can't tell the ${named.length === 1 ? 'effect' : 'effects'} of ${named.join(', ') || 'the features'} apart from noise or from the other features. Such a feature is collinear, rare, or fills little of its range, or the label is too rare for it. Remove it, narrow it with --clip, or raise the budget.`,
+    { terms: named },
+  );
   return [...(hidden.length > 0 ? [unclear] : []), ...(hasConverged ? [] : [NOT_CONVERGED])];
 };
 
@@ -64,7 +71,13 @@ export const regressionFindings = ({ columns, training, state }: FitOutcome): Fi
     model: { kind: isLinear ? 'linear' : 'logistic', label: label.column, terms, intercept, coefficients: values },
     problems: [
       ...(isConstant
-        ? [`${label.column} varies no more than the noise does. Narrow its range, or raise the budget.`]
+        ? [
+            noteOf(
+              'constant-label',
+              `${label.column} varies no more than the noise does. Narrow its range, or raise the budget.`,
+              { columns: [label.column] },
+            ),
+          ]
         : []),
       ...inferenceProblems(inference, terms),
     ],

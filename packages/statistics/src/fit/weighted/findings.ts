@@ -1,4 +1,5 @@
 /** A weighted fit's table, in the units of its columns. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import {
   basisColumns,
   clarityOf,
@@ -72,8 +73,10 @@ const isLost = ({ isHidden, isMoving }: Term): boolean => isHidden || isMoving;
 const isCategory = ({ factors }: Term): boolean => factors.some((factor) => 'value' in factor);
 const namesOf = (terms: readonly Term[]): string => terms.map(({ name }) => name).join(', ');
 
-const NOT_CONVERGED =
-  'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.';
+const NOT_CONVERGED = noteOf(
+  'not-converged',
+  'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.',
+);
 
 /** Up to this share of the terms may be categories without an interval, and the others stand. */
 const FEW = 1 / 3;
@@ -83,11 +86,19 @@ const verdictOn = (terms: readonly Term[]) => {
   const lost = slopes.filter(isLost);
   if (lost.length === 0) return { problems: [], cautions: [], hasConverged: true };
   if (lost.length <= FEW * slopes.length && lost.every(isCategory)) {
-    const caution = `There is no interval for ${namesOf(lost)}. Such a category has too few people or events, or repeats other columns. The model may not be fully adjusted for it. Merge it with another, with CASE.`;
+    const caution = noteOf(
+      'term-without-interval',
+      `There is no interval for ${namesOf(lost)}. Such a category has too few people or events, or repeats other columns. The model may not be fully adjusted for it. Merge it with another, with CASE.`,
+      { terms: lost.map(({ name }) => name) },
+    );
     return { problems: [], cautions: [caution], hasConverged: true };
   }
   const hidden = lost.filter(({ isHidden }) => isHidden);
-  const unclear = `The data can't tell the ${hidden.length === 1 ? 'effect' : 'effects'} of ${namesOf(hidden)} apart from noise or from the other features. Such a feature is collinear, rare or nearly constant, or it is compared with a rare value. Remove it, compare with a common value, or raise the budget.`;
+  const unclear = noteOf(
+    'effect-hidden',
+    `The data can't tell the ${hidden.length === 1 ? 'effect' : 'effects'} of ${namesOf(hidden)} apart from noise or from the other features. Such a feature is collinear, rare or nearly constant, or it is compared with a rare value. Remove it, compare with a common value, or raise the budget.`,
+    { terms: hidden.map(({ name }) => name) },
+  );
   const hasConverged = !lost.some(({ isMoving }) => isMoving);
   return {
     problems: [...(hidden.length > 0 ? [unclear] : []), ...(hasConverged ? [] : [NOT_CONVERGED])],
@@ -153,11 +164,14 @@ const modelFileOf = (
 const ENOUGH = 2;
 
 /** Clarity grows with the people and the root of the budget, and falls with the terms. */
-const stoppedProblem = (clarity: number, coefficients: number, terms: number): string => {
+const stoppedProblem = (clarity: number, coefficients: number, terms: number): Note => {
   const lack = (ENOUGH * LEAST_CLARITY) / clarity;
   const fewer = Math.floor(terms - coefficients * (1 - 1 / lack));
   const orFewer = fewer > 0 ? `, or at most ${fewer} of its ${terms} terms` : '';
-  return `Noise would hide the effects, so the fit stopped after two rounds, and most of its budget is unspent. It needs about ${formatNumber(Math.ceil(lack))} times the people, or ${formatNumber(Math.ceil(lack ** 2))} times the budget${orFewer}.`;
+  return noteOf(
+    'stopped-for-noise',
+    `Noise would hide the effects, so the fit stopped after two rounds, and most of its budget is unspent. It needs about ${formatNumber(Math.ceil(lack))} times the people, or ${formatNumber(Math.ceil(lack ** 2))} times the budget${orFewer}.`,
+  );
 };
 
 export const weightedFindings = (outcome: FitOutcome): FitFindings => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { noteOf, textsOf } from '@scs/protocol/core';
 import { range, roundRho, type FitSpec } from '@scs/protocol/plan';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import type { Estimate } from '../../estimates.ts';
@@ -159,7 +160,11 @@ describe('with noise', { timeout: 300_000 }, () => {
     );
     expect(fit).toMatchObject({
       trusted: true,
-      cautions: expect.arrayContaining([expect.stringContaining('no interval for rare')]),
+      cautions: expect.arrayContaining([
+        noteOf('term-without-interval', expect.stringContaining('no interval for rare'), {
+          terms: [expect.stringContaining('rare')],
+        }),
+      ]),
     });
     expect(fit.coefficients[4]).toMatchObject({ standardError: Infinity, p: 1 });
     for (const i of [1, 2, 3])
@@ -173,7 +178,7 @@ describe('with noise', { timeout: 300_000 }, () => {
       Math.min((1000 + 620 * (i % 2)) * Math.exp(1.2 * normal() - 0.72), 200_000),
     ]);
     const fit = await fitRows(designOf('linear', listed('treated'), numeric('cost', 0, 200_000)), rows, HALF_YEAR);
-    expect(fit.cautions!.join()).toContain('cost has a long tail');
+    expect(textsOf(fit.cautions!).join()).toContain('cost has a long tail');
     expect(holds(fit.coefficients[1]!, 620)).toBe(true);
   });
 
@@ -182,7 +187,9 @@ describe('with noise', { timeout: 300_000 }, () => {
     const rows = range(2000).map((i) => [i % 2, Math.min(500 * Math.exp(1.2 * normal()), 50_000)]);
     const design = designOf('linear', listed('treated'), numeric('cost', 0, 50_000));
     for (const seed of range(10))
-      expect((await fitRows(design, rows, HALF_YEAR, seed)).cautions!.join()).toContain('cost has a long tail');
+      expect(textsOf((await fitRows(design, rows, HALF_YEAR, seed)).cautions!).join()).toContain(
+        'cost has a long tail',
+      );
   });
 
   test('a hopeless fit stops with most of its budget left, and works with the budget that it names', async () => {
@@ -190,7 +197,7 @@ describe('with noise', { timeout: 300_000 }, () => {
     const uniform = seededUniform(1);
     const rows = range(600).map(() => range(13).map(() => Number(uniform() < 0.5)));
     const { problems } = await fitRows(design, rows, 0.015);
-    const [, factor] = /stopped after two rounds.* (\d+) times the budget/.exec(problems.join()) ?? [];
+    const [, factor] = /stopped after two rounds.* (\d+) times the budget/.exec(textsOf(problems).join()) ?? [];
     expect(roundRho(design.training, 0, 100n) + roundRho(design.training, 1, 100n)).toBeLessThan(10n);
     expect((await fitRows(design, rows, 0.015 * Number(factor))).problems).toEqual([]);
   });

@@ -1,4 +1,5 @@
 /** Says how far a weighted fit departs from the plain one: by its weights, and by its limits. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import {
   fitsEverybody,
   fitSizeOf,
@@ -107,23 +108,41 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
     ...(clipping && { residuals: clipping }),
     ...(model.exposureLimit < 1 && { longestExposure: model.exposureLimit * extentOf(inputs.at(-2)!).width }),
   };
-  const cautions: string[] = [];
-  const problems: string[] = [];
+  const cautions: Note[] = [];
+  const problems: Note[] = [];
   // A few far people can carry a plain slope, however many others there are.
   if (skewed.length > 0 && removed.high * people > 1)
     cautions.push(
-      `Skewed: ${skewed.join(', ')}. Far values get less weight, so such a slope is that among usual values. It can differ from a plain fit's, and so can the terms that it confounds. A logarithm or bands would be safer.`,
+      noteOf(
+        'skewed-feature',
+        `Skewed: ${skewed.join(', ')}. Far values get less weight, so such a slope is that among usual values. It can differ from a plain fit's, and so can the terms that it confounds. A logarithm or bands would be safer.`,
+        { terms: skewed },
+      ),
     );
   if (!residuals || !clipping) return { weighting, cautions, problems };
   if (hasLongTail(outcome, model, residuals, people))
     cautions.push(
-      `${label.column} has a long tail, and residuals were clipped at ${formatRoughly(clipping.limit)}. The intervals are for the clipped label, and effects on its mean can lie outside them. ${outcome.training.kind === 'ols' ? 'fit poisson, or a logarithm of the label,' : 'A larger budget'} would be safer.`,
+      noteOf(
+        'long-tailed-label',
+        `${label.column} has a long tail, and residuals were clipped at ${formatRoughly(clipping.limit)}. The intervals are for the clipped label, and effects on its mean can lie outside them. ${outcome.training.kind === 'ols' ? 'fit poisson, or a logarithm of the label,' : 'A larger budget'} would be safer.`,
+        { columns: [label.column] },
+      ),
     );
   if (clipping.clipped.low > MOST_CLIPPED)
-    problems.push(`Many residuals of ${label.column} were clipped. Give more --rounds, or fit its logarithm.`);
+    problems.push(
+      noteOf(
+        'many-residuals-clipped',
+        `Many residuals of ${label.column} were clipped. Give more --rounds, or fit its logarithm.`,
+        { columns: [label.column] },
+      ),
+    );
   if (residuals.values[0]! < 3 * residuals.noise || model.scales.at(-1)! < LEAST_SPREAD)
     problems.push(
-      `${label.column} varies no more than the noise does, or the features determine it. Check the columns, or raise the budget.`,
+      noteOf(
+        'constant-label',
+        `${label.column} varies no more than the noise does, or the features determine it. Check the columns, or raise the budget.`,
+        { columns: [label.column] },
+      ),
     );
   return { weighting, cautions, problems };
 };

@@ -1,4 +1,5 @@
 /** Warns a submitter whose budget would run out at this pace (ADR 0101). */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { nextBudgetTime } from '@scs/protocol/governance';
 import type { AskOptions } from '../../../api/options.ts';
 import { percentOfEpoch, type QuoteContext } from '../quote-context.ts';
@@ -13,7 +14,7 @@ export const paceWarning = (
   quoteContext: QuoteContext,
   { questions, budget, epsilon }: AskOptions,
   now: Date,
-): string | undefined => {
+): Note | undefined => {
   const { policy, leftRho } = quoteContext;
   if (!policy.privacy.yearlyLimit || questions !== undefined || most === 0 || most > leftRho) return undefined;
   const foretold = likely();
@@ -25,5 +26,8 @@ export const paceWarning = (
   const returning =
     policy.privacy.yearlyLimit.schedule === 'carryOver' ? 'whose next fourth comes' : 'which comes back';
   const advice = (budget ?? epsilon) === undefined ? 'Give --questions' : 'Ask with less';
-  return `This takes ${takes} ${percentOfEpoch(rho, quoteContext)} of your budget, ${returning} on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left covers ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`;
+  return noteOf(
+    'budget-pace',
+    `This takes ${takes} ${percentOfEpoch(rho, quoteContext)} of your budget, ${returning} on ${day}. The ${percentOfEpoch(leftRho, quoteContext)} that is left covers ${pays} ${count} such ${count === 1 ? 'question' : 'questions'}, this one included. ${advice} to make it last.`,
+  );
 };
