@@ -2,6 +2,7 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import * as z from 'zod';
+import type { Note } from '@scs/protocol/core';
 import {
   connect,
   type AskOptions,
@@ -36,6 +37,7 @@ class Calls implements Disposable {
   readonly #folders = new DisposableStack();
   /** The next reply takes them along. */
   readonly #warnings: string[] = [];
+  readonly #notes: Note[] = [];
   #client: Client | undefined;
   #kept: KeptRecords | undefined;
 
@@ -68,7 +70,7 @@ class Calls implements Disposable {
     // Standard input and output carry the calls.
     const io = { out: err, err, outBytes, now, signal, environment: process.env, input: () => Promise.resolve('') };
     const calls = await import('../rpc/trial-calls.ts');
-    return calls[name]({ params, io, open: this.#open });
+    return calls[name]({ params, io, open: this.#open, onNotes: (notes) => this.#notes.push(...notes) });
   }
 
   /** The library checks its arguments. */
@@ -114,7 +116,9 @@ class Calls implements Disposable {
       (result) => ({ result }),
       (cause: unknown) => ({ error: errorOf(cause) }),
     );
-    this.#invocation.out(JSON.stringify({ id: request.id, ...outcome, warnings: this.#warnings.splice(0) }));
+    this.#invocation.out(
+      JSON.stringify({ id: request.id, ...outcome, warnings: this.#warnings.splice(0), notes: this.#notes.splice(0) }),
+    );
   }
 
   [Symbol.dispose](): void {

@@ -6,8 +6,7 @@ import type { FileMapping } from '@scs/trial';
 import type { Invocation, Options } from '../shell/command.ts';
 
 /** Cuts the proposed entry out of all that a check printed. Any other text stays as it is. */
-const proposalIn = (text: string): string =>
-  /^Proposed for .*spec\.sources:\r?\n((?: .*(?:\r?\n|$))+)/m.exec(text)?.[1] ?? text;
+const proposalIn = (text: string): string => /^\S.* spec\.sources:\r?\n((?: .*(?:\r?\n|$))+)/m.exec(text)?.[1] ?? text;
 
 const Fields = z.record(z.string(), z.unknown());
 const Entry = z.looseObject({
@@ -110,9 +109,3 @@ export const mappingsOption = async (
   }
   return mappings;
 };
-
-/** Says how to follow the notes that advise a setting. */
-export const mappingAdvice = (notes: readonly string[]): string[] =>
-  notes.some((note) => /\bmapping\b/.test(note))
-    ? ["Give a mapping's setting as --mapping 'NAME: VALUE', or for one file as --mapping 'FILE=NAME: VALUE'."]
-    : [];

@@ -14,6 +14,7 @@ import {
   SETTINGS_FILE,
   UsageError,
   withTexts,
+  withoutKubeconfigAdvice,
 } from '@scs/client/core';
 import { printGenesis } from '../genesis/print.ts';
 import { secretsOf } from '../keys/secrets.ts';
@@ -74,7 +75,7 @@ const fetchToken = async (invocation: Invocation, invitation: Invitation): Promi
   const secrets = secretNames(invitation.name);
   const unused = await kube.secret(MEMBERS_NAMESPACE, secrets.invitation).catch((cause: unknown) => {
     if (!(cause instanceof ScsError) || cause.code !== 'ClusterUnreachable') return ignoring('Forbidden')(cause);
-    const why = cause.message.replace(/ Is the kubeconfig.*/, '');
+    const why = withoutKubeconfigAdvice(cause);
     throw new ScsError(cause.code, `${why} Have the way to ${invitation.cluster.server} opened, and run this again.`);
   });
   if (!unused) return undefined;

@@ -2,7 +2,7 @@
 import { VersionApi, type V1Service } from '@kubernetes/client-node';
 import { sleep } from '@scs/runtime';
 import { apiCaller, connect, Kubeconfig, kubeConfig } from '@scs/client/cluster';
-import { ignoring, parseWithSchema, readText, ScsError, UsageError } from '@scs/client/core';
+import { ignoring, parseWithSchema, readText, ScsError, UsageError, withoutKubeconfigAdvice } from '@scs/client/core';
 import { SEATS } from '../founding/group-file.ts';
 import { addressesOf } from '../masters/endpoints.ts';
 import {
@@ -72,7 +72,7 @@ const handshakeProblem = async ({ signal }: Invocation, cluster: ApiServer): Pro
   const config = new Kubeconfig(kubeconfigOf({ name: 'probe', namespace: 'default', cluster }), undefined);
   const version = () => config.makeApiClient(VersionApi).getCode();
   const problem = await problemOf(apiCaller(signal, config)('its version', version, HANDSHAKE_MS));
-  return problem?.code === 'ClusterUnreachable' ? problem.message.replace(/ Is the kubeconfig.*/, '') : undefined;
+  return problem?.code === 'ClusterUnreachable' ? withoutKubeconfigAdvice(problem) : undefined;
 };
 
 /** Lists the ways to trust the server, the best first, and the likeliest if none can be tried. */

@@ -3,8 +3,9 @@
  * spelled as flags. Each function returns what `-o json` would print, and throws ScsError.
  */
 import * as z from 'zod';
+import type { Note } from '@scs/protocol/core';
 import type { AskOptions } from '@scs/client';
-import { fitExplanationOf } from '@scs/client/fit';
+import { fitExplanationOf, fitWarnings } from '@scs/client/fit';
 import { lookupsOfObjects } from '@scs/client/planner';
 import { fitJson } from '@scs/client/results';
 import { answerJson } from '@scs/client/sql';
@@ -21,6 +22,8 @@ export interface TrialCall {
   readonly params: readonly unknown[];
   readonly io: ProcessIo;
   readonly open: KeptRecords['open'];
+  /** Python decides by their codes which sentences it raises as warnings. */
+  readonly onNotes: (notes: readonly Note[]) => void;
 }
 
 const byName = <T extends z.ZodType>(value: T) => z.record(z.string(), value);
@@ -31,11 +34,11 @@ const Frames = z.object({
 });
 
 /** The hooks take no progress lines, because Python would show them as warnings, after the wait. */
-const inputsOf = ({ params: [frames, ...flags], open }: TrialCall) => {
+const inputsOf = ({ params: [frames, ...flags], open, onNotes }: TrialCall) => {
   const { lookups, types: typesByFile } = Frames.parse(frames);
   // A frame has its own missing values, so a text such as null is a value.
   const mappings = Object.entries(typesByFile).map(([file, types]) => ({ file, types, settings: { missing: [] } }));
-  return { flags: flags.map(String), lookups: lookupsOfObjects(lookups), hooks: { mappings, open } };
+  return { flags: flags.map(String), lookups: lookupsOfObjects(lookups), hooks: { mappings, open, onNotes } };
 };
 
 export const report = async (call: TrialCall): Promise<unknown> => {
@@ -43,7 +46,9 @@ export const report = async (call: TrialCall): Promise<unknown> => {
   const given = await invocationOf({ words: ['try'], options: TRY_OPTIONS, arguments: 1 }, flags, call.io);
   // A group's studies must work where DuckDB is not installed.
   const { tryReport } = await import('../try/run.ts');
-  return JSON.parse(answerJson(await tryReport(given, lookups, hooks), given.now()));
+  const answer = await tryReport(given, lookups, hooks);
+  call.onNotes([...answer.warnings, ...answer.tables.flatMap(({ notes }) => notes)]);
+  return JSON.parse(answerJson(answer, given.now()));
 };
 
 export const fit = async (call: TrialCall): Promise<unknown> => {
@@ -51,7 +56,9 @@ export const fit = async (call: TrialCall): Promise<unknown> => {
   const given = await invocationOf({ words: ['fit'], options: FIT_OPTIONS, arguments: 2 }, flags, call.io);
   const options = fitOptions(given);
   const outcome = await fitFiles(given, { ...(await fitStatement(given)), lookups }, options, hooks);
-  return 'quote' in outcome ? fitExplanationOf(outcome.quote) : JSON.parse(fitJson(outcome.answer, given.now()));
+  if ('quote' in outcome) return fitExplanationOf(outcome.quote);
+  call.onNotes(fitWarnings(outcome.answer));
+  return JSON.parse(fitJson(outcome.answer, given.now()));
 };
 
 export const study = async (call: TrialCall): Promise<unknown> => {

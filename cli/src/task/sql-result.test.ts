@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { sealPrinted } from '@scs/client/internal/sql/printed.ts';
+import { noteOf } from '@scs/protocol/core';
+import { printedOf, sealPrinted } from '@scs/client/internal/sql/printed.ts';
+import { resultFileOf } from '@scs/client/results';
 import { withPrinted } from '@scs/client/sql';
 import { decodeSavedResult, saveResult } from '@scs/client/tasks';
 import { settledTask, submitterFolder } from '@scs/client/testing/settled-task.ts';
@@ -54,6 +56,36 @@ test('only a file without printed numbers says that its intervals are recomputed
 test('the numbers of another estimator stay, with a warning', async () => {
   const { out } = await opened(sealPrinted(earlier, seed, sealed));
   expect(out).toMatch(/These are the numbers that were saved.* 58 +at least 4.*- Old\./s);
+});
+
+const notesOf = async (printed: typeof proof.printed, format: 'text' | 'csv' | 'json') => {
+  const options = { format, keys: at('keys'), findGenesis: () => Promise.resolve(aGenesis()) };
+  return (await resultFileOf({ ...proof, printed }, options, NOW)).notes;
+};
+
+test.each(['text', 'csv', 'json'] as const)(
+  'a program gets the notes of a file of %s with their codes',
+  async (format) => {
+    const codes = (await notesOf(proof.printed, format)).map(({ code }) => code);
+    expect(codes).toEqual(['people-capped', 'interval-meaning', 'task-cost']);
+  },
+);
+
+test('a file keeps the kind of each note', async () => {
+  const note = noteOf('join-clipped', 'Reworded.', { table: 'retail.purchase' });
+  const result = { ...earlier[0]!, columns: [], cells: 1, scaledDown: undefined, clipped: undefined };
+  const table = { title: undefined, sql: '', result, groupBy: [], bounds: [], notes: [note], tasks: [] };
+  const printed = printedOf({ warnings: [], tables: [table], tasks: [] });
+  expect(await notesOf(sealPrinted(printed, seed, sealed), 'csv')).toContainEqual(note);
+});
+
+test.each([
+  ['May be biased: some people were clipped.', undefined, 'clipping-uncorrected', 'critical'],
+  ['2 of 6 cells are suppressed.', undefined, 'cells-suppressed', 'warning'],
+  ['New.', [{ code: 'of-a-later-release', about: {} }], 'stored-note', 'warning'],
+])('the saved note "%s" with the kinds %j is %s', async (text, noteKinds, code, severity) => {
+  const printed = sealPrinted([{ ...earlier[0]!, notes: [text], noteKinds }], seed, sealed);
+  expect(await notesOf(printed, 'csv')).toContainEqual({ code, severity, about: {}, text });
 });
 
 test.each([

@@ -1,10 +1,12 @@
 /** Opens the records that the options of `try` name, and says what was read. */
+import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { readText, ScsError, UsageError } from '@scs/client/core';
 import { formatNumber } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
 import { dummyRecords, fileRecords, optimiseKernelsEagerly, type FileRecords, type TrialRecords } from '@scs/trial';
-import { mappingAdvice, mappingsOption } from '../import/mapping.ts';
+import { mappingsOption } from '../import/mapping.ts';
+import { mappingAdvice } from '../import/mapping-advice.ts';
 import type { Invocation } from '../shell/command.ts';
 import type { TrialHooks } from './hooks.ts';
 
@@ -36,24 +38,30 @@ const groupRules = async (invocation: Invocation<'catalogue'>) => {
 
 const PROGRESS_MS = 15_000;
 /** Such a note on a column says which rows or people count, so it concerns every statement. */
-const ABOUT_ROWS = /--subject|delet|: left out/;
-
-const GUESSED_PERSON = /^Column .* is taken to name the person;/;
+const ABOUT_ROWS = new Set<NoteCode>([
+  'other-people',
+  'deletions-unmapped',
+  'change-log',
+  'rows-left-out',
+  'computed-unread',
+]);
 
 /** A heading and its name in SQL differ in case, spaces and punctuation. */
 const folded = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '');
-const columnIn = (note: string): string => /(?:^column|: column|^SQL reserves the word) (\w+)/i.exec(note)?.[1] ?? '';
 
 /** Leaves out the notes on columns that the statement does not ask. */
-const notesFor = ({ notes, files }: FileRecords, statement: string | undefined): readonly string[] => {
+const notesFor = ({ notes, files }: FileRecords, statement: string | undefined): readonly Note[] => {
   if (statement === undefined || /(select|[.,])\s*\*/i.test(statement)) return notes;
   const named = folded([statement, ...files.map(({ subject }) => subject)].join());
-  const asked = notes.filter((note) => named.includes(folded(/ is called (.+)/.exec(note)?.[1] ?? columnIn(note))));
-  const columns = new Set(asked.map(columnIn));
-  return notes.filter((note) => ABOUT_ROWS.test(note) || columns.has(columnIn(note)));
+  // A note that has both a heading and its name in SQL makes each stand for the other.
+  const spellings = notes.map(({ about }) => about.columns ?? []);
+  const asked = new Set(spellings.filter((names) => names.some((name) => named.includes(folded(name)))).flat());
+  return notes.filter(
+    ({ code, about: { columns } }) => !columns || ABOUT_ROWS.has(code) || columns.some((name) => asked.has(name)),
+  );
 };
 
-const readLine = (records: FileRecords, hasStatement: boolean): string => {
+const readNote = (records: FileRecords, hasStatement: boolean): Note => {
   const { files, notes } = records;
   const tables = Map.groupBy(files, ({ table }) => table);
   const rest = Object.entries({
@@ -67,16 +75,17 @@ const readLine = (records: FileRecords, hasStatement: boolean): string => {
     return `${formatNumber(size)} ${size === 1 ? 'row' : 'rows'}${hasStatement && tables.size === 1 && rest.length === 0 ? '' : ` in table ${table}`}`;
   });
   const subjects = [...new Set(files.flatMap(({ subject }) => subject ?? []))].join(' and ');
-  const guess = notes.some((note) => GUESSED_PERSON.test(note)) ? ' (a guess; see --subject)' : '';
+  const guess = notes.some(({ code }) => code === 'person-guessed') ? ' (a guess; see --subject)' : '';
   const vaults = records.vaults().map(({ vault, people }) => `${formatNumber(people)} in ${vault}`);
-  return `Read ${sizes.join(', ')}, and people by ${subjects}${guess}: ${vaults.join(', ')}.${rest.join('')}`;
+  const text = `Read ${sizes.join(', ')}, and people by ${subjects}${guess}: ${vaults.join(', ')}.${rest.join('')}`;
+  return noteOf(guess ? 'person-guessed' : 'files-read', text);
 };
 
 /** Opens the files of `--data`. The caller closes the records. Throws ScsError. */
 export const openFiles = async (
   invocation: Invocation<'subject' | 'identifier' | 'data' | 'catalogue' | 'encoding' | 'sheet' | 'mapping'>,
   statement: string | undefined,
-  { progress, mappings, open = fileRecords }: TrialHooks,
+  { progress, onNotes, mappings, open = fileRecords }: TrialHooks,
 ): Promise<FileRecords> => {
   const { text, texts, err, signal } = invocation;
   const catalogue = await describedTables(invocation);
@@ -88,9 +97,11 @@ export const openFiles = async (
   using _progress = setInterval(() => progress?.('Still reading the files.'), PROGRESS_MS);
   optimiseKernelsEagerly();
   const records = await open({ ...reading, data: texts('data'), catalogue, statement, signal });
-  const notes = notesFor(records, statement).filter((note) => !GUESSED_PERSON.test(note));
-  err(readLine(records, statement !== undefined));
-  for (const line of [...notes.map((note) => `Note: ${note}`), ...mappingAdvice(notes)]) err(line);
+  const notes = notesFor(records, statement).filter(({ code }) => code !== 'person-guessed');
+  const read = readNote(records, statement !== undefined);
+  onNotes?.([read, ...notes]);
+  err(read.text);
+  for (const line of [...notes.map((note) => `Note: ${note.text}`), ...mappingAdvice(notes)]) err(line);
   return records;
 };
 

@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { relayedError, ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { forwardedArguments, startProgram } from '../shell/programs.ts';
+import { unknownUsageIn } from './legacy/unknown-usage.ts';
 
 export interface VaultCall {
   readonly vault: string;
@@ -24,11 +25,9 @@ export interface VaultCall {
 export const failureOf = (vault: string, stderr: string): ScsError => {
   const [, code, message] =
     /^(?!Warning:)([A-Z]\w+): (.*?)\.?\ncommand terminated with exit code \d+$/ms.exec(stderr) ?? [];
-  if (message !== undefined && /^Unknown option|^unknown command/.test(message))
-    return new ScsError(
-      'VaultTooOld',
-      `Vault ${vault} is older than this plugin: ${message.split(/[.;]/)[0]}. Upgrade its chart.`,
-    );
+  const unknown = message && unknownUsageIn(message);
+  if (unknown)
+    return new ScsError('VaultTooOld', `Vault ${vault} is older than this plugin: ${unknown}. Upgrade its chart.`);
   if (code !== undefined) return relayedError(code, `Vault ${vault}: ${message}.`);
   if (/exit code 1(37|43)$/.test(stderr.trim()))
     return new ScsError(

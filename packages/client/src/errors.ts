@@ -3,6 +3,23 @@ import { ScsError, UsageError } from '@scs/planner/errors';
 
 export { ScsError, UsageError };
 
+/**
+ * The API server does not accept the credentials. Its code is `Forbidden`, as for a lack of rights.
+ */
+export class Unauthenticated extends ScsError {}
+
+export class ConnectionFailure extends ScsError {
+  readonly problem: string;
+  constructor(problem: string) {
+    super('ClusterUnreachable', `${problem} Is the kubeconfig the right one? See kubectl cluster-info.`);
+    this.problem = problem;
+  }
+}
+
+/** For a command that has made the kubeconfig itself. */
+export const withoutKubeconfigAdvice = (error: ScsError): string =>
+  error instanceof ConnectionFailure ? error.problem : error.message;
+
 /** Passes on a code of the masters, a Vault or a contract. Their release may know other codes. */
 export const relayedError = (code: string, message: string): ScsError => new ScsError(code as ErrorCode, message);
 

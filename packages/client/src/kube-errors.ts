@@ -2,23 +2,25 @@
 import { ApiException } from '@kubernetes/client-node';
 import { z } from 'zod';
 import { parseJsonAs } from '@scs/protocol/core';
-import { ScsError } from './errors.ts';
+import { ConnectionFailure, ScsError, Unauthenticated } from './errors.ts';
 
 /** The API server answered 5xx, so it may have carried out the request all the same. */
 export class ServerFailure extends ScsError {}
 
 /** `what` names the requested object. */
 export const toCliError = (what: string, cause: unknown): ScsError => {
-  if (!(cause instanceof ApiException))
-    return new ScsError(
-      'ClusterUnreachable',
-      `The API server can't be asked for ${what}: ${proxyRefusal(cause) ?? `${describeCause(cause)}. Is the kubeconfig the right one? See kubectl cluster-info.`}`,
-    );
+  if (!(cause instanceof ApiException)) {
+    const problem = `The API server can't be asked for ${what}`;
+    const ofProxy = proxyRefusal(cause);
+    return ofProxy === undefined
+      ? new ConnectionFailure(`${problem}: ${describeCause(cause)}.`)
+      : new ScsError('ClusterUnreachable', `${problem}: ${ofProxy}`);
+  }
   const message = statusMessage(cause.body);
   if (cause.code === 404) return notFound(what, message);
   if (cause.code === 409) return new ScsError('AlreadyExists', `${what} exists already.`);
   if (cause.code === 401)
-    return new ScsError(
+    return new Unauthenticated(
       'Forbidden',
       `The API server does not know you, so it refused ${what}: log in again, or give another --context. If you were invited, ask for a new invitation.`,
     );

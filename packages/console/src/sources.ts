@@ -16,7 +16,7 @@ import {
   withCurrentMasters,
   type Kubeconfig,
 } from '@scs/client/cluster';
-import { keysOf, readPublicFile, ScsError } from '@scs/client/core';
+import { keysOf, readPublicFile, ScsError, Unauthenticated } from '@scs/client/core';
 import { Session } from '@scs/client/sql';
 import type { ConsoleSettings } from './settings.ts';
 import type { ApiProblem, ApiReply } from './api.ts';
@@ -52,13 +52,14 @@ const expiryOf = (config: Kubeconfig): Date | undefined => {
   }
 };
 /** An API server reports an expired certificate only as "unauthorized". */
-const diagnoseAuthError = ({ code, message }: ScsError, config: Kubeconfig, now: Date): ApiProblem => {
+const diagnoseAuthError = (error: ScsError, config: Kubeconfig, now: Date): ApiProblem => {
+  const { code, message } = error;
   if (code === 'ClusterUnreachable' && message.includes('certificate has expired'))
     return {
       code: 'CertificateExpired',
       message: "The API server's certificate has expired. The cluster's administrator must renew it.",
     };
-  if (code !== 'Forbidden' || !message.includes('does not know you')) return { code, message };
+  if (!(error instanceof Unauthenticated)) return { code, message };
   const expiry = expiryOf(config);
   return expiry && expiry < now
     ? {

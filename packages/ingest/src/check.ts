@@ -168,7 +168,7 @@ const proposed = async (checking: FileCheck, say: Say): Promise<Mapping> => {
   section(say, 'Proposed for vault import --mapping FILE, or for spec.sources:', sourceLines(checking, mapping));
   section(say, 'For you to decide:', [
     ...questions,
-    ...proposal.questions,
+    ...textsOf(proposal.questions),
     ...(subjectQuestion ? [subjectQuestion] : []),
   ]);
   return mapping;

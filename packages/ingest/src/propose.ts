@@ -3,6 +3,7 @@
  * inference of a new table does, by the code in `guess/`. Anything ambiguous becomes a question.
  */
 import { domainNamed, identifierName, namesItsPerson, type Catalogue } from '@scs/protocol/catalogue';
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { cellReader } from './cells.ts';
@@ -42,7 +43,7 @@ export interface ProposalTarget {
 }
 export interface MappingProposal {
   readonly mapping: Mapping;
-  readonly questions: readonly string[];
+  readonly questions: readonly Note[];
   /** Set if the mapping lacks its subject. */
   readonly subjectQuestion?: string | undefined;
 }
@@ -139,7 +140,7 @@ const likeliestReading = (attribute: ImportAttribute, column: SampledColumn, wri
   const otherWay = rival && (Object.keys(rival).length > 0 ? `with ${toYamlFlow(rival)}` : 'without a scale');
   return {
     spelling: { ...best, ...markedReading(written).spelling },
-    doubts: otherWay ? [`can also be read ${otherWay}; check which is right`] : [],
+    doubts: otherWay ? [noteOf('reading-unsure', `can also be read ${otherWay}; check which is right`)] : [],
   };
 };
 
@@ -147,7 +148,7 @@ const likeliestReading = (attribute: ImportAttribute, column: SampledColumn, wri
 const proposeIdentifier = (
   { name, field: attribute = name, identifier }: ImportAttribute,
   columns: readonly SampledColumn[],
-): { readonly mapped: Mapping['attributes'][number]; readonly question?: string } | undefined => {
+): { readonly mapped: Mapping['attributes'][number]; readonly question?: Note } | undefined => {
   if (!identifier) return undefined;
   const isNamed = ({ words }: SampledColumn): boolean =>
     words.join('').includes(wordsOf(identifierName(name)).join(''));
@@ -162,11 +163,22 @@ const proposeIdentifier = (
     if (!way) continue;
     const mapped = { attribute, column: column.name, ...way, values: [] };
     if ('countryCode' in way)
-      return { mapped, question: `Column ${column.name} has numbers without a calling code. Is countryCode 1 theirs?` };
+      return {
+        mapped,
+        question: noteOf(
+          'calling-code-guessed',
+          `Column ${column.name} has numbers without a calling code. Is countryCode 1 theirs?`,
+          { columns: [column.name] },
+        ),
+      };
     return 'hashed' in way
       ? {
           mapped,
-          question: `Column ${column.name} has hashes. Were they made by the rules "${hashed}", without a salt?`,
+          question: noteOf(
+            'hash-rules-guessed',
+            `Column ${column.name} has hashes. Were they made by the rules "${hashed}", without a salt?`,
+            { columns: [column.name] },
+          ),
         }
       : { mapped };
   }
@@ -183,7 +195,7 @@ export const propose = (
   const table = domainNamed(catalogue, domain);
   const hasSubject = !table || namesItsPerson(table);
   const needsKey = !postgres && table?.rows === undefined && !table?.key && preset.key === undefined;
-  const questions: string[] = [];
+  const questions: Note[] = [];
   const take = (accepts: (column: SampledColumn) => boolean): SampledColumn | undefined => {
     const length = ({ words }: SampledColumn): number => words.length - Number(words.includes('id'));
     const [column] = [...free].filter(accepts).toSorted((a, b) => length(a) - length(b));
@@ -224,7 +236,11 @@ export const propose = (
   const hinted = 'question' in guess && !guess.isDoubt ? (called('subject', isId) ?? named('id')) : undefined;
   const subject = 'column' in guess ? guess.column : hinted;
   if (subject && (hinted ?? (table?.subject && !givenSubject)))
-    questions.push(`Column ${subject.name} is taken to name the person. Is that right?`);
+    questions.push(
+      noteOf('person-proposed', `Column ${subject.name} is taken to name the person. Is that right?`, {
+        columns: [subject.name],
+      }),
+    );
   if (subject) free.delete(subject);
   const producer = called('producer', isId);
   const [key, line] = needsKey ? ['receipt', 'line'].map((word) => called(word, isId)) : [];
@@ -240,8 +256,13 @@ export const propose = (
     const written = { name, heading, type, cells: examplesOf(profile), habits, given: given ?? {} };
     const { spelling, doubts } =
       inferredReading(attribute, column, written) ?? likeliestReading(attribute, column, written);
-    if (!byHeading.has(column)) questions.push(`Column ${heading} is taken for ${name}. Is that right?`);
-    questions.push(...doubts.map((doubt) => `Column ${heading} ${doubt}.`));
+    if (!byHeading.has(column))
+      questions.push(
+        noteOf('column-proposed', `Column ${heading} is taken for ${name}. Is that right?`, { columns: [heading] }),
+      );
+    questions.push(
+      ...doubts.map((doubt) => noteOf(doubt.code, `Column ${heading} ${doubt.text}.`, { columns: [heading] })),
+    );
     const fitsAsItIs = foldColumnName(heading) === attribute.field?.toLowerCase() && Object.keys(spelling).length === 0;
     return fitsAsItIs && !given ? [] : [{ attribute: name, column: heading, values: [], ...given, ...spelling }];
   });
@@ -255,7 +276,11 @@ export const propose = (
       return proposal?.mapped ?? [];
     });
   for (const { column } of mapped.filter(({ round }) => round))
-    questions.push(`Column ${column} has amounts below a cent. May they be rounded?`);
+    questions.push(
+      noteOf('rounding-proposed', `Column ${column} has amounts below a cent. May they be rounded?`, {
+        columns: [column],
+      }),
+    );
   const inUtc = new RegExp(offsetPatterns(undefined).utc!);
   const hasInstants = ({ type, isInt96 = false, cells }: SampledColumn): boolean =>
     type === INSTANT_TYPE || isInt96 || (type === 'VARCHAR' && cells.some((cell) => inUtc.test(cell)));
@@ -263,16 +288,24 @@ export const propose = (
     [...chosen].some(([attribute, column]) => hasDays(attribute) && column && hasInstants(column)) ||
     mapped.some(({ dateFormat }) => /^unix-[sm]/.test(dateFormat ?? ''));
   if (zoned && preset.timeZone === undefined)
-    questions.push('The file has instants. In which timeZone do their days count?');
+    questions.push(noteOf('time-zone-undecided', 'The file has instants. In which timeZone do their days count?'));
   const names = (key?.cells ?? []).map((_, i) =>
     JSON.stringify([subject, key, line].map((column) => column?.cells[i])),
   );
   const keyed = key && new Set(names).size === names.length;
   if (keyed)
-    questions.push('Will later files correct these records? Then add changed: replace, or such a file is refused.');
+    questions.push(
+      noteOf(
+        'later-files-undecided',
+        'Will later files correct these records? Then add changed: replace, or such a file is refused.',
+      ),
+    );
   else if (needsKey)
     questions.push(
-      'No column was found that names a record. Will later files repeat these records? Then add cumulative: true.',
+      noteOf(
+        'later-files-undecided',
+        'No column was found that names a record. Will later files repeat these records? Then add cumulative: true.',
+      ),
     );
   return {
     questions,

@@ -12,6 +12,7 @@ from pandas.api.types import infer_dtype
 
 from ._client import FilePath
 from ._errors import UsageError
+from ._notes import Note
 
 Vault = pd.DataFrame | Mapping[str, pd.DataFrame] | FilePath
 LITERAL = r"(?i:[-+]?\d*\.?\d*(?:e\d+)?|true|false)"
@@ -25,7 +26,7 @@ class Frames:
     types: dict[str, dict[str, str]] = field(default_factory=dict)
     """For each file, the columns that are `float` or `text` whatever their cells look like."""
     orders: dict[str, pd.CategoricalDtype] = field(default_factory=dict)
-    notes: list[str] = field(default_factory=list)
+    notes: list[Note] = field(default_factory=list)
     _names: dict[str, str] = field(default_factory=dict)
 
     def path_of(self, vault: Vault, number: int) -> str:
@@ -44,6 +45,9 @@ class Frames:
             self._write(frame, path)
         self._names[str(folder)] = f"Vault {number}"
         return str(folder)
+
+    def _note(self, column: str, predicate: str) -> None:
+        self.notes.append(Note("frame-column", [column], f"Column {column} {predicate}"))
 
     def named(self, message: str) -> str:
         """Names the frames in place of their files, which the user never saw."""
@@ -64,15 +68,15 @@ class Frames:
             labels = [str(label) for label in dtype.categories]
             if dtype.ordered and dtype.categories.dtype.kind not in "biufmM" and labels != sorted(labels):
                 self.orders[name.lower()] = pd.CategoricalDtype(labels, ordered=True)
-                self.notes.append(f"Column {name} is ordered, but SQL compares and sorts it by the alphabet.")
+                self._note(name, "is ordered, but SQL compares and sorts it by the alphabet.")
             values = values.astype(object).infer_objects()
         if values.dtype.kind == "m":
-            self.notes.append(f"Column {name} is a duration, and is read as seconds.")
+            self._note(name, "is a duration, and is read as seconds.")
             values = values.dt.total_seconds()
         if values.dtype.kind == "f":
             types[name] = "float"
             if (infinite := values.isin([math.inf, -math.inf])).any():
-                self.notes.append(f"Column {name} is infinite in {infinite.sum()} of the rows, and NULL there.")
+                self._note(name, f"is infinite in {infinite.sum()} of the rows, and NULL there.")
             return values.mask(infinite)
         # pandas leaves dates and amounts such as $5 as strings, so those are still read as in a file.
         if infer_dtype(values) == "string" and values.dropna().str.fullmatch(LITERAL).all():

@@ -11,6 +11,7 @@ import pandas as pd
 
 from ._errors import PluginError, ScsError, error_of
 from ._frames import Frames, Vault
+from ._notes import Note
 from ._plugin import Plugin
 
 
@@ -62,8 +63,8 @@ class Loaded:
 
     def call(
         self, vaults: Sequence[Vault], method: str, lookups: object, *arguments: str
-    ) -> tuple[Any, list[str], Frames]:
-        """Returns the command's JSON, and its notes on the records."""
+    ) -> tuple[Any, list[str], list[Note], Frames]:
+        """Returns the command's JSON, its sentences on the records, and all notes with their codes."""
         with self._lock:
             # The plugin resolves paths in the folder in which it started.
             version = [Path.cwd(), *map(_version_of, vaults)]
@@ -74,7 +75,7 @@ class Loaded:
             frames = self._running.frames
             typed = {"types": frames.types, "lookups": lookups}
             try:
-                result, said = self._running.plugin.call(method, typed, *self._running.data, *arguments)
+                reply = self._running.plugin.reply_to(method, typed, *self._running.data, *arguments)
             except (PluginError, KeyboardInterrupt):
                 self.close()
                 raise
@@ -83,7 +84,12 @@ class Loaded:
                 if self._running is not before:
                     self.close()
                 raise error_of(error.code, frames.named(error.message), error.position) from None
-            return result, [*frames.notes, *map(frames.named, said)], frames
+            said = [*(note.text for note in frames.notes), *map(frames.named, reply["warnings"])]
+            notes = [
+                Note(note["code"], note["about"].get("columns", []), frames.named(note["text"]))
+                for note in reply["notes"]
+            ]
+            return reply["result"], said, [*frames.notes, *notes], frames
 
     def close(self) -> None:
         with self._lock:

@@ -89,6 +89,11 @@ class Plugin:
 
     def call(self, method: str, *params: object) -> tuple[Any, list[str]]:
         """Returns the result, and the warnings that came with it. Raises ScsError."""
+        reply = self.reply_to(method, *params)
+        return reply.get("result"), reply["warnings"]
+
+    def reply_to(self, method: str, *params: object) -> Any:
+        """The reply to a trial also has its notes, with their codes. Raises ScsError."""
         with self._lock:
             if not self.close.alive:
                 raise UsageError("Usage", "This client is closed. Connect again.")
@@ -101,7 +106,7 @@ class Plugin:
                 raise
         if "error" in reply:
             raise error_of(**reply["error"])
-        return reply.get("result"), reply["warnings"]
+        return reply
 
     def _send(self, request: dict[str, object]) -> None:
         try:

@@ -1,7 +1,6 @@
 """`kubectl symphony try` over DataFrames."""
 
 import json
-import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -15,10 +14,8 @@ from ._errors import UsageError, warn
 from ._fit import Fit, FitKind, ModelOptions, fit_of
 from ._frames import Frames, Vault
 from ._loaded import Loaded
+from ._notes import Note, quiet_texts
 from ._study import Study, explanation_of, study_of
-
-ROUTINE = re.compile(r"This is a trial|Read [\d,]+ row(?!.*a guess)|A row of \S+ finds its person|Only SCS has")
-COLUMN_TYPE = re.compile(r"Column (\w+) is (left out|free text|a key|ordered|a duration|infinite)")
 
 
 class TrialOptions(TypedDict, total=False):
@@ -61,12 +58,6 @@ def _flags(options: Mapping[str, Any], known: Collection[str]) -> Iterator[str]:
             yield f"--{name}={amount_text(value)}{'%' if name == 'budget' else ''}"
 
 
-def _is_warning(note: str, sql: str) -> bool:
-    """Notes that every trial has are no warnings, and neither is the type of a column that is not asked."""
-    column = COLUMN_TYPE.match(note)
-    return column[1].lower() in re.findall(r"\w+", sql.lower()) if column else not ROUTINE.match(note)
-
-
 @dataclass(frozen=True, eq=False)
 class Trial:
     """`trial` makes one. It loads its records once, and keeps them until `close` or its own end."""
@@ -92,8 +83,9 @@ class Trial:
     def report(self, sql: str, **options: Unpack[TrialOptions]) -> list[Answer]:
         """Asks several statements, which share one budget."""
         flags = _flags(options, TrialOptions.__annotations__)
-        report, notes, frames = self._run("try", options.get("lookups"), *flags, "--", sql)
-        answers = answers_of(report, notes, lambda note: _is_warning(note, sql))
+        report, said, notes, frames = self._run("try", options.get("lookups"), *flags, "--", sql)
+        quiet = quiet_texts(notes, sql)
+        answers = answers_of(report, said, lambda text: text not in quiet)
         for answer in answers:
             for name, order in frames.orders.items():
                 if name in answer and answer[name].dropna().isin(order.categories).all():
@@ -103,8 +95,9 @@ class Trial:
     def fit(self, kind: FitKind, sql: str, **options: Unpack[TrialFitOptions]) -> Fit:
         """Fits a model to a statement with one row for each person, beside the fit without noise."""
         flags = _flags(options, TrialFitOptions.__annotations__)
-        fitted, notes, _ = self._run("tryFit", options.get("lookups"), *flags, "--", kind, sql)
-        warn(note for note in (*notes, *fitted["warnings"]) if _is_warning(note, sql))
+        fitted, said, notes, _ = self._run("tryFit", options.get("lookups"), *flags, "--", kind, sql)
+        quiet = quiet_texts(notes, sql)
+        warn(text for text in (*said, *fitted["warnings"]) if text not in quiet)
         return fit_of(fitted)
 
     def study(self, file: FilePath, out: FilePath, *, runs: int | None = None) -> Study:
@@ -116,15 +109,14 @@ class Trial:
         return explanation_of(self._study(file, "--explain"))
 
     def _study(self, file: FilePath, *flags: str) -> Any:
-        result, notes, _ = self._run("tryStudy", None, f"--file={Path(file).resolve()}", *flags)
-        text = Path(file).read_text(encoding="utf-8", errors="replace")
-        warn(note for note in notes if _is_warning(note, text))
+        result, said, notes, _ = self._run("tryStudy", None, f"--file={Path(file).resolve()}", *flags)
+        quiet = quiet_texts(notes, Path(file).read_text(encoding="utf-8", errors="replace"))
+        warn(text for text in said if text not in quiet)
         return result
 
     def _run(
         self, method: str, lookups: Mapping[str, pd.DataFrame] | None, *arguments: str
-    ) -> tuple[Any, list[str], Frames]:
-        """Returns the command's JSON, and its notes on the records."""
+    ) -> tuple[Any, list[str], list[Note], Frames]:
         return self._loaded.call(self._vaults, method, lookup_rows(lookups or {}), *self._flags, *arguments)
 
 

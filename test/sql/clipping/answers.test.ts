@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import type { Estimate } from '@scs/statistics/estimates';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
@@ -42,7 +43,7 @@ const COUNT = 'SELECT count(*) FROM visit';
 
 test('an affordable limit is the bound, and scales down the one person beyond it', async () => {
   const records = await visits('frequent.csv', 5000, (i) => (i === 0 ? 115 : i % 100 === 0 ? 15 : 1));
-  expect(records.notes.join()).toContain('1 person has more rows than maxRows: 15, so 100 of 5800 rows');
+  expect(textsOf(records.notes).join()).toContain('1 person has more rows than maxRows: 15, so 100 of 5800 rows');
   const {
     json,
     numbers: [count],
@@ -126,7 +127,7 @@ test('a table that finds its person through a link gets a limit of rows for each
   const results = Array.from({ length: 800 }, (_, visit) => times(visit === 0 ? 43 : 3, () => `${visit},normal`));
   writeFileSync(join(site, 'result.csv'), ['visit_id,finding', ...results.flat()].join('\n'));
   using records = await fileRecords({ data: [site] });
-  expect(records.notes.join()).toContain('1 person has more rows than maxRows: 6, so 40 of 2440 rows');
+  expect(textsOf(records.notes).join()).toContain('1 person has more rows than maxRows: 6, so 40 of 2440 rows');
   const { numbers, text } = await asked(new Trial(records, studyPolicy()), 'SELECT count(*) FROM result');
   expect(numbers).toMatchObject([{ value: 2400, truth: 2440 }]);
   expect(text).toContain('at most 6 rows');

@@ -2,6 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { tableFileText, withTableFile } from '@scs/client/tables';
 import { connectedTables } from '@scs/protocol/catalogue';
 import { tablesOf } from '@scs/protocol/sql';
@@ -215,7 +216,12 @@ const proposed = async (files: Files, subject?: string, mappings?: FileOptions['
     isProposal: true,
   });
   const text = tableFileText(tables.map(({ definition }) => definition));
-  return { tables, text, said: notes.join('\n'), catalogue: withTableFile(text, 'proposed', 'CatalogueInvalid') };
+  return {
+    tables,
+    text,
+    said: textsOf(notes).join('\n'),
+    catalogue: withTableFile(text, 'proposed', 'CatalogueInvalid'),
+  };
 };
 
 test('a proposal neither joins staff with patients, nor stops at a table of names', async () => {

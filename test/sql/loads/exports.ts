@@ -43,7 +43,7 @@ export const tried = async (files: Files, statement: string, options: Partial<Fi
       .replaceAll(`${folder.path}/`, '');
   try {
     using records = await fileRecords({ data: folder.data, statement, ...options });
-    lines.push(...records.notes);
+    lines.push(...textsOf(records.notes));
     const source = { text: statement, name: 'The statement' };
     const { warnings, tables } = await new Trial(records).ask(source, { budget: 90, noise: false });
     // SCS's own sums equal the truth unless such a note says otherwise.

@@ -40,7 +40,7 @@ beforeAll(async () => {
   const statement = CASES.map(([text]) => text).join(';');
   const records = closing.use(await fileRecords({ data: [folder], statement: `${statement}; SELECT seen, author` }));
   trial = new Trial(records);
-  notesOfLoad = records.notes;
+  notesOfLoad = textsOf(records.notes);
 });
 afterAll(() => closing.dispose());
 

@@ -8,6 +8,7 @@ import { listProposals, openProposal } from '../../governance/objects.ts';
 import { proposalIn } from '../../governance/view.ts';
 import { endAccess } from '../../joining/access.ts';
 import { installedGenesis } from '../../joining/invitation.ts';
+import { dismissesOnlyEnterprises } from '../../joining/legacy/dismissal.ts';
 import { acceptKeyCommand } from '../../joining/new-key.ts';
 import { actorCalled, waitForActor, type Actor } from '../../joining/objects.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
@@ -159,8 +160,7 @@ const openDismissal = async (invocation: Invocation, { spec }: Actor): Promise<P
     change: { kind: 'dismiss', enterprise: spec.address },
   };
   await openProposal(invocation, proposal).catch((cause: unknown) => {
-    // The refusals of earlier protocol versions can't be reworded, because logs hold them.
-    if (!(cause instanceof ScsError) || !cause.message.includes('is no enterprise')) throw cause;
+    if (!dismissesOnlyEnterprises(cause)) throw cause;
     throw new ScsError(
       'ProtocolVersionOld',
       'Dismissing a submitter needs protocol version 7. Vote for that with propose --protocol, and run this again.',

@@ -1,11 +1,13 @@
 /** `table new` describes a table from its files, and says what of them would become public. */
 import { existsSync } from 'node:fs';
+import { textsOf } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/errors';
 import { tableFileText, withTableFile } from '@scs/client/tables';
 import { asciiNameOf, sourceLines } from '@scs/ingest';
 import { isWithoutPeople, type ColumnDefinition } from '@scs/protocol/catalogue';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
-import { MAPPING_OPTIONS, mappingAdvice, mappingsOption } from '../../import/mapping.ts';
+import { MAPPING_OPTIONS, mappingsOption } from '../../import/mapping.ts';
+import { mappingAdvice } from '../../import/mapping-advice.ts';
 import {
   defineCommand,
   quietIfInterrupted,
@@ -147,7 +149,7 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
     invocation.out(description.trimEnd());
     const ofTable = (name: string, lines: readonly string[]) =>
       tables.length > 1 && lines.length > 0 ? [`${name}:`, ...lines] : lines;
-    const notes = tables.flatMap((table) => ofTable(table.definition.name, table.notes));
+    const notes = tables.flatMap((table) => ofTable(table.definition.name, textsOf(table.notes)));
     const published = definitions.flatMap(({ name, columns }) => ofTable(name, columns.flatMap(publicLines)));
     const except = definitions.some(isWithoutPeople) ? ', except in the tables without people' : '';
     const mapped = tables.flatMap(({ definition, mappings, files }) =>
@@ -160,14 +162,14 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
     );
     const lines = [
       ...notes,
-      ...mappingAdvice(notes),
+      ...mappingAdvice(tables.flatMap((table) => table.notes)),
       ...(notes.length > 0 ? [''] : []),
       `If you propose this file, the names of its columns become public${published.length > 0 ? ', and so do these:' : '.'}`,
       ...published,
       `At least ${minimumPeople} people have each listed value${except}, and ranges are rounded outward.`,
       'They come from your records without noise. Remove or widen what nobody else should know.',
       ...(await importLines(mapped)),
-      ...(ofDatabase.length > 0 ? ['', ...ofDatabase] : []),
+      ...(ofDatabase.length > 0 ? ['', ...textsOf(ofDatabase)] : []),
     ];
     for (const line of lines) invocation.err(line);
   }),

@@ -2,10 +2,9 @@
 import { tablesOf } from '@scs/protocol/sql';
 import {
   cohortStarter,
-  doubtsIn,
   JOIN_QUESTIONS,
   JOIN_STARTERS,
-  joinStarter,
+  starterAndDoubts,
   maxStarterEpsilon,
   type JoinStarter,
 } from '@scs/client/sql';
@@ -34,11 +33,11 @@ const printStatements = async (
   const { catalogue } = inUse;
   const tables = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, inUse)));
   const domain = invocation.text('table');
-  const statements =
+  const { sql: statements, doubts } =
     kind === 'cohort'
-      ? cohortStarter(tablesOf(catalogue), domain, await nameQuoter())
-      : joinStarter(kind, catalogue, tables, { domain });
-  for (const doubt of doubtsIn(statements)) invocation.err(doubt);
+      ? { sql: cohortStarter(tablesOf(catalogue), domain, await nameQuoter()), doubts: [] }
+      : starterAndDoubts(kind, catalogue, tables, { domain });
+  for (const doubt of doubts) invocation.err(doubt);
   invocation.out(
     `-- Ask it with: kubectl symphony sql -f ${kind}.sql, and see its cost first with --explain.\n\n${statements}`,
   );

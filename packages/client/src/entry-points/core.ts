@@ -1,5 +1,5 @@
 /** Errors, settings, keys, and the reading of files that people write. */
-export { ignoring, relayedError, ScsError, UsageError } from '../errors.ts';
+export { ignoring, relayedError, ScsError, UsageError, Unauthenticated, withoutKubeconfigAdvice } from '../errors.ts';
 export { decodeText, fileReadError, fileWriteError, isErrno, readText, writeOutput } from '../files/text-file.ts';
 export { unknownFields } from '../files/unknown-fields.ts';
 export {

@@ -67,7 +67,7 @@ export {
 export { answerLines, tableLines } from '../sql/output/text.ts';
 export { figuresOf, isMarked, plainText, typeName } from '../sql/output/values.ts';
 export { cohortStarter } from '../sql/cohort-starter.ts';
-export { doubtsIn, JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, type JoinStarter } from '../sql/starters.ts';
+export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, starterAndDoubts, type JoinStarter } from '../sql/starters.ts';
 export { answerOfProof, answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';
 export { catalogueOf } from '../verify/bundle.ts';
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';

@@ -5,7 +5,7 @@ import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { withTableFile } from '../tables/table-file.ts';
-import { doubtsIn, JOIN_STARTERS, joinStarter, type OfferedTable } from './starters.ts';
+import { JOIN_STARTERS, joinStarter, starterAndDoubts, type OfferedTable } from './starters.ts';
 
 const catalogue = joinCatalogue();
 const offered = (table: Table): OfferedTable => ({ table, vaults: [{ vault: 'alder/main' }] });
@@ -55,9 +55,9 @@ table: contact
 columns: { email: { identifier: email, joins: [purchase] }, campaign: [spring], arm: [sent, control], shown: timestamp }`;
   const own = withTableFile(file, 'tables.yaml', 'Usage');
   for (const kind of ['lift', 'attribution'] as const) {
-    const text = joinStarter(kind, own, tablesOf(own).map(offered));
+    const { sql: text, doubts: asked } = starterAndDoubts(kind, own, tablesOf(own).map(offered));
     expect(text).toMatch(written);
-    expect(doubtsIn(text)).toEqual(doubts);
+    expect(asked).toEqual(doubts);
     expect(planReport({ text, name: kind }, own, postgres).join?.sides).toHaveLength(2);
   }
 });

@@ -1,5 +1,6 @@
 /** Writes the four usual joins for the tables of a catalogue, as statements to begin with. */
 import { unapprovedJoin, type Catalogue } from '@scs/protocol/catalogue';
+import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { MAX_JOINED_VAULTS, type Table, type TableColumn } from '@scs/protocol/sql';
 import { quoteLiteral } from '@scs/planner/postgres';
 import { ScsError } from '../errors.ts';
@@ -145,17 +146,25 @@ const windowOf =
   };
 
 /** A comment that names a chosen column. It is a question where another column may be meant. */
-const choiceLine = (role: string, [chosen, ...others]: readonly TableColumn[], isGuess = false): string[] => {
+const choiceNote = (role: string, [chosen, ...others]: readonly TableColumn[], isGuess = false): Note[] => {
   if (!chosen) return [];
   // Several columns may show one field.
   const rivals = others.filter(({ attribute }) => attribute.derivation.from !== chosen.attribute.derivation.from);
-  if (rivals.length === 0 && !isGuess) return [`-- The ${role} is ${chosen.name}.`];
+  if (rivals.length === 0 && !isGuess)
+    return [noteOf('column-chosen', `The ${role} is ${chosen.name}.`, { columns: [chosen.name] })];
   const instead = rivals.length > 0 ? ` by ${rivals.map(({ name }) => name).join(' or ')}` : '';
-  return [`-- Is the ${role} ${chosen.name}? If not, replace it${instead}.`];
+  return [
+    noteOf('column-in-doubt', `Is the ${role} ${chosen.name}? If not, replace it${instead}.`, {
+      columns: [chosen.name],
+    }),
+  ];
 };
 
-/** The questions that a starter's comments ask. */
-export const doubtsIn = (starter: string): string[] => starter.match(/(?<=^-- )Is the .*/gm) ?? [];
+interface Starter {
+  readonly sql: string;
+  /** The questions that its comments ask. */
+  readonly doubts: readonly string[];
+}
 
 const listsIn = (table: Table): TableColumn[] =>
   ofType(table, 'text').filter(({ groupable, values }) => groupable && values);
@@ -217,7 +226,7 @@ const possibleRoles = (catalogue: Catalogue, tables: readonly OfferedTable[], do
 const plainName = (name: string): string => (/^[a-z_][a-z0-9_.]*$/.test(name) ? name : `"${name}"`);
 
 /** Throws ScsError if the tables lack what the question needs. */
-const starterWith = (kind: JoinStarter, roles: Roles, quoted: (name: string) => string): string => {
+const starterWith = (kind: JoinStarter, roles: Roles, quoted: (name: string) => string): Starter => {
   const { table, vaults = [] } = roles.purchases;
   const { identifier } = roles;
   const contacts = roles.contacts?.table;
@@ -257,26 +266,30 @@ const starterWith = (kind: JoinStarter, roles: Roles, quoted: (name: string) => 
     );
   };
   const ofCampaign = [
-    ...choiceLine('amount', amounts, !isMoney),
-    ...choiceLine('time of a purchase', timesIn(table)),
-    ...choiceLine('time of a contact', timesIn(contacts)),
-    ...choiceLine('campaign', fitting(campaigns, /campaign/)),
-    ...choiceLine('arm', arm ? [arm] : []),
+    ...choiceNote('amount', amounts, !isMoney),
+    ...choiceNote('time of a purchase', timesIn(table)),
+    ...choiceNote('time of a contact', timesIn(contacts)),
+    ...choiceNote('campaign', fitting(campaigns, /campaign/)),
+    ...choiceNote('arm', arm ? [arm] : []),
   ];
   const choices = {
     overlap: [],
-    reach: choiceLine('key of a purchase', ofType(table, 'key')),
+    reach: choiceNote('key of a purchase', ofType(table, 'key')),
     attribution: ofCampaign,
     lift: ofCampaign,
   };
-  return [...choices[kind], { overlap, reach, attribution, lift }[kind](need, names).join('\n\n')].join('\n');
+  const comments = textsOf(choices[kind]).map((text) => `-- ${text}`);
+  return {
+    sql: [...comments, { overlap, reach, attribution, lift }[kind](need, names).join('\n\n')].join('\n'),
+    doubts: textsOf(choices[kind].filter(({ code }) => code === 'column-in-doubt')),
+  };
 };
 
 /**
  * Writes the question for the likeliest tables that have all it needs. `domain` is the table of
  * purchases, and `quoted` writes a name in SQL. Throws ScsError if no tables fit.
  */
-export const joinStarter = (
+export const starterAndDoubts = (
   kind: JoinStarter,
   catalogue: Catalogue,
   tables: readonly OfferedTable[],
@@ -284,7 +297,7 @@ export const joinStarter = (
     domain,
     quoted = plainName,
   }: { readonly domain?: string | undefined; readonly quoted?: (name: string) => string } = {},
-): string => {
+): Starter => {
   let refusal: ScsError | undefined;
   for (const roles of possibleRoles(catalogue, tables, domain)) {
     try {
@@ -303,3 +316,5 @@ export const joinStarter = (
     )
   );
 };
+
+export const joinStarter = (...given: Parameters<typeof starterAndDoubts>): string => starterAndDoubts(...given).sql;

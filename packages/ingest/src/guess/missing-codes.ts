@@ -1,4 +1,5 @@
 /** Surveys and registers write a missing number as -99 or 999, which parses like any other. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { rowsOf, type CountedValue } from './profile.ts';
 import { settingText } from './settings.ts';
 
@@ -10,7 +11,7 @@ const MIN_STEPS = 3;
 export const missingCodeNotes = (
   { name, heading }: { readonly name: string; readonly heading: string },
   numbers: readonly (CountedValue & { readonly number: number })[],
-): readonly string[] => {
+): readonly Note[] => {
   const { suspects = [], usual = [] } = Object.groupBy(numbers, ({ number }) =>
     CODE.test(String(number)) ? 'suspects' : 'usual',
   );
@@ -34,6 +35,9 @@ export const missingCodeNotes = (
   if (codes.length === 0) return [];
   const missing = [...new Set(codes.map(({ value }) => value))];
   return [
-    `has ${missing.join(' and ')} in ${rowsOf(codes)} rows, apart from its other numbers; if that means "missing", give the mapping ${settingText(name, heading, { missing })}`,
+    noteOf(
+      'missing-codes',
+      `has ${missing.join(' and ')} in ${rowsOf(codes)} rows, apart from its other numbers; if that means "missing", give the mapping ${settingText(name, heading, { missing })}`,
+    ),
   ];
 };

@@ -1,4 +1,5 @@
 /** Finds how one file spells a column's numbers or dates, by trying the import's own parser. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { cellReader, fullMatchRegex, type CellParser } from '../cells.ts';
 import { isTime } from '../fields.ts';
 import { AMBIGUOUS, dayFormatOf, DOUBTFUL_MARKERS, isAmount, MARKERS } from '../spelling.ts';
@@ -26,7 +27,7 @@ export interface WrittenColumn {
 export interface Reading {
   readonly spelling: Spelling;
   /** They say what had to be guessed, and continue the sentence "column x ...". */
-  readonly doubts: readonly string[];
+  readonly doubts: readonly Note[];
 }
 export interface NumberReading extends Reading {
   readonly places: number;
@@ -108,8 +109,11 @@ export const markedReading = ({ cells, habits, given }: WrittenColumn): Reading 
   const missing = [...(given.missing ?? []), ...found];
   return { spelling: found.length > 0 ? { missing } : {}, doubts: [] };
 };
-const otherWay = ({ name, heading }: WrittenColumn, cell: string, value: unknown, other: Spelling): string =>
-  `can be read in two ways: ${cell} is read as ${String(value)}; for the other, give the mapping ${settingText(name, heading, other)}`;
+const otherWay = ({ name, heading }: WrittenColumn, cell: string, value: unknown, other: Spelling): Note =>
+  noteOf(
+    'two-readings',
+    `can be read in two ways: ${cell} is read as ${String(value)}; for the other, give the mapping ${settingText(name, heading, other)}`,
+  );
 
 /** The places that the cell needs. A float's last digits are an artefact, as in 0.1 + 0.2. */
 const placesOf = (cell: string, mark: string): number => {
@@ -171,7 +175,9 @@ const centuryReading = (column: WrittenColumn, dateFormat: string): Reading => {
   if (isOpen && BIRTH.test(column.heading))
     return {
       spelling: { latestYear },
-      doubts: [`has years of two digits, which are read as ${latestYear - 99} to ${latestYear}`],
+      doubts: [
+        noteOf('century-guessed', `has years of two digits, which are read as ${latestYear - 99} to ${latestYear}`),
+      ],
     };
   const future = isOpen && column.cells.find((cell) => Number(parse(cell)?.slice(0, 4)) > latestYear);
   return { spelling: {}, doubts: future ? [otherWay(column, future, parse(future), { dateFormat, latestYear })] : [] };
@@ -183,7 +189,7 @@ const typedTimeReading = ({ cells, given }: WrittenColumn): Reading => {
   if (open.length === 0) return { spelling: {}, doubts: [] };
   return {
     spelling: { missing: [...(given.missing ?? []), ...open] },
-    doubts: [`has ${open.join(' and ')}, which is read as NULL and so meets no comparison`],
+    doubts: [noteOf('infinity-as-null', `has ${open.join(' and ')}, which is read as NULL and so meets no comparison`)],
   };
 };
 
@@ -236,6 +242,6 @@ export const serialReading = (column: WrittenColumn, first = SERIALS[1910]): Dat
   return {
     spelling: { dateFormat: 'excel', ...markedReading(column).spelling },
     hasTime: !days.every(Number.isInteger),
-    doubts: ["is read as Excel's dates, in which 45352 is 2024-03-01"],
+    doubts: [noteOf('excel-dates', "is read as Excel's dates, in which 45352 is 2024-03-01")],
   };
 };

@@ -1,12 +1,10 @@
 /** Finds subjects that the tables of one Vault spell differently, so that their rows don't join. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { quoteLiteral } from '@scs/vault/staging';
 import type { Scratch } from './scratch.ts';
 
 /** `tables` has the Parquet file of each table, with the subjects' names. */
-export const nearSubjectNotes = async (
-  { sql }: Scratch,
-  tables: Readonly<Record<string, string>>,
-): Promise<string[]> => {
+export const nearSubjectNotes = async ({ sql }: Scratch, tables: Readonly<Record<string, string>>): Promise<Note[]> => {
   const names = Object.entries(tables).map(
     ([table, path]) =>
       `SELECT DISTINCT subject::VARCHAR AS name, ${quoteLiteral(table)} AS place FROM read_parquet(${quoteLiteral(path)})`,
@@ -19,6 +17,9 @@ export const nearSubjectNotes = async (
   if (!found) return [];
   const [people, one, other] = Object.values(found).map(String);
   return [
-    `${people} subjects differ only in zeros, letter case or a prefix, as ${one} and ${other}. Each counts as two people, whose rows don't join; export them alike.`,
+    noteOf(
+      'similar-names',
+      `${people} subjects differ only in zeros, letter case or a prefix, as ${one} and ${other}. Each counts as two people, whose rows don't join; export them alike.`,
+    ),
   ];
 };

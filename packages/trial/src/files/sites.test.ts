@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { Mentions } from '../names/mentions.ts';
 import { siteAt, splitTableNotes, unreadNotes } from './sites.ts';
 
@@ -20,7 +21,9 @@ const found = async (listing: string, statement?: string) => {
   const site = await siteAt(folder, { mentions: new Mentions(statement), headingsOf });
   return {
     tables: site.tables.map(({ name, parts }) => (parts ? `${name}(${parts.length})` : name)).join(' '),
-    said: [...unreadNotes(site.unread), ...splitTableNotes(site, () => true)].join('\n').replaceAll(`${folder}/`, ''),
+    said: textsOf([...unreadNotes(site.unread), ...splitTableNotes(site, () => true)])
+      .join('\n')
+      .replaceAll(`${folder}/`, ''),
   };
 };
 

@@ -1,6 +1,7 @@
 /** Lists what each `--data` holds, and accounts for all that is not read. */
 import { stat } from 'node:fs/promises';
 import { relative, sep } from 'node:path';
+import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { printable } from '@scs/ingest';
 import { entriesIn, isPlace, overlapOf, type Entry, type Search, type TablePlace, type Unread } from './discovery.ts';
@@ -16,19 +17,18 @@ export interface Site {
   readonly unread: readonly Unread[];
 }
 
-export const unreadNotes = (unread: readonly Unread[]): string[] =>
+export const unreadNotes = (unread: readonly Unread[]): Note[] =>
   [...Map.groupBy(unread, ({ reason }) => reason)].flatMap(([reason, own]) => {
     const paths = own.map(({ path }) => path).join(', ');
     if (reason === undefined) return [];
-    return printable(
-      own.length > 1 ? `${paths} are not read. For each, ${reason}.` : `${paths} is not read: ${reason}.`,
-    );
+    const text = own.length > 1 ? `${paths} are not read. For each, ${reason}.` : `${paths} is not read: ${reason}.`;
+    return noteOf('files-unread', printable(text));
   });
 
 /** A refusal may be caused by what a note says, and nobody would see that note. */
-export const withNotes = (cause: unknown, notes: readonly string[]): unknown => {
+export const withNotes = (cause: unknown, notes: readonly Note[]): unknown => {
   if (cause instanceof ScsError)
-    cause.message += notes
+    cause.message += textsOf(notes)
       .filter((note) => !cause.message.includes(note))
       .map((note) => `\nNote: ${note}`)
       .join('');
@@ -65,7 +65,7 @@ export const siteAt = async (given: string, search: Search): Promise<Site> => {
 };
 
 /** Finds tables such as visits_2024 beside visits, whose rows an answer about the one lacks. */
-export const splitTableNotes = ({ tables }: Site, isUsed: (table: string) => boolean): string[] => {
+export const splitTableNotes = ({ tables }: Site, isUsed: (table: string) => boolean): Note[] => {
   const stemOf = ({ name }: TablePlace): string => name.replace(/_?(part_?)?\d[\d_]*$/, '');
   const isPartOf = (table: TablePlace, other: TablePlace): boolean => {
     const overlap = overlapOf(table.headings ?? [], other.headings ?? []);
@@ -78,6 +78,10 @@ export const splitTableNotes = ({ tables }: Site, isUsed: (table: string) => boo
     const others = tables.filter((other) => other !== table && isPartOf(table, other));
     for (const other of others) noted.add(other);
     if (others.length === 0) return [];
-    return `Table ${table.name} lacks the rows of ${others.map(({ path }) => path).join(', ')}, though the columns are alike. If they are parts of one table, move them all into a subfolder ${stemOf(table)}.`;
+    return noteOf(
+      'table-split',
+      `Table ${table.name} lacks the rows of ${others.map(({ path }) => path).join(', ')}, though the columns are alike. If they are parts of one table, move them all into a subfolder ${stemOf(table)}.`,
+      { table: table.name },
+    );
   });
 };

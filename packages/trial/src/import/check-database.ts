@@ -1,5 +1,6 @@
 /** Runs `table check` on the tables of a database. */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { textsOf } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { formatColumnNames } from '@scs/ingest';
 import { checkRecordFile, type LocalCheck, type LocalFile } from './check.ts';
@@ -51,7 +52,7 @@ export const checkDatabase = async (
     });
     say('');
   }
-  for (const note of [...unreadNotes(unread), ...(missing.length > 0 ? [lacking] : [])]) say(`Note: ${note}`);
+  for (const note of [...textsOf(unreadNotes(unread)), ...(missing.length > 0 ? [lacking] : [])]) say(`Note: ${note}`);
   if (checks.some(({ mapping }) => !mapping))
     for (const line of sourceAdvice(pairs[0].table.database.source)) say(line);
   if (refusals[0]) throw new ScsError(refusals[0].code, refusals.map(({ message }) => message).join('\n'));

@@ -1,5 +1,6 @@
 /** Maps files to the tables that the user has described, as `table check` would propose it. */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { prefixedNote, type Note } from '@scs/protocol/core';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import { importAttributesOf, sqlNameOf } from '@scs/ingest';
@@ -54,7 +55,7 @@ export const describedFile = async (
   catalogue: Catalogue,
   file: DataFile,
   subject: string | undefined,
-): Promise<MappedFile & { readonly notes: readonly string[] }> => {
+): Promise<MappedFile & { readonly notes: readonly Note[] }> => {
   const { name: domain, withoutPeople, links, subject: own } = tableFor(file, tablesOf(catalogue));
   const isSettled =
     (withoutPeople ?? links?.some(({ owner }) => owner)) || (!file.isAlone && columnNamesOf(file).has(own ?? ''));
@@ -69,8 +70,6 @@ export const describedFile = async (
     file,
     domain,
     mapping: settings.key === undefined ? reading : mapping,
-    notes: questions
-      .filter((question) => question.startsWith('Column '))
-      .map((question) => `${file.path}: ${question}`),
+    notes: questions.filter(({ about }) => about.columns).map((question) => prefixedNote(`${file.path}: `, question)),
   };
 };

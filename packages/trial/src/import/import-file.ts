@@ -1,5 +1,5 @@
 /** Imports one file with a Vault's own staging, and writes its records as a Vault stores them. */
-import { textsOf } from '@scs/protocol/core';
+import { noteOf, type Note } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import {
@@ -44,7 +44,7 @@ export interface MappedFile {
 
 export interface ImportedFile extends WrittenRecords {
   readonly rows: number;
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
 }
 
 interface Importing {
@@ -107,10 +107,10 @@ const imported = async (
     ...written,
     rows,
     notes: [
-      ...textsOf(notes),
-      ...losses.map((loss) => `left out ${describeLoss(loss)}`),
-      ...findings.map(findingLine),
-      ...textsOf(beyond),
+      ...notes,
+      ...losses.map((loss) => noteOf('rows-left-out', `left out ${describeLoss(loss)}`, { columns: [loss.column] })),
+      ...findings.map((finding) => noteOf('values-changed', findingLine(finding), { columns: [finding.column] })),
+      ...beyond,
     ],
   };
 };

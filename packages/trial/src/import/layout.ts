@@ -1,4 +1,5 @@
 /** Decides which files are one Vault, and which of them hold the same table. */
+import { prefixedNote, type Note } from '@scs/protocol/core';
 import { sqlNameOf } from '@scs/ingest';
 import { changeLogNotes, withFormatErrors, withSettings } from '@scs/vault/staging';
 import { isDatabaseUrl } from '../postgres/address.ts';
@@ -25,7 +26,7 @@ export interface OpenData {
   /** All that each Vault was given, by its name. */
   readonly sites: ReadonlyMap<string, Site>;
   /** They name what is not read, and why. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
 }
 interface DataOptions extends ReadOptions {
   readonly subject?: string | undefined;
@@ -37,14 +38,14 @@ interface DataOptions extends ReadOptions {
 export const fileNotes = async (
   { sql }: Scratch,
   files: readonly (OpenFile & Pick<TablePlace, 'parts'>)[],
-): Promise<string[]> => {
-  const notes: string[] = [];
+): Promise<Note[]> => {
+  const notes: Note[] = [];
   for (const { path, table, settings, parts } of files) {
     const handled = [settings.deleted ?? [], settings.where ?? []].flat().map(({ column }) => column);
     const rules = { handled, hasKey: settings.key !== undefined };
     const ofChanges = await withFormatErrors(table, () => changeLogNotes(sql, table, rules)).catch(inFile(path));
     const ofLayout = table.notes.filter((note) => parts ?? note.code === 'sheets-unread');
-    notes.push(...[...ofLayout, ...ofChanges].map((note) => `${path}: ${note.text}`));
+    notes.push(...[...ofLayout, ...ofChanges].map((note) => prefixedNote(`${path}: `, note)));
   }
   return notes;
 };

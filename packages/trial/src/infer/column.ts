@@ -1,4 +1,5 @@
 /** Decides a column's type from its profile. No type makes one value of two different codes. */
+import { noteOf } from '@scs/protocol/core';
 import {
   dateReading,
   FALSE_WORDS,
@@ -33,7 +34,9 @@ const asBoolean = (column: Evidence): InferredColumn | undefined => {
     [TRUE_WORDS, FALSE_WORDS].some((words) => texts.filter((text) => words.includes(text.toLowerCase())).length > 1);
   const sitesDiffer = hasSynonyms(cells) && !column.written.some((own) => hasSynonyms(own.cells));
   if (!sitesDiffer && !has(/^(true|false)$/i)) return undefined;
-  const notes = hasSynonyms(cells) ? [`is read as true and false, from ${cells.toSorted().join(', ')}`] : [];
+  const notes = hasSynonyms(cells)
+    ? [noteOf('read-as-boolean', `is read as true and false, from ${cells.toSorted().join(', ')}`)]
+    : [];
   return typedColumn(column, { kind: 'nullableBoolean', from: column.name }, column.written.map(markedReading), notes);
 };
 
@@ -59,7 +62,10 @@ const withSerialNote = (column: Evidence, inferred: InferredColumn | undefined):
     !readingsOf(column, (own) => serialReading(own, SERIALS[1990]))
   )
     return inferred;
-  const note = `is read as numbers, but may hold Excel's dates; if so, give the mapping ${settingText(column.name, column.heading, { dateFormat: 'excel' })}`;
+  const note = noteOf(
+    'may-be-dates',
+    `is read as numbers, but may hold Excel's dates; if so, give the mapping ${settingText(column.name, column.heading, { dateFormat: 'excel' })}`,
+  );
   return { ...inferred, notes: [...inferred.notes, note] };
 };
 
@@ -75,7 +81,7 @@ const isKey = ({ heading, isShared, longest, values, written }: Evidence): boole
 export const inferColumn = (column: Evidence): InferredColumn => {
   const { name, heading } = column;
   const present = column.values.map(({ value }) => value).filter(isPresent);
-  if (present.length === 0) return { notes: ['is left out: it is empty'] };
+  if (present.length === 0) return { notes: [noteOf('column-left-out', 'is left out: it is empty')] };
   if (name === 'producer' && present.every((value) => /^0x[0-9a-f]{64}$/.test(value))) return { notes: [] };
   const personal = personalByHeading(heading);
   // A column `email` of yes and no says whether somebody gets mail, and holds no address.
@@ -83,7 +89,11 @@ export const inferColumn = (column: Evidence): InferredColumn => {
   const isText = column.inFiles.some((own) => own?.isText && !own.given?.dateFormat && !isAmount(own.given ?? {}));
   const typed = isText ? undefined : (asBoolean(column) ?? asDate(column));
   if (typed) return typed;
-  if (isKey(column)) return { rule: { kind: 'key', from: name }, notes: ['is a key: no two people share a value'] };
+  if (isKey(column))
+    return {
+      rule: { kind: 'key', from: name },
+      notes: [noteOf('column-is-key', 'is a key: no two people share a value')],
+    };
   if (isPersonHeading(heading)) return asPersonal(column, { holds: "people's ids", isLeftOut: false });
   return (isText ? undefined : withSerialNote(column, asNumber(column))) ?? asText(column);
 };

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { tableFileText, withTableFile } from '@scs/client/tables';
 import { matchColumns } from '@scs/ingest';
 import type { SourceFile } from '@scs/vault/staging';
@@ -129,7 +130,7 @@ describe('a column gets the type that its cells have', () => {
     expect(linesOf(table)).toEqual(['a: { type: integer, range: [0, 150] }', 'b: text']);
     expect(table.mappings[0]?.attributes).toMatchObject([{ attribute: 'a', missing: ['?'] }]);
     expect(table.mappings[0]?.missing).toBeUndefined();
-    expect(table.notes.join()).toContain('Column b is text, because "<3" is no number');
+    expect(textsOf(table.notes).join()).toContain('Column b is text, because "<3" is no number');
   });
 
   test('values that are too long together for a catalogue are free text', async () => {
@@ -145,7 +146,9 @@ describe('a column gets the type that its cells have', () => {
     });
     const tables = await inferTables(scratch.sql, given, { subject: 'id', isProposal: true });
     expect(tables.map(linesOf)).toEqual([['part: [a, b]'], ['part: [a, b]']]);
-    expect([...new Set(tables.flatMap(({ notes }) => notes))]).toEqual([expect.stringContaining('follow a sample')]);
+    expect([...new Set(tables.flatMap(({ notes }) => textsOf(notes)))]).toEqual([
+      expect.stringContaining('follow a sample'),
+    ]);
   });
 });
 
@@ -239,7 +242,7 @@ test.each<[Cells[], RegExp]>([
     sites.map((cells) => ({ id, ...cells })),
     { subject: 'id' },
   );
-  expect(notes.join()).toMatch(note);
+  expect(textsOf(notes).join()).toMatch(note);
 });
 
 describe('the description holds nothing of few people', () => {
@@ -250,7 +253,7 @@ describe('the description holds nothing of few people', () => {
     };
     const table = await infer([cells, cells], { minimumPeople: 5, subject: 'id', isProposal: true });
     expect(linesOf(table)).toEqual(['drug: text']);
-    expect(table.notes.join()).toContain('fewer than 5 people in 40 of 240 rows');
+    expect(textsOf(table.notes).join()).toContain('fewer than 5 people in 40 of 240 rows');
     expect(table.definition.rows).toBeUndefined();
     expect(linesOf(await infer(cells, { minimumPeople: 4, subject: 'id', isProposal: true }))).toEqual([
       'drug: [common, rare]',
@@ -273,7 +276,7 @@ describe('the description holds nothing of few people', () => {
   ])('%s, case %#, is not listed although many share each value', async (heading, cell, fate) => {
     const table = await infer({ id, sex: oneOf('F'), [heading]: cell }, { subject: 'id' });
     expect(linesOf(table).slice(1)).toEqual(fate === 'left out' ? [] : [expect.stringMatching(/: text$/)]);
-    expect(table.notes.join()).toContain(`Column ${heading} is ${fate}`);
+    expect(textsOf(table.notes).join()).toContain(`Column ${heading} is ${fate}`);
   });
 
   test.each<[string, Cells[string]]>([
@@ -284,7 +287,7 @@ describe('the description holds nothing of few people', () => {
   ])('no range comes from %s', async (_, pay) => {
     const table = await infer({ id: (row) => id(Math.max(row, 19)), pay });
     expect(linesOf(table)).toEqual(['pay: integer']);
-    expect(table.notes.join()).toContain('Column pay has no range');
+    expect(textsOf(table.notes).join()).toContain('Column pay has no range');
   });
 
   test('a range lies beyond the extremes, unless one is zero', () => {
@@ -363,5 +366,5 @@ test("Excel's serial dates are read under the name of a date, and pointed out un
   const table = await infer({ id, visit_date: serial, seen_at: (row) => `${serial(row)}.25`, enrolled: serial });
   expect(linesOf(table)).toEqual(['visit_date: date', 'seen_at: timestamp', expect.stringContaining('type: integer')]);
   expect(table.mappings[0]!.attributes.map(({ dateFormat }) => dateFormat)).toEqual(['excel', 'excel']);
-  expect(table.notes.at(-1)).toMatch(/enrolled is read as numbers, but may hold Excel's dates/);
+  expect(textsOf(table.notes).at(-1)).toMatch(/enrolled is read as numbers, but may hold Excel's dates/);
 });

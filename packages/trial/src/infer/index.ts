@@ -2,6 +2,7 @@
  * Describes tables from their files, for `try` and `table new` (ADR 0118). A proposal becomes
  * public, so it holds no value of fewer than `minimumPeople` people.
  */
+import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { parseWithSchema, ScsError } from '@scs/client/core';
 import {
   deletionNote,
@@ -59,7 +60,7 @@ export interface InferredTable {
   /** There is one for each file. Its attributes are those that an import can't read unaided. */
   readonly mappings: readonly Mapping[];
   /** Whole sentences about what was guessed, left out or not listed. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
   /** The columns that the statement does not need. */
   readonly unneeded: readonly string[];
 }
@@ -81,7 +82,9 @@ const asIdentifier = ({ name, written, values }: Evidence): Omit<Described, keyo
   const spellings = written.map(({ given, cells: examples }, file) =>
     given.hashed ? {} : identifierSpelling(kind, [...examples, ...cells[file]!]),
   );
-  const notes = spellings.some(({ hashed }) => hashed) ? ['is read as hashes by the rules of UID2'] : [];
+  const notes = spellings.some(({ hashed }) => hashed)
+    ? [noteOf('read-as-hashes', 'is read as hashes by the rules of UID2')]
+    : [];
   return { identifier: { name, form: { kind } }, spellings, notes };
 };
 
@@ -141,22 +144,31 @@ const mappingOf = (
   return parseWithSchema(Mapping, mapping, 'The inferred mapping', 'MappingInvalid');
 };
 
-const notesOf = (
-  { name, heading, inFiles, notes, rule }: Described,
-  files: readonly SourceFile[],
-): readonly string[] => {
+const notesOf = ({ name, heading, inFiles, notes, rule }: Described, files: readonly SourceFile[]): readonly Note[] => {
   const isHandled = ({ settings: { deleted, where } }: SourceFile): boolean =>
     deleted !== undefined || where?.some(({ column }) => isDeletionName(column)) === true;
   const lacking = files.filter((_, file) => !inFiles[file]).map(({ path }) => path);
-  const absent = `is not in ${lacking.join(' or ')}, and is NULL there; if it has another heading, give the mapping ${settingText(name, 'HEADING', {})}`;
+  const absent = noteOf(
+    'column-not-in-file',
+    `is not in ${lacking.join(' or ')}, and is NULL there; if it has another heading, give the mapping ${settingText(name, 'HEADING', {})}`,
+  );
+  const about = { columns: [...new Set([heading, name])] };
   const own = [
-    ...(sqlNameOf(heading) === name ? [] : [`is called ${name}`]),
+    ...(sqlNameOf(heading) === name ? [] : [noteOf('column-renamed', `is called ${name}`)]),
     ...(lacking.length > 0 ? [absent] : []),
-    ...(isDeletionName(heading) && !files.every(isHandled) ? [deletionNote(heading)] : []),
+    ...(isDeletionName(heading) && !files.every(isHandled)
+      ? [noteOf('deletions-unmapped', deletionNote(heading))]
+      : []),
   ];
   return [
-    ...[...notes, ...(rule ? own : [])].map((note) => `Column ${heading} ${note}.`),
-    ...(rule && RESERVED.test(name) ? [`SQL reserves the word ${name}, so write the column as "${name}".`] : []),
+    ...[...notes, ...(rule ? own : [])].map(({ code, text }) => noteOf(code, `Column ${heading} ${text}.`, about)),
+    ...(rule && RESERVED.test(name)
+      ? [
+          noteOf('reserved-word', `SQL reserves the word ${name}, so write the column as "${name}".`, {
+            columns: [name],
+          }),
+        ]
+      : []),
   ];
 };
 
@@ -204,12 +216,19 @@ const inferTable = async (
   const filled = kept.filter((column) => isWhole && !withoutPeople && !hasMarkers && isNeverNull(column, rows));
   // A proposal also binds later deliveries and other sites, so its author decides.
   const declared = options.isProposal ? [] : filled;
-  const advice = `No row lacks ${filled.map((column) => column.name).join(', ')}. If that holds at every site, give each nullable: false, so that answers need no cell for NULL.`;
+  const advice = noteOf(
+    'never-null',
+    `No row lacks ${filled.map((column) => column.name).join(', ')}. If that holds at every site, give each nullable: false, so that answers need no cell for NULL.`,
+  );
   const notes = [
     ...ofPeople,
-    ...all.filter(problemIn).map((column) => `Column ${column.heading} is left out: it ${problemIn(column)}.`),
+    ...all.filter(problemIn).map((column) =>
+      noteOf('column-left-out', `Column ${column.heading} is left out: it ${problemIn(column)}.`, {
+        columns: [column.heading],
+      }),
+    ),
     ...described.flatMap((column) => notesOf(column, files)),
-    ...(isWhole ? [] : [SAMPLED]),
+    ...(isWhole ? [] : [noteOf('inferred-from-sample', SAMPLED)]),
     ...(filled.length > declared.length ? [advice] : []),
   ];
   return {
@@ -283,7 +302,7 @@ export const inferTables = async (
     const paths = tables[0]!.files.map(({ path }) => path).join(' and ');
     throw new ScsError(
       'NoRecords',
-      [`Beside the person, ${paths} has no column to ask about.`, ...inferred[0].notes].join(' '),
+      [`Beside the person, ${paths} has no column to ask about.`, ...textsOf(inferred[0].notes)].join(' '),
     );
   }
   return inferred.map((table, i) =>

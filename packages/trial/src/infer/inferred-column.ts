@@ -1,4 +1,5 @@
 /** The input and the outcome of inferring one column. */
+import { prefixedNote, type Note } from '@scs/protocol/core';
 import type { Profile, Reading, Spelling, WrittenColumn } from '@scs/ingest';
 import type { DerivationRule } from '@scs/protocol/catalogue';
 import type { TableColumn } from '../names/headings.ts';
@@ -19,7 +20,7 @@ export interface InferredColumn {
   /** There is one for each file. */
   readonly spellings?: readonly Spelling[];
   /** Each continues the sentence "column x ...". */
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
 }
 
 /** Undefined unless `read` finds a reading in each file. */
@@ -35,13 +36,13 @@ export const typedColumn = (
   { written }: Evidence,
   rule: DerivationRule,
   readings: readonly Reading[],
-  notes: readonly string[] = [],
+  notes: readonly Note[] = [],
 ): InferredColumn => ({
   rule,
   spellings: readings.map(({ spelling }) => spelling),
   notes: [
     ...written.flatMap(({ path }, i) =>
-      readings[i]!.doubts.map((doubt) => (written.length > 1 ? `of ${path} ${doubt}` : doubt)),
+      readings[i]!.doubts.map((doubt) => (written.length > 1 ? prefixedNote(`of ${path} `, doubt) : doubt)),
     ),
     ...notes,
   ],

@@ -1,4 +1,5 @@
 /** Decides whether a column holds numbers, and which list or range of them may become public. */
+import { noteOf } from '@scs/protocol/core';
 import {
   isAmount,
   isKeyHeading,
@@ -104,7 +105,10 @@ export const asNumber = (column: Evidence): InferredColumn | undefined => {
   const asCodes = (why: string): InferredColumn =>
     asText(
       column,
-      `is text, because ${why}; for numbers, give the mapping ${settingText(name, heading, { decimal: 'point' })}`,
+      noteOf(
+        'read-as-codes',
+        `is text, because ${why}; for numbers, give the mapping ${settingText(name, heading, { decimal: 'point' })}`,
+      ),
     );
   const merged = isQuantity ? [] : mergedCells(column, numbers);
   const example = merged[0]?.join(' and ');
@@ -119,9 +123,13 @@ export const asNumber = (column: Evidence): InferredColumn | undefined => {
   // One person may have two spellings of a number, so their people are not added.
   const common = new Set(numbers.filter(({ people }) => people >= minimumPeople).map(({ number }) => number));
   const notes = [
-    ...(example && mayBeIcd ? [`has ${example} as one number; if they are codes, make it text in a table file`] : []),
+    ...(example && mayBeIcd
+      ? [noteOf('may-be-codes', `has ${example} as one number; if they are codes, make it text in a table file`)]
+      : []),
     ...(isCode ? [] : missingCodeNotes(column, numbers)),
-    ...(readings.some(({ isRounded }) => isRounded) ? [`is rounded to ${MAX_PLACES} places`] : []),
+    ...(readings.some(({ isRounded }) => isRounded)
+      ? [noteOf('cells-rounded', `is rounded to ${MAX_PLACES} places`)]
+      : []),
   ];
   // A list makes every other number NULL, which would bias a mean, so it must be complete.
   const isListable = common.size <= (isCode || isKeyHeading(heading) ? MAX_LISTED_CODES : MAX_LISTED_NUMBERS);
@@ -136,14 +144,14 @@ export const asNumber = (column: Evidence): InferredColumn | undefined => {
   if (isCode)
     return {
       rule: { kind: 'text', from: name },
-      notes: ['is free text: it holds codes, which are too many or too rare for a list'],
+      notes: [noteOf('free-text', 'is free text: it holds codes, which are too many or too rare for a list')],
     };
   notes.push(...scaleNotes(column, numbers));
   const problem = rangeProblem(column, numbers, most - least, places);
   if (problem)
     return typedColumn(column, { kind: 'number', ...typed }, readings, [
       ...notes,
-      `has no range: ${problem}; write one into the table file`,
+      noteOf('no-range', `has no range: ${problem}; write one into the table file`),
     ]);
   const range = roundedRange({ least, most, places }, (value) => common.has(value));
   return typedColumn(column, { kind: 'number', ...typed, range }, readings, notes);

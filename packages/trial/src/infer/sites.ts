@@ -1,4 +1,5 @@
 /** Finds where the files of a table disagree. Each note continues the sentence "column x ...". */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { foldValue, rowsOf, settingText, type CountedValue } from '@scs/ingest';
 import { haveOtherScales, pairsOf } from '../units/scales.ts';
 import type { Evidence } from './inferred-column.ts';
@@ -21,7 +22,7 @@ const shown = (values: readonly CountedValue[]): string =>
     .join(', ');
 
 /** Notes the categories that one site has and another lacks, and those with two spellings. */
-export const categoryNotes = (column: Evidence, values: readonly CountedValue[]): readonly string[] => {
+export const categoryNotes = (column: Evidence, values: readonly CountedValue[]): readonly Note[] => {
   const common = values.filter(({ people }) => people >= column.minimumPeople);
   const advice = (heading: string, from: string, to: string): string =>
     `to unite such values, give the mapping ${settingText(column.name, heading, { values: [{ from, to }], keepOthers: true })}`;
@@ -36,14 +37,22 @@ export const categoryNotes = (column: Evidence, values: readonly CountedValue[])
     const ofB = onlyIn(b, a);
     if (ofA[0] && ofB[0])
       return [
-        `differs between the files: only ${a.path} has ${shown(ofA)}, and only ${b.path} has ${shown(ofB)}; ${advice(b.heading, ofB[0].value, 'VALUE')}`,
+        noteOf(
+          'values-differ',
+          `differs between the files: only ${a.path} has ${shown(ofA)}, and only ${b.path} has ${shown(ofB)}; ${advice(b.heading, ofB[0].value, 'VALUE')}`,
+        ),
       ];
   }
   const words = common.filter(({ value }) => /\p{L}/u.test(value));
   const [usual, other] =
     [...Map.groupBy(words, ({ value }) => foldValue(value)).values()].find(({ length }) => length > 1) ?? [];
   return usual && other
-    ? [`has ${shown([usual, other])} as two values; ${advice(column.heading, other.value, usual.value)}`]
+    ? [
+        noteOf(
+          'values-differ',
+          `has ${shown([usual, other])} as two values; ${advice(column.heading, other.value, usual.value)}`,
+        ),
+      ]
     : [];
 };
 
@@ -51,7 +60,7 @@ export const categoryNotes = (column: Evidence, values: readonly CountedValue[])
 export const scaleNotes = (
   column: Evidence,
   numbers: readonly (CountedValue & { readonly number: number })[],
-): readonly string[] => {
+): readonly Note[] => {
   const sites = sitesOf(column, numbers).map(({ path, values, rows }) => {
     const at = (share: number): number => {
       let below = 0;
@@ -64,7 +73,10 @@ export const scaleNotes = (
   const typical = ({ path, median }: (typeof sites)[number]): string => `${Number(median.toPrecision(2))} in ${path}`;
   return small && large
     ? [
-        `differs between the files: its median is about ${typical(small)}, and ${typical(large)}; check the units and the decimal marks`,
+        noteOf(
+          'scales-differ',
+          `differs between the files: its median is about ${typical(small)}, and ${typical(large)}; check the units and the decimal marks`,
+        ),
       ]
     : [];
 };

@@ -1,4 +1,5 @@
 /** Settles which column names the person, and profiles the others by their people. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { doubtAbout, guessSubject, isSubjectHeading, repeatedReferences, isPersonHeading } from '@scs/ingest';
 import type { Profiled, Sample, SourceFile } from '@scs/vault/staging';
@@ -9,7 +10,7 @@ export interface People {
   /** The subject is among them. */
   readonly columns: readonly Profiled<TableColumn>[];
   readonly hasOneRowEach: boolean;
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
 }
 
 /** A file's settings come before `option`, and both before a guess. Throws ScsError. */
@@ -48,10 +49,21 @@ export const peopleOf = async (
     );
   const rivals = repeatedReferences(subject, columns).filter(({ heading }) => isPersonHeading(heading));
   const notes = [
-    ...(chosen ? [] : [`Column ${subject.heading} is taken to name the person; --subject chooses another.`]),
-    ...rivals.map(
-      ({ heading }) =>
+    ...(chosen
+      ? []
+      : [
+          noteOf(
+            'person-guessed',
+            `Column ${subject.heading} is taken to name the person; --subject chooses another.`,
+            { columns: [subject.heading] },
+          ),
+        ]),
+    ...rivals.map(({ heading }) =>
+      noteOf(
+        'other-people',
         `Column ${heading} seems to name people who have several values of ${subject.heading}; they are protected only if it is the --subject.`,
+        { columns: [heading] },
+      ),
     ),
   ];
   return { subject, columns, hasOneRowEach: counted.hasOneRowEach, notes };

@@ -1,4 +1,5 @@
 /** Decides whether a column of texts gets a public list of its values. */
+import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { dateReading, isKeyHeading, isPresent, MAX_TEXT_LENGTH, numberReading, rowsOf, settingText } from '@scs/ingest';
 import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
@@ -16,7 +17,7 @@ const MIN_COMMON_SHARE = 0.8;
 const CENSORED = /^(?:[<>]=?|[≤≥]) ?(-?[\d.,]+)$|^(\d+)\+$/;
 
 /** Stray cells make a column of numbers or dates text, which its user won't expect. */
-const strayNote = ({ name, heading, shapes, written, inFiles }: Evidence): string | undefined => {
+const strayNote = ({ name, heading, shapes, written, inFiles }: Evidence): Note | undefined => {
   if (inFiles.some((column) => column?.isText)) return undefined;
   const present = shapes.filter(({ examples }) => examples.some(isPresent));
   for (const [type, reading] of Object.entries({ number: numberReading, date: dateReading })) {
@@ -25,14 +26,15 @@ const strayNote = ({ name, heading, shapes, written, inFiles }: Evidence): strin
     const [first] = cells;
     const limits = cells.map((from) => ({ from, to: from.replace(CENSORED, '$1$2') }));
     const areLimits = cells.every((cell) => CENSORED.test(cell)) && strays.length < present.length;
-    if (first === undefined) return `is text, because its ${type}s are too long, or written in several ways`;
+    if (first === undefined)
+      return noteOf('read-as-text', `is text, because its ${type}s are too long, or written in several ways`);
     if (cells.every((cell) => !/\p{L}/u.test(cell) && /(?!\d)\p{Nd}/u.test(cell)))
-      return 'is text, because it has digits other than 0 to 9; export it with those';
+      return noteOf('read-as-text', 'is text, because it has digits other than 0 to 9; export it with those');
     if (/^0\d/.test(first) || (!areLimits && 2 * rowsOf(strays) > rowsOf(present))) continue;
     const advice = areLimits
       ? `to read such cells as their limit, give the mapping ${settingText(name, heading, { values: limits.slice(0, 5), keepOthers: true })}`
       : `correct such cells, or give the mapping ${settingText(name, heading, { missing: cells.slice(0, 3).map((cell) => cell.slice(0, 40)) })}`;
-    return `is text, because ${JSON.stringify(first.slice(0, 40))} is no ${type}; ${advice}`;
+    return noteOf('stray-cells', `is text, because ${JSON.stringify(first.slice(0, 40))} is no ${type}; ${advice}`);
   }
   return undefined;
 };
@@ -43,7 +45,7 @@ const fitsList = (texts: readonly string[], most: number): boolean =>
 export const asPersonal = (column: Evidence, { holds, isLeftOut }: Personal): InferredColumn => {
   const { name: from, longest, isWanted, isDisclosed, isProposal, minimumPeople } = column;
   if ((isLeftOut && !isWanted) || longest > MAX_TEXT_LENGTH)
-    return { notes: [`is left out: it seems to hold ${holds}`] };
+    return { notes: [noteOf('column-left-out', `is left out: it seems to hold ${holds}`)] };
   const values = column.values.map(({ value }) => value).toSorted();
   // A search would miss the names of doctors or artists, and nothing of a trial becomes public.
   const mayList = holds === NAMES && isDisclosed && !isProposal && minimumPeople === 1;
@@ -51,23 +53,31 @@ export const asPersonal = (column: Evidence, { holds, isLeftOut }: Personal): In
   if (mayList && isComplete && fitsList(values, MAX_LISTED_VALUES) && values.every(mayBeListed))
     return {
       rule: { kind: 'values', from, values },
-      notes: ['seems to hold names; this trial lists them, but for a group you must write that list yourself'],
+      notes: [
+        noteOf(
+          'listed-in-trial',
+          'seems to hold names; this trial lists them, but for a group you must write that list yourself',
+        ),
+      ],
     };
-  return { rule: { kind: 'text', from }, notes: [`is free text, without a list: it seems to hold ${holds}`] };
+  return {
+    rule: { kind: 'text', from },
+    notes: [noteOf('free-text', `is free text, without a list: it seems to hold ${holds}`)],
+  };
 };
 
 /** `reason` says why the column has no other type. */
-export const asText = (column: Evidence, reason?: string): InferredColumn => {
+export const asText = (column: Evidence, reason?: Note): InferredColumn => {
   const { name: from, heading, values, rows, minimumPeople } = column;
   if (column.longest > MAX_TEXT_LENGTH)
-    return { notes: [`is left out: it has texts of over ${MAX_TEXT_LENGTH} characters`] };
+    return { notes: [noteOf('column-left-out', `is left out: it has texts of over ${MAX_TEXT_LENGTH} characters`)] };
   const personal = personalByContent(values);
   if (personal) return asPersonal(column, personal);
   const why = reason ?? strayNote(column);
   const ofSites = categoryNotes(column, values);
-  const asFree = (cause: string): InferredColumn => ({
+  const asFree = (cause: string, code: NoteCode = 'free-text'): InferredColumn => ({
     rule: { kind: 'text', from },
-    notes: [why ?? `is free text, without a list: ${cause}`, ...ofSites],
+    notes: [why ?? noteOf(code, `is free text, without a list: ${cause}`), ...ofSites],
   });
   const common = values.filter(({ people }) => people >= minimumPeople);
   const isCode = isKeyHeading(heading);
@@ -84,7 +94,16 @@ export const asText = (column: Evidence, reason?: string): InferredColumn => {
   const rare = `has values of fewer than ${minimumPeople} people in ${rows - rowsOf(common)} of ${rows} rows`;
   // Nothing of a trial becomes public, and a search for its values would miss even common ones.
   if (!column.isProposal)
-    return { rule, notes: [...notes, `${rare}; this trial lists them, but for a group table new proposes free text`] };
+    return {
+      rule,
+      notes: [
+        ...notes,
+        noteOf('listed-in-trial', `${rare}; this trial lists them, but for a group table new proposes free text`),
+      ],
+    };
   const setting = settingText(from, heading, { missing: ['VALUE'] });
-  return asFree(`it ${rare}; write its list into the table file, or make those NULL by the mapping ${setting}`);
+  return asFree(
+    `it ${rare}; write its list into the table file, or make those NULL by the mapping ${setting}`,
+    'rare-values-unlisted',
+  );
 };

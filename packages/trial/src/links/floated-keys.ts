@@ -1,4 +1,5 @@
 /** Repairs the keys that pandas writes as 9001.0, which it does if a column has a gap. */
+import { noteOf, type Note } from '@scs/protocol/core';
 import { isKeyHeading, toYamlFlow } from '@scs/ingest';
 import { quoteIdentifier } from '@scs/vault/staging';
 import type { DataFile } from '../import/layout.ts';
@@ -34,7 +35,7 @@ const repaired = (file: DataFile, heading: string | undefined): DataFile => {
 };
 
 /** Changes the tables' files, and returns the notes on that. */
-export const repairFloatedKeys = (tables: readonly FoundTable[]): string[] =>
+export const repairFloatedKeys = (tables: readonly FoundTable[]): Note[] =>
   tables.flatMap((table) =>
     table.columns.flatMap((column) => {
       const { heading, floated, isInteger, inFiles } = column;
@@ -45,6 +46,10 @@ export const repairFloatedKeys = (tables: readonly FoundTable[]): string[] =>
       if (partners.every((other) => other.floated === other.filled)) return [];
       table.files = table.files.map((file, i) => repaired(file, inFiles[i]?.name));
       const setting = toYamlFlow([{ column: heading, sql: wholeSql(quoteIdentifier(heading)) }]);
-      return `Column ${heading} of ${table.name} has ${floated} keys that end in .0, and they are read without it. In a Vault they match only with the mapping computed: ${setting}.`;
+      return noteOf(
+        'keys-repaired',
+        `Column ${heading} of ${table.name} has ${floated} keys that end in .0, and they are read without it. In a Vault they match only with the mapping computed: ${setting}.`,
+        { table: table.name, columns: [heading] },
+      );
     }),
   );

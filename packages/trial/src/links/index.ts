@@ -9,6 +9,7 @@
  *   this file       hands that to the inference of columns, and into the tables' definitions
  */
 import { MAX_DOMAINS, SUBJECT, type Link } from '@scs/protocol/catalogue';
+import { noteOf, type Note } from '@scs/protocol/core';
 import { ScsError, UsageError } from '@scs/client/errors';
 import { isPersonHeading, isSubjectHeading } from '@scs/ingest';
 import { quoteLiteral } from '@scs/vault/staging';
@@ -34,7 +35,7 @@ export interface DatabaseOptions extends InferenceOptions {
 }
 export interface InferredDatabase {
   readonly tables: readonly (InferredTable & { readonly files: readonly DataFile[] })[];
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
   readonly rates: readonly string[];
   /** The notes say why each of these tables is left out. */
   readonly leftOut: readonly string[];
@@ -44,7 +45,7 @@ export interface InferredDatabase {
 type Files = ReadonlyMap<string, readonly DataFile[]>;
 
 const namesOf = (named: readonly { readonly name: string }[]): string => named.map(({ name }) => name).join(', ');
-const noteOn = (named: readonly { readonly name: string }[], say: (names: string) => string): string[] =>
+const noteOn = (named: readonly { readonly name: string }[], say: (names: string) => Note): Note[] =>
   named.length > 0 ? [say(namesOf(named))] : [];
 
 /** Empty if each table is to be read on its own. */
@@ -157,7 +158,10 @@ const withLinks = (inferred: InferredTable, table: FoundTable): InferredTable =>
     ...(subject && subject.filled < count && { unmatched: 'skip' as const }),
     ...(repeats > 0 && { key: key[0]!.inFiles[i]!.name, changed: 'replace' as const }),
   }));
-  const repeated = `${repeats} of the rows repeat the key ${namesOf(key)}, and only the last row of each key is kept.`;
+  const repeated = noteOf(
+    'key-repeated',
+    `${repeats} of the rows repeat the key ${namesOf(key)}, and only the last row of each key is kept.`,
+  );
   return { ...inferred, definition, mappings, notes: [...inferred.notes, ...(repeats > 0 ? [repeated] : [])] };
 };
 
@@ -172,14 +176,18 @@ const ofOtherKind = (table: FoundTable, found: readonly FoundTable[]): FoundTabl
 };
 
 /** Says where two headings are taken to name the same people, on no evidence. */
-const samePeopleNotes = (table: FoundTable, found: readonly FoundTable[]): string[] => {
+const samePeopleNotes = (table: FoundTable, found: readonly FoundTable[]): Note[] => {
   const own = table.subject ?? likelyPerson(table);
   const other = table.subject
     ? ofOtherKind(table, found.slice(0, found.indexOf(table)))
     : found.find(({ subject }) => subject);
   if (!own || !other?.subject || table.files.every(({ isOnly }) => isOnly)) return [];
   return [
-    `Equal values of ${table.name}.${own.name} and ${other.name}.${other.subject.name} are taken to be one person. If they are not, move one of these tables into another folder.`,
+    noteOf(
+      'people-merged',
+      `Equal values of ${table.name}.${own.name} and ${other.name}.${other.subject.name} are taken to be one person. If they are not, move one of these tables into another folder.`,
+      { table: table.name },
+    ),
   ];
 };
 
@@ -193,10 +201,14 @@ const optionsFor = (loaded: readonly TableFiles[], given: Files, options: Infere
   return { ...options, subject: unlessUnloaded(options.subject), identifier: unlessUnloaded(options.identifier) };
 };
 
-const strayNotes = ({ name, links }: FoundTable): string[] =>
+const strayNotes = ({ name, links }: FoundTable): Note[] =>
   links.flatMap(({ columns, target, strays }) =>
     strays
-      ? `In ${strays} of the rows of ${name}, ${namesOf(columns)} names another person's row of ${target.name}. A join stays within one person, so such a row matches nothing.`
+      ? noteOf(
+          'link-crosses-people',
+          `In ${strays} of the rows of ${name}, ${namesOf(columns)} names another person's row of ${target.name}. A join stays within one person, so such a row matches nothing.`,
+          { table: name },
+        )
       : [],
   );
 
@@ -262,9 +274,8 @@ export const inferDatabase = async (
     leftOut: [...leftOut],
     people: await peopleIn(scratch, linked),
     notes: [
-      ...noteOn(
-        (options.subject ?? isNamed) ? [] : subjects,
-        (names) => `The person is taken to be named by ${names}; --subject chooses another.`,
+      ...noteOn((options.subject ?? isNamed) ? [] : subjects, (names) =>
+        noteOf('people-guessed', `The person is taken to be named by ${names}; --subject chooses another.`),
       ),
       ...repairs,
       ...ofRates,
@@ -274,31 +285,47 @@ export const inferDatabase = async (
       ...noteOn(
         unreached.filter((table) => asked.has(table.name) && !targets.has(table) && ofOtherKind(table, found)),
         (names) =>
-          `These tables seem to be about others than the protected people, and are not merged with them: ${names}. --subject chooses who is protected.`,
+          noteOf(
+            'other-people',
+            `These tables seem to be about others than the protected people, and are not merged with them: ${names}. --subject chooses who is protected.`,
+          ),
       ),
       ...noteOn(
         tables.filter(isBare).map(({ definition }) => definition),
         (names) =>
-          `These tables have no column to ask about beside the person, and are left out: ${names}. To count the rows of one, give its file the mapping computed: [{ column: listed, sql: "true" }].`,
+          noteOf(
+            'table-without-columns',
+            `These tables have no column to ask about beside the person, and are left out: ${names}. To count the rows of one, give its file the mapping computed: [{ column: listed, sql: "true" }].`,
+          ),
       ),
       ...used.flatMap(({ name, owner }) =>
-        owner ? `A row of ${name} finds its person through ${namesOf(owner.columns)}, in ${owner.target.name}.` : [],
+        owner
+          ? noteOf(
+              'person-by-link',
+              `A row of ${name} finds its person through ${namesOf(owner.columns)}, in ${owner.target.name}.`,
+              { table: name },
+            )
+          : [],
       ),
       ...used.flatMap(strayNotes),
-      ...noteOn(empty, (names) => `These tables have no rows, and are left out: ${names}.`),
-      ...noteOn(
-        keyless,
-        (names) => `These tables have neither a link to a person nor a unique key, and are left out: ${names}.`,
+      ...noteOn(empty, (names) => noteOf('table-left-out', `These tables have no rows, and are left out: ${names}.`)),
+      ...noteOn(keyless, (names) =>
+        noteOf(
+          'table-left-out',
+          `These tables have neither a link to a person nor a unique key, and are left out: ${names}.`,
+        ),
       ),
-      ...noteOn(
-        declared ? [] : assumed.filter(({ name }) => asked.has(name)),
-        (names) =>
+      ...noteOn(declared ? [] : assumed.filter(({ name }) => asked.has(name)), (names) =>
+        noteOf(
+          'assumed-without-people',
           `This trial assumes that these tables have no people, because no link leads from them to a person: ${names}. In a group their owner must declare that, and their columns count as disclosed.`,
+        ),
       ),
-      ...noteOn(
-        undeclared,
-        (names) =>
+      ...noteOn(undeclared, (names) =>
+        noteOf(
+          'table-left-out',
           `No link leads from these tables to a person, so they are left out: ${names}. If no row of theirs is about a person and the group may know them all, add --without-people ${names.replaceAll(' ', '')}.`,
+        ),
       ),
     ],
   };

@@ -1,5 +1,6 @@
 /** Measures how many rows of each link find a row, in each Vault. */
 import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
+import { noteOf, type Note } from '@scs/protocol/core';
 import { formatNumber } from '@scs/client/sql';
 import { matchRateText } from '@scs/ingest';
 import { quoteIdentifier, quoteLiteral, type Sql } from '@scs/vault/staging';
@@ -28,7 +29,7 @@ interface RatedLink {
 export interface MatchRates {
   /** Each reads as "labs.visit_id to visits 100%". */
   readonly rates: readonly string[];
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
 }
 
 const countsOf = async (sql: Sql, { from, to }: RatedLink) => {
@@ -53,7 +54,7 @@ const nameOf = ({ table, columns }: End): string =>
 
 const ratesOf = async (sql: Sql, links: readonly RatedLink[]): Promise<MatchRates> => {
   const rates: string[] = [];
-  const notes: string[] = [];
+  const notes: Note[] = [];
   for (const link of links) {
     const { from, to, isLoose, isComplete } = link;
     const counts = isComplete ? [{ vault: '', filled: 1, matched: 1 }] : await countsOf(sql, link);
@@ -68,7 +69,10 @@ const ratesOf = async (sql: Sql, links: readonly RatedLink[]): Promise<MatchRate
       );
     if (faults.length > 0)
       notes.push(
-        `${nameOf(from)} matches ${nameOf(to)} in ${faults.join(', and ')}. A join finds nothing for the others. If the keys are spelled differently, repair one by mapping.computed.`,
+        noteOf(
+          'low-match-rate',
+          `${nameOf(from)} matches ${nameOf(to)} in ${faults.join(', and ')}. A join finds nothing for the others. If the keys are spelled differently, repair one by mapping.computed.`,
+        ),
       );
   }
   return { rates, notes };

@@ -9,6 +9,7 @@
  *   snapshot.ts      the executor gets the records
  */
 import { storedTables, tryChanges, type Catalogue } from '@scs/protocol/catalogue';
+import { distinctNotes, noteOf, prefixedNote, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { formatNumber } from '@scs/client/sql';
 import { allRowsSql } from '@scs/executor';
@@ -60,7 +61,7 @@ export interface FileRecords extends TrialRecords, Account {
   readonly rates: readonly string[];
   readonly files: readonly ReadFile[];
   /** They say what was guessed, and what an import would note. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
   /** The snapshot of each Vault, by its name. It also runs plans other than SQL. */
   readonly snapshots: Snapshots;
   readonly stored: readonly StoredTable[];
@@ -68,7 +69,7 @@ export interface FileRecords extends TrialRecords, Account {
 
 interface MappedFiles extends Loaded, Partial<Pick<InferredDatabase, 'rates' | 'people'>> {
   readonly catalogue: Catalogue;
-  readonly notes: readonly string[];
+  readonly notes: readonly Note[];
 }
 
 const EMPTY: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };
@@ -108,7 +109,9 @@ const mappedFiles = async (
   for (const file of opened)
     if (!unread.includes(file) && !isUnasked(catalogue, file, mentions))
       files.push(await describedFile(scratch, catalogue, file, subject));
-  const notes = unread.map(({ name }) => `The table file has no table ${name}, so its file is left out.`);
+  const notes = unread.map(({ name }) =>
+    noteOf('table-left-out', `The table file has no table ${name}, so its file is left out.`, { table: name }),
+  );
   return {
     catalogue,
     files,
@@ -145,7 +148,7 @@ const importedVaults = async (
   closing: DisposableStack,
 ) => {
   const { catalogue, files: mapped } = loaded;
-  const notes: string[] = [];
+  const notes: Note[] = [];
   const files: ReadFile[] = [];
   const vaults: TrialVault[] = [];
   const stored: StoredTable[] = [];
@@ -168,10 +171,14 @@ const importedVaults = async (
       if (isPlain) only = imported;
       const subject = (described.owner ?? described.withoutPeople) ? undefined : mapping.subject;
       files.push({ path: file.path, vault, table, subject, rows, people });
-      notes.push(...imported.notes.map((note) => `${file.path}: ${note}`));
+      notes.push(...imported.notes.map((note) => prefixedNote(`${file.path}: `, note, { table, sites: [vault] })));
       if (unowned && described.owner)
         notes.push(
-          `${file.path}: ${formatNumber(unowned)} of the rows find no person in ${described.owner.table}, and are never used.`,
+          noteOf(
+            'rows-without-person',
+            `${file.path}: ${formatNumber(unowned)} of the rows find no person in ${described.owner.table}, and are never used.`,
+            { table, sites: [vault] },
+          ),
         );
     }
     stored.push(...Object.entries(tables).map(([table, path]) => ({ vault, table, path })));
@@ -208,7 +215,7 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
     isDummy: false,
     files,
     rates: declared?.rates ?? loaded.rates ?? [],
-    notes: [...new Set([...data.notes, ...loaded.notes, ...notes, ...(declared?.notes ?? [])])],
+    notes: distinctNotes([...data.notes, ...loaded.notes, ...notes, ...(declared?.notes ?? [])]),
     snapshots,
     stored,
     vaults: () => vaults,

@@ -1,4 +1,5 @@
 /** Opens files, describes their table, and closes them. */
+import { noteOf } from '@scs/protocol/core';
 import { withFormatErrors } from '@scs/vault/staging';
 import { documentsOf, sentence } from '../import/account.ts';
 import { byTable, fileNotes, openData } from '../import/layout.ts';
@@ -54,8 +55,8 @@ export const inferFromFolders = async (
     notes: [
       ...opened.notes,
       ...notes,
-      ...sentence('Match rates of the links:', rates),
-      ...sentence('Not data:', documentsOf(opened)),
+      ...sentence('Match rates of the links:', rates).map((text) => noteOf('match-rates', text)),
+      ...sentence('Not data:', documentsOf(opened)).map((text) => noteOf('not-data', text)),
     ],
   };
 };

@@ -1,4 +1,5 @@
 /** Gathers the evidence from which a file's mapping is proposed. */
+import { noteOf } from '@scs/protocol/core';
 import {
   normalizeName,
   problemOf,
@@ -30,5 +31,7 @@ export const proposeMapping = (sql: Sql, file: SourceFile, target: ProposalTarge
     }));
     const proposal = propose({ path, columns, habits: sample.habitsOf(0, columns) }, target, settings);
     const problem = secondHeaderProblem(first, settings);
-    return problem ? { ...proposal, questions: [`In this file, ${problem}.`, ...proposal.questions] } : proposal;
+    return problem
+      ? { ...proposal, questions: [noteOf('header-unclear', `In this file, ${problem}.`), ...proposal.questions] }
+      : proposal;
   });
