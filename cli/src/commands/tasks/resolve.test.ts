@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve as path } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OwnAttribute, ownOfManifest } from '@scs/protocol/catalogue';
+import { noteOf } from '@scs/protocol/core';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { planDigest } from '@scs/protocol/plan';
 import { aCatalogue, aCatalogueOfNumbers, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
@@ -74,7 +75,7 @@ test('S7: a deprecated attribute is a warning', () => {
   const attribute = catalogue.queryAttributes.find((a) => a.name === 'age_group')!;
   Object.assign(attribute, { state: 'deprecated' });
   expect(resolveTask(aTask().spec(), aGenesis({ catalogue }), undefined).warnings).toEqual([
-    'Attribute age_group is deprecated.',
+    noteOf('attribute-deprecated', 'Attribute age_group is deprecated.'),
   ]);
 });
 

@@ -3,6 +3,7 @@ import { cpSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { textsOf } from '@scs/protocol/core';
 import { loadPostgres } from '@scs/client/postgres';
 import {
   answeredBy,
@@ -98,7 +99,7 @@ test('B4: each step of a rehearsal warns of people beyond the record cap', async
     'sql: SELECT subject, bool_or(treated) AS treated, bool_or(died) AS died FROM visit GROUP BY subject',
   );
   const { steps } = await rehearsed(text, [path]);
-  expect(steps.map(({ warnings }) => warnings.join().includes('more than 100,000 records'))).toEqual([
+  expect(steps.map(({ warnings }) => textsOf(warnings).join().includes('more than 100,000 records'))).toEqual([
     true,
     true,
     true,
