@@ -1,21 +1,23 @@
 /** Cells as files have them, and what an import makes of them. */
+import { DuckDBInstance } from '@duckdb/node-api';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { cellReader, INSTANT_TYPE, normalizeName, SPACES, type ImportField } from '@scs/ingest';
-import { quoteLiteral } from '../store/database/database.ts';
-import { normalizeNameSql } from '../store/subjects/spellings.ts';
-import { storeForFiles } from '../testing/files-for-test.ts';
+import { quoteLiteral } from '../store/database/quoting.ts';
+import { normalizeNameSql } from '../store/subjects/name-sql.ts';
+import { sqlOn } from '../store/database/sql.ts';
 import { cellOf, readField } from './columns.ts';
 import { plainValueSql } from './cells/plain-cells.ts';
 
-const { store } = await storeForFiles();
+const instance = await DuckDBInstance.create();
+const sql = sqlOn(await instance.connect(), 'memory');
+afterAll(() => instance.closeSync());
+
 type How = Pick<ImportField, 'kind'> & Partial<ImportField>;
 const fieldOf = (how: How): ImportField => ({ name: 'x', from: 'x', markers: [], ...how });
 const select = async (value: string, type: string, cells: readonly string[]) => {
   const from = `(SELECT unnest([${cells.map(quoteLiteral).join(', ')}])::${type} AS ${cellOf('x')})`;
-  return (await store.database.read((sql) => sql.rows(`SELECT ${value} AS found FROM ${from}`))).map(
-    (row) => row['found'],
-  );
+  return (await sql.rows(`SELECT ${value} AS found FROM ${from}`)).map((row) => row['found']);
 };
 const bySql = (how: How, type: string, cells: readonly string[]) => {
   const { value, checks } = readField(fieldOf(how), type);

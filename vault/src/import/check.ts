@@ -1,7 +1,8 @@
 /** Runs `import --check` in a Vault, without blocking its writer. */
 import type { VaultStore } from '../store/vault-store.ts';
 import { withSamePeople } from './computed/same-people.ts';
-import { identifyStaged, stagedRowsSql } from './delivery/staged-people.ts';
+import { identifyStaged } from './delivery/staged-people.ts';
+import { stagedRowsSql } from './delivery/staged-rows.ts';
 import { attributesIn, rulesOf, type ConsentOptions, type Progress, type RecordOptions } from './import.ts';
 import { dryRunConsents, dryRunRecords, type DryRun } from './preview/dry-run.ts';
 import type { ImportFile } from './table.ts';

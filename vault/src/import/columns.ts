@@ -41,7 +41,7 @@ import {
   type ImportField,
   movesEveryOffset,
 } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral } from '../store/database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '../store/database/quoting.ts';
 import { clockSql, offsetMicrosSql, strptimeSql } from './times.ts';
 
 export interface CellCheck extends CellProblem {

@@ -13,7 +13,8 @@ import {
   type Tally,
   type ValueLimit,
 } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '../store/database/quoting.ts';
+import type { Sql } from '../store/database/sql.ts';
 import { MAX_NARROW_FIELDS } from './cells/batches.ts';
 import { preciseColumn } from './cells/checked.ts';
 import { storedSql } from './cells/not-null.ts';

@@ -14,8 +14,9 @@ import {
   type IdentifierReading,
   type ImportField,
 } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral, type Sql } from '../store/database/database.ts';
-import { isPlainPhoneSql, needsNormalizingSql } from '../store/subjects/spellings.ts';
+import { quoteIdentifier, quoteLiteral } from '../store/database/quoting.ts';
+import type { Sql } from '../store/database/sql.ts';
+import { isPlainPhoneSql, needsNormalizingSql } from '../store/subjects/name-sql.ts';
 import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './columns.ts';
 
 /**

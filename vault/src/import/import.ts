@@ -22,7 +22,7 @@ import { loadGrants, type Ground } from './delivery/grants.ts';
 import { importOnce, NOTHING, type ImportRequest } from './delivery/import-once.ts';
 import { loadRecords } from './delivery/records.ts';
 import { stage, type StagedFile, type StagingRules } from './staging.ts';
-import { namesPeople } from './delivery/staged-people.ts';
+import { namesPeople } from './delivery/staged-rows.ts';
 import type { ImportFile } from './table.ts';
 import type { Supersedes } from '../store/imports/lost-imports.ts';
 import type { ImportShape } from '../store/imports/shapes.ts';

@@ -19,7 +19,8 @@ import {
   type ImportNote,
   type RejectedRows,
 } from '@scs/ingest';
-import { quoteLiteral, type Sql } from '../store/database/database.ts';
+import { quoteLiteral } from '../store/database/quoting.ts';
+import type { Sql } from '../store/database/sql.ts';
 import { changeLogNotes } from './cells/change-log.ts';
 import { check } from './cells/checked.ts';
 import { inputOf, isKeptSql, tidyCell, withMarksOfFile } from './cells/inputs.ts';
@@ -27,7 +28,7 @@ import type { ExpectedField } from './columns.ts';
 import type { Computing } from './computed/columns.ts';
 import { findingsOf } from './findings.ts';
 import { assertNoSharedIdentifier, digestReaders } from './identifiers.ts';
-import { countLocal, type LocalCount } from './local-attributes.ts';
+import { countLocal, type LocalCount } from './local-counts.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from './table.ts';
 
 export interface StagingRules extends Computing {

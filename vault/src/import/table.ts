@@ -25,8 +25,9 @@ import {
   type ImportField,
   type Progress,
 } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql } from '../store/database/database.ts';
-import { storageFullError } from '../store/database/disk-space.ts';
+import { quoteIdentifier, quoteLiteral } from '../store/database/quoting.ts';
+import { storageFullError, StoreError } from '../store/database/store-error.ts';
+import type { Row, Sql } from '../store/database/sql.ts';
 import { withComputed, type Computing } from './computed/columns.ts';
 import { inputsOfComputed } from './computed/syntax.ts';
 import type { FileTable, TableColumn } from './file-table.ts';

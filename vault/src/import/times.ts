@@ -13,7 +13,7 @@ import {
   withoutOffset,
   type ImportField,
 } from '@scs/ingest';
-import { quoteLiteral } from '../store/database/database.ts';
+import { quoteLiteral } from '../store/database/quoting.ts';
 
 /** Most times are as 2024-03-01 21:30:00, which has no room for an offset. */
 const isPlainSql = (text: string): string => `${text} LIKE '_____________:__:__'`;

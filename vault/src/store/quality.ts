@@ -9,7 +9,8 @@
  * - Demand belongs to a domain: its odometer, which is the same for all records.
  */
 import { quoteIdentifier, type Sql } from './database/database.ts';
-import { IMPORT_ID_COLUMN, recordsTable, type RecordColumn } from './database/schema.ts';
+import { IMPORT_ID_COLUMN, recordsTable } from './database/schema.ts';
+import type { RecordColumn } from './database/column-types.ts';
 import type { VaultStore } from './vault-store.ts';
 
 /**

@@ -2,15 +2,8 @@
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import type { Database, Sql } from './database/database.ts';
 import { Mutex } from './database/mutex.ts';
-import {
-  addDomain,
-  columnsOf,
-  keysTable,
-  removedTable,
-  saveCatalogue,
-  storedDomains,
-  type RecordColumn,
-} from './database/schema.ts';
+import { addDomain, columnsOf, keysTable, removedTable, saveCatalogue, storedDomains } from './database/schema.ts';
+import type { RecordColumn } from './database/column-types.ts';
 import type { StoreOptions } from './store-options.ts';
 
 type Write = (work: (sql: Sql) => Promise<void>) => Promise<void>;

@@ -2,7 +2,7 @@
  * The view `staged` has the rows of the file being imported, within the import's transaction. A
  * rollback drops it with the other temporary tables.
  */
-import type { Sql } from './database/database.ts';
+import type { Sql } from './database/sql.ts';
 
 export const unstage = async (sql: Sql): Promise<void> => {
   for (const name of ['staged', 'checked']) {

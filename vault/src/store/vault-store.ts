@@ -48,7 +48,8 @@ import {
   type StoredOutput,
 } from './budget/reservations.ts';
 import { RevocationHolds } from './subjects/revocations.ts';
-import { storageFullError, isDiskFull, diskSpaceOf, type DiskSpace } from './database/disk-space.ts';
+import { storageFullError } from './database/store-error.ts';
+import { diskSpaceOf, isDiskFull, type DiskSpace } from './database/disk-space.ts';
 import { FIRST_FILE, nextFile, removeIncoming, removeOtherFiles, removeUploads } from './database/files.ts';
 import { Mutex } from './database/mutex.ts';
 import {
@@ -57,9 +58,9 @@ import {
   loadSavedCatalogue,
   localColumnsOf,
   migrate,
-  type RecordColumn,
   type LocalColumn,
 } from './database/schema.ts';
+import type { RecordColumn } from './database/column-types.ts';
 import { namesToErase } from './subjects/awaited-erasures.ts';
 import { recordDueReads, type DueReads } from './subjects/due-reads.ts';
 import { journalMissingAliases, useNaming } from './subjects/naming.ts';

@@ -2,7 +2,7 @@ import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, expect, test } from 'vitest';
 import { Mapping } from '@scs/protocol/resources';
 import { fieldsOf, type ImportAttribute, type Spelling } from '@scs/ingest';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
 import { sqlOn } from '../../store/database/sql.ts';
 import { unstage } from '../../store/staged.ts';
 import { stage } from '../staging.ts';

@@ -1,6 +1,6 @@
 /** Recognises a file of changes (change data capture), whose rows are not the table's rows. */
 import { importNote, problemOf, toYamlFlow, wordsOf, type ImportNote } from '@scs/ingest';
-import type { Sql } from '../../store/database/database.ts';
+import type { Sql } from '../../store/database/sql.ts';
 import type { FileTable } from '../table.ts';
 
 const OPERATION =

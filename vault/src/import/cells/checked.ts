@@ -1,8 +1,9 @@
 /** One pass over a file, which parses and checks every cell. */
 import { distinctNotes } from '@scs/protocol/core';
 import { filteredNote, importNote, NOT_MISSING, type CellProblem } from '@scs/ingest';
-import { quoteIdentifier, type Sql } from '../../store/database/database.ts';
-import { normalizeNameSql } from '../../store/subjects/spellings.ts';
+import { quoteIdentifier } from '../../store/database/quoting.ts';
+import type { Sql } from '../../store/database/sql.ts';
+import { normalizeNameSql } from '../../store/subjects/name-sql.ts';
 import { among, asText, cellOf, readField, type ExpectedField } from '../columns.ts';
 import { NOT_COMPUTED } from '../computed/columns.ts';
 import type { DigestReader } from '../identifiers.ts';

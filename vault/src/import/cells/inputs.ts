@@ -1,8 +1,9 @@
 /** SQL that takes a field's cell from its column, tidies it, and filters rows by it. */
 import { Mapping } from '@scs/protocol/resources';
 import { fieldsOf, isFloat, lacksDecimalMark, matchColumns, typeFor, withDecimalMark } from '@scs/ingest';
-import { quoteLiteral, type Sql } from '../../store/database/database.ts';
-import { normalizeNameSql } from '../../store/subjects/spellings.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
+import type { Sql } from '../../store/database/sql.ts';
+import { normalizeNameSql } from '../../store/subjects/name-sql.ts';
 import { among, asText, inUtcSql, meantSql, type ExpectedField } from '../columns.ts';
 import { firstRows, type FileTable, type TableColumn } from '../table.ts';
 

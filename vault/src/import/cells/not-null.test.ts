@@ -3,7 +3,7 @@ import { afterAll, expect, test } from 'vitest';
 import { tryChanges, type ColumnDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
 import { fieldsOf, importAttributesOf } from '@scs/ingest';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
 import { sqlOn } from '../../store/database/sql.ts';
 import { unstage } from '../../store/staged.ts';
 import { stage } from '../staging.ts';

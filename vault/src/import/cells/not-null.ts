@@ -1,7 +1,7 @@
 /** The checks of columns with `nullable: false`. They read the parsed values of a whole row. */
 import { scaledNumber } from '@scs/protocol/catalogue';
 import type { CellProblem, ImportAttribute } from '@scs/ingest';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
 import type { ExpectedField } from '../columns.ts';
 import { deletedSql } from './inputs.ts';
 

@@ -12,7 +12,7 @@ import {
   type ImportField,
   type ImportNote,
 } from '@scs/ingest';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
 import { cellOf, currencySql, isInexactSql } from '../columns.ts';
 
 export interface Remark {

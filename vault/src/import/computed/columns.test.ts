@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { ImportError } from '@scs/ingest';
 import { Mapping } from '@scs/protocol/resources';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
 import { sqlOn } from '../../store/database/sql.ts';
 import { withComputed } from './columns.ts';
 import { FUNCTION_NAMES } from './translate.ts';

@@ -12,8 +12,9 @@ import {
   type MappedAttribute,
   type MappingPreset,
 } from '@scs/ingest';
-import { quoteLiteral, type Sql } from '../../store/database/database.ts';
-import { normalizeNameSql } from '../../store/subjects/spellings.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
+import type { Sql } from '../../store/database/sql.ts';
+import { normalizeNameSql } from '../../store/subjects/name-sql.ts';
 import { among, asText, inUtcSql, regexMatchSql } from '../columns.ts';
 import type { FileTable, TableColumn } from '../file-table.ts';
 import { columnsRead, invalidExpression, parseExpression, type ComputedColumn } from './syntax.ts';

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { foldColumnName, ImportError } from '@scs/ingest';
 import type { Mapping } from '@scs/protocol/resources';
-import type { Sql } from '../../store/database/database.ts';
+import type { Sql } from '../../store/database/sql.ts';
 
 export type ComputedColumn = NonNullable<Mapping['computed']>[number];
 /** An operator is a call of its lower-case name, such as compare_equal or case. */

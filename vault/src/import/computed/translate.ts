@@ -6,7 +6,7 @@
  * converted to the kind that its place needs, so one expression serves all formats.
  */
 import { hasFractions, isInteger, isTime } from '@scs/ingest';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
 import type { Expression } from './syntax.ts';
 
 type Kind = 'text' | 'number' | 'time' | 'interval' | 'other';

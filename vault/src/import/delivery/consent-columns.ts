@@ -1,7 +1,7 @@
 /** The columns of a file of consents (rule C4). */
 import { consentKinds } from '@scs/protocol/resources';
 import { EARLIEST_TIME, INSTANT_TYPE, REAL_TIME_EXPECTED } from '@scs/ingest';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
 import { cellOf, regexMatchSql, type CellCheck, type ExpectedField, type FieldReader } from '../columns.ts';
 import { instantSql, type UtcOffsetRange } from '../local-time.ts';
 

@@ -1,13 +1,19 @@
 /** Each row of a file of consents becomes its decisions, or is refused (rule C4). */
-import { describe, expect, test } from 'vitest';
+import { DuckDBInstance } from '@duckdb/node-api';
+import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { z } from 'zod';
 import { textsOf } from '@scs/protocol/core';
 import { ConsentMapping } from '@scs/protocol/resources';
-import { rolledBackTables } from '../../testing/subject-tables.ts';
+import { sqlOn } from '../../store/database/sql.ts';
 import type { TableColumn } from '../table.ts';
 import { consentStaging, type ConsentReading } from './consent-staging.ts';
 
-const { sql, lines, temporaryTables } = await rolledBackTables();
+const instance = await DuckDBInstance.create();
+const sql = sqlOn(await instance.connect(), 'memory');
+afterAll(() => instance.closeSync());
+beforeEach(() => sql.run('BEGIN'));
+afterEach(() => sql.run('ROLLBACK'));
+
 const NOW = '2026-06-01T12:00:00.000Z';
 
 type Types = Readonly<Record<string, Partial<TableColumn>>>;
@@ -134,7 +140,7 @@ describe('a mapping', () => {
   const MARCH = '2026-03-01T00:00Z';
   const APRIL = '2026-04-01T00:00Z';
   const SOON = '2026-06-01T12:00:00.001Z';
-  const undated = () => lines('SELECT subject FROM decisions WHERE is_undated');
+  const undated = () => sql.texts('SELECT subject FROM decisions WHERE is_undated ORDER BY 1');
 
   test('judges a row by its state and its bounds, and counts those that decide nothing yet', async () => {
     const notes = await expectDecisions(HEAD, mapped({ ...BOUNDS, ignored: ['pending'] }), {
@@ -160,7 +166,7 @@ describe('a mapping', () => {
       expect.stringMatching(/^1 rows grant until a time to come/),
     ]);
     expect(await undated()).toEqual(['undated']);
-    expect(await temporaryTables()).not.toContain('exported');
+    expect(await sql.texts('SELECT table_name FROM duckdb_tables() WHERE temporary')).not.toContain('exported');
   });
 
   test("reads local bounds in the command's zone before its own", async () => {

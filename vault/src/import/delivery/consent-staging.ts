@@ -1,22 +1,27 @@
 /** A file of consents is staged by its mapping, or else has the four plain columns. */
 import type { ConsentMapping } from '@scs/protocol/resources';
 import { consentFieldsOf } from '@scs/ingest';
+import type { Sql } from '../../store/database/sql.ts';
+import type { FileTable } from '../file-table.ts';
 import { localOffsets } from '../local-time.ts';
-import { stage, type StagingRules } from '../staging.ts';
+import { stage, type StagedFile, type StagingRules } from '../staging.ts';
 import { consentColumns } from './consent-columns.ts';
 import { stageConsents } from './consent-table.ts';
-import type { ImportRequest } from './import-once.ts';
 
 export interface ConsentReading {
   readonly mapping?: ConsentMapping | undefined;
   /** The zone of times without an offset, in place of the mapping's. */
   readonly timeZone?: string | undefined;
 }
+interface ConsentStaging {
+  readonly rules: StagingRules;
+  readonly stage: (sql: Sql, table: FileTable) => Promise<StagedFile>;
+}
 /** Throws ImportError. */
 export const consentStaging = (
   now: number,
   { mapping, timeZone = mapping?.timeZone }: ConsentReading,
-): Pick<ImportRequest, 'rules' | 'stage'> => {
+): ConsentStaging => {
   const offsets = timeZone === undefined ? undefined : localOffsets(timeZone, now);
   const rules: StagingRules = mapping
     ? { expected: consentFieldsOf(mapping), others: 'ignore', unmatched: mapping.unmatched, csv: mapping.csv }

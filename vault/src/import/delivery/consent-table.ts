@@ -27,8 +27,9 @@ import {
   ZONE_EXPECTED,
   type UsageReading,
 } from '@scs/ingest';
-import { quoteLiteral, type Sql } from '../../store/database/database.ts';
-import { normalizeNameSql } from '../../store/subjects/spellings.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
+import type { Sql } from '../../store/database/sql.ts';
+import { normalizeNameSql } from '../../store/subjects/name-sql.ts';
 import { asText, inUtcSql, regexMatchSql } from '../columns.ts';
 import type { UtcOffsetRange } from '../local-time.ts';
 import { stage, type StagedFile } from '../staging.ts';

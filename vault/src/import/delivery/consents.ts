@@ -11,7 +11,8 @@ import { findCarriedRevocations } from '../../store/subjects/twins.ts';
 import type { UnmatchedCount } from '../staging.ts';
 import { idleConsentNotes, lostRevocationNotes } from './consent-notes.ts';
 import type { ImportStep, Loaded } from './import-once.ts';
-import { columnOf, countLeftOut, stagedRowsSql } from './staged-people.ts';
+import { columnOf, stagedRowsSql } from './staged-rows.ts';
+import { countLeftOut } from './staged-people.ts';
 import { dropUndatedRepeats, dropUndatedRepeatsOfRefused, type UndatedDelivery } from './undated-revocations.ts';
 
 /**

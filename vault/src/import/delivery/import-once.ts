@@ -28,7 +28,8 @@ import { nextImportId, recordReport, type Days } from '../report.ts';
 import type { StagedFile, StagingRules } from '../staging.ts';
 import { withFormatErrors, withTable, type FileTable, type ImportFile } from '../table.ts';
 import type { Delivery, ImportResult, Origin, Progress } from './delivery.ts';
-import { identifyStaged, namesPeople } from './staged-people.ts';
+import { identifyStaged } from './staged-people.ts';
+import { namesPeople } from './staged-rows.ts';
 import type { ImportShape } from '../../store/imports/shapes.ts';
 
 export interface ImportStep {

@@ -5,14 +5,12 @@
  * counted, and the noise covers only one person.
  */
 import type { Mapping } from '@scs/protocol/resources';
-import { isAttribute, type ImportNote } from '@scs/ingest';
-import { quoteIdentifier } from '../../store/database/database.ts';
-import { KEY_SEPARATOR } from '../../store/database/schema.ts';
+import type { ImportNote } from '@scs/ingest';
 import { keyHashSql, keyRangeSql, shortHashSql } from '../../store/imports/record-keys.ts';
 import { deletedSql } from '../cells/inputs.ts';
 import type { StagedFile } from '../staging.ts';
 import type { ImportStep } from './import-once.ts';
-import { stagedRowsSql } from './staged-people.ts';
+import { attributesOf, keyPartsOf, stagedRowsSql, wholeKeySql } from './staged-rows.ts';
 
 export interface RecordStep extends ImportStep {
   readonly domain: string;
@@ -30,13 +28,7 @@ export interface Changes {
   readonly notes?: readonly ImportNote[];
 }
 
-export const attributesOf = ({ fields }: StagedFile): readonly string[] =>
-  fields.filter(isAttribute).map(({ name }) => quoteIdentifier(name));
 export const isKeyed = ({ fields }: StagedFile): boolean => fields.some(({ name }) => name === 'key');
-export const keyPartsOf = ({ fields }: StagedFile): readonly string[] =>
-  fields.filter(({ name }) => name.startsWith('key/')).map(({ name }) => quoteIdentifier(name));
-export const wholeKeySql = (staged: StagedFile): string =>
-  ['key', ...keyPartsOf(staged).map((part) => `coalesce(${part}, '')`)].join(` || ${KEY_SEPARATOR} || `);
 /** Compares the quoted columns of two tables, where NULL equals NULL. */
 export const equalSql = (a: string, b: string, columns: readonly string[]): string =>
   columns.map((name) => `${a}.${name} IS NOT DISTINCT FROM ${b}.${name}`).join(' AND ');

@@ -1,5 +1,4 @@
 /** Decides what a row does whose key came before, in the same file or in another. */
-import type { Mapping } from '@scs/protocol/resources';
 import {
   changedKeyFault,
   ImportError,
@@ -8,7 +7,6 @@ import {
   ownerOnly,
   RowError,
   sharedKeyFault,
-  type DryRunResult,
   type ImportNote,
 } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
@@ -16,50 +14,13 @@ import { keysTable, recordsTable } from '../../store/database/schema.ts';
 import { amongSql } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import { dropFormerRepeats } from '../legacy/former-keys.ts';
-import type { StagedFile } from '../staging.ts';
-import { deletedSql } from '../cells/inputs.ts';
-import { attributesOf, equalSql, wholeKeySql, type Changes, type RecordStep } from './incoming.ts';
-import { columnOf } from './staged-people.ts';
+import { attributesOf, columnOf } from './staged-rows.ts';
+import { equalSql, type Changes, type RecordStep } from './incoming.ts';
+import { findRepeats, type ChangeRule } from './repeated-keys.ts';
 
-type ChangeRule = NonNullable<Mapping['changed']>;
 /** A file that was accepted once is not rejected when one of its subjects returns. */
 const changeRuleOf = ({ mapping: { changed = 'refuse' }, again }: RecordStep): ChangeRule =>
   again && changed === 'refuse' ? 'ignore' : changed;
-
-/**
- * Creates the table `repeats` (number, differs) of the rows that another row of the file makes
- * needless. A deletion voids the rows before it. `rows` has `number`, `deleted` and the columns of
- * `key` and `values`. Returns the first row that differs from the one which stays.
- */
-const findRepeats = async (
-  sql: Sql,
-  rows: string,
-  { key, values, rule }: { readonly key: string; readonly values: string; readonly rule: ChangeRule },
-): Promise<number | undefined> => {
-  await sql.run(
-    `CREATE OR REPLACE TEMP TABLE repeats AS
-       SELECT number, NOT deleted AND NOT deleted_later AND content <> first_value(content) OVER same AS differs FROM (
-         SELECT *, coalesce(number < max(number) FILTER (deleted) OVER (PARTITION BY ${key}), false) AS deleted_later, hash(${values}) AS content
-         FROM ${rows} SEMI JOIN (SELECT ${key} FROM ${rows} GROUP BY ALL HAVING count(*) > 1) USING (${key}))
-       WINDOW same AS (PARTITION BY ${key}, deleted, deleted_later ${rule === 'add' ? ', content' : ''} ORDER BY number ${rule === 'replace' ? 'DESC' : ''})
-       QUALIFY row_number() OVER same > 1 OR deleted_later`,
-  );
-  const [row] = await sql.rows('SELECT min(number) AS first FROM repeats WHERE differs');
-  return row!['first'] === null ? undefined : Number(row!['first']);
-};
-
-/** Counts the staged rows that an import would drop as repeats within the file, for a check. */
-export const repeatedKeys = async (
-  sql: Sql,
-  staged: StagedFile,
-  source: string,
-  mapping: Mapping,
-): Promise<Pick<DryRunResult, 'duplicates' | 'shared'>> => {
-  const values = attributesOf(staged).join(', ');
-  const rows = `(SELECT number, subject, ${wholeKeySql(staged)} AS whole, ${deletedSql(mapping)} AS deleted, ${values} FROM ${source})`;
-  const shared = await findRepeats(sql, rows, { key: 'subject, whole', values, rule: mapping.changed ?? 'refuse' });
-  return { duplicates: Number(await sql.countRows('repeats')), shared };
-};
 
 /** The last row of a key counts, and a deletion voids those before it. Both need an order. */
 const assertOrderNeedless = async ({ sql, staged, mapping }: RecordStep, rule: ChangeRule): Promise<void> => {

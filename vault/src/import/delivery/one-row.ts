@@ -1,19 +1,10 @@
 /** Keeps a table's `rows: one-per-subject` true: a subject's new row replaces the held one. */
 import { importNote, RowError, secondRowFault } from '@scs/ingest';
-import type { Sql } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import type { Changes, RecordStep } from './incoming.ts';
-import { columnOf } from './staged-people.ts';
-
-const laterRowsSql = (rows: string): string =>
-  `(SELECT number FROM ${rows} SEMI JOIN (SELECT subject FROM ${rows} GROUP BY subject HAVING count(*) > 1) USING (subject)
-     QUALIFY row_number() OVER (PARTITION BY subject ORDER BY number) > 1)`;
-/** Returns the number of the first of the `rows` whose subject has an earlier one. */
-export const secondRowIn = async (sql: Sql, rows: string): Promise<number | undefined> => {
-  const [row] = await sql.rows(`FROM ${laterRowsSql(rows)} ORDER BY number LIMIT 1`);
-  return row && Number(row['number']);
-};
+import { columnOf } from './staged-rows.ts';
+import { laterRowsSql, secondRowIn } from './second-row.ts';
 
 /** Throws ImportError KeyNotUnique, unless the file was accepted before the table had the rule. */
 export const assertOneRowEach = async ({ sql, staged, again }: RecordStep): Promise<void> => {

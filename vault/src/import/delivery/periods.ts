@@ -15,7 +15,7 @@ import type { Delivery, Origin } from './delivery.ts';
 import { deletedSql } from '../cells/inputs.ts';
 import { equalSql, KEY_COLUMNS, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { LEAST_GUARDED } from './losses.ts';
-import { columnOf } from './staged-people.ts';
+import { columnOf } from './staged-rows.ts';
 
 export interface Replacement extends Replaces, Pick<Delivery, 'name' | 'alongside' | 'whole' | 'isConfirmed'> {
   readonly origin: Origin | undefined;

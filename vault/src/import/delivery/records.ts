@@ -22,7 +22,8 @@ import { assertMostStay, countGone, type LossGuard } from './losses.ts';
 import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
 import { dropStoredRows, noteRepeats } from './repeats.ts';
-import { leaveOut, namesPeople, stagedRowsSql } from './staged-people.ts';
+import { leaveOut } from './staged-people.ts';
+import { namesPeople, stagedRowsSql } from './staged-rows.ts';
 import { rowLimitNotes } from './row-limit.ts';
 
 /**

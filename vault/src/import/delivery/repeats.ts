@@ -3,7 +3,8 @@ import { importNote } from '@scs/ingest';
 import { quoteIdentifier } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
 import { withinRangeSql } from '../../store/database/tables.ts';
-import { attributesOf, equalSql, incomingSql, isKeyed, type Changes, type RecordStep } from './incoming.ts';
+import { attributesOf } from './staged-rows.ts';
+import { equalSql, incomingSql, isKeyed, type Changes, type RecordStep } from './incoming.ts';
 
 /**
  * Selects the numbers of the rows in `table` that are already stored. Identical records are

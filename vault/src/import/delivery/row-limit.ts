@@ -1,7 +1,7 @@
 /** Tells the owner how much of a table lies beyond its `maxRows`. No row is dropped for it. */
 import { domainNamed, type Catalogue } from '@scs/protocol/catalogue';
 import { importNote, type ImportNote } from '@scs/ingest';
-import type { Sql } from '../../store/database/database.ts';
+import type { Sql } from '../../store/database/sql.ts';
 
 /** `rows` is the SQL of the records that have a person. */
 export const rowLimitNotes = async (

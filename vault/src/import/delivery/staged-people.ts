@@ -4,29 +4,12 @@
  */
 import { describeSubjects, importNote, ownerOnly, type ImportNote } from '@scs/ingest';
 import type { Sql } from '../../store/database/database.ts';
-import { keyTextSql } from '../../store/links/key-owners.ts';
 import { identify } from '../../store/subjects/people.ts';
-import { originalColumn } from '../cells/checked.ts';
 import type { StagedFile, UnmatchedCount } from '../staging.ts';
+import { columnOf, namesPeople, stagedRowsSql } from './staged-rows.ts';
 
 /** The subject of the rows of a table without people. No snapshot has a negative one. */
 const NOBODY = -1;
-
-export const namesPeople = (fields: StagedFile['fields']): boolean => fields.some(({ name }) => name === 'subject');
-
-/**
- * The staged rows, with their subject's name as the file spells it in the column `written`. Where
- * rows don't name their person, the value of their link stands for the name.
- */
-export const stagedRowsSql = ({ tidied, fields }: StagedFile): string => {
-  if (namesPeople(fields))
-    return `(SELECT *, ${tidied ? originalColumn('subject') : 'subject'} AS written FROM staged)`;
-  const link: string[] = [];
-  for (const { name, placeInLink } of fields) if (placeInLink !== undefined) link[placeInLink] = name;
-  return `(SELECT *, ${keyTextSql(link)} AS subject, subject AS written FROM staged)`;
-};
-export const columnOf = ({ fields }: StagedFile, field: string): string =>
-  fields.find(({ name }) => name === field)?.from ?? field;
 
 /** Counts the rows in `from`, which has their `number`, as left out. */
 export const countLeftOut = async (

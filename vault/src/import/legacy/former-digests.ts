@@ -4,7 +4,8 @@
  */
 import { quoteIdentifier } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
-import { attributesOf, equalSql, isKeyed, type RecordStep } from '../delivery/incoming.ts';
+import { attributesOf } from '../delivery/staged-rows.ts';
+import { equalSql, isKeyed, type RecordStep } from '../delivery/incoming.ts';
 import { formerColumn } from '../cells/checked.ts';
 
 /** Gives release 4's digests to those rows of `incoming` that equal a record with them. */

@@ -6,15 +6,8 @@ import type { Mapping } from '@scs/protocol/resources';
 import { changedKeyFault, RowError } from '@scs/ingest';
 import { keysTable, recordsTable } from '../../store/database/schema.ts';
 import { FORMER_KEY, keyHashSql } from '../../store/imports/record-keys.ts';
-import {
-  attributesOf,
-  equalSql,
-  keyPartsOf,
-  wholeKeySql,
-  type Changes,
-  type RecordStep,
-} from '../delivery/incoming.ts';
-import { columnOf } from '../delivery/staged-people.ts';
+import { attributesOf, columnOf, keyPartsOf, wholeKeySql } from '../delivery/staged-rows.ts';
+import { equalSql, type Changes, type RecordStep } from '../delivery/incoming.ts';
 import { originalColumn } from '../cells/checked.ts';
 
 const UNLINKED =

@@ -10,17 +10,16 @@ import {
   type DryRunResult,
   type FileCheck,
   type MappingPreset,
+  type Progress,
   type ProposalTarget,
 } from '@scs/ingest';
-import type { Sql } from '../../store/database/database.ts';
+import type { Sql } from '../../store/database/sql.ts';
 import { assertMatchLimits, assertUniqueKey } from '../../store/links/link-sql.ts';
 import { consentStaging, type ConsentReading } from '../delivery/consent-staging.ts';
-import type { Progress } from '../delivery/delivery.ts';
 import { deletedSql } from '../cells/inputs.ts';
-import { wholeKeySql } from '../delivery/incoming.ts';
-import { repeatedKeys } from '../delivery/keys.ts';
-import { secondRowIn } from '../delivery/one-row.ts';
-import { columnOf, namesPeople } from '../delivery/staged-people.ts';
+import { columnOf, namesPeople, wholeKeySql } from '../delivery/staged-rows.ts';
+import { repeatedKeys } from '../delivery/repeated-keys.ts';
+import { secondRowIn } from '../delivery/second-row.ts';
 import { stage, type StagedFile, type StagingRules } from '../staging.ts';
 import { firstRows, withTable, type FileTable, type ImportFile, type TableHost, type TableRequest } from '../table.ts';
 import { proposeMapping } from './proposal.ts';

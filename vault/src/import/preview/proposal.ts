@@ -9,7 +9,7 @@ import {
   type MappingProposal,
   type ProposalTarget,
 } from '@scs/ingest';
-import type { Sql } from '../../store/database/database.ts';
+import type { Sql } from '../../store/database/sql.ts';
 import { keptRows } from '../cells/inputs.ts';
 import { firstRows, withFormatErrors } from '../table.ts';
 import { Sample, withSettings, type SourceFile } from './sample.ts';

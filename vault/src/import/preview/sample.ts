@@ -12,8 +12,9 @@ import {
   type Profile,
 } from '@scs/ingest';
 import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
-import { quoteLiteral, type Row, type Sql } from '../../store/database/database.ts';
-import { normalizeNameSql } from '../../store/subjects/spellings.ts';
+import { quoteLiteral } from '../../store/database/quoting.ts';
+import type { Row, Sql } from '../../store/database/sql.ts';
+import { normalizeNameSql } from '../../store/subjects/name-sql.ts';
 import { asText, meantSql } from '../columns.ts';
 import { keptRows } from '../cells/inputs.ts';
 import type { FileTable, TableColumn } from '../table.ts';

@@ -12,7 +12,7 @@ import { getCACertificates } from 'node:tls';
 import { ImportError, LOGGED, MAX_FILE_BYTES } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
 import { quoteLiteral } from '../../store/database/database.ts';
-import { storageFullError } from '../../store/database/disk-space.ts';
+import { storageFullError } from '../../store/database/store-error.ts';
 import type { Progress } from '../import.ts';
 import type { EngineReply } from './engine-main.ts';
 import type { Reading } from './reader.ts';

@@ -1,8 +1,7 @@
 /** Selects a source's data files from a folder. */
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import { formatColumnNames, ImportError, LOGGED, printable, type FileFormat } from '@scs/ingest';
-import type { Progress } from '../import.ts';
+import { formatColumnNames, ImportError, LOGGED, printable, type FileFormat, type Progress } from '@scs/ingest';
 import { parseLog } from './log-text.ts';
 
 const ENDINGS = {

@@ -1,9 +1,10 @@
 /** The files of the import volume. */
-import { readdir, readFile, realpath, stat } from 'node:fs/promises';
+import { readFile, realpath, stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { ImportError } from '@scs/ingest';
 import type { FileStore } from './file-store.ts';
 import { MAX_LOG_BYTES, unpackedText } from './log-text.ts';
+import { listFilesRecursively } from './list-files.ts';
 
 /** Resolves a path, and rejects it if links or dots lead outside `folder`. */
 export const resolveWithin = async (folder: string, path: string): Promise<string> => {
@@ -13,17 +14,6 @@ export const resolveWithin = async (folder: string, path: string): Promise<strin
   });
   if (file !== root && !file.startsWith(root + sep)) throw missing;
   return file;
-};
-/** Links to folders are not followed. Hidden folders are listed but not entered. */
-export const listFilesRecursively = async (folder: string, prefix = ''): Promise<readonly string[]> => {
-  const found: (readonly string[])[] = [];
-  for (const entry of await readdir(join(folder, prefix), { withFileTypes: true })) {
-    const name = prefix + entry.name;
-    if (!entry.isDirectory()) found.push([name]);
-    else
-      found.push(/^(\.|lost\+found$)/.test(entry.name) ? [`${name}/`] : await listFilesRecursively(folder, `${name}/`));
-  }
-  return found.flat();
 };
 
 export const volumeFiles = (folder: string): FileStore => ({

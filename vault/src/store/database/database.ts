@@ -8,12 +8,13 @@ import { statSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
-import { CodedError } from '@scs/runtime';
 import type { WriteProgress } from '../../liveness.ts';
 import { Mutex } from './mutex.ts';
 import { sqlOn, type Row, type Sql, type Values } from './sql.ts';
+import { quoteIdentifier, quoteLiteral } from './quoting.ts';
+import { StoreError } from './store-error.ts';
 
-export type { Row, Sql, Values };
+export { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql, type Values };
 
 export interface DatabaseOptions {
   /**
@@ -35,8 +36,6 @@ export interface DatabaseOptions {
   readonly onRead?: ((what: string, ms: number) => void) | undefined;
 }
 
-/** StorageFull clears once there is free space. StoreBroken lasts until the file is reopened. */
-export class StoreError extends CodedError<'StoreFailed' | 'StoreLocked' | 'StorageFull' | 'StoreBroken'> {}
 /**
  * DuckDB's messages may quote values, so only their kind ("Constraint Error") is logged. The rest
  * stays in `cause`.
@@ -51,11 +50,6 @@ const codeOf = (error: unknown): 'StorageFull' | 'StoreBroken' | 'StoreFailed' =
 };
 const wrapStoreError = (what: string, error: unknown): StoreError =>
   new StoreError(codeOf(error), `the store ${what} (${kindOf(error)})`, error);
-
-/** A single-quoted SQL string. */
-export const quoteLiteral = (text: string): string => `'${text.replaceAll("'", "''")}'`;
-/** A double-quoted SQL name. */
-export const quoteIdentifier = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
 export interface TemporaryCopy<T> {
   readonly taken: T;

@@ -4,7 +4,6 @@
  * can still finish. If the volume fills up anyway, a step fails atomically and can be retried.
  */
 import { statfs } from 'node:fs/promises';
-import { StoreError } from './database.ts';
 
 export interface DiskSpace {
   /** Both values are in bytes. */
@@ -24,6 +23,3 @@ const RESERVED_BYTES = 64 * 1024 ** 2;
  */
 export const reservedBytesOf = ({ size }: DiskSpace): number => Math.min(RESERVED_BYTES, Math.floor(size / 8));
 export const isDiskFull = (room: DiskSpace, needed = 0): boolean => room.free - needed < reservedBytesOf(room);
-
-export const storageFullError = (): StoreError =>
-  new StoreError('StorageFull', "the Vault's volume has no room for new work; enlarge it", undefined);

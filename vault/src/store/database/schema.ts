@@ -2,20 +2,14 @@
  * The Vault's tables. Migrations are append-only. Each runs once, in the same transaction that
  * records it.
  */
-import {
-  attributeTypes,
-  Catalogue,
-  localColumn,
-  recordAttributesOf,
-  type IdentifierForm,
-  type OwnAttribute,
-} from '@scs/protocol/catalogue';
+import { attributeTypes, Catalogue, localColumn, recordAttributesOf, type OwnAttribute } from '@scs/protocol/catalogue';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import { COHORTS_MIGRATION } from '../budget/ledger-schema.ts';
 import { LOST_IMPORTS_MIGRATION } from '../imports/lost-imports-schema.ts';
 import { SEGMENTS_MIGRATION } from '../snapshots/segment-rows.ts';
 import { nameCodeSql } from '../subjects/spellings.ts';
 import { quoteIdentifier, type Database, type Row, type Sql } from './database.ts';
+import { SQL_TYPES, sqlType, type RecordColumn } from './column-types.ts';
 
 /**
  * The tables, by purpose:
@@ -284,35 +278,13 @@ export const removedTable = (domain: string): string => quoteIdentifier(`removed
  * Releases stored every key here.
  */
 export const keysTable = (domain: string): string => quoteIdentifier(`keys/${domain}`);
-/**
- * The SQL expression that separates the columns of a key. A key that starts with it is a prefix,
- * and matches all records whose key begins with the rest.
- */
-export const KEY_SEPARATOR = 'chr(31)';
-const SQL_TYPES = {
-  string: 'VARCHAR',
-  integer: 'BIGINT',
-  date: 'DATE',
-  identifier: 'UUID',
-  decimal: 'BIGINT',
-  boolean: 'BIGINT',
-  timestamp: 'BIGINT',
-} as const;
 const isSystemColumn = (name: string): boolean =>
   name === 'subject' || name === 'producer' || name.startsWith('import/');
 
-export interface RecordColumn {
-  readonly name: string;
-  readonly type: keyof typeof SQL_TYPES;
-  readonly places?: number;
-  readonly identifier?: IdentifierForm;
-}
 export interface LocalColumn extends RecordColumn {
   /** The column's name in the imported files. */
   readonly local: string;
 }
-export const sqlType = ({ type }: Pick<RecordColumn, 'type'>): (typeof SQL_TYPES)[keyof typeof SQL_TYPES] =>
-  SQL_TYPES[type];
 /** Returns a domain's record columns, sorted by name (S4). */
 export const columnsOf = (catalogue: Catalogue, domain: string): readonly RecordColumn[] =>
   recordAttributesOf(catalogue, domain).map(({ name, type, identifier }) => ({

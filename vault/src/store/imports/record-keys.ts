@@ -7,7 +7,8 @@
  */
 import { normalizeName } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
-import { KEY_SEPARATOR, keysTable, recordsTable } from '../database/schema.ts';
+import { KEY_SEPARATOR } from '../links/key-text.ts';
+import { keysTable, recordsTable } from '../database/schema.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 
 /** Needs the parameters `$domain` and `$subjectKey`. */

@@ -10,7 +10,8 @@ import { recordsTable, removedTable, storedDomains, VERSION_COLUMN } from '../da
 import { columnsToKeep } from '../imports/removed-records.ts';
 import { allRecordVersions, deleteRecords, insertRecords } from '../records.ts';
 import { isAnyErased } from '../subjects/erasures.ts';
-import { ERASED_KEYS, hasKeyOwners, keyNumberSql, keyTextSql, saveKeyOwners } from './key-owners.ts';
+import { ERASED_KEYS, hasKeyOwners, keyNumberSql, saveKeyOwners } from './key-owners.ts';
+import { keyTextSql } from './key-text.ts';
 import { assertMatchLimits, assertUniqueKey, fieldsSql, linksToSql, withOwnersSql } from './link-sql.ts';
 
 export interface Linking {

@@ -8,17 +8,10 @@
 import * as z from 'zod';
 import type { StoredTable } from '@scs/protocol/catalogue';
 import { quoteLiteral, type Sql } from '../database/database.ts';
-import { KEY_SEPARATOR } from '../database/schema.ts';
 import { shortHashSql } from '../imports/record-keys.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 import { STILL_ERASED } from '../subjects/erasures.ts';
-import { fieldsSql } from './link-sql.ts';
-
-/** It is empty if a value is missing. */
-export const keyTextSql = (fields: readonly string[]): string => {
-  const texts = fieldsSql(fields).map((field) => `${field}::VARCHAR`);
-  return `coalesce(${texts.join(` || ${KEY_SEPARATOR} || `) || 'NULL'}, '')`;
-};
+import { keyTextSql } from './key-text.ts';
 
 /** Needs the parameter `$subjectKey`. */
 export const keyNumberSql = (table: string, text: string): string =>

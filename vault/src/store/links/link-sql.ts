@@ -2,7 +2,8 @@
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { linkedField, type LinkPath } from '@scs/protocol/sql';
 import { ImportError } from '@scs/ingest';
-import { quoteIdentifier, type Sql } from '../database/database.ts';
+import { quoteIdentifier } from '../database/quoting.ts';
+import type { Sql } from '../database/sql.ts';
 
 export const fieldsSql = (fields: readonly string[], alias?: string): string[] =>
   fields.map((field) => `${alias ? `${alias}.` : ''}${quoteIdentifier(field)}`);

@@ -6,7 +6,8 @@ import { columnsToKeep } from '../imports/removed-records.ts';
 import { importsBehind, type TakeBack } from '../imports/take-back.ts';
 import { deleteRecords, insertRecords } from '../records.ts';
 import type { Linking } from './follow-links.ts';
-import { ERASED_KEYS, hasKeyOwners, keyNumberSql, keyTextSql, saveKeyOwners, type OwnedKey } from './key-owners.ts';
+import { ERASED_KEYS, hasKeyOwners, keyNumberSql, saveKeyOwners, type OwnedKey } from './key-owners.ts';
+import { keyTextSql } from './key-text.ts';
 import { fieldsSql, linksToSql } from './link-sql.ts';
 
 const waitsAsSql = ({ table, fields }: StoredLink): string => keyNumberSql(table, keyTextSql(fields));

@@ -2,7 +2,8 @@
 import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
 import { ROW_FIELD, rowField, type LinkedFile, type LinkStep } from '@scs/protocol/sql';
 import { segmentFormat } from '@scs/proto';
-import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '../database/quoting.ts';
+import type { Sql } from '../database/sql.ts';
 import { withLinkedSql } from './link-sql.ts';
 
 export const ROW = quoteIdentifier(ROW_FIELD);

@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { hashOf, rolledBackTables, SUBJECT_KEY } from '../../testing/subject-tables.ts';
 import { quoteLiteral } from '../database/database.ts';
 import { enrol, identify, subjectPartitions } from './people.ts';
-import { namesakesOf, needsNormalizingSql, normalFormOf, normalizeNameSql, respell, saveNaming } from './spellings.ts';
+import { namesakesOf, normalFormOf, respell, saveNaming } from './spellings.ts';
+import { needsNormalizingSql, normalizeNameSql } from './name-sql.ts';
 import { enrolOne, recallName, subjectId } from './subjects.ts';
 
 const { sql, insert, lines, addSubjects, temporaryTables } = await rolledBackTables();

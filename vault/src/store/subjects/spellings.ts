@@ -5,30 +5,9 @@
  */
 import * as z from 'zod';
 import { SubjectNaming } from '@scs/protocol/resources';
-import {
-  CODES,
-  formerSubject,
-  FORMULA,
-  NAMING_RULES,
-  normalizeName,
-  normalizeSubject,
-  plainPhonePatterns,
-  SPACES,
-} from '@scs/ingest';
-import { quoteLiteral, type Row, type Sql } from '../database/database.ts';
-
-const trimmed = (text: string): string => `trim(${text}, ${quoteLiteral(SPACES)})`;
-/** The SQL equivalent of `normalizeName`. */
-const normalizedSql = (text: string): string =>
-  `nfc_normalize(replace(${trimmed(`regexp_replace(${trimmed(text)}, ${quoteLiteral(FORMULA)}, '\\1')`)}, chr(160), ' '))`;
-const TRIMMED_ENDINGS = ['"', ...SPACES.split('').filter((space) => space <= ' ')];
-/** Rules out most strings at a twentieth of the cost of `trim`. */
-const mayNeedNormalizingSql = (text: string): string =>
-  `(${text} < '!' OR ${TRIMMED_ENDINGS.map((end) => `suffix(${text}, ${quoteLiteral(end)})`).join(' OR ')} OR strlen(${text}) <> length(${text}))`;
-export const normalizeNameSql = (text: string): string =>
-  `(CASE WHEN ${mayNeedNormalizingSql(text)} THEN ${normalizedSql(text)} ELSE ${text} END)`;
-export const needsNormalizingSql = (text: string): string =>
-  `(CASE WHEN ${mayNeedNormalizingSql(text)} THEN ${normalizedSql(text)} <> ${text} ELSE false END)`;
+import { CODES, formerSubject, NAMING_RULES, normalizeName, normalizeSubject } from '@scs/ingest';
+import type { Row, Sql } from '../database/database.ts';
+import { isPlainPhoneSql, needsNormalizingSql } from './name-sql.ts';
 
 /**
  * Builds the SQL for 32 bits of a hash of a name, whatever its letter case. A search for one
@@ -64,11 +43,6 @@ export const namingOf = async (sql: Sql): Promise<SubjectNaming> =>
 export const normalFormOf = (name: string, naming: SubjectNaming): string =>
   normalizeSubject(name, naming) ?? formerSubject(name, naming) ?? normalizeName(name);
 
-/** Holds only for phone numbers in their normal form. It may miss some of those. */
-export const isPlainPhoneSql = (text: string): string => {
-  const { possible, prefixed } = plainPhonePatterns();
-  return `(regexp_matches(${text}, ${quoteLiteral(possible)}) AND NOT regexp_matches(${text}, ${quoteLiteral(prefixed)}))`;
-};
 /** Conditions that hold only for names in their normal form. They may miss some of those. */
 const SURELY_NORMAL: Readonly<Record<SubjectNaming['kind'], () => string>> = {
   email: () =>
