@@ -282,12 +282,12 @@ module.exports = {
     },
     {
       name: 'the-trial-borrows-computation',
-      comment: 'It runs only the executor, the sidecar and the import, through their entry points (ADR 0117).',
+      comment: 'It runs only the executor and the sidecar, through their entry points (ADR 0117).',
       severity: 'error',
       from: { path: '^packages/trial/', pathNot: tests },
       to: {
         path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/`,
-        pathNot: '^((executor|enclave-sidecar)/src|vault/src/import)/index\\.ts$',
+        pathNot: '^(executor|enclave-sidecar)/src/index\\.ts$',
       },
     },
     {

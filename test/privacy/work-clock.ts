@@ -4,7 +4,7 @@
  */
 import type { ReplyDelayClock } from '@scs/vault/internal/tasks/reply-timing.ts';
 import { Database } from '@scs/vault/internal/store/database/database.ts';
-import type { Sql } from '@scs/vault/internal/store/database/sql.ts';
+import type { Sql } from '@scs/ingest/staging';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 
 type Step<T> = (sql: Sql) => Promise<T>;

@@ -1,6 +1,6 @@
 /**
  * Parses a number or a day as an import would, so that a guess can try many formats without a
- * database. `vault/src/import/cells.test.ts` checks that both parsers agree.
+ * database. `packages/ingest/src/staging/columns.test.ts` checks that both parsers agree.
  */
 import { dayReader } from './days.ts';
 import { isFloat, isTime, type ImportField } from './fields.ts';

@@ -16,7 +16,7 @@ import type { FirstRows } from './guess/profile.ts';
 import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
 import type { MappingProposal } from './propose.ts';
 import { secondRowFault, sharedKeyFault } from './notes.ts';
-import { readFileHead, readTextChunks, type FileFormat } from './text.ts';
+import { readFileHead, readTextChunks, type FileFormat } from './formats/text.ts';
 import type { ImportNote } from './import-note.ts';
 
 export const SAMPLE_ROWS = 1000;

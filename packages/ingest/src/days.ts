@@ -2,7 +2,7 @@
  * Parses dates as the Vault's database does. It supports the strptime directives that exports
  * commonly use.
  */
-import { escapeForRegex } from './csv.ts';
+import { escapeForRegex } from './formats/csv.ts';
 import { ImportError } from './import-error.ts';
 import { OFFSET_AT_END, withoutOffset } from './spelling.ts';
 

@@ -46,7 +46,7 @@ export {
   uniqueNameOf,
   wordsOf,
 } from './column-names.ts';
-export { csvLayout, csvRows, escapeForRegex, MAX_ROW_LENGTH, parseCsv, type CsvLayout } from './csv.ts';
+export { csvLayout, csvRows, escapeForRegex, MAX_ROW_LENGTH, parseCsv, type CsvLayout } from './formats/csv.ts';
 export {
   describeExpected,
   fieldsOf,
@@ -214,6 +214,6 @@ export {
   readTextChunks,
   unreadableFileError,
   type FileFormat,
-} from './text.ts';
+} from './formats/text.ts';
 export { tableFieldsOf } from './table-fields.ts';
 export { withPathInCommand } from './formats/conversions.ts';

@@ -9,7 +9,7 @@ import { AppendBuffer } from '@scs/vault/internal/store/database/append-buffer.t
 import { addStep } from '@scs/vault/internal/store/budget/cohorts.ts';
 import { quotaUseRow } from '@scs/vault/internal/store/budget/quota-uses.ts';
 import { reservationOfTask, reservationRow } from '@scs/vault/internal/store/budget/reservations.ts';
-import type { Sql } from '@scs/vault/internal/store/database/sql.ts';
+import type { Sql } from '@scs/ingest/staging';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { bestOf } from './measure.ts';
 

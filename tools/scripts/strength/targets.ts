@@ -28,8 +28,17 @@ export const GUARDS: Readonly<Record<string, Target>> = {
     ],
   },
   consent: {
-    sources: ['vault/src/store/subjects/', 'vault/src/import/delivery/consent'],
-    tests: ['vault/src/store/', 'vault/src/import/delivery/', 'vault/src/rights/'],
+    sources: [
+      'vault/src/store/subjects/',
+      'vault/src/import/delivery/consent',
+      'packages/ingest/src/staging/consents/consent',
+    ],
+    tests: [
+      'vault/src/store/',
+      'vault/src/import/delivery/',
+      'vault/src/rights/',
+      'packages/ingest/src/staging/consents/',
+    ],
   },
   noise: {
     sources: ['protocol/src/privacy/', 'executor/src/kernel/', 'enclave-sidecar/src/slice/'],

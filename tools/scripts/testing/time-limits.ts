@@ -11,7 +11,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['test/simulation/year.test.ts', 900],
   // These use real databases, processes and servers, which a fresh machine must download first.
   [
-    '{vault,executor,contracts,packages/trial,test,charts,tools/{bench,cluster,demo,images,scripts/host,scripts/testing}}/**',
+    '{vault,executor,contracts,packages/{trial,ingest/src/staging},test,charts,tools/{bench,cluster,demo,images,scripts/host,scripts/testing}}/**',
     180,
   ],
   ['cli/build.test.ts', 180],

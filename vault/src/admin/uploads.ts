@@ -10,7 +10,7 @@ import { open, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fromHex } from '@scs/protocol/core';
 import { ImportError, MAX_FILE_BYTES } from '@scs/ingest';
-import { storageFullError } from '../store/database/store-error.ts';
+import { storageFullError } from '@scs/ingest/staging';
 import { UPLOAD_PREFIX } from '../store/database/files.ts';
 import type { VaultKeys } from '../store/keys.ts';
 

@@ -1,11 +1,9 @@
 /** Runs `import --check` in a Vault, without blocking its writer. */
+import { dryRunConsents, dryRunRecords, stagedRowsSql, type DryRun, type ImportFile } from '@scs/ingest/staging';
 import type { VaultStore } from '../store/vault-store.ts';
-import { withSamePeople } from './computed/same-people.ts';
+import { withSamePeople } from './delivery/same-people.ts';
 import { identifyStaged } from './delivery/staged-people.ts';
-import { stagedRowsSql } from './delivery/staged-rows.ts';
 import { attributesIn, rulesOf, type ConsentOptions, type Progress, type RecordOptions } from './import.ts';
-import { dryRunConsents, dryRunRecords, type DryRun } from './preview/dry-run.ts';
-import type { ImportFile } from './table.ts';
 
 const inVault = (store: VaultStore, file: ImportFile, say: Progress, name = ''): DryRun => ({
   host: store,

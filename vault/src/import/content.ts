@@ -5,10 +5,9 @@
 import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { foldColumnName, ImportError, MAX_FILE_BYTES, partitionsOf, readFileChunks } from '@scs/ingest';
+import { inputsOfComputed, type StagingRules } from '@scs/ingest/staging';
 import type { Sql } from '../store/database/database.ts';
 import { firstSeen, isAnyErased, type SeenFile } from '../store/subjects/erasures.ts';
-import { inputsOfComputed } from './computed/syntax.ts';
-import type { StagingRules } from './staging.ts';
 
 interface Content {
   /** The SHA-256 in hex. */

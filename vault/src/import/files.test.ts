@@ -5,13 +5,13 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { csvLayout, csvRows, ImportError, readTextChunks } from '@scs/ingest';
+import { withTable } from '@scs/ingest/staging';
 import { addDocument, listDocuments } from '../store/subjects/documents.ts';
 import { DOMAIN, parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { aMapping, storeForFiles, type Given } from '../testing/files-for-test.ts';
 import { checkRecords } from './check.ts';
 import { importConsents, importRecords } from './import.ts';
 import { importReports } from './report.ts';
-import { withTable } from './table.ts';
 
 const { store, put, load, loadFolders, held } = await storeForFiles();
 const quiet = (): void => undefined;

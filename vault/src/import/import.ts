@@ -12,18 +12,23 @@ import {
   type ImportAttribute,
   type MappingPreset,
 } from '@scs/ingest';
+import {
+  consentStaging,
+  namesPeople,
+  stage,
+  type ConsentReading,
+  type ImportFile,
+  type StagedFile,
+  type StagingRules,
+} from '@scs/ingest/staging';
 import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { withSamePeople } from './computed/same-people.ts';
-import { consentStaging, type ConsentReading } from './delivery/consent-staging.ts';
+import { withSamePeople } from './delivery/same-people.ts';
 import { loadConsents, loadRevocations } from './delivery/consents.ts';
 import { sourceNameOf, type Delivery, type ImportResult, type Origin, type Progress } from './delivery/delivery.ts';
 import { loadGrants, type Ground } from './delivery/grants.ts';
 import { importOnce, NOTHING, type ImportRequest } from './delivery/import-once.ts';
 import { loadRecords } from './delivery/records.ts';
-import { stage, type StagedFile, type StagingRules } from './staging.ts';
-import { namesPeople } from './delivery/staged-rows.ts';
-import type { ImportFile } from './table.ts';
 import type { Supersedes } from '../store/imports/lost-imports.ts';
 import type { ImportShape } from '../store/imports/shapes.ts';
 

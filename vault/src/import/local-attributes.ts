@@ -5,9 +5,9 @@
  * band reveals a little about the data.
  */
 import { LocalAttribute as Schema, type LocalAttribute } from '@scs/protocol/log';
+import { MAX_REPORTED_ATTRIBUTES, type LocalCount } from '@scs/ingest/staging';
 import type { Sql } from '../store/database/database.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { MAX_REPORTED_ATTRIBUTES, type LocalCount } from './local-counts.ts';
 
 export const saveLocalCounts = async (sql: Sql, domain: string, counts: readonly LocalCount[]): Promise<void> => {
   const rows = counts.map(({ name, type, present, records }) => [domain, name, type, present, records]);

@@ -2,11 +2,11 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { localOffsets } from '@scs/ingest/staging';
 import { consentsNow } from '../testing/consents-now.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, openStore, parquetOf } from '../testing/a-store.ts';
 import { importConsents } from './import.ts';
-import { localOffsets } from './local-time.ts';
 
 const NOW = Date.parse('2024-12-01T12:00:00Z');
 const HOUR = 3_600_000;

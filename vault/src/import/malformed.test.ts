@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { xorshift32 } from '@scs/protocol/testing/privacy/budget-walk.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import type { ImportFile } from '@scs/ingest/staging';
 import type { VaultStore } from '../store/vault-store.ts';
 import { bought, DOMAIN, fill, parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
 import { ImportError } from '@scs/ingest';
 import { importRecords } from './import.ts';
-import type { ImportFile } from './table.ts';
 
 let store: VaultStore;
 beforeEach(async () => {

@@ -5,13 +5,12 @@
  */
 import * as z from 'zod';
 import { findingKinds, importAttributesOf, type Finding } from '@scs/ingest';
+import { findingOf, type UnmatchedCount } from '@scs/ingest/staging';
 import type { Row, Sql } from '../store/database/database.ts';
 import { recordsTable } from '../store/database/schema.ts';
 import { qualityByImport, type ProducerQuality } from '../store/quality.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { ImportResult } from './delivery/delivery.ts';
-import { findingOf } from './findings.ts';
-import type { UnmatchedCount } from './staging.ts';
 import type { Supersedes } from '../store/imports/lost-imports.ts';
 import type { ImportShape } from '../store/imports/shapes.ts';
 

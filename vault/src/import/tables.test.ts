@@ -3,6 +3,7 @@ import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tryChanges, type Catalogue, type DerivationRule } from '@scs/protocol/catalogue';
+import type { ImportFile } from '@scs/ingest/staging';
 import { aFolder, copiedIn, openStore, parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { consentHistory } from '../store/subjects/consent-history.ts';
 import { readSubjectConsents, readSubjectRecords } from '../store/subjects/subject-view.ts';
@@ -11,7 +12,6 @@ import { checkRecords } from './check.ts';
 import { undoImport } from './delivery/undo.ts';
 import { grantForFile, importConsents, importRecords, type RecordOptions } from './import.ts';
 import { importReports } from './report.ts';
-import type { ImportFile } from './table.ts';
 
 const column = (derivation: DerivationRule, name = derivation.from) => ({ name, derivation });
 const withTables = (base: Catalogue, causes: string[], ...more: ReturnType<typeof column>[]): Catalogue => {

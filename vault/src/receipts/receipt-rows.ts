@@ -5,12 +5,12 @@
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { RECEIPT_DOMAIN, REWARDED_DAYS } from '@scs/protocol/task';
+import type { RecordColumn } from '@scs/ingest/staging';
 import { RequestRefused } from '../rights/problem.ts';
 import { Fields, type Receipt, type ReceiptList } from '../rights/receipts-api.ts';
 import { quoteIdentifier, type Row, type Sql } from '../store/database/database.ts';
 import { dropReceiptRecords } from '../store/subjects/document-rows.ts';
 import { IMPORT_ID_COLUMN } from '../store/database/schema.ts';
-import type { RecordColumn } from '../store/database/column-types.ts';
 import { insertRecords } from '../store/records.ts';
 import { recordsOf } from './fields.ts';
 

@@ -8,9 +8,9 @@
  * - Freshness belongs to a record: the days from its latest date to its import.
  * - Demand belongs to a domain: its odometer, which is the same for all records.
  */
+import type { RecordColumn } from '@scs/ingest/staging';
 import { quoteIdentifier, type Sql } from './database/database.ts';
 import { IMPORT_ID_COLUMN, recordsTable } from './database/schema.ts';
-import type { RecordColumn } from './database/column-types.ts';
 import type { VaultStore } from './vault-store.ts';
 
 /**

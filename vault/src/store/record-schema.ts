@@ -1,9 +1,9 @@
 /** Keeps the columns of the record tables in step with the group's catalogue (S1). */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+import type { RecordColumn } from '@scs/ingest/staging';
 import type { Database, Sql } from './database/database.ts';
 import { Mutex } from './database/mutex.ts';
 import { addDomain, columnsOf, keysTable, removedTable, saveCatalogue, storedDomains } from './database/schema.ts';
-import type { RecordColumn } from './database/column-types.ts';
 import type { StoreOptions } from './store-options.ts';
 
 type Write = (work: (sql: Sql) => Promise<void>) => Promise<void>;

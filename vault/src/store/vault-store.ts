@@ -16,6 +16,7 @@ import type { Plan } from '@scs/protocol/plan';
 import { currentAddress, type RightsSpec } from '@scs/protocol/resources';
 import type { CertifiedValues, ConsentEntry, VaultUse } from '@scs/protocol/rules';
 import type { SubjectSet } from '@scs/protocol/task';
+import { storageFullError, type RecordColumn } from '@scs/ingest/staging';
 import type { JournalCopy } from '../journal/copy.ts';
 import { recordRequest, type RequestEntry } from './statement-requests.ts';
 import { bindOnce, type JoinBinding } from './tasks/join-bindings.ts';
@@ -48,7 +49,6 @@ import {
   type StoredOutput,
 } from './budget/reservations.ts';
 import { RevocationHolds } from './subjects/revocations.ts';
-import { storageFullError } from './database/store-error.ts';
 import { diskSpaceOf, isDiskFull, type DiskSpace } from './database/disk-space.ts';
 import { FIRST_FILE, nextFile, removeIncoming, removeOtherFiles, removeUploads } from './database/files.ts';
 import { Mutex } from './database/mutex.ts';
@@ -60,7 +60,6 @@ import {
   migrate,
   type LocalColumn,
 } from './database/schema.ts';
-import type { RecordColumn } from './database/column-types.ts';
 import { namesToErase } from './subjects/awaited-erasures.ts';
 import { recordDueReads, type DueReads } from './subjects/due-reads.ts';
 import { journalMissingAliases, useNaming } from './subjects/naming.ts';

@@ -2,9 +2,9 @@
  * Reads JSON Lines: one object in each line. Each key of any line is a column, and the keys of an
  * inner object are columns such as `customer.id`.
  */
-import { MAX_ROW_LENGTH } from '../csv.ts';
+import { MAX_ROW_LENGTH } from './csv.ts';
 import { foldColumnName } from '../column-names.ts';
-import { readFileHead, readTextChunks, unreadableFileError, wrongEncodingMessage } from '../text.ts';
+import { readFileHead, readTextChunks, unreadableFileError, wrongEncodingMessage } from './text.ts';
 import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.ts';
 
 /** Objects that use ids as keys would make columns without end. Wanted columns are always kept. */

@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib';
 import { asyncBufferFromFile, parquetMetadataAsync, type ColumnMetaData, type FileMetaData } from 'hyparquet';
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
 import type { FileColumn } from '../fields.ts';
-import { describeOtherFormat, ENCRYPTED_PARQUET, readFileStart, unreadableFileError } from '../text.ts';
+import { describeOtherFormat, ENCRYPTED_PARQUET, readFileStart, unreadableFileError } from './text.ts';
 import { importNote, type ImportNote } from '../import-note.ts';
 
 export interface ParquetFacts {

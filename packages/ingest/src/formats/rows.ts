@@ -1,5 +1,5 @@
 /** The rows of a file as text, with the types that a Vault gives its columns. */
-import type { CsvLayout, CsvRow } from '../csv.ts';
+import type { CsvLayout, CsvRow } from './csv.ts';
 import type { FileColumn } from '../fields.ts';
 import type { ImportNote } from '../import-note.ts';
 

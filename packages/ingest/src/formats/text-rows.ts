@@ -1,8 +1,8 @@
 /** Opens a file of any format but Parquet. The Vault and the plugin get the same rows from it. */
 import type { Mapping } from '@scs/protocol/resources';
-import { csvLayout, csvRows, delimitedBy } from '../csv.ts';
+import { csvLayout, csvRows, delimitedBy } from './csv.ts';
 import type { ImportError } from '../import-error.ts';
-import type { FileFormat } from '../text.ts';
+import type { FileFormat } from './text.ts';
 import { jsonLines } from './json-lines.ts';
 import type { FileRows } from './rows.ts';
 import { workbookRows } from './workbook.ts';

@@ -2,9 +2,9 @@
 import { crc32 } from 'node:zlib';
 import { SaxesParser } from 'saxes';
 import { openPromise, type Entry } from 'yauzl';
-import { MAX_ROW_LENGTH } from '../csv.ts';
+import { MAX_ROW_LENGTH } from './csv.ts';
 import { ImportError } from '../import-error.ts';
-import { unreadableFileError } from '../text.ts';
+import { unreadableFileError } from './text.ts';
 
 /** Names of elements and attributes come without their prefixes, which differ between writers. */
 export interface XmlVisitor {

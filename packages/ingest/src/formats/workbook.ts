@@ -5,7 +5,7 @@
 import { foldColumnName } from '../column-names.ts';
 import { formatColumnNames } from '../fields.ts';
 import { HeaderError, ImportError } from '../import-error.ts';
-import { describeOtherFormat, MAX_FILE_BYTES, readFileStart, unreadableFileError } from '../text.ts';
+import { describeOtherFormat, MAX_FILE_BYTES, readFileStart, unreadableFileError } from './text.ts';
 import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.ts';
 import { openWorkbook, type WorkbookParts } from './workbook-parts.ts';
 import { importNote, type ImportNote } from '../import-note.ts';

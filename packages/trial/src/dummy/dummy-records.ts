@@ -5,7 +5,7 @@ import type { VaultChoice } from '@scs/protocol/resources';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { todayOf, type Report } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { quoteIdentifier, quoteLiteral, sqlType } from '@scs/vault/staging';
+import { quoteIdentifier, quoteLiteral, sqlType } from '@scs/ingest/staging';
 import { Scratch } from '../files/scratch.ts';
 import { planSnapshots } from '../links/snapshots.ts';
 import type { StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../records.ts';

@@ -9,7 +9,7 @@ import {
   type FileTable,
   type SourceFile,
   type Sql,
-} from '@scs/vault/staging';
+} from '@scs/ingest/staging';
 
 /** Returns the table with them, and their entries. Throws ImportError. */
 export const withOwnComputed = async (sql: Sql, table: FileTable, settings: MappingPreset) => {

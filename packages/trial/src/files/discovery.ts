@@ -2,7 +2,7 @@
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { conversionAdvice, formatColumnNames, ImportError, isEmptyFile, sqlNameOf } from '@scs/ingest';
-import { isLeftover, listFilesRecursively, loggedTableIn, sortedFiles } from '@scs/vault/staging';
+import { isLeftover, listFilesRecursively, loggedTableIn, sortedFiles } from '@scs/ingest/staging';
 import type { DatabaseTable } from './declarations.ts';
 import { hasTableEnding, isDocument, isPartName, tableNameOf, withoutEnding } from './file-names.ts';
 import type { Mentions } from '../names/mentions.ts';

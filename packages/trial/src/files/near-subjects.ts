@@ -1,6 +1,6 @@
 /** Finds subjects that the tables of one Vault spell differently, so that their rows don't join. */
 import { noteOf, type Note } from '@scs/protocol/core';
-import { quoteLiteral } from '@scs/vault/staging';
+import { quoteLiteral } from '@scs/ingest/staging';
 import type { Scratch } from './scratch.ts';
 
 /** `tables` has the Parquet file of each table, with the subjects' names. */

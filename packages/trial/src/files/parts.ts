@@ -11,7 +11,7 @@ import {
   signedNameOf,
   type ImportNote,
 } from '@scs/ingest';
-import { asText, quoteLiteral, withFormatErrors, type FileTable, type OpenTable } from '@scs/vault/staging';
+import { asText, quoteLiteral, withFormatErrors, type FileTable, type OpenTable } from '@scs/ingest/staging';
 import { inFile, type Scratch } from './scratch.ts';
 
 export interface OpenPart extends OpenTable {

@@ -7,7 +7,7 @@ import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { fileReadError } from '@scs/client/core';
 import { ScsError } from '@scs/client/errors';
 import { formatOfFile, ImportError, isEmptyFile, withPathInCommand, textRows, type FileColumn } from '@scs/ingest';
-import { openTable, sqlOn, type OpenTable, type Sql, type TableHost, type TableRequest } from '@scs/vault/staging';
+import { openTable, sqlOn, type OpenTable, type Sql, type TableHost, type TableRequest } from '@scs/ingest/staging';
 import { privateFolder, type PrivateFolder } from './private-folder.ts';
 
 /** Each thread needs memory of its own. With four, ten million rows take more than 1 GiB. */

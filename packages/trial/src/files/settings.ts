@@ -14,7 +14,7 @@ import {
   type FileColumn,
   type MappingPreset,
 } from '@scs/ingest';
-import { firstRows, inputsOfComputed, keptRows, type OpenTable, type SourceFile } from '@scs/vault/staging';
+import { firstRows, inputsOfComputed, keptRows, type OpenTable, type SourceFile } from '@scs/ingest/staging';
 import type { DatabaseTable } from './declarations.ts';
 import { assertComputes, withOwnComputed } from './computed.ts';
 import type { TablePlace } from './discovery.ts';

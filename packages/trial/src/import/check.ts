@@ -2,7 +2,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { ConsentMapping } from '@scs/protocol/resources';
 import { formatOfFile, importAttributesOf } from '@scs/ingest';
-import { dryRunConsents, dryRunRecords, stagedRowsSql, type DryRun, type RecordCheck } from '@scs/vault/staging';
+import { dryRunConsents, dryRunRecords, stagedRowsSql, type DryRun, type RecordCheck } from '@scs/ingest/staging';
 import { stagingRules } from './import-file.ts';
 import { inFile, Scratch } from '../files/scratch.ts';
 

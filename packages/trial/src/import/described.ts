@@ -4,7 +4,7 @@ import { prefixedNote, type Note } from '@scs/protocol/core';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import { importAttributesOf, sqlNameOf } from '@scs/ingest';
-import { proposeMapping } from '@scs/vault/staging';
+import { proposeMapping } from '@scs/ingest/staging';
 import { layoutNotes } from '../names/headings.ts';
 import type { MappedFile } from './import-file.ts';
 import { columnNamesOf, type DataFile } from './layout.ts';

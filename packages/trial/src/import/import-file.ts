@@ -28,7 +28,7 @@ import {
   type FileTable,
   type StagedFile,
   type StagingRules,
-} from '@scs/vault/staging';
+} from '@scs/ingest/staging';
 import type { DataFile } from './layout.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
 import type { WrittenRecords } from '../files/snapshot.ts';

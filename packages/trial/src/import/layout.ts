@@ -1,7 +1,7 @@
 /** Decides which files are one Vault, and which of them hold the same table. */
 import { prefixedNote, type Note } from '@scs/protocol/core';
 import { sqlNameOf } from '@scs/ingest';
-import { changeLogNotes, withFormatErrors, withSettings } from '@scs/vault/staging';
+import { changeLogNotes, withFormatErrors, withSettings } from '@scs/ingest/staging';
 import { isDatabaseUrl } from '../postgres/address.ts';
 import { openDatabase } from '../postgres/database.ts';
 import type { TablePlace } from '../files/discovery.ts';

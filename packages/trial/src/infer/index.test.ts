@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { tableFileText, withTableFile } from '@scs/client/tables';
 import { matchColumns } from '@scs/ingest';
-import type { SourceFile } from '@scs/vault/staging';
+import type { SourceFile } from '@scs/ingest/staging';
 import { Scratch } from '../files/scratch.ts';
 import { openFiles } from '../files/settings.ts';
 import { tableColumns } from '../names/headings.ts';

@@ -18,7 +18,7 @@ import {
 } from '@scs/ingest';
 import { groupNames, isWithoutPeople, type IdentifierDefinition, type TableDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
-import type { Profiled, SourceFile, Sql } from '@scs/vault/staging';
+import type { Profiled, SourceFile, Sql } from '@scs/ingest/staging';
 import { Mentions } from '../names/mentions.ts';
 import { columnNeed } from '../files/needed-columns.ts';
 import { inferColumn } from './column.ts';

@@ -1,7 +1,7 @@
 /** Finds a table's person, and profiles the columns that are needed. */
 import { ScsError } from '@scs/client/errors';
 import { isPersonHeading, isSubjectHeading, type Habits } from '@scs/ingest';
-import { Sample, type SourceFile, type Sql } from '@scs/vault/staging';
+import { Sample, type SourceFile, type Sql } from '@scs/ingest/staging';
 import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
 import { peopleOf, type People } from './subject.ts';
 

@@ -2,7 +2,7 @@
 import { noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { doubtAbout, guessSubject, isSubjectHeading, repeatedReferences, isPersonHeading } from '@scs/ingest';
-import type { Profiled, Sample, SourceFile } from '@scs/vault/staging';
+import type { Profiled, Sample, SourceFile } from '@scs/ingest/staging';
 import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
 
 export interface People {

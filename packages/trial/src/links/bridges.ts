@@ -1,6 +1,6 @@
 /** Finds the bridge tables: those without people that link to others, and that none links to. */
 import { MAX_MATCHES } from '@scs/protocol/catalogue';
-import { mostMatchesSql } from '@scs/vault/staging';
+import { mostMatchesSql } from '@scs/ingest/staging';
 import type { Scratch } from '../files/scratch.ts';
 import { namesSql, VAULT } from './candidates.ts';
 import type { FoundTable } from './schema.ts';

@@ -15,7 +15,7 @@ import {
   ROW,
   withRowNumbersSql,
   writeLinkedFile,
-} from '@scs/vault/staging';
+} from '@scs/ingest/staging';
 import type { Scratch } from '../files/scratch.ts';
 import { parquetSql } from '../files/snapshot.ts';
 

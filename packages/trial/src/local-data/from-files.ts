@@ -1,6 +1,6 @@
 /** Opens files, describes their table, and closes them. */
 import { noteOf } from '@scs/protocol/core';
-import { withFormatErrors } from '@scs/vault/staging';
+import { withFormatErrors } from '@scs/ingest/staging';
 import { documentsOf, sentence } from '../import/account.ts';
 import { byTable, fileNotes, openData } from '../import/layout.ts';
 import { inFile, Scratch } from '../files/scratch.ts';

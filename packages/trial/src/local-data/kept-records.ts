@@ -3,7 +3,7 @@ import { addAbortListener } from 'node:events';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ScsError } from '@scs/client/errors';
-import { listFilesRecursively } from '@scs/vault/staging';
+import { listFilesRecursively } from '@scs/ingest/staging';
 import { isDatabaseUrl } from '../postgres/address.ts';
 import { recordsFor, type FileOptions, type FileRecords } from './file-records.ts';
 import { Mentions } from '../names/mentions.ts';

@@ -1,7 +1,7 @@
 /** Matches the columns of a table's files by their headings, and names them. */
 import { formatColumnNames, NAMINGS, signedNameOf, sqlNameOf, uniqueNameOf, unreadColumns } from '@scs/ingest';
 import { ScsError } from '@scs/client/errors';
-import { withSettings, type SourceColumn, type SourceFile } from '@scs/vault/staging';
+import { withSettings, type SourceColumn, type SourceFile } from '@scs/ingest/staging';
 
 export interface TableColumn {
   /** Its name in SQL. */

@@ -6,7 +6,7 @@ import type { Node, SelectStmt, TypeCast } from 'libpg-query';
 import type { ColumnType } from '@scs/protocol/sql';
 import type { Postgres, Row } from '@scs/client/postgres';
 import { as, findAll, functionName, lastName, nameNodes, rewrite } from '@scs/client/syntax-tree';
-import { quoteIdentifier, type Sql } from '@scs/vault/staging';
+import { quoteIdentifier, type Sql } from '@scs/ingest/staging';
 import type { Pool } from './pool.ts';
 import type { PlainStatement } from './statement.ts';
 

@@ -3,7 +3,7 @@ import { RECORD_CAP } from '@scs/protocol/plan';
 import { matchingVaults } from '@scs/protocol/resources';
 import type { ColumnType, TableColumn } from '@scs/protocol/sql';
 import { formatNumber } from '@scs/client/sql';
-import { quoteIdentifier, quoteLiteral, type Sql } from '@scs/vault/staging';
+import { quoteIdentifier, quoteLiteral, type Sql } from '@scs/ingest/staging';
 import type { StoredTable } from '../records.ts';
 import { countOf, keyOf, siteKeys, storedSql, type PooledRead } from './site-keys.ts';
 import type { PlainStatement, TableRead } from './statement.ts';

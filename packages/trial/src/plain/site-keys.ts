@@ -4,7 +4,7 @@
  */
 import type { TableColumn } from '@scs/protocol/sql';
 import { as, findAll, lastName, targetsOf } from '@scs/client/syntax-tree';
-import { quoteIdentifier, type Sql } from '@scs/vault/staging';
+import { quoteIdentifier, type Sql } from '@scs/ingest/staging';
 import type { PlainStatement, TableRead } from './statement.ts';
 
 export interface PooledRead extends TableRead {

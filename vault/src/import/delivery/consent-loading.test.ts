@@ -1,10 +1,10 @@
 /** Each staged decision is stored, or counted with the reason why it does nothing (rule C4). */
 import { expect, test } from 'vitest';
+import type { StagedFile } from '@scs/ingest/staging';
 import { addDomain } from '../../store/database/schema.ts';
 import { CONSENTING } from '../../store/subjects/consents.ts';
 import { saveNaming } from '../../store/subjects/spellings.ts';
 import { hashOf, rolledBackTables, SUBJECT_KEY } from '../../testing/subject-tables.ts';
-import type { StagedFile } from '../staging.ts';
 import { loadConsents } from './consents.ts';
 import { identifyStaged } from './staged-people.ts';
 

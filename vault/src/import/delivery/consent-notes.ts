@@ -1,11 +1,11 @@
 /** Says which decisions of an import did nothing, so that no revocation is lost in silence (C4). */
 import type { NoteCode } from '@scs/protocol/core';
 import { guessSubjectKind, importNote, ownerOnly, type ImportNote } from '@scs/ingest';
+import type { StagedFile } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
-import type { StagedFile } from '../staging.ts';
 
 /** Counts the revocations in `from`, which has their rows' `number`. */
 const revocationNote = async (sql: Sql, from: string, code: NoteCode, what: string): Promise<readonly ImportNote[]> => {

@@ -1,5 +1,6 @@
 /** Stores the staged rows of a file of consents (rule C4). */
 import { importNote, type ImportNote } from '@scs/ingest';
+import { columnOf, stagedRowsSql, type UnmatchedCount } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
 import type { AccountRange } from '../../store/subjects/accounts.ts';
 import { addConsents, addedConsents, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
@@ -8,10 +9,8 @@ import { isAnyErased, LAST_ERASURES } from '../../store/subjects/erasures.ts';
 import { enrol } from '../../store/subjects/people.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
 import { findCarriedRevocations } from '../../store/subjects/twins.ts';
-import type { UnmatchedCount } from '../staging.ts';
 import { idleConsentNotes, lostRevocationNotes } from './consent-notes.ts';
 import type { ImportStep, Loaded } from './import-once.ts';
-import { columnOf, stagedRowsSql } from './staged-rows.ts';
 import { countLeftOut } from './staged-people.ts';
 import { dropUndatedRepeats, dropUndatedRepeatsOfRefused, type UndatedDelivery } from './undated-revocations.ts';
 

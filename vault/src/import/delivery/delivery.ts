@@ -1,8 +1,8 @@
 /** The description of one file that is delivered, and of what its import did. */
 import type { Source } from '@scs/protocol/resources';
 import type { Finding, ImportNote, Progress } from '@scs/ingest';
+import type { UnmatchedCount } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
-import type { UnmatchedCount } from '../staging.ts';
 
 export type { Progress };
 

@@ -13,11 +13,20 @@ import {
   type ImportError,
   type ImportNote,
 } from '@scs/ingest';
+import {
+  namesPeople,
+  unstage,
+  withFormatErrors,
+  withTable,
+  type FileTable,
+  type ImportFile,
+  type StagedFile,
+  type StagingRules,
+} from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
 import { missingImports, type JournaledDelivery, type Supersedes } from '../../store/imports/lost-imports.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
 import { appendEntries, appendJournal } from '../../store/journaling/table.ts';
-import { unstage } from '../../store/staged.ts';
 import { journalNamesOfImport } from '../../store/subjects/naming.ts';
 import { hasReturned, recordReturned, recordSeen, type SeenFile } from '../../store/subjects/erasures.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
@@ -25,11 +34,8 @@ import { contentOf, digestAs, digestWithPartitions, wasImported } from '../conte
 import { saveLocalCounts } from '../local-attributes.ts';
 import { assertReturnsInOrder } from '../missing.ts';
 import { nextImportId, recordReport, type Days } from '../report.ts';
-import type { StagedFile, StagingRules } from '../staging.ts';
-import { withFormatErrors, withTable, type FileTable, type ImportFile } from '../table.ts';
 import type { Delivery, ImportResult, Origin, Progress } from './delivery.ts';
 import { identifyStaged } from './staged-people.ts';
-import { namesPeople } from './staged-rows.ts';
 import type { ImportShape } from '../../store/imports/shapes.ts';
 
 export interface ImportStep {

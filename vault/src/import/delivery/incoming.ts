@@ -6,11 +6,9 @@
  */
 import type { Mapping } from '@scs/protocol/resources';
 import type { ImportNote } from '@scs/ingest';
+import { attributesOf, deletedSql, keyPartsOf, stagedRowsSql, wholeKeySql, type StagedFile } from '@scs/ingest/staging';
 import { keyHashSql, keyRangeSql, shortHashSql } from '../../store/imports/record-keys.ts';
-import { deletedSql } from '../cells/inputs.ts';
-import type { StagedFile } from '../staging.ts';
 import type { ImportStep } from './import-once.ts';
-import { attributesOf, keyPartsOf, stagedRowsSql, wholeKeySql } from './staged-rows.ts';
 
 export interface RecordStep extends ImportStep {
   readonly domain: string;

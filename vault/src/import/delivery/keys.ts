@@ -9,14 +9,13 @@ import {
   sharedKeyFault,
   type ImportNote,
 } from '@scs/ingest';
+import { attributesOf, columnOf, findRepeats, type ChangeRule } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
 import { keysTable, recordsTable } from '../../store/database/schema.ts';
 import { amongSql } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import { dropFormerRepeats } from '../legacy/former-keys.ts';
-import { attributesOf, columnOf } from './staged-rows.ts';
 import { equalSql, type Changes, type RecordStep } from './incoming.ts';
-import { findRepeats, type ChangeRule } from './repeated-keys.ts';
 
 /** A file that was accepted once is not rejected when one of its subjects returns. */
 const changeRuleOf = ({ mapping: { changed = 'refuse' }, again }: RecordStep): ChangeRule =>

@@ -1,16 +1,13 @@
 /** The steps that an import adds for a table with a key or with links (ADR 0133). */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { importNote, matchRateText, saySentence, sentence, type ImportNote } from '@scs/ingest';
+import { deletedSql, fieldsSql, keyTextSql, linksToSql, stagedRowsSql } from '@scs/ingest/staging';
 import { recordsTable } from '../../store/database/schema.ts';
 import { isNewSql, isParent, sharedWithErased, type Linking } from '../../store/links/follow-links.ts';
 import { keyNumberSql, saveKeyOwners } from '../../store/links/key-owners.ts';
-import { keyTextSql } from '../../store/links/key-text.ts';
-import { fieldsSql, linksToSql } from '../../store/links/link-sql.ts';
 import { deleteRecords } from '../../store/records.ts';
 import { isAnyErased, STILL_ERASED } from '../../store/subjects/erasures.ts';
-import { deletedSql } from '../cells/inputs.ts';
 import type { RecordStep } from './incoming.ts';
-import { stagedRowsSql } from './staged-rows.ts';
 
 /**
  * Finds the person of each value of the link, in `people`. If the parent has no such row, `id` is

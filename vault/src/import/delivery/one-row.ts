@@ -1,10 +1,9 @@
 /** Keeps a table's `rows: one-per-subject` true: a subject's new row replaces the held one. */
 import { importNote, RowError, secondRowFault } from '@scs/ingest';
+import { columnOf, laterRowsSql, secondRowIn } from '@scs/ingest/staging';
 import { recordsTable } from '../../store/database/schema.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import type { Changes, RecordStep } from './incoming.ts';
-import { columnOf } from './staged-rows.ts';
-import { laterRowsSql, secondRowIn } from './second-row.ts';
 
 /** Throws ImportError KeyNotUnique, unless the file was accepted before the table had the rule. */
 export const assertOneRowEach = async ({ sql, staged, again }: RecordStep): Promise<void> => {

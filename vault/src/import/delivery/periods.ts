@@ -5,17 +5,15 @@
 import { dirname } from 'node:path/posix';
 import type { Replaces } from '@scs/protocol/resources';
 import { ImportError, importNote, RowError, type ImportField, type ImportNote } from '@scs/ingest';
+import { columnOf, deletedSql, FILTERED_ROWS } from '@scs/ingest/staging';
 import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { withinRangeSql } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import type { Days } from '../report.ts';
-import { FILTERED_ROWS } from '../cells/checked.ts';
 import type { Delivery, Origin } from './delivery.ts';
-import { deletedSql } from '../cells/inputs.ts';
 import { equalSql, KEY_COLUMNS, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { LEAST_GUARDED } from './losses.ts';
-import { columnOf } from './staged-rows.ts';
 
 export interface Replacement extends Replaces, Pick<Delivery, 'name' | 'alongside' | 'whole' | 'isConfirmed'> {
   readonly origin: Origin | undefined;

@@ -1,6 +1,15 @@
 /** Stores the staged rows of a file of records, with the corrections that its mapping asks for. */
 import { distinctNotes } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
+import {
+  damaged,
+  deletedSql,
+  namesPeople,
+  rowLimitNotes,
+  stagedRowsSql,
+  type ImportFile,
+  type UnmatchedCount,
+} from '@scs/ingest/staging';
 import { recordsTable } from '../../store/database/schema.ts';
 import { hasLostImports } from '../../store/imports/lost-imports.ts';
 import { saveNameExpressions } from '../../store/imports/name-expressions.ts';
@@ -9,12 +18,9 @@ import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { firstSeen, isAnyErased, PENDING, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import { enrol, subjectPartitions } from '../../store/subjects/people.ts';
-import { nameExpressionsOf } from '../computed/same-people.ts';
+import { nameExpressionsOf } from './same-people.ts';
 import { keepFormerDigests } from '../legacy/former-digests.ts';
-import type { UnmatchedCount } from '../staging.ts';
-import { damaged, type ImportFile } from '../table.ts';
 import type { Loaded } from './import-once.ts';
-import { deletedSql } from '../cells/inputs.ts';
 import { incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
 import { checkKeysOfErased, dropOvertaken, findOwners, matchNotes, noteKeysOfErased } from './links.ts';
@@ -23,8 +29,6 @@ import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
 import { dropStoredRows, noteRepeats } from './repeats.ts';
 import { leaveOut } from './staged-people.ts';
-import { namesPeople, stagedRowsSql } from './staged-rows.ts';
-import { rowLimitNotes } from './row-limit.ts';
 
 /**
  * Leaves out those who were erased and have not consented again (C4): all of them if the file may

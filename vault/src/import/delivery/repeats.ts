@@ -1,9 +1,9 @@
 /** Finds the rows without a key that repeat stored records, by their values. */
 import { importNote } from '@scs/ingest';
+import { attributesOf } from '@scs/ingest/staging';
 import { quoteIdentifier } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
 import { withinRangeSql } from '../../store/database/tables.ts';
-import { attributesOf } from './staged-rows.ts';
 import { equalSql, incomingSql, isKeyed, type Changes, type RecordStep } from './incoming.ts';
 
 /**

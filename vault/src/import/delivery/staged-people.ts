@@ -3,10 +3,9 @@
  * still in that table, so a person is left out by deleting them there.
  */
 import { describeSubjects, importNote, ownerOnly, type ImportNote } from '@scs/ingest';
+import { columnOf, namesPeople, stagedRowsSql, type StagedFile, type UnmatchedCount } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
 import { identify } from '../../store/subjects/people.ts';
-import type { StagedFile, UnmatchedCount } from '../staging.ts';
-import { columnOf, namesPeople, stagedRowsSql } from './staged-rows.ts';
 
 /** The subject of the rows of a table without people. No snapshot has a negative one. */
 const NOBODY = -1;

@@ -2,11 +2,10 @@
  * Release 4 hashed some addresses and phone numbers wrongly (ADR 0107). A row that comes again
  * must still be a repeat of its record, or it would refuse its file or count twice.
  */
+import { attributesOf, formerColumn } from '@scs/ingest/staging';
 import { quoteIdentifier } from '../../store/database/database.ts';
 import { recordsTable } from '../../store/database/schema.ts';
-import { attributesOf } from '../delivery/staged-rows.ts';
 import { equalSql, isKeyed, type RecordStep } from '../delivery/incoming.ts';
-import { formerColumn } from '../cells/checked.ts';
 
 /** Gives release 4's digests to those rows of `incoming` that equal a record with them. */
 export const keepFormerDigests = async ({ sql, domain, staged }: RecordStep): Promise<void> => {

@@ -4,11 +4,10 @@
  */
 import type { Mapping } from '@scs/protocol/resources';
 import { changedKeyFault, RowError } from '@scs/ingest';
+import { attributesOf, columnOf, keyPartsOf, originalColumn, wholeKeySql } from '@scs/ingest/staging';
 import { keysTable, recordsTable } from '../../store/database/schema.ts';
 import { FORMER_KEY, keyHashSql } from '../../store/imports/record-keys.ts';
-import { attributesOf, columnOf, keyPartsOf, wholeKeySql } from '../delivery/staged-rows.ts';
 import { equalSql, type Changes, type RecordStep } from '../delivery/incoming.ts';
-import { originalColumn } from '../cells/checked.ts';
 
 const UNLINKED =
   'the record with this key came in with an earlier release, which kept no link between the two; deliver its period again (mapping.replaces, or import --replace 2026-03), and later corrections find it';

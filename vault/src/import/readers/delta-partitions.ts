@@ -4,10 +4,10 @@
  */
 import * as z from 'zod';
 import { ImportError } from '@scs/ingest';
+import { parseLog } from '@scs/ingest/staging';
 import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import type { Engine } from './engine.ts';
 import { FILE_COLUMN } from './lake.ts';
-import { parseLog } from './log-text.ts';
 
 const ACTIONS = `{add: 'STRUCT(path VARCHAR, "partitionValues" MAP(VARCHAR, VARCHAR))',
   "metaData": 'STRUCT("schemaString" VARCHAR, "partitionColumns" VARCHAR[], configuration MAP(VARCHAR, VARCHAR))'}`;

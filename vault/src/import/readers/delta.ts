@@ -5,12 +5,12 @@
 import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { ImportError } from '@scs/ingest';
+import { MAX_LOG_BYTES, parseLog } from '@scs/ingest/staging';
 import { quoteLiteral } from '../../store/database/database.ts';
 import { deltaSchema, withMappedPartitions } from './delta-partitions.ts';
 import type { Engine } from './engine.ts';
 import { folderOf, type FileStore } from './file-store.ts';
 import { FILE_COLUMN, type AddedFile, type LakeTable, type TableVersion } from './lake.ts';
-import { MAX_LOG_BYTES, parseLog } from './log-text.ts';
 import type { Reading } from './reader.ts';
 
 const Action = z.looseObject({

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import type { IcebergCatalog } from '@scs/protocol/resources';
 import { ImportError } from '@scs/ingest';
 import { agentProxy, httpRequest } from '@scs/runtime';
-import { MAX_LOG_BYTES } from './log-text.ts';
+import { MAX_LOG_BYTES } from '@scs/ingest/staging';
 import { secretEntry, type Reading } from './reader.ts';
 
 const TIMEOUT_MS = 60_000;

@@ -5,12 +5,12 @@
  */
 import * as z from 'zod';
 import { ImportError } from '@scs/ingest';
+import { parseLog } from '@scs/ingest/staging';
 import { quoteLiteral } from '../../store/database/database.ts';
 import { folderOf, type FileStore } from './file-store.ts';
 import { currentMetadata } from './iceberg-catalog.ts';
 import { folderWithAll, isSamePlace, soughtAt } from './iceberg-paths.ts';
 import { FILE_COLUMN, type LakeTable, type TableVersion } from './lake.ts';
-import { parseLog } from './log-text.ts';
 import type { Reading } from './reader.ts';
 
 const Metadata = z.object({

@@ -8,7 +8,7 @@ import {
   NAMINGS,
   wantedColumns,
 } from '@scs/ingest';
-import { inputsOfComputed } from '../computed/syntax.ts';
+import { inputsOfComputed } from '@scs/ingest/staging';
 import { rulesOf } from '../import.ts';
 import type { Reading } from './reader.ts';
 

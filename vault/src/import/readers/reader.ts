@@ -4,9 +4,9 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BucketPlace, Source } from '@scs/protocol/resources';
 import type { Bucket } from '@scs/runtime/cloud';
+import type { ImportFile } from '@scs/ingest/staging';
 import type { VaultStore } from '../../store/vault-store.ts';
 import type { Delivery, ImportResult, Progress } from '../import.ts';
-import type { ImportFile } from '../table.ts';
 
 export interface SourceLocations {
   /** The import volume's folder. */

@@ -2,9 +2,8 @@
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { ImportError } from '@scs/ingest';
+import { listFilesRecursively, MAX_LOG_BYTES, unpackedText } from '@scs/ingest/staging';
 import type { FileStore } from './file-store.ts';
-import { MAX_LOG_BYTES, unpackedText } from './log-text.ts';
-import { listFilesRecursively } from './list-files.ts';
 
 /** Resolves a path, and rejects it if links or dots lead outside `folder`. */
 export const resolveWithin = async (folder: string, path: string): Promise<string> => {

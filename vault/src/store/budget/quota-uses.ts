@@ -2,7 +2,7 @@
  * The writer's cache for quota checks (rule C5): each actor's open reservations and those of the
  * last two days. Times come from the masters' log. A check at an earlier time queries the database.
  */
-import type { SqlCell } from '../database/columns.ts';
+import type { SqlCell } from '@scs/ingest/staging';
 import type { Row, Sql } from '../database/database.ts';
 import type { QuotaRequest, QuotaUse } from './quotas.ts';
 

@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import type { Usage } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
+import type { SqlCell } from '@scs/ingest/staging';
 import { dropAudience } from '../audiences.ts';
 import { dropFeatures } from '../snapshots/features.ts';
-import type { SqlCell } from '../database/columns.ts';
 import type { Row, Sql } from '../database/database.ts';
 
 /** The public terms of a join, as its subjects see them (C4). */

@@ -2,7 +2,7 @@
  * Buffers a transaction's new rows and appends them in bulk. Flush the buffer before running a
  * statement that may read them.
  */
-import type { SqlCell } from './columns.ts';
+import type { SqlCell } from '@scs/ingest/staging';
 import type { Sql } from './database.ts';
 
 export class AppendBuffer {

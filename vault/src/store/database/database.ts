@@ -8,11 +8,9 @@ import { statSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
+import { quoteIdentifier, quoteLiteral, sqlOn, StoreError, type Row, type Sql, type Values } from '@scs/ingest/staging';
 import type { WriteProgress } from '../../liveness.ts';
 import { Mutex } from './mutex.ts';
-import { sqlOn, type Row, type Sql, type Values } from './sql.ts';
-import { quoteIdentifier, quoteLiteral } from './quoting.ts';
-import { StoreError } from './store-error.ts';
 
 export { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql, type Values };
 

@@ -1,5 +1,5 @@
 /** Conditions that narrow a scan. `from` is what follows FROM, with any conditions. */
-import type { Sql } from './sql.ts';
+import type { Sql } from '@scs/ingest/staging';
 
 /**
  * Returns a condition on `column` that every value of `values` in `from` meets. A scan passes over

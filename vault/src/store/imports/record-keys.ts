@@ -6,8 +6,8 @@
  *   let a scan pass over all older records (ADR 0074).
  */
 import { normalizeName } from '@scs/ingest';
+import { KEY_SEPARATOR } from '@scs/ingest/staging';
 import type { Sql } from '../database/database.ts';
-import { KEY_SEPARATOR } from '../links/key-text.ts';
 import { keysTable, recordsTable } from '../database/schema.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 

@@ -3,6 +3,7 @@
  * its change.
  */
 import { encodeCanonical } from '@scs/protocol/core';
+import type { SqlCell } from '@scs/ingest/staging';
 import {
   blindedHead,
   chained,
@@ -12,7 +13,6 @@ import {
   type JournalHead,
   type JournalKind,
 } from '../../journal/chain.ts';
-import type { SqlCell } from '../database/columns.ts';
 import type { Sql } from '../database/database.ts';
 import { importEntries, storeImportEntries } from './import-entries.ts';
 

@@ -5,14 +5,20 @@
  */
 import { storedTables, type Catalogue, type StoredLink, type StoredTable } from '@scs/protocol/catalogue';
 import { ImportError, importNote, type ImportNote } from '@scs/ingest';
+import {
+  assertMatchLimits,
+  assertUniqueKey,
+  fieldsSql,
+  keyTextSql,
+  linksToSql,
+  withOwnersSql,
+} from '@scs/ingest/staging';
 import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
 import { recordsTable, removedTable, storedDomains, VERSION_COLUMN } from '../database/schema.ts';
 import { columnsToKeep } from '../imports/removed-records.ts';
 import { allRecordVersions, deleteRecords, insertRecords } from '../records.ts';
 import { isAnyErased } from '../subjects/erasures.ts';
 import { ERASED_KEYS, hasKeyOwners, keyNumberSql, saveKeyOwners } from './key-owners.ts';
-import { keyTextSql } from './key-text.ts';
-import { assertMatchLimits, assertUniqueKey, fieldsSql, linksToSql, withOwnersSql } from './link-sql.ts';
 
 export interface Linking {
   readonly sql: Sql;

@@ -7,11 +7,11 @@
  */
 import * as z from 'zod';
 import type { StoredTable } from '@scs/protocol/catalogue';
+import { keyTextSql } from '@scs/ingest/staging';
 import { quoteLiteral, type Sql } from '../database/database.ts';
 import { shortHashSql } from '../imports/record-keys.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 import { STILL_ERASED } from '../subjects/erasures.ts';
-import { keyTextSql } from './key-text.ts';
 
 /** Needs the parameter `$subjectKey`. */
 export const keyNumberSql = (table: string, text: string): string =>

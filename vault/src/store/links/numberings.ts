@@ -4,12 +4,11 @@
  * it has used, and nothing is added to it under other numbers.
  */
 import type { LinkStep } from '@scs/protocol/sql';
+import { fieldsSql, ROW, type NumberedRows } from '@scs/ingest/staging';
 import type { Sql } from '../database/database.ts';
 import { recordsTable } from '../database/schema.ts';
 import { allRecordVersions } from '../records.ts';
 import type { Numbering } from '../snapshots/segment-rows.ts';
-import { fieldsSql } from './link-sql.ts';
-import { ROW, type NumberedRows } from './row-numbers.ts';
 
 export const numberedRecords: NumberedRows = (table) =>
   `(SELECT *, 1 + rowid - (SELECT min(rowid) FROM ${recordsTable(table)}) AS ${ROW} FROM ${recordsTable(table)})`;

@@ -1,5 +1,6 @@
 /** Corrects `key_owners` where the stored rows mislead: at an undoing, and after a restore. */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
+import { fieldsSql, keyTextSql, linksToSql } from '@scs/ingest/staging';
 import { quoteIdentifier } from '../database/database.ts';
 import { recordsTable, removedTable } from '../database/schema.ts';
 import { columnsToKeep } from '../imports/removed-records.ts';
@@ -7,8 +8,6 @@ import { importsBehind, type TakeBack } from '../imports/take-back.ts';
 import { deleteRecords, insertRecords } from '../records.ts';
 import type { Linking } from './follow-links.ts';
 import { ERASED_KEYS, hasKeyOwners, keyNumberSql, saveKeyOwners, type OwnedKey } from './key-owners.ts';
-import { keyTextSql } from './key-text.ts';
-import { fieldsSql, linksToSql } from './link-sql.ts';
 
 const waitsAsSql = ({ table, fields }: StoredLink): string => keyNumberSql(table, keyTextSql(fields));
 

@@ -1,8 +1,8 @@
 /** Decides how much of a snapshot is still valid, and writes the rest (rule A2). */
 import { linkedFiles, rowField, type LinkStep } from '@scs/protocol/sql';
+import { distinctSteps } from '@scs/ingest/staging';
 import { journalHead } from '../journaling/table.ts';
 import { numberingsOf } from '../links/numberings.ts';
-import { distinctSteps } from '../links/row-numbers.ts';
 import { allRecordVersions } from '../records.ts';
 import { addChanges, cutReadSet } from './changes.ts';
 import { domainsOfReadSet, numberedPaths, sharedReadSet, sourcesOfReadSet, stepsOfReadSet } from './read-set.ts';

@@ -15,11 +15,10 @@ import type * as z from 'zod';
 import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
 import { keptColumn, linkedSources, tablesRead, type Plan } from '@scs/protocol/plan';
 import { LinkPath, LinkStep, TABLE_COLUMN } from '@scs/protocol/sql';
+import { withLinkedSql, withRowNumbersSql } from '@scs/ingest/staging';
 import { quoteIdentifier, quoteLiteral } from '../database/database.ts';
 import { recordsTable } from '../database/schema.ts';
-import { withLinkedSql } from '../links/link-sql.ts';
 import { numberedRecords } from '../links/numberings.ts';
-import { withRowNumbersSql } from '../links/row-numbers.ts';
 
 /** A kept feature: the task that computed it, and its index in that task's rows. */
 export interface KeptColumn {

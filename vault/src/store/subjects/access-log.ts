@@ -2,7 +2,7 @@
  * The access log (rule C4), which subjects and the Vault's operator can read. An entry concerns a
  * task, one subject or all subjects.
  */
-import type { SqlCell } from '../database/columns.ts';
+import type { SqlCell } from '@scs/ingest/staging';
 import type { Sql } from '../database/database.ts';
 
 /**

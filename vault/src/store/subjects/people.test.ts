@@ -1,10 +1,10 @@
 /** A name leads to the same account in a file and in a request (rules B5, C4). */
 import { describe, expect, test } from 'vitest';
+import { needsNormalizingSql, normalizeNameSql } from '@scs/ingest/staging';
 import { hashOf, rolledBackTables, SUBJECT_KEY } from '../../testing/subject-tables.ts';
 import { quoteLiteral } from '../database/database.ts';
 import { enrol, identify, subjectPartitions } from './people.ts';
 import { namesakesOf, normalFormOf, respell, saveNaming } from './spellings.ts';
-import { needsNormalizingSql, normalizeNameSql } from './name-sql.ts';
 import { enrolOne, recallName, subjectId } from './subjects.ts';
 
 const { sql, insert, lines, addSubjects, temporaryTables } = await rolledBackTables();

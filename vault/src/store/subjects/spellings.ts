@@ -6,8 +6,8 @@
 import * as z from 'zod';
 import { SubjectNaming } from '@scs/protocol/resources';
 import { CODES, formerSubject, NAMING_RULES, normalizeName, normalizeSubject } from '@scs/ingest';
+import { isPlainPhoneSql, needsNormalizingSql } from '@scs/ingest/staging';
 import type { Row, Sql } from '../database/database.ts';
-import { isPlainPhoneSql, needsNormalizingSql } from './name-sql.ts';
 
 /**
  * Builds the SQL for 32 bits of a hash of a name, whatever its letter case. A search for one

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { usages, type Usage } from '@scs/protocol/governance';
 import { consentKinds, type ConsentKind } from '@scs/protocol/resources';
+import type { RecordColumn } from '@scs/ingest/staging';
 import { keysOf, type SubjectKey } from './subject-keys.ts';
 import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
 import { quoteIdentifier, type Row, type Sql } from '../database/database.ts';
@@ -15,7 +16,6 @@ import { CHARGING_RESERVATIONS } from '../budget/cohorts.ts';
 import { LEDGER_OF_RANGE } from '../budget/ledger.ts';
 import { joinOfRow, type JoinTerms } from '../budget/reservations.ts';
 import { recordsTable } from '../database/schema.ts';
-import type { RecordColumn } from '../database/column-types.ts';
 import type { Decision } from './decision-rows.ts';
 import { subjectId } from './subjects.ts';
 import type { VaultStore } from '../vault-store.ts';

@@ -1,0 +1,159 @@
+/** Reads a file's bytes and text in chunks, whatever its compression and encoding. */
+import { isAscii, isUtf8 } from 'node:buffer';
+import { createReadStream } from 'node:fs';
+import { pipeline } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { createGunzip } from 'node:zlib';
+import type { fileFormats } from '@scs/protocol/resources';
+import { CONVERSIONS, withPathInCommand } from './conversions.ts';
+import { ImportError } from '../import-error.ts';
+
+export const MAX_FILE_BYTES = 16 * 1024 ** 3;
+const CHUNK_BYTES = 256 * 1024;
+
+export type FileFormat = (typeof fileFormats)[number];
+const BOM = '^(\xef\xbb\xbf)?\\s*';
+const packedBy = (codec: string): string => `it is compressed by ${codec}; unpack it, or compress it by gzip`;
+/** Binary bytes follow the magic word, unlike in a header that begins with PARENT. */
+export const ENCRYPTED_PARQUET = /^PARE.{0,3}[^\t\n\r -\xff]/s;
+/** The beginnings of files, and the format of those that a Vault reads. */
+const KINDS: readonly (readonly [begins: RegExp | string, what: string, format?: FileFormat])[] = [
+  [/^$/, 'it is empty'],
+  ...['PAR1', ENCRYPTED_PARQUET].map((begins) => [begins, 'it is Parquet; set format: parquet', 'parquet'] as const),
+  ['PK\x03\x04', 'it is no text, but an Excel workbook or a ZIP archive; set format: xlsx, or unpack it', 'xlsx'],
+  [new RegExp(`${BOM}\\{\\s*"`), 'it is JSON; if each line is an object, set format: jsonl', 'jsonl'],
+  [new RegExp(`${BOM}\\[\\s*\\{\\s*"`), "it is JSON with a list; write one object a line, as jq -c '.[]' does"],
+  [
+    new RegExp(`${BOM}<(!doctype|html|\\?xml|head|table)`, 'i'),
+    "it is HTML or XML, such as a download's page for signing in",
+  ],
+  [
+    '\xd0\xcf\x11\xe0',
+    'it is an Excel workbook that is encrypted, or of the old format .xls; save it as .xlsx without a password',
+  ],
+  ...CONVERSIONS,
+  [/^(RDX\d\n)?X\n\0/, "it is R's .rds or .RData; write CSV by write.csv"],
+  ['```', 'it is in a code fence of Markdown; remove the lines with ```'],
+  [/^%PDF/, 'it is a PDF'],
+  ['Obj\x01', 'it is Avro; export it as Parquet'],
+  [/^ORC[^ -~]/, 'it is ORC; export it as Parquet'],
+  [/^ARROW1\0/, 'it is Arrow (Feather); export it as Parquet'],
+  ['\x28\xb5\x2f\xfd', packedBy('Zstandard')],
+  [/^BZh[1-9]1AY/, packedBy('bzip2')],
+  ['\xfd7zXZ', packedBy('xz')],
+  ['7z\xbc\xaf', packedBy('7-Zip')],
+  ['\x04\x22\x4d\x18', packedBy('LZ4')],
+  [/^.{4}sNaPpY/s, packedBy('Snappy')],
+  [/^(-----BEGIN PGP MESSAGE|[\x84\x85\x8c\xc1].{1,2}[^\t-\xff])/s, 'it is encrypted by PGP; decrypt it'],
+  [/^(age-encryption\.org|Salted__)/, 'it is encrypted; decrypt it'],
+  [/^version https:\/\/git-lfs/, 'it is a pointer of Git LFS; fetch the file itself'],
+];
+const kindOf = (start: string) =>
+  KINDS.find(([begins]) => (typeof begins === 'string' ? start.startsWith(begins) : begins.test(start)));
+export const readFileStart = async (path: string): Promise<string> =>
+  (await buffer(createReadStream(path, { end: 255 }))).toString('latin1');
+/** Describes a file whose first bytes show that it is neither CSV nor of the format `expected`. */
+export const describeOtherFormat = (start: string, expected?: FileFormat): string | undefined => {
+  const [, what, format] = kindOf(start) ?? [];
+  return format !== undefined && format === expected ? undefined : what;
+};
+/** Says how to convert a file of SAS, SPSS, Stata or SQLite. It is undefined for any other. */
+export const conversionAdvice = async (path: string): Promise<string | undefined> => {
+  const start = await readFileStart(path);
+  const [, advice] = CONVERSIONS.find(([begins]) => begins.test(start)) ?? [];
+  return advice && withPathInCommand(advice, path);
+};
+export const unreadableFileError = (format: string, why: string, where = ''): ImportError =>
+  new ImportError('FormatInvalid', `the file can't be read as ${format}${where}: ${why}`);
+
+/** Yields the file's bytes, decompressed if it is gzip. Throws ImportError. */
+export const readFileChunks = async function* (path: string, pieceBytes = CHUNK_BYTES): AsyncGenerator<Buffer, void> {
+  const packed = (await readFileStart(path)).startsWith('\x1f\x8b');
+  const file = createReadStream(path, { highWaterMark: pieceBytes });
+  let size = 0;
+  try {
+    for await (const piece of (packed
+      ? pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined)
+      : file) as AsyncIterable<Buffer>) {
+      size += piece.length;
+      if (size > MAX_FILE_BYTES)
+        throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
+      yield piece;
+    }
+  } catch (error) {
+    throw error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')
+      ? unreadableFileError('gzip', 'it is cut short or damaged')
+      : error;
+  }
+};
+
+const firstChunk = async (path: string): Promise<Buffer> => {
+  for await (const piece of readFileChunks(path)) return piece;
+  return Buffer.alloc(0);
+};
+/** Throws ImportError if the file is damaged gzip. */
+export const formatOfFile = async (path: string): Promise<FileFormat> => {
+  const start = (await firstChunk(path)).toString('latin1', 0, 256);
+  return kindOf(start)?.[2] ?? 'csv';
+};
+/** Checks whether the file has nothing but white space and a byte order mark, packed or not. */
+export const isEmptyFile = async (path: string): Promise<boolean> => {
+  for await (const piece of readFileChunks(path, 4096))
+    if (!/^(\xef\xbb\xbf|\xff\xfe)?[ \r\n]*$/.test(piece.toString('latin1'))) return false;
+  return true;
+};
+
+/** A detected encoding overrides the `given` one, because a folder may mix encodings. */
+const encodingOf = (start: Buffer, given: string | undefined): string => {
+  const [a, b, c, d] = start;
+  if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0 && d === 0)) return 'utf-16le';
+  if ((a === 0xfe && b === 0xff) || (a === 0 && b !== 0 && c === 0)) return 'utf-16be';
+  const lines = start.subarray(0, start.lastIndexOf('\n') + 1);
+  try {
+    return new TextDecoder(!isAscii(lines) && isUtf8(lines) ? 'utf-8' : given).encoding;
+  } catch {
+    throw new ImportError('MappingInvalid', `there is no encoding ${given}; write it as windows-1252`);
+  }
+};
+export interface FileHead {
+  readonly encoding: string;
+  /** Bytes that are invalid in the encoding appear as U+FFFD. */
+  readonly text: string;
+}
+/** Reads the beginning of a text file. Throws ImportError if it is not text. */
+export const readFileHead = async (
+  path: string,
+  given: string | undefined,
+  format: FileFormat = 'csv',
+): Promise<FileHead> => {
+  const start = await firstChunk(path);
+  const other = describeOtherFormat(start.toString('latin1', 0, 256), format);
+  if (other !== undefined) throw unreadableFileError(format, other);
+  const encoding = encodingOf(start, given);
+  const text = new TextDecoder(encoding).decode(start, { stream: true });
+  if (text.slice(0, 16).includes('\0')) throw unreadableFileError(format, 'it is no text');
+  return { encoding, text };
+};
+
+export const wrongEncodingMessage = (encoding: string): string =>
+  `it is not in the encoding ${encoding}; name its own in mapping.csv.encoding or by --encoding, such as windows-1252 (Latin-1)`;
+/**
+ * Yields the text without a byte order mark. At an invalid byte, it yields `undefined` and ends.
+ */
+export const readTextChunks = async function* (
+  path: string,
+  encoding: string,
+): AsyncGenerator<string | undefined, void> {
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  let piece: Buffer = Buffer.alloc(0);
+  try {
+    for await (piece of readFileChunks(path)) yield decoder.decode(piece, { stream: true });
+    piece = Buffer.alloc(0);
+    yield decoder.decode();
+  } catch (error) {
+    if (!(error instanceof Error && 'code' in error && error.code === 'ERR_ENCODING_INVALID_ENCODED_DATA')) throw error;
+    // A chunk may begin in the middle of a character.
+    yield /^\ufffd{0,3}[^\ufffd]*/.exec(new TextDecoder(encoding).decode(piece))![0];
+    yield undefined;
+  }
+};

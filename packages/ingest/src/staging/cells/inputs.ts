@@ -1,0 +1,81 @@
+/** SQL that takes a field's cell from its column, tidies it, and filters rows by it. */
+import { Mapping } from '@scs/protocol/resources';
+import { fieldsOf, isFloat, lacksDecimalMark, matchColumns, typeFor, withDecimalMark } from '../../index.ts';
+import { quoteLiteral } from '../database/quoting.ts';
+import type { Sql } from '../database/sql.ts';
+import { normalizeNameSql } from '../name-sql.ts';
+import { among, asText, inUtcSql, meantSql, type ExpectedField } from '../columns.ts';
+import { firstRows, type FileTable, type TableColumn } from '../table.ts';
+
+/** A field, with the SQL expression and type of its raw cell. */
+export interface FieldInput {
+  readonly field: ExpectedField;
+  readonly raw: string;
+  readonly type: string;
+}
+export const inputOf = (field: ExpectedField, column: TableColumn): FieldInput => {
+  const { sql } = column;
+  const type = typeFor(field, column);
+  if (field.replacements?.length) {
+    const text = asText(sql, column.type);
+    return { field, raw: meantSql(normalizeNameSql(text), field.replacements, text), type: 'VARCHAR' };
+  }
+  if (type !== column.type) return { field, raw: inUtcSql(sql), type };
+  if (type === '"NULL"') return { field, raw: 'NULL::VARCHAR', type: 'VARCHAR' };
+  // A comparison would not work: the statistics that pandas writes omit NaN, and DuckDB trusts
+  // them.
+  return { field, raw: isFloat(type) ? `(CASE WHEN NOT isnan(${sql}) THEN ${sql} END)` : sql, type };
+};
+export const withMarksOfFile = async (
+  sql: Sql,
+  table: FileTable,
+  inputs: readonly FieldInput[],
+): Promise<readonly FieldInput[]> => {
+  const open = inputs.filter(({ field, type }) => lacksDecimalMark(field, type));
+  if (open.length === 0) return inputs;
+  const { rows } = await firstRows(sql, {
+    ...table,
+    columns: open.map(({ raw, type }) => ({ name: '', sql: raw, type })),
+  });
+  return inputs.map((input) => {
+    const place = open.indexOf(input);
+    if (place < 0) return input;
+    const cells = rows.map((row) => row[place] ?? '');
+    return { ...input, field: withDecimalMark(input.field, cells) };
+  });
+};
+/** Checks for missing-value markers that parse as valid values, such as -999 or 1900-01-01. */
+export const hasValidMarkers = ({ field }: FieldInput): boolean =>
+  field.markers.some((marker) => /\d|infinity/.test(marker));
+export const tidyCell = (input: FieldInput): string => {
+  const { field, raw, type } = input;
+  if (type !== 'VARCHAR' && !hasValidMarkers(input)) return raw;
+  const cell = type === 'VARCHAR' ? normalizeNameSql(raw) : raw;
+  return `CASE WHEN NOT ${among(asText(cell, type), field.markers)} THEN ${cell} END`;
+};
+
+/** Builds the condition under which `mapping.where` keeps a row. */
+export const isKeptSql = (filters: readonly FieldInput[]): string =>
+  filters
+    .map((input) => {
+      const { values, keeps } = input.field.filter!;
+      const text = `lower(coalesce(${asText(`(${tidyCell(input)})`, input.type)}, ''))`;
+      return `${text} ${keeps ? 'IN' : 'NOT IN'} (${values.map(quoteLiteral).join(', ')})`;
+    })
+    .join(' AND ') || 'true';
+/** Returns the table of the rows that `mapping.where` keeps. Throws ImportError. */
+export const keptRows = (table: FileTable, { where, missing }: Partial<Mapping>): FileTable => {
+  if (!where?.length) return table;
+  const filters = fieldsOf('', [], Mapping.parse({ where, missing })).filter(({ filter }) => filter);
+  const inputs = matchColumns(filters, table.columns, table.shape).map((column, i) => inputOf(filters[i]!, column!));
+  const { rows: _, ...uncounted } = table;
+  return { ...uncounted, source: `(FROM ${table.source} WHERE ${isKeptSql(inputs)})` };
+};
+
+/** A flag's cells have a value in every row, and must not all delete. */
+const UNSET_FLAGS = "'false', 'f', 'no', 'n', '0'";
+export const deletedSql = ({ deleted }: Partial<Mapping>, column = 'deleted'): string => {
+  if (!deleted) return 'false';
+  const listed = deleted.values?.map((value) => `lower(${quoteLiteral(value.trim())})`).join(', ');
+  return `coalesce(lower(${column}) ${listed ? `IN (${listed})` : `NOT IN (${UNSET_FLAGS})`}, false)`;
+};

@@ -1,0 +1,135 @@
+/** Adds a mapping's computed columns to a file's table. Later steps read them as any other. */
+import {
+  columnFinder,
+  DOUBTFUL_MARKERS,
+  formatColumnNames,
+  ImportError,
+  INSTANT_TYPE,
+  isFloat,
+  MARKERS,
+  normalizeName,
+  problemOf,
+  type MappedAttribute,
+  type MappingPreset,
+} from '../../index.ts';
+import { quoteLiteral } from '../database/quoting.ts';
+import type { Sql } from '../database/sql.ts';
+import { normalizeNameSql } from '../name-sql.ts';
+import { among, asText, inUtcSql, regexMatchSql } from '../columns.ts';
+import type { FileTable, TableColumn } from '../file-table.ts';
+import { columnsRead, invalidExpression, parseExpression, type ComputedColumn } from './syntax.ts';
+import { kindOf, translate, Untranslatable, type Term } from './translate.ts';
+
+export type Computing = Pick<MappingPreset, 'computed' | 'missing' | 'timeZone' | 'attributes'>;
+
+export const NOT_COMPUTED =
+  "cells on which its expression works; a word or a decimal comma is no number, and nothing divides by zero; use replace(x, ',', '.'), nullif, try_cast or try_strptime";
+
+/** DuckDB 1.5.5 moves a repeated part of an expression out of TRY, but not out of CASE. */
+const ALWAYS = '"computed/always"';
+const WITH_COMMA = '[+-]?([0-9]+|[1-9][0-9]{0,2}(\\.[0-9]{3})+)(,[0-9]+)?';
+
+const inputColumn = (table: FileTable, name: string, { column: computed }: ComputedColumn): TableColumn => {
+  const [column, second] = columnFinder(table.columns)(name)?.columns ?? [];
+  const start = `computed column ${computed} reads column ${name}, which`;
+  const headings = formatColumnNames(table.columns.map((one) => one.name));
+  if (!column) throw new ImportError('ColumnMissing', `${start} is missing; the file has ${headings}`);
+  if (second) throw new ImportError('ColumnTwice', `${start} is there twice`);
+  if (problemOf(column)) throw new ImportError('ColumnTypeInvalid', `${start} ${problemOf(column)}`);
+  return column;
+};
+
+const tidySql = ({ name, sql, type, isInt96 }: TableColumn, timeZone: string | undefined): string => {
+  if (type === INSTANT_TYPE || isInt96) {
+    if (timeZone === undefined) throw new Untranslatable(`column ${name} has instants; set mapping.timeZone`);
+    return `timezone(${quoteLiteral(timeZone)}, ${isInt96 ? inUtcSql(sql) : sql})`;
+  }
+  // The FLOAT 4.99 would become the DOUBLE 4.98999977.
+  if (isFloat(type)) return `CASE WHEN NOT isnan(${sql}) THEN ${sql}${type === 'FLOAT' ? '::VARCHAR' : ''}::DOUBLE END`;
+  // A product of small integers would overflow their type.
+  if (/^U?(TINYINT|SMALLINT|INTEGER)$/.test(type)) return `${sql}::BIGINT`;
+  return isText(type) ? normalizeNameSql(`${sql}::VARCHAR`) : sql;
+};
+const isText = (type: string): boolean => type !== 'BOOLEAN' && !['number', 'time'].includes(kindOf(type));
+
+/** `cell` is the SQL of the tidied cell. */
+const termOf = (cell: string, { type }: TableColumn, { missing }: Computing, own?: MappedAttribute): Term => {
+  const unless = (defaults: readonly string[]): string => {
+    const markers = ['', ...(missing ?? defaults), ...(own?.missing ?? [])].map(normalizeName);
+    return `(CASE WHEN NOT ${among(asText(cell, type), markers)} THEN ${cell} END)`;
+  };
+  if (!isText(type)) return { sql: (missing ?? own?.missing) ? unless([]) : cell, kind: kindOf(type) };
+  const typed = unless([...MARKERS, ...DOUBTFUL_MARKERS]);
+  // The question mark makes the cast fail on a number with a decimal point.
+  const ofComma = `(CASE WHEN ${regexMatchSql(cell, WITH_COMMA)} THEN translate(${typed}, ',.', '.') ELSE ${typed} || '?' END)`;
+  return {
+    sql: unless(MARKERS),
+    kind: 'text',
+    spelledAs: { time: typed, number: own?.decimal === 'comma' ? ofComma : typed },
+  };
+};
+
+/** It also tries a row of NULLs, which shows a bad pattern. So DuckDB's message quotes no cell. */
+const typeOf = async (sql: Sql, value: string, rows: string): Promise<string> => {
+  const [row] = await sql
+    .rows(
+      `SELECT typeof(value) AS type, value::VARCHAR FROM (SELECT CASE WHEN i > 0 THEN ${value} END AS value FROM range(1) t(i) POSITIONAL JOIN (FROM ${rows} LIMIT 0))`,
+    )
+    .catch((cause: unknown) => {
+      const [, why] =
+        /(?:Binder|Parser|Conversion|Invalid Input|Not implemented) Error: (.*)/.exec(String(cause)) ?? [];
+      throw why === undefined ? cause : new Untranslatable(why.replace(/\.$/, ''));
+    });
+  return String(row!['type']);
+};
+
+const compile = async (sql: Sql, table: FileTable, computing: Computing, computed: ComputedColumn, place: number) => {
+  const expression = await parseExpression(sql, computed);
+  const names = columnsRead(expression);
+  const inputs = names.map((name) => inputColumn(table, name, computed));
+  const replaced = columnFinder(table.columns)(computed.column)?.columns[0];
+  const name = replaced?.name ?? computed.column;
+  const attribute = computing.attributes?.find(({ column }) => columnFinder([{ name }])(column));
+  const cellAt = (i: number): string => `"input/${place}/${i}"`;
+  const cells = inputs.map((input, i) => `${tidySql(input, computing.timeZone)} AS ${cellAt(i)}`);
+  // A code such as -99 must be missing before it is converted to another unit.
+  const terms = inputs.map((input, i) =>
+    termOf(cellAt(i), input, computing, input === replaced || inputs.length === 1 ? attribute : undefined),
+  );
+  const value = translate(expression, (wanted) => terms[names.indexOf(wanted)]!).sql;
+  const type = await typeOf(sql, value, `(SELECT ${[...cells, '1'].join(', ')} FROM ${table.source})`);
+  const problem = problemOf({ name, type });
+  if (problem) throw new Untranslatable(`it ${problem}`);
+  // The value lies in a list, so that a failure differs from NULL.
+  const result = `"computed/${place}"`;
+  const failed = `(${result} IS NULL${isFloat(type) ? ` OR isfinite(${result}[1]) IS FALSE` : ''})`;
+  const own = isFloat(type) ? `(CASE WHEN NOT ${failed} THEN ${result}[1] END)` : `${result}[1]`;
+  const column: TableColumn = { name, type, sql: own, failed, expression: computed.sql };
+  return { column, replaced, inputs, cells, result: `CASE WHEN ${ALWAYS} THEN try([${value}]) END AS ${result}` };
+};
+
+/** Each expression reads the file's own cells, also of a replaced column. Throws ImportError. */
+export const withComputed = async (sql: Sql, table: FileTable, computing: Computing): Promise<FileTable> => {
+  const all: Awaited<ReturnType<typeof compile>>[] = [];
+  for (const [place, computed] of (computing.computed ?? []).entries()) {
+    const compiled = await compile(sql, table, computing, computed, place).catch((cause: unknown) => {
+      throw cause instanceof Untranslatable ? invalidExpression(computed, cause.message) : cause;
+    });
+    if (all.some(({ column }) => column.name === compiled.column.name))
+      throw invalidExpression(computed, 'it is there twice');
+    all.push(compiled);
+  }
+  if (all.length === 0) return table;
+  const inputs = new Set(all.flatMap((one) => one.inputs));
+  const kept = table.columns.map(
+    (column) => all.find(({ replaced }) => replaced === column)?.column ?? { ...column, isInput: inputs.has(column) },
+  );
+  // The star leaves out Parquet's row numbers.
+  const hidden = table.number.startsWith('file_row_number') ? ['file_row_number'] : [];
+  const cells = [...all.flatMap((one) => one.cells), `true AS ${ALWAYS}`, ...hidden, '*'];
+  return {
+    ...table,
+    source: `(SELECT ${all.map(({ result }) => result).join(', ')}, * FROM (SELECT ${cells.join(', ')} FROM ${table.source}))`,
+    columns: [...kept, ...all.filter(({ replaced }) => !replaced).map(({ column }) => column)],
+  };
+};

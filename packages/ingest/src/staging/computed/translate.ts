@@ -1,0 +1,230 @@
+/**
+ * Writes the SQL of a parsed expression. It knows only functions whose result follows from their
+ * arguments, so no clock, setting, time zone or file can change a value.
+ *
+ * Every cell of CSV is text, while Parquet and databases have types. Each argument is therefore
+ * converted to the kind that its place needs, so one expression serves all formats.
+ */
+import { hasFractions, isInteger, isTime } from '../../index.ts';
+import { quoteLiteral } from '../database/quoting.ts';
+import type { Expression } from './syntax.ts';
+
+type Kind = 'text' | 'number' | 'time' | 'interval' | 'other';
+export interface Term {
+  readonly sql: string;
+  readonly kind: Kind;
+  readonly constant?: string | undefined;
+  /** A cell of text has other markers and marks where it stands for a number or a time. */
+  readonly spelledAs?: Partial<Record<Kind, string>>;
+}
+/** Its message continues the sentence "computed column x: ...". */
+export class Untranslatable extends Error {}
+
+export const kindOf = (type: string): Kind => {
+  if (type === 'VARCHAR') return 'text';
+  if (type === 'INTERVAL') return 'interval';
+  if (isTime(type)) return 'time';
+  return isInteger(type) || hasFractions(type) ? 'number' : 'other';
+};
+
+const MAX_WIDTH = 256;
+/** A checked division repeats its divisor, so nested ones double the length. */
+const MAX_SQL_LENGTH = 100_000;
+
+const asText = ({ sql, kind }: Term): string =>
+  kind === 'number' ? `regexp_replace(${sql}::VARCHAR, '(\\.[0-9]*[1-9])0+$|\\.0+$', '\\1')` : `${sql}::VARCHAR`;
+const spelled = (term: Term, type: string): string => term.spelledAs?.[kindOf(type)] ?? term.sql;
+const parsedAs = (type: string) => (term: Term) =>
+  term.kind === 'text' ? `${spelled(term, type)}::${type}` : term.sql;
+
+const CONVERT = {
+  text: asText,
+  number: parsedAs('DOUBLE'),
+  time: parsedAs('TIMESTAMP'),
+  whole: (term: Term) => `${spelled(term, 'INTEGER')}::INTEGER`,
+  any: ({ sql }: Term) => sql,
+  width: ({ sql, constant }: Term) => {
+    if (Number(constant) <= MAX_WIDTH) return sql;
+    throw new Untranslatable(`a width is a number up to ${MAX_WIDTH}`);
+  },
+  // An instant would be printed and cut in the time zone of the machine.
+  format: ({ sql, constant }: Term) => {
+    if (constant !== undefined && !/%-?[zZ]/.test(constant)) return sql;
+    throw new Untranslatable("a format is a fixed text without %z or %Z; the attribute's dateFormat reads offsets");
+  },
+};
+type Parameter = keyof typeof CONVERT;
+
+/** The last parameter repeats. */
+const SIGNATURES: readonly (readonly [names: string, result: Kind, ...Parameter[]])[] = [
+  ['abs ceil ceiling floor sign sqrt exp ln log10 pow power', 'number', 'number'],
+  ['round trunc', 'number', 'number', 'whole'],
+  ['lower upper trim ltrim rtrim replace translate concat concat_ws', 'text', 'text'],
+  ['regexp_replace strip_accents md5 sha256', 'text', 'text'],
+  ['left right substr substring', 'text', 'text', 'whole'],
+  ['split_part regexp_extract', 'text', 'text', 'text', 'whole'],
+  ['lpad rpad', 'text', 'text', 'width', 'text'],
+  ['length strpos position', 'number', 'text'],
+  ['starts_with ends_with contains regexp_matches regexp_full_match', 'other', 'text'],
+  ['strptime try_strptime', 'time', 'text', 'format'],
+  ['strftime', 'text', 'time', 'format'],
+  ['make_date', 'time', 'whole'],
+  ['date_trunc', 'time', 'text', 'time'],
+  ['date_part date_diff date_sub', 'number', 'text', 'time'],
+  ['year month day', 'number', 'time'],
+  ['to_years to_months to_weeks to_days to_hours to_minutes', 'interval', 'whole'],
+  ['to_seconds to_milliseconds', 'interval', 'number'],
+];
+
+type Translation = (args: readonly Term[]) => Term;
+
+const commonKind = (terms: readonly Term[]) =>
+  (['time', 'number', 'text'] as const).find((kind) => terms.some((term) => term.kind === kind));
+const alike = (terms: readonly Term[]): Term[] => {
+  const kind = commonKind(terms);
+  return terms.map((term) => ({ sql: CONVERT[kind ?? 'any'](term), kind: kind ?? term.kind }));
+};
+/** As texts, 9 comes after 10, and 02-JAN-24 before 2023-07-01. */
+const ordered = (terms: readonly Term[]): Term[] => {
+  if (commonKind(terms) !== 'text' || terms.some(({ constant = '' }) => /^\p{L}/u.test(constant))) return alike(terms);
+  throw new Untranslatable('it would order numbers or dates as texts; cast one side, as in x::date or x::numeric');
+};
+/** Doubles would take two long codes for the same. */
+const equated = (terms: readonly Term[]): Term[] =>
+  terms.some(({ kind, constant = '' }) => kind === 'number' && /^\d{16,}$/.test(constant))
+    ? terms.map((term) => ({ sql: asText(term), kind: 'text' }))
+    : alike(terms);
+
+const joined = (terms: readonly Term[], between = ', '): string => terms.map(({ sql }) => sql).join(between);
+const condition = (sql: string): Term => ({ sql: `(${sql})`, kind: 'other' });
+const comparison =
+  (operator: string, convert: typeof alike): Translation =>
+  (args) =>
+    condition(joined(convert(args), ` ${operator} `));
+const membership =
+  (operator: string): Translation =>
+  (args) => {
+    const terms = equated(args);
+    return condition(`${terms[0]?.sql} ${operator} (${joined(terms.slice(1))})`);
+  };
+const infix =
+  (operator: string, parameter: Parameter, kind: Kind = 'other'): Translation =>
+  (args) => ({ sql: `(${args.map(CONVERT[parameter]).join(` ${operator} `)})`, kind });
+const choice =
+  (name: string, convert: typeof alike): Translation =>
+  (args) => ({ sql: `${name}(${joined(convert(args))})`, kind: commonKind(args) ?? 'other' });
+const has = (args: readonly Term[], kind: Kind): boolean => args.some((term) => term.kind === kind);
+
+const sum =
+  (operator: string): Translation =>
+  (args) => {
+    if (args.length === 1) return { sql: `(${operator} ${CONVERT.number(args[0]!)})`, kind: 'number' };
+    if (has(args, 'interval')) return infix(operator, 'time', commonKind(args) ? 'time' : 'interval')(args);
+    if (!has(args, 'time') || args.every(({ kind }) => kind === 'time'))
+      return infix(operator, 'number', 'number')(args);
+    const withDays = args.map((term) =>
+      term.kind === 'text' || term.kind === 'number' ? `floor(${CONVERT.number(term)})::INTEGER` : term.sql,
+    );
+    return { sql: `(${withDays.join(` ${operator} `)})`, kind: 'time' };
+  };
+
+/** DuckDB divides by zero without an error, so ln(0) raises one. */
+const division =
+  (operator: string): Translation =>
+  (args) => {
+    const [dividend, divisor] = args.map(CONVERT.number);
+    const quotient = `(${dividend} ${operator} ${divisor})`;
+    const isSafe = Math.abs(Number(args[1]?.constant)) > 0;
+    return {
+      sql: isSafe ? quotient : `(CASE WHEN isfinite(ln(abs(${divisor}))) THEN ${quotient} END)`,
+      kind: 'number',
+    };
+  };
+
+/** The arguments are conditions and their results in turn, and then the result of ELSE. */
+const branches: Translation = (args) => {
+  const results = alike(args.filter((_, i) => i % 2 === 1 || i === args.length - 1));
+  const cases = results.slice(0, -1).map(({ sql }, i) => `WHEN ${args[2 * i]?.sql} THEN ${sql}`);
+  return { sql: `(CASE ${cases.join(' ')} ELSE ${results.at(-1)?.sql} END)`, kind: results[0]?.kind ?? 'other' };
+};
+
+const OPERATORS: Readonly<Record<string, Translation>> = {
+  '+': sum('+'),
+  '-': sum('-'),
+  '*': (args) => infix('*', 'number', has(args, 'interval') ? 'interval' : 'number')(args),
+  '/': division('/'),
+  '%': division('%'),
+  '^': infix('^', 'number', 'number'),
+  '||': infix('||', 'text', 'text'),
+  '~~': infix('LIKE', 'text'),
+  '!~~': infix('NOT LIKE', 'text'),
+  '~~*': infix('ILIKE', 'text'),
+  '!~~*': infix('NOT ILIKE', 'text'),
+  compare_equal: comparison('=', equated),
+  compare_notequal: comparison('<>', equated),
+  compare_distinct_from: comparison('IS DISTINCT FROM', equated),
+  compare_not_distinct_from: comparison('IS NOT DISTINCT FROM', equated),
+  compare_lessthan: comparison('<', ordered),
+  compare_lessthanorequalto: comparison('<=', ordered),
+  compare_greaterthan: comparison('>', ordered),
+  compare_greaterthanorequalto: comparison('>=', ordered),
+  compare_in: membership('IN'),
+  compare_not_in: membership('NOT IN'),
+  between: (args) => {
+    const terms = ordered(args);
+    return condition(`${terms[0]?.sql} BETWEEN ${joined(terms.slice(1), ' AND ')}`);
+  },
+  conjunction_and: infix('AND', 'any'),
+  conjunction_or: infix('OR', 'any'),
+  operator_not: (args) => condition(`NOT ${joined(args)}`),
+  operator_is_null: (args) => condition(`${joined(args)} IS NULL`),
+  operator_is_not_null: (args) => condition(`${joined(args)} IS NOT NULL`),
+  operator_coalesce: choice('coalesce', alike),
+  nullif: choice('nullif', alike),
+  least: choice('least', ordered),
+  greatest: choice('greatest', ordered),
+  case: branches,
+};
+
+const FUNCTIONS = SIGNATURES.flatMap(([names, kind, ...parameters]) =>
+  names.split(' ').map((name): [string, Translation] => [
+    name,
+    (args) => {
+      const converted = args.map((term, i) => CONVERT[parameters[i] ?? parameters.at(-1)!](term));
+      const sql = `"${name}"(${converted.join(', ')})`;
+      return { sql: name.endsWith('strptime') ? `${sql}::TIMESTAMP` : sql, kind };
+    },
+  ]),
+);
+export const FUNCTION_NAMES = FUNCTIONS.map(([name]) => name);
+const TRANSLATIONS = new Map([...Object.entries(OPERATORS), ...FUNCTIONS]);
+
+/** DuckDB's plain `numeric` has three places, and its `float` seven digits. */
+const WIDER: Readonly<Record<string, string>> = { 'DECIMAL(18,3)': 'DECIMAL(38,10)', FLOAT: 'DOUBLE' };
+
+/** DuckDB would read the texts 12.1 and 1_2 as 12, and so make one person of several. */
+const castInput = (term: Term, type: string): string =>
+  term.kind === 'text' && isInteger(type)
+    ? `regexp_extract(${spelled(term, type)}, '^ *([+-]?[0-9]+)(\\.0*)? *$', 1)`
+    : spelled(term, type);
+
+/** Throws Untranslatable. */
+export const translate = (expression: Expression, column: (name: string) => Term): Term => {
+  if (expression.node === 'column') return column(expression.name);
+  if (expression.node === 'constant') {
+    const { text, type } = expression;
+    return { sql: text === undefined ? 'NULL' : `${quoteLiteral(text)}::${type}`, kind: kindOf(type), constant: text };
+  }
+  if (expression.node === 'cast') {
+    const type = WIDER[expression.type] ?? expression.type;
+    const term = translate(expression.of, column);
+    const cast = `${expression.isLenient ? 'try_cast' : 'cast'}(${castInput(term, type)} AS ${type})`;
+    return { sql: type === 'VARCHAR' ? asText(term) : cast, kind: kindOf(type) };
+  }
+  const translation = TRANSLATIONS.get(expression.name);
+  if (!translation)
+    throw new Untranslatable(`it can't use ${expression.name}; the functions are ${FUNCTION_NAMES.join(', ')}`);
+  const term = translation(expression.args.map((one) => translate(one, column)));
+  if (term.sql.length > MAX_SQL_LENGTH) throw new Untranslatable('it is nested too deeply');
+  return term;
+};

@@ -1,0 +1,212 @@
+/**
+ * Reads an export of consents through its mapping: as a table with a row for each decision, and the
+ * columns that `consent-columns.ts` checks.
+ *
+ * 1. Copy the mapped columns, as tidy text, into the table `exported`.
+ * 2. Select each usage's decisions into the table `decisions`. One row of the file may decide
+ *    several usages, or none.
+ * 3. Stage that table as if it were the file. Messages name the file's own columns and rows.
+ */
+import type { ConsentMapping } from '@scs/protocol/resources';
+import {
+  columnsNamed,
+  consentFieldsOf,
+  consentNotes,
+  EARLIEST_TIME,
+  EMPTY_CELLS,
+  INSTANT_TYPE,
+  isTime,
+  matchColumns,
+  NO_END,
+  STATE_EXPECTED,
+  statesOf,
+  TIME_EXPECTED,
+  UNIX_TIMES,
+  untimedGrant,
+  usageReadings,
+  ZONE_EXPECTED,
+  type UsageReading,
+} from '../../index.ts';
+import { quoteLiteral } from '../database/quoting.ts';
+import type { Sql } from '../database/sql.ts';
+import { normalizeNameSql } from '../name-sql.ts';
+import { asText, inUtcSql, regexMatchSql } from '../columns.ts';
+import type { UtcOffsetRange } from './local-time.ts';
+import { stage, type StagedFile } from '../stage.ts';
+import { withFormatErrors, type FileTable, type TableColumn } from '../table.ts';
+import { consentColumns, earliestSql } from './consent-columns.ts';
+
+export interface ConsentReading {
+  readonly mapping: ConsentMapping;
+  /** Unix time in milliseconds. */
+  readonly now: number;
+  readonly offsets: readonly UtcOffsetRange[] | undefined;
+}
+const among = (text: string, values: readonly string[]): string =>
+  values.length === 0 ? 'false' : `${text} IN (${values.map(quoteLiteral).join(', ')})`;
+const inUtc = (instant: string): string => `strftime(timezone('UTC', ${instant}), '%Y-%m-%dT%H:%M:%S.%gZ')`;
+const textOf = ({ sql, type, isInt96 }: TableColumn): string => {
+  if (type === INSTANT_TYPE || isInt96) return inUtc(isInt96 ? inUtcSql(sql) : sql);
+  const text = normalizeNameSql(asText(sql, type));
+  return `CASE WHEN NOT ${among(text, EMPTY_CELLS)} THEN ${text} END`;
+};
+/** Rewrites a time in ISO 8601. Text that does not have the format stays as it is. */
+const isoTimeOf = (text: string, format: string): string => {
+  const unit = UNIX_TIMES.get(format);
+  const parsed = `try_strptime(${text}, ${quoteLiteral(format)})`;
+  let time = /%-?[HI]/.test(format) ? `${parsed}::VARCHAR` : `${parsed}::DATE::VARCHAR`;
+  if (unit !== undefined)
+    time = `try(${inUtc(`make_timestamptz((try_cast(${text} AS DOUBLE) * ${unit * 1000})::BIGINT)`)})`;
+  else if (format.includes('%z')) time = inUtc(parsed);
+  return `coalesce(${time}, ${text})`;
+};
+
+/** Maps the name of a column in the file to its name and type in the table `exported`. */
+type Cells = ReadonlyMap<string | undefined, { readonly name: string; readonly type: string }>;
+
+/** Gives the first of these columns that a row has filled, as text. `none` matches empty ones. */
+const firstTimeSql = (
+  { timeFormat }: ConsentMapping,
+  cells: Cells,
+  columns: readonly string[] = [],
+  none?: string,
+): string => {
+  const times = columns
+    .flatMap((column) => cells.get(column) ?? [])
+    .map(({ name, type }) => {
+      const time = timeFormat === undefined || isTime(type) ? name : isoTimeOf(name, timeFormat);
+      return none === undefined ? time : `CASE WHEN NOT ${regexMatchSql(`lower(${name})`, none)} THEN ${time} END`;
+    });
+  return `coalesce(${[...times, 'NULL::VARCHAR'].join(', ')})`;
+};
+
+/** Gives `granted`, `revoked`, `unknown` for a word that the mapping lacks, or NULL for silence. */
+const statedSql = (mapping: ConsentMapping, cells: Cells, column: string | undefined): string => {
+  if (column === undefined) return `nullif('${mapping.defaultState ?? ''}', '')`;
+  const { granted, revoked, ignored } = statesOf(mapping);
+  const word = `coalesce(lower(${cells.get(column)?.name}), '')`;
+  return `CASE
+    WHEN ${among(word, granted)} THEN 'granted'
+    WHEN ${among(word, revoked)} THEN 'revoked'
+    WHEN ${word} <> '' AND NOT ${among(word, ignored)} THEN 'unknown' END`;
+};
+
+/**
+ * Selects one usage's decisions. A row may have a state, a start (`mapping.time`), a beginning of
+ * its validity (`validFrom`) and an end (`revokedAt`). If it is June now, rows become these:
+ *
+ *   stated   start  from   end       state    time
+ *   granted  March                   granted  March
+ *   granted  March  April            granted  March   so a revocation in between still counts
+ *   granted         April            granted  April
+ *   granted  March  July             granted          with `is_early`: counted, and not stored
+ *   granted  March         May       revoked  May     the end has passed
+ *   granted  March         December  granted  March   with `ends_later`, which a note counts
+ *   granted  May           March     revoked  May     an end before the start counts from the start
+ *   revoked                          revoked  June    without a time or `exportedAt`: from now
+ *            March                                    no decision
+ */
+const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageReading, cells: Cells): string => {
+  const { usage, purposes } = reading;
+  const isOfUsage = purposes ? among(`lower(${cells.get(mapping.purpose)!.name})`, purposes) : 'true';
+  const texts = `SELECT number, subject,
+      ${statedSql(mapping, cells, reading.state)} AS stated,
+      ${firstTimeSql(mapping, cells, reading.time)} AS start_text,
+      if(stated = 'granted', ${firstTimeSql(mapping, cells, mapping.validFrom)}, NULL) AS from_text,
+      ${firstTimeSql(mapping, cells, mapping.revokedAt, NO_END)} AS end_text
+    FROM exported WHERE ${isOfUsage}`;
+
+  // The instants serve only to judge the bounds. Staging parses and checks the text that is chosen.
+  const instantOf = (text: string, bound: unknown): string => (bound ? earliestSql(text, offsets) : 'NULL::BIGINT');
+  const instants = `SELECT *,
+      ${instantOf('start_text', mapping.revokedAt)} AS start_ms,
+      ${instantOf('from_text', mapping.validFrom)} AS from_ms,
+      ${instantOf('end_text', mapping.revokedAt)} AS end_ms
+    FROM (${texts})`;
+
+  // A bound that is no real time becomes the row's time, so that the row is refused.
+  const judged = `SELECT *,
+      end_text IS NOT NULL AND coalesce(end_ms <= ${now}, true) AS has_ended,
+      coalesce(end_ms >= ${EARLIEST_TIME} AND end_ms < start_ms, false) AS ends_before_start
+    FROM (${instants})`;
+
+  const { exportedAt } = mapping;
+  const untimed =
+    exportedAt === undefined
+      ? `if(stated = 'revoked', '${new Date(now).toISOString()}', NULL)`
+      : quoteLiteral(exportedAt);
+  const time = `CASE
+    WHEN has_ended AND NOT ends_before_start THEN end_text
+    WHEN NOT has_ended AND from_text IS NOT NULL AND from_ms IS NULL THEN from_text
+    ELSE coalesce(start_text, from_text, ${untimed}) END`;
+  return `SELECT number, subject, '${usage}' AS usage,
+      if(has_ended, 'revoked', stated) AS state,
+      ${time} AS time,
+      ${exportedAt === undefined} AND NOT has_ended AND stated = 'revoked' AND start_text IS NULL AS is_undated,
+      NOT has_ended AND coalesce(from_ms > ${now}, false) AS is_early,
+      end_text IS NOT NULL AND NOT has_ended AS ends_later
+    FROM (${judged}) WHERE has_ended OR stated IS NOT NULL`;
+};
+
+/** Like `stage`, for an export of consents. Throws ImportError. */
+export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReading): Promise<StagedFile> =>
+  withFormatErrors(table, async () => {
+    const { mapping, now, offsets } = reading;
+
+    // Step 1.
+    const fields = consentFieldsOf(mapping);
+    const [subject, ...others] = matchColumns(fields, table.columns, table.shape);
+    const present = others.flatMap((column, i) =>
+      column ? [{ column, from: fields[i + 1]!.from, name: `cell${i}` }] : [],
+    );
+    const selected = [
+      `${table.number} AS number`,
+      `${subject!.sql} AS subject`,
+      ...present.map(({ column, name }) => `${textOf(column)} AS ${name}`),
+    ];
+    await sql.run(`CREATE OR REPLACE TEMP TABLE exported AS SELECT ${selected.join(', ')} FROM ${table.source}`);
+
+    // Step 2.
+    const cells = new Map(present.map(({ from, name, column }) => [from, { name, type: column.type }]));
+    const decisions = usageReadings(mapping).map((usage) => decisionsSql(reading, usage, cells));
+    await sql.run(`CREATE OR REPLACE TEMP TABLE decisions AS ${decisions.join(' UNION ALL ')}`);
+    const silent = await sql.countRows('exported WHERE number NOT IN (SELECT number FROM decisions)');
+    const early = await sql.deleteRows('decisions WHERE is_early');
+    const ending = await sql.countRows("decisions WHERE ends_later AND state = 'granted'");
+    await sql.dropTables('exported');
+
+    // Step 3.
+    const names = {
+      subject: mapping.subject,
+      usage: '(usage)',
+      state: columnsNamed(mapping, 'state'),
+      time: columnsNamed(mapping, 'time'),
+    };
+    const expected = consentColumns(now, offsets, {
+      names,
+      state: STATE_EXPECTED,
+      time: TIME_EXPECTED,
+      zone: ZONE_EXPECTED,
+    });
+    const columns = expected.map(({ name, from }) => ({
+      ...(name === 'subject' ? subject! : { type: 'VARCHAR' }),
+      name: from,
+      sql: name,
+    }));
+    const absent = fields
+      .slice(1)
+      .filter((_, i) => !others[i])
+      .map(({ from }) => from);
+    const counts = { silent: Number(silent), early: Number(early), ending: Number(ending) };
+    const notes = [...table.notes, ...consentNotes(absent, counts)];
+    const { rows: _stated, ...file } = table;
+    const staged = await stage(
+      sql,
+      { ...file, source: 'decisions', number: 'number', columns, notes },
+      { expected, others: 'ignore', unmatched: mapping.unmatched },
+    );
+    const losses = staged.losses.map((loss) =>
+      loss.reason === 'Missing' && loss.column === names.time ? { ...loss, ...untimedGrant(mapping) } : loss,
+    );
+    return { ...staged, losses };
+  });

@@ -1,0 +1,60 @@
+/** The part of an import that needs no store: it reads a file with DuckDB and checks its cells. */
+export { changeLogNotes } from './cells/change-log.ts';
+export { FILTERED_ROWS, formerColumn, originalColumn } from './cells/checked.ts';
+export { deletedSql, keptRows } from './cells/inputs.ts';
+export { asText } from './columns.ts';
+export { NOT_COMPUTED, withComputed } from './computed/columns.ts';
+export { inputsOfComputed, normalForm, parseExpression } from './computed/syntax.ts';
+export { consentStaging, type ConsentReading } from './consents/consent-staging.ts';
+export { localOffsets } from './consents/local-time.ts';
+export { SQL_TYPES, sqlType, type RecordColumn } from './database/column-types.ts';
+export type { SqlCell } from './database/columns.ts';
+export { quoteIdentifier, quoteLiteral } from './database/quoting.ts';
+export { sqlOn, type Row, type Sql, type Values } from './database/sql.ts';
+export { storageFullError, StoreError } from './database/store-error.ts';
+export { findingOf } from './findings.ts';
+export { dataFiles, isLeftover, loggedTableIn, sortedFiles } from './folders/folder.ts';
+export { listFilesRecursively } from './folders/list-files.ts';
+export { MAX_LOG_BYTES, parseLog, unpackedText } from './folders/log-text.ts';
+export { KEY_SEPARATOR, keyTextSql } from './links/key-text.ts';
+export {
+  assertMatchLimits,
+  assertUniqueKey,
+  fieldsSql,
+  linksToSql,
+  mostMatchesSql,
+  withLinkedSql,
+  withOwnersSql,
+} from './links/link-sql.ts';
+export {
+  declaredSteps,
+  distinctSteps,
+  ROW,
+  withRowNumbersSql,
+  writeLinkedFile,
+  type NumberedRows,
+} from './links/row-numbers.ts';
+export { MAX_REPORTED_ATTRIBUTES, type LocalCount } from './local-counts.ts';
+export { isPlainPhoneSql, needsNormalizingSql, normalizeNameSql } from './name-sql.ts';
+export { dryRunConsents, dryRunRecords, recordsSql, type DryRun, type RecordCheck } from './preview/dry-run.ts';
+export { proposeMapping } from './preview/proposal.ts';
+export { Sample, withSettings, type Profiled, type SourceColumn, type SourceFile } from './preview/sample.ts';
+export { findRepeats, repeatedKeys, type ChangeRule } from './rows/repeated-keys.ts';
+export { rowLimitNotes } from './rows/row-limit.ts';
+export { laterRowsSql, secondRowIn } from './rows/second-row.ts';
+export { attributesOf, columnOf, keyPartsOf, namesPeople, stagedRowsSql, wholeKeySql } from './rows/staged-rows.ts';
+export { stage, type StagedFile, type StagingRules, type UnmatchedCount } from './stage.ts';
+export {
+  damaged,
+  firstRows,
+  openTable,
+  withFormatErrors,
+  withTable,
+  type FileTable,
+  type ImportFile,
+  type OpenTable,
+  type TableHost,
+  type TableRequest,
+} from './table.ts';
+export { strptimeSql } from './times.ts';
+export { unstage } from './unstage.ts';

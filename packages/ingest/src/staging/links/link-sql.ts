@@ -1,0 +1,88 @@
+/** The queries that follow links, for a Vault and for a trial. `rows` is a table or a subquery. */
+import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
+import { linkedField, type LinkPath } from '@scs/protocol/sql';
+import { ImportError } from '../../index.ts';
+import { quoteIdentifier } from '../database/quoting.ts';
+import type { Sql } from '../database/sql.ts';
+
+export const fieldsSql = (fields: readonly string[], alias?: string): string[] =>
+  fields.map((field) => `${alias ? `${alias}.` : ''}${quoteIdentifier(field)}`);
+
+/** Holds if the row `from` links to the row `to`. A missing value links to nothing. */
+export const linksToSql = ({ fields, key }: Pick<StoredLink, 'fields' | 'key'>, from: string, to: string): string =>
+  fieldsSql(fields, from)
+    .map((field, i) => `${field} = ${fieldsSql(key, to)[i]}`)
+    .join(' AND ');
+
+/** Adds `subject` to the rows. It is NULL unless the row's key leads to exactly one person. */
+export const withOwnersSql = (link: StoredLink, rows: string, parentRows: string): string =>
+  `SELECT r.*, p.subject FROM ${rows} r LEFT JOIN (
+     SELECT ${fieldsSql(link.key).join(', ')}, min(o.subject) AS subject FROM ${parentRows} o
+     GROUP BY ALL HAVING min(o.subject) = max(o.subject)) p ON ${linksToSql(link, 'r', 'p')}`;
+
+/** The rows among which a step finds one at most, whatever a bridge table holds. */
+const stepRowsSql = ({ key, nth }: LinkPath['steps'][number], rows: string): string =>
+  nth
+    ? `(FROM ${rows} QUALIFY row_number() OVER (PARTITION BY ${fieldsSql(key).join()} ORDER BY ${fieldsSql(nth.order).join()}) = ${nth.place})`
+    : rows;
+
+/** Adds the column of each path to the rows. Paths that begin alike share their joins. */
+export const withLinkedSql = (rows: string, paths: readonly LinkPath[], rowsOf: (table: string) => string): string => {
+  const joins = new Map<string, { alias: string; join: string }>();
+  const columns = paths.map((path) => {
+    let at = 'r';
+    for (const step of path.steps) {
+      const way = JSON.stringify([at, step]);
+      const alias = joins.get(way)?.alias ?? `l${joins.size}`;
+      const target = stepRowsSql(step, rowsOf(step.table));
+      joins.set(way, { alias, join: `LEFT JOIN ${target} ${alias} ON ${linksToSql(step, at, alias)}` });
+      at = alias;
+    }
+    const [value] = fieldsSql(path.field ? [path.field] : (path.steps.at(-1)?.key ?? []), at);
+    return `${path.field ? value : `(${value} IS NOT NULL)::BIGINT`} AS ${quoteIdentifier(linkedField(path))}`;
+  });
+  return `SELECT ${['r.*', ...new Set(columns)].join(', ')} FROM ${rows} r ${Array.from(joins.values(), ({ join }) => join).join(' ')}`;
+};
+
+/** Throws ImportError KeyNotUnique. Its message reaches logs, so it quotes no value. */
+export const assertUniqueKey = async (
+  sql: Sql,
+  { name, key, withoutPeople }: StoredTable,
+  rows: string,
+  advice = 'correct the rows, or add to the key what tells them apart',
+): Promise<void> => {
+  if (!key) return;
+  const fields = fieldsSql(key.fields);
+  const [found] = await sql.rows(
+    `SELECT count(*) AS repeated, count(*) FILTER (is_shared) AS shared FROM (
+       SELECT ${withoutPeople ? 'false' : 'min(subject) <> max(subject)'} AS is_shared FROM ${rows}
+       WHERE ${fields.map((field) => `${field} IS NOT NULL`).join(' AND ')} GROUP BY ${fields.join(', ')} HAVING count(*) > 1)`,
+  );
+  const repeated = Number(found?.['repeated']);
+  const shared = Number(found?.['shared']);
+  if (repeated === 0) return;
+  const fault =
+    shared > 0
+      ? `${shared} of its values would lead to two people`
+      : `${repeated} of its values would have several rows`;
+  throw new ImportError('KeyNotUnique', `${key.columns.join(', ')} is the key of ${name}, and ${fault}; ${advice}`);
+};
+
+/** Gives `most`, the largest number of rows that agree in these values. */
+export const mostMatchesSql = (values: readonly string[], rows: string): string =>
+  `SELECT coalesce(max(n), 0) AS most FROM (SELECT count(*) AS n FROM ${rows} r
+     WHERE ${values.map((value) => `${value} IS NOT NULL`).join(' AND ')} GROUP BY ${values.join()})`;
+
+/** A join would miss the matches beyond a link's limit. Throws ImportError TooManyMatches. */
+export const assertMatchLimits = async (sql: Sql, { name, links }: StoredTable, rows: string): Promise<void> => {
+  for (const { columns, fields, maxMatches } of links) {
+    if (!maxMatches) continue;
+    const [found] = await sql.rows(mostMatchesSql(fieldsSql(fields), rows));
+    const most = Number(found?.['most']);
+    if (most > maxMatches)
+      throw new ImportError(
+        'TooManyMatches',
+        `${most} rows of ${name} would share one ${columns.join(', ')}, and its link has maxMatches: ${maxMatches}; raise that in the table file, or leave rows out by mapping.where`,
+      );
+  }
+};

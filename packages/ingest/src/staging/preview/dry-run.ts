@@ -1,0 +1,125 @@
+/** `import --check`, in a Vault or the plugin: stages a file as an import would, and drops it. */
+import { storedTables } from '@scs/protocol/catalogue';
+import type { ConsentMapping, Mapping } from '@scs/protocol/resources';
+import {
+  checkConsentFile,
+  checkFile,
+  hasOneRowPerSubject,
+  SHOWN_RECORDS,
+  type ConsentTrial,
+  type DryRunResult,
+  type FileCheck,
+  type MappingPreset,
+  type Progress,
+  type ProposalTarget,
+} from '../../index.ts';
+import type { Sql } from '../database/sql.ts';
+import { assertMatchLimits, assertUniqueKey } from '../links/link-sql.ts';
+import { consentStaging, type ConsentReading } from '../consents/consent-staging.ts';
+import { deletedSql } from '../cells/inputs.ts';
+import { columnOf, namesPeople, wholeKeySql } from '../rows/staged-rows.ts';
+import { repeatedKeys } from '../rows/repeated-keys.ts';
+import { secondRowIn } from '../rows/second-row.ts';
+import { stage, type StagedFile, type StagingRules } from '../stage.ts';
+import { firstRows, withTable, type FileTable, type ImportFile, type TableHost, type TableRequest } from '../table.ts';
+import { proposeMapping } from './proposal.ts';
+
+/** A file, and the place where it is checked. */
+export interface DryRun {
+  readonly host: TableHost;
+  readonly file: ImportFile;
+  readonly name: string;
+  readonly say: Progress;
+  /** Gives the work on `table` a connection that may make temporary tables. */
+  readonly connected: <T>(work: (sql: Sql) => Promise<T>, table: FileTable) => Promise<T>;
+  /** Names the subjects. `rows` is the SQL of the rows that would count. */
+  readonly identify: (sql: Sql, staged: StagedFile) => Promise<{ readonly staged: StagedFile; readonly rows: string }>;
+}
+export interface RecordCheck extends ProposalTarget, Pick<FileCheck, 'mapping' | 'preset' | 'onResult' | 'postgres'> {
+  readonly rulesOf: (mapping: Mapping) => StagingRules;
+}
+
+const reading = <T>(
+  { host, file, name, say, connected }: DryRun,
+  rules: TableRequest['rules'],
+  work: (sql: Sql, table: FileTable) => Promise<T>,
+): Promise<T> => withTable(host, { file, name, rules }, say, (table) => connected((sql) => work(sql, table), table));
+const sampledFile = (run: DryRun) => ({
+  ...run.file,
+  name: run.name,
+  sampleParquet: () => reading(run, {}, firstRows),
+});
+
+/** Builds the SQL of the rows that become records, once `repeatedKeys` has run. */
+export const recordsSql = (rows: string, mapping: Mapping): string =>
+  `(FROM ${rows} ANTI JOIN repeats USING (number) WHERE NOT ${deletedSql(mapping)})`;
+
+const trialOf = async (
+  sql: Sql,
+  staged: StagedFile,
+  rows: string,
+  { mapping, catalogue, domain }: ProposalTarget & { readonly mapping: Mapping },
+): Promise<DryRunResult> => {
+  const first = await sql.rows(`SELECT COLUMNS(*)::VARCHAR FROM (FROM ${rows} ORDER BY number LIMIT ${SHOWN_RECORDS})`);
+  const keyed = staged.fields.some(({ name }) => name === 'key');
+  const repeated = keyed ? await repeatedKeys(sql, staged, rows, mapping) : { duplicates: 0, shared: undefined };
+  // The key's rules decide about its repeats and deletions.
+  const distinct = keyed
+    ? `(SELECT subject, min(number) AS number FROM ${rows} GROUP BY subject, ${wholeKeySql(staged)})`
+    : rows;
+  const secondRow =
+    hasOneRowPerSubject(catalogue, domain) && !mapping.deleted ? await secondRowIn(sql, distinct) : undefined;
+  const table = storedTables(catalogue).find(({ name }) => name === domain);
+  if (table?.key) await assertUniqueKey(sql, table, recordsSql(rows, mapping));
+  if (table) await assertMatchLimits(sql, table, recordsSql(rows, mapping));
+  const records = first.map(({ subject, ...values }) => (namesPeople(staged.fields) ? { subject, ...values } : values));
+  const key = columnOf(staged, 'key');
+  return {
+    ...staged,
+    ...repeated,
+    key,
+    secondRow,
+    rows: Number(staged.rows),
+    records: records as DryRunResult['records'],
+  };
+};
+
+/** Throws the ImportError with which an import would refuse the file. */
+export const dryRunRecords = (run: DryRun, check: RecordCheck): Promise<void> => {
+  const propose = (settings: MappingPreset) =>
+    reading(run, settings, (sql, table) =>
+      proposeMapping(sql, { path: run.name || 'the file', table, settings }, check),
+    );
+  const attempt = (mapping: Mapping): Promise<DryRunResult> => {
+    const rules = check.rulesOf(mapping);
+    return reading(run, rules, async (sql, table) => {
+      const { staged, rows } = await run.identify(sql, await stage(sql, table, rules));
+      return trialOf(sql, staged, rows, { ...check, mapping });
+    });
+  };
+  return checkFile({ ...sampledFile(run), ...check, propose, attempt }, run.say);
+};
+
+const consentTrialOf = async (sql: Sql, { losses, notes }: StagedFile, rows: string): Promise<ConsentTrial> => {
+  const counts = await sql.rows(`SELECT usage, state, count(*)::DOUBLE AS rows FROM ${rows} GROUP BY ALL`);
+  const first = await sql.rows(
+    `SELECT [subject, usage, state, strftime(timezone('UTC', time), '%Y-%m-%dT%H:%M:%SZ')] AS cells FROM ${rows} ORDER BY number, usage LIMIT ${SHOWN_RECORDS}`,
+  );
+  return {
+    counts: counts as ConsentTrial['counts'],
+    first: first.map((row) => row['cells'] as string[]),
+    losses,
+    notes,
+  };
+};
+/** Throws the ImportError with which an import would refuse the file. */
+export const dryRunConsents = (run: DryRun, { mapping, timeZone }: ConsentReading): Promise<void> => {
+  const attempt = (chosen: ConsentMapping): Promise<ConsentTrial> => {
+    const staging = consentStaging(Date.now(), { mapping: chosen, timeZone });
+    return reading(run, staging.rules, async (sql, table) => {
+      const { staged, rows } = await run.identify(sql, await staging.stage(sql, table));
+      return consentTrialOf(sql, staged, rows);
+    });
+  };
+  return checkConsentFile({ ...sampledFile(run), mapping, timeZone, attempt }, run.say);
+};

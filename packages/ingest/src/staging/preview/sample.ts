@@ -1,0 +1,329 @@
+/** Copies a sample of a table's files into DuckDB, and summarizes each column of it. */
+import {
+  columnFinder,
+  examplesOf,
+  habitsOf,
+  INSTANT_TYPE,
+  MARKERS,
+  normalizeName,
+  type Habits,
+  type MappedAttribute,
+  type MappingPreset,
+  type Profile,
+} from '../../index.ts';
+import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
+import { quoteLiteral } from '../database/quoting.ts';
+import type { Row, Sql } from '../database/sql.ts';
+import { normalizeNameSql } from '../name-sql.ts';
+import { asText, meantSql } from '../columns.ts';
+import { keptRows } from '../cells/inputs.ts';
+import type { FileTable, TableColumn } from '../table.ts';
+
+export interface SourceFile {
+  readonly path: string;
+  readonly table: FileTable;
+  readonly settings: MappingPreset;
+}
+export interface SourceColumn extends TableColumn {
+  /** Its entry in the file's settings. */
+  readonly given?: MappedAttribute | undefined;
+}
+interface SampledColumn {
+  /** A file may lack the column. */
+  readonly inFiles: readonly (SourceColumn | undefined)[];
+}
+interface Sampling {
+  readonly maxRows?: number;
+  /** Takes the first rows that have this column, which saves a pass over a long file. */
+  readonly firstWith?: SampledColumn | undefined;
+}
+export type Profiled<C> = C & { readonly profile: Profile };
+
+const MAX_ROWS = 200_000;
+const MAX_CELLS = 5_000_000;
+const MAX_SHAPES = 300;
+/** Twenty dates all but surely include a day above 12, which tells days from months. */
+const EXAMPLES = 20;
+const SAMPLE = 'inference_sample';
+/** Each different cell of each column and file, with its rows and people. */
+const TALLY = 'inference_tally';
+/** A value in one of so many rows is always in a profile, since it may be a code such as -99. */
+const FREQUENT_ONE_IN = 500;
+/** Every digit becomes a nine. DuckDB's `translate` takes several times as long. */
+const SHAPE = [0, 1, 2, 3, 4, 5, 6, 7, 8].reduce((text, digit) => `replace(${text}, '${digit}', '9')`, 'value');
+
+/** Returns the file's columns, each with its settings. */
+export const withSettings = ({ table, settings }: SourceFile): readonly SourceColumn[] => {
+  const find = columnFinder(table.columns);
+  const given = new Map(settings.attributes?.map((one) => [find(one.column)?.columns[0], one]));
+  return table.columns.map((column) => ({ ...column, given: given.get(column) }));
+};
+
+const textSql = ({ sql, type, given }: SourceColumn): string => {
+  const text =
+    type === INSTANT_TYPE
+      ? `coalesce(make_timestamp(epoch_us(${sql}))::VARCHAR || 'Z', ${sql}::VARCHAR)`
+      : asText(sql, type);
+  const values = [...(given?.values ?? []), ...(given?.missing ?? []).map((from) => ({ from, to: '' }))];
+  return values.length > 0 ? meantSql(normalizeNameSql(text), values, text) : text;
+};
+
+const profileOf = (values: readonly Row[] = [], shapes: readonly Row[] = []): Profile => ({
+  values: values.map(({ value, rows, by_file: byFile, people, one, other }) => ({
+    value: String(value),
+    rows: Number(rows),
+    rowsByFile: String(byFile).split(',').map(Number),
+    people: Number(people),
+    persons: [one as bigint, other as bigint],
+  })),
+  shapes: shapes.map(({ file, rows, examples }) => ({
+    file: Number(file),
+    rows: Number(rows),
+    examples: examples as readonly string[],
+  })),
+  rows: Number(shapes[0]?.['total'] ?? 0),
+  distinct: Number(shapes[0]?.['different'] ?? 0),
+  isShared: shapes[0]?.['shared'] === true,
+  longest: Number(shapes[0]?.['longest'] ?? 0),
+});
+
+export class Sample implements AsyncDisposable {
+  /** The number of sampled rows of each file. */
+  readonly rows: number[] = [];
+  isWhole = true;
+  readonly #sql: Pick<Sql, 'rows'>;
+  readonly #files: readonly SourceFile[];
+  readonly #columns: readonly SampledColumn[];
+  #people = 'count(*)';
+  readonly #totals: number[] = [];
+  #tallied: { readonly subject: SampledColumn; readonly enough: number } | undefined;
+
+  private constructor(sql: Pick<Sql, 'rows'>, files: readonly SourceFile[], columns: readonly SampledColumn[]) {
+    this.#sql = sql;
+    this.#files = files;
+    this.#columns = columns;
+  }
+
+  /** The rows of a long file are chosen by their hashes, so its order does not matter. */
+  static async of(
+    sql: Pick<Sql, 'rows'>,
+    files: readonly SourceFile[],
+    columns: readonly SampledColumn[],
+    { maxRows = MAX_ROWS, firstWith }: Sampling = {},
+  ): Promise<Sample> {
+    const sample = new Sample(sql, files, columns);
+    const limit = Math.min(maxRows, Math.ceil(MAX_CELLS / columns.length));
+    await sql.rows(
+      `CREATE OR REPLACE TEMP TABLE ${SAMPLE} (file INT, person UBIGINT, ${columns.map((_, i) => `v${i} VARCHAR`).join()})`,
+    );
+    for (const [file, { table, settings }] of files.entries()) {
+      const { source, rows: stated } = keptRows(table, settings);
+      const own = columns.map(({ inFiles }) => inFiles[file]);
+      const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, NULL, ${own.map((column) => (column ? textSql(column) : 'NULL')).join()} FROM ${source}`;
+      const all = Number(stated ?? (await sample.#count(`SELECT count(*) FROM ${source}`)));
+      const every = Math.ceil(all / limit);
+      const filled = firstWith?.inFiles[file];
+      const chosen = filled
+        ? `WHERE ${filled.sql} IS NOT NULL LIMIT ${limit}`
+        : `WHERE hash(${own.map((column) => column?.sql ?? 'NULL').join()}) % ${every} = 0 LIMIT ${2 * limit}`;
+      const rows = every > 1 ? await sample.#count(`${insert} ${chosen}`) : await sample.#count(insert);
+      // A long file that repeats a few rows may have none among the chosen.
+      sample.rows.push(rows > 0 ? rows : await sample.#count(`${insert} LIMIT ${limit}`));
+      sample.#totals.push(all);
+      sample.isWhole &&= every <= 1;
+    }
+    return sample;
+  }
+
+  async #count(statement: string): Promise<number> {
+    const [row = {}] = await this.#sql.rows(statement);
+    return Number(Object.values(row)[0]);
+  }
+
+  #place({ inFiles }: SampledColumn): number {
+    return this.#columns.findIndex((column) => column.inFiles === inFiles);
+  }
+
+  #cell(column: SampledColumn): string {
+    return `v${this.#place(column)}`;
+  }
+
+  #isPresent(text: string): string {
+    const lists = this.#files.map(({ settings: { missing = MARKERS } }) =>
+      ['', ...missing].map(normalizeName).map(quoteLiteral),
+    );
+    return `CASE file ${lists.map((list, i) => `WHEN ${i} THEN NOT list_contains([${list.join()}], ${text})`).join(' ')} END`;
+  }
+
+  /**
+   * Profiles count people by this column from now on, in place of rows. Names that differ in case
+   * or padding, or lie in two files, are one person, so that no count is too high.
+   */
+  async countPeopleBy(subject: SampledColumn): Promise<{ readonly people: number; readonly hasOneRowEach: boolean }> {
+    const name = normalizeNameSql(this.#cell(subject));
+    await this.#sql.rows(`DELETE FROM ${SAMPLE} WHERE ${this.#isPresent(name)} IS NOT TRUE`);
+    const named = await this.#count(`UPDATE ${SAMPLE} SET person = hash(lower(${name}))`);
+    const people = await this.#count(`SELECT count(DISTINCT person) FROM ${SAMPLE}`);
+    if (people === named) return { people, hasOneRowEach: true };
+    this.#people = 'count(DISTINCT person)';
+    return {
+      people,
+      hasOneRowEach: named === (await this.#count(`SELECT count(DISTINCT (file, person)) FROM ${SAMPLE}`)),
+    };
+  }
+
+  /** The cells of these columns in all rows of a file that have a person. */
+  #allCells(file: number, subject: SampledColumn, columns: readonly SampledColumn[]): string {
+    const { table, settings } = this.#files[file]!;
+    const textOf = ({ inFiles }: SampledColumn): string => (inFiles[file] ? textSql(inFiles[file]) : 'NULL::VARCHAR');
+    const own = subject.inFiles[file];
+    const text = textOf(subject);
+    // Trimming and comparing each row's name would take as long as all the rest.
+    const [name, person, isNamed] =
+      own?.type === 'BIGINT' && !own.given
+        ? [own.sql, 'hash(name)', 'name IS NOT NULL']
+        : [`if(contains(${text}, ' '), trim(${text}), ${text})`, 'hash(lower(name))', this.#isPresent('name')];
+    return `SELECT person, unnest([${columns.map((column) => this.#place(column)).join()}]) AS place, unnest(cells) AS cell FROM (
+      SELECT ${person} AS person, cells FROM (
+        SELECT ${file} AS file, ${name} AS name, [${columns.map(textOf).join()}] AS cells
+        FROM ${keptRows(table, settings).source}) WHERE ${isNamed})`;
+  }
+
+  /**
+   * Profiles of these columns follow all rows from now on, so they miss no value. Their counts of
+   * people are lower bounds, which tell whether a listable value has `enough` people.
+   */
+  async countAllRows(subject: SampledColumn, columns: readonly SampledColumn[], enough: number): Promise<void> {
+    for (const file of this.#files.keys())
+      await this.#sql.rows(
+        `${file === 0 ? `CREATE OR REPLACE TEMP TABLE ${TALLY} AS` : `INSERT INTO ${TALLY}`}
+         SELECT ${file} AS file, * EXCLUDE (cell), ${normalizeNameSql('cell')} AS value FROM (
+           SELECT place, cell, count(*) AS n, min(person) AS one, max(person) AS other, bit_or(1::UBIGINT << (person % 63)) AS seen
+           FROM (${this.#allCells(file, subject, [subject, ...columns])}) GROUP BY ALL
+           HAVING place <> ${this.#place(subject)} OR count(*) > 1)`,
+      );
+    this.#tallied = { subject, enough };
+    this.rows.splice(0, Infinity, ...this.#totals);
+    this.isWhole = true;
+  }
+
+  /** Two people may share a bit of `seen`, so a value just below the limit is counted again. */
+  async #recounted(column: SampledColumn, values: readonly Row[] = []): Promise<readonly Row[]> {
+    if (!this.#tallied || values.length > MAX_LISTED_VALUES) return values;
+    const { subject, enough } = this.#tallied;
+    const doubtful = values
+      .filter(({ rows, people }) => Number(rows) >= enough && Number(people) < enough && 2 * Number(people) >= enough)
+      .map(({ digest }) => String(digest));
+    if (doubtful.length === 0) return values;
+    const cells = this.#files.map((_, file) => this.#allCells(file, subject, [column])).join(' UNION ALL ');
+    const exact = await this.#sql.rows(
+      `SELECT hash(${normalizeNameSql('cell')}) AS digest, count(DISTINCT person) AS people FROM (${cells})
+         WHERE digest IN (${doubtful.join()}) GROUP BY 1`,
+    );
+    return values.map((row) => ({ ...row, ...exact.find(({ digest }) => digest === row['digest']) }));
+  }
+
+  /** The rows of the people who have most, in falling order. It follows the whole files. */
+  async mostRowsBy(subject: SampledColumn, people: number): Promise<number[]> {
+    const counts = this.#tallied
+      ? [`SELECT file, value AS name, n FROM ${TALLY} WHERE place = ${this.#place(subject)}`]
+      : this.#files.map(
+          ({ table, settings }, file) =>
+            `SELECT ${file} AS file, ${normalizeNameSql('cell')} AS name, n FROM (
+           SELECT ${textSql(subject.inFiles[file]!)} AS cell, count(*) AS n FROM ${keptRows(table, settings).source} GROUP BY 1)`,
+        );
+    const rows = await this.#sql.rows(
+      `SELECT max(n) AS most FROM (${counts.join(' UNION ALL ')}) WHERE ${this.#isPresent('name')}
+         GROUP BY lower(name) ORDER BY most DESC LIMIT ${people}`,
+    );
+    // The tally leaves out the people with one row, who may be millions.
+    return Array.from({ length: this.#tallied ? people : rows.length }, (_, i) => Number(rows[i]?.['most'] ?? 1));
+  }
+
+  /** The columns of a short file share their queries, each of which takes milliseconds to plan. */
+  async profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
+    const atOnce = Math.ceil(MAX_ROWS / this.rows.reduce((sum, rows) => sum + rows, 1));
+    const profiled: Profiled<C>[] = [];
+    for (let first = 0; first < columns.length; first += atOnce)
+      profiled.push(...(await this.#profiled(columns.slice(first, first + atOnce))));
+    return profiled;
+  }
+
+  async #profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
+    const places = columns.map((column) => this.#place(column));
+    const all = this.#tallied
+      ? `FROM ${TALLY} WHERE place IN (${places.join()})`
+      : `SELECT *, ${normalizeNameSql('cell')} AS value, 1 AS n, person AS one, person AS other FROM (
+          SELECT file, coalesce(person, rowid::UBIGINT) AS person, unnest([${places.join()}]) AS place,
+            unnest([${columns.map((column) => this.#cell(column)).join()}]) AS cell FROM ${SAMPLE})`;
+    const cells = `FROM (${all}) WHERE ${this.#isPresent('value')}`;
+    const byColumn = async (select: string, order: string, limit: number) => {
+      const first =
+        columns.length > 1
+          ? `QUALIFY row_number() OVER (PARTITION BY place ORDER BY ${order}) <= ${limit} ORDER BY ${order}`
+          : `ORDER BY ${order} LIMIT ${limit}`;
+      return Map.groupBy(await this.#sql.rows(`FROM (${select}) ${first}`), ({ place }) => Number(place));
+    };
+    const frequent = this.rows.reduce((sum, rows) => sum + rows) / FREQUENT_ONE_IN;
+    const values = await byColumn(
+      `SELECT place::INT AS place, value, hash(value) AS digest, sum(n)::INT AS rows, min(one) AS one, max(other) AS other,
+         ${this.#tallied ? 'bit_count(bit_or(seen)::BIGINT)' : this.#people}::INT AS people,
+         concat_ws(',', ${this.rows.map((_, i) => `sum(if(file = ${i}, n, 0))`).join()}) AS by_file ${cells} GROUP BY 1, 2`,
+      this.#tallied
+        ? `if(rows > ${frequent}, rows, 0) DESC, least(people, ${this.#tallied.enough}) DESC, digest`
+        : 'people DESC, digest',
+      MAX_LISTED_VALUES + 1,
+    );
+    // Nearly every free text has a shape of its own, and DuckDB can't spill lists of examples to
+    // disk. So the commonest shapes are chosen first, and only they get examples.
+    const shapes = await byColumn(
+      `WITH counted AS MATERIALIZED (SELECT *, hash(${SHAPE}) AS shape FROM (
+         SELECT place, file, value, sum(n)::BIGINT AS n, min(one) < max(other) AS is_shared ${cells} GROUP BY ALL)),
+       totals AS (SELECT place, sum(n) AS total, count(*) AS different, max(length(value)) AS longest,
+         bool_or(is_shared) AS shared FROM counted GROUP BY place),
+       commonest AS (FROM (SELECT place, file, shape, sum(n)::INT AS rows, min(value) AS lowest FROM counted GROUP BY ALL)
+         QUALIFY row_number() OVER (PARTITION BY place ORDER BY rows DESC, lowest) <= ${MAX_SHAPES})
+       FROM totals JOIN (
+         SELECT place, file, shape, rows, [min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES}) AS examples
+         FROM counted JOIN commonest USING (place, file, shape) GROUP BY ALL) USING (place)`,
+      'rows DESC, examples[1]',
+      MAX_SHAPES,
+    );
+    const profiled: Profiled<C>[] = [];
+    for (const column of columns) {
+      const place = this.#place(column);
+      profiled.push({
+        ...column,
+        profile: profileOf(await this.#recounted(column, values.get(place)), shapes.get(place)),
+      });
+    }
+    return profiled;
+  }
+
+  /** Examples of the numbers and dates in columns that get no profile. */
+  async someCells(file: number, columns: readonly SampledColumn[]): Promise<string[]> {
+    const texts = columns
+      .filter(({ inFiles }) => inFiles[file]?.type === 'VARCHAR')
+      .map((column) => this.#cell(column));
+    if (texts.length === 0) return [];
+    const rows = await this.#sql.rows(
+      `SELECT DISTINCT trim(cell) AS cell FROM (SELECT unnest([${texts.join()}]) AS cell FROM (
+         FROM ${SAMPLE} WHERE file = ${file} ORDER BY hash(rowid) LIMIT ${10 * EXAMPLES})) WHERE regexp_matches(cell, '[0-9][-/.,][0-9]')`,
+    );
+    return rows.map(({ cell }) => String(cell));
+  }
+
+  habitsOf(file: number, columns: readonly Profiled<SampledColumn>[], cells: readonly string[] = []): Habits {
+    const { table, settings } = this.#files[file]!;
+    const texts = columns.filter(({ inFiles }) => inFiles[file]?.type === 'VARCHAR');
+    return habitsOf(
+      [...cells, ...texts.flatMap(({ profile }) => examplesOf(profile, file))],
+      table.delimiter,
+      settings,
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const table of [SAMPLE, TALLY]) await this.#sql.rows(`DROP TABLE IF EXISTS ${table}`);
+  }
+}

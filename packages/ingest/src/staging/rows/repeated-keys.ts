@@ -1,0 +1,43 @@
+/** Finds the rows of one file that share a key. */
+import type { DryRunResult } from '../../index.ts';
+import type { Mapping } from '@scs/protocol/resources';
+import { deletedSql } from '../cells/inputs.ts';
+import { attributesOf, wholeKeySql } from './staged-rows.ts';
+import type { StagedFile } from '../stage.ts';
+import type { Sql } from '../database/sql.ts';
+
+export type ChangeRule = NonNullable<Mapping['changed']>;
+/**
+ * Creates the table `repeats` (number, differs) of the rows that another row of the file makes
+ * needless. A deletion voids the rows before it. `rows` has `number`, `deleted` and the columns of
+ * `key` and `values`. Returns the first row that differs from the one which stays.
+ */
+export const findRepeats = async (
+  sql: Sql,
+  rows: string,
+  { key, values, rule }: { readonly key: string; readonly values: string; readonly rule: ChangeRule },
+): Promise<number | undefined> => {
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE repeats AS
+       SELECT number, NOT deleted AND NOT deleted_later AND content <> first_value(content) OVER same AS differs FROM (
+         SELECT *, coalesce(number < max(number) FILTER (deleted) OVER (PARTITION BY ${key}), false) AS deleted_later, hash(${values}) AS content
+         FROM ${rows} SEMI JOIN (SELECT ${key} FROM ${rows} GROUP BY ALL HAVING count(*) > 1) USING (${key}))
+       WINDOW same AS (PARTITION BY ${key}, deleted, deleted_later ${rule === 'add' ? ', content' : ''} ORDER BY number ${rule === 'replace' ? 'DESC' : ''})
+       QUALIFY row_number() OVER same > 1 OR deleted_later`,
+  );
+  const [row] = await sql.rows('SELECT min(number) AS first FROM repeats WHERE differs');
+  return row!['first'] === null ? undefined : Number(row!['first']);
+};
+
+/** Counts the staged rows that an import would drop as repeats within the file, for a check. */
+export const repeatedKeys = async (
+  sql: Sql,
+  staged: StagedFile,
+  source: string,
+  mapping: Mapping,
+): Promise<Pick<DryRunResult, 'duplicates' | 'shared'>> => {
+  const values = attributesOf(staged).join(', ');
+  const rows = `(SELECT number, subject, ${wholeKeySql(staged)} AS whole, ${deletedSql(mapping)} AS deleted, ${values} FROM ${source})`;
+  const shared = await findRepeats(sql, rows, { key: 'subject, whole', values, rule: mapping.changed ?? 'refuse' });
+  return { duplicates: Number(await sql.countRows('repeats')), shared };
+};

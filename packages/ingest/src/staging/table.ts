@@ -1,0 +1,267 @@
+/** Exposes a file as an SQL table, with DuckDB's auto-detection turned off. */
+import { randomUUID } from 'node:crypto';
+import { rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Mapping } from '@scs/protocol/resources';
+import {
+  bytesReading,
+  CONTROL_CHARACTER,
+  foldColumnName,
+  ImportError,
+  inspectParquet,
+  INSTANT_TYPE,
+  LOGGED,
+  MAX_ROW_LENGTH,
+  partitionsOf,
+  RowError,
+  SAMPLE_ROWS,
+  textRows,
+  unreadableFileError,
+  wantedColumns,
+  type FileColumn,
+  type FileFormat,
+  type FileRows,
+  type FirstRows,
+  type ImportField,
+  type Progress,
+} from '../index.ts';
+import { quoteIdentifier, quoteLiteral } from './database/quoting.ts';
+import { storageFullError, StoreError } from './database/store-error.ts';
+import type { Row, Sql } from './database/sql.ts';
+import { withComputed, type Computing } from './computed/columns.ts';
+import { inputsOfComputed } from './computed/syntax.ts';
+import type { FileTable, TableColumn } from './file-table.ts';
+import { countStrictCsv, rewriteAsStrictCsv } from './plain-csv.ts';
+
+export type { FileTable, TableColumn };
+
+export interface ImportFile {
+  readonly path: string;
+  readonly format: FileFormat;
+  /** A text file's encoding, which overrides the mapping's. */
+  readonly encoding?: string | undefined;
+}
+/** The parts of a Vault's store that reading a file needs. A trial has its own. */
+export interface TableHost {
+  readonly database: { read<T>(work: (sql: Sql) => Promise<T>): Promise<T> };
+  /** A file that DuckDB can't read as it is gets a copy in this folder. */
+  readonly folders: { readonly incoming: string };
+  hasFreeSpace(): Promise<boolean>;
+}
+
+export const damaged = (format: FileFormat): ImportError => unreadableFileError(format, 'it is cut short or damaged');
+/** Matches errors that the file did not cause: a full disk, no memory or a broken store. */
+const STORE_FAILURE =
+  /No space left|out of disk space|Out of Memory Error|FATAL Error|has been invalidated|INTERNAL Error|Constraint Error/i;
+/** DuckDB's errors about files that are whole. */
+const UNREADABLE = [
+  [/UTF-?8/, 'a column that is read as text is not in UTF-8'],
+  [/\bencrypted\b/i, 'it is encrypted; export it without'],
+  [/Unsupported compression codec/, "it has a codec that a Vault can't read; write it with SNAPPY or ZSTD"],
+  [/Unsupported page encoding/, "it has an encoding that a Vault can't read; write it as Parquet 1.0"],
+  [/^Not implemented Error/, "it is damaged, or has a type that a Vault can't read; export the needed columns alone"],
+] as const;
+/**
+ * Runs `work`, which reads the file. DuckDB's parse errors may quote the data, so they are replaced
+ * by ImportError FormatInvalid.
+ */
+export const withFormatErrors = async <T>(
+  { format }: { readonly format: FileFormat },
+  work: () => Promise<T>,
+): Promise<T> => {
+  try {
+    return await work();
+  } catch (error) {
+    const message = error instanceof Error ? error.message : '';
+    if (error instanceof ImportError || error instanceof StoreError || STORE_FAILURE.test(message)) throw error;
+    const [, why] = UNREADABLE.find(([sign]) => sign.test(message)) ?? [];
+    throw why === undefined ? damaged(format) : unreadableFileError(format, why);
+  }
+};
+
+const ROW_NUMBER_SQL = 'row_number() OVER ()';
+/** Escapes glob characters, or DuckDB would match `sales[1].csv` to `sales1.csv`. */
+const fileSql = (path: string): string => quoteLiteral(path.replaceAll(/[*?[]/g, '[$&]'));
+
+type Ask = (select: string) => Promise<readonly Row[]>;
+/**
+ * Lists the columns of `source`, or the fields of `parent`. A structure is followed by its fields.
+ */
+const columnsIn = async (ask: Ask, source: string, parent?: TableColumn): Promise<readonly TableColumn[]> => {
+  const columns: TableColumn[] = [];
+  for (const row of await ask(`DESCRIBE SELECT ${parent ? `unnest(${parent.sql})` : '*'} FROM ${source}`)) {
+    const [name, type] = [String(row['column_name']), String(row['column_type'])];
+    const column = parent
+      ? { name: `${parent.name}.${name}`, type, sql: `${parent.sql}[${quoteLiteral(name)}]`, isInner: true }
+      : { name, type, sql: quoteIdentifier(name) };
+    columns.push(column, ...(/^STRUCT.*\)$/s.test(type) ? await columnsIn(ask, source, column) : []));
+  }
+  return columns.filter(({ name, isInner }) => !isInner || !columns.some((own) => !own.isInner && own.name === name));
+};
+const withBytesRead = async (ask: Ask, source: string, column: TableColumn): Promise<TableColumn> => {
+  const { sql, name } = column;
+  const [row] = await ask(
+    `SELECT count(try(decode(${sql}))) = count(${sql}) AS utf8, min(octet_length(${sql})) AS least, max(octet_length(${sql})) AS most,
+       bool_or(regexp_matches(try(decode(${sql})), '${CONTROL_CHARACTER}')) AS controls FROM ${source}`,
+  );
+  const [least, most] = [Number(row!['least']), Number(row!['most'])];
+  const values = { isUtf8: row!['utf8'] === true, hasControls: row!['controls'] === true, least, most };
+  const { isHex, ...reading } = bytesReading(name, values);
+  return { ...column, ...reading, sql: isHex ? `lower(hex(${sql}))` : `try(decode(${sql}))` };
+};
+
+/** Without `wanted` names, all columns will be read. Throws ImportError. */
+const parquetTable = async (store: TableHost, path: string, wanted?: readonly string[]): Promise<FileTable> => {
+  const [format, facts] = ['parquet', await inspectParquet(path)] as const;
+  const source = `read_parquet(${fileSql(path)}, hive_partitioning = false)`;
+  const ask: Ask = (select) => store.database.read((sql) => withFormatErrors({ format }, () => sql.rows(select)));
+  const columns: TableColumn[] = [];
+  for (const described of await columnsIn(ask, source)) {
+    const column = { ...described, ...facts.columns.get(described.name) };
+    const isRead = !column.problem && (wanted?.map(foldColumnName).includes(foldColumnName(column.name)) ?? true);
+    columns.push(isRead && column.type === 'BLOB' ? await withBytesRead(ask, source, column) : column);
+  }
+  const [stated] = await ask(`SELECT num_rows FROM parquet_file_metadata(${fileSql(path)})`);
+  // Parquet's own row numbers allow parallel reads, unless a column of the same name hides them.
+  const number = columns.some(({ name }) => foldColumnName(name) === 'file_row_number')
+    ? ROW_NUMBER_SQL
+    : 'file_row_number + 1';
+  return { format, source, number, rows: stated!['num_rows'] as bigint, columns, shape: '', notes: facts.notes };
+};
+/** `path` has the rows as strict CSV. */
+const csvTable = (path: string, delimiter: string, format: FileFormat, rows: FileRows): FileTable => {
+  const columns = rows.columns.map((column, i) => ({ ...column, sql: `c${i}` }));
+  const source = `read_csv(${fileSql(path)}, header = true, auto_detect = false, columns = {${columns.map(({ sql, type }) => `${sql}: '${type}'`).join(', ')}},
+    delim = ${quoteLiteral(delimiter)}, quote = '"', escape = '"', strict_mode = true, compression = 'none', hive_partitioning = false, max_line_size = ${MAX_ROW_LENGTH})`;
+  return {
+    format,
+    source,
+    number: ROW_NUMBER_SQL,
+    columns,
+    shape: rows.shape,
+    delimiter: rows.layout?.delimiter,
+    notes: rows.notes,
+  };
+};
+const partitioned = (table: FileTable, name: string): FileTable => {
+  const more = partitionsOf(name).filter(
+    ([column]) => !table.columns.some((own) => foldColumnName(own.name) === foldColumnName(column)),
+  );
+  return {
+    ...table,
+    columns: [
+      ...table.columns,
+      ...more.map(([column, value]) => ({ name: column, type: 'VARCHAR', sql: quoteLiteral(value) })),
+    ],
+  };
+};
+/** SQL knows only row numbers, so the line of an invalid cell is looked up afterwards. */
+const withLine = async (error: unknown, file: FileRows): Promise<unknown> => {
+  if (!(error instanceof RowError)) return error;
+  for await (const rows of file.batches()) {
+    const found = rows.find(({ row }) => row === error.fault.row);
+    if (found) return new RowError(error.code, { ...error.fault, line: found.line });
+  }
+  return error;
+};
+
+export interface TableRequest {
+  readonly file: ImportFile;
+  /** The file's display name, including its folders. */
+  readonly name: string;
+  /** Sees a file's columns before its rows are read, and may refuse it. */
+  readonly onColumns?: (columns: readonly FileColumn[]) => void;
+  /** Takes the fault of each CSV row of another width, which is then skipped. */
+  readonly onRaggedRow?: ((fault: ImportError) => void) | undefined;
+  /** Without `expected`, any column may be read. */
+  readonly rules: { readonly expected?: readonly ImportField[] } & Pick<Mapping, 'csv' | 'sheet'> & Computing;
+}
+export interface OpenTable {
+  readonly table: FileTable;
+  /** Adds the line of the file to an error that names a row. */
+  readonly located: (error: unknown) => Promise<unknown>;
+  readonly close: () => Promise<void>;
+}
+const CHUNKS_PER_PROGRESS_LINE = 400;
+const openFile = async (
+  store: TableHost,
+  { file, name, rules, onColumns, onRaggedRow }: TableRequest,
+  inputs: readonly string[],
+  progress: Progress,
+): Promise<OpenTable> => {
+  const { path, format, encoding = rules.csv?.encoding } = file;
+  const wanted = rules.expected && [...new Set([...wantedColumns(rules.expected), ...inputs])];
+  if (format === 'parquet') {
+    const table = partitioned(await parquetTable(store, path, wanted), name);
+    onColumns?.(table.columns);
+    return { table, located: (error) => Promise.resolve(error), close: () => Promise.resolve() };
+  }
+  const reading = { csv: { ...rules.csv, encoding }, sheet: rules.sheet };
+  const rows = await textRows({ path, format }, wanted ?? [], reading, onRaggedRow);
+  onColumns?.(rows.columns);
+  const copy = join(store.folders.incoming, randomUUID());
+  const opened = (csv: string, delimiter: string, count?: number): OpenTable => ({
+    table: partitioned({ ...csvTable(csv, delimiter, format, rows), ...(count && { rows: BigInt(count) }) }, name),
+    located: (error) => withLine(error, rows),
+    close: () => rm(copy, { force: true }),
+  });
+  let pieces = 0;
+  let copied = 0;
+  const between = async (more: number): Promise<void> => {
+    copied += more;
+    if (!(await store.hasFreeSpace())) throw storageFullError();
+    if (++pieces % CHUNKS_PER_PROGRESS_LINE === 0) progress('still reading the file', LOGGED);
+  };
+  try {
+    const { layout } = rows;
+    const count = layout && (await countStrictCsv(path, layout));
+    if (layout && count !== undefined) return opened(path, layout.delimiter, count);
+    await writeFile(copy, rewriteAsStrictCsv(rows, between), { mode: 0o600 });
+    return opened(copy, ',', copied);
+  } catch (error) {
+    await rm(copy, { force: true });
+    throw await withLine(error, rows);
+  }
+};
+
+/** Throws ImportError, or StoreError if there is no space to rewrite the file as CSV. */
+export const openTable = async (store: TableHost, request: TableRequest, progress: Progress): Promise<OpenTable> => {
+  const { rules } = request;
+  if (!rules.computed?.length) return openFile(store, request, [], progress);
+  const inputs = await store.database.read((sql) => inputsOfComputed(sql, rules.computed));
+  const opened = await openFile(store, request, inputs, progress);
+  try {
+    return { ...opened, table: await store.database.read((sql) => withComputed(sql, opened.table, rules)) };
+  } catch (error) {
+    await opened.close();
+    throw error;
+  }
+};
+
+/** The table exists while `use` runs. Throws as `openTable` does. */
+export const withTable = async <T>(
+  store: TableHost,
+  request: TableRequest,
+  progress: Progress,
+  use: (table: FileTable) => Promise<T>,
+): Promise<T> => {
+  const { table, located, close } = await openTable(store, request, progress);
+  try {
+    return await use(table);
+  } catch (error) {
+    throw await located(error);
+  } finally {
+    await close();
+  }
+};
+
+const textOf = ({ sql, type, problem }: TableColumn): string => {
+  if (problem) return 'NULL';
+  return type === INSTANT_TYPE ? `timezone('UTC', ${sql}) || 'Z'` : `${sql}::VARCHAR`;
+};
+/** Returns the first rows as texts, from which a mapping is proposed. Throws ImportError. */
+export const firstRows = async (sql: Pick<Sql, 'rows'>, table: FileTable, count = SAMPLE_ROWS): Promise<FirstRows> => {
+  const select = `SELECT [${table.columns.map(textOf).join(', ')}] AS cells FROM ${table.source} LIMIT ${count}`;
+  const rows = await withFormatErrors(table, () => sql.rows(select));
+  return { columns: table.columns, rows: rows.map((row) => row['cells'] as FirstRows['rows'][number]) };
+};

@@ -1,0 +1,71 @@
+/** SQL that parses a timestamp. */
+import {
+  COMPACT_DAY,
+  COUNT,
+  formsOf,
+  INSTANT_TYPE,
+  ISO_TIME,
+  isTime,
+  NUMERIC_DATE_FORMATS,
+  NUMERIC_OFFSET,
+  OFFSET_AT_END,
+  offsetPatterns,
+  withoutOffset,
+  type ImportField,
+} from '../index.ts';
+import { quoteLiteral } from './database/quoting.ts';
+
+/** Most times are as 2024-03-01 21:30:00, which has no room for an offset. */
+const isPlainSql = (text: string): string => `${text} LIKE '_____________:__:__'`;
+export const offsetMicrosSql = (text: string): string => {
+  const part = (group: number): string => `regexp_extract(${text}, ${quoteLiteral(NUMERIC_OFFSET)}, ${group})`;
+  return `(${part(1)} || '60000000')::BIGINT * (60 * ${part(2)}::BIGINT + ('0' || ${part(3)})::BIGINT)`;
+};
+
+/** DuckDB reads a year of two digits as 1969 to 2068. `latestYear` moves that window. */
+export const strptimeSql = (text: string, format: string, latestYear: number | undefined): string => {
+  const local = withoutOffset(format) === format ? text : `regexp_replace(${text}, ${quoteLiteral(OFFSET_AT_END)}, '')`;
+  const attempts = formsOf(format).map(
+    (form) => `try_strptime(${local}, ${quoteLiteral(withoutOffset(form))})::TIMESTAMP`,
+  );
+  const time = `coalesce(${attempts.join(', ')})`;
+  return latestYear === undefined ? time : `(${time} - to_centuries(ceil((year(${time}) - ${latestYear}) / 100)::INT))`;
+};
+
+/**
+ * Returns a TIMESTAMP on the clock of the mapping's time zone, and a condition that holds if the
+ * cell is malformed. `text` is the cell as text.
+ */
+export const clockSql = (
+  { dateFormat, timeZone, latestYear }: ImportField,
+  { cell, text, type }: Readonly<Record<'cell' | 'text' | 'type', string>>,
+): readonly [value: string, misshapen: string] => {
+  const there = (instant: string): string => `try(timezone(${quoteLiteral(timeZone ?? 'UTC')}, ${instant}))`;
+  const differsFrom = (pattern: string): string => `NOT regexp_full_match(${text}, ${quoteLiteral(pattern)})`;
+  if (isTime(type)) return [type === INSTANT_TYPE ? there(cell) : `try_cast(${cell} AS TIMESTAMP)`, 'false'];
+  const counted = NUMERIC_DATE_FORMATS.get(dateFormat);
+  if (counted) {
+    const micros = `try(round((try_cast(${text} AS DOUBLE) - ${counted.zero}) * ${counted.unit})::BIGINT * 1000)`;
+    return [
+      counted.instant ? there(`make_timestamptz(${micros})`) : `try(make_timestamp(${micros}))`,
+      differsFrom(COUNT),
+    ];
+  }
+  const format = dateFormat ?? (type === 'VARCHAR' ? undefined : COMPACT_DAY);
+  const { utc, other } = timeZone === undefined || type !== 'VARCHAR' ? {} : offsetPatterns(format);
+  const moved = (clock: string): string => {
+    const when = (pattern: string | undefined, offset: string): string =>
+      pattern === undefined
+        ? ''
+        : `WHEN regexp_matches(${text}, ${quoteLiteral(pattern)}) THEN ${there(`make_timestamptz(epoch_us(${clock}) - ${offset})`)}`;
+    return utc === undefined ? clock : `CASE ${when(utc, '0')} ${when(other, offsetMicrosSql(text))} ELSE ${clock} END`;
+  };
+  if (format === undefined) {
+    const local = `try_cast(regexp_extract(${text}, '^.{10}(.[0-9]+:[0-9:.]+)?') AS TIMESTAMP)`;
+    return [
+      `CASE WHEN ${isPlainSql(text)} THEN try_cast(${text} AS TIMESTAMP) ELSE ${moved(local)} END`,
+      differsFrom(ISO_TIME),
+    ];
+  }
+  return [moved(strptimeSql(text, format, latestYear)), format === COMPACT_DAY ? `strlen(${text}) <> 8` : 'false'];
+};

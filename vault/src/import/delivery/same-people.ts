@@ -1,0 +1,52 @@
+/**
+ * Budgets, consents and erasures belong to a person's name (rules B5, C4). So a table keeps the
+ * expressions of its first import for the subject, and for the keys that lead to the subject.
+ */
+import { ImportError } from '@scs/ingest';
+import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
+import { normalForm, parseExpression, type StagedFile } from '@scs/ingest/staging';
+import type { Sql } from '../../store/database/database.ts';
+import { bindingExpressions, type NameExpressions } from '../../store/imports/name-expressions.ts';
+
+const namingFields = (catalogue: Catalogue, domain: string) => {
+  const tables = storedTables(catalogue);
+  const table = tables.find(({ name }) => name === domain);
+  const own = table?.owner?.fields ?? ['subject'];
+  const withKey = [...own, ...(table?.key?.fields ?? [])];
+  // A later vote may add a table whose rows find their person through this key.
+  return { saved: withKey, fixed: tables.some(({ owner }) => owner?.table === domain) ? withKey : own };
+};
+
+export const nameExpressionsOf = (catalogue: Catalogue, domain: string, staged: StagedFile): NameExpressions => {
+  const { saved } = namingFields(catalogue, domain);
+  return staged.computed.filter(({ field }) => saved.includes(field));
+};
+
+/** Returns the staged file. Throws ImportError SubjectExpressionChanged. */
+export const withSamePeople = async (
+  sql: Sql,
+  catalogue: Catalogue,
+  domain: string,
+  staged: StagedFile,
+): Promise<StagedFile> => {
+  const earlier = await bindingExpressions(sql, domain);
+  if (!earlier) return staged;
+  const { fixed } = namingFields(catalogue, domain);
+  for (const { name, from } of staged.fields.filter((field) => fixed.includes(field.name))) {
+    const before = earlier.find(({ field }) => field === name)?.sql;
+    const now = staged.computed.find(({ field }) => field === name)?.sql;
+    const formOf = async (text: string | undefined) =>
+      text && normalForm(await parseExpression(sql, { column: from, sql: text }));
+    if (before === now || (await formOf(before)) === (await formOf(now))) continue;
+    const role = name === 'subject' ? 'names' : 'leads to';
+    const advice =
+      before === undefined
+        ? 'read it as written, so remove it from mapping.computed, and repair it in the export'
+        : `computed it, so keep this in mapping.computed: ${before}`;
+    throw new ImportError(
+      'SubjectExpressionChanged',
+      `column ${from} ${role} the person, and another expression could give known people a new budget or undo an erasure; earlier imports of ${domain} ${advice}`,
+    );
+  }
+  return staged;
+};
