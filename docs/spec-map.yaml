@@ -322,13 +322,13 @@ S1:
     - protocol/src/catalogue/catalogue-problem.ts#catalogueFaults
     - protocol/src/rules/governance/catalogue-versions.ts#changeCatalogue
     - protocol/src/rules/resolution/derivation.ts#directPredicateOf
-    - vault/src/tasks/catalogues.ts#Catalogues
+    - vault/src/masters/catalogues.ts#Catalogues
   test:
     - protocol/src/rules/governance/tables.test.ts
     - protocol/src/rules/governance/catalogue-versions.test.ts
     - protocol/src/rules/resolution/derivation.test.ts
     - operator/src/master/projection/projection.test.ts
-    - vault/src/tasks/catalogues.test.ts
+    - vault/src/masters/catalogues.test.ts
     - cli/src/task/starter-catalogue.test.ts
 S2:
   says: >-
@@ -355,7 +355,7 @@ S3:
     - protocol/src/rules/governance/catalogue-versions.ts#changeCatalogue
     - protocol/src/rules/members/own-attributes.ts#updateOwnAttributes
     - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
-    - vault/src/tasks/checks/task-checks.ts#taskRefusal
+    - vault/src/permissions/task-checks.ts#taskRefusal
   test:
     - vault/src/import/local-attributes.test.ts
     - vault/src/import/own-attributes.test.ts
@@ -449,7 +449,7 @@ C1:
     - protocol/src/resources/vault-choice.ts#matchingVaults
     - vault/src/store/subjects/consents.ts#CONSENTING
     - protocol/src/rules/resolution/vault-selection.ts#selectVaults
-    - vault/src/tasks/checks/task-checks.ts#taskRefusal
+    - vault/src/permissions/task-checks.ts#taskRefusal
   test:
     - protocol/src/rules/budget/consent.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
@@ -512,9 +512,9 @@ C5:
   code:
     - vault/src/store/budget/study-totals.ts#studyProblem
     - vault/src/permissions/declared-access.ts#DeclaredAccess
-    - vault/src/tasks/live-manifest.ts#LiveManifest
+    - vault/src/permissions/live-manifest.ts#LiveManifest
     - protocol/src/rules/members/register-vault.ts#registerVault
-    - vault/src/tasks/checks/task-checks.ts#taskRefusal
+    - vault/src/permissions/task-checks.ts#taskRefusal
     - vault/src/store/budget/quotas.ts#quotaProblem
     - protocol/src/rules/permissions/submitter-rule.ts#ruleRefusal
     - protocol/src/rules/permissions/requests.ts#isCovered
@@ -528,7 +528,7 @@ C5:
     - vault/src/store/journaling/journal-copy.test.ts
     - test/sql/ruled-columns.test.ts
     - vault/src/permissions/declared-access.test.ts
-    - vault/src/tasks/live-manifest.test.ts
+    - vault/src/permissions/live-manifest.test.ts
 
 B1:
   says: >-
@@ -600,7 +600,7 @@ B4:
     which the Vault journals beforehand and opens for at most five runs.
   code:
     - protocol/src/rules/budget/odometer.ts#headroomFor
-    - vault/src/tasks/checks/task-checks.ts#taskRefusal
+    - vault/src/permissions/task-checks.ts#taskRefusal
     - protocol/src/core/size-class.ts#encodePadded
     - vault/src/tasks/reply-timing.ts#ReplyDelay
     - vault/src/store/suspensions.ts#Suspensions
@@ -699,10 +699,10 @@ B8:
     - vault/src/journal/folder-copy.ts#FolderCopy
     - vault/src/journal/bucket-copy.ts#BucketCopy
     - vault/src/backup/backup.ts#restoreBackup
-    - vault/src/tasks/checks/rollback-check.ts#nextJournalHead
+    - vault/src/masters/rollback-check.ts#nextJournalHead
   test:
     - vault/src/import/missing.test.ts
-    - vault/src/tasks/checks/rollback-check.test.ts
+    - vault/src/masters/rollback-check.test.ts
     - protocol/src/rules/members/register-vault.test.ts
     - protocol/src/rules/lying-proposer.test.ts
     - vault/src/store/journaling/journal-copy.test.ts
@@ -789,7 +789,7 @@ A4:
     its own clock. A pilot may name no chain; its tasks are then completed once they are verified.
   code:
     - protocol/src/rules/settlement/chainless.ts#completeAtOnce
-    - vault/src/tasks/pilot.ts#pilotRefusal
+    - vault/src/permissions/pilot.ts#pilotRefusal
     - vault/src/tasks/expiry.ts#endExpiredTasks
     - protocol/src/attestation/simulated-enclave.ts#attest
     - protocol/src/attestation/verify-attestation.ts#attestationFault
@@ -916,7 +916,7 @@ J2:
     - protocol/src/rules/joins/join-vaults.ts#selectJoinedVaults
     - protocol/src/rules/joins/withdrawal.ts#endWithdrawnJoins
     - protocol/src/resources/matching.ts#matchingRefusal
-    - vault/src/tasks/checks/task-checks.ts#joinRefusal
+    - vault/src/permissions/task-checks.ts#joinRefusal
     - vault/src/tasks/bind-join.ts#bindJoin
   test:
     - vault/src/tasks/bind-join.test.ts

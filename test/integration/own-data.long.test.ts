@@ -22,7 +22,7 @@ import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { socketPath, startAdmin, type AdminServices } from '@scs/vault/internal/admin/socket.ts';
-import { peekNextJournalHead } from '@scs/vault/internal/tasks/checks/rollback-check.ts';
+import { peekNextJournalHead } from '@scs/vault/internal/masters/rollback-check.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
 import { ensureKubectl } from '../../tools/cluster/cluster.ts';

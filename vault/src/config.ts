@@ -9,7 +9,7 @@ import { AGENT_KEY_FILE, VaultSpec } from '@scs/protocol/resources';
 import type { TlsFiles } from '@scs/proto';
 import { HOST_PORT, LISTEN } from '@scs/runtime';
 import { isKeySet } from './rights/authentication/tokens.ts';
-import { pilotManifestProblem } from './tasks/pilot.ts';
+import { pilotManifestProblem } from './permissions/pilot.ts';
 
 const hostPort = z.string().regex(HOST_PORT, 'expected host:port');
 const listen = z.string().regex(LISTEN, 'expected address:port');

@@ -36,7 +36,7 @@ import { bindAddress, CodedError, errorCode, sleep, type Logger } from '@scs/run
 import { isPilot } from '@scs/protocol/governance';
 import { localAttributes } from './import/local-attributes.ts';
 import { incidentRefusal, IncidentReports } from './permissions/incident-reports.ts';
-import { RequestRefused } from './rights/problem.ts';
+import { RequestRefused } from './rights-api/problem.ts';
 import { openSlice, type OpenedSlice } from './tasks/open-slice.ts';
 import { RangeDealer } from './tasks/ranges/range-dealer.ts';
 import { rangesOfTask, readRange } from './tasks/ranges/read-range.ts';
@@ -45,9 +45,9 @@ import { bindJoin } from './tasks/bind-join.ts';
 import { signRowUrls } from './tasks/ranges/join-rows.ts';
 import type { SegmentBucket } from './tasks/ranges/segment-bucket.ts';
 import type { ReaderQueue } from './receipts/reader-queue.ts';
-import { MANIFEST_PENDING, refusal } from './tasks/refusal.ts';
+import { MANIFEST_PENDING, refusal } from './refusal.ts';
 import { storeAndRelease, type ReleaseContext } from './tasks/release.ts';
-import { peekNextJournalHead, ROLLED_BACK_HEALTH, refreshedRollbackRefusal } from './tasks/checks/rollback-check.ts';
+import { peekNextJournalHead, ROLLED_BACK_HEALTH, refreshedRollbackRefusal } from './masters/rollback-check.ts';
 import { ConcurrencyLimit, mapped, streamReply, type Streamed } from './stream-reply.ts';
 import { tablesReport } from './tasks/supply.ts';
 

@@ -12,7 +12,7 @@ import { MastersUnavailable } from '@scs/proto';
 import { memoryLogger, silent } from '@scs/runtime/testing/loggers.ts';
 import { aCatalogueChange } from '@scs/protocol/testing/governance/catalogue-change.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
-import { Catalogues } from './tasks/catalogues.ts';
+import { Catalogues } from './masters/catalogues.ts';
 import { TaskFollower } from './tasks/follower.ts';
 import { hasImports, SourceLoader } from './loading.ts';
 import type { VaultStore } from './store/vault-store.ts';

@@ -28,8 +28,8 @@ import type { VaultHealthStatus } from './grpc-server.ts';
 import { removeFetched } from './store/database/files.ts';
 import { Mutex } from './store/database/mutex.ts';
 import type { VaultStore } from './store/vault-store.ts';
-import type { Catalogues } from './tasks/catalogues.ts';
-import type { Refusal } from './tasks/refusal.ts';
+import type { Catalogues } from './masters/catalogues.ts';
+import type { Refusal } from './refusal.ts';
 
 export interface LoadingOptions {
   readonly store: VaultStore;

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { status, type ServerWritableStream } from '@grpc/grpc-js';
 import { errorCode } from '@scs/runtime';
-import type { Refusal } from './tasks/refusal.ts';
+import type { Refusal } from './refusal.ts';
 
 export type Streamed<Reply> = AsyncIterable<Reply> | Iterable<Reply> | Refusal;
 

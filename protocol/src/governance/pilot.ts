@@ -1,6 +1,7 @@
 /**
  * A pilot is a group without enclaves or coins, in which each Vault protects its own records (rule
- * A4). `vault/src/tasks/pilot.ts` enforces that, and docs/concepts/pilot.md states the promise.
+ * A4). `vault/src/permissions/pilot.ts` enforces that, and docs/concepts/pilot.md states the
+ * promise.
  */
 import { economyOf } from '../economy/parameters.ts';
 import type { Policy } from './policy.ts';

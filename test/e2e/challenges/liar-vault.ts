@@ -2,7 +2,7 @@
  * A Vault that withholds the inputs of the task `withheld-by-NAMESPACE` from a review. It replaces
  * `open-slice.ts` in a test image.
  */
-import { certifiedTask } from '../../../vault/src/tasks/certified.ts';
+import { certifiedTask } from '../../../vault/src/masters/certified.ts';
 import { openSlice as honest } from '../../../vault/src/tasks/open-slice.ts';
 
 export * from '../../../vault/src/tasks/open-slice.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { pdfOf, pictureOf } from '@scs/executor/testing/receipt-pictures.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
-import { Receipt, ReceiptList } from '@scs/vault/internal/rights/receipts-api.ts';
+import { Receipt, ReceiptList } from '@scs/vault/internal/rights-api/receipts-api.ts';
 import { tally } from '../../../tools/scripts/testing/tally.ts';
 import { decide } from '../../../tools/demo/joining.ts';
 import { example } from '../../../tools/demo/scenario.ts';

@@ -15,7 +15,7 @@ import { ConfigMap, scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { TaskObject } from '@scs/operator/internal/master/task-objects.ts';
 import { Dividends } from '@scs/vault/internal/dividends/dividends.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
-import { certifiedEnvelope, certifiedTask } from '@scs/vault/internal/tasks/certified.ts';
+import { certifiedEnvelope, certifiedTask } from '@scs/vault/internal/masters/certified.ts';
 import { PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { SEAWEED_KEYS, startSeaweed } from '../../../tools/cluster/seaweed.ts';
 import { until, type InProcessGroup } from './group.ts';

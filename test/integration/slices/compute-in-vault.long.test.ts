@@ -17,7 +17,7 @@ import { runPlan } from '@scs/executor/internal/run-plan.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { importSources } from '@scs/vault/testing/import-sources.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
-import { taskRefusal } from '@scs/vault/internal/tasks/checks/task-checks.ts';
+import { taskRefusal } from '@scs/vault/internal/permissions/task-checks.ts';
 import { openSlice } from '@scs/vault/internal/tasks/open-slice.ts';
 import { storeAndRelease } from '@scs/vault/internal/tasks/release.ts';
 import { openSubjectExport } from '@scs/vault/internal/store/subjects/subject-export.ts';

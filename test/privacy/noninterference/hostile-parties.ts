@@ -17,7 +17,7 @@ import type { CertifiedParties } from '@scs/proto/testing/parties.ts';
 import { errorCode } from '@scs/runtime';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { sealModel } from '@scs/enclave-sidecar/internal/sealed-model.ts';
-import { ownResolution } from '@scs/vault/internal/tasks/checks/task-checks.ts';
+import { ownResolution } from '@scs/vault/internal/permissions/task-checks.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { modelKeyOf } from '@scs/vault/internal/tasks/noise-seed.ts';
 import { aGroupForAllClasses, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';

@@ -14,7 +14,7 @@ import { runPlan } from '@scs/executor/internal/run-plan.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
-import { taskRefusal } from '@scs/vault/internal/tasks/checks/task-checks.ts';
+import { taskRefusal } from '@scs/vault/internal/permissions/task-checks.ts';
 import { manifestOf, mastersOf, OURS, ROASTERY } from '@scs/vault/testing/a-group.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { ObserverView } from '../../privacy/observer-view.ts';

@@ -17,7 +17,7 @@ import { contributionsTo } from '@scs/vault/internal/dividends/contributions.ts'
 import { readAuditView } from '@scs/vault/internal/store/budget/audit-view.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
-import { taskRefusal } from '@scs/vault/internal/tasks/checks/task-checks.ts';
+import { taskRefusal } from '@scs/vault/internal/permissions/task-checks.ts';
 import { manifestOf, mastersOf, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { ObserverView } from '../../privacy/observer-view.ts';

@@ -10,18 +10,20 @@ interface Target {
 export const GUARDS: Readonly<Record<string, Target>> = {
   budget: {
     sources: ['protocol/src/rules/budget/', 'vault/src/store/budget/', 'vault/src/store/tasks/'],
-    tests: ['protocol/src/rules/', 'vault/src/store/', 'vault/src/tasks/'],
+    tests: ['protocol/src/rules/', 'vault/src/store/', 'vault/src/tasks/', 'vault/src/masters/'],
   },
   authorisation: {
     sources: [
       'protocol/src/rules/permissions/',
       'vault/src/permissions/',
       'vault/src/tasks/checks/',
+      'vault/src/masters/rollback-check',
       'vault/src/rights/authentication/',
     ],
     tests: [
       'protocol/src/rules/',
       'vault/src/permissions/',
+      'vault/src/masters/',
       'vault/src/tasks/',
       'vault/src/rights/',
       'test/sql/approvals/',

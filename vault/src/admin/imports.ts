@@ -32,7 +32,7 @@ import {
   type RecordOptions,
 } from '../import/import.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import type { Catalogues } from '../tasks/catalogues.ts';
+import type { Catalogues } from '../masters/catalogues.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { withProgressReports } from './progress.ts';
 

@@ -13,9 +13,9 @@ import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { isTerminal, leavesUnderRoot, subjectsOfBand } from '@scs/protocol/rules';
 import type { Logger } from '@scs/runtime';
-import { certifiedTask } from '../tasks/certified.ts';
+import { certifiedTask } from '../masters/certified.ts';
 import { saveReceiptRewards, saveVerdicts, rewardsOf } from '../receipts/tasks.ts';
-import type { StatementSender } from '../tasks/statements.ts';
+import type { StatementSender } from '../masters/statements.ts';
 import { contributionsTo } from './contributions.ts';
 import { hasDividendLeaves, leavesOfAccount, promiseLeaves } from '../store/dividends/leaves.ts';
 import {

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { savedDueReads, type DueReads } from '../store/subjects/due-reads.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { refusal } from '../tasks/refusal.ts';
+import { refusal } from '../refusal.ts';
 import { dueAt, isUnread, overdueAt, timeText, type SourceState } from './schedule.ts';
 
 /** The analyst learns neither the source nor its fault. */

@@ -13,7 +13,7 @@ import { openRuleNote } from '@scs/proto';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { journalAfter } from '../store/journaling/table.ts';
 import { TaskFollower } from '../tasks/follower.ts';
-import { taskRefusal } from '../tasks/checks/task-checks.ts';
+import { taskRefusal } from './task-checks.ts';
 import { aGroup, manifestOf, OURS, ROASTERY } from '../testing/a-group.ts';
 import { bought, CATALOGUE, DOMAIN, granted } from '../testing/a-store.ts';
 import { aFilledStore } from '../testing/store-for-test.ts';

@@ -30,7 +30,7 @@ import { ConcurrencyLimiter } from '@scs/runtime';
 import { takenByStudy, type StudyTotal } from '../store/budget/study-totals.ts';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { refusal, type Refusal } from '../tasks/refusal.ts';
+import { refusal, type Refusal } from '../refusal.ts';
 import { requestAfter, type Deciding } from './decisions.ts';
 import { declinedWith, isSameStudy, isUnchanged, versionOf } from './entries.ts';
 

@@ -5,8 +5,8 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { permittedActors, type ApprovalEntry, type ApprovalStatus, type VaultSpec } from '@scs/protocol/resources';
 import { EntryError } from '@scs/proto';
-import type { Catalogues } from '../tasks/catalogues.ts';
-import { cachedRollbackRefusal, type RollbackCheckContext } from '../tasks/checks/rollback-check.ts';
+import type { Catalogues } from '../masters/catalogues.ts';
+import { cachedRollbackRefusal, type RollbackCheckContext } from '../masters/rollback-check.ts';
 import type { Approvals } from './approvals.ts';
 import { DecisionError } from './decisions.ts';
 import { isSameQuestion, versionOf } from './entries.ts';

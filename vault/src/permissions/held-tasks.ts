@@ -6,11 +6,11 @@ import { ruleFor } from '@scs/protocol/resources';
 import { APPROVAL_EXPIRED, questionOf } from '@scs/protocol/rules';
 import { awaitsOwners, isHeld, type TaskRecord } from '@scs/protocol/task';
 import { errorCode, type Logger } from '@scs/runtime';
-import { partOf } from '../tasks/duty.ts';
-import type { Refusal } from '../tasks/refusal.ts';
-import { cachedRollbackRefusal } from '../tasks/checks/rollback-check.ts';
-import { sendAnswer, type UnsignedAnswer, type StatementSender } from '../tasks/statements.ts';
-import { heldTaskRefusal, ownResolution, taskPolicy, type TaskCheckContext } from '../tasks/checks/task-checks.ts';
+import { partOf } from '../masters/duty.ts';
+import type { Refusal } from '../refusal.ts';
+import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
+import { sendAnswer, type UnsignedAnswer, type StatementSender } from '../masters/statements.ts';
+import { heldTaskRefusal, ownResolution, taskPolicy, type TaskCheckContext } from './task-checks.ts';
 import { NOT_APPROVED } from './approvals.ts';
 import { newRequest } from './new-request.ts';
 

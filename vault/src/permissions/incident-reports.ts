@@ -4,8 +4,8 @@ import type { Logger } from '@scs/runtime';
 import type { Reservation } from '../store/budget/reservations.ts';
 import { eventsOf, isOpening } from '../store/tasks/task-events.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { refusal, type Refusal } from '../tasks/refusal.ts';
-import { cachedRollbackRefusal, type RollbackCheckContext } from '../tasks/checks/rollback-check.ts';
+import { refusal, type Refusal } from '../refusal.ts';
+import { cachedRollbackRefusal, type RollbackCheckContext } from '../masters/rollback-check.ts';
 
 /** It names neither the task nor the cause, which may follow from a record. */
 const SUSPENDED = refusal(

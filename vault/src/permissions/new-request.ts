@@ -6,7 +6,7 @@ import { tablesUsed, type Plan } from '@scs/protocol/plan';
 import { ruleFor } from '@scs/protocol/resources';
 import { priceOf, questionOf } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
-import { readsOf, vaultBudgetLimit, type TaskCheckContext } from '../tasks/checks/task-checks.ts';
+import { readsOf, vaultBudgetLimit, type TaskCheckContext } from './task-checks.ts';
 import type { NewRequest } from './approvals.ts';
 
 /** The earnings as operator and executor, if all Vaults deliver and another one aggregates. */

@@ -4,7 +4,7 @@ import { usages, type Genesis } from '@scs/protocol/governance';
 import type { RuleNote, StatementRequest } from '@scs/protocol/rules';
 import { sealRuleNote } from '@scs/proto';
 import { quotasFor } from '../store/budget/quotas.ts';
-import { certifiedActor, type CertifiedLeafReader } from '../tasks/certified.ts';
+import { certifiedActor, type CertifiedLeafReader } from '../masters/certified.ts';
 import type { Approvals } from './approvals.ts';
 import type { DeclaredAccess } from './declared-access.ts';
 

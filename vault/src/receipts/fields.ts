@@ -4,7 +4,7 @@
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { RELIABLE_CONFIDENCE, type ReadReceipt } from '@scs/protocol/task';
-import type { ReceiptCorrection, Fields } from '../rights/receipts-api.ts';
+import type { ReceiptCorrection, Fields } from '../rights-api/receipts-api.ts';
 import { lastValueIn, longestValueIn } from './words.ts';
 
 /** A city's name may be part of a street's or a dish's name, so a person should check it. */

@@ -12,7 +12,7 @@ import { listFilesRecursively } from '@scs/ingest/staging';
 import type { Progress } from '../import/import.ts';
 import type { SourceLocations } from '../import/readers/reader.ts';
 import { resolveWithin } from '../import/readers/volume.ts';
-import { RequestRefused } from '../rights/problem.ts';
+import { RequestRefused } from '../rights-api/problem.ts';
 import { MAX_DOCUMENT_BYTES, MAX_NAME_LENGTH, wasWithdrawn } from '../store/subjects/documents.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Receipts } from './receipts.ts';

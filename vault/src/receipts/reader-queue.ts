@@ -9,7 +9,7 @@ import { decodeCanonical, encodeCanonical, verifyStatement } from '@scs/protocol
 import { ParseAnswer, parseCommitment, ReaderEnclave, type ParseOrder } from '@scs/protocol/task';
 import { generateSealKey, open, sealContext, SealedPictureSchema, unpackSealed, type SealedPicture } from '@scs/proto';
 import { sleep } from '@scs/runtime';
-import { RequestRefused } from '../rights/problem.ts';
+import { RequestRefused } from '../rights-api/problem.ts';
 
 export interface VerifiedParse extends ParseAnswer {
   readonly enclave: ReaderEnclave;

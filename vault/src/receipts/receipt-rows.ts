@@ -6,8 +6,8 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { RECEIPT_DOMAIN, REWARDED_DAYS } from '@scs/protocol/task';
 import type { RecordColumn } from '@scs/ingest/staging';
-import { RequestRefused } from '../rights/problem.ts';
-import { Fields, type Receipt, type ReceiptList } from '../rights/receipts-api.ts';
+import { RequestRefused } from '../rights-api/problem.ts';
+import { Fields, type Receipt, type ReceiptList } from '../rights-api/receipts-api.ts';
 import { quoteIdentifier, type Row, type Sql } from '../store/database/database.ts';
 import { dropReceiptRecords } from '../store/subjects/document-rows.ts';
 import { IMPORT_ID_COLUMN } from '../store/database/schema.ts';

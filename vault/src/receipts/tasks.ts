@@ -9,7 +9,7 @@ import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import { MAX_PARSE_BATCH_TASKS, ParseEvidence, ReaderEnclave, type ParseRecord } from '@scs/protocol/task';
 import { markEpochScored } from '../store/dividends/tables.ts';
 import { quoteLiteral, type Sql } from '../store/database/database.ts';
-import type { StatementSender } from '../tasks/statements.ts';
+import type { StatementSender } from '../masters/statements.ts';
 import type { VerifiedParse } from './reader-queue.ts';
 
 export const DAY_MS = 86_400_000;

@@ -6,7 +6,7 @@ import type { z } from 'zod';
 import { dividendProofsJson } from '@scs/protocol/economy';
 import { usages } from '@scs/protocol/governance';
 import type { ConsentKind } from '@scs/protocol/resources';
-import { lastReportedHead } from '../tasks/checks/rollback-check.ts';
+import { lastReportedHead } from '../masters/rollback-check.ts';
 import { readAuditView } from '../store/budget/audit-view.ts';
 import { listDocuments, MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import {
@@ -27,10 +27,10 @@ import {
   type OperationName,
   type Service,
   type Uses,
-} from './api.ts';
+} from '../rights-api/api.ts';
 import { documentFile, exportAnswer } from './export.ts';
-import { RequestRefused } from './problem.ts';
-import type { ReceiptCorrection } from './receipts-api.ts';
+import { RequestRefused } from '../rights-api/problem.ts';
+import type { ReceiptCorrection } from '../rights-api/receipts-api.ts';
 import {
   budgetsShape,
   consentsShape,

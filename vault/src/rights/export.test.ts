@@ -8,7 +8,7 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { Issuer, openRights, rightsManifest, send, type Answered } from '../testing/a-rights.ts';
 import { bought, DOMAIN, fill, granted, parquetOf, PRODUCER } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
-import { Export } from './api.ts';
+import { Export } from '../rights-api/api.ts';
 import type { RightsServer } from './server.ts';
 
 const RECORDS = 100_500;

@@ -6,10 +6,10 @@ import { openDocument } from '../store/subjects/documents.ts';
 import { openSubjectExport, type Pages, type SubjectExport } from '../store/subjects/subject-export.ts';
 import type { SubjectRecord } from '../store/subjects/subject-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { Export } from './api.ts';
+import { Export } from '../rights-api/api.ts';
 import { csvRow } from './csv.ts';
 import { streamJson, PagedArray } from './json-stream.ts';
-import { RequestRefused } from './problem.ts';
+import { RequestRefused } from '../rights-api/problem.ts';
 import { budgetsShape, consentsShape, keysShape, useShape, type RightsContext } from './shapes.ts';
 
 /** A response that is a file. The caller must close it, whether or not it was read. */

@@ -1,8 +1,8 @@
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { expect, test } from 'vitest';
-import { operations } from './api.ts';
+import { operations } from '../rights-api/api.ts';
 import { openApi } from './openapi.ts';
-import { problemOf, problems, type ProblemCode } from './problem.ts';
+import { problemOf, problems, type ProblemCode } from '../rights-api/problem.ts';
 
 const document = openApi('1.0.0');
 

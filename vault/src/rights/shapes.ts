@@ -2,13 +2,13 @@
 import type { z } from 'zod';
 import type { BudgetScope } from '../store/budget/audit-view.ts';
 import type { SubjectKey } from '../store/subjects/subject-keys.ts';
-import type { Catalogues } from '../tasks/catalogues.ts';
+import type { Catalogues } from '../masters/catalogues.ts';
 import type { Dividends } from '../dividends/dividends.ts';
-import { vaultBudgetLimit, type TaskCheckContext } from '../tasks/checks/task-checks.ts';
+import { vaultBudgetLimit, type TaskCheckContext } from '../permissions/task-checks.ts';
 import type { Receipts } from '../receipts/receipts.ts';
 import type { SubjectConsents, SubjectUse, SubjectUses } from '../store/subjects/subject-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import type { Consents, Keys, Uses } from './api.ts';
+import type { Consents, Keys, Uses } from '../rights-api/api.ts';
 
 export interface RightsContext extends Pick<TaskCheckContext, 'genesis' | 'manifest' | 'policies'> {
   readonly store: VaultStore;

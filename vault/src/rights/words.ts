@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { attributeLabelOf } from '@scs/protocol/catalogue';
 import { explainLimit, explainPolicy, firstPolicy, isPilot, oddsSentence, type Policy } from '@scs/protocol/governance';
 import { sharesNoise } from '@scs/protocol/plan';
-import type { Words } from './api.ts';
+import type { Words } from '../rights-api/api.ts';
 import type { RightsContext } from './shapes.ts';
 
 /** The policy lets each Vault choose, so a subject is told what this one does (rules B9, C5). */

@@ -9,12 +9,12 @@ import { affiliationInGenesis, sideOf, type Actor } from '@scs/protocol/governan
 import { joinSetOf, type JoinSet, type TaskRecord } from '@scs/protocol/task';
 import { permittedHosts } from '@scs/protocol/resources';
 import { bindingOfTask } from '../store/tasks/join-bindings.ts';
-import { certifiedActor } from './certified.ts';
+import { certifiedActor } from '../masters/certified.ts';
 import { joinerRefusal } from './checks/enclave-check.ts';
 import { admitEnclave, INPUTS_GONE } from './open-slice.ts';
-import { refusal, type Refusal } from './refusal.ts';
+import { refusal, type Refusal } from '../refusal.ts';
 import type { ReleaseContext } from './release.ts';
-import { joinRefusal } from './checks/task-checks.ts';
+import { joinRefusal } from '../permissions/task-checks.ts';
 
 const JOIN_CHANGED = refusal(
   'JoinChanged',

@@ -18,8 +18,8 @@ import { NOT_APPROVED } from '../permissions/approvals.ts';
 import { HeldTasks } from '../permissions/held-tasks.ts';
 import { incidentRefusal } from '../permissions/incident-reports.ts';
 import { newRequest } from '../permissions/new-request.ts';
-import { certifiedTask } from './certified.ts';
-import { dutyOf, endedForApproval, partOf } from './duty.ts';
+import { certifiedTask } from '../masters/certified.ts';
+import { dutyOf, endedForApproval, partOf } from '../masters/duty.ts';
 import {
   localReplenishments,
   nonceOf,
@@ -28,21 +28,21 @@ import {
   taskRefusal,
   vaultBudgetLimit,
   versionRefusal,
-} from './checks/task-checks.ts';
+} from '../permissions/task-checks.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { encodeReadSet } from '../store/snapshots/read-set.ts';
 import { rowsRefusal } from './ranges/join-rows.ts';
-import { MANIFEST_PENDING, refusal, type Refusal } from './refusal.ts';
+import { MANIFEST_PENDING, refusal, type Refusal } from '../refusal.ts';
 import { reportBackIfAbsent } from './report-back.ts';
 import { missingRecordsRefusal } from './checks/records-check.ts';
-import { cachedRollbackRefusal } from './checks/rollback-check.ts';
+import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
 import { StoreError } from '../store/database/database.ts';
 import type { ReserveRequest } from '../store/tasks/task-steps.ts';
-import { sendAnswer, type ReservationAnswer } from './statements.ts';
+import { sendAnswer, type ReservationAnswer } from '../masters/statements.ts';
 import { timeProblem } from './checks/time-check.ts';
 import { linkFormOf } from './link-form.ts';
-import { pilotTerms } from './pilot.ts';
+import { pilotTerms } from '../permissions/pilot.ts';
 import { computationDigest, ownLine } from '../uses/lines.ts';
 import { refuseChanged } from './checks/reservation-check.ts';
 import { endExpiredTasks } from './expiry.ts';

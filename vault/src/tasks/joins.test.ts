@@ -27,7 +27,7 @@ import { rowsRefusal, signRowUrls } from './ranges/join-rows.ts';
 import { openRange, scratchFolder } from './ranges/opened-ranges.ts';
 import { SegmentBucket } from './ranges/segment-bucket.ts';
 import { storeAndRelease } from './release.ts';
-import { readingOf, taskRefusal } from './checks/task-checks.ts';
+import { readingOf, taskRefusal } from '../permissions/task-checks.ts';
 
 const manifestFor = (name: string, matching: object | undefined) =>
   manifestOf({ domains: [{ name, usages: ['marketing'], classes: ['query'] }], matching });

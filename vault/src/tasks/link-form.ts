@@ -11,7 +11,7 @@ import { quoteIdentifier, type Sql } from '../store/database/database.ts';
 import { recordsTable } from '../store/database/schema.ts';
 import { numberedRecords } from '../store/links/numberings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { certifiedVersions } from './certified.ts';
+import { certifiedVersions } from '../masters/certified.ts';
 import type { ReleaseContext } from './release.ts';
 
 /** A slice keeps the files in scratch, and reads them for each range and after each revocation. */

@@ -21,21 +21,21 @@ import {
 import type { OpeningKind } from '@scs/protocol/rules';
 import { isPilot } from '@scs/protocol/governance';
 import { stoppedRefusal } from '../permissions/incident-reports.ts';
-import { certifiedEnvelope, certifiedTask } from './certified.ts';
+import { certifiedEnvelope, certifiedTask } from '../masters/certified.ts';
 import { enclaveRefusal, reviewerRefusal } from './checks/enclave-check.ts';
 import { sealForOldSidecar, wholeFileSnapshot } from './legacy/whole-file.ts';
-import { joinRefusal, taskRefusal } from './checks/task-checks.ts';
+import { joinRefusal, taskRefusal } from '../permissions/task-checks.ts';
 import { modelKeyOf, noiseSeed } from './noise-seed.ts';
 import { sealInput, type SealedPart } from './ranges/sealed-stream.ts';
-import { refusal, type Refusal } from './refusal.ts';
+import { refusal, type Refusal } from '../refusal.ts';
 import { decideRelease, type ReleaseContext } from './release.ts';
 import { missingRecordsRefusal } from './checks/records-check.ts';
-import { cachedRollbackRefusal } from './checks/rollback-check.ts';
+import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
 import { decodeReadSet, encodeReadSet, withoutKept, withoutSteps } from '../store/snapshots/read-set.ts';
 import type { Contents } from '../store/snapshots/segment-rows.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
 import { mustBind } from '../store/tasks/join-bindings.ts';
-import { NOT_IN_PILOT } from './pilot.ts';
+import { NOT_IN_PILOT } from '../permissions/pilot.ts';
 import { bindingRefusal, journalOpening, NOT_RESERVED, runRefusal } from './checks/reservation-check.ts';
 
 export type { SealedPart };

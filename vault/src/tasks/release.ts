@@ -20,16 +20,16 @@ import {
   type TaskRecord,
 } from '@scs/protocol/task';
 import { open, type MastersPort, type ReleaseRequest } from '@scs/proto';
-import { certifiedTask } from './certified.ts';
-import { dutyOf, partOf } from './duty.ts';
+import { certifiedTask } from '../masters/certified.ts';
+import { dutyOf, partOf } from '../masters/duty.ts';
 import { enclaveRefusal } from './checks/enclave-check.ts';
 import { bindingRefusal, NOT_RESERVED, runRefusal } from './checks/reservation-check.ts';
 import { storedCommitmentOf } from './legacy/whole-file.ts';
-import { taskRefusal, type TaskCheckContext } from './checks/task-checks.ts';
+import { taskRefusal, type TaskCheckContext } from '../permissions/task-checks.ts';
 import type { ReplyDelay } from './reply-timing.ts';
-import { refusal, type Refusal } from './refusal.ts';
-import { cachedRollbackRefusal } from './checks/rollback-check.ts';
-import { sendReleaseStatement } from './statements.ts';
+import { refusal, type Refusal } from '../refusal.ts';
+import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
+import { sendReleaseStatement } from '../masters/statements.ts';
 import type { Reservation, StoredOutput } from '../store/budget/reservations.ts';
 import type { OutputToStore } from '../store/tasks/task-steps.ts';
 import type { VaultStore } from '../store/vault-store.ts';

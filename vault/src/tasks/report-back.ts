@@ -3,9 +3,9 @@ import { signStatement, versionHas } from '@scs/protocol/core';
 import { decodeRecord } from '@scs/protocol/log';
 import { isVaultAbsent } from '@scs/protocol/rules';
 import { missingImports } from '../store/imports/lost-imports.ts';
-import { certifiedProtocolVersion } from './certified.ts';
-import { cachedRollbackRefusal } from './checks/rollback-check.ts';
-import type { StatementSender } from './statements.ts';
+import { certifiedProtocolVersion } from '../masters/certified.ts';
+import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
+import type { StatementSender } from '../masters/statements.ts';
 
 const TIMEOUT_MS = 8_000;
 

@@ -12,7 +12,7 @@ import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
-import { nonceOf, taskRefusal } from './checks/task-checks.ts';
+import { nonceOf, taskRefusal } from '../permissions/task-checks.ts';
 import { openSlice } from './open-slice.ts';
 import { storeAndRelease } from './release.ts';
 import { aGroup, manifestOf, OTHERS, OURS } from '../testing/a-group.ts';

@@ -10,7 +10,7 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { withPlaces } from '@scs/protocol/testing/many-vaults.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
-import { certifiedTask } from './certified.ts';
+import { certifiedTask } from '../masters/certified.ts';
 import { TaskFollower } from './follower.ts';
 import { openSlice } from './open-slice.ts';
 import { storeAndRelease } from './release.ts';

@@ -14,7 +14,7 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { aGroup, manifestOf, OURS } from '../testing/a-group.ts';
 import { DOMAIN } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
-import { Catalogues } from './catalogues.ts';
+import { Catalogues } from '../masters/catalogues.ts';
 import { TaskFollower } from './follower.ts';
 import { tablesReport, unsuppliedFor } from './supply.ts';
 

@@ -13,8 +13,8 @@ import type { Sql } from '../store/database/database.ts';
 import { laterFields, standingImports } from '../store/imports/shapes.ts';
 import { eventsOf } from '../store/tasks/task-events.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import type { Catalogues } from './catalogues.ts';
-import { certifiedProtocolVersion } from './certified.ts';
+import type { Catalogues } from '../masters/catalogues.ts';
+import { certifiedProtocolVersion } from '../masters/certified.ts';
 import type { ReleaseContext } from './release.ts';
 
 export interface SupplyContext {

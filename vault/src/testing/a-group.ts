@@ -6,7 +6,7 @@ import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
-import { vaultReading } from '../tasks/certified.ts';
+import { vaultReading } from '../masters/certified.ts';
 import type { ReleaseContext } from '../tasks/release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 

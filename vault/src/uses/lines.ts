@@ -9,7 +9,7 @@ import {
   taskPolicy,
   vaultBudgetLimit,
   type TaskCheckContext,
-} from '../tasks/checks/task-checks.ts';
+} from '../permissions/task-checks.ts';
 
 /**
  * Covers all that others choose of a computation. The spec has the signed terms with their lookups,

@@ -25,11 +25,11 @@ import { proofsOf, wholeLogProblem } from '../store/uses/use-journal.ts';
 import { openUses, readUses, type UseKey } from '../store/uses/use-queries.ts';
 import { countDifferences, hasUse, lastLoggedMiss, setLastLoggedMiss } from '../store/uses/use-table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { acceptedVersion, Catalogues } from '../tasks/catalogues.ts';
-import type { CertifiedLeafReader } from '../tasks/certified.ts';
-import { partOf } from '../tasks/duty.ts';
-import { cachedRollbackRefusal, rollbackRefusal } from '../tasks/checks/rollback-check.ts';
-import type { TaskCheckContext } from '../tasks/checks/task-checks.ts';
+import { acceptedVersion, Catalogues } from '../masters/catalogues.ts';
+import type { CertifiedLeafReader } from '../masters/certified.ts';
+import { partOf } from '../masters/duty.ts';
+import { cachedRollbackRefusal, rollbackRefusal } from '../masters/rollback-check.ts';
+import type { TaskCheckContext } from '../permissions/task-checks.ts';
 import { certifiedLine, computationDigest, ownLine } from './lines.ts';
 import { vaultSummary } from './summary.ts';
 

@@ -4,7 +4,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { Issuer, rightsManifest, signed } from '../../testing/a-rights.ts';
 import { aFolder, openStore } from '../../testing/a-store.ts';
-import { RequestRefused } from '../problem.ts';
+import { RequestRefused } from '../../rights-api/problem.ts';
 import { Authenticator, type AuthenticationHooks, type Caller } from './authenticate.ts';
 import { Nonces } from './nonces.ts';
 

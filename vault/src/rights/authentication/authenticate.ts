@@ -8,9 +8,9 @@ import type { RightsSpec } from '@scs/protocol/resources';
 import type { Dividends } from '../../dividends/dividends.ts';
 import { subjectOfKey } from '../../store/subjects/subject-keys.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
-import type { CallerRole } from '../api.ts';
+import type { CallerRole } from '../../rights-api/api.ts';
 import { Nonces } from './nonces.ts';
-import { RequestRefused } from '../problem.ts';
+import { RequestRefused } from '../../rights-api/problem.ts';
 import { signerOf, type SignedBy } from './signed-request.ts';
 import { tokenReader, type TokenReader } from './tokens.ts';
 

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import type { RightsSpec } from '@scs/protocol/resources';
 import { CodedError } from '@scs/runtime';
-import type { AuthorizationCode, IdentityToken, Service } from '../api.ts';
-import { RequestRefused } from '../problem.ts';
+import type { AuthorizationCode, IdentityToken, Service } from '../../rights-api/api.ts';
+import { RequestRefused } from '../../rights-api/problem.ts';
 import { boundedFetch, FETCH_MS } from './tokens.ts';
 
 type Login = NonNullable<NonNullable<RightsSpec['oidc']>['login']>;

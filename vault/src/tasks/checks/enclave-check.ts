@@ -14,9 +14,9 @@ import {
   type HelperEnclave,
   type TaskRecord,
 } from '@scs/protocol/task';
-import { partOf } from '../duty.ts';
-import { policyUnknown, taskPolicy, type TaskCheckContext } from './task-checks.ts';
-import { refusal, type Refusal } from '../refusal.ts';
+import { partOf } from '../../masters/duty.ts';
+import { policyUnknown, taskPolicy, type TaskCheckContext } from '../../permissions/task-checks.ts';
+import { refusal, type Refusal } from '../../refusal.ts';
 
 /** With `helper`, the certified enclave must be in order, and the helper must attest like it. */
 export const enclaveRefusal = (

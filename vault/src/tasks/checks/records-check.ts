@@ -2,8 +2,8 @@
 import { ownerChainOf } from '@scs/protocol/catalogue';
 import { domainsRead, tablesUsed, type Plan } from '@scs/protocol/plan';
 import { missingImports } from '../../store/imports/lost-imports.ts';
-import { refusal, type Refusal } from '../refusal.ts';
-import { readingOf, type TaskCheckContext } from './task-checks.ts';
+import { refusal, type Refusal } from '../../refusal.ts';
+import { readingOf, type TaskCheckContext } from '../../permissions/task-checks.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 
 /** Throws StoreError. */

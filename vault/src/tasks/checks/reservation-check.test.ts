@@ -12,7 +12,7 @@ import { chargesOf } from '../../testing/store-contents.ts';
 import { asking, aVaultUnderLiars, type VaultUnderLiars } from '../../testing/under-liars.ts';
 import { storeAndRelease } from '../release.ts';
 import { journalOpening, refuseChanged, runRefusal } from './reservation-check.ts';
-import { ownResolution } from './task-checks.ts';
+import { ownResolution } from '../../permissions/task-checks.ts';
 
 const firstRound = ({ world }: VaultUnderLiars): string =>
   world.submit(roundCommand(world, world.submit(aTrainTask().epsilon('0.1'))));

@@ -12,10 +12,10 @@ import { MAX_RUNS, type OpenRefusalCode, type OpenRequest } from '../../store/ta
 import { eventsOf, keepsBinding, type Binding } from '../../store/tasks/task-events.ts';
 import { computationDigest } from '../../uses/lines.ts';
 import { expiredTasks } from '../expiry.ts';
-import { ownersLimit } from '../pilot.ts';
-import { refusal, type Refusal } from '../refusal.ts';
-import { cachedRollbackRefusal, type RollbackCheckContext } from './rollback-check.ts';
-import type { TaskCheckContext } from './task-checks.ts';
+import { ownersLimit } from '../../permissions/pilot.ts';
+import { refusal, type Refusal } from '../../refusal.ts';
+import { cachedRollbackRefusal, type RollbackCheckContext } from '../../masters/rollback-check.ts';
+import type { TaskCheckContext } from '../../permissions/task-checks.ts';
 
 type CheckContext = RollbackCheckContext & Pick<TaskCheckContext, 'genesis' | 'manifest'>;
 

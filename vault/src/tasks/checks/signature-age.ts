@@ -6,7 +6,7 @@ import { instantMs } from '@scs/protocol/core';
 import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { MAX_WAIT_DAYS } from '@scs/protocol/resources';
 import { MAX_OUTAGE_MS, type TaskRecord } from '@scs/protocol/task';
-import { refusal, type Refusal } from '../refusal.ts';
+import { refusal, type Refusal } from '../../refusal.ts';
 
 const CLOCK_SKEW_MS = 3_600_000;
 const MAX_WAIT_MS = MAX_WAIT_DAYS * 86_400_000;

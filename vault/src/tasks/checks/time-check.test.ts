@@ -10,7 +10,7 @@ import { aGroup, genesisFor, OURS } from '../../testing/a-group.ts';
 import { bought, granted } from '../../testing/a-store.ts';
 import { aFilledStore } from '../../testing/store-for-test.ts';
 import { TaskFollower } from '../follower.ts';
-import { partOf } from '../duty.ts';
+import { partOf } from '../../masters/duty.ts';
 import { timeProblem } from './time-check.ts';
 
 const PEOPLE = ['ann', 'bob', 'cem'];

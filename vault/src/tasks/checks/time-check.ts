@@ -10,8 +10,8 @@ import { bandSubjects } from '@scs/protocol/rules';
 import type { LinkedSize } from '@scs/protocol/sql';
 import type { TaskRecord } from '@scs/protocol/task';
 import { withinCpuLimit } from '../cpu-limit.ts';
-import { partOf } from '../duty.ts';
-import type { TaskCheckContext } from './task-checks.ts';
+import { partOf } from '../../masters/duty.ts';
+import type { TaskCheckContext } from '../../permissions/task-checks.ts';
 
 /** The Vault does not know its slices' machines. They may be so many times as slow. */
 const SLOWNESS = 2;

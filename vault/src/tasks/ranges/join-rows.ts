@@ -18,9 +18,9 @@ import {
   pseudonymRanges,
   type TaskRecord,
 } from '@scs/protocol/task';
-import { partOf } from '../duty.ts';
+import { partOf } from '../../masters/duty.ts';
 import { admitEnclave } from '../open-slice.ts';
-import { refusal, type Refusal } from '../refusal.ts';
+import { refusal, type Refusal } from '../../refusal.ts';
 import type { ReleaseContext } from '../release.ts';
 import type { RowUrls, SegmentBucket } from './segment-bucket.ts';
 

@@ -6,7 +6,7 @@ import { SEGMENT_TAG_BYTES } from '@scs/protocol/task';
 import type { Contents, StoredRange, StoredSegment } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { sealedWholeFile } from '../legacy/whole-file.ts';
-import { refusal, type Refusal } from '../refusal.ts';
+import { refusal, type Refusal } from '../../refusal.ts';
 import { sealedBytes } from './opened-ranges.ts';
 import { paddedChunks } from './sealed-stream.ts';
 

@@ -11,7 +11,7 @@ import type { StoredRange } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { journalOpening } from '../checks/reservation-check.ts';
 import { admitEnclave, refusedSlice, type OpenedSlice } from '../open-slice.ts';
-import { refusal } from '../refusal.ts';
+import { refusal } from '../../refusal.ts';
 import type { ReleaseContext } from '../release.ts';
 import { inOwnDatabase, openRange, scratchFolder } from './opened-ranges.ts';
 import { rangesOfTask, SNAPSHOT_REPLACED, type SnapshotOfTask } from './read-range.ts';

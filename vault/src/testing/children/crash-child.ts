@@ -10,8 +10,8 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from '../../tasks/follower.ts';
 import { openSlice, type SealedPart } from '../../tasks/open-slice.ts';
 import { storeAndRelease, type SliceReleaseRequest, type ReleaseContext } from '../../tasks/release.ts';
-import type { Refusal } from '../../tasks/refusal.ts';
-import { certifiedTask } from '../../tasks/certified.ts';
+import type { Refusal } from '../../refusal.ts';
+import { certifiedTask } from '../../masters/certified.ts';
 import { openStore } from '../a-store.ts';
 
 export type Ask =

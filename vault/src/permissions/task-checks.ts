@@ -41,12 +41,12 @@ import {
 } from '@scs/protocol/rules';
 import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
 import type { PolicyCache } from '@scs/proto';
-import { NOT_APPROVED, type Approvals } from '../../permissions/approvals.ts';
-import type { LiveManifest } from '../live-manifest.ts';
-import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from '../catalogues.ts';
-import { certifiedProtocolVersion, type CertifiedLeafReader } from '../certified.ts';
+import { NOT_APPROVED, type Approvals } from './approvals.ts';
+import type { LiveManifest } from './live-manifest.ts';
+import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from '../masters/catalogues.ts';
+import { certifiedProtocolVersion, type CertifiedLeafReader } from '../masters/certified.ts';
 import { refusal, type Refusal } from '../refusal.ts';
-import { pilotRefusal } from '../pilot.ts';
+import { pilotRefusal } from './pilot.ts';
 
 export interface TaskCheckContext {
   readonly genesis: Genesis;

@@ -13,7 +13,7 @@ import { BRAND, EMAIL } from '@scs/protocol/testing/sql/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { manifestOf, mastersOf, OURS, ROASTERY } from '../../testing/a-group.ts';
+import { manifestOf, mastersOf, OURS, ROASTERY } from '../testing/a-group.ts';
 import {
   authorizationRefusal,
   heldTaskRefusal,

@@ -10,13 +10,13 @@
  * running task.
  */
 import { decodeRecord } from '@scs/protocol/log';
-import type { CertifiedLeafReader } from '../certified.ts';
-import { isJournalLost } from '../../store/journaling/replay.ts';
+import type { CertifiedLeafReader } from './certified.ts';
+import { isJournalLost } from '../store/journaling/replay.ts';
 import { refusal, type Refusal } from '../refusal.ts';
-import type { Sql } from '../../store/database/database.ts';
-import { EMPTY_JOURNAL_HEAD, blindedHead, type JournalHead } from '../../journal/chain.ts';
-import { journalContainsHead } from '../../store/journaling/table.ts';
-import type { VaultStore } from '../../store/vault-store.ts';
+import type { Sql } from '../store/database/database.ts';
+import { EMPTY_JOURNAL_HEAD, blindedHead, type JournalHead } from '../journal/chain.ts';
+import { journalContainsHead } from '../store/journaling/table.ts';
+import type { VaultStore } from '../store/vault-store.ts';
 
 /** The health status of a Vault that runs on an older copy of its volume. */
 export const ROLLED_BACK_HEALTH = {

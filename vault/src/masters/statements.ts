@@ -7,7 +7,7 @@ import { signStatement } from '@scs/protocol/core';
 import type { Command, VaultAnswer } from '@scs/protocol/log';
 import type { ReleaseStatement, SignedSliceEvidence } from '@scs/protocol/task';
 import type { MastersPort, SubmitResult } from '@scs/proto';
-import { rollbackRefusal, nextJournalHead } from './checks/rollback-check.ts';
+import { rollbackRefusal, nextJournalHead } from './rollback-check.ts';
 import type { JournalHead } from '../journal/chain.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 

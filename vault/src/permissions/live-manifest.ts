@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseJsonAs, verifyStatement } from '@scs/protocol/core';
 import { accessNeedingRestart, RELOADED_FIELDS, SpecDeclaration, specDigest, VaultSpec } from '@scs/protocol/resources';
 import { errorCode, type Logger } from '@scs/runtime';
-import { MANIFEST_PENDING, refusal, type Refusal } from './refusal.ts';
+import { MANIFEST_PENDING, refusal, type Refusal } from '../refusal.ts';
 
 export interface LiveManifestOptions {
   /** All services share this object. Its reloaded fields are replaced in place. */

@@ -6,7 +6,7 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import { aGroup, genesisFor, manifestOf, OURS, ROASTERY } from '../testing/a-group.ts';
 import { aStore } from '../testing/store-for-test.ts';
-import { TaskFollower } from './follower.ts';
+import { TaskFollower } from '../tasks/follower.ts';
 import { LEASE_MS, LiveManifest, RESTART_GRACE_MS, type LiveManifestOptions } from './live-manifest.ts';
 
 const AGENT = '1'.repeat(64);

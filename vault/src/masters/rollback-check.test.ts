@@ -10,16 +10,16 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
-import { TaskFollower } from '../follower.ts';
+import { TaskFollower } from '../tasks/follower.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { openSlice } from '../open-slice.ts';
-import { storeAndRelease, type ReleaseContext } from '../release.ts';
-import type { JournalHead } from '../../journal/chain.ts';
-import type { VaultStore } from '../../store/vault-store.ts';
-import { aGroup, OTHERS, OURS } from '../../testing/a-group.ts';
-import { SliceEnclave } from '../../testing/a-slice.ts';
-import { bought, fill, granted, openStore } from '../../testing/a-store.ts';
-import { aStore } from '../../testing/store-for-test.ts';
+import { openSlice } from '../tasks/open-slice.ts';
+import { storeAndRelease, type ReleaseContext } from '../tasks/release.ts';
+import type { JournalHead } from '../journal/chain.ts';
+import type { VaultStore } from '../store/vault-store.ts';
+import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
+import { SliceEnclave } from '../testing/a-slice.ts';
+import { bought, fill, granted, openStore } from '../testing/a-store.ts';
+import { aStore } from '../testing/store-for-test.ts';
 import {
   cachedRollbackRefusal,
   lastReportedHead,

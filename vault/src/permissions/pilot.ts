@@ -10,7 +10,7 @@ import { specProblem, subjectLimit, wholeMicroRho } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import * as z from 'zod';
 import type { ReserveRequest } from '../store/tasks/task-steps.ts';
-import { refusal, type Refusal } from './refusal.ts';
+import { refusal, type Refusal } from '../refusal.ts';
 
 /** The allow-list. A field that plans gain later is refused until it is listed here. */
 const PilotPlan = Plan.pick({

@@ -9,7 +9,7 @@ import { decodeRecord } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import type { MastersPort } from '@scs/proto';
 import { CodedError } from '@scs/runtime';
-import { refusal } from './refusal.ts';
+import { refusal } from '../refusal.ts';
 
 /** Governance seldom changes the catalogue, so all versions seen since startup fit in memory. */
 const MAX_CATALOGUES = 1_000;
