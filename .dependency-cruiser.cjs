@@ -32,6 +32,20 @@ const layers = [
   'log',
   'rules',
 ];
+/** The main folders of vault/src, also from the ground up. */
+const vaultLayers = [
+  'journal',
+  'store',
+  'import',
+  'masters',
+  'permissions',
+  'uses',
+  'tasks',
+  'rights-api',
+  'receipts',
+  'dividends',
+  'rights',
+];
 /** The phases of the SQL planner, in their order. Each imports only those before it. */
 const phases = ['parse', 'bind', 'lower', 'split', 'assemble'];
 const planner = '^packages/planner/src/';
@@ -347,6 +361,19 @@ module.exports = {
       severity: 'error',
       from: { path: '^vault/src/store/', pathNot: tests },
       to: { path: '^vault/src/[^/]+/', pathNot: '^vault/src/(store|journal)/' },
+    },
+    ...vaultLayers.slice(0, -1).map((layer, i) => ({
+      name: `vault-${layer}-imports-downward`,
+      severity: 'error',
+      from: { path: `^vault/src/${layer}/`, pathNot: tests },
+      to: { path: `^vault/src/(${vaultLayers.slice(i + 1).join('|')})/` },
+    })),
+    {
+      name: 'only-the-staging-of-ingest-loads-duckdb',
+      comment: 'Every command of the plugin must load on a machine without DuckDB.',
+      severity: 'error',
+      from: { path: '^packages/ingest/', pathNot: '^packages/ingest/src/staging/' },
+      to: { path: '^(packages/ingest/src/staging|proto|node_modules/@duckdb)/' },
     },
     {
       name: 'no-tests-in-programs',
