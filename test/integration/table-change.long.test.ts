@@ -126,8 +126,9 @@ test('C5: an owner reads the change, and accepts just what was shown', async () 
   const { out, err } = await accept();
   expect(out).toContain('retail.purchase gains columns: online');
   expect((await accept('--digest', '0'.repeat(64))).err).toContain('nothing was accepted');
-  const printed = await accept('--print');
-  expect(printed.out, printed.err).toBe(`  semanticVersion: '${/--digest (\w+)/.exec(err)![1]}'`);
+  const line = `  semanticVersion: '${/--digest (\w+)/.exec(err)![1]}'`;
+  const print = () => accept('--print', '--genesis', system.at('genesis.bin'));
+  await until('the cluster shows the change', async () => (await print()).out === line);
   expect(await accepted()).toBeUndefined();
   const accepting = accept('--digest', /--digest (\w+)/.exec(err)![1]!);
   pin(await until('the manifest is changed', accepted));
