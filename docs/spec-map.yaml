@@ -526,7 +526,7 @@ C5:
     - vault/src/tasks/refuses-certified.test.ts
     - vault/src/store/budget/quotas.test.ts
     - vault/src/store/journaling/journal-copy.test.ts
-    - test/sql/ruled-columns.test.ts
+    - executor/src/ruled-columns.test.ts
     - vault/src/permissions/declared-access.test.ts
     - vault/src/permissions/live-manifest.test.ts
 
@@ -550,7 +550,7 @@ B1:
     - protocol/src/rules/members/remove-vault.ts#removeVault
     - operator/src/agent/vaults/deleted-vaults.ts#deregisterDeletedVaults
   test:
-    - test/privacy/accounting/budget.long.test.ts
+    - protocol/src/rules/budget/total-loss.long.test.ts
     - protocol/src/rules/budget/vault-share.test.ts
     - protocol/src/rules/budget/schedule.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
@@ -569,7 +569,7 @@ B2:
     - vault/src/store/tasks/task-steps.ts#reserveTask
     - vault/src/store/budget/replenish.ts#replenish
   test:
-    - test/privacy/accounting/budget.long.test.ts
+    - protocol/src/rules/budget/total-loss.long.test.ts
     - protocol/src/rules/resolution/vault-selection.test.ts
     - protocol/src/testing/economy/ledger.test.ts
     - protocol/src/rules/budget/replenishment.test.ts

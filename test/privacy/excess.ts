@@ -5,7 +5,7 @@ import { thresholdEpsilon } from '@scs/protocol/plan';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { differenceOf, exactLoss, rhoOf } from './exact/exact-loss.ts';
 import { sampledLeak, thresholdMeter, type LossMeter } from './measured-loss.ts';
-import { ANN } from './people.ts';
+import { ANN } from '@scs/executor/testing/people.ts';
 import { statedOutput } from './stated-noise.ts';
 import type { ObservedRelease } from './whole-task.ts';
 

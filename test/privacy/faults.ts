@@ -7,7 +7,7 @@ import type { Command } from '@scs/protocol/log';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { commitmentsOf } from '@scs/vault/internal/store/tasks/commitments.ts';
-import type { Purchase } from './people.ts';
+import type { Purchase } from '@scs/executor/testing/people.ts';
 import { realParts, type ReplaceableParts } from './whole-task.ts';
 
 const firstOfEachName = (records: readonly Purchase[]): readonly Purchase[] => [

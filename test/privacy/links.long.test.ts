@@ -20,8 +20,8 @@ import { manifestOf, mastersOf, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { bring, say, SHOP, type ShopTable } from '../sql/links/shop-vault.ts';
 import { differenceOf, exactLoss, leaksIn, rhoOf } from './exact/exact-loss.ts';
-import { ObserverView } from './observer-view.ts';
-import { ANN } from './people.ts';
+import { ObserverView } from '@scs/vault/testing/observer-view.ts';
+import { ANN } from '@scs/executor/testing/people.ts';
 import { runRealSlice, type SliceSetting } from './real-slice.ts';
 
 const REPORT = `SELECT country, count(*), sum(quantity * price) FROM line JOIN product USING (product_id)

@@ -8,7 +8,14 @@ import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { faults, ROOM } from './faults.ts';
 import { fits } from './fits.ts';
 import { audit } from './neighbours.ts';
-import { ANN, extremeNeighbours, neighbours, type Neighbours, type Purchase, type AnnStanding } from './people.ts';
+import {
+  ANN,
+  extremeNeighbours,
+  neighbours,
+  type Neighbours,
+  type Purchase,
+  type AnnStanding,
+} from '@scs/executor/testing/people.ts';
 import {
   asking,
   events,

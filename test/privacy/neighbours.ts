@@ -5,7 +5,7 @@
  */
 import fc from 'fast-check';
 import { excess } from './excess.ts';
-import { neighbours, type Neighbours } from './people.ts';
+import { neighbours, type Neighbours } from '@scs/executor/testing/people.ts';
 import { reports, story, type AuditQuestion } from './questions.ts';
 import { realParts, WholeTasks, type AuditAnswer, type ReplaceableParts } from './whole-task.ts';
 

@@ -22,7 +22,7 @@ import { readRange } from '@scs/vault/internal/tasks/ranges/read-range.ts';
 import { readSubjects } from '@scs/vault/internal/tasks/ranges/read-subjects.ts';
 import { storeAndRelease, type ReleaseContext } from '@scs/vault/internal/tasks/release.ts';
 import { mastersOf, OURS } from '@scs/vault/testing/a-group.ts';
-import type { ObserverView } from './observer-view.ts';
+import type { ObserverView } from '@scs/vault/testing/observer-view.ts';
 
 export interface SliceSetting {
   readonly uid: string;

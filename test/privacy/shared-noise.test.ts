@@ -13,7 +13,7 @@ import { dropOuts, messageOf, openedSums, type DropOut } from './drop-outs.ts';
 import { differenceOf, exactLoss, leaksIn, rhoOf, type Observation } from './exact/exact-loss.ts';
 import { exactNumbers, moduleOf, snapshotOfPurchases } from './exact/exact-runs.ts';
 import { sampledLeak } from './measured-loss.ts';
-import { extremeNeighbours } from './people.ts';
+import { extremeNeighbours } from '@scs/executor/testing/people.ts';
 import { copyOf, titled, type AuditQuestion } from './questions.ts';
 
 describe('B9: shared noise, whoever asks', () => {

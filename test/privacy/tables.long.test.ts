@@ -13,7 +13,7 @@ import { catalogueOf, generatedTables, snapshotOfTables, type GeneratedTable } f
 import { differenceOf, exactLoss, leaksIn, rhoOf } from './exact/exact-loss.ts';
 import { exactNumbers } from './exact/exact-runs.ts';
 import { audit } from './neighbours.ts';
-import { ANN, ANNS, crowd, type Purchase } from './people.ts';
+import { ANN, ANNS, crowd, type Purchase } from '@scs/executor/testing/people.ts';
 import { aCatalogueWithRefunds, type AuditQuestion, type SubjectEvent } from './questions.ts';
 
 let postgres: Postgres;

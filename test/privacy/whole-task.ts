@@ -28,7 +28,7 @@ import type { ReleaseContext } from '@scs/vault/internal/tasks/release.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aGroupForAllClasses, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, copiedIn, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
-import { ANN, type Purchase, type AnnStanding } from './people.ts';
+import { ANN, type Purchase, type AnnStanding } from '@scs/executor/testing/people.ts';
 import {
   aCatalogueWithRefunds,
   aCatalogueWithShelves,
@@ -38,7 +38,7 @@ import {
   type AuditQuestion,
 } from './questions.ts';
 import { runRealSlice, type ReleasedSlice } from './real-slice.ts';
-import { ObserverView } from './observer-view.ts';
+import { ObserverView } from '@scs/vault/testing/observer-view.ts';
 import { WorkClock } from './work-clock.ts';
 
 const DOMAIN = 'retail.purchase';

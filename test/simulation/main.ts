@@ -5,7 +5,7 @@
 import { parseArgs } from 'node:util';
 import { runFaultSimulation } from '@scs/operator/internal/master/log/testing/fault-simulation.ts';
 import { simulateEpochs } from './epochs/run.ts';
-import { checkModel } from './model.ts';
+import { checkModel } from '@scs/operator/internal/master/log/testing/model.ts';
 
 const { values } = parseArgs({
   options: { seeds: { type: 'string', default: '1000' }, start: { type: 'string', default: '1' } },

@@ -26,7 +26,7 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { ENTERPRISE, genesisFor, manifestOf, mastersOf, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
-import { ObserverView } from '../privacy/observer-view.ts';
+import { ObserverView } from '@scs/vault/testing/observer-view.ts';
 import { runRealSlice } from '../privacy/real-slice.ts';
 
 const FILES = ['north.csv', 'south.csv'].map((name) => join(import.meta.dirname, '../../examples/try', name));

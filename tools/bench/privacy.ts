@@ -21,7 +21,7 @@ import { installPythonPackages } from './python.ts';
 import type { BenchReport } from './report.ts';
 
 const PACKAGE = 'opendp==0.16.0';
-const script = resolve(import.meta.dirname, '../../test/privacy/opendp-samplers.py');
+const script = resolve(import.meta.dirname, './opendp-samplers.py');
 const mechanisms = [
   { kind: 'laplace', scale: 1 },
   { kind: 'laplace', scale: 2 },

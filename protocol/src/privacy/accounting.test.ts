@@ -1,6 +1,6 @@
 /**
  * B7: compares the accounting with Google's dp-accounting, whose figures come from
- * `test/privacy/dp-accounting.py`.
+ * `protocol/src/testing/dp-accounting.py`.
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ interface Row {
   readonly rdp: number;
 }
 const rows = JSON.parse(
-  readFileSync(new URL('../../../test/privacy/dp-accounting.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../testing/dp-accounting.json', import.meta.url), 'utf8'),
 ) as readonly Row[];
 const deltaOf = (digits: number) => ({ numerator: 1n, denominator: 10n ** BigInt(digits) });
 const sum = (values: readonly bigint[]): bigint => values.reduce((a, b) => a + b, 0n);

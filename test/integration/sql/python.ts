@@ -5,7 +5,7 @@ import { parseSym } from '@scs/protocol/core';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { tryRun } from '../../../tools/scripts/host/run.ts';
 import { repository } from '../../../tools/demo/folders.ts';
-import { pythonEnvironment } from '../../python/environment.ts';
+import { pythonEnvironment } from '../../../packages/python/testing/environment.ts';
 import type { ConsoleSystem } from '../console/system.ts';
 
 /** Runs a file of packages/python/tests, and returns what pytest printed if it fails. */

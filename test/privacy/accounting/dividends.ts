@@ -9,7 +9,7 @@ import { type Database } from '@scs/vault/internal/store/database/database.ts';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { aFolder, DOMAIN, openStore, parquetOf } from '@scs/vault/testing/a-store.ts';
 import { quoteLiteral } from '@scs/planner/internal/postgres/names.ts';
-import { ANN } from '../people.ts';
+import { ANN } from '@scs/executor/testing/people.ts';
 
 const [OTHER, OWN] = ['11', '22'].map((digits) => `0x${digits.repeat(32)}`) as [string, string];
 type Counted = (database: Database) => Promise<readonly { readonly account: string; readonly charged: bigint }[]>;

@@ -7,7 +7,7 @@ import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
 import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { evaluate, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import type { Purchase } from '../people.ts';
+import type { Purchase } from '@scs/executor/testing/people.ts';
 
 /** The inputs that a sidecar gives its executor beside the records. */
 export type ProgramInputs = Pick<PlanInputs, 'module' | 'parameters'>;

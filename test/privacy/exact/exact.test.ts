@@ -10,7 +10,7 @@ import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-row
 import { differenceOf, exactLoss, leaksIn, rhoOf, type Observation } from './exact-loss.ts';
 import { exactNumbers, moduleOf, snapshotOfPurchases, type ProgramInputs } from './exact-runs.ts';
 import { fits } from '../fits.ts';
-import { ANNS, crowd } from '../people.ts';
+import { ANNS, crowd } from '@scs/executor/testing/people.ts';
 import { aCatalogueWithShelves, copyOf, kindsOfReports, reports, titled, written } from '../questions.ts';
 
 const genesis = aGenesis({ catalogue: aCatalogueWithShelves() });

@@ -12,7 +12,7 @@ import { reportOf } from '@scs/protocol/plan';
 import { exactLoss, leaksIn, type Observation } from '../exact/exact-loss.ts';
 import { certifiedPlan, JoinAudit, type JoinedRecords } from './joins.ts';
 import { sampledLeak } from '../measured-loss.ts';
-import { ANN } from '../people.ts';
+import { ANN } from '@scs/executor/testing/people.ts';
 
 const audit = new JoinAudit();
 afterAll(() => audit[Symbol.asyncDispose]());

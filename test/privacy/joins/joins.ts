@@ -15,7 +15,7 @@ import { joinedVaults, joining } from '@scs/enclave-sidecar/testing/join-group.t
 import { joinRows, type TestRows } from '@scs/enclave-sidecar/testing/join-rows.ts';
 import { snapshotOfRows, type TestRecord, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { differenceOf, rhoOf, type Observation } from '../exact/exact-loss.ts';
-import { ANN } from '../people.ts';
+import { ANN } from '@scs/executor/testing/people.ts';
 
 /** The records of the brand and of two retailers. */
 export type JoinedRecords = readonly (readonly TestRecord[])[];

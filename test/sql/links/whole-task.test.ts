@@ -17,7 +17,7 @@ import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { taskRefusal } from '@scs/vault/internal/permissions/task-checks.ts';
 import { manifestOf, mastersOf, OURS, ROASTERY } from '@scs/vault/testing/a-group.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
-import { ObserverView } from '../../privacy/observer-view.ts';
+import { ObserverView } from '@scs/vault/testing/observer-view.ts';
 import { runRealSlice, type SliceSetting } from '../../privacy/real-slice.ts';
 import { bring, REPLACE, say, SHOP } from './shop-vault.ts';
 

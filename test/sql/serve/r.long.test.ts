@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { repository } from '../../../tools/demo/folders.ts';
-import { pythonEnvironment } from '../../python/environment.ts';
+import { pythonEnvironment } from '../../../packages/python/testing/environment.ts';
 import { cleanEnvironment } from './clients/programs.ts';
 import { runR } from './clients/r.ts';
 import { PASSWORD, serveSimulated } from './served.ts';

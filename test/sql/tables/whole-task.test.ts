@@ -20,7 +20,7 @@ import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { taskRefusal } from '@scs/vault/internal/permissions/task-checks.ts';
 import { manifestOf, mastersOf, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
 import { aFolder, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
-import { ObserverView } from '../../privacy/observer-view.ts';
+import { ObserverView } from '@scs/vault/testing/observer-view.ts';
 import { runRealSlice } from '../../privacy/real-slice.ts';
 import { aHospitalCatalogue } from './hospital.ts';
 

@@ -55,7 +55,6 @@ export const GUARDS: Readonly<Record<string, Target>> = {
       'enclave-sidecar/src/slice/',
       'enclave-sidecar/src/round',
       'enclave-sidecar/src/join/joiner',
-      'test/privacy/samplers',
     ],
   },
   money: {

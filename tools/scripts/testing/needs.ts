@@ -8,7 +8,10 @@ const NEEDS: readonly (readonly [Need, files: string])[] = [
   // Kubernetes, Helm, the images' libraries and Debian's packages are pinned for this platform.
   ['linux-x64', '{test/{integration,e2e,group,kata},tools/{cluster,images}}/**'],
   // These run Node 20, psql, R and a wheel that were built for it.
-  ['linux-x64', '{cli/build,test/sql/serve/{clients,r},test/sql/exports/database,test/python/install}{,.long}.test.ts'],
+  [
+    'linux-x64',
+    '{cli/build,test/sql/serve/{clients,r},test/sql/exports/database,packages/python/tests/install}{,.long}.test.ts',
+  ],
   // A node makes interfaces, mounts and control groups.
   ['root', 'test/e2e/**'],
 ];

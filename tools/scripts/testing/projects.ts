@@ -4,7 +4,7 @@ import { LONG_RUN } from '../../../protocol/src/testing/long-run.ts';
 import { allFiles } from './repository.ts';
 
 export const FILES = {
-  unit: '{protocol,proto,operator,vault,enclave-sidecar,executor,cli,packages,tools,test/group,test/kata,test/privacy,test/python,test/simulation,test/sql,charts}/**/*.test.ts',
+  unit: '{protocol,proto,operator,vault,enclave-sidecar,executor,cli,packages,tools,test/group,test/kata,test/privacy,test/simulation,test/sql,charts}/**/*.test.ts',
   contracts: 'contracts/**/*.test.ts',
   integration: 'test/integration/**/*.test.ts',
   e2e: 'test/e2e/**/*.test.ts',

@@ -11,10 +11,10 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['test/simulation/year.test.ts', 900],
   // These use real databases, processes and servers, which a fresh machine must download first.
   [
-    '{vault,executor,contracts,packages/{trial,ingest/src/staging},test,charts,tools/{bench,cluster,demo,images,scripts/host,scripts/testing}}/**',
+    '{vault,executor,contracts,packages/{trial,python,ingest/src/staging},test,charts,tools/{bench,cluster,demo,images,scripts/host,scripts/testing}}/**',
     180,
   ],
-  ['cli/build.test.ts', 180],
+  ['{cli/build,operator/src/master/log/model,packages/client/src/sql/asking/linked-quote}.test.ts', 180],
   ['cli/src/commands/enterprise/vault-check.test.ts', 60],
   ['enclave-sidecar/src/{enclave,aggregator/masked-sum,join/**/*,slice/review,slice/kept-features}.test.ts', 60],
   ['proto/src/{connection,masters-*}.test.ts', 60],
@@ -25,6 +25,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,study/*,submit/*,task/*,verify/*}.test.ts', 60],
   ['packages/{planner,statistics}/src/**', 60],
   // These check statistics, or properties over many generated cases.
+  ['protocol/src/{privacy/samplers,rules/budget/total-loss}.test.ts', 180],
   [
     'protocol/src/{attestation/*,log/wide-task,privacy/*,plan/fits/*,plan/output-noise,plan/spending,sql/**/*,plan/programs/sandbox}.test.ts',
     120,

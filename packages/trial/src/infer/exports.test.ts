@@ -6,7 +6,7 @@ import { textsOf } from '@scs/protocol/core';
 import { withFinding } from '@scs/client/internal/sql/asking/preliminary.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
-import { fileRecords, Trial } from '@scs/trial';
+import { fileRecords, Trial } from '../index.ts';
 
 const PEOPLE = 2000;
 const csv = (headings: string, count: number, row: (i: number) => readonly (string | number | bigint)[]): string =>

@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { runPlan } from '@scs/executor/internal/run-plan.ts';
-import { temporaryFolder, writeParquet } from '@scs/executor/testing/parquet.ts';
+import { runPlan } from './run-plan.ts';
+import { temporaryFolder, writeParquet } from './testing/parquet.ts';
 import { OwnAttribute, ownOfManifest, type Catalogue } from '@scs/protocol/catalogue';
 import type { Plan } from '@scs/protocol/plan';
 import { resolveTerms, ruleRefusal, type ColumnRead } from '@scs/protocol/rules';

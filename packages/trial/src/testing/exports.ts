@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { textsOf } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
-import { fileRecords, Trial, type FileOptions } from '@scs/trial';
+import { fileRecords, Trial, type FileOptions } from '../index.ts';
 
 /** The content of each file, by its path. The first folder of a path is the site. */
 export type Files = Readonly<Record<string, string | Uint8Array>>;

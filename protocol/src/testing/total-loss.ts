@@ -4,11 +4,11 @@
  * periods.
  */
 import fc from 'fast-check';
-import { aCatalogue, aGenesis, aPolicy, submitters, vaultNames } from '@scs/protocol/testing/genesis.ts';
-import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
-import { aTask } from '@scs/protocol/testing/task.ts';
-import { World } from '@scs/protocol/testing/world.ts';
-import { replenishments } from '@scs/protocol/rules';
+import { aCatalogue, aGenesis, aPolicy, submitters, vaultNames } from './genesis.ts';
+import { anOffer, registerCommand } from './statements.ts';
+import { aTask } from './task.ts';
+import { World } from './world.ts';
+import { replenishments } from '../rules/index.ts';
 
 const DOMAINS = ['retail.purchase', 'retail.receipt'] as const;
 export const LIMIT = aPolicy().privacy.subjectLimitMicroRho.marketing;

@@ -3,7 +3,7 @@
  * detects a protocol with one broken rule.
  */
 import { expect, test } from 'vitest';
-import { type BrokenRule, checkModel } from './model.ts';
+import { type BrokenRule, checkModel } from './testing/model.ts';
 
 test.each([false, true])(
   'with a liar: %s; no two certificates at one height, nothing untrue, and it always goes on',

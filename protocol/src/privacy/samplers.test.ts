@@ -1,8 +1,8 @@
 /** The exact losses rest on the sampler: its noise must have the variance that it is given (B7). */
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { fastGaussian } from '@scs/protocol/privacy';
-import { soak } from '@scs/protocol/testing/long-run.ts';
+import { fastGaussian } from './index.ts';
+import { soak } from '../testing/long-run.ts';
 
 const TIMES = soak({ short: 1, long: 10 });
 

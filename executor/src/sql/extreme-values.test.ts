@@ -23,14 +23,9 @@ import {
   sqlCatalogue,
   sum,
 } from '@scs/protocol/testing/sql/sql.ts';
-import { generatedRecords } from '@scs/executor/internal/sql/testing/records.ts';
-import {
-  reportOn,
-  resolvedPlan,
-  snapshotOfRows,
-  type TestSnapshot,
-} from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import { ANN } from './people.ts';
+import { generatedRecords } from './testing/records.ts';
+import { reportOn, resolvedPlan, snapshotOfRows, type TestSnapshot } from './testing/run-on-rows.ts';
+import { ANN } from '../testing/people.ts';
 
 const catalogue = sqlCatalogue();
 let ann: TestSnapshot;

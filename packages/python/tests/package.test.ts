@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import { tryRun } from '../../tools/scripts/host/run.ts';
-import { repository } from '../../tools/demo/folders.ts';
-import { pythonEnvironment } from './environment.ts';
+import { tryRun } from '../../../tools/scripts/host/run.ts';
+import { repository } from '../../../tools/demo/folders.ts';
+import { pythonEnvironment } from '../testing/environment.ts';
 
 const FOLDER = 'packages/python/tests';
 /** These plan and answer SQL in the plugin, which takes most of the time. */

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import { releaseWheels } from '../../tools/release/wheels.ts';
-import { run } from '../../tools/scripts/host/run.ts';
-import { repository } from '../../tools/demo/folders.ts';
+import { releaseWheels } from '../../../tools/release/wheels.ts';
+import { run } from '../../../tools/scripts/host/run.ts';
+import { repository } from '../../../tools/demo/folders.ts';
 
 const INSTALL_MS = 1_200_000;
 const SCRIPT = `

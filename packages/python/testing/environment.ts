@@ -1,7 +1,7 @@
 /** Runs Python with the package from its sources. */
 import { delimiter, join } from 'node:path';
-import { installPythonTools } from '../../tools/scripts/host/python.ts';
-import { repository } from '../../tools/demo/folders.ts';
+import { installPythonTools } from '../../../tools/scripts/host/python.ts';
+import { repository } from '../../../tools/demo/folders.ts';
 
 /** `plugin` is a file that Node runs. */
 export const pythonEnvironment = async (plugin: string): Promise<NodeJS.ProcessEnv> => ({

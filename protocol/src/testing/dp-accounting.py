@@ -1,6 +1,6 @@
 """Random compositions, as Google's dp-accounting sees them (rule B7; PyPI dp-accounting 0.6).
 
-    pip install dp-accounting==0.6.0 && python3 test/privacy/dp-accounting.py > test/privacy/dp-accounting.json
+    pip install dp-accounting==0.6.0 && python3 protocol/src/testing/dp-accounting.py > protocol/src/testing/dp-accounting.json
 
 Each composition is a handful of discrete Laplace queries (pure epsilon, in millionths) and discrete Gaussian ones (variance, and
 rho = 1 / (2 variance)) of sensitivity 1, each asked some number of times. `pld` is the epsilon of the privacy loss distribution,

@@ -7,8 +7,8 @@ import { tableFileText, withTableFile } from '@scs/client/tables';
 import { connectedTables } from '@scs/protocol/catalogue';
 import { tablesOf } from '@scs/protocol/sql';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { fileRecords, inferFromFolders, KeptRecords, type FileOptions } from '@scs/trial';
-import { csv, tried, written, type Files } from './exports.ts';
+import { fileRecords, inferFromFolders, KeptRecords, type FileOptions } from '../index.ts';
+import { csv, tried, written, type Files } from '../testing/exports.ts';
 
 const N = 400;
 const patients = csv('patient_id,sex,gp', N, (i) => [i, 'FM'[i % 2], 1 + (i % 40)]);

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
-import { planReport } from '@scs/client/planner';
-import { loadPostgres } from '@scs/client/postgres';
-import { reportQuoteContext, termsOf, type PublishedOffers } from '@scs/client/sql';
-import { withTableFile } from '@scs/client/tables';
+import { planReport } from '../../entry-points/planner.ts';
+import { loadPostgres } from '../../entry-points/postgres.ts';
+import { reportQuoteContext, termsOf, type PublishedOffers } from '../../entry-points/sql.ts';
+import { withTableFile } from '../../entry-points/tables.ts';
 
 const example = (file: string): string => readFileSync(`examples/shop/${file}`, 'utf8');
 const offers: PublishedOffers = {

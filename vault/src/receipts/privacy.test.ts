@@ -7,9 +7,9 @@ import { utf8 } from '@scs/protocol/core';
 import { ReceiptReading } from '@scs/protocol/task';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts';
-import { DAY_MS } from '@scs/vault/internal/receipts/tasks.ts';
-import { aCannedReader, aReadingVault } from '@scs/vault/testing/a-reading-vault.ts';
-import { ObserverView } from './observer-view.ts';
+import { DAY_MS } from './tasks.ts';
+import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
+import { ObserverView } from '../testing/observer-view.ts';
 
 const heardOf = async (subject: string, reading: ReceiptReading): Promise<string> => {
   const vault = await aReadingVault(aReadingGenesis());

@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FIRST_PROTOCOL } from '@scs/protocol/core';
-import { LIMIT, maxPrivacyLoss, steps, type BudgetStep } from './budget.ts';
+import { FIRST_PROTOCOL } from '../../core/index.ts';
+import { LIMIT, maxPrivacyLoss, steps, type BudgetStep } from '../../testing/total-loss.ts';
 
 const histories = fc.sample(steps, { seed: 2026, numRuns: 10 });
 

@@ -1,8 +1,8 @@
 /** A damaged export gives the answer of the undamaged rows, or a message that names the damage. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { DAMAGES, databaseOf, filesOf, QUESTIONS, TABLES, type TableName } from './database.ts';
-import { tried } from './exports.ts';
+import { DAMAGES, databaseOf, filesOf, QUESTIONS, TABLES, type TableName } from '../testing/database.ts';
+import { tried } from '../testing/exports.ts';
 
 const SITES = ['north', 'south'];
 

@@ -4,8 +4,8 @@
  * lost, repeated or delayed, since any message can be used at any later step.
  */
 import type { Committee } from '@scs/protocol/core';
-import { syncStateOf, type SyncState } from '@scs/operator/internal/master/log/sync/sync-state.ts';
-import type { AnchoredBlock } from '@scs/operator/internal/master/log/register.ts';
+import { syncStateOf, type SyncState } from '../sync/sync-state.ts';
+import type { AnchoredBlock } from '../register.ts';
 
 const ROOT = 0;
 const QUORUM = 2;

@@ -1,6 +1,6 @@
 """Samples of OpenDP's discrete mechanisms as JSON, to stand beside ours (rule B7; PyPI opendp 0.16.0). tools/bench/privacy.ts runs it.
 
-    python3 test/privacy/opendp-samplers.py 100000 laplace:2 gaussian:10
+    python3 tools/bench/opendp-samplers.py 100000 laplace:2 gaussian:10
 
 Each argument is a mechanism and its scale; the output has the seconds of CPU time that one vector of zeros took, and how often each value came.
 """
