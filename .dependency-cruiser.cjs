@@ -187,7 +187,7 @@ module.exports = {
       name: 'the-client-by-its-entry-points',
       comment: '@scs/client/internal/* is for tests.',
       severity: 'error',
-      from: { path: `^(cli/src|packages/trial|${applications})/`, pathNot: tests },
+      from: { path: `^(cli/src|operator/src/signer|packages/trial|${applications})/`, pathNot: tests },
       to: {
         path: '^packages/client/',
         pathNot: '^packages/client/src/(index\\.ts|entry-points/)',
@@ -289,9 +289,9 @@ module.exports = {
       to: { path: `^(${programs}|contracts|charts|test|tools/(bench|cluster|demo))/` },
     },
     {
-      name: 'only-the-plugin-imports-the-client',
+      name: 'only-a-submitters-programs-import-the-client',
       severity: 'error',
-      from: { path: `^(protocol|${libraries}|${programs}|contracts)/`, pathNot: '^cli/' },
+      from: { path: `^(protocol|${libraries}|${programs}|contracts)/`, pathNot: '^(cli|operator/src/signer)/' },
       to: { path: '^packages/(planner|statistics|client)/' },
     },
     {
@@ -337,16 +337,16 @@ module.exports = {
     },
     {
       name: 'two-trust-domains',
-      comment: 'The masters’ code and the agent’s share operator/src/kube only (rule N10).',
+      comment: 'Masters, agent and signer share operator/src/kube only (rule N10).',
       severity: 'error',
-      from: { path: '^operator/src/(master|agent)/' },
-      to: { path: '^operator/src/(master|agent)/', pathNot: '^operator/src/$1/' },
+      from: { path: '^operator/src/(master|agent|signer)/' },
+      to: { path: '^operator/src/(master|agent|signer)/', pathNot: '^operator/src/$1/' },
     },
     {
       name: 'kube-knows-nobody',
       severity: 'error',
       from: { path: '^operator/src/kube/', pathNot: tests },
-      to: { path: '^operator/src/(master|agent)/' },
+      to: { path: '^operator/src/(master|agent|signer)/' },
     },
     {
       name: 'the-journal-knows-no-store',

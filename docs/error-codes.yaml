@@ -37,6 +37,56 @@ topics:
         cause: The masters have seen the Task, and have not decided on it yet.
         fix: If it stays here, run `kubectl symphony masters`.
 
+  - topic: The signer
+    about: These are reasons of an unsigned Task. [The signer](guides/signer.md) also relays those of the planner and the masters.
+    codes:
+      Answered:
+        cause: The verified answer is in the Secret `NAME-result`.
+        fix: Nothing.
+      AnswerHasWarnings:
+        cause: An event that lists the codes of an answer's warnings. Their texts may quote the answer, so it omits them.
+        fix: Read `signer.warnings` in the Secret's `result.json`.
+      SignerPolicyMissing:
+        cause: The signer's admission policy is missing, or lets the signer itself create unsigned Tasks.
+        fix: |-
+          Install the signer's chart again. Its `users` and `groups` must not include the signer, as
+          `system:authenticated` does.
+      CreatorUnknown:
+        cause: The Task is older than the signer's present admission policy, so anybody may have created it.
+        fix: Wait until the signer is ready. If the Task is yours, delete it and apply it again.
+      SignerLimitExceeded:
+        cause: The Task's `maxFee` or epsilon is above a limit of the signer.
+        fix: Lower it, or raise the chart value that the message names.
+      DailyLimitReached:
+        cause: The Tasks of the last 24 hours leave too little of the signer's daily limit.
+        fix: Wait until the time in the message, or raise the limit.
+      WaitingForGroup:
+        cause: The masters' cluster shows the signer no catalogue, or no Vault for the Task.
+        fix: Check that the masters and the Vaults run, and that the signer's user may read Domains.
+      PlanChanged:
+        cause: Tasks have found the question's keys or bounds, and planning it now gives other Tasks or other prices.
+        fix: Apply the Task under a new name.
+      SignedTaskGone:
+        cause: The question was asked before, and its signed Task was cancelled or deleted.
+        fix: Apply the Task under a new name, which pays again.
+      SecretTaken:
+        cause: A Secret that is not this Task's answer has the name `NAME-result`.
+        fix: Delete that Secret, or rename the Task.
+      ResultUnverified:
+        cause: The result fails a check of `verify`, so the signer does not deliver it. It keeps trying.
+        fix: Run the command in the message. Challenge the result if the check still fails.
+      AnswerUnprintable:
+        cause: The result gives no answer, such as a model of too few people. The details may quote it, so the status omits them.
+        fix: Run the command in the message.
+      AnswerTooLarge:
+        cause: The answer's files exceed the 1 MiB of a Secret.
+        fix: Run the command in the message, which costs nothing.
+      RecordUnreadable:
+        cause: A record of the signer was edited, or a later release wrote it.
+        fix: Restore the Secret, or upgrade the signer. If you delete it, its question may be paid for again.
+      SignerFailed:
+        cause: A bug in the signer.
+        fix: Report it with the Task's manifest.
   - topic: A Task waits
     about: These are reasons of a live task's conditions.
     codes:

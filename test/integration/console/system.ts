@@ -37,11 +37,10 @@ const policy = {
   windows: { ...aPolicy().windows, clockBoundMs: 500, graceMs: 180_000 },
   settlement: { maxTasks: 100, maxDelayMs: 1000, maxEscrowAgeMs: 3_000_000 },
 };
-/** As in the demo, the roastery lets the CronJob of examples/ present its Tasks. */
+/** As in the demo, the roastery lets its signer and the CronJob of examples/ present its Tasks. */
+const presenters = ['weekly-report', 'scs-signer'].map((name) => `system:serviceaccount:roastery:${name}`);
 const actors = aGenesis().actors.map((actor) =>
-  actor.name === 'roastery'
-    ? { ...actor, kubernetesUsers: [...actor.kubernetesUsers, 'system:serviceaccount:roastery:weekly-report'] }
-    : actor,
+  actor.name === 'roastery' ? { ...actor, kubernetesUsers: [...actor.kubernetesUsers, ...presenters] } : actor,
 );
 /** Cedar does not serve the usage personal, so a result for it lacks that Vault. */
 const offerOf = (name: string): VaultOffer['domains'] => [

@@ -120,7 +120,14 @@ describe('submit', () => {
       submitter: actorKey('roastery').address,
       resultKey: resultKey.publicKey,
     });
-    const again = await scs(['submit', '-f', example]);
+    const first = await found('coffee-by-age');
+    const repeated = await scs(['submit', '-f', example]);
+    expect(repeated).toMatchObject({ code: 0, out: expect.stringMatching(/^task\/coffee-by-age unchanged/) });
+    expect(await found('coffee-by-age')).toEqual(first);
+
+    const changed = join(folder, 'changed.yaml');
+    writeFileSync(changed, readFileSync(example, 'utf8').replace('maxFee: "10"', 'maxFee: "11"'));
+    const again = await scs(['submit', '-f', changed]);
     expect(again.code).toBe(1);
     expect(again.err).toMatch(
       /^task roastery\/coffee-by-age exists already, .* It has no result yet, .*\(AlreadyExists\)$/,

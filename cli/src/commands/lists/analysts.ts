@@ -5,6 +5,7 @@ const audience = () => import('../tasks/audience.ts');
 const challenge = () => import('../tasks/challenge.ts');
 const consolePage = () => import('../tasks/console.ts');
 const fit = () => import('../tasks/fit.ts');
+const inline = () => import('../tasks/inline.ts');
 const program = () => import('../tasks/program.ts');
 const resolve = () => import('../tasks/resolve.ts');
 const result = () => import('../tasks/result.ts');
@@ -32,6 +33,7 @@ export const forAnalysts: readonly ListedCommand[] = [
   common('verify', verify, 'check the chain of proof of a task or a saved result'),
   listed('new', starter, 'write a commented Task manifest, or a join in SQL, to begin with'),
   listed('resolve', resolve, 'say what a task would ask and cost at most; charges nothing'),
+  listed('inline', inline, 'put the files that a Task manifest names into it, for the signer'),
   listed('sign', submit, 'sign a Task manifest and print it, for kubectl apply'),
   listed('submit', submit, 'sign a Task manifest and apply it'),
   listed('result', result, 'open the sealed result of a task; keep it in a file'),

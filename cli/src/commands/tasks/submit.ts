@@ -3,7 +3,13 @@ import type { Genesis } from '@scs/protocol/governance';
 import { printYaml, UsageError } from '@scs/client/core';
 import { connect, findGenesis, type KubeAccess } from '@scs/client/cluster';
 import { fitsKubectlApply } from '@scs/client/tasks';
-import { signManifest, submitSigned, type MissingBounds, type SignedManifest } from '@scs/client/submit';
+import {
+  signManifest,
+  submitOnce,
+  type ManifestToSign,
+  type MissingBounds,
+  type PlanOptions,
+} from '@scs/client/submit';
 import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { readManifestFile } from '../../shell/manifest-file.ts';
@@ -23,11 +29,11 @@ const SIGN_OPTIONS = {
   ...KUBE_OPTIONS,
 } satisfies Options;
 
-const signFile = async (
+const readInput = async (
   invocation: InvocationOf<typeof SIGN_OPTIONS & typeof RESOLUTION_OPTIONS>,
   kube: () => KubeAccess,
   missingBounds: MissingBounds,
-): Promise<SignedManifest & { readonly genesis: Genesis }> => {
+): Promise<{ manifest: ManifestToSign; genesis: Genesis; options: PlanOptions }> => {
   const options = planOptions(invocation);
   // A forgotten option is reported before the cluster is asked.
   invocation.required('file');
@@ -43,7 +49,7 @@ const signFile = async (
     validSeconds,
     missingBounds,
   };
-  return { ...(await signManifest(invocation, manifest, genesis, options)), genesis };
+  return { manifest, genesis, options };
 };
 
 export const sign = defineCommand({
@@ -59,11 +65,12 @@ the number of Vaults that take the task. For spec.sql it fills in spec.sqlPlan. 
   },
   run: async (invocation) => {
     const missingBounds = invocation.flag('find-bounds') ? 'find' : 'refuse';
-    const { task } = await signFile(
+    const { manifest, genesis, options } = await readInput(
       lacking(invocation, 'catalogue', 'vaults', 'vault-manifest'),
       () => connect(invocation),
       missingBounds,
     );
+    const { task } = await signManifest(invocation, manifest, genesis, options);
     if (!fitsKubectlApply(task))
       invocation.err('Warning: this Task is too large for kubectl apply. Use kubectl create, or apply --server-side.');
     invocation.out(printYaml(task));
@@ -73,6 +80,7 @@ the number of Vaults that take the task. For spec.sql it fills in spec.sqlPlan. 
 export const submit = defineCommand({
   usage: 'kubectl symphony submit -f task.yaml --keys FOLDER [--wait]',
   about: `Signs as "sign" does and creates the Task. It replaces a task of yours of the same name that failed and cost nothing.
+Submitting the same manifest again changes nothing and costs nothing, as long as its Task exists.
 For spec.sql it first runs a small Task where bounds are missing, out of the manifest's epsilon and maxFee.`,
   options: {
     wait: { help: 'follow the task until it ends; exit code 1 unless it completed' },
@@ -83,12 +91,16 @@ For spec.sql it first runs a small Task where bounds are missing, out of the man
   run: async (invocation) => {
     const dryRun = invocation.flag('dry-run');
     const kube = connect(invocation);
-    const { genesis, ...signed } = await signFile(invocation, () => kube, dryRun ? 'stand-in' : 'find');
-    const { created, replaced, warnings } = await submitSigned(kube, signed, { dryRun });
+    const { manifest, genesis, options } = await readInput(invocation, () => kube, dryRun ? 'stand-in' : 'find');
+    const { created, replaced, warnings, isRepeated } = await submitOnce(invocation, manifest, genesis, options, {
+      dryRun,
+    });
     const { metadata, spec } = created;
     const done = dryRun ? 'would be submitted' : 'submitted';
     invocation.out(
-      `task/${metadata.name} ${done} to ${metadata.namespace}${genesis.chain ? `, at most ${spec.maxFee} SYM` : ''}`,
+      isRepeated
+        ? `task/${metadata.name} unchanged: it was submitted to ${metadata.namespace} at ${metadata.creationTimestamp}. To ask again, give another --name.`
+        : `task/${metadata.name} ${done} to ${metadata.namespace}${genesis.chain ? `, at most ${spec.maxFee} SYM` : ''}`,
     );
     if (replaced)
       invocation.out(`It replaces a task of that name that failed (${replaced.status?.reason}) and cost nothing.`);

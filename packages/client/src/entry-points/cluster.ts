@@ -13,10 +13,10 @@ export {
 export { findGenesis, loadGenesis, type FoundGenesis } from '../genesis/find-genesis.ts';
 export { policyInForce, rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
 export { certifiedPolicy, checkCertified } from '../governance/policy.ts';
-export { describeCause } from '../kube-errors.ts';
+export { describeCause, ServerFailure } from '../kube-errors.ts';
 export { apiCaller, connect, MAX_TASKS, requestClusterObject, taskName, type KubeAccess } from '../kube/client.ts';
 export { kubeConfig, Kubeconfig, ownKubeConfig } from '../kubeconfig/kubeconfig.ts';
-export { leafOf, tasksFrom, type SettlementObject, type TaskEvent } from '../kube/objects.ts';
+export { leafOf, taskFrom, tasksFrom, type SettlementObject, type TaskEvent } from '../kube/objects.ts';
 export {
   hasClusterOption,
   hasGenesisOption,

@@ -17,4 +17,7 @@ export {
   type ResolvedTask,
 } from '../submit/resolve-task.ts';
 export { createOrReplace } from '../submit/reuse-name.ts';
-export { signManifest, submitSigned, type SignedManifest } from '../submit/submit-manifest.ts';
+export { signManifest, type ManifestToSign } from '../submit/submit-manifest.ts';
+export { submitOnce } from '../submit/submit-once.ts';
+export { inlineFiles } from '../submit/inline-files.ts';
+export { questionId } from '../submit/question.ts';

@@ -2,6 +2,7 @@
 export { approvalError, waitsForOwners } from '../task/awaited-approval.ts';
 export type { ResultFacts } from '../result/facts.ts';
 export { openProof } from '../result/open-proof.ts';
+export { checkResultKey } from '../result/open-result.ts';
 export { decodeSavedResult, readProof, readRound, type TaskProof } from '../result/proof.ts';
 export { readSavedResult, savedResultText, saveResult } from '../result/saved-result.ts';
 export { fitsKubectlApply, PRESENTATION, unverifiedPresentation } from '../task/annotation.ts';

@@ -1,7 +1,7 @@
 /**
  * Fills in `spec.sqlPlan` of a manifest that has `spec.sql`, for `submit`, `sign` and `resolve`.
  */
-import { distinctNotes, formatEpsilon, formatSym, parseEpsilon, parseSym } from '@scs/protocol/core';
+import { distinctNotes, formatEpsilon, formatSym, parseEpsilon, parseSym, type Note } from '@scs/protocol/core';
 import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
@@ -16,7 +16,7 @@ import {
   type SqlSource,
 } from '@scs/planner';
 import { loadPostgres } from '@scs/planner/postgres';
-import { connect } from '../kube/client.ts';
+import { connect, type KubeAccess } from '../kube/client.ts';
 import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
 import { ScsError, UsageError } from '../errors.ts';
 import { withTexts, keysIfGiven, keysOf, type Settings } from '../settings.ts';
@@ -36,6 +36,7 @@ import type { TaskRunner } from '../sql/asking/runner.ts';
 import { planLookalike } from '../fit/joined/plan.ts';
 import type { CompletedSpec } from '../task/sign-task.ts';
 import { submitterOf } from './cluster-state.ts';
+import { delegatingRunner } from './earlier-tasks.ts';
 import { refuse } from './resolve-task.ts';
 import { planManifestFit } from './plan-fit.ts';
 import { rulesFor, type PlanOptions } from './plan-options.ts';
@@ -114,7 +115,8 @@ const withBoundsFound = async (
     );
   }
   const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
-  if (obstacle) throw obstacle;
+  // The budget that the Vaults show lacks what a resumed report has spent already.
+  if (obstacle && !runner.isResuming) throw obstacle;
   const first =
     (preparation.search ?? preparation.preliminary)
       ? `Other Tasks ${preparation.search ? 'find the keys' : 'run'}`
@@ -180,9 +182,13 @@ export const planManifest = async (
   const [{ catalogue, policy }, postgres] = await Promise.all([rulesFor(given, genesis, options), loadPostgres()]);
   const today = todayOf(options.today, given.now());
   const source = { text: written.sql, name: `spec.sql of ${file}`, models: manifest.models };
+  const warn = (notes: readonly Note[]): void => {
+    options.onNotes?.(notes);
+    for (const { text } of notes) given.err(`Warning: ${text}`);
+  };
   if (written.audience) {
     const audience = planAudience(source, written.audience, catalogue, postgres, today);
-    for (const warning of audience.warnings) given.err(`Warning: ${warning.text}`);
+    warn(audience.warnings);
     return { spec: { ...withSignedText(manifest, audience), sqlPlan: audience.sqlPlan } };
   }
   const lookalike = written.fit && planLookalike(source, written.fit, catalogue, postgres, today);
@@ -195,7 +201,7 @@ export const planManifest = async (
       { catalogue, policy, genesis },
       today,
     );
-    for (const warning of warnings) given.err(`Warning: ${warning.text}`);
+    warn(warnings);
     return { spec: { ...withSignedText(manifest, text), fit, sqlPlan: encodeSqlPlan(plan) } };
   }
   if (written.class === 'train')
@@ -204,9 +210,7 @@ export const planManifest = async (
     throw invalid(`${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`);
   const report = planReport({ ...source, lookalike: manifest.lookalike }, catalogue, postgres, today);
   // `resolve` shows these in its forecast.
-  if (signs)
-    for (const warning of distinctNotes(report.statements.flatMap(({ warnings }) => warnings)))
-      given.err(`Warning: ${warning.text}`);
+  if (signs) warn(distinctNotes(report.statements.flatMap(({ warnings }) => warnings)));
   const chosen = withSignedText(manifest, report);
   if (!report.table) throw invalid(`spec.sql of ${file} reads no table. See kubectl symphony tables.`);
   const isPlanned =
@@ -227,20 +231,21 @@ export const planManifest = async (
   const asksAll = manifest.asksAll || (report.join !== undefined && chosen.coordination.quorum === DEFAULT_QUORUM);
   const terms = termsOf({ ...manifest, spec: chosen, asksAll }, genesis);
   const keys = signs ? keysOf(given) : keysIfGiven(given);
-  const seen = isOffline(given)
-    ? undefined
-    : await tryCluster(settings, (kube) => reportQuoteContext(report, policy, terms, kube));
-  const quoteContext = seen ?? (await reportQuoteContext(report, policy, terms, undefined));
+  const quoteWith = (kube?: KubeAccess) => reportQuoteContext(report, policy, terms, kube);
+  // A plan that must come out the same again can't do without a cluster that is slow.
+  const askCluster = () => (options.earlierTasks ? quoteWith(connect(settings)) : tryCluster(settings, quoteWith));
+  const seen = isOffline(given) ? undefined : await askCluster();
+  const quoteContext = seen ?? (await quoteWith());
   const spec = report.join ? withJoined(chosen, quoteContext.terms.joined, file) : chosen;
-  const { signal, now } = settings;
-  const runner =
-    quoteContext.availability && keys
-      ? clusterRunner(
-          { kube: connect(settings), genesis, catalogue, keys, signal, now, onProgress: options.onProgress },
-          quoteContext,
-          manifest.name,
-        )
-      : undefined;
+  const runnerWith = (folder: string): TaskRunner => {
+    const { signal, now } = settings;
+    const { onProgress, earlierTasks } = options;
+    const connection = { kube: connect(settings), genesis, catalogue, keys: folder, signal, now, onProgress };
+    return earlierTasks
+      ? delegatingRunner(connection, quoteContext, earlierTasks)
+      : clusterRunner(connection, quoteContext, manifest.name);
+  };
+  const runner = quoteContext.availability && keys ? runnerWith(keys) : undefined;
   const asked = parseEpsilon(spec.privacy.epsilon);
   const rho = rhoFor(asked);
   if (rho > quoteContext.taskRho)

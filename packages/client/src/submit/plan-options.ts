@@ -1,15 +1,20 @@
 /** The choices in planning and resolving a manifest that the manifest itself does not hold. */
 import type { OwnAttributesOf } from '@scs/protocol/catalogue';
+import type { Note } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import type { TaskSpec } from '@scs/protocol/resources';
 import type { AskOptions } from '../api/options.ts';
 import { rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
 import type { Settings } from '../settings.ts';
+import type { EarlierTasks } from './earlier-tasks.ts';
 import { resolveTask, type ResolvedTask } from './resolve-task.ts';
 
 export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'questions' | 'onProgress'> {
   /** The most that one person adds to each of these sums. */
   readonly bounds?: ReadonlyMap<string, number>;
+  /** Gets the planner's warnings as values. */
+  readonly onNotes?: (notes: readonly Note[]) => void;
+  readonly earlierTasks?: EarlierTasks;
   /** Replaces the rules in force. */
   readonly rules?: (genesis: Genesis) => Promise<RulesInForce>;
   /** The public size band of each Vault that would be asked. */

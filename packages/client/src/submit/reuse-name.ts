@@ -3,7 +3,7 @@ import type { Task } from '@scs/protocol/resources';
 import { ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
 
-const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
+export const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
 const hasResult = ({ status }: Task): boolean =>
   status?.result
     ? !status.result.invalid

@@ -89,7 +89,7 @@ export const signManifest = async (
   if (path !== undefined && !manifest.mayNameFiles)
     throw new ScsError(
       'ManifestInvalid',
-      `${file} names the file ${path}, which can't be read here. Use kubectl symphony submit.`,
+      `${file} names the file ${path}, which can't be read here. Delete this Task, and put the file into its manifest: kubectl symphony inline -f MANIFEST | kubectl apply --server-side -f -`,
     );
   const asksAll = asksAllVaults(written);
   const models = modelsOfManifest(written, file);

@@ -57,3 +57,4 @@ export { Refusal, SqlError, type LookupRows, type RefusalCode, type SqlSource } 
 export { COARSE_BINS, coarseEdges } from '../split/percentile-grid.ts';
 export { withConditions } from '../table-conditions.ts';
 export { PLANNER_VERSION } from '../version.ts';
+export { textWithScores } from '../parse/score-text.ts';

@@ -8,7 +8,7 @@ import { fitsItsTerms, scoreSql } from './score-sql.ts';
 import { quoteAlways } from '../postgres/names.ts';
 import type { Postgres } from '../postgres/postgres.ts';
 import { as, findAll, functionName, lastName } from '../postgres/syntax-tree.ts';
-import { Refusal, type SqlSource } from '../refusal.ts';
+import { located, Refusal, type SqlSource } from '../refusal.ts';
 import { edited, type Edit, type EditedText } from './edits.ts';
 import { parseTrees } from './parse.ts';
 
@@ -45,4 +45,15 @@ export const withScores = (given: string, models: SqlSource['models'], postgres:
   if (!whole || whole.text.length <= MAX_SQL_TEXT_LENGTH) return whole;
   const message = `With each score written out, the text has ${whole.text.length} characters, and a Task takes ${MAX_SQL_TEXT_LENGTH}. Compute the score once, in a subquery, or fit fewer trees.`;
   throw new Refusal('SqlTooLarge', message, calls.at(-1));
+};
+
+/**
+ * The text with nothing changed but its scores, so that it needs no model's file. Throws SqlError.
+ */
+export const textWithScores = (source: SqlSource, postgres: Postgres): string => {
+  try {
+    return withScores(source.text, source.models, postgres)?.text ?? source.text;
+  } catch (error) {
+    throw error instanceof Refusal ? located(error, source, error.location ?? 0) : error;
+  }
 };

@@ -232,18 +232,30 @@ interface Submission extends Omit<CompletedSpec, 'spec'> {
   readonly onCreate: () => void;
 }
 
-/** Signs and creates a Task, and returns it once it has a result. Throws ScsError. */
-export const runTask = async (submission: Submission, connection: Connection, policy: Policy): Promise<Task> => {
-  const { manifest, presentation, histograms, onCreate } = submission;
-  const { kube, creator = kube, genesis, keys, now, signal } = connection;
-  const signing = { keys, genesis, namespace: kube.namespace, now: now(), validSeconds: SIGNATURE_SECONDS };
-  const task = await signTask({
-    ...signing,
+/** Signs a manifest that has its plan already. Throws ScsError. */
+export const signPlanned = (
+  { manifest, presentation, histograms }: Omit<Submission, 'onCreate'>,
+  { kube, genesis, keys, now }: Connection,
+  policy: Policy,
+  validSeconds = SIGNATURE_SECONDS,
+): Promise<Task> =>
+  signTask({
+    keys,
+    genesis,
+    namespace: kube.namespace,
+    now: now(),
+    validSeconds,
     yaml: JSON.stringify(manifest),
     file: 'the Task',
     complete: (spec) => Promise.resolve({ spec, presentation, histograms }),
     deadlineSeconds: longestDeadline(policy),
   });
+
+/** Signs and creates a Task, and returns it once it has a result. Throws ScsError. */
+export const runTask = async (submission: Submission, connection: Connection, policy: Policy): Promise<Task> => {
+  const { onCreate } = submission;
+  const { kube, creator = kube, keys, signal } = connection;
+  const task = await signPlanned(submission, connection, policy);
   // A result that can't be opened is not found again, so every retry would pay.
   await checkResultKey(keys, task.spec.resultKey);
   if (signal.aborted) throw new ScsError('Interrupted', 'Interrupted.');
@@ -262,12 +274,30 @@ export const runTask = async (submission: Submission, connection: Connection, po
   }
 };
 
+export const manifestOf = (request: TaskRequest, quoteContext: QuoteContext, name: string): object => {
+  const { terms, quorum } = quoteContext;
+  return {
+    apiVersion: API_VERSION,
+    kind: 'Task',
+    metadata: { name, annotations: lastDaysAnnotation(quoteContext.vaults) },
+    spec: {
+      class: 'query',
+      usage: terms.usage,
+      sql: request.text,
+      sqlPlan: encodeSqlPlan(request.plan),
+      ...(terms.joined && { join: { vaults: terms.joined } }),
+      privacy: { epsilon: formatEpsilon(request.epsilon), minimumResultCardinality: terms.minimum },
+      coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
+      maxFee: formatSym(costOf([request], quoteContext).price),
+    },
+  };
+};
+
 /**
  * The answering Task gets `name`. Without one, and for keys and bounds, names end in random
  * letters.
  */
 export const clusterRunner = (connection: Connection, quoteContext: QuoteContext, name?: string): TaskRunner => {
-  const { terms, quorum, policy } = quoteContext;
   const suffix = randomBytes(4).toString('hex');
   const steps: string[] = [];
   const nameOf = ({ purpose, plan }: TaskRequest): string => {
@@ -280,26 +310,12 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
     steps.push(step);
     return `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${letters}-${step}`;
   };
-  const manifestOf = (request: TaskRequest): object => ({
-    apiVersion: API_VERSION,
-    kind: 'Task',
-    metadata: { name: nameOf(request), annotations: lastDaysAnnotation(quoteContext.vaults) },
-    spec: {
-      class: 'query',
-      usage: terms.usage,
-      sql: request.text,
-      sqlPlan: encodeSqlPlan(request.plan),
-      ...(terms.joined && { join: { vaults: terms.joined } }),
-      privacy: { epsilon: formatEpsilon(request.epsilon), minimumResultCardinality: terms.minimum },
-      coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
-      maxFee: formatSym(costOf([request], quoteContext).price),
-    },
-  });
   return {
     stored: () => storedTasks(connection, quoteContext),
     run: async (request) => {
-      const submission = { ...request, manifest: manifestOf(request), onCreate: () => connection.onCreate?.(request) };
-      return (await opened(await runTask(submission, connection, policy), connection)).release;
+      const manifest = manifestOf(request, quoteContext, nameOf(request));
+      const submission = { ...request, manifest, onCreate: () => connection.onCreate?.(request) };
+      return (await opened(await runTask(submission, connection, quoteContext.policy), connection)).release;
     },
   };
 };

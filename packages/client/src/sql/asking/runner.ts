@@ -46,6 +46,8 @@ export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
 }
 
 export interface TaskRunner {
+  /** True if the report's first Tasks have run before, and `run` only fetches their results. */
+  readonly isResuming?: boolean;
   /** The submitter's earlier Tasks under the same catalogue and minimum, newest first. */
   stored(): Promise<readonly StoredTask[]>;
   /** Submits the Task, waits for it and opens its result. Throws ScsError. */

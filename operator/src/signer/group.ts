@@ -1,0 +1,91 @@
+/** The signer's access to the masters' cluster, where it acts as `kubectl symphony` does. */
+import { connect, Kubeconfig, loadGenesis, taskFrom, type KubeAccess } from '@scs/client/cluster';
+import { ignoring, readPublicFile, readSeed, ScsError, type SettingName, type Settings } from '@scs/client/core';
+import { checkResultKey, failedChecks, readProof, verifyProof, type TaskProof } from '@scs/client/tasks';
+import type { Genesis } from '@scs/protocol/governance';
+import type { Task } from '@scs/protocol/resources';
+import { sleep, type Clock } from '@scs/runtime';
+import type { GroupConfig } from './config.ts';
+import type { Step } from './records.ts';
+
+export interface Group {
+  readonly settings: Settings;
+  readonly kube: KubeAccess;
+  readonly genesis: Genesis;
+  readonly resultKey: string;
+}
+
+/** Sends no request. Throws ScsError if the genesis or the keys are unusable. */
+export const openGroup = async (config: GroupConfig, clock: Clock, signal: AbortSignal): Promise<Group> => {
+  const { keysFolder, genesisFile } = config;
+  const texts: Partial<Record<SettingName, string | undefined>> = {
+    keys: keysFolder,
+    genesis: genesisFile,
+    namespace: config.groupNamespace,
+    'system-namespace': config.systemNamespace,
+  };
+  const settings: Settings = {
+    text: (name) => texts[name],
+    variable: () => undefined,
+    flag: () => false,
+    err: () => undefined,
+    now: () => new Date(clock.now()),
+    signal,
+    kubeConfig: new Kubeconfig(config.groupKubeconfig, undefined),
+  };
+  const { resultKey, kind } = await readPublicFile(keysFolder);
+  if (!resultKey)
+    throw new ScsError('KeyFolderKind', `The signer needs a submitter's keys, and these are of kind ${kind}.`);
+  await Promise.all([checkResultKey(keysFolder, resultKey), readSeed(keysFolder, 'actor.key')]);
+  return { settings, kube: connect(settings), genesis: await loadGenesis(genesisFile), resultKey };
+};
+
+/** The plugin's command for a signed Task. */
+export const commandFor = ({ kube }: Group, verb: string, { name }: Step): string =>
+  `kubectl symphony ${verb} task/${name} -n ${kube.namespace}`;
+
+export const hasFailed = ({ status }: Task): boolean =>
+  status?.state === 'rejected' || status?.state === 'timed_out' || status?.result?.invalid === true;
+
+const isOf = (step: Step, { metadata, spec }: Task): boolean =>
+  metadata.name === step.name && spec.authorization?.signature === step.signature;
+
+/** Returns undefined if the step's Task is missing, or if another Task has its name. */
+export const findSigned = async ({ kube }: Group, step: Step): Promise<Task | undefined> => {
+  const task = await kube.task(step.name).catch(ignoring('NotFound', 'TaskMalformed'));
+  return task && isOf(step, task) ? task : undefined;
+};
+
+/** It is safe to repeat, because the masters admit a signature only once. Throws ScsError. */
+export const send = async (group: Group, step: Step, json: string): Promise<void> => {
+  const created = await group.kube
+    .createTask(taskFrom(JSON.parse(json), "The signer's record"), false)
+    .catch(ignoring('AlreadyExists'));
+  if (created ?? (await findSigned(group, step))) return;
+  throw new ScsError(
+    'AlreadyExists',
+    `The signer's records don't know task/${step.name}, which has the name that it needs. See ${commandFor(group, 'status', step)}, or ask under another name.`,
+  );
+};
+
+/** A status and its proof are written one after the other, so one reading may mix two versions. */
+const PROOF_READINGS = 3;
+const REREAD_MS = 500;
+
+/** Returns the step's result after the checks of `verify`. Throws ScsError. */
+export const verifiedProof = async (group: Group, step: Step): Promise<TaskProof> => {
+  const { kube, settings } = group;
+  for (let reading = 1; ; reading += 1) {
+    const proof = await readProof(kube, step.name, settings.signal);
+    const { checks } = await verifyProof(settings, () => Promise.resolve(proof));
+    const failed = new Set(failedChecks(checks).map(({ name }) => name));
+    if (!isOf(step, proof.training?.parent ?? proof.task)) failed.add('manifest');
+    if (failed.size === 0) return proof;
+    if (reading === PROOF_READINGS)
+      throw new ScsError(
+        'ResultUnverified',
+        `The result fails these checks: ${[...failed].join(', ')}. See ${commandFor(group, 'verify', step)}.`,
+      );
+    await sleep(REREAD_MS, settings.signal);
+  }
+};

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { parseEpsilon, parseSym } from '@scs/protocol/core';
+import { limitRefusal, type Spending } from './limits.ts';
+
+const limits = {
+  feePerTask: parseSym('10'),
+  feePerDay: parseSym('25'),
+  epsilonPerTask: parseEpsilon('1'),
+  epsilonPerDay: parseEpsilon('2'),
+};
+const NOW = Date.parse('2030-01-02T12:00:00Z');
+const signed = (maxFee: string, epsilon: string, ...hoursAgo: number[]): Spending[] =>
+  hoursAgo.map((hours) => ({ maxFee, epsilon, signedAtMs: NOW - hours * 3_600_000 }));
+
+test.each([
+  ['10', '1', [], undefined],
+  ['10.00000001', '1', [], 'SignerLimitExceeded'],
+  ['10', '1.000001', [], 'SignerLimitExceeded'],
+  ['5', '1', signed('10', '1', 1, 2), undefined],
+  ['6', '1', signed('10', '1', 1, 2), 'DailyLimitReached'],
+  ['6', '1', signed('10', '1', 1, 24), undefined],
+  ['0', '1', signed('0', '1', 1, 2, 3), undefined],
+  ['0', '0.01', signed('0', '1', 1, 2, 3, 4), 'DailyLimitReached'],
+])('case %#: a fee of %s and an epsilon of %s', (maxFee, epsilon, others, code) => {
+  expect(limitRefusal({ maxFee, epsilon }, others, limits, NOW)?.code).toBe(code);
+});
+
+test('a Task that waits is told when enough of the limit is free', () => {
+  const refusal = limitRefusal({ maxFee: '10', epsilon: '1' }, signed('6', '0.1', 1, 20, 5, 23), limits, NOW);
+  expect(refusal?.message).toMatch(/limits.feePerDay.* until 2030-01-02T16:00:00Z/);
+});
+
+test('a Task that would fit into no day does not wait', () => {
+  const tight = { ...limits, feePerDay: parseSym('5') };
+  expect(limitRefusal({ maxFee: '6', epsilon: '1' }, [], tight, NOW)?.code).toBe('SignerLimitExceeded');
+});

@@ -1,0 +1,39 @@
+/**
+ * The entry point of a submitter's signer, which answers unsigned Tasks (docs/design/signer.md).
+ */
+import { KubeConfig } from '@kubernetes/client-node';
+import { pino } from 'pino';
+import { loadPostgres } from '@scs/client/postgres';
+import { errorFields, realClock as clock } from '@scs/runtime';
+import { createCluster } from '../kube/client.ts';
+import { startHealth } from '../kube/health.ts';
+import { readConfig } from './config.ts';
+import { openGroup } from './group.ts';
+import { runSigner } from './signer.ts';
+
+const logger = pino({ name: 'signer', level: process.env['SCS_LOG_LEVEL'] ?? 'info' });
+
+const run = async (signal: AbortSignal): Promise<void> => {
+  const config = readConfig(process.env);
+  const kubeConfig = new KubeConfig();
+  kubeConfig.loadFromDefault();
+  const cluster = createCluster(kubeConfig, { fieldManager: 'scs-signer', userAgent: 'scs-signer' });
+  const group = await openGroup(config, clock, signal);
+  const health = await startHealth({ port: config.healthPort, logger });
+  // PostgreSQL takes a second to start, which the first question should not wait for.
+  await Promise.all([runSigner({ config, cluster, group, clock, logger }, health, signal), loadPostgres()]);
+  await health.close();
+};
+
+const abort = new AbortController();
+process.once('SIGTERM', () => abort.abort());
+process.once('SIGINT', () => abort.abort());
+try {
+  await run(abort.signal);
+} catch (error) {
+  if (!abort.signal.aborted) {
+    logger.fatal(errorFields(error), 'the signer stops');
+    process.exitCode = 1;
+  }
+}
+process.exit();

@@ -1,0 +1,123 @@
+/**
+ * Plans a question from its beginning, with the results of its recorded steps, up to the first Task
+ * that has not run. So a restarted signer takes the same path as one that never stopped.
+ */
+import { rulesInForce } from '@scs/client/cluster';
+import { ScsError } from '@scs/client/core';
+import { signManifest, type PlanOptions } from '@scs/client/submit';
+import { checkQuorum, type TaskProof } from '@scs/client/tasks';
+import type { Note } from '@scs/protocol/core';
+import { API_VERSION, type Task } from '@scs/protocol/resources';
+import { warningsAmong } from './answer.ts';
+import { costOf, Delay, QUESTION_LABEL, type AppliedTask } from './applied-task.ts';
+import { verifiedProof, type Group } from './group.ts';
+import { fitsWithin } from './limits.ts';
+import type { Question, Step } from './records.ts';
+
+/** A step is never signed twice, so its signature must outlast an outage. */
+const VALID_SECONDS = 86_400;
+/** It leaves room for the id, and for the suffix of a training's rounds. */
+const KEPT_NAME_LENGTH = 32;
+
+const signedName = ({ name, id }: Question): string =>
+  `${name.slice(0, KEPT_NAME_LENGTH).replace(/[-.]+$/, '')}-${id.slice(0, 10)}`;
+
+/** Ends the planning at a Task that must run first. */
+class MustRunFirst extends Error {
+  readonly task: Task;
+  constructor(task: Task) {
+    super(`task/${task.metadata.name} must run first`);
+    this.task = task;
+  }
+}
+
+const planChanged = (): ScsError =>
+  new ScsError(
+    'PlanChanged',
+    'The Vaults, the rules or the planner have changed since the first Tasks of this question ran. To start over, apply it under a new name.',
+  );
+
+const groupUnseen = (what: string): Delay =>
+  new Delay('WaitingForGroup', `The masters' cluster does not show ${what}.`);
+
+const replay = async (group: Group, step: Step | undefined, wanted: Task): Promise<TaskProof> => {
+  if (!step) throw new MustRunFirst(wanted);
+  const proof = await verifiedProof(group, step);
+  if (proof.task.spec.sqlPlan !== wanted.spec.sqlPlan) throw planChanged();
+  return proof;
+};
+
+/**
+ * Unlike `submit`, it does not guess the catalogue or the Vaults, because it can try again later.
+ */
+const signAnswer = async (
+  group: Group,
+  applied: AppliedTask,
+  question: Question,
+  options: PlanOptions,
+): Promise<Task> => {
+  const { settings, genesis } = group;
+  const problems: string[] = [];
+  const rules = await rulesInForce({ ...settings, err: (line) => problems.push(line) }, genesis);
+  if (!rules.isCurrent) throw groupUnseen(`its catalogue${problems.map((line) => ` (${line})`).join('')}`);
+  const name = signedName(question);
+  // With a TTL, the masters could delete a result before the signer has read it.
+  const { ttlSecondsAfterFinished: _, ...spec } = applied.spec;
+  const yaml = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec });
+  const { task, preview } = await signManifest(
+    settings,
+    { yaml, file: `task/${question.name}`, validSeconds: VALID_SECONDS, missingBounds: 'find' },
+    genesis,
+    {
+      ...options,
+      rules: () => Promise.resolve(rules),
+      earlierTasks: {
+        isResuming: question.steps.length > 0,
+        validSeconds: VALID_SECONDS,
+        nameOf: (index) => `${name}-${index + 1}`,
+        run: (wanted, index) => replay(group, question.steps[index], wanted),
+      },
+    },
+  );
+  // A rejection by the masters is final, so a Task that they would reject is not sent.
+  const { refusal, resolved, vaults } = await preview();
+  if (refusal) throw refusal;
+  if (!resolved || !vaults) throw groupUnseen('any Vault for this Task');
+  checkQuorum(vaults, task.spec.coordination.quorum, resolved.plan);
+  return task;
+};
+
+/** Signs the question's next Task, and neither records nor sends it. Throws ScsError. */
+export const nextStep = async (group: Group, applied: AppliedTask, question: Question): Promise<Step> => {
+  if ((applied.spec['resultKey'] ?? group.resultKey) !== group.resultKey)
+    throw new ScsError(
+      'WrongKey',
+      "The signer can't open a result that is sealed to spec.resultKey. Leave that field out.",
+    );
+  const signedAtMs = group.settings.now().getTime();
+  const notes: Note[] = [];
+  const onNotes = (more: readonly Note[]): void => void notes.push(...more);
+  const stepOf = (task: Task, answers: boolean): Step => {
+    const cost = costOf(task);
+    if (!fitsWithin([...question.steps, cost], question)) throw planChanged();
+    const metadata = { ...task.metadata, labels: { [QUESTION_LABEL]: question.id } };
+    const { signature } = task.spec.authorization!;
+    return {
+      ...cost,
+      name: metadata.name,
+      answers,
+      signature,
+      signedAtMs,
+      warnings: answers ? warningsAmong(notes) : [],
+      unsent: JSON.stringify({ ...task, metadata }),
+    };
+  };
+  // All steps read `current_date` as the day of the first.
+  const today = new Date(question.steps[0]?.signedAtMs ?? signedAtMs).toISOString().slice(0, 10);
+  try {
+    return stepOf(await signAnswer(group, applied, question, { today, onNotes }), true);
+  } catch (error) {
+    if (error instanceof MustRunFirst) return stepOf(error.task, false);
+    throw error instanceof ScsError && error.code === 'BoundsUnknown' ? groupUnseen('any Vault for this Task') : error;
+  }
+};

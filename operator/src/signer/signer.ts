@@ -1,0 +1,103 @@
+/** Runs the signer's loops: it watches the applied Tasks, and its admission policy. */
+import { hostname } from 'node:os';
+import { GROUP, isUnsigned } from '@scs/protocol/resources';
+import { ConcurrencyLimiter, errorFields } from '@scs/runtime';
+import { createEventRecorder } from '../kube/events.ts';
+import type { Health } from '../kube/health.ts';
+import { startInformer, type Informer } from '../kube/informer.ts';
+import { scpKind } from '../kube/kinds.ts';
+import { informerMetrics, queueMetrics } from '../kube/metrics.ts';
+import { createWorkQueue } from '../kube/work-queue.ts';
+import type { AppliedTask } from './applied-task.ts';
+import { inForceSinceMs, probePolicy } from './policy.ts';
+import type { Signer } from './questions.ts';
+import { Records } from './records.ts';
+import { reconcileTask } from './task-reconciler.ts';
+
+const STUCK_MS = 600_000;
+const POLICY_POLL_MS = { ready: 5_000, unready: 1_000 };
+
+/** The cache needs only enough of a signed Task to tell that it is one. */
+const withoutSignedContent = (task: AppliedTask): AppliedTask => {
+  if (isUnsigned(task.spec)) return task;
+  const { apiVersion, kind, metadata } = task;
+  return { apiVersion, kind, metadata: { ...metadata, annotations: {} }, spec: { authorization: {} } };
+};
+
+/** The signer is ready while it would accept a Task that is applied now. */
+const followPolicy = async (
+  signer: Signer,
+  setReady: (isReady: boolean) => void,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { clock, logger } = signer;
+  let probedSinceMs: number | undefined;
+  let lastProblem: string | undefined;
+  while (!signal.aborted) {
+    let isReady = false;
+    try {
+      const sinceMs = await inForceSinceMs(signer);
+      const isOldEnough = clock.now() > sinceMs;
+      if (isOldEnough && sinceMs !== probedSinceMs) {
+        await probePolicy(signer);
+        probedSinceMs = sinceMs;
+      }
+      isReady = isOldEnough;
+      lastProblem = undefined;
+    } catch (error) {
+      const fields = errorFields(error);
+      if (fields.code !== lastProblem) logger.warn(fields, 'the admission policy is not known to be in force');
+      lastProblem = fields.code;
+    }
+    setReady(isReady);
+    await clock.sleep(isReady ? POLICY_POLL_MS.ready : POLICY_POLL_MS.unready, signal);
+  }
+};
+
+/** Resolves once the signal has stopped it. */
+export const runSigner = async (
+  parts: Pick<Signer, 'config' | 'cluster' | 'group' | 'clock' | 'logger'>,
+  health: Health,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { config, cluster, logger } = parts;
+  let isReady = false;
+  health.require({ name: 'admission policy', ready: () => isReady });
+  const events = createEventRecorder({ cluster, controller: `${GROUP}/signer`, instance: hostname(), logger });
+  const records = new Records(cluster, config.namespace);
+  const signer: Signer = { ...parts, events, records, signing: new ConcurrencyLimiter(1) };
+  const queue = createWorkQueue<string>({
+    concurrency: 8,
+    observer: queueMetrics(health.registry, 'signer'),
+    logger,
+    reconcile: (name) => {
+      const task = tasks.get(config.taskNamespace, name);
+      const isAsked = task && isUnsigned(task.spec) && task.metadata.deletionTimestamp === undefined;
+      return reconcileTask(signer, name, isAsked ? task : undefined);
+    },
+  });
+  const tasks: Informer<AppliedTask> = startInformer<AppliedTask>({
+    cluster,
+    kind: scpKind('Task'),
+    namespace: config.taskNamespace,
+    keep: withoutSignedContent,
+    observer: informerMetrics(health.registry, 'Task'),
+    logger,
+    signal,
+    onChange: ({ object }) => {
+      if (isUnsigned(object.spec)) queue.add(object.metadata.name);
+    },
+  });
+  health.watchLoop({ name: 'queue', lastProgressAt: () => queue.lastProgressAt(), maxAgeMs: STUCK_MS });
+  health.watchLoop({ name: 'tasks', lastProgressAt: () => tasks.lastProgressAt(), maxAgeMs: STUCK_MS });
+  try {
+    await tasks.hasSynced();
+    // These Tasks may have been deleted while no signer ran.
+    for (const { name, taskUid } of await records.all()) if (taskUid !== undefined) queue.add(name);
+    logger.info({ namespace: config.taskNamespace }, 'the signer runs');
+    await followPolicy(signer, (ready) => (isReady = ready), signal);
+  } finally {
+    await Promise.all([tasks.stop(), queue.stop()]);
+    await events.stop();
+  }
+};

@@ -1,0 +1,101 @@
+/** The status of an unsigned Task, with the conditions that kstatus reads. */
+import { ServerFailure } from '@scs/client/cluster';
+import { ScsError } from '@scs/client/core';
+import type { Task, TaskStatus } from '@scs/protocol/resources';
+import { errorCode } from '@scs/runtime';
+import { rfc3339 } from '../kube/conditions.ts';
+import { isApiError, REFUSALS } from '../kube/errors.ts';
+import { cutUtf8 } from '../kube/text.ts';
+import { answerName } from './answer.ts';
+import { Delay, type AppliedTask } from './applied-task.ts';
+import { hasFailed } from './group.ts';
+import type { Step } from './records.ts';
+
+const PHASES = ['Ready', 'Reconciling', 'Stalled'] as const;
+const MAX_MESSAGE_BYTES = 2048;
+
+export interface Progress {
+  /** The one condition that is true. */
+  readonly phase: (typeof PHASES)[number];
+  readonly reason: string;
+  readonly message: string;
+  /** Without it, the status keeps what it shows of the signed Task. */
+  readonly signed?: Task;
+}
+
+export const answered = ({ metadata }: AppliedTask): Progress => ({
+  phase: 'Ready',
+  reason: 'Answered',
+  message: `The verified answer is in Secret ${answerName(metadata.name)}.`,
+});
+
+/** The API server would refuse the whole status for a reason that is no word. */
+const asReason = (given: string | undefined, fallback: string): string =>
+  given !== undefined && /^[A-Za-z][A-Za-z0-9]*$/.test(given) ? given : fallback;
+
+/** Relays what the masters say of a signed Task that has failed, or has no result yet. */
+export const progressOfSigned = (step: Step, signed: Task): Progress => {
+  const { state = 'waiting for the masters', reason, message, conditions = [] } = signed.status ?? {};
+  const prefix = step.answers ? '' : `task/${step.name} prepares the question. `;
+  if (hasFailed(signed))
+    return {
+      phase: 'Stalled',
+      reason: asReason(reason, 'Rejected'),
+      message: `${prefix}${message ?? `It ended ${state}.`} To ask again, apply the Task under a new name.`,
+      signed,
+    };
+  const said = conditions.find(
+    ({ type, status }) => (type === 'Reconciling' || type === 'Stalled') && status === 'True',
+  );
+  // Before a master has seen the Task, it has the default status.
+  const seen = (signed.status?.observedGeneration ?? -1) > 0 ? said : undefined;
+  return {
+    phase: seen?.type === 'Stalled' ? 'Stalled' : 'Reconciling',
+    reason: asReason(seen?.reason ?? reason, 'Submitted'),
+    message: `${prefix}${seen?.message ?? message ?? `The signed Task is ${state}.`}`,
+    signed,
+  };
+};
+
+const PASSING: ReadonlySet<string> = new Set(['ClusterUnreachable', 'Interrupted', 'NoResult']);
+
+export const progressOfError = (error: unknown): Progress => {
+  if (error instanceof ScsError) {
+    const passes = error instanceof Delay || error instanceof ServerFailure || PASSING.has(error.code);
+    return { phase: passes ? 'Reconciling' : 'Stalled', reason: error.code, message: error.message };
+  }
+  if (isApiError(error)) {
+    const needsPerson = REFUSALS.some((code) => code === error.code) && error.code !== 'Internal';
+    return {
+      phase: needsPerson ? 'Stalled' : 'Reconciling',
+      reason: error.code,
+      message: `A request of the signer failed: ${error.message}`,
+    };
+  }
+  return {
+    phase: 'Stalled',
+    reason: 'SignerFailed',
+    message: `The signer failed with ${errorCode(error)}, which is a bug. Please report it with this Task.`,
+  };
+};
+
+export const statusOf = (
+  task: AppliedTask,
+  { phase, reason, signed, ...progress }: Progress,
+  nowMs: number,
+): TaskStatus => {
+  const { generation: observedGeneration, name } = task.metadata;
+  const message = cutUtf8(progress.message, MAX_MESSAGE_BYTES);
+  const { state, fee, vaults, coverage, training } = (signed ?? task).status ?? {};
+  const where = signed ? { task: signed.metadata.name, namespace: signed.metadata.namespace } : task.status?.signer;
+  const conditions = PHASES.map((type) => {
+    const status = type === phase ? 'True' : 'False';
+    const unchanged = task.status?.conditions?.find(
+      (old) => old.type === type && old.status === status && old.observedGeneration === observedGeneration,
+    );
+    const lastTransitionTime = unchanged?.lastTransitionTime ?? rfc3339(nowMs);
+    return { type, status, reason, message, observedGeneration, lastTransitionTime } as const;
+  });
+  const signer = { ...where, secret: phase === 'Ready' ? answerName(name) : undefined };
+  return { observedGeneration, reason, message, state, fee, vaults, coverage, training, signer, conditions };
+};

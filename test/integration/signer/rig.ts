@@ -1,0 +1,144 @@
+/** A signer with its chart's policy and rights, beside three masters and three Vaults. */
+import * as kinds from '@scs/operator/internal/kube/kinds.ts';
+import type { Secret } from '@scs/operator/internal/kube/objects.ts';
+import { QUESTION_LABEL, type AppliedTask } from '@scs/operator/internal/signer/applied-task.ts';
+import { parseSym } from '@scs/protocol/core';
+import { API_VERSION } from '@scs/protocol/resources';
+import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { startSystem, type SystemOptions } from '../console/system.ts';
+import { until } from '../masters/group.ts';
+
+export const SIGNER = 'system:serviceaccount:roastery:scs-signer';
+export const POLICY = 'scs-signer-roastery';
+const namespace = 'roastery';
+
+export const taskRef = (name: string): kinds.ObjectRef => ({ kind: kinds.scpKind('Task'), namespace, name });
+export const answerRef = (name: string): kinds.ObjectRef => ({ kind: kinds.Secret, namespace, name: `${name}-result` });
+
+export const unsigned = (name: string, spec: object): AppliedTask => ({
+  apiVersion: API_VERSION,
+  kind: 'Task',
+  metadata: { name, namespace },
+  spec: {
+    class: 'query',
+    usage: 'analytics',
+    privacy: { epsilon: '0.3', minimumResultCardinality: 10 },
+    coordination: { quorum: 'all' },
+    maxFee: '20',
+    ...spec,
+  },
+});
+
+/** 600 households buy coffee, and 300 buy tea. */
+export const buyersOf = (product: 'coffee' | 'tea'): object => ({
+  query: { domain: 'retail.purchase', where: [{ attribute: 'product_group', in: [product] }] },
+});
+
+/** It needs a first Task, which finds the bound of its sum. */
+export const TOTAL_SPEND = {
+  sql: 'SELECT sum(spend) AS cents FROM retail.purchase',
+  privacy: { epsilon: '0.8', minimumResultCardinality: 10 },
+};
+/** Each of the three Vaults holds twelve purchases of 600 + 4h cents for each household h. */
+export const TRUE_SPEND = 3 * 12 * 300 * (600 + 2 * 299);
+
+export const startRig = async (ending: AsyncDisposableStack, options: SystemOptions = {}) => {
+  const system = await startSystem(ending, options);
+  const { group } = system;
+  const { admin, plane } = group;
+  group.chain.deposit(actorKey('roastery').address, parseSym('900'));
+  const installChart = async (): Promise<void> => {
+    const rule = {
+      apiGroups: ['scp.symphony.foundation'],
+      apiVersions: ['*'],
+      operations: ['CREATE'],
+      resources: ['tasks'],
+    };
+    const expression =
+      "has(object.spec.authorization) || has(object.spec.round) || request.name == 'scs-admission-probe' || request.userInfo.username == 'analyst'";
+    const objects = [
+      [
+        'admissionregistration',
+        'ValidatingAdmissionPolicy',
+        'validatingadmissionpolicies',
+        { spec: { matchConstraints: { resourceRules: [rule] }, validations: [{ expression }] } },
+      ],
+      [
+        'admissionregistration',
+        'ValidatingAdmissionPolicyBinding',
+        'validatingadmissionpolicybindings',
+        { spec: { policyName: POLICY, validationActions: ['Deny'] } },
+      ],
+      [
+        'rbac.authorization',
+        'ClusterRoleBinding',
+        'clusterrolebindings',
+        { roleRef: { kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ kind: 'User', name: SIGNER }] },
+      ],
+    ] as const;
+    for (const [api, name, plural, content] of objects) {
+      const kind = { group: `${api}.k8s.io`, version: 'v1', plural, kind: name, namespaced: false };
+      await admin.apply(
+        { apiVersion: kinds.apiVersionOf(kind), kind: name, metadata: { name: POLICY }, ...content },
+        { kind },
+      );
+    }
+  };
+  await installChart();
+  const shownVaults = async () => JSON.parse(await system.command(['describe', 'purchase', '-o', 'json'])).vaults;
+  await until('the Vaults are shown', async () => (await shownVaults())?.length === 3);
+  const task = (name: string) => admin.get<AppliedTask>(taskRef(name));
+  return {
+    ...system,
+    admin,
+    installChart,
+    task,
+    /** The one listed user. */
+    analyst: group.clusterAs(plane.user('analyst', ['system:masters']), 'kubectl'),
+    environment: {
+      SCS_NAMESPACE: namespace,
+      SCS_KEYS: system.at('roastery'),
+      SCS_GENESIS: system.at('genesis.bin'),
+      SCS_POLICY: POLICY,
+      SCS_MAX_FEE_PER_TASK: '50',
+      SCS_MAX_FEE_PER_DAY: '1000',
+      SCS_MAX_EPSILON_PER_TASK: '1',
+      SCS_MAX_EPSILON_PER_DAY: '10',
+      SCS_HEALTH_PORT: '0',
+    },
+    /** Resolves with the Task's status, once that is the only true condition. */
+    reaches: (name: string, condition: 'Ready' | 'Reconciling' | 'Stalled', reason = 'Answered') =>
+      until(`${name} is ${condition}`, async () => {
+        const { status } = (await task(name))!;
+        const holding = status?.conditions?.filter((one) => one.status === 'True').map(({ type }) => type);
+        if (holding?.join() === condition && status?.reason === reason) return status;
+        throw new Error(`${status?.reason}: ${status?.message}`);
+      }),
+    signedFor: async (name: string) =>
+      (await system.tasks()).filter(
+        ({ metadata }) => metadata.labels?.[QUESTION_LABEL] && metadata.name.startsWith(`${name}-`),
+      ),
+    answer: async (name: string, file = 'result.csv'): Promise<string | undefined> => {
+      const content = (await admin.get<Secret>(answerRef(name)))?.data?.[file];
+      return content && Buffer.from(content, 'base64').toString();
+    },
+    /** The masters' own records of the Tasks that they admitted for this name. */
+    admitted: (name: string) => {
+      const state = group.masters[0]!.log.state();
+      const uids = [...state.map.keys()]
+        .filter((key) => key.startsWith('task/'))
+        .map((key) => key.slice('task/'.length));
+      const records = uids.map((uid) => state.must('task', uid));
+      return records
+        .filter((record) => record.name.startsWith(name))
+        .toSorted((a, b) => a.history[0]!.time - b.history[0]!.time);
+    },
+  };
+};
+export type Rig = Awaited<ReturnType<typeof startRig>>;
+
+/** The first value of a column. */
+export const numberIn = (csv: string | undefined, column: string): number => {
+  const [header = [], row = []] = (csv ?? '').split('\n').map((line) => line.split(','));
+  return Number(row[header.indexOf(column)]);
+};
