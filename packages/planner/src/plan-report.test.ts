@@ -60,6 +60,12 @@ test.each([
   ['SqlMixesPeople', 'SELECT »max(spend) FROM purchase', 'percentile_cont(0.99)'],
   ['SqlMixesPeople', 'SELECT »count(DISTINCT spend) FROM purchase', 'rare values stay hidden'],
   ['SqlUnsupported', 'SELECT count(*) FROM (SELECT subject FROM purchase GROUP BY subject, spend »> 100) p', 'FILTER'],
+  [
+    'SqlUnsupported',
+    'SELECT count(*) FROM (SELECT subject FROM purchase GROUP BY subject, spend »> 5) p',
+    'what else is in a basket',
+  ],
+  ['SqlUnknownName', 'SELECT count(*) FROM purchase GROUP BY »vault', 'Only a join has the column vault'],
   ['SqlUnsupported', 'SELECT sum(»sin(spend)) FROM purchase', 'aggregated result'],
   [
     'SqlUnsupported',

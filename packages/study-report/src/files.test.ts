@@ -2,7 +2,7 @@ import { parseHTML } from 'linkedom';
 import { assert, beforeAll, describe, expect, test } from 'vitest';
 import { noteOf } from '@scs/protocol/core';
 import { notesOn } from '@scs/client/fit';
-import type { BaselineTable, StepResult, StudyResult } from '@scs/client/study';
+import { studyJson, type BaselineTable, type StepResult, type StudyResult } from '@scs/client/study';
 import { withWarnings } from './csv.ts';
 import { reportFiles } from './files.ts';
 import { aStudyResult } from './testing/a-study-result.ts';
@@ -244,3 +244,10 @@ test.each(['</title><img id=x>', '" id="x', '&lt; & <!--', '=1+1', '@a,=1\n=2', 
     ).toEqual([]);
   },
 );
+
+test('every file, and the JSON, has notes as sentences', () => {
+  const json = studyJson(study, new Date(0));
+  expect(json).toContain('did not answer.');
+  for (const text of [json, ...Object.values(files), ...Object.values(rehearsed)])
+    expect(text).not.toMatch(/"severity"|\[object /);
+});
