@@ -5,8 +5,8 @@ import type { Plan } from '@scs/protocol/plan';
 import { moduleBytes, moduleDigest } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { MastersPort } from '@scs/proto';
-import { errorCode, type Clock, type Logger } from '@scs/runtime';
-import { backOff } from './back-off.ts';
+import { AGAIN, errorCode, retry, type Clock, type Logger } from '@scs/runtime';
+import { withBackoff } from './back-off.ts';
 
 export interface LeafReader {
   readonly masters: Pick<MastersPort, 'getLeaf'>;
@@ -16,13 +16,14 @@ export interface LeafReader {
 }
 
 /** Polls the masters until `take` accepts a leaf. Returns undefined if the signal aborts. */
-export const readLeaf = async <T>(
+export const readLeaf = <T>(
   session: LeafReader,
   key: string,
   take: (valueHex: string, leaf: CertifiedLeaf) => T | undefined,
   reading: TaskReading = {},
-): Promise<T | undefined> => {
-  for (let failures = 0; !session.signal.aborted; failures++) {
+): Promise<T | undefined> =>
+retry<T | undefined>(withBackoff(session), async () => {
+if (session.signal.aborted) return undefined;
     let code = 'LeafMissing';
     try {
       const leaf = await session.masters.getLeaf(key, { signal: session.signal, reading });
@@ -33,10 +34,8 @@ export const readLeaf = async <T>(
     }
     if (!session.signal.aborted)
       session.log.warn({ code, key }, 'a leaf could not be read from the masters; trying again');
-    await backOff(failures, session, session.signal);
-  }
-  return undefined;
-};
+    return AGAIN;
+});
 
 /**
  * Returns the record with the parts of other Vaults, which an enclave does not follow in a wide

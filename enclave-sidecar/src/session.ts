@@ -8,9 +8,9 @@ import type { Genesis, Policy } from '@scs/protocol/governance';
 import type { Command } from '@scs/protocol/log';
 import { mailboxOf, type EnclaveReady, type ReplayReport, type TaskRecord } from '@scs/protocol/task';
 import { MastersUnavailable, type MastersPort, type SubmitResult } from '@scs/proto';
-import { errorCode, type Clock, type Logger } from '@scs/runtime';
+import { AGAIN, errorCode, retry, type Clock, type Logger } from '@scs/runtime';
 import type { Tee } from './attestation/tee.ts';
-import { backOff } from './back-off.ts';
+import { backOff, withBackoff } from './back-off.ts';
 import { EnclaveFault } from './fault.ts';
 import type { EnclaveKeys } from './keys.ts';
 import type { TaskView } from './task-view.ts';
@@ -114,19 +114,18 @@ export const forEachMailbox = async <Session extends EnclaveSession>(
 /**
  * Retries while no master answers, and returns a refusal as it is. Returns undefined if stopped.
  */
-export const submit = async (session: EnclaveSession, command: Command): Promise<SubmitResult | undefined> => {
-  for (let failures = 0; !session.signal.aborted; failures++) {
+export const submit = (session: EnclaveSession, command: Command): Promise<SubmitResult | undefined> =>
+retry(withBackoff(session), async () => {
+if (session.signal.aborted) return undefined;
     try {
       return await session.masters.submit(command, { signal: session.signal });
     } catch (error) {
       if (session.signal.aborted) return undefined;
       if (!(error instanceof MastersUnavailable)) throw error;
       session.log.warn({ code: error.code, command: command.type }, 'no master decided the command; trying again');
-      await backOff(failures, session, session.signal);
-    }
-  }
-  return undefined;
-};
+      return AGAIN;
+}
+});
 
 /** Refusals after which the same command may still be decided. */
 const RETRYABLE_CODES = new Set(['TaskNotInState', 'TaskUnknown', 'NotDue']);
@@ -170,21 +169,20 @@ export const submitUntilDecided = async (
     if (REPLACED.has(submitted.code)) return 'Replaced';
     if (!RETRYABLE_CODES.has(submitted.code)) throw new EnclaveFault(submitted.code, submitted.message);
     session.log.warn({ code: submitted.code, command: command.type }, 'the masters do not take the command yet');
-    await backOff(failures, session, session.signal);
+    await backOff(failures, session);
   }
 };
 
-export const attestWithRetry = async (session: EnclaveSession): Promise<Attestation> => {
-  for (let failures = 0; ; failures++) {
-    try {
+export const attestWithRetry = (session: EnclaveSession): Promise<Attestation> =>
+retry(withBackoff(session), async (count) => {
+try {
       return await session.tee.attest(identityOf(session));
     } catch (error) {
-      if (error instanceof EnclaveFault || failures >= 5) throw error;
+      if (error instanceof EnclaveFault || count > 5) throw error;
       session.log.warn({ code: errorCode(error) }, 'the report could not be had; trying again');
-      await backOff(failures, session, session.signal);
-    }
-  }
-};
+      return AGAIN;
+}
+});
 
 /** Checks whether the record lists this enclave as current or replaced, or the task has ended. */
 const listsThisEnclave =
@@ -221,15 +219,16 @@ export const storeBlob = async (
   what: string,
 ): Promise<boolean> => {
   const { masters, task, log, signal } = session;
-  for (let failures = 0; !signal.aborted; failures++)
+  return retry(withBackoff(session), async () => {
+if (signal.aborted) return false;
     try {
       await masters.putBlob(task, name, blob, { signal });
       return true;
     } catch (error) {
       if (!signal.aborted) log.warn({ code: errorCode(error) }, `${what} could not be stored; trying again`);
-      await backOff(failures, session, signal);
-    }
-  return false;
+      return AGAIN;
+}
+});
 };
 
 /** Tells the masters a review's finding (H3). */

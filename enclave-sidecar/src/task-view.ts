@@ -89,7 +89,7 @@ const pollTask = async (view: TaskView, following: TaskFollowOptions): Promise<v
     } catch (error) {
       if (signal.aborted) return;
       log.warn({ code: errorCode(error) }, 'the task could not be looked up');
-      await backOff(failures++, { clock }, signal);
+      await backOff(failures++, { clock, signal });
     }
   }
 };

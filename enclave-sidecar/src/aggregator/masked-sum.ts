@@ -38,8 +38,8 @@ import {
 } from '@scs/protocol/task';
 import { canSpare, isClosed, maskingMs, maskTerms, sliceFault } from '@scs/protocol/rules';
 import { open, unpackSealed } from '@scs/proto';
-import { ConcurrencyLimiter, errorCode, monotonic } from '@scs/runtime';
-import { backOff } from '../back-off.ts';
+import { AGAIN, ConcurrencyLimiter, errorCode, monotonic, retry } from '@scs/runtime';
+import { withBackoff } from '../back-off.ts';
 import { EnclaveFault } from '../fault.ts';
 import { hasEnded, submitUntilDecided, taskPolicy, type EnclaveSession } from '../session.ts';
 
@@ -79,8 +79,10 @@ const awaitMessage = async <T>(
   const { masters, task, keys, clock, log, signal } = session;
   const name = sliceBlobName(vault, mailboxOf(record)!);
   const aad = sliceOutputAad(record.envelope, vault);
+  let late = 0;
   // Each retry asks another master first, so no single master can make a member seem silent.
-  for (let failures = 0, late = 0; late < 3 && !signal.aborted; failures++) {
+  return retry<T | undefined>(withBackoff(session, 500), async () => {
+if (late >= 3 || signal.aborted) return undefined;
     const isLate = monotonic(clock) >= due;
     try {
       const blob = await downloads.run(() => masters.getBlob(task, name, { signal }));
@@ -91,9 +93,8 @@ const awaitMessage = async <T>(
       if (!signal.aborted)
         log.warn({ code: errorCode(error), vault }, "could not read a slice's message; asking again");
     }
-    await backOff(failures, { clock, capMs: 500 }, signal);
-  }
-  return undefined;
+    return AGAIN;
+});
 };
 const wrongSenderFault = (): EnclaveFault =>
   new EnclaveFault('EvidenceInvalid', 'The letter is not from the member of the set.');

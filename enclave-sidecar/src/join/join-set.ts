@@ -24,8 +24,8 @@ import {
   type JoinSideSize,
   type TaskRecord,
 } from '@scs/protocol/task';
-import { errorCode } from '@scs/runtime';
-import { backOff } from '../back-off.ts';
+import { AGAIN, errorCode, retry } from '@scs/runtime';
+import { withBackoff } from '../back-off.ts';
 import { taskPolicy, type EnclaveSession } from '../session.ts';
 import { policyFor } from '../task-view.ts';
 import { fieldCount } from './side.ts';
@@ -64,12 +64,12 @@ export const sizeOf = ({ session, record }: Joining, vault: string, sizeClass: n
 /**
  * Repeats an attempt that throws or finds nothing. Throws once the session's signal has aborted.
  */
-export const persist = async <T>(
+export const persist = <T>(
   { log, clock, signal }: EnclaveSession,
   failure: string,
   attempt: () => Promise<T | undefined>,
-): Promise<T> => {
-  for (let failures = 0; ; failures++) {
+): Promise<T> =>
+retry<T>(withBackoff({ clock, signal }, 500), async () => {
     signal.throwIfAborted();
     try {
       const found = await attempt();
@@ -77,9 +77,8 @@ export const persist = async <T>(
     } catch (error) {
       if (!signal.aborted) log.warn({ code: errorCode(error) }, `${failure}; trying again`);
     }
-    await backOff(failures, { clock, capMs: 500 }, signal);
-  }
-};
+    return AGAIN;
+});
 
 const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 /** A slice's message to the joiner, which it sends once its rows are stored. */

@@ -6,8 +6,8 @@ import { hostname } from 'node:os';
 import { status } from '@grpc/grpc-js';
 import { CPU_OVERRUN } from '@scs/protocol/rules';
 import { MastersUnavailable, type GrpcClient, type VaultNode } from '@scs/proto';
-import { errorCode } from '@scs/runtime';
-import { backOff } from '../back-off.ts';
+import { AGAIN, errorCode, retry } from '@scs/runtime';
+import { withBackoff } from '../back-off.ts';
 import { EnclaveFault, faultOf } from '../fault.ts';
 import type { EnclaveSession } from '../session.ts';
 import { VaultFault } from './sealed-input.ts';
@@ -66,16 +66,16 @@ export class IncidentReporter implements WorkObserver {
   async #report(code: string): Promise<void> {
     if (!this.#hasRead) return;
     const { task, signal, log } = this.#session;
-    for (let failures = 0; ; failures++) {
+    return retry(withBackoff(this.#session), async () => {
       try {
         await this.#port.reportIncident({ task, code, lead: this.#lead }, CALL);
-        return;
+return undefined;
       } catch (error) {
         log.warn({ incident: code, code: errorCode(error) }, 'the Vault did not take the report of an incident');
         const isOlderVault = error instanceof Error && 'code' in error && error.code === status.UNIMPLEMENTED;
-        if (isOlderVault || signal.aborted) return;
-      }
-      await backOff(failures, this.#session, signal);
-    }
+        if (isOlderVault || signal.aborted) return undefined;
+}
+return AGAIN;
+});
   }
 }

@@ -159,7 +159,7 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
     if ('kind' in opened) return payloadOf(opened, opened);
     const exact = await exactResult(opened).catch((error: unknown) => {
       if (!isSnapshotReplaced(error)) throw error;
-      return backOff(failures++, session, session.signal);
+      return backOff(failures++, session);
     });
     if (!exact) continue;
     const computed = compute(vault, opened.input, exact, attestation);
@@ -176,6 +176,6 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
     }
     if (PERMANENT_REFUSALS.has(code) || (!TEMPORARY_REFUSALS.has(code) && ++refusals > MAX_VAULT_REFUSALS))
       throw vaultRefusal(expected.vault, code, message);
-    await backOff(++failures, session, session.signal);
+    await backOff(++failures, session);
   }
 };

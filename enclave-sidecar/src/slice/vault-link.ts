@@ -6,8 +6,8 @@ import { status } from '@grpc/grpc-js';
 import { encodeCanonical } from '@scs/protocol/core';
 import type { CountableInput, HelperEnclave, SnapshotInput, TaskRecord } from '@scs/protocol/task';
 import type { GrpcClient, SealedChunk, VaultNode } from '@scs/proto';
-import { errorCode } from '@scs/runtime';
-import { backOff } from '../back-off.ts';
+import { AGAIN, errorCode, retry } from '@scs/runtime';
+import { withBackoff } from '../back-off.ts';
 import { EnclaveFault } from '../fault.ts';
 import type { EnclaveSession } from '../session.ts';
 import { IncidentReporter } from './incidents.ts';
@@ -117,7 +117,7 @@ export class VaultLink implements Disposable {
     const { session, expected } = this;
     const wanted = until ?? session.signal;
     let refusals = 0;
-    for (let failures = 0; ; failures++) {
+    return retry<T>(withBackoff({ clock: session.clock, signal: wanted }), async () => {
       wanted.throwIfAborted();
       const over = new AbortController();
       try {
@@ -134,8 +134,8 @@ export class VaultLink implements Disposable {
       } finally {
         over.abort();
       }
-      await backOff(failures, session, wanted);
-    }
+      return AGAIN;
+});
   }
 
   /** With `hold`, the Vault holds revocations back until the release, for a second at most (C2). */

@@ -1,5 +1,5 @@
 import type { KubeConfig } from '@kubernetes/client-node';
-import { backoffMs, realClock, type Clock } from '@scs/runtime';
+import { AGAIN, backoffMs, realClock, retry, type Clock } from '@scs/runtime';
 import * as z from 'zod';
 import { ApiError, ignoring, isApiError } from './errors.ts';
 import { type ObjectRef, type ResourceKind, collectionPath, kindOf, objectPath, refOf } from './kinds.ts';
@@ -74,7 +74,7 @@ export interface ClusterOptions {
 }
 
 const SelfReview = z.object({ status: z.object({ userInfo: z.object({ username: z.string() }) }) });
-const retry = { baseMs: 200, capMs: 5_000 };
+const BACKOFF = { baseMs: 200, capMs: 5_000 };
 /** A longer Retry-After is left to the caller's queue, so that the call does not block. */
 const MAX_WAIT_IN_CALL_MS = 10_000;
 
@@ -94,17 +94,18 @@ export function createCluster(kubeConfig: KubeConfig, options: ClusterOptions = 
   const { clock = realClock, random = Math.random } = options;
   const transport = createTransport(kubeConfig, { userAgent, requestTimeoutMs, clock });
   const send = async (request: HttpRequest, call: ApiCallOptions = {}, idempotent = true): Promise<unknown> => {
-    for (let attempt = 1; ; attempt += 1) {
+    let delayMs = 0;
+return retry({ clock, signal: call.signal, delayMs: () => delayMs }, async (attempt) => {
       try {
         return await transport.send({ ...request, signal: call.signal, timeoutMs: call.timeoutMs });
       } catch (thrown) {
         if (!(thrown instanceof ApiError) || attempt >= (call.attempts ?? 4) || !isRetryable(thrown, idempotent))
           throw thrown;
-        const delayMs = Math.max(thrown.retryAfterMs ?? 0, backoffMs(attempt, retry, random));
+        delayMs = Math.max(thrown.retryAfterMs ?? 0, backoffMs(attempt, BACKOFF, random));
         if (delayMs > MAX_WAIT_IN_CALL_MS) throw thrown;
-        await clock.sleep(delayMs, call.signal);
-      }
-    }
+        return AGAIN;
+}
+});
   };
 
   const writeQuery = (write: WriteOptions = {}): Record<string, string> => ({

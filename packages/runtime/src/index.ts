@@ -16,6 +16,7 @@ export { errorCode, errorFields, type Logger } from './logger.ts';
 export { agentProxy, grpcProxyVariables, proxyFor } from './proxy.ts';
 export { reachMaster } from './reach-master.ts';
 export { readAtMost } from './read-at-most.ts';
+export { AGAIN, retry, type RetryOptions } from './retry.ts';
 export { close, listen } from './server.ts';
 export { logIfSlow } from './slow-operations.ts';
 export { writeTerminationMessage } from './termination-message.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { BlockBlobClient } from '@azure/storage-blob';
 import type { AzureLocation } from '@scs/protocol/resources';
-import { sleep } from '@scs/runtime';
+import { AGAIN, retry } from '@scs/runtime';
 import {
   CloudError,
   PART_BYTES,
@@ -119,7 +119,8 @@ export class AzureBucket implements Bucket {
   }
   async #ask<T>(request: Request<AzureSession, T>, tries = TRIES): Promise<T> {
     const { secretFolder, onWait, backoff } = this.#access;
-    for (let attempt = 1; ; attempt++) {
+    const delayMs = (attempt: number): number => backoff?.computeNextBackoffDelay(attempt) ?? Math.random() * 250 * 2 ** attempt;
+return retry<T>({ delayMs }, async (attempt) => {
       try {
         this.#session ??= import('./sign-in.ts').then(({ signIn }) => signIn(this.#place, secretFolder));
         return await request(await this.#session, AbortSignal.timeout(TIMEOUT_MS));
@@ -130,8 +131,8 @@ export class AzureBucket implements Bucket {
         const mostTries = isThrottled(cause) ? TRIES_WHEN_THROTTLED : tries;
         if (error.code !== 'CloudUnavailable' || attempt >= mostTries) throw error;
         if (isThrottled(cause)) onWait?.('azure');
-        await sleep(backoff?.computeNextBackoffDelay(attempt) ?? Math.random() * 250 * 2 ** attempt);
-      }
-    }
+        return AGAIN;
+}
+});
   }
 }

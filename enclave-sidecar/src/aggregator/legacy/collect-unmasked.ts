@@ -15,8 +15,8 @@ import {
   type VaultPart,
 } from '@scs/protocol/task';
 import { open, unpackSealed } from '@scs/proto';
-import { errorCode } from '@scs/runtime';
-import { backOff } from '../../back-off.ts';
+import { AGAIN, errorCode, retry } from '@scs/runtime';
+import { withBackoff } from '../../back-off.ts';
 import { EnclaveFault } from '../../fault.ts';
 import { identityOf, taskPolicy, type EnclaveSession } from '../../session.ts';
 
@@ -75,7 +75,8 @@ export const collectPart = async (part: VaultPart, collecting: CollectContext): 
   const { session } = collecting;
   const name = sliceBlobName(part.vault, session.keys.sealKey);
   let wrong = 0;
-  for (let failures = 0; !session.signal.aborted; failures++) {
+  return retry(withBackoff(session, 2_000), async () => {
+if (session.signal.aborted) return undefined;
     try {
       const blob = await session.masters.getBlob(session.task, name, { signal: session.signal });
       if (blob) return await openBlob(blob, part, collecting);
@@ -88,7 +89,6 @@ export const collectPart = async (part: VaultPart, collecting: CollectContext): 
       if (errorCode(error) !== 'MastersUnavailable' && ++wrong >= MAX_INVALID_BLOBS)
         throw unreadable(part.vault, error);
     }
-    await backOff(failures, { ...session, capMs: 2_000 }, session.signal);
-  }
-  return undefined;
+    return AGAIN;
+});
 };

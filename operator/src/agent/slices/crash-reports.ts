@@ -2,7 +2,7 @@
  * Tells a Vault that a pod of its slices has crashed (rule B4, ADR 0132). A killed process can't
  * say so itself, and only Kubernetes knows why it ended.
  */
-import { errorCode, type Clock, type Logger } from '@scs/runtime';
+import { AGAIN, errorCode, retry, type Clock, type Logger } from '@scs/runtime';
 import type { Pod } from '../../kube/objects.ts';
 
 /** 128 plus SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE or SIGSEGV. A drain sends none of them. */
@@ -52,14 +52,14 @@ export const crashReporter = ({ report, clock, log, signal }: CrashContext) => {
     if (isDeleted) reported.delete(pod);
     else if (crash) reported.set(pod, keys);
     if (!crash || vault === undefined) return;
-    for (let tries = 0; tries < MAX_TRIES && !signal.aborted; tries++) {
+    await retry({ clock, signal, delayMs: () => RETRY_MS }, async (tries) => {
+if (tries > MAX_TRIES || signal.aborted) return undefined;
       try {
-        await report(vault, { pod, code: crash.code });
-        return;
+        return await report(vault, { pod, code: crash.code });
       } catch (error) {
-        if (tries === 0) log.warn({ pod, vault, code: errorCode(error) }, 'the Vault has not heard of a crash yet');
-        await clock.sleep(RETRY_MS, signal);
-      }
-    }
+        if (tries === 1) log.warn({ pod, vault, code: errorCode(error) }, 'the Vault has not heard of a crash yet');
+        return AGAIN;
+}
+});
   };
 };

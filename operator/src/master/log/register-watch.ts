@@ -3,7 +3,7 @@
  * blocks until they are accepted or expire. It trusts only blocks that two masters signed.
  */
 import { committeeIn, type Committee } from '@scs/protocol/core';
-import { backoffMs, errorFields, monotonic, WOKEN, type Clock, type Logger } from '@scs/runtime';
+import { AGAIN, backoffMs, errorFields, monotonic, retry, WOKEN, type Clock, type Logger } from '@scs/runtime';
 import { ChainError } from '../settlement/chain.ts';
 import { type MasterCondition, conditionOf } from './condition.ts';
 import { type AnchoredBlock, isForged, type OrderRegister, type RegisterReading } from './register.ts';
@@ -32,7 +32,7 @@ const MAX_POLL_MS = 500;
 const POLLS_PER_ANCHORING = 4;
 const UNREACHABLE_MS = 10_000;
 const BEHIND_MS = 10_000;
-const retry = { baseMs: 200, capMs: 5_000 };
+const BACKOFF = { baseMs: 200, capMs: 5_000 };
 
 export class RegisterWatch {
   readonly #options: RegisterWatchOptions;
@@ -160,7 +160,8 @@ export class RegisterWatch {
     const { register, clock, random, logger } = this.#options;
     await clock.sleep(delayMs, signal);
     const began = monotonic(clock);
-    for (let tries = 1; !signal.aborted && this.#open.has(block.block); tries += 1) {
+    await retry({ clock, signal, delayMs: (tries) => backoffMs(tries, BACKOFF, random) }, async () => {
+if (signal.aborted || !this.#open.has(block.block)) return undefined;
       try {
         await (block.parent === '' ? register.begin(block) : register.anchor(block));
         this.#unpaid = undefined;
@@ -174,8 +175,8 @@ export class RegisterWatch {
           'a signed block did not get into the register; tried again',
         );
       }
-      if (this.#open.has(block.block)) await clock.sleep(backoffMs(tries, retry, random), signal);
-    }
+      return this.#open.has(block.block) ? AGAIN : undefined;
+});
   }
 
   condition(): MasterCondition | undefined {

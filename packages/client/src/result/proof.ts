@@ -1,6 +1,6 @@
 /** Loads a task with its result and proof, from the cluster or from a file of `result --save`. */
 import type { Task } from '@scs/protocol/resources';
-import { sleep } from '@scs/runtime';
+import { AGAIN, retry } from '@scs/runtime';
 import { decodeBundle, readFiles, readResultMap, type ProofBundle } from '../verify/bundle.ts';
 import { ignoring, ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
@@ -26,24 +26,27 @@ const retryMs = (tries: number): number => Math.min(500, 25 * 2 ** tries);
 /**
  * The masters write the status before the proof, so the proof may briefly lag behind a transition.
  */
-export const readProof = async (kube: KubeAccess, name: string, signal: AbortSignal): Promise<TaskProof> => {
-  for (let tries = 1; ; tries += 1) {
+export const readProof = (kube: KubeAccess, name: string, signal: AbortSignal): Promise<TaskProof> =>
+retry({ delayMs: retryMs, signal }, async (tries) => {
     const task = await kube.task(name);
     if (task.status?.result && task.status.training?.rounds) return readTraining(kube, task, signal);
     const files = await readFiles(kube, task);
     const bundle = decodeBundle(files);
     if (!isBehind(task, bundle) || tries === MAX_PROOF_READS) return { task, files, bundle };
-    await sleep(retryMs(tries), signal);
-  }
-};
+    return AGAIN;
+});
 /** The parent also owns a round's result, so the result outlives the round's Task. */
-export const readRound = async (
+export const readRound = (
   kube: KubeAccess,
   parent: Task,
   name: string,
   signal: AbortSignal,
-): Promise<TaskProof> => {
-  for (let tries = 1; tries <= MAX_PROOF_READS; tries += 1) {
+): Promise<TaskProof> =>
+retry({ delayMs: retryMs, signal }, async (tries) => {
+if (tries > MAX_PROOF_READS)  throw new ScsError(
+    'NoResult',
+    `The result of round ${name} is gone. The masters write it again within ten minutes if they still hold it.`,
+  );
     const task = await kube.task(name).catch(ignoring('NotFound'));
     const exists = task !== undefined && task.spec.round?.of === parent.metadata.uid;
     if (exists && task.status?.result) return readProof(kube, name, signal);
@@ -54,13 +57,8 @@ export const readRound = async (
     const record = bundle && tryDecodeTaskRecord(bundle.task);
     if (files && bundle && record) return { task: roundTaskOf(record), files, bundle };
     // A parent may show a round as verified a moment before the round itself does.
-    await sleep(retryMs(tries), signal);
-  }
-  throw new ScsError(
-    'NoResult',
-    `The result of round ${name} is gone. The masters write it again within ten minutes if they still hold it.`,
-  );
-};
+    return AGAIN;
+});
 const readTraining = async (kube: KubeAccess, parent: Task, signal: AbortSignal): Promise<TaskProof> => {
   const { name } = parent.metadata;
   const verified = parent.status?.training?.rounds?.filter(({ outcome }) => outcome === 'verified') ?? [];

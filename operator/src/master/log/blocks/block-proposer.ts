@@ -8,7 +8,7 @@ import {
   type Block,
   type Command,
 } from '@scs/protocol/log';
-import { backoffMs, monotonic } from '@scs/runtime';
+import { AGAIN, backoffMs, monotonic, retry } from '@scs/runtime';
 import { buildBlock } from './build-block.ts';
 import { validateBlock, type ValidateBlockOptions, UNAVAILABLE, type BlockVerdict } from './validate-block.ts';
 import type { Candidates } from '../log.ts';
@@ -156,21 +156,20 @@ export class BlockProposer {
   ) {
     const { committee, clock, random, onSigned } = this.#options;
     const proposal = { statement, signature: own.signature, bytes };
-    for (let tries = 1; ; tries += 1) {
+    await retry({ clock, delayMs: (tries) => backoffMs(tries, SIGN_BACKOFF, random) }, async (tries) => {
       const answer = await peer
         .sign(proposal)
         .catch((): SignResult => ({ ok: false, code: UNAVAILABLE, message: 'it did not answer' }));
       if (answer.ok) {
         const signed = { master: peer.index, signature: answer.signature };
-        if (!verifyAnchorSignature(committee.keys, 'anchor', statement, signed)) return;
+        if (!verifyAnchorSignature(committee.keys, 'anchor', statement, signed)) return undefined;
         onSigned({ ...statement, signatures: [own, signed].toSorted((a, b) => a.master - b.master) });
         return settle('signed');
       }
       const isDoubt = answer.code !== UNAVAILABLE || tries >= MAX_UNAVAILABLE_TRIES;
       if (isDoubt && this.#leaveOut(block, answer)) return settle('refused');
-      if (!shouldRetry()) return;
-      await clock.sleep(backoffMs(tries, SIGN_BACKOFF, random));
-    }
+      return shouldRetry() ? AGAIN : undefined;
+});
   }
 }
 interface Offer {
