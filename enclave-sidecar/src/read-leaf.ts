@@ -22,8 +22,8 @@ export const readLeaf = <T>(
   take: (valueHex: string, leaf: CertifiedLeaf) => T | undefined,
   reading: TaskReading = {},
 ): Promise<T | undefined> =>
-retry<T | undefined>(withBackoff(session), async () => {
-if (session.signal.aborted) return undefined;
+  retry<T | undefined>(withBackoff(session), async () => {
+    if (session.signal.aborted) return undefined;
     let code = 'LeafMissing';
     try {
       const leaf = await session.masters.getLeaf(key, { signal: session.signal, reading });
@@ -35,7 +35,7 @@ if (session.signal.aborted) return undefined;
     if (!session.signal.aborted)
       session.log.warn({ code, key }, 'a leaf could not be read from the masters; trying again');
     return AGAIN;
-});
+  });
 
 /**
  * Returns the record with the parts of other Vaults, which an enclave does not follow in a wide

@@ -115,8 +115,8 @@ export const forEachMailbox = async <Session extends EnclaveSession>(
  * Retries while no master answers, and returns a refusal as it is. Returns undefined if stopped.
  */
 export const submit = (session: EnclaveSession, command: Command): Promise<SubmitResult | undefined> =>
-retry(withBackoff(session), async () => {
-if (session.signal.aborted) return undefined;
+  retry(withBackoff(session), async () => {
+    if (session.signal.aborted) return undefined;
     try {
       return await session.masters.submit(command, { signal: session.signal });
     } catch (error) {
@@ -124,8 +124,8 @@ if (session.signal.aborted) return undefined;
       if (!(error instanceof MastersUnavailable)) throw error;
       session.log.warn({ code: error.code, command: command.type }, 'no master decided the command; trying again');
       return AGAIN;
-}
-});
+    }
+  });
 
 /** Refusals after which the same command may still be decided. */
 const RETRYABLE_CODES = new Set(['TaskNotInState', 'TaskUnknown', 'NotDue']);
@@ -174,15 +174,15 @@ export const submitUntilDecided = async (
 };
 
 export const attestWithRetry = (session: EnclaveSession): Promise<Attestation> =>
-retry(withBackoff(session), async (count) => {
-try {
+  retry(withBackoff(session), async (count) => {
+    try {
       return await session.tee.attest(identityOf(session));
     } catch (error) {
       if (error instanceof EnclaveFault || count > 5) throw error;
       session.log.warn({ code: errorCode(error) }, 'the report could not be had; trying again');
       return AGAIN;
-}
-});
+    }
+  });
 
 /** Checks whether the record lists this enclave as current or replaced, or the task has ended. */
 const listsThisEnclave =
@@ -220,15 +220,15 @@ export const storeBlob = async (
 ): Promise<boolean> => {
   const { masters, task, log, signal } = session;
   return retry(withBackoff(session), async () => {
-if (signal.aborted) return false;
+    if (signal.aborted) return false;
     try {
       await masters.putBlob(task, name, blob, { signal });
       return true;
     } catch (error) {
       if (!signal.aborted) log.warn({ code: errorCode(error) }, `${what} could not be stored; trying again`);
       return AGAIN;
-}
-});
+    }
+  });
 };
 
 /** Tells the masters a review's finding (H3). */

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { segmentFormat } from '@scs/proto';
+import { quoteLiteral } from '@scs/protocol/core';
 import { reportOf, type Plan } from '@scs/protocol/plan';
 import { isJoin, TABLE_COLUMN, type ResolvedSql } from '@scs/protocol/sql';
 import { KeptRows } from './compute/kept-rows.ts';
@@ -34,13 +35,11 @@ const KEPT_SUMS = 64;
 const keysOf = ({ statements, ...scan }: ResolvedSql): string[] =>
   statements.map((one) => JSON.stringify([scan, one.input, one.dimensions, contributionsOf(one)]));
 
-const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
-
 const writeRows = async (query: string, to: string, { memoryBytes }: Limits): Promise<string> => {
   const instance = await DuckDBInstance.create(':memory:', { memory_limit: `${memoryBytes}B`, temp_directory: '' });
   try {
     const connection = await instance.connect();
-    await connection.run(`COPY (${query}) TO ${quoted(to)} (${segmentFormat()})`);
+    await connection.run(`COPY (${query}) TO ${quoteLiteral(to)} (${segmentFormat()})`);
     connection.closeSync();
     return to;
   } finally {
@@ -51,7 +50,10 @@ const writeRows = async (query: string, to: string, { memoryBytes }: Limits): Pr
 /** The rows of all tables, as a Vault puts them into one snapshot. */
 export const allRowsSql = (files: Readonly<Record<string, string>>): string =>
   Object.entries(files)
-    .map(([table, path]) => `SELECT *, ${quoted(table)} AS "${TABLE_COLUMN}" FROM read_parquet(${quoted(path)})`)
+    .map(
+      ([table, path]) =>
+        `SELECT *, ${quoteLiteral(table)} AS "${TABLE_COLUMN}" FROM read_parquet(${quoteLiteral(path)})`,
+    )
     .join(' UNION ALL BY NAME ');
 
 export class LocalSnapshot implements Disposable {
@@ -79,7 +81,7 @@ export class LocalSnapshot implements Disposable {
     );
     const snapshot =
       typeof files === 'string' ? files : await writeRows(allRowsSql(files), join(folder, 'tables.parquet'), limits);
-    const subjects = `SELECT DISTINCT subject FROM read_parquet(${quoted(snapshot)}) WHERE subject IS NOT NULL`;
+    const subjects = `SELECT DISTINCT subject FROM read_parquet(${quoteLiteral(snapshot)}) WHERE subject IS NOT NULL`;
     const eligible = await writeRows(subjects, join(folder, 'eligible.parquet'), limits);
     const opened = await LocalSnapshot.of({ snapshot, eligible }, limits);
     opened.#closing.use(closing.move());

@@ -10,8 +10,6 @@ export interface SqlStatement {
   readonly parameters: readonly SqlParameter[];
 }
 
-export const quote = (name: string): string => `"${name.replaceAll('"', '""')}"`;
-
 /** Collects parameters and returns their placeholders. */
 export class SqlParameters {
   readonly list: SqlParameter[] = [];

@@ -1,7 +1,7 @@
 /** Shows founders how `vaultsPerPerson` trades error against the loss of people at many sites. */
 import { isPilot, yearlyMicroRho, type Genesis } from '@scs/protocol/governance';
 import { privacyLoss } from '@scs/protocol/privacy';
-import { alignColumns } from '../shell/output.ts';
+import { alignColumns } from '@scs/runtime';
 
 const SITES = [1, 2, 3];
 

@@ -4,7 +4,7 @@ import { encodeCanonical, equalBytes } from '@scs/protocol/core';
 import { blobDigest } from '@scs/protocol/task';
 import { readProposal, type Proposal } from '@scs/protocol/governance';
 import { parseTableFile, tableFileText } from '@scs/client/tables';
-import { alignColumns } from '../shell/output.ts';
+import { alignColumns } from '@scs/runtime';
 import type { ProposalObject } from './objects.ts';
 
 export const proposalIn = ({ metadata: { name }, spec }: ProposalObject): Proposal | string =>

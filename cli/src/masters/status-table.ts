@@ -2,6 +2,7 @@
  * Formats the masters' metrics as a table: each one's height, the next proposer, and any problems
  * (rules N1, N7).
  */
+import { alignColumns } from '@scs/runtime';
 import { counterSummaryOf, type CounterSummary } from './legacy/counter-metrics.ts';
 import { type MasterMetricValues, labelOf, figure } from './metrics.ts';
 
@@ -122,12 +123,5 @@ const cellsOf = (now: MasterSummary): readonly string[] => {
 /** A table of the masters, and the notes below it. */
 export const groupLines = ({ masters, notes, chainless }: GroupSummary): readonly string[] => {
   const head = COLUMNS.map((name) => (chainless && name === 'chain' ? 'register' : name));
-  const table: (readonly string[])[] = [head, ...masters.map(cellsOf)];
-  const widths = COLUMNS.map((_, column) => Math.max(...table.map((cells) => cells[column]?.length ?? 0)));
-  const row = (cells: readonly string[]): string =>
-    cells
-      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-      .join('  ')
-      .trimEnd();
-  return [...table.map(row), '', ...notes];
+  return [...alignColumns([head, ...masters.map(cellsOf)]), '', ...notes];
 };

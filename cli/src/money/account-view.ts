@@ -4,7 +4,7 @@
 import { formatSym } from '@scs/protocol/core';
 import { stakeRoles } from '@scs/protocol/economy';
 import { formatChainTime, parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/cluster';
-import { alignColumns } from '../shell/output.ts';
+import { alignColumns } from '@scs/runtime';
 
 /** The output of `-o json`. Amounts are decimal strings in SYM, and times are in RFC 3339. */
 export interface StakeOutput {

@@ -4,7 +4,7 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import { parseChainInteger, type Ledger } from '@scs/client/cluster';
-import { alignColumns } from '../shell/output.ts';
+import { alignColumns } from '@scs/runtime';
 import { toClaimOutput, type AssessedClaim, type ClaimOutput } from './dividend-file.ts';
 
 export interface RewardBalances {

@@ -6,7 +6,7 @@ import { committeeOf } from '@scs/protocol/log';
 import { Proof, type Task } from '@scs/protocol/resources';
 import { leafOf, type SettledBatch, type SettlementObject } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
-import { alignColumns } from '../shell/output.ts';
+import { alignColumns } from '@scs/runtime';
 
 /** The output of `-o json`. */
 export interface SettlementOutput {

@@ -2,7 +2,7 @@
 import { formatSym } from '@scs/protocol/core';
 import { allocationsOf, chainOf, type Genesis } from '@scs/protocol/governance';
 import { formatChainTime, parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/cluster';
-import { alignColumns } from '../shell/output.ts';
+import { alignColumns } from '@scs/runtime';
 
 /** All amounts are in base units of SYM. */
 export interface SupplyBalances {

@@ -4,8 +4,9 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import { describeAccountEvent, type AccountEvent, type CallOutcome, type ContractCall } from '@scs/client/cluster';
+import { alignColumns } from '@scs/runtime';
 import type { Invocation, Options } from '../shell/command.ts';
-import { alignColumns, printerOf } from '../shell/output.ts';
+import { printerOf } from '../shell/output.ts';
 import { accountLines, readAccount, type AccountOutput } from './account-view.ts';
 import { MONEY_OPTIONS, openMoney, type OpenedMoney } from './money.ts';
 

@@ -3,8 +3,6 @@ import { printYaml } from '@scs/client/core';
 import type { Invocation } from './command.ts';
 import { formatOf } from './output-format.ts';
 
-export { alignColumns } from '@scs/client/core';
-
 /**
  * Returns a printer for JSON, YAML or the lines of `text`. It validates `-o` before anything is
  * sent.

@@ -1,9 +1,9 @@
 /** Generates commented starter manifests that use a catalogue's attributes. */
 import { groupNames, isWithoutPeople, lineageOf, type Catalogue, type QueryAttribute } from '@scs/protocol/catalogue';
+import { DAY_MS } from '@scs/protocol/core';
 import { API_VERSION } from '@scs/protocol/resources';
 import { printYaml, ScsError } from '@scs/client/core';
 
-const DAY_MS = 86_400_000;
 const SHOWN_GROUPS = 8;
 
 /** The values for the templates. Without a catalogue, they are placeholders in capitals. */

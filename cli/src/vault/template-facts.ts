@@ -1,4 +1,5 @@
 /** Tells an owner what an approval allows, from the template that the Vault holds Tasks against. */
+import { quoteLiteral } from '@scs/protocol/core';
 import {
   comparedColumns,
   oddBounds,
@@ -13,7 +14,7 @@ export type Fact = readonly [name: string, lines: readonly string[]];
 
 const OPERATORS: Readonly<Record<string, string>> = { eq: '=', ne: '<>', lt: '<', le: '<=', gt: '>', ge: '>=' };
 const comparisonText = ({ column, op, constants }: Template['open'][number]): string => {
-  const list = constants.map((value) => `'${markQuoted(String(value)).replaceAll("'", "''")}'`).join(', ');
+  const list = constants.map((value) => quoteLiteral(markQuoted(String(value)))).join(', ');
   return op === 'in' ? `(${list}) for ${column}` : `${column} ${OPERATORS[op]} ${list}`;
 };
 

@@ -82,7 +82,7 @@ const awaitMessage = async <T>(
   let late = 0;
   // Each retry asks another master first, so no single master can make a member seem silent.
   return retry<T | undefined>(withBackoff(session, 500), async () => {
-if (late >= 3 || signal.aborted) return undefined;
+    if (late >= 3 || signal.aborted) return undefined;
     const isLate = monotonic(clock) >= due;
     try {
       const blob = await downloads.run(() => masters.getBlob(task, name, { signal }));
@@ -94,7 +94,7 @@ if (late >= 3 || signal.aborted) return undefined;
         log.warn({ code: errorCode(error), vault }, "could not read a slice's message; asking again");
     }
     return AGAIN;
-});
+  });
 };
 const wrongSenderFault = (): EnclaveFault =>
   new EnclaveFault('EvidenceInvalid', 'The letter is not from the member of the set.');

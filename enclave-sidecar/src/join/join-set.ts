@@ -69,7 +69,7 @@ export const persist = <T>(
   failure: string,
   attempt: () => Promise<T | undefined>,
 ): Promise<T> =>
-retry<T>(withBackoff({ clock, signal }, 500), async () => {
+  retry<T>(withBackoff({ clock, signal }, 500), async () => {
     signal.throwIfAborted();
     try {
       const found = await attempt();
@@ -78,7 +78,7 @@ retry<T>(withBackoff({ clock, signal }, 500), async () => {
       if (!signal.aborted) log.warn({ code: errorCode(error) }, `${failure}; trying again`);
     }
     return AGAIN;
-});
+  });
 
 const hex32 = z.string().regex(/^[0-9a-f]{64}$/);
 /** A slice's message to the joiner, which it sends once its rows are stored. */

@@ -69,13 +69,13 @@ export class IncidentReporter implements WorkObserver {
     return retry(withBackoff(this.#session), async () => {
       try {
         await this.#port.reportIncident({ task, code, lead: this.#lead }, CALL);
-return undefined;
+        return undefined;
       } catch (error) {
         log.warn({ incident: code, code: errorCode(error) }, 'the Vault did not take the report of an incident');
         const isOlderVault = error instanceof Error && 'code' in error && error.code === status.UNIMPLEMENTED;
         if (isOlderVault || signal.aborted) return undefined;
-}
-return AGAIN;
-});
+      }
+      return AGAIN;
+    });
   }
 }

@@ -135,7 +135,7 @@ export class VaultLink implements Disposable {
         over.abort();
       }
       return AGAIN;
-});
+    });
   }
 
   /** With `hold`, the Vault holds revocations back until the release, for a second at most (C2). */

@@ -3,6 +3,7 @@
  * none can fail. Column names are quoted, and every text of a plan is a parameter.
  */
 import { hash } from 'node:crypto';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { MAX_TEXT_CHARACTERS, patternParts, prefixOf, TABLE_COLUMN, type PatternPart } from '@scs/protocol/sql';
 import {
   BILLIONTHS_OFFSET,
@@ -12,7 +13,7 @@ import {
   type TextView,
 } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
-import { quote, SqlParameters, type Columns } from '../statement.ts';
+import { SqlParameters, type Columns } from '../statement.ts';
 import { GROUP_OF } from './hash-groups.ts';
 import { INLINE_BYTES } from './vectors.ts';
 
@@ -82,7 +83,7 @@ export class ColumnSql {
   /** With `areKeysNumbers`, each key that the plan reads is a BIGINT, and so its own digest. */
   column(column: ScanColumn, types: Columns, areKeysNumbers: boolean): string {
     const type = types.get(column.from);
-    const cell = `r.${quote(column.from)}`;
+    const cell = `r.${quoteIdentifier(column.from)}`;
     const text = `CAST(${cell} AS VARCHAR)`;
     switch (column.kind) {
       case 'day':
@@ -105,7 +106,7 @@ export class ColumnSql {
   }
 
   textOf(from: string, steps: readonly TextStep[]): string {
-    return withSteps(`left(CAST(r.${quote(from)} AS VARCHAR), ${MAX_TEXT_CHARACTERS})`, steps);
+    return withSteps(`left(CAST(r.${quoteIdentifier(from)} AS VARCHAR), ${MAX_TEXT_CHARACTERS})`, steps);
   }
 
   /** An identity, a digest and a rank come as a BLOB, which the scan turns into the number. */

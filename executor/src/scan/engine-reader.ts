@@ -1,10 +1,11 @@
 /** Decodes a range in DuckDB, for the plans that need its functions of texts. */
 import type { DuckDBVector } from '@duckdb/node-api';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { TABLE_COLUMN } from '@scs/protocol/sql';
 import type { ExecutionContext } from '../execution-context.ts';
 import type { Batch, BatchColumn } from '../kernel/batch.ts';
 import type { Program } from '../kernel/program.ts';
-import { quote, SqlParameters } from '../statement.ts';
+import { SqlParameters } from '../statement.ts';
 import type { RunCapacity } from './capacity.ts';
 import { ColumnSql, saltOf } from './column-sql.ts';
 import { NUMBER, peopleOf } from './people.ts';
@@ -35,7 +36,7 @@ export const engineReader = async (
   const asNumbers = areKeysNumbers(program, types);
   const ofTables = (names: readonly string[], parameters: SqlParameters): string =>
     types.has(TABLE_COLUMN)
-      ? `WHERE r.${quote(TABLE_COLUMN)} IN (${names.map((name) => parameters.add(name)).join()})`
+      ? `WHERE r.${quoteIdentifier(TABLE_COLUMN)} IN (${names.map((name) => parameters.add(name)).join()})`
       : '';
 
   const count: RangeReader['count'] = async () => {

@@ -95,7 +95,7 @@ export function createCluster(kubeConfig: KubeConfig, options: ClusterOptions = 
   const transport = createTransport(kubeConfig, { userAgent, requestTimeoutMs, clock });
   const send = async (request: HttpRequest, call: ApiCallOptions = {}, idempotent = true): Promise<unknown> => {
     let delayMs = 0;
-return retry({ clock, signal: call.signal, delayMs: () => delayMs }, async (attempt) => {
+    return retry({ clock, signal: call.signal, delayMs: () => delayMs }, async (attempt) => {
       try {
         return await transport.send({ ...request, signal: call.signal, timeoutMs: call.timeoutMs });
       } catch (thrown) {
@@ -104,8 +104,8 @@ return retry({ clock, signal: call.signal, delayMs: () => delayMs }, async (atte
         delayMs = Math.max(thrown.retryAfterMs ?? 0, backoffMs(attempt, BACKOFF, random));
         if (delayMs > MAX_WAIT_IN_CALL_MS) throw thrown;
         return AGAIN;
-}
-});
+      }
+    });
   };
 
   const writeQuery = (write: WriteOptions = {}): Record<string, string> => ({

@@ -3,7 +3,7 @@
  * charge in a status is only one master's word.
  */
 import { ScsError } from '@scs/client/core';
-import { formatEpsilon, formatSym, parseEpsilon, parseSym, rhoOfEpsilon } from '@scs/protocol/core';
+import { DAY_MS, formatEpsilon, formatSym, parseEpsilon, parseSym, rhoOfEpsilon } from '@scs/protocol/core';
 import { rfc3339 } from '../kube/conditions.ts';
 import { Delay, type Cost } from './applied-task.ts';
 
@@ -12,8 +12,6 @@ export type Limits = Readonly<Record<'feePerTask' | 'feePerDay' | 'epsilonPerTas
 export interface Spending extends Cost {
   readonly signedAtMs: number;
 }
-
-const DAY_MS = 86_400_000;
 
 const fitsFee = (costs: readonly Cost[], limit: bigint): boolean =>
   costs.reduce((sum, { maxFee }) => sum + parseSym(maxFee), 0n) <= limit;

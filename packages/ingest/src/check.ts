@@ -4,6 +4,7 @@
  */
 import { textsOf } from '@scs/protocol/core';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
+import { alignColumns } from '@scs/runtime';
 import type { ImportAttribute } from './attributes.ts';
 import { findingLine, printable, shownValue, type Finding } from './findings.ts';
 import { formatColumnNames, partitionsOf, unreadColumns, type UnmatchedReason } from './fields.ts';
@@ -189,13 +190,7 @@ const tableOf = (records: DryRunResult['records'], attributes: readonly ImportAt
 /** Lays out rows of equal length as a table, with long cells cut short. */
 export const aligned = (table: readonly (readonly string[])[]): readonly string[] => {
   const rows = table.map((row) => row.map((cell) => cell.replace(/^(.{39}).{2,}$/su, '$1…')));
-  const widths = rows[0]!.map((_, i) => Math.max(...rows.map((row) => row[i]!.length)));
-  return rows.map((row) =>
-    row
-      .map((cell, i) => cell.padEnd(widths[i]!))
-      .join('  ')
-      .trimEnd(),
-  );
+  return alignColumns(rows);
 };
 export const describeLoss = ({ rows, firstRow, column, expected }: RejectedRows): string =>
   `${rows} rows, first row ${firstRow}: column ${column}: expected ${expected}`;

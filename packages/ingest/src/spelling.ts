@@ -2,6 +2,7 @@
  * Patterns for the ways in which files write values. An import parses cells in SQL and a guess in
  * JavaScript, so each pattern must mean the same in RE2 and JavaScript (ADR 0041).
  */
+import { DAY_MS } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
 
 export type CellFormat = Partial<
@@ -139,7 +140,6 @@ export const PLACEHOLDER_DAYS = {
 export const dayMarkers = (markers: readonly string[]): readonly string[] =>
   markers.filter((marker) => /^\d{4}-\d\d-\d\d$/.test(marker));
 export const COUNT = '-?[0-9]{1,15}(\\.[0-9]+)?';
-const DAY_MS = 86_400_000;
 /**
  * Numeric date formats: the unit in milliseconds, the value at the start of 1970, and whether
  * values are instants.

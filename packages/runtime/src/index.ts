@@ -2,6 +2,7 @@
  * The parts that every program needs: clock, logger, health pages, addresses and child processes.
  */
 export { bindAddress, HOST_PORT, LISTEN, parseHostPort } from './address.ts';
+export { alignColumns } from './align-columns.ts';
 export { backoffMs, type Backoff } from './backoff.ts';
 export { BoundedMap } from './bounded-map.ts';
 export { monotonic, realClock, sleep, WOKEN, type Clock } from './clock.ts';

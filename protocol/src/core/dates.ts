@@ -1,7 +1,7 @@
 /** Parses dates into integers without a clock or locale (rule X2). Each has one valid format. */
 const DAY = /^[0-9]{4}-[0-9]{2}-[0-9]{2}$/;
 const INSTANT = /^([0-9]{4}-[0-9]{2}-[0-9]{2})T([01][0-9]|2[0-3]):([0-5][0-9]):([0-5][0-9])(?:\.([0-9]{1,3}))?Z$/;
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 
 /** Returns the days since 1970-01-01, or undefined if there is no such day. */
 export const dayNumber = (text: string): number | undefined => {

@@ -22,7 +22,8 @@ export {
   type Head,
   type LeafPiece,
 } from './certificate.ts';
-export { dayNumber, instantMs } from './dates.ts';
+export { DAY_MS, dayNumber, instantMs } from './dates.ts';
+export { quoteIdentifier, quoteLiteral } from './quoting.ts';
 export { concat, equalBytes, fromHex, fromUtf8, hex, utf8 } from './encoding/bytes.ts';
 export { decodeCanonical, decodeCanonicalAs, encodeCanonical, isCanonicallyEqual } from './encoding/canonical.ts';
 export { digest, isDigest, sha256Hex, sha3, taggedHash, type Digest } from './encoding/hash.ts';

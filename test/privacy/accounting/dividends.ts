@@ -2,13 +2,13 @@
  * A producer's dividends follow from how many of its subjects a task charged (K6). This number must
  * not depend on whether another producer knows one of them too.
  */
+import { quoteLiteral } from '@scs/protocol/core';
 import { importRecords } from '@scs/vault/internal/import/import.ts';
 import { allContributions } from '@scs/vault/testing/contributions.ts';
 import { saveTaskShare } from '@scs/vault/internal/store/dividends/tables.ts';
 import { type Database } from '@scs/vault/internal/store/database/database.ts';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { aFolder, DOMAIN, openStore, parquetOf } from '@scs/vault/testing/a-store.ts';
-import { quoteLiteral } from '@scs/planner/internal/postgres/names.ts';
 import { ANN } from '@scs/executor/testing/people.ts';
 
 const [OTHER, OWN] = ['11', '22'].map((digits) => `0x${digits.repeat(32)}`) as [string, string];

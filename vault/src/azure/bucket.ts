@@ -119,8 +119,9 @@ export class AzureBucket implements Bucket {
   }
   async #ask<T>(request: Request<AzureSession, T>, tries = TRIES): Promise<T> {
     const { secretFolder, onWait, backoff } = this.#access;
-    const delayMs = (attempt: number): number => backoff?.computeNextBackoffDelay(attempt) ?? Math.random() * 250 * 2 ** attempt;
-return retry<T>({ delayMs }, async (attempt) => {
+    const delayMs = (attempt: number): number =>
+      backoff?.computeNextBackoffDelay(attempt) ?? Math.random() * 250 * 2 ** attempt;
+    return retry<T>({ delayMs }, async (attempt) => {
       try {
         this.#session ??= import('./sign-in.ts').then(({ signIn }) => signIn(this.#place, secretFolder));
         return await request(await this.#session, AbortSignal.timeout(TIMEOUT_MS));
@@ -132,7 +133,7 @@ return retry<T>({ delayMs }, async (attempt) => {
         if (error.code !== 'CloudUnavailable' || attempt >= mostTries) throw error;
         if (isThrottled(cause)) onWait?.('azure');
         return AGAIN;
-}
-});
+      }
+    });
   }
 }

@@ -2,9 +2,10 @@
  * Adds up what each producer contributed to an epoch's tasks (rules K4, K6). The database does the
  * sums on a reading connection, so neither the writer nor the event loop waits for them.
  */
+import { quoteLiteral } from '@scs/protocol/core';
 import type { ProducerContribution } from '@scs/protocol/economy';
 import { totalsBySubjectSql } from '../store/budget/cohorts.ts';
-import { quoteLiteral, type Database, type Sql } from '../store/database/database.ts';
+import { type Database, type Sql } from '../store/database/database.ts';
 import { keysTable, recordsTable } from '../store/database/schema.ts';
 import { decodeReadSet } from '../store/snapshots/read-set.ts';
 

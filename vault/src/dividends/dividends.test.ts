@@ -5,7 +5,7 @@
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { hex, verifyStatement } from '@scs/protocol/core';
+import { hex, quoteLiteral, verifyStatement } from '@scs/protocol/core';
 import {
   decodeDividendRoot,
   dividendKey,
@@ -24,7 +24,6 @@ import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { importConsents, importRecords } from '../import/import.ts';
-import { quoteLiteral } from '../store/database/database.ts';
 import { firstBrokenSequence } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, copiedIn, DOMAIN, openStore, parquetOf } from '../testing/a-store.ts';

@@ -5,6 +5,7 @@
  *   waiting ──> approved <──> declined
  *      └──> expired, at its deadline. An approval expires when its rule or its entry is removed.
  */
+import { DAY_MS } from '@scs/protocol/core';
 import {
   currentAddress,
   DEFAULT_WAIT_DAYS,
@@ -43,7 +44,6 @@ export const NOT_APPROVED = refusal(
   'this submitter may ask only approved statements here, and this is none: ask the owners of this Vault',
 );
 const MAX_WAITING = 16;
-const DAY_MS = 86_400_000;
 
 const waitingUntil = (deadline: number): Refusal =>
   refusal(

@@ -4,11 +4,12 @@
  * import ID.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { RECEIPT_DOMAIN, REWARDED_DAYS } from '@scs/protocol/task';
 import type { RecordColumn } from '@scs/ingest/staging';
 import { RequestRefused } from '../rights-api/problem.ts';
 import { Fields, type Receipt, type ReceiptList } from '../rights-api/receipts-api.ts';
-import { quoteIdentifier, type Row, type Sql } from '../store/database/database.ts';
+import { type Row, type Sql } from '../store/database/database.ts';
 import { dropReceiptRecords } from '../store/subjects/document-rows.ts';
 import { IMPORT_ID_COLUMN } from '../store/database/schema.ts';
 import { insertRecords } from '../store/records.ts';

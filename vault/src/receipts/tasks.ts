@@ -3,12 +3,12 @@
  * certified record holds the last batch's verdicts, and the next batch is built only after they are
  * stored. A crash or a lost reply therefore neither loses a task nor counts one twice.
  */
-import { signStatement } from '@scs/protocol/core';
+import { quoteLiteral, signStatement } from '@scs/protocol/core';
 import { qualityRewards, type Transfer } from '@scs/protocol/economy';
 import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import { MAX_PARSE_BATCH_TASKS, ParseEvidence, ReaderEnclave, type ParseRecord } from '@scs/protocol/task';
 import { markEpochScored } from '../store/dividends/tables.ts';
-import { quoteLiteral, type Sql } from '../store/database/database.ts';
+import { type Sql } from '../store/database/database.ts';
 import type { StatementSender } from '../masters/statements.ts';
 import type { VerifiedParse } from './reader-queue.ts';
 

@@ -9,7 +9,8 @@
  * - Demand belongs to a domain: its odometer, which is the same for all records.
  */
 import type { RecordColumn } from '@scs/ingest/staging';
-import { quoteIdentifier, type Sql } from './database/database.ts';
+import { quoteIdentifier } from '@scs/protocol/core';
+import { type Sql } from './database/database.ts';
 import { IMPORT_ID_COLUMN, recordsTable } from './database/schema.ts';
 import type { VaultStore } from './vault-store.ts';
 

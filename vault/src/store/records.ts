@@ -3,7 +3,8 @@
  * record carries that version, and a deleted record's subject is noted in `record_removals`.
  * Segments follow these traces (`snapshots/`), so they never read what did not change.
  */
-import { quoteIdentifier, quoteLiteral, type Sql, type Values } from './database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
+import { type Sql, type Values } from './database/database.ts';
 import { recordsTable, VERSION_COLUMN } from './database/schema.ts';
 
 const versionName = (domain: string): string => quoteLiteral(`records/${domain}`);

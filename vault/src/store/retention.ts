@@ -1,8 +1,9 @@
 /** Deletes data from the Vault's database once its retention period ends. */
+import { quoteLiteral } from '@scs/protocol/core';
 import { pruneAccessLog, RETENTION_MS } from './subjects/access-log.ts';
 import { pruneAudiences } from './audiences.ts';
 import { keepStudyCharges } from './budget/study-totals.ts';
-import { quoteLiteral, type Sql } from './database/database.ts';
+import { type Sql } from './database/database.ts';
 import { pruneRemovedRecords } from './imports/removed-records.ts';
 import { pruneFeatures } from './snapshots/features.ts';
 

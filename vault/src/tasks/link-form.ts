@@ -2,12 +2,12 @@
  * Chooses how a task's linked columns reach its slice: by row numbers, or joined into the segments.
  * Both give the same sums. The choice follows from the plan and from disclosed tables alone (B4).
  */
-import { versionHas } from '@scs/protocol/core';
+import { quoteIdentifier, versionHas } from '@scs/protocol/core';
 import { linkedSources, sourcesRead, tablesRead, type Plan } from '@scs/protocol/plan';
 import { linkedFiles, type LinkedFile, type LinkedSize, type LinkStep } from '@scs/protocol/sql';
 import type { TaskRecord } from '@scs/protocol/task';
 import { declaredSteps, distinctSteps, ROW } from '@scs/ingest/staging';
-import { quoteIdentifier, type Sql } from '../store/database/database.ts';
+import { type Sql } from '../store/database/database.ts';
 import { recordsTable } from '../store/database/schema.ts';
 import { numberedRecords } from '../store/links/numberings.ts';
 import type { VaultStore } from '../store/vault-store.ts';

@@ -1,8 +1,8 @@
 /** For tests: one store for a file, whose tables each test fills by hand. */
 import { hash } from 'node:crypto';
 import { afterAll, afterEach, beforeEach } from 'vitest';
-import { decodeCanonical } from '@scs/protocol/core';
-import { quoteLiteral, type Values } from '../store/database/database.ts';
+import { decodeCanonical, quoteLiteral } from '@scs/protocol/core';
+import { type Values } from '../store/database/database.ts';
 import { recordsTable } from '../store/database/schema.ts';
 import type { StoreOptions } from '../store/store-options.ts';
 import { nameCodeSql } from '../store/subjects/spellings.ts';

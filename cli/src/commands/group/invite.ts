@@ -1,4 +1,5 @@
 /** `invite` and `admit` are the operator's two steps for a new member (rules N3, N4). */
+import { DAY_MS } from '@scs/protocol/core';
 import { Registration } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
 import { parseWithSchema, readSeed, ScsError, UsageError } from '@scs/client/core';
@@ -10,8 +11,6 @@ import { apiServerOf, mastersOf, tryInvitation } from '../../joining/way-in.ts';
 import { simulatedChip } from '../../keys/generate.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { kubectl } from '../../shell/programs.ts';
-
-const DAY_MS = 86_400_000;
 
 const daysOf = ({ required }: Invocation<'days'>): number | 'unlimited' => {
   const days = required('days');

@@ -25,12 +25,13 @@ import {
   type NewMaster,
   type RecoveryStatus,
 } from '@scs/client/cluster';
+import { alignColumns } from '@scs/runtime';
 import { defineCommand, type Invocation, type Options } from '../../shell/command.ts';
 import { readMasterFolder } from '../../keys/master-folder.ts';
 import { CHAIN_OPTIONS, openChain, openLedger } from '../../money/money.ts';
 import { transact, TRANSACTION_OPTIONS } from '../../money/transact.ts';
 import { GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
-import { alignColumns, printerOf } from '../../shell/output.ts';
+import { printerOf } from '../../shell/output.ts';
 import { VERSION } from '../../shell/version.ts';
 
 const FILE_OPTION = {

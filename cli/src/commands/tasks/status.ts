@@ -1,12 +1,12 @@
 /** `status` lists the tasks of a namespace, or shows one task in full. */
 import type { Task } from '@scs/protocol/resources';
-import { sleep } from '@scs/runtime';
+import { alignColumns, sleep } from '@scs/runtime';
 import { ScsError, UsageError } from '@scs/client/core';
 import { connect, MAX_TASKS, taskName, tryCluster, type KubeAccess } from '@scs/client/cluster';
 import { planOf, summaryLines, taskSummary } from '@scs/client/status';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { onErrorCode } from '../../shell/errors.ts';
-import { alignColumns, printerOf } from '../../shell/output.ts';
+import { printerOf } from '../../shell/output.ts';
 import { followTaskToEnd } from '../../task/follow-task.ts';
 import { KUBE_OPTIONS } from '../../shell/options.ts';
 import { listRows, listTable, taskTree } from '../../task/task-list.ts';

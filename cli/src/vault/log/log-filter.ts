@@ -1,9 +1,8 @@
 /** Reads the options of `vault log` that choose its lines. */
+import { DAY_MS } from '@scs/protocol/core';
 import { useOutcomes, type UseFilter } from '@scs/protocol/rules';
 import { UsageError } from '@scs/client/core';
 import type { Invocation } from '../../shell/command.ts';
-
-const DAY_MS = 86_400_000;
 
 /** Returns the start of the day, in UTC. */
 const dayOption = (

@@ -76,7 +76,7 @@ export const collectPart = async (part: VaultPart, collecting: CollectContext): 
   const name = sliceBlobName(part.vault, session.keys.sealKey);
   let wrong = 0;
   return retry(withBackoff(session, 2_000), async () => {
-if (session.signal.aborted) return undefined;
+    if (session.signal.aborted) return undefined;
     try {
       const blob = await session.masters.getBlob(session.task, name, { signal: session.signal });
       if (blob) return await openBlob(blob, part, collecting);
@@ -90,5 +90,5 @@ if (session.signal.aborted) return undefined;
         throw unreadable(part.vault, error);
     }
     return AGAIN;
-});
+  });
 };

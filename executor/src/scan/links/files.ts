@@ -1,11 +1,12 @@
 /** Reads the types and sizes of a plan's linked files, before any record. */
+import { quoteIdentifier } from '@scs/protocol/core';
 import { linkedSources } from '@scs/protocol/plan';
 import { linkedField, linkedFiles, ROW_FIELD, rowField, valueFile, type LinkedSize } from '@scs/protocol/sql';
 import type { ExecutionContext } from '../../execution-context.ts';
 import type { Input } from '../files.ts';
-import { quote, type Columns } from '../../statement.ts';
+import { type Columns } from '../../statement.ts';
 
-export const ROW = quote(ROW_FIELD);
+export const ROW = quoteIdentifier(ROW_FIELD);
 
 export const linkedPath = ({ linked }: Input, name: string): string | undefined =>
   linked?.find((file) => file.name === name)?.path;
@@ -55,5 +56,5 @@ export const linkedValuesSql = (
   const source = linkedSources(plan).find((path) => linkedField(path) === from);
   const file = source && valueFile(source);
   const path = file && linkedPath(files, file.name);
-  return path && `SELECT value AS ${quote(from)} FROM read_parquet(${text(path)})`;
+  return path && `SELECT value AS ${quoteIdentifier(from)} FROM read_parquet(${text(path)})`;
 };

@@ -9,6 +9,7 @@
  * a plan changes which rows are in use, and the arrays' sizes follow from the numbers of rows.
  */
 import type { DuckDBVector } from '@duckdb/node-api';
+import { quoteIdentifier } from '@scs/protocol/core';
 import type { ExecutionContext } from '../../execution-context.ts';
 import type { Batch, BatchColumn } from '../../kernel/batch.ts';
 import type { ScanColumn } from '../../kernel/columns.ts';
@@ -16,7 +17,6 @@ import type { Program } from '../../kernel/program.ts';
 import { ColumnSql, saltOf } from '../column-sql.ts';
 import { areKeysNumbers } from '../reader.ts';
 import { numbersOf } from '../vectors.ts';
-import { quote } from '../../statement.ts';
 import { linkedPath, ROW } from './files.ts';
 import { lookupsOf, type SizedFile } from './lookups.ts';
 
@@ -144,7 +144,7 @@ export class LinkFiller {
     const selected = [ROW_NUMBER, ...new Set(expressions)];
     const path = sql.parameters.add(linkedPath(files, file.name)!);
     const used = sql.parameters.add(digits.toString('latin1'));
-    const from = `(SELECT ${ROW}, value AS ${quote(targets[0]!.column.from)} FROM read_parquet(${path}) r
+    const from = `(SELECT ${ROW}, value AS ${quoteIdentifier(targets[0]!.column.from)} FROM read_parquet(${path}) r
       WHERE get_bit(CAST(${used} AS BIT), ${ROW_NUMBER}) = 1) r ${sql.joins.join(' ')}`;
     let count = 0;
     await database.stream({ selected, from, parameters: sql.parameters.list }, (vectors) => {

@@ -53,13 +53,13 @@ export const crashReporter = ({ report, clock, log, signal }: CrashContext) => {
     else if (crash) reported.set(pod, keys);
     if (!crash || vault === undefined) return;
     await retry({ clock, signal, delayMs: () => RETRY_MS }, async (tries) => {
-if (tries > MAX_TRIES || signal.aborted) return undefined;
+      if (tries > MAX_TRIES || signal.aborted) return undefined;
       try {
         return await report(vault, { pod, code: crash.code });
       } catch (error) {
         if (tries === 1) log.warn({ pod, vault, code: errorCode(error) }, 'the Vault has not heard of a crash yet');
         return AGAIN;
-}
-});
+      }
+    });
   };
 };

@@ -161,7 +161,7 @@ export class RegisterWatch {
     await clock.sleep(delayMs, signal);
     const began = monotonic(clock);
     await retry({ clock, signal, delayMs: (tries) => backoffMs(tries, BACKOFF, random) }, async () => {
-if (signal.aborted || !this.#open.has(block.block)) return undefined;
+      if (signal.aborted || !this.#open.has(block.block)) return undefined;
       try {
         await (block.parent === '' ? register.begin(block) : register.anchor(block));
         this.#unpaid = undefined;
@@ -176,7 +176,7 @@ if (signal.aborted || !this.#open.has(block.block)) return undefined;
         );
       }
       return this.#open.has(block.block) ? AGAIN : undefined;
-});
+    });
   }
 
   condition(): MasterCondition | undefined {

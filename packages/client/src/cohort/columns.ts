@@ -1,6 +1,6 @@
 /** Finds the columns that a spec names, and writes the statement that reads them by group. */
-import { quoteAlways, quoteLiteral } from '@scs/planner/postgres';
 import { decimalText, isNumber, pointsOf, toConstant, type PlannedRows, type RowColumn } from '@scs/planner';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { CohortGroup } from '@scs/statistics/cohort';
 import { ScsError } from '../errors.ts';
 
@@ -77,12 +77,13 @@ const rowsSql = ({ source, subject, isPerPerson }: Cohort, read: readonly RowCol
   const rows = `(\n${source.text.trim().replace(/;$/, '')}\n) cohort`;
   if (isPerPerson) return rows;
   const merged = [...new Set(read)].map(
-    ({ name, type }) => `${type === 'boolean' ? 'bool_or' : 'max'}(${quoteAlways(name)}) AS ${quoteAlways(name)}`,
+    ({ name, type }) =>
+      `${type === 'boolean' ? 'bool_or' : 'max'}(${quoteIdentifier(name)}) AS ${quoteIdentifier(name)}`,
   );
-  return `(SELECT ${[quoteAlways(subject), ...merged].join(', ')} FROM ${rows} GROUP BY 1) person`;
+  return `(SELECT ${[quoteIdentifier(subject), ...merged].join(', ')} FROM ${rows} GROUP BY 1) person`;
 };
 
-export const isKnownSql = ({ name }: RowColumn): string => `${quoteAlways(name)} IS NOT NULL`;
+export const isKnownSql = ({ name }: RowColumn): string => `${quoteIdentifier(name)} IS NOT NULL`;
 
 interface GroupedSums {
   readonly by: RowColumn | undefined;
@@ -99,7 +100,7 @@ export const groupedSql = (cohort: Cohort, { by, required = [], optional = [], a
   const keys = by ? [by] : [];
   const known = [...keys, ...required];
   return [
-    `SELECT ${[...keys.map(({ name }) => quoteAlways(name)), 'count(*)', ...aggregates].join(',\n  ')}`,
+    `SELECT ${[...keys.map(({ name }) => quoteIdentifier(name)), 'count(*)', ...aggregates].join(',\n  ')}`,
     `FROM ${rowsSql(cohort, [...known, ...optional])}`,
     ...(known.length > 0 ? [`WHERE ${known.map(isKnownSql).join(' AND ')}`] : []),
     ...(by ? ['GROUP BY 1'] : []),

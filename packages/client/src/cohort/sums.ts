@@ -1,8 +1,7 @@
 /** Writes the aggregates whose bounds are known beforehand, and reads their noised sums. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, quoteIdentifier, type Note } from '@scs/protocol/core';
 import { levelsOf, withoutFaintCells } from '@scs/statistics/answer';
 import { centringOf } from '@scs/planner/formats';
-import { quoteAlways } from '@scs/planner/postgres';
 import { decimalText, minusText, type RowColumn } from '@scs/planner';
 import type { CohortGroup, ReadSum } from '@scs/statistics/cohort';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
@@ -11,7 +10,7 @@ import type { Group } from './columns.ts';
 
 /** A distance from the middle of the range needs half of the noise that the value would. */
 const distanceSql = ({ name, type, values }: RowColumn): string =>
-  minusText(`${quoteAlways(name)}${type === 'boolean' ? '::int' : ''}`, centringOf(values).middle);
+  minusText(`${quoteIdentifier(name)}${type === 'boolean' ? '::int' : ''}`, centringOf(values).middle);
 
 /** `least` cuts nothing here. It states the bound, which an earlier Task would otherwise seek. */
 const boundedSum = (value: string, bound: number): string => `sum(least(${value}, ${decimalText(bound)}))`;

@@ -1,8 +1,8 @@
 /** The three kinds of variable in a baseline table: the aggregates of each, and its estimates. */
+import { quoteIdentifier } from '@scs/protocol/core';
 import { mapped } from '@scs/statistics/fit';
 import { clamp, total } from '@scs/statistics/numbers';
 import { binWeights, quantileEstimate, quantileInterval } from '@scs/statistics/answer';
-import { quoteAlways } from '@scs/planner/postgres';
 import { coarseEdges, decimalText, type RowColumn } from '@scs/planner';
 import {
   computed,
@@ -83,7 +83,7 @@ export const sharesVariable = (column: RowColumn, levels: readonly string[]): Va
     kind: 'shares',
     column,
     aggregates: [
-      histogramSql(`CASE ${quoteAlways(column.name)} ${cases}${column.values.nullable ? ' ELSE 0' : ''} END`),
+      histogramSql(`CASE ${quoteIdentifier(column.name)} ${cases}${column.values.nullable ? ' ELSE 0' : ''} END`),
     ],
     output: `${column.name}: the number of people with each of its ${levels.length} values${orNone(column)}`,
     read: (groups) => {
@@ -139,7 +139,7 @@ const isCoarse = ({ values: { type, points, low, high } }: RowColumn, histogram:
 /** A number below the range stands for NULL. */
 export const medianVariable = (column: RowColumn, bins: number): Variable => {
   const { low, nullable } = column.values;
-  const name = quoteAlways(column.name);
+  const name = quoteIdentifier(column.name);
   const edges = coarseEdges(column.values, bins);
   const value = nullable ? `coalesce(${name}, ${decimalText(low - 1)})` : name;
   return {

@@ -22,4 +22,3 @@ export {
   type SettingName,
   type Settings,
 } from '../settings.ts';
-export { alignColumns } from '../align-columns.ts';

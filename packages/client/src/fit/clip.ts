@@ -2,8 +2,7 @@
  * `fit --clip`: a first Task finds a limit for each number, as it does for a report's means and
  * deviations. The limits then stand in the signed statement, as if the user had written them.
  */
-import { formatEpsilon, formatSym, noteOf, parseSym } from '@scs/protocol/core';
-import { quoteAlways } from '@scs/planner/postgres';
+import { formatEpsilon, formatSym, noteOf, parseSym, quoteIdentifier } from '@scs/protocol/core';
 import {
   columnsUsed,
   decimalText,
@@ -95,13 +94,13 @@ export const clippedFit = async (
   });
   const clippedAt = (limits: readonly (number | undefined)[]): SqlSource => {
     const list = rows.columns.map((column) => {
-      const name = quoteAlways(column.name);
+      const name = quoteIdentifier(column.name);
       const limit = limits[numbers.indexOf(column)];
       if (limit === undefined) return name;
       const [low, high] = rangeAt(column, limit).map((end) => decimalText(end));
       return `CASE WHEN ${name} IS NOT NULL THEN least(greatest(${name}, ${low}), ${high}) END AS ${name}`;
     });
-    return selecting([quoteAlways(rows.subject), ...list]);
+    return selecting([quoteIdentifier(rows.subject), ...list]);
   };
 
   // Price and obstacles do not depend on the limits.
@@ -113,7 +112,7 @@ export const clippedFit = async (
   });
   const sums = numbers.map((column, i) => {
     const { origin, factor } = measureOf(column);
-    return `sum(${factor}.0 * (${quoteAlways(column.name)} - (${decimalText(origin)}))) AS size_${i}`;
+    return `sum(${factor}.0 * (${quoteIdentifier(column.name)} - (${decimalText(origin)}))) AS size_${i}`;
   });
   const search = {
     ...spending(SEARCH_SHARE / BOUND_SEARCH.share),

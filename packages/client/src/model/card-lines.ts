@@ -2,7 +2,7 @@
 import { coverageWarning } from '@scs/protocol/task';
 import { recommendationCount } from '@scs/protocol/plan';
 import { lossText, personLossText } from '@scs/protocol/privacy';
-import { alignColumns } from '../align-columns.ts';
+import { alignColumns } from '@scs/runtime';
 import type { ModelCard } from './card.ts';
 
 export const KIND_NAMES = {

@@ -1,9 +1,9 @@
 /** Converts a trained model into the form that a compute task scores with. */
+import { DAY_MS } from '@scs/protocol/core';
 import { itemWeights, type Feature, type TrainedModel } from '@scs/protocol/plan';
 import { UsageError } from '../errors.ts';
 import { featuresOf, type TrainingOutcome } from './card.ts';
 
-const DAY_MS = 86_400_000;
 const shifted = (feature: Feature, days: number): Feature => {
   const later = (day: string): string => new Date(Date.parse(day) + days * DAY_MS).toISOString().slice(0, 10);
   const where = feature.where?.map((p) =>

@@ -27,26 +27,22 @@ const retryMs = (tries: number): number => Math.min(500, 25 * 2 ** tries);
  * The masters write the status before the proof, so the proof may briefly lag behind a transition.
  */
 export const readProof = (kube: KubeAccess, name: string, signal: AbortSignal): Promise<TaskProof> =>
-retry({ delayMs: retryMs, signal }, async (tries) => {
+  retry({ delayMs: retryMs, signal }, async (tries) => {
     const task = await kube.task(name);
     if (task.status?.result && task.status.training?.rounds) return readTraining(kube, task, signal);
     const files = await readFiles(kube, task);
     const bundle = decodeBundle(files);
     if (!isBehind(task, bundle) || tries === MAX_PROOF_READS) return { task, files, bundle };
     return AGAIN;
-});
+  });
 /** The parent also owns a round's result, so the result outlives the round's Task. */
-export const readRound = (
-  kube: KubeAccess,
-  parent: Task,
-  name: string,
-  signal: AbortSignal,
-): Promise<TaskProof> =>
-retry({ delayMs: retryMs, signal }, async (tries) => {
-if (tries > MAX_PROOF_READS)  throw new ScsError(
-    'NoResult',
-    `The result of round ${name} is gone. The masters write it again within ten minutes if they still hold it.`,
-  );
+export const readRound = (kube: KubeAccess, parent: Task, name: string, signal: AbortSignal): Promise<TaskProof> =>
+  retry({ delayMs: retryMs, signal }, async (tries) => {
+    if (tries > MAX_PROOF_READS)
+      throw new ScsError(
+        'NoResult',
+        `The result of round ${name} is gone. The masters write it again within ten minutes if they still hold it.`,
+      );
     const task = await kube.task(name).catch(ignoring('NotFound'));
     const exists = task !== undefined && task.spec.round?.of === parent.metadata.uid;
     if (exists && task.status?.result) return readProof(kube, name, signal);
@@ -58,7 +54,7 @@ if (tries > MAX_PROOF_READS)  throw new ScsError(
     if (files && bundle && record) return { task: roundTaskOf(record), files, bundle };
     // A parent may show a round as verified a moment before the round itself does.
     return AGAIN;
-});
+  });
 const readTraining = async (kube: KubeAccess, parent: Task, signal: AbortSignal): Promise<TaskProof> => {
   const { name } = parent.metadata;
   const verified = parent.status?.training?.rounds?.filter(({ outcome }) => outcome === 'verified') ?? [];

@@ -1,6 +1,6 @@
 /** Writes the statement that compares two groups of a cohort, column by column (ADR 0125). */
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { MAX_SUMS, type Table, type TableColumn } from '@scs/protocol/sql';
-import { quoteAlways, quoteLiteral } from '@scs/planner/postgres';
 import { ScsError } from '../errors.ts';
 
 /** One row of the cohort's table. */
@@ -65,7 +65,7 @@ const groupsBy = ({ name, values }: TableColumn, quoted: Quoter) => {
 /** PostgreSQL cuts a longer name off, so two labels that begin alike would become one. */
 const MAX_NAME_BYTES = 63;
 const aliasOf = (label: string, row: number): string =>
-  Buffer.byteLength(label) > MAX_NAME_BYTES ? `row_${row + 1}` : quoteAlways(label);
+  Buffer.byteLength(label) > MAX_NAME_BYTES ? `row_${row + 1}` : quoteIdentifier(label);
 
 const rowText = ({ label, isCompared }: Characteristic, row: number): string => {
   const name = aliasOf(label, row);
@@ -106,6 +106,6 @@ WITH cohort AS (
 )
 SELECT line.* FROM cohort a, cohort b, LATERAL (VALUES
   ${rows.map(rowText).join(',\n  ')}
-) line (characteristic, ${headings.map(quoteAlways).join(', ')}, difference)
+) line (characteristic, ${headings.map(quoteIdentifier).join(', ')}, difference)
 WHERE b.is_second AND NOT a.is_second;`;
 };

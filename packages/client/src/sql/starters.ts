@@ -1,8 +1,7 @@
 /** Writes the four usual joins for the tables of a catalogue, as statements to begin with. */
 import { unapprovedJoin, type Catalogue } from '@scs/protocol/catalogue';
-import { noteOf, textsOf, type Note } from '@scs/protocol/core';
+import { noteOf, quoteLiteral, textsOf, type Note } from '@scs/protocol/core';
 import { MAX_JOINED_VAULTS, type Table, type TableColumn } from '@scs/protocol/sql';
-import { quoteLiteral } from '@scs/planner/postgres';
 import { ScsError } from '../errors.ts';
 
 export const JOIN_QUESTIONS = {

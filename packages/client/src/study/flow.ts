@@ -1,8 +1,7 @@
 /** Counts the people whom each criterion excludes. Each person is in exactly one count. */
-import { noteOf } from '@scs/protocol/core';
+import { noteOf, quoteIdentifier } from '@scs/protocol/core';
 import type { Figure } from '@scs/statistics/cohort';
 import { formatRoughly, Z95 } from '@scs/statistics/numbers';
-import { quoteAlways } from '@scs/planner/postgres';
 import type { CohortAnalysis } from '../cohort/analysis.ts';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { Flow, FlowStage } from './result.ts';
@@ -63,7 +62,7 @@ const flowSql = (rows: string, subject: string, criteria: readonly Criterion[]):
 
 /** `rows` is the cohort's statement without its criteria. */
 export const planFlow = (rows: string, subject: string, criteria: readonly Criterion[]): CohortAnalysis<Flow> => ({
-  sql: flowSql(rows, quoteAlways(subject), criteria),
+  sql: flowSql(rows, quoteIdentifier(subject), criteria),
   weight: 0.5,
   outputs: ['the number of people whom each criterion excludes, and of those who remain'],
   precision: ({ rho, draws }) => `each count ±${formatRoughly(Z95 * unitNoise(rho, draws))} people`,

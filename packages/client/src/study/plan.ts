@@ -3,7 +3,7 @@
  * the Vaults, so an analyst and an owner get the same plans.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { distinctNotes, type Note } from '@scs/protocol/core';
+import { distinctNotes, quoteIdentifier, type Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { encodeSqlPlan, type Table } from '@scs/protocol/sql';
 import type { BaselineTable, Comparison } from '@scs/statistics/cohort';
@@ -19,7 +19,7 @@ import {
   type Report,
   type SqlSource,
 } from '@scs/planner';
-import { quoteAlways, type Postgres } from '@scs/planner/postgres';
+import { type Postgres } from '@scs/planner/postgres';
 import type { FitOptions } from '../api/options.ts';
 import { planBaseline } from '../cohort/baseline.ts';
 import { columnNamed } from '../cohort/columns.ts';
@@ -182,7 +182,7 @@ const rowsOfCurves = (
   const columns = (['time', 'event', 'by'] as const)
     .filter((role) => spec[role] !== undefined)
     .map((role) => atField(file, [...path, role], () => named(rows, spec[role]).name));
-  const selected = [...new Set([rows.subject, ...columns])].map(quoteAlways).join(', ');
+  const selected = [...new Set([rows.subject, ...columns])].map(quoteIdentifier).join(', ');
   return atField(file, path, () => rowsOf(cohort, `SELECT ${selected} FROM (${rows.source.text}) cohort`));
 };
 

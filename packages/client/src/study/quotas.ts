@@ -2,6 +2,7 @@
  * Foretells whether a Vault's quotas (rule C5) have room for a study's open steps. A fit that meets
  * a quota half-way loses the budget of its earlier rounds.
  */
+import { DAY_MS } from '@scs/protocol/core';
 import type { Usage } from '@scs/protocol/governance';
 import type { Quota, Task } from '@scs/protocol/resources';
 import { total } from '@scs/statistics/numbers';
@@ -10,7 +11,6 @@ import type { OwnRule } from '../permissions/own-rules.ts';
 import type { Order } from './quote.ts';
 import { ownChargeOf } from './runs.ts';
 
-const DAY_MS = 86_400_000;
 const UNRESERVED = new Set(['asked', 'refused', 'absent']);
 
 interface Demand {

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { aborted } from 'node:util';
 import * as z from 'zod';
+import { DAY_MS } from '@scs/protocol/core';
 import { useOutcomes, type StatementRequest, type UseQuery } from '@scs/protocol/rules';
 import { ScsError } from '@scs/client/core';
 import type { ReviewedRequest } from '@scs/client/sql';
@@ -17,7 +18,6 @@ import type { OwnerApi } from './api.ts';
 import { budgetsOf, overviewOf } from './overview.ts';
 import type { StudyDecision, VaultAccess } from './vault-access.ts';
 
-const DAY_MS = 86_400_000;
 const SHOWN_DECIDED = 50;
 /** The page gets the file as one text. `vault log` has no such limit. */
 const MAX_CSV_LINES = 20_000;

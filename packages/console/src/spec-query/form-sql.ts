@@ -1,6 +1,6 @@
 /** Writes the form's question in SQL. Counts and averages are asked so. */
+import { quoteLiteral } from '@scs/protocol/core';
 import type { TaskSpec } from '@scs/protocol/resources';
-import { quoteLiteral } from '@scs/client/postgres';
 import type { Preview } from '../api.ts';
 import { capitalizeFirst, humanize } from '../titles.ts';
 

@@ -2,8 +2,8 @@
 import { DuckDBInstance } from '@duckdb/node-api';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
+import { quoteLiteral } from '@scs/protocol/core';
 import { cellReader, INSTANT_TYPE, normalizeName, SPACES, type ImportField } from '../index.ts';
-import { quoteLiteral } from './database/quoting.ts';
 import { normalizeNameSql } from './name-sql.ts';
 import { sqlOn } from './database/sql.ts';
 import { cellOf, readField } from './columns.ts';

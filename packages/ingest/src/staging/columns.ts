@@ -2,6 +2,7 @@
  * SQL that parses a field's cells, with the checks in the order in which they apply. Nothing is
  * truncated or guessed. A decimal is rounded to its places, and an amount if the mapping says so.
  */
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
   ADDRESS,
   ambiguousPattern,
@@ -41,7 +42,6 @@ import {
   type ImportField,
   movesEveryOffset,
 } from '../index.ts';
-import { quoteIdentifier, quoteLiteral } from './database/quoting.ts';
 import { clockSql, offsetMicrosSql, strptimeSql } from './times.ts';
 
 export interface CellCheck extends CellProblem {

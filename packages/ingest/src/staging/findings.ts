@@ -2,6 +2,7 @@
  * Counts the values that questions will not see as they are stored
  * (`packages/ingest/src/findings.ts`).
  */
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
   COMMONEST_VALUES,
   foldValue,
@@ -13,7 +14,6 @@ import {
   type Tally,
   type ValueLimit,
 } from '../index.ts';
-import { quoteIdentifier, quoteLiteral } from './database/quoting.ts';
 import type { Sql } from './database/sql.ts';
 import { MAX_NARROW_FIELDS } from './cells/batches.ts';
 import { preciseColumn } from './cells/checked.ts';

@@ -3,6 +3,7 @@
  * (`packages/ingest/src/identifiers.ts`). SQL hashes the cells that are plainly in their normal
  * form.
  */
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
   formerIdentifier,
   MAX_SHARING_SUBJECTS,
@@ -14,7 +15,6 @@ import {
   type IdentifierReading,
   type ImportField,
 } from '../index.ts';
-import { quoteIdentifier, quoteLiteral } from './database/quoting.ts';
 import type { Sql } from './database/sql.ts';
 import { isPlainPhoneSql, needsNormalizingSql } from './name-sql.ts';
 import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './columns.ts';

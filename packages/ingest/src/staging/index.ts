@@ -9,7 +9,6 @@ export { consentStaging, type ConsentReading } from './consents/consent-staging.
 export { localOffsets } from './consents/local-time.ts';
 export { SQL_TYPES, sqlType, type RecordColumn } from './database/column-types.ts';
 export type { SqlCell } from './database/columns.ts';
-export { quoteIdentifier, quoteLiteral } from './database/quoting.ts';
 export { sqlOn, type Row, type Sql, type Values } from './database/sql.ts';
 export { storageFullError, StoreError } from './database/store-error.ts';
 export { findingOf } from './findings.ts';

@@ -1,6 +1,6 @@
 /** Normalizes subjects' names in SQL. */
+import { quoteLiteral } from '@scs/protocol/core';
 import { FORMULA, plainPhonePatterns, SPACES } from '../index.ts';
-import { quoteLiteral } from './database/quoting.ts';
 
 const trimmed = (text: string): string => `trim(${text}, ${quoteLiteral(SPACES)})`;
 /** The SQL equivalent of `normalizeName`. */

@@ -2,6 +2,7 @@
  * Stages a file's rows and checks every cell before anything in the Vault changes. Parquet is
  * reread as needed, which is cheaper than holding its rows in memory. Text is parsed once and kept.
  */
+import { quoteLiteral } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
 import {
   absentNotes,
@@ -19,7 +20,6 @@ import {
   type ImportNote,
   type RejectedRows,
 } from '../index.ts';
-import { quoteLiteral } from './database/quoting.ts';
 import type { Sql } from './database/sql.ts';
 import { changeLogNotes } from './cells/change-log.ts';
 import { check } from './cells/checked.ts';

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
 import {
   bytesReading,
@@ -25,7 +26,6 @@ import {
   type ImportField,
   type Progress,
 } from '../index.ts';
-import { quoteIdentifier, quoteLiteral } from './database/quoting.ts';
 import { storageFullError, StoreError } from './database/store-error.ts';
 import type { Row, Sql } from './database/sql.ts';
 import { withComputed, type Computing } from './computed/columns.ts';

@@ -1,4 +1,5 @@
 /** SQL that parses a timestamp. */
+import { quoteLiteral } from '@scs/protocol/core';
 import {
   COMPACT_DAY,
   COUNT,
@@ -13,7 +14,6 @@ import {
   withoutOffset,
   type ImportField,
 } from '../index.ts';
-import { quoteLiteral } from './database/quoting.ts';
 
 /** Most times are as 2024-03-01 21:30:00, which has no room for an offset. */
 const isPlainSql = (text: string): string => `${text} LIKE '_____________:__:__'`;

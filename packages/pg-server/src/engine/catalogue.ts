@@ -6,12 +6,12 @@
  * no private row.
  */
 import type { RangeVar } from 'libpg-query';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Table, TableColumn } from '@scs/protocol/sql';
 import { KEY_USE } from '@scs/client/sql';
 import { SQLSTATE, SqlStateError } from '../wire/errors.ts';
 import { DATABASE, ROLE, SIGNALS } from './calls.ts';
 import type { Database } from './database.ts';
-import { quoteLiteral } from '@scs/client/postgres';
 
 const OWNER = 'postgres';
 const MAX_NAMED_VALUES = 20;
@@ -25,8 +25,6 @@ const TYPES = {
   text: 'text',
   boolean: 'boolean',
 };
-
-export const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
 /** The domain retail.purchase is the table purchase in the schema retail. */
 export const placeOf = ({ name }: Table): { schema: string; relation: string } => {
@@ -152,10 +150,10 @@ export const joinColumns = ({ identifiers = [], columns }: Table): { name: strin
 export const personColumns = ({ withoutPeople, subject }: Table): string[] =>
   withoutPeople ? [] : ['subject', ...(subject ? [subject] : [])];
 
-export const qualifiedName = (table: Table): string => Object.values(placeOf(table)).map(quoteName).join('.');
+export const qualifiedName = (table: Table): string => Object.values(placeOf(table)).map(quoteIdentifier).join('.');
 
 const creation = (table: Table): string => {
-  const [name, schema] = [qualifiedName(table), quoteName(placeOf(table).schema)];
+  const [name, schema] = [qualifiedName(table), quoteIdentifier(placeOf(table).schema)];
   const all = [
     ...personColumns(table).map((person) => ({
       name: person,
@@ -165,9 +163,9 @@ const creation = (table: Table): string => {
     ...table.columns.map((column) => ({ name: column.name, type: TYPES[column.type], comment: commentOf(column) })),
     ...joinColumns(table).map((column) => ({ ...column, type: 'text' })),
   ];
-  const columns = all.map((column) => `${quoteName(column.name)} ${column.type}`);
+  const columns = all.map((column) => `${quoteIdentifier(column.name)} ${column.type}`);
   const comments = all.map(
-    (column) => `COMMENT ON COLUMN ${name}.${quoteName(column.name)} IS ${quoteLiteral(column.comment)};`,
+    (column) => `COMMENT ON COLUMN ${name}.${quoteIdentifier(column.name)} IS ${quoteLiteral(column.comment)};`,
   );
   return `CREATE SCHEMA IF NOT EXISTS ${schema};
     CREATE TABLE ${name} (${columns.join(', ')});
@@ -185,5 +183,5 @@ export const replaceTables = (database: Database, old: readonly Table[], tables:
   database.script(`${old.map((table) => `DROP TABLE ${qualifiedName(table)};`).join('')}
     ${tables.map(creation).join('\n')}`);
   const schemas = new Set([...tables.map((table) => placeOf(table).schema), 'public']);
-  database.searchPath = [...schemas].map(quoteName).join(', ');
+  database.searchPath = [...schemas].map(quoteIdentifier).join(', ');
 };

@@ -7,10 +7,10 @@
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { as, functionName, lastName, rewrite } from '@scs/client/syntax-tree';
+import { quoteLiteral } from '@scs/protocol/core';
 import type { Parameters } from '../wire/messages.ts';
 import type { Database } from './database.ts';
 import { parsedExpression } from './trees.ts';
-import { quoteLiteral } from '@scs/client/postgres';
 
 export const TIMESTAMPTZ = 1184;
 const OFFSET = /[+-]\d\d(:\d\d){0,2}$/;

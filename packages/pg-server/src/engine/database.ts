@@ -1,6 +1,7 @@
 /** PGlite as a connection sees it: under its settings, and as a role that can only read. */
 import { equivalentOf } from '@scs/client/planner';
-import { quoteLiteral, type Postgres, type Row } from '@scs/client/postgres';
+import { type Postgres, type Row } from '@scs/client/postgres';
+import { quoteLiteral } from '@scs/protocol/core';
 import { SqlStateError, sqlError, type Diagnostic, type Notice } from '../wire/errors.ts';
 import {
   BodyReader,

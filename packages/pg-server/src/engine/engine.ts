@@ -5,10 +5,11 @@
 import type { Node, SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { withChoices, type TableChoices } from '@scs/client/planner';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { statementResult, type DerivableAnswer, type PrintableStatement, type StatementResult } from '@scs/client/sql';
 import { as, findAll, functionName } from '@scs/client/syntax-tree';
-import { quoteLiteral, type Postgres, type Row } from '@scs/client/postgres';
+import { type Postgres, type Row } from '@scs/client/postgres';
 import { BoundedMap } from '@scs/runtime';
 import { sqlError } from '../wire/errors.ts';
 import { NO_PARAMETERS, type Formats } from '../wire/messages.ts';
@@ -24,7 +25,7 @@ import {
   type Shape,
   type Statement,
 } from './calls.ts';
-import { quoteName, replaceTables, scannedRelation, setUp, tableNamed } from './catalogue.ts';
+import { replaceTables, scannedRelation, setUp, tableNamed } from './catalogue.ts';
 import { splitStatements } from './commands.ts';
 import { TIMESTAMPTZ, withConstants } from './constants.ts';
 import { Database } from './database.ts';
@@ -191,7 +192,7 @@ export class Engine {
     const database = this.#use(settings);
     const columns = shape.types.map((type, i) => {
       const text = type === TIMESTAMPTZ ? `(cells ->> ${i})::timestamp` : `cells ->> ${i}`;
-      return `CAST(${text} AS ${database.typeName(type)}) AS ${quoteName(shape.names[i]!)}`;
+      return `CAST(${text} AS ${database.typeName(type)}) AS ${quoteIdentifier(shape.names[i]!)}`;
     });
     const select = `SELECT ${columns.join()} FROM pg_catalog.jsonb_array_elements(${quoteLiteral(JSON.stringify(rows))}) cells`;
     const sql = shape.copy ? this.#sqlOf(parsedSelect(select, this.#postgres), shape) : select;

@@ -15,12 +15,13 @@
  * Tools wrap SELECTs around each other. Each of them is called a layer here.
  */
 import type { Node, RangeVar, SelectStmt } from 'libpg-query';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Table, TableColumn } from '@scs/protocol/sql';
 import { as, conjuncts, findAll, functionName, lastName, outputName, targetsOf, walk } from '@scs/client/syntax-tree';
-import { quoteLiteral, type Postgres } from '@scs/client/postgres';
+import { type Postgres } from '@scs/client/postgres';
 import { notice, warning, type Notice } from '../wire/errors.ts';
 import type { Period } from './calls.ts';
-import { joinColumns, personColumns, qualifiedName, quoteName } from './catalogue.ts';
+import { joinColumns, personColumns, qualifiedName } from './catalogue.ts';
 import type { Database } from './database.ts';
 import { columnsNamedIn, groups, isAggregate, layersOf, onlySource, parsedSelect, setConditions } from './trees.ts';
 
@@ -166,14 +167,14 @@ const standInSql = (table: Table, column: TableColumn, values: string): string =
   const names = [...personColumns(table), ...[...table.columns, ...joinColumns(table)].map(({ name }) => name)];
   const nulls = names
     .filter((name) => name !== column.name)
-    .map((name) => `(NULL::${qualifiedName(table)}).${quoteName(name)}`);
-  return `SELECT ${values} AS ${quoteName(column.name)}, ${nulls.join()}`;
+    .map((name) => `(NULL::${qualifiedName(table)}).${quoteIdentifier(name)}`);
+  return `SELECT ${values} AS ${quoteIdentifier(column.name)}, ${nulls.join()}`;
 };
 
 const replaceTable = (select: SelectStmt, range: RangeVar, standIn: string, postgres: Postgres): void => {
   // A subquery has no schema, so retail.purchase.brand must become purchase.brand.
   for (const reference of findAll('ColumnRef', select)) reference.fields = reference.fields!.slice(-2);
-  const alias = quoteName(range.alias?.aliasname ?? range.relname!);
+  const alias = quoteIdentifier(range.alias?.aliasname ?? range.relname!);
   layersOf(select).at(-1)!.fromClause = parsedSelect(`SELECT FROM (${standIn}) ${alias}`, postgres).fromClause!;
 };
 

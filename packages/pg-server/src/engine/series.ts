@@ -4,12 +4,13 @@
  * series that can be asked, and says what differs.
  */
 import type { A_Const, Node, SelectStmt } from 'libpg-query';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { formatDay, isTime, parseDay, type Table, type TableColumn } from '@scs/protocol/sql';
 import { as, columnNode, conjuncts, findAll, functionName, rewrite, walk } from '@scs/client/syntax-tree';
 import type { Postgres } from '@scs/client/postgres';
 import { notice, warning, type Notice } from '../wire/errors.ts';
 import type { Period } from './calls.ts';
-import { placeOf, quoteName } from './catalogue.ts';
+import { placeOf } from './catalogue.ts';
 import {
   columnsNamedIn,
   groups,
@@ -65,7 +66,7 @@ const coarsen = (series: Series): Notice[] => {
 /** Evaluates SQL about the column over the days from `first` to `last`. */
 const overDays = ({ column, postgres }: Series, select: string, first: number, last: number, rest: string) =>
   postgres.query(
-    `SELECT ${select} FROM (SELECT DATE '1970-01-01' + n AS ${quoteName(column.name)}, n AS "day number"
+    `SELECT ${select} FROM (SELECT DATE '1970-01-01' + n AS ${quoteIdentifier(column.name)}, n AS "day number"
       FROM generate_series(${first}, ${last}) n) days ${rest}`,
   ).rows;
 
@@ -107,7 +108,7 @@ const bound = (series: Series, stated: Period | undefined): Notice[] => {
   const last = isOpenAfter ? closing[1] : losesLast ? closing[0] - 1 : to;
   if (first > last || (first === from && last === to)) return [];
   const table = layers.at(-1)!;
-  const range = `${quoteName(column.name)} BETWEEN '${formatDay(first)}' AND '${formatDay(last)}'`;
+  const range = `${quoteIdentifier(column.name)} BETWEEN '${formatDay(first)}' AND '${formatDay(last)}'`;
   setConditions(table, [...conjuncts(table.whereClause), parsedExpression(range, postgres)]);
   const runs = `The series runs from ${formatDay(first)} to ${formatDay(last)}`;
   return [

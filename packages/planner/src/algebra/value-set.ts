@@ -2,6 +2,7 @@
  * The values that an expression can take, as far as the catalogue and the statement say. Cells come
  * from here and never from the data (rule S8). A set may be too large, but never too small.
  */
+import { DAY_MS } from '@scs/protocol/core';
 import {
   formatDay,
   formatTimestamp,
@@ -114,7 +115,6 @@ export const union = (a: ValueSet, b: ValueSet): ValueSet => {
   return { type, nullable, low: Math.min(a.low, b.low), high: Math.max(a.high, b.high), ...(period && { period }) };
 };
 
-const DAY_MS = 86_400_000;
 const dateOf = (day: number): Date => new Date(day * DAY_MS);
 
 /** `month` counts from zero, and may lie outside of the year. */

@@ -1,4 +1,5 @@
 /** Expressions of the person's part, with the types that PostgreSQL would give them. */
+import { quoteLiteral } from '@scs/protocol/core';
 import {
   parseDecimal,
   type Constant,
@@ -8,7 +9,6 @@ import {
   type ValueType,
 } from '@scs/protocol/sql';
 import { Refusal } from '../refusal.ts';
-import { quoteLiteral } from '../postgres/names.ts';
 
 /** In the order in which PostgreSQL widens them. */
 const NUMBER_TYPES = ['integer', 'bigint', 'numeric', 'float8'] as const;

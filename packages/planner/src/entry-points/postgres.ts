@@ -1,5 +1,5 @@
 /** The embedded PostgreSQL, its syntax trees, and the quoting of names. */
-export { nameQuoter, quoteAlways, quoteLiteral } from '../postgres/names.ts';
+export { nameQuoter } from '../postgres/names.ts';
 export {
   haveSameTree,
   loadPostgres,

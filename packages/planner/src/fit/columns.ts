@@ -1,5 +1,5 @@
 /** Turns the columns of a statement into the integers that a fit reads, or refuses them. */
-import { nearestName } from '@scs/protocol/core';
+import { nearestName, quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
   MAX_CURVES,
   MAX_FEATURES,
@@ -10,7 +10,6 @@ import {
   type FitColumn,
 } from '@scs/protocol/plan';
 import type { Expression } from '@scs/protocol/sql';
-import { quoteAlways, quoteLiteral } from '../postgres/names.ts';
 import { minus } from '../algebra/declared-ranges.ts';
 import { pointsOf, toConstant, type Point } from '../algebra/value-set.ts';
 import { and, call, constant, decimalText, integer, isNumber, literal, not } from '../algebra/value.ts';
@@ -147,7 +146,7 @@ const conditionOf = (column: RowColumn): Expression => {
   const isZeroOrOne = pointsOf(values, 2)?.every((point) => point === 0 || point === 1);
   if (type === 'boolean' || isZeroOrOne) return equals(column, 1);
   // A label's name may be a reserved word, such as default.
-  const quoted = quoteAlways(name);
+  const quoted = quoteIdentifier(name);
   throw refusal(
     'SqlInvalid',
     `${name} must be true or false. Select a condition, such as ${quoted} ${exampleComparison(column)} AS ${quoted}.`,

@@ -3,6 +3,7 @@
  * function of values from a short public list, whose results then go into the plan as a table.
  */
 import type { Node } from 'libpg-query';
+import { quoteLiteral } from '@scs/protocol/core';
 import { formatDay, isTime, MAX_LIST_LENGTH, periods, type Constant, type Expression } from '@scs/protocol/sql';
 import type { Postgres, Rows } from '../postgres/postgres.ts';
 import { as, columnNode, findAll, functionName, lastName, rewrite } from '../postgres/syntax-tree.ts';
@@ -30,7 +31,6 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { queryAt } from '../bind/sources.ts';
-import { quoteLiteral } from '../postgres/names.ts';
 import { dated, isTimed, timed } from './timestamps.ts';
 
 const TYPES_BY_OID: Readonly<Record<number, SqlType>> = {

@@ -1,10 +1,9 @@
 /** Holds the texts of a statement against the values that the catalogue lists for a column. */
-import { nearestName, noteOf } from '@scs/protocol/core';
+import { nearestName, noteOf, quoteLiteral } from '@scs/protocol/core';
 import type { TableColumn } from '@scs/protocol/sql';
 import { Refusal } from '../refusal.ts';
 import type { Scope } from '../bind/scope.ts';
 import { constantIn, type Value } from '../algebra/value.ts';
-import { quoteLiteral } from '../postgres/names.ts';
 
 const SHOWN_VALUES = 12;
 const SHOWN_UNLISTED = 3;

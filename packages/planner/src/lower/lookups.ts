@@ -4,6 +4,7 @@
  * join, and a row never multiplies.
  */
 import type { Node, SelectStmt } from 'libpg-query';
+import { quoteLiteral } from '@scs/protocol/core';
 import { MAX_LIST_LENGTH, type Constant, type Expression, type ValueType } from '@scs/protocol/sql';
 import {
   allOf,
@@ -41,7 +42,6 @@ import {
   withOrigin,
   type Value,
 } from '../algebra/value.ts';
-import { quoteLiteral } from '../postgres/names.ts';
 
 /** A public item of FROM. */
 export interface PublicTable {

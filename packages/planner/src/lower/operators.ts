@@ -1,6 +1,6 @@
 /** Comparisons and arithmetic of the person's part, with PostgreSQL's rules for types. */
 import type { A_Expr, Node } from 'libpg-query';
-import { noteOf } from '@scs/protocol/core';
+import { noteOf, quoteLiteral } from '@scs/protocol/core';
 import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
 import { as, binaryOperation, lastName, locationOf, nameNodes } from '../postgres/syntax-tree.ts';
 import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
@@ -34,7 +34,6 @@ import {
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
-import { quoteLiteral } from '../postgres/names.ts';
 import { intervalArithmetic, isTimed, isZoned, timeArithmetic, timed, withoutMonths } from './timestamps.ts';
 
 const COMPARISONS: Readonly<Record<string, FunctionName>> = {

@@ -3,8 +3,7 @@
  * may fail a Task, so the others give NULL, and a warning says so.
  */
 import type { Node, TypeCast } from 'libpg-query';
-import { noteOf } from '@scs/protocol/core';
-import { quoteLiteral } from '../postgres/names.ts';
+import { noteOf, quoteLiteral } from '@scs/protocol/core';
 import { columnNode } from '../postgres/syntax-tree.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { call, constantIn, isWhole, onlyIf, type SqlType, type Value } from '../algebra/value.ts';

@@ -3,6 +3,7 @@
  * That text is planned and signed, so `result` and `verify` need no file (ADR 0111).
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { MAX_SQL_TEXT_LENGTH, tablesOf } from '@scs/protocol/sql';
 import { findTable } from '../find-table.ts';
 import type { Postgres } from '../postgres/postgres.ts';
@@ -11,7 +12,6 @@ import { Refusal, type LookupRows, type SqlSource } from '../refusal.ts';
 import { edited, type Edit, type EditedText } from './edits.ts';
 import { columnsToSign, type ColumnsOf } from './lookup-columns.ts';
 import { isComment, parseTrees } from './parse.ts';
-import { quoteAlways, quoteLiteral } from '../postgres/names.ts';
 
 const MAX_TEXT_LENGTH = 128;
 
@@ -33,8 +33,8 @@ const definitionOf = (name: string, lookup: LookupRows, used: readonly number[],
     return definitionOf(name, { columns, rows: lookup.rows.map(() => blank) }, [...columns.keys()], at);
   }
   const rows = lookup.rows.map((cells, row) => `(${used.map((i) => cellText(cells[i] ?? null, i, row)).join(',')})`);
-  const names = used.map((i) => quoteAlways(lookup.columns[i]!.name));
-  return `${quoteAlways(name)}(${names.join(', ')}) AS (VALUES ${rows.join(',')})`;
+  const names = used.map((i) => quoteIdentifier(lookup.columns[i]!.name));
+  return `${quoteIdentifier(name)}(${names.join(', ')}) AS (VALUES ${rows.join(',')})`;
 };
 
 /** Undefined if the text names none of the lookups. Throws Refusal. */

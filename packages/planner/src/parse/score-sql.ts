@@ -1,5 +1,5 @@
 /** Writes a model's prediction as an expression of plain SQL (ADR 0124). */
-import { quoteLiteral } from '../postgres/names.ts';
+import { quoteLiteral } from '@scs/protocol/core';
 import type { FittedModel, ModelTerm, ModelTree } from '../formats/model-file.ts';
 
 /** Gives the SQL that names one of the model's columns. */

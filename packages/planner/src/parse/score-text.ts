@@ -3,9 +3,9 @@
  * neither `verify` nor a Vault's owner needs the model's file (ADR 0124).
  */
 import type { FuncCall } from 'libpg-query';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
 import { fitsItsTerms, scoreSql } from './score-sql.ts';
-import { quoteAlways } from '../postgres/names.ts';
 import type { Postgres } from '../postgres/postgres.ts';
 import { as, findAll, functionName, lastName } from '../postgres/syntax-tree.ts';
 import { located, Refusal, type SqlSource } from '../refusal.ts';
@@ -26,7 +26,7 @@ const formulaOf = (call: FuncCall, models: SqlSource['models']): string => {
   }
   if (!fitsItsTerms(model))
     throw new Refusal('SqlInvalid', `The numbers of ${name} don't fit its terms. Write its file again.`, call);
-  return scoreSql(model, (column) => [table ?? [], column].flat().map(quoteAlways).join('.'));
+  return scoreSql(model, (column) => [table ?? [], column].flat().map(quoteIdentifier).join('.'));
 };
 
 /** Undefined if the text calls no score. Throws Refusal. */

@@ -3,6 +3,7 @@
  * planned and signed, so it means the same on every later day.
  */
 import type { ScanToken } from 'libpg-query';
+import { DAY_MS } from '@scs/protocol/core';
 import { formatDay, parseDay } from '@scs/protocol/sql';
 import { UsageError } from '../errors.ts';
 import type { Postgres } from '../postgres/postgres.ts';
@@ -11,7 +12,6 @@ import { edited, type Edit, type EditedText } from './edits.ts';
 import { CLOCK_FUNCTIONS, parseTrees } from './parse.ts';
 
 const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
-const DAY_MS = 86_400_000;
 
 /** `given` is a date, or a weekday for the latest one up to today in UTC. Throws UsageError. */
 export const todayOf = (given: string | undefined, now: Date): string => {

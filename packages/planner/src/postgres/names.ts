@@ -3,8 +3,3 @@ export const nameQuoter = async (): Promise<(name: string) => string> => {
   const { QuoteUtils } = await import('pgsql-deparser');
   return (name) => QuoteUtils.quoteDottedName(name.split('.'));
 };
-
-export const quoteLiteral = (text: string): string => `'${text.replaceAll("'", "''")}'`;
-
-/** Quotes a name whether or not it needs it. */
-export const quoteAlways = (name: string): string => `"${name.replaceAll('"', '""')}"`;

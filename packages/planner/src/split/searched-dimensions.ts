@@ -1,5 +1,6 @@
 /** Makes room in GROUP BY for the values of free texts, which a search finds later (ADR 0115). */
 import type { FuncCall, Node, SelectStmt } from 'libpg-query';
+import { quoteLiteral } from '@scs/protocol/core';
 import { cellCount, type Dimension } from '@scs/protocol/sql';
 import { as, findOwn, locationOf } from '../postgres/syntax-tree.ts';
 import { dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../formats/found-keys.ts';
@@ -8,7 +9,6 @@ import { columnsIn, withOrigin } from '../algebra/value.ts';
 import { fingerprint, namedTarget, type GroupKey, type Scope, type Target } from '../bind/scope.ts';
 import { isOpenValue } from '../lower/free-text.ts';
 import { Refusal } from '../refusal.ts';
-import { quoteLiteral } from '../postgres/names.ts';
 
 /** A table with further dimensions gets fewer keys, so that eight sums still fit into a Task. */
 const USUAL_CELLS = 1000;

@@ -1,5 +1,6 @@
 /** The values that a dummy column may have, and the raw value that a Vault would store for each. */
 import { groupNames, scaledNumber, type DerivationRule } from '@scs/protocol/catalogue';
+import { DAY_MS } from '@scs/protocol/core';
 import { formatDay, type TableColumn } from '@scs/protocol/sql';
 
 export interface Candidate {
@@ -17,7 +18,6 @@ export interface Candidates {
   readonly usual: number;
 }
 
-const DAY_MS = 86_400_000;
 const STEPS = 100;
 const NUMBER = /^-?\d{1,12}(\.\d+)?$/;
 /** A raw text that no group lists. */

@@ -1,11 +1,12 @@
 /** Vaults of made-up people for a catalogue's tables. Each report gets rows that suit it. */
 import { writeFile } from 'node:fs/promises';
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { todayOf, type Report } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { quoteIdentifier, quoteLiteral, sqlType } from '@scs/ingest/staging';
+import { sqlType } from '@scs/ingest/staging';
 import { Scratch } from '../files/scratch.ts';
 import { planSnapshots } from '../links/snapshots.ts';
 import type { StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../records.ts';

@@ -1,6 +1,5 @@
 /** Finds subjects that the tables of one Vault spell differently, so that their rows don't join. */
-import { noteOf, type Note } from '@scs/protocol/core';
-import { quoteLiteral } from '@scs/ingest/staging';
+import { noteOf, quoteLiteral, type Note } from '@scs/protocol/core';
 import type { Scratch } from './scratch.ts';
 
 /** `tables` has the Parquet file of each table, with the subjects' names. */

@@ -1,7 +1,7 @@
 /** Opens the parts of a folder as one table. Their columns are matched by heading. */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { distinctNotes } from '@scs/protocol/core';
+import { distinctNotes, quoteLiteral } from '@scs/protocol/core';
 import {
   formatColumnNames,
   importNote,
@@ -11,7 +11,7 @@ import {
   signedNameOf,
   type ImportNote,
 } from '@scs/ingest';
-import { asText, quoteLiteral, withFormatErrors, type FileTable, type OpenTable } from '@scs/ingest/staging';
+import { asText, withFormatErrors, type FileTable, type OpenTable } from '@scs/ingest/staging';
 import { inFile, type Scratch } from './scratch.ts';
 
 export interface OpenPart extends OpenTable {

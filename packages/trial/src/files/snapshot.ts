@@ -3,7 +3,8 @@ import { addAbortListener } from 'node:events';
 import { LocalSnapshot, segmentFormat, type PlanInputs } from '@scs/executor';
 import { ImportError } from '@scs/ingest';
 import type { StoredTable } from '@scs/protocol/catalogue';
-import { assertMatchLimits, assertUniqueKey, quoteLiteral, withOwnersSql } from '@scs/ingest/staging';
+import { assertMatchLimits, assertUniqueKey, withOwnersSql } from '@scs/ingest/staging';
+import { quoteLiteral } from '@scs/protocol/core';
 import { THREADS, type Scratch } from './scratch.ts';
 
 export interface WrittenRecords {

@@ -1,5 +1,5 @@
 /** Imports one file with a Vault's own staging, and writes its records as a Vault stores them. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, quoteIdentifier, quoteLiteral, type Note } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import {
@@ -14,8 +14,6 @@ import {
   tableFieldsOf,
 } from '@scs/ingest';
 import {
-  quoteIdentifier,
-  quoteLiteral,
   recordsSql,
   repeatedKeys,
   rowLimitNotes,

@@ -1,6 +1,7 @@
 /** Copies the columns that could be keys as numbers, so that all rows can be compared quickly. */
 import { columnFinder, MARKERS, problemOf } from '@scs/ingest';
-import { asText, deletedSql, keptRows, quoteIdentifier, quoteLiteral, withFormatErrors } from '@scs/ingest/staging';
+import { asText, deletedSql, keptRows, withFormatErrors } from '@scs/ingest/staging';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { DataFile } from '../import/layout.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
 import { tableColumns, type TableColumn } from '../names/headings.ts';

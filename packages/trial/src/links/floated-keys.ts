@@ -1,7 +1,6 @@
 /** Repairs the keys that pandas writes as 9001.0, which it does if a column has a gap. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, quoteIdentifier, type Note } from '@scs/protocol/core';
 import { isKeyHeading, toYamlFlow } from '@scs/ingest';
-import { quoteIdentifier } from '@scs/ingest/staging';
 import type { DataFile } from '../import/layout.ts';
 import type { Candidate } from './candidates.ts';
 import type { FoundTable } from './schema.ts';

@@ -9,10 +9,9 @@
  *   this file       hands that to the inference of columns, and into the tables' definitions
  */
 import { MAX_DOMAINS, SUBJECT, type Link } from '@scs/protocol/catalogue';
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, quoteLiteral, type Note } from '@scs/protocol/core';
 import { ScsError, UsageError } from '@scs/client/errors';
 import { isPersonHeading, isSubjectHeading } from '@scs/ingest';
-import { quoteLiteral } from '@scs/ingest/staging';
 import type { DataFile } from '../import/layout.ts';
 import { Mentions } from '../names/mentions.ts';
 import type { Scratch } from '../files/scratch.ts';

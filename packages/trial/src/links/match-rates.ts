@@ -1,9 +1,9 @@
 /** Measures how many rows of each link find a row, in each Vault. */
 import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, quoteIdentifier, quoteLiteral, type Note } from '@scs/protocol/core';
 import { formatNumber } from '@scs/client/sql';
 import { matchRateText } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral, type Sql } from '@scs/ingest/staging';
+import { type Sql } from '@scs/ingest/staging';
 import type { Mentions } from '../names/mentions.ts';
 import type { StoredTable } from '../records.ts';
 import { VAULT, type Candidate } from './candidates.ts';

@@ -3,19 +3,12 @@
  * first needs it, and then serves all plans. So a table is sorted once, and a link resolved once.
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { linkedSources, tablesRead, type Plan } from '@scs/protocol/plan';
 import { linkedFiles, TABLE_COLUMN, type LinkStep } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import { allRowsSql, type PlanInputs } from '@scs/executor';
-import {
-  declaredSteps,
-  distinctSteps,
-  quoteIdentifier,
-  quoteLiteral,
-  ROW,
-  withRowNumbersSql,
-  writeLinkedFile,
-} from '@scs/ingest/staging';
+import { declaredSteps, distinctSteps, ROW, withRowNumbersSql, writeLinkedFile } from '@scs/ingest/staging';
 import type { Scratch } from '../files/scratch.ts';
 import { parquetSql } from '../files/snapshot.ts';
 

@@ -3,10 +3,11 @@
  * process and can't be interrupted. So DuckDB takes the large ones, set to compute as PostgreSQL.
  */
 import type { Node, SelectStmt, TypeCast } from 'libpg-query';
+import { quoteIdentifier } from '@scs/protocol/core';
 import type { ColumnType } from '@scs/protocol/sql';
 import type { Postgres, Row } from '@scs/client/postgres';
 import { as, findAll, functionName, lastName, nameNodes, rewrite } from '@scs/client/syntax-tree';
-import { quoteIdentifier, type Sql } from '@scs/ingest/staging';
+import { type Sql } from '@scs/ingest/staging';
 import type { Pool } from './pool.ts';
 import type { PlainStatement } from './statement.ts';
 

@@ -1,9 +1,10 @@
 /** Pools the stored rows of all Vaults as views of DuckDB. No list or range applies to them. */
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { RECORD_CAP } from '@scs/protocol/plan';
 import { matchingVaults } from '@scs/protocol/resources';
 import type { ColumnType, TableColumn } from '@scs/protocol/sql';
 import { formatNumber } from '@scs/client/sql';
-import { quoteIdentifier, quoteLiteral, type Sql } from '@scs/ingest/staging';
+import { type Sql } from '@scs/ingest/staging';
 import type { StoredTable } from '../records.ts';
 import { countOf, keyOf, siteKeys, storedSql, type PooledRead } from './site-keys.ts';
 import type { PlainStatement, TableRead } from './statement.ts';

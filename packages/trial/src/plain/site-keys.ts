@@ -2,9 +2,10 @@
  * Each site numbers its own orders, and may number its own shops. In pooled rows, such a number
  * must not match that of another site. This file finds those columns.
  */
+import { quoteIdentifier } from '@scs/protocol/core';
 import type { TableColumn } from '@scs/protocol/sql';
 import { as, findAll, lastName, targetsOf } from '@scs/client/syntax-tree';
-import { quoteIdentifier, type Sql } from '@scs/ingest/staging';
+import { type Sql } from '@scs/ingest/staging';
 import type { PlainStatement, TableRead } from './statement.ts';
 
 export interface PooledRead extends TableRead {

@@ -2,7 +2,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import type { Client, FieldDef } from 'pg';
 import { ImportError } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral } from '@scs/ingest/staging';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Scratch } from '../files/scratch.ts';
 
 const FETCHED_ROWS = 5000;

@@ -3,12 +3,11 @@
  * show that, because it mixes the same units.
  */
 import type { SelectStmt } from 'libpg-query';
-import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, noteOf, quoteIdentifier, type Note } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
 import type { Postgres } from '@scs/client/postgres';
 import { allOf, as, conjuncts, findAll, lastName, walk } from '@scs/client/syntax-tree';
 import { printable } from '@scs/ingest';
-import { quoteIdentifier } from '@scs/ingest/staging';
 import type { Scratch } from '../files/scratch.ts';
 import { inDuckDb } from '../plain/engines.ts';
 import { poolOf, type Pool } from '../plain/pool.ts';

@@ -1,8 +1,8 @@
 /** A year of questions over The Complete Journey: ten charts a week, and drill-downs. */
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { quoteLiteral } from '@scs/planner/internal/postgres/names.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { quoteLiteral } from '@scs/protocol/core';
 import { formatDay, parseDay } from '@scs/protocol/sql';
 import { prepareData } from '../../../demo/data.ts';
 import { seededRandom } from '../../../../test/sql/purchases.ts';

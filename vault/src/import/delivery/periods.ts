@@ -3,10 +3,10 @@
  * is written, so an export that repeats the last month costs what changed in it.
  */
 import { dirname } from 'node:path/posix';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Replaces } from '@scs/protocol/resources';
 import { ImportError, importNote, RowError, type ImportField, type ImportNote } from '@scs/ingest';
 import { columnOf, deletedSql, FILTERED_ROWS } from '@scs/ingest/staging';
-import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { withinRangeSql } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';

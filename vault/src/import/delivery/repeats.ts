@@ -1,7 +1,7 @@
 /** Finds the rows without a key that repeat stored records, by their values. */
 import { importNote } from '@scs/ingest';
 import { attributesOf } from '@scs/ingest/staging';
-import { quoteIdentifier } from '../../store/database/database.ts';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { recordsTable } from '../../store/database/schema.ts';
 import { withinRangeSql } from '../../store/database/tables.ts';
 import { equalSql, incomingSql, isKeyed, type Changes, type RecordStep } from './incoming.ts';

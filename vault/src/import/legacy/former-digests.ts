@@ -3,7 +3,7 @@
  * must still be a repeat of its record, or it would refuse its file or count twice.
  */
 import { attributesOf, formerColumn } from '@scs/ingest/staging';
-import { quoteIdentifier } from '../../store/database/database.ts';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { recordsTable } from '../../store/database/schema.ts';
 import { equalSql, isKeyed, type RecordStep } from '../delivery/incoming.ts';
 

@@ -5,11 +5,11 @@
 import { createHash } from 'node:crypto';
 import { open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { quoteLiteral } from '@scs/protocol/core';
 import type { BucketPlace, S3Location } from '@scs/protocol/resources';
 import { CloudError, PART_BYTES, S3Bucket, type Bucket } from '@scs/runtime/cloud';
 import { ImportError, LOGGED, MAX_FILE_BYTES } from '@scs/ingest';
 import { MAX_LOG_BYTES, unpackedText } from '@scs/ingest/staging';
-import { quoteLiteral } from '../../store/database/database.ts';
 import { FETCHED_PREFIX } from '../../store/database/files.ts';
 import type { Progress } from '../import.ts';
 import type { FileStore, FileVersion } from './file-store.ts';

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { ImportError } from '@scs/ingest';
 import { parseLog } from '@scs/ingest/staging';
-import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Engine } from './engine.ts';
 import { FILE_COLUMN } from './lake.ts';
 

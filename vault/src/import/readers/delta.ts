@@ -6,7 +6,7 @@ import { unescape } from 'node:querystring';
 import * as z from 'zod';
 import { ImportError } from '@scs/ingest';
 import { MAX_LOG_BYTES, parseLog } from '@scs/ingest/staging';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '@scs/protocol/core';
 import { deltaSchema, withMappedPartitions } from './delta-partitions.ts';
 import type { Engine } from './engine.ts';
 import { folderOf, type FileStore } from './file-store.ts';

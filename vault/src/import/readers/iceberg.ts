@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { ImportError } from '@scs/ingest';
 import { parseLog } from '@scs/ingest/staging';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '@scs/protocol/core';
 import { folderOf, type FileStore } from './file-store.ts';
 import { currentMetadata } from './iceberg-catalog.ts';
 import { folderWithAll, isSamePlace, soughtAt } from './iceberg-paths.ts';

@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { ImportError, LOGGED } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
 import { withCopy, type Engine } from './engine.ts';
 import type { FileStore } from './file-store.ts';

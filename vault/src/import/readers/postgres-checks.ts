@@ -1,6 +1,6 @@
 /** Asks PostgreSQL for what shows that a read is incomplete or wrong (ADR 0106). */
 import { ImportError } from '@scs/ingest';
-import { quoteLiteral } from '../../store/database/database.ts';
+import { quoteLiteral } from '@scs/protocol/core';
 import type { Engine } from './engine.ts';
 import { remoteRow, type CopiedColumn } from './postgres-columns.ts';
 import { RowSecurity } from './postgres-errors.ts';

@@ -3,7 +3,7 @@
  * extension would change or fail on.
  */
 import { ImportError } from '@scs/ingest';
-import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Engine } from './engine.ts';
 import { usesOf } from './read-columns.ts';
 import type { Reading } from './reader.ts';

@@ -3,6 +3,7 @@
  * takes the rows from a floor on, and without one it takes all and replaces what the source had.
  */
 import { randomUUID } from 'node:crypto';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { PostgresSource } from '@scs/protocol/resources';
 import {
   formatColumnNames,
@@ -17,7 +18,6 @@ import {
   type ImportNote,
 } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
-import { quoteIdentifier, quoteLiteral } from '../../store/database/database.ts';
 import { contentOf } from '../content.ts';
 import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
 import { changeLogNote } from '../delivery/keys.ts';

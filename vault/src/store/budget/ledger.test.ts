@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { quoteLiteral } from '@scs/protocol/core';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { usages } from '@scs/protocol/governance';
 import { consentStates, type ConsentEntry } from '@scs/protocol/rules';
@@ -19,7 +20,6 @@ import {
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../../testing/a-store.ts';
 import { consentsNow } from '../../testing/consents-now.ts';
 import { addConsents } from '../subjects/consents.ts';
-import { quoteLiteral } from '../database/database.ts';
 import { firstBrokenSequence } from '../journaling/table.ts';
 import type { VaultStore } from '../vault-store.ts';
 import { hasConsented } from '@scs/protocol/testing/economy/consent.ts';

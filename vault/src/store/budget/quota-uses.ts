@@ -3,10 +3,10 @@
  * last two days. Times come from the masters' log. A check at an earlier time queries the database.
  */
 import type { SqlCell } from '@scs/ingest/staging';
+import { DAY_MS } from '@scs/protocol/core';
 import type { Row, Sql } from '../database/database.ts';
 import type { QuotaRequest, QuotaUse } from './quotas.ts';
 
-const DAY_MS = 86_400_000;
 const HOUR_MS = 3_600_000;
 
 export const quotaUseRow = ({ task, submitter, usage, ask, time }: QuotaRequest): readonly SqlCell[] => [

@@ -3,7 +3,7 @@
  * the privacy budget. They depend only on the requests in the masters' log, which is public (B4),
  * and never on eligible subjects or their remaining budget.
  */
-import { percentText } from '@scs/protocol/core';
+import { DAY_MS, percentText } from '@scs/protocol/core';
 import type { Quota } from '@scs/protocol/resources';
 
 export interface QuotaRequest {
@@ -19,8 +19,6 @@ export interface Counted {
   readonly addresses: readonly string[];
 }
 export const IS_AMONG_ADDRESSES = "list_contains(string_split($addresses, ','), r.submitter)";
-
-const DAY_MS = 86_400_000;
 
 /** Returns the quotas that name the actor or, if there are none, those that name no actor. */
 export const quotasFor = (quotas: readonly Quota[], submitter: string, usage: string): readonly Quota[] => {

@@ -8,11 +8,12 @@ import { statSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
-import { quoteIdentifier, quoteLiteral, sqlOn, StoreError, type Row, type Sql, type Values } from '@scs/ingest/staging';
+import { sqlOn, StoreError, type Row, type Sql, type Values } from '@scs/ingest/staging';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { WriteProgress } from '../../liveness.ts';
 import { Mutex } from './mutex.ts';
 
-export { quoteIdentifier, quoteLiteral, StoreError, type Row, type Sql, type Values };
+export { StoreError, type Row, type Sql, type Values };
 
 export interface DatabaseOptions {
   /**

@@ -3,13 +3,13 @@
  * records it.
  */
 import { attributeTypes, Catalogue, localColumn, recordAttributesOf, type OwnAttribute } from '@scs/protocol/catalogue';
-import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
+import { decodeCanonical, encodeCanonical, quoteIdentifier } from '@scs/protocol/core';
 import { SQL_TYPES, sqlType, type RecordColumn } from '@scs/ingest/staging';
 import { COHORTS_MIGRATION } from '../budget/ledger-schema.ts';
 import { LOST_IMPORTS_MIGRATION } from '../imports/lost-imports-schema.ts';
 import { SEGMENTS_MIGRATION } from '../snapshots/segment-rows.ts';
 import { nameCodeSql } from '../subjects/spellings.ts';
-import { quoteIdentifier, type Database, type Row, type Sql } from './database.ts';
+import { type Database, type Row, type Sql } from './database.ts';
 
 /**
  * The tables, by purpose:

@@ -2,7 +2,8 @@
  * The records that an import replaced or deleted are kept aside for a while, so that the import can
  * be taken back. No task reads them, and an erasure deletes them at once (rule C4).
  */
-import { quoteIdentifier, type Sql } from '../database/database.ts';
+import { quoteIdentifier } from '@scs/protocol/core';
+import { type Sql } from '../database/database.ts';
 import { keysTable, recordsTable, removedTable, storedDomains } from '../database/schema.ts';
 import { deleteRecords, insertRecords } from '../records.ts';
 import { DOUBTFUL_KEY, FORMER_KEY } from './record-keys.ts';

@@ -13,7 +13,8 @@ import {
   linksToSql,
   withOwnersSql,
 } from '@scs/ingest/staging';
-import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
+import { type Sql } from '../database/database.ts';
 import { recordsTable, removedTable, storedDomains, VERSION_COLUMN } from '../database/schema.ts';
 import { columnsToKeep } from '../imports/removed-records.ts';
 import { allRecordVersions, deleteRecords, insertRecords } from '../records.ts';

@@ -8,7 +8,8 @@
 import * as z from 'zod';
 import type { StoredTable } from '@scs/protocol/catalogue';
 import { keyTextSql } from '@scs/ingest/staging';
-import { quoteLiteral, type Sql } from '../database/database.ts';
+import { quoteLiteral } from '@scs/protocol/core';
+import { type Sql } from '../database/database.ts';
 import { shortHashSql } from '../imports/record-keys.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 import { STILL_ERASED } from '../subjects/erasures.ts';

@@ -1,7 +1,7 @@
 /** Corrects `key_owners` where the stored rows mislead: at an undoing, and after a restore. */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { fieldsSql, keyTextSql, linksToSql } from '@scs/ingest/staging';
-import { quoteIdentifier } from '../database/database.ts';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { recordsTable, removedTable } from '../database/schema.ts';
 import { columnsToKeep } from '../imports/removed-records.ts';
 import { importsBehind, type TakeBack } from '../imports/take-back.ts';

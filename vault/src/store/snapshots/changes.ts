@@ -27,8 +27,9 @@
  *
  * `compaction.ts` later merges the segments, and drops the hidden rows.
  */
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { SUBJECT_ID_LIMIT } from '@scs/protocol/task';
-import { quoteIdentifier, quoteLiteral, type Sql } from '../database/database.ts';
+import { type Sql } from '../database/database.ts';
 import { recordsTable, VERSION_COLUMN } from '../database/schema.ts';
 import { decodeReadSet, domainsOfReadSet, readSetRowsSql, recordsOfReadSet } from './read-set.ts';
 import type { Basis, StoredRange } from './segment-rows.ts';

@@ -5,8 +5,7 @@
  */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fromHex } from '@scs/protocol/core';
-import { quoteLiteral } from '../database/database.ts';
+import { fromHex, quoteLiteral } from '@scs/protocol/core';
 import { rowsOf } from './changes.ts';
 import { openSealed } from './sealed-file.ts';
 import type { StoredRange, StoredSegment } from './segment-rows.ts';

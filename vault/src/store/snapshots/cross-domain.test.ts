@@ -4,6 +4,7 @@
  */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Catalogue } from '@scs/protocol/catalogue';
+import { quoteLiteral } from '@scs/protocol/core';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { importRecords } from '../../import/import.ts';
 import {
@@ -19,7 +20,6 @@ import {
   PRODUCER,
 } from '../../testing/a-store.ts';
 import { snapshotRows } from '../../testing/store-contents.ts';
-import { quoteLiteral } from '../database/database.ts';
 import { domainsOfReadSet, encodeReadSet, decodeReadSet } from './read-set.ts';
 import type { VaultStore } from '../vault-store.ts';
 

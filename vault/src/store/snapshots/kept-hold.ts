@@ -3,9 +3,9 @@
  * program chose who has values and how they compress, and the submitter sees when the Vault
  * answers. So the Vault first writes the same records with made-up values, and that sets the time.
  */
+import { quoteIdentifier } from '@scs/protocol/core';
 import { keptColumn } from '@scs/protocol/plan';
 import type { Clock } from '@scs/runtime';
-import { quoteIdentifier } from '../database/database.ts';
 import { keptValuesSql, type KeptColumn } from './read-set.ts';
 
 /** Its time must be monotonic. */

@@ -2,11 +2,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { quoteLiteral } from '@scs/protocol/core';
 import { importConsents, importRecords } from '../../import/import.ts';
 import { DOMAIN, parquetOf, PRODUCER } from '../../testing/a-store.ts';
 import { plainSegment } from '../../testing/store-contents.ts';
 import { aStore } from '../../testing/store-for-test.ts';
-import { quoteLiteral } from '../database/database.ts';
 import { encodeReadSet } from './read-set.ts';
 
 const SUBJECTS = 3000;

@@ -3,8 +3,9 @@
  * also chose how well they compress. Unpadded, the file's size would count subjects without noise.
  */
 import { open } from 'node:fs/promises';
+import { quoteLiteral } from '@scs/protocol/core';
 import { keptColumn } from '@scs/protocol/plan';
-import { quoteLiteral, type Sql } from '../database/database.ts';
+import { type Sql } from '../database/database.ts';
 import type { KeptColumn } from './read-set.ts';
 
 /**

@@ -12,11 +12,10 @@
  * Names never contain these separators.
  */
 import type * as z from 'zod';
-import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
+import { decodeCanonical, encodeCanonical, quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { keptColumn, linkedSources, tablesRead, type Plan } from '@scs/protocol/plan';
 import { LinkPath, LinkStep, TABLE_COLUMN } from '@scs/protocol/sql';
 import { withLinkedSql, withRowNumbersSql } from '@scs/ingest/staging';
-import { quoteIdentifier, quoteLiteral } from '../database/database.ts';
 import { recordsTable } from '../database/schema.ts';
 import { numberedRecords } from '../links/numberings.ts';
 

@@ -4,10 +4,10 @@
  */
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { decodeCanonical, encodeCanonical } from '@scs/protocol/core';
+import { decodeCanonical, encodeCanonical, quoteLiteral } from '@scs/protocol/core';
 import { LinkStep } from '@scs/protocol/sql';
 import { snapshotCommitment, type Segment, type SnapshotRange } from '@scs/protocol/task';
-import { quoteLiteral, type Row, type Sql } from '../database/database.ts';
+import { type Row, type Sql } from '../database/database.ts';
 
 export interface StoredSegment extends Segment {
   /** Names the file. IDs are random, so that a backup cannot mistake one file for another. */

@@ -5,11 +5,12 @@
 import { randomBytes } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { TABLE_COLUMN, type LinkedFile } from '@scs/protocol/sql';
 import { segmentFormat } from '@scs/proto';
 import { writeLinkedFile } from '@scs/ingest/staging';
 import { packSubjectIds } from '../../journal/subject-ids.ts';
-import { quoteIdentifier, quoteLiteral, StoreError, type Sql } from '../database/database.ts';
+import { StoreError, type Sql } from '../database/database.ts';
 import { numberedRecords } from '../links/numberings.ts';
 import { lastAccount } from '../subjects/accounts.ts';
 import { held, withMadeUpValuesSql, type HoldClock } from './kept-hold.ts';

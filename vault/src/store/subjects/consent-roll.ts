@@ -3,9 +3,9 @@
  * change of a consent (B8), so no write has to remember to update it.
  */
 import * as z from 'zod';
-import { decodeCanonical } from '@scs/protocol/core';
+import { decodeCanonical, quoteLiteral } from '@scs/protocol/core';
 import type { SubjectSet } from '@scs/protocol/task';
-import { quoteLiteral, type Row, type Sql } from '../database/database.ts';
+import { type Row, type Sql } from '../database/database.ts';
 import type { JournalKind } from '../../journal/chain.ts';
 import { consentRowsOf, JournaledConsents } from '../../journal/packed-consents.ts';
 import { journalHead, journalWhere } from '../journaling/table.ts';

@@ -1,8 +1,9 @@
 /** Deletes documents: first the row, which holds the key, and then the file. */
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { RECEIPT_DOMAIN } from '@scs/protocol/task';
-import { quoteIdentifier, type Sql } from '../database/database.ts';
+import { type Sql } from '../database/database.ts';
 import { IMPORT_ID_COLUMN } from '../database/schema.ts';
 import { deleteRecords } from '../records.ts';
 

@@ -1,8 +1,8 @@
 /** A name leads to the same account in a file and in a request (rules B5, C4). */
 import { describe, expect, test } from 'vitest';
 import { needsNormalizingSql, normalizeNameSql } from '@scs/ingest/staging';
+import { quoteLiteral } from '@scs/protocol/core';
 import { hashOf, rolledBackTables, SUBJECT_KEY } from '../../testing/subject-tables.ts';
-import { quoteLiteral } from '../database/database.ts';
 import { enrol, identify, subjectPartitions } from './people.ts';
 import { namesakesOf, normalFormOf, respell, saveNaming } from './spellings.ts';
 import { enrolOne, recallName, subjectId } from './subjects.ts';

@@ -3,12 +3,13 @@
  * and must never be logged.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { usages, type Usage } from '@scs/protocol/governance';
 import { consentKinds, type ConsentKind } from '@scs/protocol/resources';
 import type { RecordColumn } from '@scs/ingest/staging';
 import { keysOf, type SubjectKey } from './subject-keys.ts';
 import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
-import { quoteIdentifier, type Row, type Sql } from '../database/database.ts';
+import { type Row, type Sql } from '../database/database.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
 import { recordsOfReadSet } from '../snapshots/read-set.ts';
 import { originColumns, ORIGINS_JOIN } from '../quality.ts';

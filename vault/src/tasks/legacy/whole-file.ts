@@ -7,7 +7,7 @@ import { createCipheriv, createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { decodeCanonical, encodePadded, fromHex, hex, taggedHash } from '@scs/protocol/core';
+import { decodeCanonical, encodePadded, fromHex, hex, quoteLiteral, taggedHash } from '@scs/protocol/core';
 import {
   isWholeFile,
   SEGMENT_TAG_BYTES,
@@ -19,7 +19,6 @@ import {
   type SubjectSet,
 } from '@scs/protocol/task';
 import { openSegment, subjectsParquet } from '@scs/proto';
-import { quoteLiteral } from '../../store/database/database.ts';
 import type { DataSnapshot } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { inOwnDatabase, openRange, scratchFolder, sealedBytes, type ScratchFolder } from '../ranges/opened-ranges.ts';

@@ -6,9 +6,9 @@ import { createReadStream } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
+import { quoteLiteral } from '@scs/protocol/core';
 import { SLICE_CHUNK_BYTES } from '@scs/protocol/task';
 import { openSegment, rangeRowsSql } from '@scs/proto';
-import { quoteLiteral } from '../../store/database/database.ts';
 import type { StoredRange, StoredSegment } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 

@@ -5,8 +5,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { quoteLiteral } from '@scs/protocol/core';
 import { MAX_SUBJECTS_READ } from '@scs/protocol/task';
-import { quoteLiteral } from '../../store/database/database.ts';
 import type { StoredRange } from '../../store/snapshots/segment-rows.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { journalOpening } from '../checks/reservation-check.ts';

@@ -169,7 +169,7 @@ export class BlockProposer {
       const isDoubt = answer.code !== UNAVAILABLE || tries >= MAX_UNAVAILABLE_TRIES;
       if (isDoubt && this.#leaveOut(block, answer)) return settle('refused');
       return shouldRetry() ? AGAIN : undefined;
-});
+    });
   }
 }
 interface Offer {

@@ -1,10 +1,10 @@
 /** The tables of a catalogue and the Vaults behind them, for `tables` and `describe`. */
 import { connectedTables, type Catalogue } from '@scs/protocol/catalogue';
+import { quoteLiteral } from '@scs/protocol/core';
 import { overlapOf, type Policy } from '@scs/protocol/governance';
 import { bandSubjects } from '@scs/protocol/rules';
 import { isTime, tableOf, type Table, type TableColumn } from '@scs/protocol/sql';
 import { formatNumber } from '@scs/statistics/numbers';
-import { quoteLiteral } from '@scs/planner/postgres';
 import type { Table as PlainTable } from '../../api/table.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { tableLines } from './text.ts';

@@ -1,5 +1,6 @@
 /** An answer for the terminal. */
 import { textsOf, type NoteCode } from '@scs/protocol/core';
+import { alignColumns } from '@scs/runtime';
 import type { TrialFacts } from '@scs/statistics/estimates';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
 import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
@@ -16,15 +17,9 @@ export interface TextColumn {
 
 /** The first cell of each column is its heading. */
 export const tableLines = (columns: readonly TextColumn[]): string[] => {
-  const widths = columns.map(({ cells }) => Math.max(...cells.map(({ length }) => length)));
-  return (columns[0]?.cells ?? []).map((_, row) =>
-    columns
-      .map(({ cells, alignRight }, i) =>
-        alignRight ? cells[row]!.padStart(widths[i]!) : cells[row]!.padEnd(widths[i]!),
-      )
-      .join('  ')
-      .trimEnd(),
-  );
+  const rows = (columns[0]?.cells ?? []).map((_, row) => columns.map(({ cells }) => cells[row]!));
+  const alignsRight = columns.map(({ alignRight = false }) => alignRight);
+  return alignColumns(rows, alignsRight);
 };
 
 const intervalText = ({ value, low, high, decimals }: Figures): string => {

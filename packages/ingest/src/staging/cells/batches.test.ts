@@ -1,8 +1,8 @@
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, expect, test } from 'vitest';
+import { quoteLiteral } from '@scs/protocol/core';
 import { Mapping } from '@scs/protocol/resources';
 import { fieldsOf, type ImportAttribute, type Spelling } from '../../index.ts';
-import { quoteLiteral } from '../database/quoting.ts';
 import { sqlOn } from '../database/sql.ts';
 import { unstage } from '../unstage.ts';
 import { stage } from '../stage.ts';

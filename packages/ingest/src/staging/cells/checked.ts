@@ -1,7 +1,6 @@
 /** One pass over a file, which parses and checks every cell. */
-import { distinctNotes } from '@scs/protocol/core';
+import { distinctNotes, quoteIdentifier } from '@scs/protocol/core';
 import { filteredNote, importNote, NOT_MISSING, type CellProblem } from '../../index.ts';
-import { quoteIdentifier } from '../database/quoting.ts';
 import type { Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { among, asText, cellOf, readField, type ExpectedField } from '../columns.ts';

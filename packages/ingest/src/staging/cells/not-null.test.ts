@@ -1,9 +1,9 @@
 import { DuckDBInstance } from '@duckdb/node-api';
 import { afterAll, expect, test } from 'vitest';
 import { tryChanges, type ColumnDefinition } from '@scs/protocol/catalogue';
+import { quoteLiteral } from '@scs/protocol/core';
 import { Mapping } from '@scs/protocol/resources';
 import { fieldsOf, importAttributesOf } from '../../index.ts';
-import { quoteLiteral } from '../database/quoting.ts';
 import { sqlOn } from '../database/sql.ts';
 import { unstage } from '../unstage.ts';
 import { stage } from '../stage.ts';

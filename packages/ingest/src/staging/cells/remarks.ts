@@ -1,4 +1,5 @@
 /** Finds values that map but may not mean what is stored, in the pass that checks the cells. */
+import { quoteLiteral } from '@scs/protocol/core';
 import {
   cellNote,
   currenciesNote,
@@ -12,7 +13,6 @@ import {
   type ImportField,
   type ImportNote,
 } from '../../index.ts';
-import { quoteLiteral } from '../database/quoting.ts';
 import { cellOf, currencySql, isInexactSql } from '../columns.ts';
 
 export interface Remark {

@@ -1,9 +1,9 @@
 import { DuckDBInstance } from '@duckdb/node-api';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
+import { quoteLiteral } from '@scs/protocol/core';
 import { ImportError } from '../../index.ts';
 import { Mapping } from '@scs/protocol/resources';
-import { quoteLiteral } from '../database/quoting.ts';
 import { sqlOn } from '../database/sql.ts';
 import { withComputed } from './columns.ts';
 import { FUNCTION_NAMES } from './translate.ts';

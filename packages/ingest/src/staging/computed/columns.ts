@@ -1,4 +1,5 @@
 /** Adds a mapping's computed columns to a file's table. Later steps read them as any other. */
+import { quoteLiteral } from '@scs/protocol/core';
 import {
   columnFinder,
   DOUBTFUL_MARKERS,
@@ -12,7 +13,6 @@ import {
   type MappedAttribute,
   type MappingPreset,
 } from '../../index.ts';
-import { quoteLiteral } from '../database/quoting.ts';
 import type { Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { among, asText, inUtcSql, regexMatchSql } from '../columns.ts';

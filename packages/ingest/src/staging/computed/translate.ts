@@ -5,8 +5,8 @@
  * Every cell of CSV is text, while Parquet and databases have types. Each argument is therefore
  * converted to the kind that its place needs, so one expression serves all formats.
  */
+import { quoteLiteral } from '@scs/protocol/core';
 import { hasFractions, isInteger, isTime } from '../../index.ts';
-import { quoteLiteral } from '../database/quoting.ts';
 import type { Expression } from './syntax.ts';
 
 type Kind = 'text' | 'number' | 'time' | 'interval' | 'other';

@@ -7,6 +7,7 @@
  *    several usages, or none.
  * 3. Stage that table as if it were the file. Messages name the file's own columns and rows.
  */
+import { quoteLiteral } from '@scs/protocol/core';
 import type { ConsentMapping } from '@scs/protocol/resources';
 import {
   columnsNamed,
@@ -27,7 +28,6 @@ import {
   ZONE_EXPECTED,
   type UsageReading,
 } from '../../index.ts';
-import { quoteLiteral } from '../database/quoting.ts';
 import type { Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { asText, inUtcSql, regexMatchSql } from '../columns.ts';

@@ -1,8 +1,8 @@
 /** The queries that follow links, for a Vault and for a trial. `rows` is a table or a subquery. */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
+import { quoteIdentifier } from '@scs/protocol/core';
 import { linkedField, type LinkPath } from '@scs/protocol/sql';
 import { ImportError } from '../../index.ts';
-import { quoteIdentifier } from '../database/quoting.ts';
 import type { Sql } from '../database/sql.ts';
 
 export const fieldsSql = (fields: readonly string[], alias?: string): string[] =>

@@ -1,8 +1,8 @@
 /** Resolves links into row numbers, for a Vault and for a trial. */
 import { storedTables, type Catalogue } from '@scs/protocol/catalogue';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { ROW_FIELD, rowField, type LinkedFile, type LinkStep } from '@scs/protocol/sql';
 import { segmentFormat } from '@scs/proto';
-import { quoteIdentifier, quoteLiteral } from '../database/quoting.ts';
 import type { Sql } from '../database/sql.ts';
 import { withLinkedSql } from './link-sql.ts';
 

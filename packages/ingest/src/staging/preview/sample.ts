@@ -1,4 +1,5 @@
 /** Copies a sample of a table's files into DuckDB, and summarizes each column of it. */
+import { quoteLiteral } from '@scs/protocol/core';
 import {
   columnFinder,
   examplesOf,
@@ -12,7 +13,6 @@ import {
   type Profile,
 } from '../../index.ts';
 import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
-import { quoteLiteral } from '../database/quoting.ts';
 import type { Row, Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { asText, meantSql } from '../columns.ts';

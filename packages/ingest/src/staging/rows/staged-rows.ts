@@ -1,8 +1,8 @@
 /** The SQL of the staged rows, and of their subjects and keys. */
+import { quoteIdentifier } from '@scs/protocol/core';
 import { isAttribute } from '../../index.ts';
 import { originalColumn } from '../cells/checked.ts';
 import type { StagedFile } from '../stage.ts';
-import { quoteIdentifier } from '../database/quoting.ts';
 import { KEY_SEPARATOR, keyTextSql } from '../links/key-text.ts';
 
 export const namesPeople = (fields: StagedFile['fields']): boolean => fields.some(({ name }) => name === 'subject');

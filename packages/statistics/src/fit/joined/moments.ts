@@ -1,7 +1,7 @@
 /** Writes the join that adds up a lookalike model's moments, and reads its answer. */
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { MAX_SUMS } from '@scs/protocol/sql';
 import type { LookalikeDesign, ModelTerm, PresentedStatement } from '@scs/planner/formats';
-import { quoteAlways, quoteLiteral } from '@scs/planner/postgres';
 import { Z95 } from '../../numbers/gaussian.ts';
 import type { ResultValue, StatementResult } from '../../answer/result.ts';
 import { extentOf } from '../terms.ts';
@@ -16,8 +16,8 @@ const isKnownProduct = (a: ModelTerm, b: ModelTerm): boolean => a.column === b.c
 /** No term is below zero, because a signed sum has more noise in a join. */
 const termSql = (term: ModelTerm): string =>
   'range' in term
-    ? `${quoteAlways(term.column)} - ${term.range[0]}`
-    : `CASE WHEN ${quoteAlways(term.column)} = ${quoteLiteral(term.value)} THEN 1 ELSE 0 END`;
+    ? `${quoteIdentifier(term.column)} - ${term.range[0]}`
+    : `CASE WHEN ${quoteIdentifier(term.column)} = ${quoteLiteral(term.value)} THEN 1 ELSE 0 END`;
 
 const textAroundRows = ({ label, terms }: LookalikeDesign): { readonly before: string; readonly after: string } => {
   const columns = new Set([label, ...terms.map(({ column }) => column)]);
@@ -32,13 +32,13 @@ const textAroundRows = ({ label, terms }: LookalikeDesign): { readonly before: s
   ];
   const before = `-- The sums for a lookalike model
 WITH term AS (
-  SELECT CASE WHEN ${quoteAlways(label)}::int = 1 THEN 1 ELSE 0 END AS label,
+  SELECT CASE WHEN ${quoteIdentifier(label)}::int = 1 THEN 1 ELSE 0 END AS label,
     ${terms.map((term, i) => `${termSql(term)} AS x${i}`).join(',\n    ')}
   FROM (
 `;
   const after = `
   ) person
-  WHERE ${[...columns].map((name) => `${quoteAlways(name)} IS NOT NULL`).join(' AND ')}
+  WHERE ${[...columns].map((name) => `${quoteIdentifier(name)} IS NOT NULL`).join(' AND ')}
 )
 SELECT * FROM ${sources.join(',\n  ')}`;
   return { before, after };

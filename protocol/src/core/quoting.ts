@@ -1,6 +1,6 @@
-/** Quotes texts and names for DuckDB. */
+/** Quoting as the SQL standard has it, which PostgreSQL and DuckDB both follow. */
 
-/** A single-quoted SQL string. */
 export const quoteLiteral = (text: string): string => `'${text.replaceAll("'", "''")}'`;
-/** A double-quoted SQL name. */
+
+/** Quotes a name whether or not it needs it. */
 export const quoteIdentifier = (name: string): string => `"${name.replaceAll('"', '""')}"`;
