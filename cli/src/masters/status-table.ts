@@ -115,7 +115,7 @@ const mebibytes = (bytes: number | undefined): string =>
   bytes === undefined ? '-' : `${(bytes / 1024 / 1024).toFixed(1)} MiB`;
 const cellsOf = (now: MasterSummary): readonly string[] => {
   const { master, height = '-', chainHeight = '-', liveFrom = '-', archiveBytes, proposes, primary, condition } = now;
-  if (condition === AWAY) return [String(master), 'does not answer'];
+  if (condition === AWAY) return [String(master), 'does not answer', ''];
   const role = [...(proposes ? ['proposes'] : []), ...(primary ? ['writes'] : [])].join(', ');
   return [master, height, chainHeight, liveFrom, mebibytes(archiveBytes), role, condition].map(String);
 };
