@@ -64,7 +64,9 @@ const usersOfSpecQuery = [
 ];
 /** These files meet the logs, stores or results of older releases, and hand them to a folder `legacy`. */
 const usersOfLegacy = [
+  'cli/src/commands/group/admit.ts',
   'cli/src/masters/status-table.ts',
+  'cli/src/vault/exec.ts',
   'enclave-sidecar/src/aggregator/aggregator.ts',
   'packages/client/src/fit/joined/answer.ts',
   'packages/client/src/sql/task-answer.ts',
@@ -72,6 +74,7 @@ const usersOfLegacy = [
   'packages/client/src/status/task-summary.ts',
   'packages/ingest/src/index.ts',
   'packages/ingest/src/subject-names.ts',
+  'packages/planner/src/entry-points/formats.ts',
   'packages/statistics/src/fit/statistics.ts',
   'protocol/src/log/commands.ts',
   'protocol/src/log/state.ts',

@@ -6,7 +6,7 @@ import { reviewRequest } from '@scs/client/sql';
 import type { ShownUse } from '@scs/console/api';
 import type { VaultAccess, VaultView } from '@scs/console/owner';
 import type { Invocation } from '../shell/command.ts';
-import { reviewStudy } from '../study/review.ts';
+import { reviewStudy } from '../vault/study-review.ts';
 import { backupStanding } from '../vault/backup-standing.ts';
 import { vaultObjects } from '../vault/objects.ts';
 import { execInVault } from '../vault/exec.ts';

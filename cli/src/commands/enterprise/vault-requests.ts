@@ -14,7 +14,7 @@ import { confirm } from '../../shell/confirm.ts';
 import { formatOf, GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { lookupsOption } from '../../sql/lookups.ts';
 import { TODAY_OPTION, todayOption } from '../../sql/options.ts';
-import { reviewStudy, type StudyReview } from '../../study/review.ts';
+import { reviewStudy, type StudyReview } from '../../vault/study-review.ts';
 import { addressOf } from '../../vault/log/read-log.ts';
 import { asBlock, entryName, printEntry, studyEntry } from '../../vault/manifest/print-entry.ts';
 import { catalogueOfVault } from '../../vault/own-catalogue.ts';

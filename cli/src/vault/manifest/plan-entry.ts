@@ -7,7 +7,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { plannedForApproval, reviewRequest } from '@scs/client/sql';
 import { cohortContext, planCohort, planSteps, readStudy } from '@scs/client/study';
 import type { EntryPlan, EntryText } from '@scs/proto';
-import { studyForOwners } from '../../study/review.ts';
+import { studyForOwners } from '../study-review.ts';
 import { requestFacts } from '../request-lines.ts';
 import type { Fact } from '../template-facts.ts';
 

@@ -9,9 +9,9 @@ import { loadPostgres } from '@scs/client/postgres';
 import type { QuoteContext } from '@scs/client/sql';
 import { cohortContext, planCohort, planSteps, readStudy, studyToApprove, type PlannedStudy } from '@scs/client/study';
 import type { Invocation } from '../shell/command.ts';
-import { listRequests } from '../vault/requests.ts';
-import { releasedLines, type Fact } from '../vault/template-facts.ts';
-import { spentOfStudy } from '../vault/request-lines.ts';
+import { listRequests } from './requests.ts';
+import { releasedLines, type Fact } from './template-facts.ts';
+import { spentOfStudy } from './request-lines.ts';
 
 export interface StudyReview {
   readonly decision: Extract<Decision, { kind: 'study' }>;
