@@ -14,7 +14,7 @@ import type { TaskProof } from '../result/proof.ts';
 import { coverageOfRounds, outageWarning, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
 import { notesOn, type FitAnswer } from './answer.ts';
 import type { TrainingQuote } from './quote.ts';
-import { isSuppliedSince, storedWithGaps } from '../task/unsupplied.ts';
+import { isSuppliedSince, storedWithGaps } from '../result/unsupplied.ts';
 import { incompleteNotes, unconfirmedNotes } from '../result/notes.ts';
 
 const VAULT_LEFT = noteOf(

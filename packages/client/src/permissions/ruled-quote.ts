@@ -22,7 +22,7 @@ import type { Setting } from '../sql/asking/bounds/sum-bound.ts';
 import { domainObject, type QuoteContext } from '../sql/asking/quote-context.ts';
 import { inOneLine, ownRulesIn, type OwnRule } from './own-rules.ts';
 import { wholePlan } from './whole-plan.ts';
-import { supplyWarnings } from '../task/unsupplied.ts';
+import { supplyWarnings } from '../result/unsupplied.ts';
 
 const MILLION = 1_000_000;
 

@@ -10,7 +10,7 @@ import type { ResultFacts } from '../result/facts.ts';
 import { textField as sqlTextField } from '../sql/output/csv.ts';
 import { displayCount, displayMeasure, measureName, measureWords, type MeasureDisplay } from './measures.ts';
 import { clippingNote, vectorSums } from './vector.ts';
-import { unsuppliedCsv } from '../task/unsupplied.ts';
+import { unsuppliedCsv } from '../result/unsupplied.ts';
 
 const HEAD = 'cell,measure,unit,value,low,high,suppressed,vaults_answered,vaults_total,missing_vaults,note';
 

@@ -1,7 +1,7 @@
 /** A fit's coefficients or curves as CSV. Each row says whether the fit can be trusted. */
 import { textField } from '../../sql/output/csv.ts';
 import type { FitAnswer } from '../answer.ts';
-import { unsuppliedCsv } from '../../task/unsupplied.ts';
+import { unsuppliedCsv } from '../../result/unsupplied.ts';
 
 const fieldOf = (value: string | number | boolean | null | undefined): string => {
   if (typeof value === 'number') return Number.isFinite(value) ? String(value) : '';

@@ -32,7 +32,7 @@ import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-t
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
-import { isSuppliedSince, storedWithGaps } from '../../task/unsupplied.ts';
+import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
 
 interface Waiting extends Pick<WaitOptions, 'onProgress'> {
   readonly kube: KubeAccess;

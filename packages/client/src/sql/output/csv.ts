@@ -7,7 +7,7 @@ import { withoutFormulas } from '@scs/runtime';
 import { boundPhrase } from './bounds.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
 import { distinctNames, figuresOf, plainText, shownRows } from './values.ts';
-import { unsuppliedCsv } from '../../task/unsupplied.ts';
+import { unsuppliedCsv } from '../../result/unsupplied.ts';
 
 /** Texts come from other people, and a spreadsheet runs one that looks like a formula. */
 export const textField = (text: string): string => {

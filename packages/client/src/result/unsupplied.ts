@@ -1,8 +1,8 @@
 /** Compares the columns that an answer lacked with those that the Vaults supply now (rule S1). */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { mergedUnsupplied, unsuppliedText, type Coverage } from '@scs/protocol/task';
-import type { AskedVault } from './vault-availability.ts';
-import { aboutLacking } from '../result/notes.ts';
+import type { AskedVault } from '../task/vault-availability.ts';
+import { aboutLacking } from './notes.ts';
 
 type Lacking = Pick<Coverage, 'unsupplied'> | undefined;
 
