@@ -1,5 +1,7 @@
 /** A file as SQL reads it. */
-import type { FileColumn, FileFormat, ImportNote } from '../index.ts';
+import type { FileColumn } from '../fields.ts';
+import type { FileFormat } from '../formats/text.ts';
+import type { ImportNote } from '../import-note.ts';
 
 export interface TableColumn extends FileColumn {
   readonly sql: string;

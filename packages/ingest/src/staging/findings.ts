@@ -10,10 +10,9 @@ import {
   NEGLIGIBLE,
   precisionFinding,
   type Finding,
-  type ImportAttribute,
   type Tally,
-  type ValueLimit,
-} from '../index.ts';
+} from '../findings.ts';
+import type { ImportAttribute, ValueLimit } from '../attributes.ts';
 import type { Sql } from './database/sql.ts';
 import { MAX_NARROW_FIELDS } from './cells/batches.ts';
 import { preciseColumn } from './cells/checked.ts';

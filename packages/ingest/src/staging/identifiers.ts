@@ -7,14 +7,14 @@ import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
   formerIdentifier,
   MAX_SHARING_SUBJECTS,
-  normalizeName,
   placeholderDigests,
   readIdentifier,
-  RowError,
   sharedIdentifierFault,
   type IdentifierReading,
-  type ImportField,
-} from '../index.ts';
+} from '../identifiers.ts';
+import { normalizeName } from '../spelling.ts';
+import { RowError } from '../import-error.ts';
+import type { ImportField } from '../fields.ts';
 import type { Sql } from './database/sql.ts';
 import { isPlainPhoneSql, needsNormalizingSql } from './name-sql.ts';
 import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './columns.ts';

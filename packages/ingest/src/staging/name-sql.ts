@@ -1,6 +1,7 @@
 /** Normalizes subjects' names in SQL. */
 import { quoteLiteral } from '@scs/protocol/core';
-import { FORMULA, plainPhonePatterns, SPACES } from '../index.ts';
+import { FORMULA, SPACES } from '../spelling.ts';
+import { plainPhonePatterns } from '../phone-numbers.ts';
 
 const trimmed = (text: string): string => `trim(${text}, ${quoteLiteral(SPACES)})`;
 /** The SQL equivalent of `normalizeName`. */

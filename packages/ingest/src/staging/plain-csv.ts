@@ -5,7 +5,8 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { open } from 'node:fs/promises';
-import { escapeForRegex, type CsvLayout, type FileRows } from '../index.ts';
+import { escapeForRegex, type CsvLayout } from '../formats/csv.ts';
+import type { FileRows } from '../formats/rows.ts';
 
 /**
  * Strings of this size stay in the young generation, which is cheap to collect. A file with a

@@ -4,22 +4,14 @@
  */
 import { quoteLiteral } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
-import {
-  absentNotes,
-  columnNotes,
-  currencyColumns,
-  deletionNote,
-  describeExpected,
-  formatColumnNames,
-  ImportError,
-  importNote,
-  isDeletionName,
-  matchColumns,
-  unreadColumns,
-  type Finding,
-  type ImportNote,
-  type RejectedRows,
-} from '../index.ts';
+import { absentNotes, columnNotes, deletionNote } from '../notes.ts';
+import { currencyColumns } from '../remarks.ts';
+import { describeExpected, formatColumnNames, matchColumns, unreadColumns } from '../fields.ts';
+import { ImportError } from '../import-error.ts';
+import { importNote, type ImportNote } from '../import-note.ts';
+import { isDeletionName } from '../column-names.ts';
+import type { Finding } from '../findings.ts';
+import type { RejectedRows } from '../check.ts';
 import type { Sql } from './database/sql.ts';
 import { changeLogNotes } from './cells/change-log.ts';
 import { check } from './cells/checked.ts';

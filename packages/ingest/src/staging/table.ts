@@ -4,28 +4,17 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
-import {
-  bytesReading,
-  CONTROL_CHARACTER,
-  foldColumnName,
-  ImportError,
-  inspectParquet,
-  INSTANT_TYPE,
-  LOGGED,
-  MAX_ROW_LENGTH,
-  partitionsOf,
-  RowError,
-  SAMPLE_ROWS,
-  textRows,
-  unreadableFileError,
-  wantedColumns,
-  type FileColumn,
-  type FileFormat,
-  type FileRows,
-  type FirstRows,
-  type ImportField,
-  type Progress,
-} from '../index.ts';
+import { bytesReading, CONTROL_CHARACTER, inspectParquet } from '../formats/parquet.ts';
+import { foldColumnName } from '../column-names.ts';
+import { ImportError, RowError } from '../import-error.ts';
+import { INSTANT_TYPE, partitionsOf, wantedColumns, type FileColumn, type ImportField } from '../fields.ts';
+import { LOGGED, type Progress } from '../progress.ts';
+import { MAX_ROW_LENGTH } from '../formats/csv.ts';
+import { SAMPLE_ROWS } from '../check.ts';
+import { textRows } from '../formats/text-rows.ts';
+import { unreadableFileError, type FileFormat } from '../formats/text.ts';
+import type { FileRows } from '../formats/rows.ts';
+import type { FirstRows } from '../guess/profile.ts';
 import { storageFullError, StoreError } from './database/store-error.ts';
 import type { Row, Sql } from './database/sql.ts';
 import { withComputed, type Computing } from './computed/columns.ts';

@@ -4,16 +4,14 @@ import {
   COMPACT_DAY,
   COUNT,
   formsOf,
-  INSTANT_TYPE,
   ISO_TIME,
-  isTime,
   NUMERIC_DATE_FORMATS,
   NUMERIC_OFFSET,
   OFFSET_AT_END,
   offsetPatterns,
   withoutOffset,
-  type ImportField,
-} from '../index.ts';
+} from '../spelling.ts';
+import { INSTANT_TYPE, isTime, type ImportField } from '../fields.ts';
 
 /** Most times are as 2024-03-01 21:30:00, which has no room for an offset. */
 const isPlainSql = (text: string): string => `${text} LIKE '_____________:__:__'`;

@@ -1,5 +1,7 @@
 /** Counts the cells of text that were tidied, or that mark a missing value. */
-import { cellNote, INTEGER_AS_FLOAT, type CellNote, type ImportNote } from '../../index.ts';
+import { cellNote, type CellNote } from '../../notes.ts';
+import { INTEGER_AS_FLOAT } from '../../spelling.ts';
+import type { ImportNote } from '../../import-note.ts';
 import { among, regexMatchSql, type ExpectedField } from '../columns.ts';
 
 const BITS = { respelled: 1, marked: 2, doubtful: 4, floated: 8, empty: 16 };

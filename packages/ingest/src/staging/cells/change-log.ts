@@ -1,5 +1,8 @@
 /** Recognises a file of changes (change data capture), whose rows are not the table's rows. */
-import { importNote, problemOf, toYamlFlow, wordsOf, type ImportNote } from '../../index.ts';
+import { importNote, type ImportNote } from '../../import-note.ts';
+import { problemOf } from '../../fields.ts';
+import { toYamlFlow } from '../../guess/settings.ts';
+import { wordsOf } from '../../column-names.ts';
 import type { Sql } from '../database/sql.ts';
 import type { FileTable } from '../table.ts';
 

@@ -1,6 +1,8 @@
 /** One pass over a file, which parses and checks every cell. */
 import { distinctNotes, quoteIdentifier } from '@scs/protocol/core';
-import { filteredNote, importNote, NOT_MISSING, type CellProblem } from '../../index.ts';
+import { filteredNote } from '../../notes.ts';
+import { importNote } from '../../import-note.ts';
+import { NOT_MISSING, type CellProblem } from '../../fields.ts';
 import type { Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { among, asText, cellOf, readField, type ExpectedField } from '../columns.ts';

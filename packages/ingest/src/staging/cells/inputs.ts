@@ -1,7 +1,8 @@
 /** SQL that takes a field's cell from its column, tidies it, and filters rows by it. */
 import { quoteLiteral } from '@scs/protocol/core';
 import { Mapping } from '@scs/protocol/resources';
-import { fieldsOf, isFloat, lacksDecimalMark, matchColumns, typeFor, withDecimalMark } from '../../index.ts';
+import { fieldsOf, isFloat, matchColumns, typeFor } from '../../fields.ts';
+import { lacksDecimalMark, withDecimalMark } from '../../remarks.ts';
 import type { Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { among, asText, inUtcSql, meantSql, type ExpectedField } from '../columns.ts';

@@ -1,7 +1,8 @@
 /** The checks of columns with `nullable: false`. They read the parsed values of a whole row. */
 import { scaledNumber } from '@scs/protocol/catalogue';
 import { quoteLiteral } from '@scs/protocol/core';
-import type { CellProblem, ImportAttribute } from '../../index.ts';
+import type { CellProblem } from '../../fields.ts';
+import type { ImportAttribute } from '../../attributes.ts';
 import type { ExpectedField } from '../columns.ts';
 import { deletedSql } from './inputs.ts';
 

@@ -2,7 +2,8 @@
  * Most cells have the plainest spelling of their type, such as 42, 4.99 or 2024-03-01. Such a cell
  * is parsed once, and skips the checks of `columns.ts`, each of which would parse it again.
  */
-import { dayMarkers, isAmount, type ImportField } from '../../index.ts';
+import { dayMarkers, isAmount } from '../../spelling.ts';
+import type { ImportField } from '../../fields.ts';
 import { cellOf, plainDecimalSql, regexMatchSql } from '../columns.ts';
 
 /** With three places, an amount such as 1.250 could have a mark between its thousands. */

@@ -1,18 +1,10 @@
 /** Finds values that map but may not mean what is stored, in the pass that checks the cells. */
 import { quoteLiteral } from '@scs/protocol/core';
-import {
-  cellNote,
-  currenciesNote,
-  INSTANT_TYPE,
-  isAmount,
-  isTime,
-  PLACEHOLDER_DAYS,
-  TIME_OF_DAY,
-  unmovedInstants,
-  type CellNote,
-  type ImportField,
-  type ImportNote,
-} from '../../index.ts';
+import { cellNote, currenciesNote, type CellNote } from '../../notes.ts';
+import { INSTANT_TYPE, isTime, type ImportField } from '../../fields.ts';
+import { isAmount, PLACEHOLDER_DAYS, TIME_OF_DAY } from '../../spelling.ts';
+import { unmovedInstants } from '../../remarks.ts';
+import type { ImportNote } from '../../import-note.ts';
 import { cellOf, currencySql, isInexactSql } from '../columns.ts';
 
 export interface Remark {

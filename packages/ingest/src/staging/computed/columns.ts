@@ -1,18 +1,10 @@
 /** Adds a mapping's computed columns to a file's table. Later steps read them as any other. */
 import { quoteLiteral } from '@scs/protocol/core';
-import {
-  columnFinder,
-  DOUBTFUL_MARKERS,
-  formatColumnNames,
-  ImportError,
-  INSTANT_TYPE,
-  isFloat,
-  MARKERS,
-  normalizeName,
-  problemOf,
-  type MappedAttribute,
-  type MappingPreset,
-} from '../../index.ts';
+import { columnFinder } from '../../column-names.ts';
+import { DOUBTFUL_MARKERS, MARKERS, normalizeName } from '../../spelling.ts';
+import { formatColumnNames, INSTANT_TYPE, isFloat, problemOf } from '../../fields.ts';
+import { ImportError } from '../../import-error.ts';
+import type { MappedAttribute, MappingPreset } from '../../guess/settings.ts';
 import type { Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { among, asText, inUtcSql, regexMatchSql } from '../columns.ts';

@@ -3,8 +3,9 @@
  * allow-list: a tree with any other node, such as a subquery or a window, is refused.
  */
 import * as z from 'zod';
-import { foldColumnName, ImportError } from '../../index.ts';
 import type { Mapping } from '@scs/protocol/resources';
+import { foldColumnName } from '../../column-names.ts';
+import { ImportError } from '../../import-error.ts';
 import type { Sql } from '../database/sql.ts';
 
 export type ComputedColumn = NonNullable<Mapping['computed']>[number];

@@ -6,7 +6,7 @@
  * converted to the kind that its place needs, so one expression serves all formats.
  */
 import { quoteLiteral } from '@scs/protocol/core';
-import { hasFractions, isInteger, isTime } from '../../index.ts';
+import { hasFractions, isInteger, isTime } from '../../fields.ts';
 import type { Expression } from './syntax.ts';
 
 type Kind = 'text' | 'number' | 'time' | 'interval' | 'other';

@@ -1,7 +1,8 @@
 /** The columns of a file of consents (rule C4). */
 import { quoteLiteral } from '@scs/protocol/core';
 import { consentKinds } from '@scs/protocol/resources';
-import { EARLIEST_TIME, INSTANT_TYPE, REAL_TIME_EXPECTED } from '../../index.ts';
+import { EARLIEST_TIME, REAL_TIME_EXPECTED } from '../../consent-mapping.ts';
+import { INSTANT_TYPE } from '../../fields.ts';
 import { cellOf, regexMatchSql, type CellCheck, type ExpectedField, type FieldReader } from '../columns.ts';
 import { instantSql, type UtcOffsetRange } from './local-time.ts';
 

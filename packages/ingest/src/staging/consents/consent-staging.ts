@@ -1,6 +1,6 @@
 /** A file of consents is staged by its mapping, or else has the four plain columns. */
 import type { ConsentMapping } from '@scs/protocol/resources';
-import { consentFieldsOf } from '../../index.ts';
+import { consentFieldsOf } from '../../consent-mapping.ts';
 import type { Sql } from '../database/sql.ts';
 import type { FileTable } from '../file-table.ts';
 import { localOffsets } from './local-time.ts';

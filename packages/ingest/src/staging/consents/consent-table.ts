@@ -15,9 +15,6 @@ import {
   consentNotes,
   EARLIEST_TIME,
   EMPTY_CELLS,
-  INSTANT_TYPE,
-  isTime,
-  matchColumns,
   NO_END,
   STATE_EXPECTED,
   statesOf,
@@ -27,7 +24,8 @@ import {
   usageReadings,
   ZONE_EXPECTED,
   type UsageReading,
-} from '../../index.ts';
+} from '../../consent-mapping.ts';
+import { INSTANT_TYPE, isTime, matchColumns } from '../../fields.ts';
 import type { Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { asText, inUtcSql, regexMatchSql } from '../columns.ts';

@@ -4,7 +4,8 @@
  * later one. This applies to times that a clock change repeats or skips, and to dates without a
  * time.
  */
-import { ImportError, zoneOffsets } from '../../index.ts';
+import { ImportError } from '../../import-error.ts';
+import { zoneOffsets } from '../../times.ts';
 
 const DAY = 86_400_000;
 const STEP = 7 * DAY;

@@ -1,7 +1,11 @@
 /** Selects a source's data files from a folder. */
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import { formatColumnNames, ImportError, LOGGED, printable, type FileFormat, type Progress } from '../../index.ts';
+import { formatColumnNames } from '../../fields.ts';
+import { ImportError } from '../../import-error.ts';
+import { LOGGED, type Progress } from '../../progress.ts';
+import { printable } from '../../findings.ts';
+import type { FileFormat } from '../../formats/text.ts';
 import { parseLog } from './log-text.ts';
 
 const ENDINGS = {

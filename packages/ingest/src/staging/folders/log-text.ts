@@ -1,6 +1,6 @@
 /** The small files in which tables and jobs keep their logs. They are read into memory. */
 import { gunzipSync } from 'node:zlib';
-import { ImportError } from '../../index.ts';
+import { ImportError } from '../../import-error.ts';
 
 export const MAX_LOG_BYTES = 64 * 1024 ** 2;
 const unreadable = (name: string): ImportError =>

@@ -2,7 +2,7 @@
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { quoteIdentifier } from '@scs/protocol/core';
 import { linkedField, type LinkPath } from '@scs/protocol/sql';
-import { ImportError } from '../../index.ts';
+import { ImportError } from '../../import-error.ts';
 import type { Sql } from '../database/sql.ts';
 
 export const fieldsSql = (fields: readonly string[], alias?: string): string[] =>

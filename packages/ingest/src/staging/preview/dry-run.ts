@@ -1,18 +1,12 @@
 /** `import --check`, in a Vault or the plugin: stages a file as an import would, and drops it. */
 import { storedTables } from '@scs/protocol/catalogue';
 import type { ConsentMapping, Mapping } from '@scs/protocol/resources';
-import {
-  checkConsentFile,
-  checkFile,
-  hasOneRowPerSubject,
-  SHOWN_RECORDS,
-  type ConsentTrial,
-  type DryRunResult,
-  type FileCheck,
-  type MappingPreset,
-  type Progress,
-  type ProposalTarget,
-} from '../../index.ts';
+import { checkConsentFile, type ConsentTrial } from '../../consent-check.ts';
+import { checkFile, SHOWN_RECORDS, type DryRunResult, type FileCheck } from '../../check.ts';
+import { hasOneRowPerSubject } from '../../attributes.ts';
+import type { MappingPreset } from '../../guess/settings.ts';
+import type { Progress } from '../../progress.ts';
+import type { ProposalTarget } from '../../propose.ts';
 import type { Sql } from '../database/sql.ts';
 import { assertMatchLimits, assertUniqueKey } from '../links/link-sql.ts';
 import { consentStaging, type ConsentReading } from '../consents/consent-staging.ts';

@@ -1,14 +1,9 @@
 /** Gathers the evidence from which a file's mapping is proposed. */
 import { noteOf } from '@scs/protocol/core';
-import {
-  normalizeName,
-  problemOf,
-  propose,
-  secondHeaderProblem,
-  unreadColumns,
-  type MappingProposal,
-  type ProposalTarget,
-} from '../../index.ts';
+import { normalizeName } from '../../spelling.ts';
+import { problemOf, unreadColumns } from '../../fields.ts';
+import { propose, type MappingProposal, type ProposalTarget } from '../../propose.ts';
+import { secondHeaderProblem } from '../../guess/header.ts';
 import type { Sql } from '../database/sql.ts';
 import { keptRows } from '../cells/inputs.ts';
 import { firstRows, withFormatErrors } from '../table.ts';

@@ -1,18 +1,12 @@
 /** Copies a sample of a table's files into DuckDB, and summarizes each column of it. */
 import { quoteLiteral } from '@scs/protocol/core';
-import {
-  columnFinder,
-  examplesOf,
-  habitsOf,
-  INSTANT_TYPE,
-  MARKERS,
-  normalizeName,
-  type Habits,
-  type MappedAttribute,
-  type MappingPreset,
-  type Profile,
-} from '../../index.ts';
 import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
+import { columnFinder } from '../../column-names.ts';
+import { examplesOf, type Profile } from '../../guess/profile.ts';
+import { habitsOf, type Habits } from '../../guess/readings.ts';
+import { INSTANT_TYPE } from '../../fields.ts';
+import { MARKERS, normalizeName } from '../../spelling.ts';
+import type { MappedAttribute, MappingPreset } from '../../guess/settings.ts';
 import type { Row, Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { asText, meantSql } from '../columns.ts';

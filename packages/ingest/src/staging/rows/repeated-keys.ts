@@ -1,6 +1,6 @@
 /** Finds the rows of one file that share a key. */
-import type { DryRunResult } from '../../index.ts';
 import type { Mapping } from '@scs/protocol/resources';
+import type { DryRunResult } from '../../check.ts';
 import { deletedSql } from '../cells/inputs.ts';
 import { attributesOf, wholeKeySql } from './staged-rows.ts';
 import type { StagedFile } from '../stage.ts';

@@ -1,6 +1,6 @@
 /** Tells the owner how much of a table lies beyond its `maxRows`. No row is dropped for it. */
 import { domainNamed, type Catalogue } from '@scs/protocol/catalogue';
-import { importNote, type ImportNote } from '../../index.ts';
+import { importNote, type ImportNote } from '../../import-note.ts';
 import type { Sql } from '../database/sql.ts';
 
 /** `rows` is the SQL of the records that have a person. */

@@ -1,6 +1,6 @@
 /** The SQL of the staged rows, and of their subjects and keys. */
 import { quoteIdentifier } from '@scs/protocol/core';
-import { isAttribute } from '../../index.ts';
+import { isAttribute } from '../../fields.ts';
 import { originalColumn } from '../cells/checked.ts';
 import type { StagedFile } from '../stage.ts';
 import { KEY_SEPARATOR, keyTextSql } from '../links/key-text.ts';
