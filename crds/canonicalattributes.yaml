@@ -346,3 +346,5 @@ spec:
                   type: string
                   maxLength: 64
                   pattern: ^[0-9a-f]{64}$
+              default:
+                observedGeneration: 0

@@ -372,3 +372,5 @@ spec:
                     - head
                     - votes
                   description: The masters' certified entry of the challenge.
+              default:
+                observedGeneration: 0

@@ -600,3 +600,5 @@ spec:
                       - spent
                       - actorShare
                       - actors
+              default:
+                observedGeneration: 0

@@ -279,3 +279,5 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                   format: int64
+              default:
+                observedGeneration: 0

@@ -357,3 +357,11 @@ spec:
                 - tally
                 - votes
                 - uncounted
+              default:
+                observedGeneration: 0
+                state: open
+                message: the masters have not looked at it yet
+                difference: []
+                tally: not counted yet
+                votes: []
+                uncounted: []

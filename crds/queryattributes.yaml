@@ -448,3 +448,5 @@ spec:
                   type: string
                   maxLength: 64
                   pattern: ^[0-9a-f]{64}$
+              default:
+                observedGeneration: 0

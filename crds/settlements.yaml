@@ -292,3 +292,5 @@ spec:
                   description: Ledger version of that transaction.
                   type: string
                   maxLength: 20
+              default:
+                observedGeneration: 0

@@ -310,6 +310,8 @@ spec:
                     - siblings
                     - head
                     - votes
+              default:
+                observedGeneration: 0
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 63
               message: "metadata.name can have 63 characters at most: names of other objects are made of it"

@@ -75,6 +75,11 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since creation.
+        - name: Message
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+          description: What it waits for, why it failed, or how to get its result.
+          priority: 1
       selectableFields:
         - jsonPath: .spec.class
         - jsonPath: .spec.submitter
@@ -353,8 +358,8 @@ spec:
                       maxLength: 8
                       pattern: ^0[.][0-9]{1,6}$
                     models:
-                      description: Path of each fitted model that spec.sql names in score(NAME). Only kubectl symphony reads files, relative
-                        to the manifest.
+                      description: Path of each fitted model that spec.sql names in score(NAME). It is relative to the manifest. For the
+                        signer, run kubectl symphony inline.
                       type: object
                       additionalProperties:
                         type: string
@@ -647,7 +652,8 @@ spec:
                             - parameters
                           description: kubectl symphony submit fills it in where the manifest has `file`.
                         file:
-                          description: Path of the trained model, in place of model. Only kubectl symphony reads files, relative to the manifest.
+                          description: Path of the trained model, in place of model. It is relative to the manifest. For the signer, run kubectl
+                            symphony inline.
                           type: string
                           minLength: 1
                           maxLength: 1024
@@ -704,8 +710,8 @@ spec:
                           maximum: 100000
                           format: int64
                         file:
-                          description: Path of the WebAssembly module, in place of spec.module. Only kubectl symphony reads files, relative to the
-                            manifest.
+                          description: Path of the WebAssembly module, in place of spec.module. It is relative to the manifest. For the signer,
+                            run kubectl symphony inline.
                           type: string
                           minLength: 1
                           maxLength: 1024
@@ -1072,8 +1078,8 @@ spec:
                           maximum: 100000
                           format: int64
                         file:
-                          description: Path of the WebAssembly module, in place of spec.module. Only kubectl symphony reads files, relative to the
-                            manifest.
+                          description: Path of the WebAssembly module, in place of spec.module. It is relative to the manifest. For the signer,
+                            run kubectl symphony inline.
                           type: string
                           minLength: 1
                           maxLength: 1024
@@ -1520,6 +1526,11 @@ spec:
                         type: string
                         maxLength: 32
                         description: Where its part stands.
+                      releasedAt:
+                        description: When it released its output, in log time. The proof does not cover this.
+                        type: string
+                        maxLength: 40
+                        format: date-time
                       reason:
                         description: Why it refused, as a stable PascalCase code.
                         type: string
@@ -1786,7 +1797,8 @@ spec:
                   description: True once the record has moved into the masters' archive (T9). The result stays.
                   type: boolean
                 conditions:
-                  description: Conditions by type.
+                  description: "Ready: the result is there. Reconciling: it waits. Stalled: it has failed. A signed Task also has one for
+                    each step."
                   maxItems: 16
                   type: array
                   items:
@@ -1923,6 +1935,15 @@ spec:
                     - siblings
                     - head
                     - votes
+              default:
+                observedGeneration: 0
+                conditions:
+                  - type: Ready
+                    status: Unknown
+                    reason: NotObserved
+                    message: No controller has seen this Task yet. If it is unsigned, install the chart scs-signer, or delete it and run
+                      kubectl symphony submit -f FILE. If it is signed, run kubectl symphony doctor.
+                    lastTransitionTime: 1970-01-01T00:00:00Z
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 63
               message: "metadata.name can have 63 characters at most: names of other objects are made of it"

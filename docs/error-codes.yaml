@@ -33,6 +33,13 @@ topics:
       Resolving:
         cause: The task is admitted, and the masters make its plan next.
         fix: If it stays here, see whether two of three masters are ready (`kubectl -n scs get pods`).
+      NotObserved:
+        cause: No controller has written the Task's status yet. The masters leave an unsigned Task to the signer.
+        fix: |-
+          For an unsigned Task, install the chart `scs-signer`. Or delete the Task, and run
+          `kubectl symphony submit -f FILE`.
+
+          For a signed Task, run `kubectl symphony doctor`. Its namespace must be among the masters' `submitterNamespaces`.
       WaitingForMasters:
         cause: The masters have seen the Task, and have not decided on it yet.
         fix: If it stays here, run `kubectl symphony masters`.
@@ -90,6 +97,9 @@ topics:
   - topic: A Task waits
     about: These are reasons of a live task's conditions.
     codes:
+      Verified:
+        cause: The Task is ready. The message says whether its result is final, or waits for settlement.
+        fix: Open it with `kubectl symphony result task/NAME`.
       Pending:
         cause: An earlier step comes first.
         fix: Look at the condition before this one.
@@ -206,7 +216,9 @@ topics:
         fix: Sign again. If a Vault refuses a new signature too, its owner checks the clock of its node.
       NonceReused:
         cause: Each signature serves once.
-        fix: Sign again. Don't create a deleted Task again from the same signed manifest.
+        fix: |-
+          Sign again. If you have restored the Task and its ConfigMap from a backup, `kubectl symphony result` still
+          opens its result.
       ActorUnknown:
         cause: |-
           Nobody is registered at `spec.submitter`, or for a Vault at `spec.enterprise`.
@@ -847,6 +859,13 @@ topics:
       AnswerMalformed:
         cause: The plugin can't read the API server's answer.
         fix: Upgrade the plugin to the group's release.
+      TaskUnsigned:
+        cause: |-
+          The command needs a signed Task. This one is unsigned, and it has no answer yet, or its signed Task is deleted
+          or in another cluster.
+        fix: |-
+          Wait with `kubectl symphony status task/NAME --watch`. Then read the Secret `NAME-result`, or give the signed
+          Task that the message names.
       TaskMalformed:
         cause: The object is not a Task that this plugin can read.
         fix: Check the file, or upgrade the plugin.

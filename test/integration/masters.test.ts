@@ -67,6 +67,12 @@ const holds = (text: string | undefined): string | undefined => {
 
 describe('one query', () => {
   test('T2, N1: goes through every state to completed although its proposer stops on the way; status, events, result and proof are there', async () => {
+    await group.admin.create<TaskObject>({
+      apiVersion: API_VERSION,
+      kind: 'Task',
+      metadata: { name: 'unsigned', namespace: 'roastery' },
+      spec: aTask().spec(),
+    });
     await submit(aTask().named('coffee'));
     await untilState('coffee', 'awaiting_settlement');
     const gone = await until('a primary', () => group.holder());
@@ -86,6 +92,11 @@ describe('one query', () => {
     expect(
       ['Accepted', 'Resolved', 'Dispatched', 'Verified', 'Completed'].map((type) => condition(task, type)?.status),
     ).toEqual(Array.from({ length: 5 }, () => 'True'));
+    expect(condition(task, 'Ready')).toMatchObject({ status: 'True', reason: 'Verified' });
+    expect(task.status?.vaults?.filter(({ releasedAt }) => releasedAt)).toHaveLength(3);
+    // The masters have left the unsigned Task beside it to the signer.
+    expect((await read('unsigned'))?.status).toMatchObject({ observedGeneration: 0 });
+    await group.admin.delete({ kind: scpKind('Task'), namespace: 'roastery', name: 'unsigned' });
     expect(condition(task, 'AwaitingSettlement')).toMatchObject({ status: 'False', reason: 'Settled' });
     expect(task.status?.fee).toMatchObject({ maximum: '10', locked: '0' });
     expect(task.status?.settlement?.transaction).toMatch(/^0x/);

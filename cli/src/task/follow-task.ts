@@ -3,7 +3,7 @@ import type { Task } from '@scs/protocol/resources';
 import { coverageWarning } from '@scs/protocol/task';
 import { sleep } from '@scs/runtime';
 import { relayedError, ScsError } from '@scs/client/core';
-import { approvalError, waitsForOwners } from '@scs/client/tasks';
+import { approvalError, waitsForOwners, type UnsignedTask } from '@scs/client/tasks';
 import { coverageOfStatus } from '@scs/client/status';
 import type { Invocation } from '../shell/command.ts';
 
@@ -52,6 +52,24 @@ export const followTaskToEnd = async (invocation: Invocation, read: () => Promis
       return;
     }
     await sleep(POLL_MS, invocation.signal);
+  }
+  throw new ScsError('Interrupted', 'Stopped watching; the task goes on.');
+};
+
+/** Prints each message of the signer once. Throws ScsError unless the task gets its answer. */
+export const followUnsignedTask = async (
+  { out, signal }: Invocation,
+  read: () => Promise<Task | UnsignedTask>,
+): Promise<void> => {
+  let shown = '';
+  while (!signal.aborted) {
+    const task = await read();
+    if ('spec' in task) throw new ScsError('NotFound', 'Somebody replaced the task with a signed one.');
+    if (task.state === 'stalled') throw relayedError(task.reason, task.message);
+    if (task.message !== shown) out(task.message);
+    if (task.state === 'answered') return;
+    shown = task.message;
+    await sleep(POLL_MS, signal);
   }
   throw new ScsError('Interrupted', 'Stopped watching; the task goes on.');
 };

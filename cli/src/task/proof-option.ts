@@ -1,7 +1,7 @@
 /** How `result` and `verify` are told which task to read. */
 import { UsageError } from '@scs/client/core';
-import { connect, taskName } from '@scs/client/cluster';
-import { decodeSavedResult, readProof, readSavedResult, type TaskProof } from '@scs/client/tasks';
+import { taskName } from '@scs/client/cluster';
+import { decodeSavedResult, findProof, readSavedResult, type TaskProof } from '@scs/client/tasks';
 import type { Invocation, Options } from '../shell/command.ts';
 
 export const SAVED_OPTION = {
@@ -21,7 +21,7 @@ export const proofLoader = (invocation: Invocation<'file'>): (() => Promise<Task
   const [word] = invocation.positionals;
   if (file === undefined) {
     const name = taskName(word);
-    return () => readProof(connect(invocation), name, invocation.signal);
+    return () => findProof(invocation, name);
   }
   if (word !== undefined) throw new UsageError('Give task/NAME or --file, not both.');
   return async () => decodeSavedResult(await readSavedResult(file));

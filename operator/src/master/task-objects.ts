@@ -27,6 +27,9 @@ export interface ObservedTask {
   readonly user: string;
 }
 
+/** Only the signer may write such a Task's status, even if an older master has rejected it. */
+export const isLeftToSigner = ({ spec }: TaskObject): boolean => spec !== undefined && isUnsigned(spec);
+
 /** An older master cannot parse a block with one of these fields, even to reject the task (X4). */
 const FEATURE_OF_FIELD = [
   ['compute', 'allTaskClasses'],
@@ -131,13 +134,13 @@ export class TaskObjects {
     this.#cluster = cluster;
     const handleChange = (change: Change<TaskObject>): void => {
       const { uid } = change.object.metadata;
-      // It is the signer's, unless an older master has put it into the log.
-      if (change.object.spec && isUnsigned(change.object.spec) && !isAdmitted(uid ?? '')) return;
+      if (isLeftToSigner(change.object)) return;
       if (uid !== undefined && change.type === 'deleted') this.#byUid.delete(uid);
       else if (uid !== undefined) this.#byUid.set(uid, change.object);
       onChange(change);
     };
-    const keep = (object: TaskObject): TaskObject => compactIfFinished(object, isAdmitted(object.metadata.uid ?? ''));
+    const keep = (object: TaskObject): TaskObject =>
+      isLeftToSigner(object) ? object : compactIfFinished(object, isAdmitted(object.metadata.uid ?? ''));
     const shared = {
       cluster,
       kind: scpKind('Task'),

@@ -52,7 +52,7 @@ const isOf = (step: Step, { metadata, spec }: Task): boolean =>
 
 /** Returns undefined if the step's Task is missing, or if another Task has its name. */
 export const findSigned = async ({ kube }: Group, step: Step): Promise<Task | undefined> => {
-  const task = await kube.task(step.name).catch(ignoring('NotFound', 'TaskMalformed'));
+  const task = await kube.task(step.name).catch(ignoring('NotFound', 'TaskMalformed', 'TaskUnsigned'));
   return task && isOf(step, task) ? task : undefined;
 };
 

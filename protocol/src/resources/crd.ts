@@ -80,6 +80,8 @@ function annotate(root: Schema, definition: Definition): void {
 export function rootSchema(definition: Definition): Schema {
   const spec = schemaOf(definition.spec, 'spec');
   const status = schemaOf(definition.status, 'status');
+  // The usual -1 would fail the schemas of released clients. A generation begins at 1.
+  if (definition.initialStatus !== 'none') status['default'] = { observedGeneration: 0, ...definition.initialStatus };
   const root: Schema = {
     type: 'object',
     description: definition.description,

@@ -22,6 +22,11 @@ export interface Definition {
   readonly description: string;
   readonly spec: z.ZodObject;
   readonly status: z.ZodObject;
+  /**
+   * Until its controller writes a status, an object shows `observedGeneration: 0` and these fields.
+   * Helm and Flux take an object without a status for healthy. With `none` it has no status.
+   */
+  readonly initialStatus?: Readonly<Record<string, unknown>> | 'none';
   readonly columns: readonly Column[];
   readonly selectable: readonly string[];
   /**

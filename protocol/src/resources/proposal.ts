@@ -72,6 +72,14 @@ export const proposalDefinition: Definition = {
     'A change for the whole group. It holds from the next epoch on once two of the three masters have voted for it (G5).',
   spec: ProposalSpec,
   status: ProposalStatus,
+  initialStatus: {
+    state: 'open',
+    message: 'the masters have not looked at it yet',
+    difference: [],
+    tally: 'not counted yet',
+    votes: [],
+    uncounted: [],
+  },
   columns: [
     { name: 'Kind', jsonPath: '.spec.change.kind', description: 'Kind of change.' },
     { name: 'State', jsonPath: '.status.state', description: 'Where it stands.' },

@@ -16,7 +16,7 @@ const inPlaceOf = <S extends z.ZodType>(field: z.ZodType, schema: S) =>
   schema.optional().describe(field.description ?? '');
 
 const Path = z.string().min(1).max(1024);
-const READ_LOCALLY = 'Only kubectl symphony reads files, relative to the manifest.';
+const READ_LOCALLY = 'It is relative to the manifest. For the signer, run kubectl symphony inline.';
 const moduleFields = {
   digest: Program.shape.digest.optional(),
   file: Path.optional().describe(`Path of the WebAssembly module, in place of spec.module. ${READ_LOCALLY}`),

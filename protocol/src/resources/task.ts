@@ -218,6 +218,9 @@ export const TaskStatus = z.object({
       z.object({
         vault: z.string().max(128).describe('Namespace and name of the Vault.'),
         state: z.string().max(32).describe('Where its part stands.'),
+        releasedAt: Timestamp.optional().describe(
+          'When it released its output, in log time. The proof does not cover this.',
+        ),
         reason: z.string().max(64).optional().describe('Why it refused, as a stable PascalCase code.'),
         message: z.string().max(1024).optional().describe('The change that is needed.'),
       }),
@@ -304,7 +307,13 @@ export const TaskStatus = z.object({
     .boolean()
     .optional()
     .describe("True once the record has moved into the masters' archive (T9). The result stays."),
-  conditions: z.array(Condition).max(16).optional().describe('Conditions by type.'),
+  conditions: z
+    .array(Condition)
+    .max(16)
+    .optional()
+    .describe(
+      'Ready: the result is there. Reconciling: it waits. Stalled: it has failed. A signed Task also has one for each step.',
+    ),
   proof: Proof.optional().describe(
     'Two votes of the masters and the path from the entry to the certified state root (N6).',
   ),

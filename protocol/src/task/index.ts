@@ -99,6 +99,7 @@ export {
   MAX_PARENT_NAME,
   chargeOfRounds,
   SealedModel,
+  roundName,
   sealedModelDigest,
   signedName,
   Training,

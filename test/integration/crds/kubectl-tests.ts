@@ -62,6 +62,7 @@ test('get shows the columns, wide ones too', async () => {
     'SETTLEMENT',
     'ROUND',
     'AGE',
+    'MESSAGE',
   ]);
   const [slices] = await columns('sl', '-n', 'retail');
   expect(slices).toEqual(['NAME', 'ROLE', 'TASK', 'VAULT', 'STATE', 'REASON', 'AGE']);

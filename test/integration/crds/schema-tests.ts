@@ -188,7 +188,10 @@ test('status cannot be set with the object, and its bounds hold', async () => {
   const stored = await cluster.create({ ...aTask('bold'), status: { state: 'completed' } } as KubeObject & {
     status?: unknown;
   });
-  expect(stored.status).toBeUndefined();
+  expect(stored.status).toEqual({
+    observedGeneration: 0,
+    conditions: [expect.objectContaining({ type: 'Ready', status: 'Unknown', message: expect.stringContaining('scs-signer') })],
+  });
   const status = { state: 'paid' };
   const failure = await failureOf(
     cluster.applyStatus({
@@ -222,7 +225,7 @@ describe('G7: projections', () => {
   test.each(Object.entries(samples))('%s is taken as its schema says, of the whole cluster', async (kind, spec) => {
     const stored = await cluster.apply({ apiVersion, kind, metadata: { name: 'sample' }, spec } as KubeObject);
     expect(stored.metadata.namespace).toBeUndefined();
-    expect(stored).toMatchObject({ spec });
+    expect(stored).toMatchObject({ spec, status: { observedGeneration: 0 } });
   });
 
   test.each([

@@ -40,7 +40,8 @@ interface Pending {
 const findPending = async (invocation: Invocation, fits: (change: Change) => boolean): Promise<Pending | undefined> => {
   const pending = (await listProposals(invocation)).flatMap((object) => {
     const proposal = proposalIn(object);
-    const { state, difference = [] } = object.status ?? {};
+    const { state, difference = [], observedGeneration } = object.status ?? {};
+    if (observedGeneration === 0) return [];
     if (typeof proposal === 'string' || (state !== 'open' && state !== 'accepted')) return [];
     return fits(proposal.change) ? [{ proposal, isOpen: state === 'open', difference }] : [];
   });

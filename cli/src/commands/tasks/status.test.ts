@@ -61,7 +61,7 @@ test('an empty namespace says so', async () => {
   expect(await status([{ items: [] }])).toEqual({
     code: 0,
     out: '',
-    err: expect.stringContaining('no tasks in namespace retail'),
+    err: expect.stringContaining('no signed tasks in namespace retail'),
   });
 });
 

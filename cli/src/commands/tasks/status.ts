@@ -3,11 +3,12 @@ import type { Task } from '@scs/protocol/resources';
 import { alignColumns, sleep } from '@scs/runtime';
 import { ScsError, UsageError } from '@scs/client/core';
 import { connect, MAX_TASKS, taskName, tryCluster, type KubeAccess } from '@scs/client/cluster';
-import { planOf, summaryLines, taskSummary } from '@scs/client/status';
+import { planOf, summaryLines, taskSummary, unsignedLines } from '@scs/client/status';
+import { orUnsigned } from '@scs/client/tasks';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { onErrorCode } from '../../shell/errors.ts';
 import { printerOf } from '../../shell/output.ts';
-import { followTaskToEnd } from '../../task/follow-task.ts';
+import { followTaskToEnd, followUnsignedTask } from '../../task/follow-task.ts';
 import { KUBE_OPTIONS } from '../../shell/options.ts';
 import { listRows, listTable, taskTree } from '../../task/task-list.ts';
 
@@ -24,8 +25,14 @@ const readTask = (invocation: Invocation, kube: KubeAccess, name: string): Promi
 const showTask = async (invocation: Invocation<'output', 'watch'>, name: string): Promise<void> => {
   const print = printerOf(invocation, summaryLines);
   const kube = connect(invocation);
-  if (invocation.flag('watch')) return followTaskToEnd(invocation, () => readTask(invocation, kube, name));
-  const task = await readTask(invocation, kube, name);
+  const read = () => readTask(invocation, kube, name);
+  if (invocation.flag('watch')) {
+    const unsigned = await followTaskToEnd(invocation, read).catch(orUnsigned);
+    if (unsigned) await followUnsignedTask(invocation, () => read().catch(orUnsigned));
+    return;
+  }
+  const task = await read().catch(orUnsigned);
+  if (!('spec' in task)) return printerOf(invocation, unsignedLines)(task);
   // A user who may read a task may lack permission for its events. The rest is still shown.
   const withoutEvents = onErrorCode('Forbidden', ({ message }): undefined => {
     invocation.err(`Events are not shown. ${message}`);
@@ -60,14 +67,14 @@ const showList = async (invocation: Invocation<'output', 'watch'>): Promise<void
   const print = printerOf(invocation, lines);
   print(tree.map(({ task, rounds }) => ({ ...taskSummary(task), rounds: rounds.map((of) => taskSummary(of)) })));
   if (tasks.length === 0)
-    invocation.err(`There are no tasks in namespace ${kube.namespace}. kubectl symphony new count writes one.`);
+    invocation.err(`There are no signed tasks in namespace ${kube.namespace}. kubectl symphony new count writes one.`);
   if (tasks.length >= MAX_TASKS) invocation.err(`Only the first ${tasks.length} tasks by name are shown.`);
   if (invocation.flag('watch')) await watchList(invocation, kube, tasks);
 };
 
 export const status = defineCommand({
   usage: 'kubectl symphony status [task/NAME] [--watch]',
-  about: `Without a name, lists the tasks of the namespace, with the rounds of a training beneath it. With a name, shows what the masters
+  about: `Without a name, lists the signed tasks of the namespace, with the rounds of a training beneath it. With a name, shows what the masters
 say of the task: its state, what it waits for or why it ended, its steps in their order, events, fee, and where the result is.
 Of a task in SQL it shows the plan, which is what runs. It is a view; "verify" checks the proof.`,
   options: {

@@ -89,7 +89,7 @@ export class ChallengeReconciler {
     const found = this.#nextStep(object);
     if ('type' in found) return verb === 'present' && !(await this.#options.log.propose(found)).ok ? RETRY : undefined;
     // The challenge may have become invalid while it waited, and no block would announce that.
-    if (verb === 'present' && !object.status) this.#enqueue(`show/${first}/${second}`);
+    if (verb === 'present' && !object.status?.state) this.#enqueue(`show/${first}/${second}`);
     const { cluster, genesis, genesisDigest } = this.#options;
     if (verb === 'show' && !sameStatus(object.status, found, genesisDigest, committeeOf(genesis)))
       await writeStatus(cluster, 'Challenge', object, found);

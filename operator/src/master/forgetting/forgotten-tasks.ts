@@ -21,7 +21,7 @@ import { successionFile, type ResultConfigMap } from '../projection/results/resu
 import { expiryOf } from '../projection/resync-queue.ts';
 import { TaskReconciler, type TaskReconcilerOptions } from '../projection/task-reconciler.ts';
 import { resultName } from '../projection/task-status.ts';
-import type { TaskObject } from '../task-objects.ts';
+import { isLeftToSigner, type TaskObject } from '../task-objects.ts';
 import { viewNow, type CertifiedView, type ArchiveBatches } from './archive-batches.ts';
 
 type PassedOn = Pick<TaskReconcilerOptions, 'blobs' | 'blockAt' | 'cluster' | 'committee' | 'clock'>;
@@ -116,7 +116,7 @@ export class ForgottenTasks {
 
   async #read(namespace: string, name: string, uid: string): Promise<TaskObject | undefined> {
     const object = await this.#options.cluster.get<TaskObject>({ kind: scpKind('Task'), namespace, name });
-    return object?.metadata.uid === uid ? object : undefined;
+    return object?.metadata.uid === uid && !isLeftToSigner(object) ? object : undefined;
   }
 
   /** Every master may delete by the log's time, because two of them have certified it. */

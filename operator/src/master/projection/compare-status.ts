@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { digestFault, entryDigest, type CertifiedDigest, type Committee } from '@scs/protocol/core';
 import { BoundedMap } from '@scs/runtime';
 import { sameJson } from '../../kube/same-json.ts';
+import { READINESS_TYPES } from './readiness.ts';
 import type { StatusProof } from './results/proof.ts';
 
 export { sameJson };
@@ -13,19 +14,33 @@ interface Status {
 }
 
 /**
- * Older builds do not write these fields. During an upgrade, the two builds would keep overwriting
- * each other's objects. An object that lacks them is therefore left alone until something else in
- * it changes.
+ * Older builds do not write these fields and conditions. During an upgrade, the two builds would
+ * keep overwriting each other's objects. An object that lacks them is therefore left alone until
+ * something else in it changes.
  */
-const NEWER_FIELDS = ['deadline', 'finalDeadline', 'suppression', 'until', 'away', 'heldBy', 'places'];
+const NEWER_FIELDS = [
+  'deadline',
+  'finalDeadline',
+  'suppression',
+  'until',
+  'away',
+  'heldBy',
+  'places',
+  'observedGeneration',
+];
+const NEWER_CONDITIONS: readonly string[] = READINESS_TYPES;
 
 /** Drops the proof, which is compared separately, and sorts the conditions by type. */
 const comparablePart = (status: Status): object => {
   const { proof: _proof, conditions, ...rest } = status;
   return { ...rest, ...(conditions && { conditions: conditions.toSorted((a, b) => (a.type < b.type ? -1 : 1)) }) };
 };
-const withoutMissingNewerFields = (found: Status, wanted: Status): Status =>
-  Object.fromEntries(Object.entries(wanted).filter(([field]) => field in found || !NEWER_FIELDS.includes(field)));
+const withoutMissingNewerFields = (found: Status, wanted: Status): Status => {
+  const fields = Object.entries(wanted).filter(([field]) => field in found || !NEWER_FIELDS.includes(field));
+  const hasNewer = found.conditions?.some(({ type }) => NEWER_CONDITIONS.includes(type)) ?? false;
+  const conditions = wanted.conditions?.filter(({ type }) => hasNewer || !NEWER_CONDITIONS.includes(type));
+  return { ...Object.fromEntries(fields), conditions };
+};
 
 /**
  * Returns the SHA3-256 digest of the entry that a proof covers, or undefined if the proof's value

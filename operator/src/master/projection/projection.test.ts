@@ -42,6 +42,7 @@ import { evidenceInConfigMap, evidenceInLog } from './results/result-evidence.ts
 import { resultFiles, sameFiles } from './results/result-files.ts';
 import { proofOf } from './results/proof.ts';
 import { sameStatus } from './compare-status.ts';
+import { readinessConditions, unadmittedStatus } from './readiness.ts';
 import { taskStatus } from './task-status.ts';
 
 const committee = { generation: 0n, keys: [0, 1, 2].map((i) => masterKey(i).publicKey) };
@@ -175,7 +176,31 @@ describe('conditions', () => {
       reason: 'EscrowInsufficient',
       fee: { locked: '0', charged: '0', freed: '0' },
     });
-    expect(status.conditions?.every((c) => c.status === 'False' && c.reason === 'EscrowInsufficient')).toBe(true);
+    expect(status.conditions?.every((c) => c.reason === 'EscrowInsufficient')).toBe(true);
+    expect(status.conditions?.filter((c) => c.status === 'True')).toMatchObject([{ type: 'Stalled' }]);
+  });
+
+  test.each([
+    ['one answered', 'Reconciling', `waiting for ${vaultNames[1]}`],
+    ['dispatched', 'Reconciling', vaultNames[0]!],
+    ['enclaves ready', 'Reconciling', vaultNames[0]!],
+    ['verifying', 'Reconciling', 'handed over next'],
+    ['awaiting', 'Ready', 'can be challenged until'],
+    ['completed', 'Ready', 'is final'],
+  ])('for Helm and Flux, a task that is %s is only %s', (stage, type, words) =>
+    expect(readinessConditions(byName.get(stage)!).filter((c) => c.status === 'True')).toMatchObject([
+      { type, message: expect.stringContaining(words) as unknown },
+    ]),
+  );
+
+  test.each([
+    ['WaitingForMasters', 'Reconciling'],
+    ['SpecInvalid', 'Stalled'],
+  ])("outside the log, %s is %s, and an older build's status is left alone", (reason, type) => {
+    const status = unadmittedStatus({ reason, message: '' }, undefined);
+    expect(status.conditions?.filter((c) => c.status === 'True')).toMatchObject([{ type }]);
+    const older = { conditions: status.conditions?.filter((c) => c.type === 'Accepted') };
+    expect(sameStatus(older, status, '', committee)).toBe(true);
   });
 });
 
@@ -218,6 +243,8 @@ describe('status', () => {
     const older = { ...rest, conditions: status.conditions!.toSorted((a, b) => (a.type < b.type ? -1 : 1)) };
     const same = (found: TaskStatus) => sameStatus(found, status, world.genesisDigest, committee);
     expect(same(older)).toBe(true);
+    expect(same({ ...older, conditions: [...taskConditions(world.task(uid))] })).toBe(true);
+    expect(same({ ...older, conditions: older.conditions.filter((c) => c.type !== 'Reconciling') })).toBe(false);
     expect(same({ ...older, deadline: '2000-01-01T00:00:00Z' })).toBe(false);
     expect(same({ ...older, conditions: older.conditions.slice(1) })).toBe(false);
   });

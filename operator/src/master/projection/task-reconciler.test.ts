@@ -5,6 +5,7 @@
 import { expect, test } from 'vitest';
 import { utf8 } from '@scs/protocol/core';
 import { committeeOf } from '@scs/protocol/log';
+import type { TaskStatus } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
@@ -19,6 +20,7 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
   const clock = fakeClock(world.time);
   const server = {
     map: undefined as ResultConfigMap | undefined,
+    status: undefined as TaskStatus | undefined,
     writes: 0,
     hasTask: true,
     meanwhile: (): void => undefined,
@@ -37,14 +39,14 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
       map.metadata.resourceVersion === server.map?.metadata.resourceVersion
         ? store(map)
         : Promise.reject(new ApiError('Conflict', 409, 'stale')),
-    applyStatus: async (object: object) => object,
+    applyStatus: async ({ status }: { status: TaskStatus }) => Object.assign(server, { status }),
     delete: async () => (server.hasTask = false),
   };
   const events: EventOccurrence[] = [];
   const parts: Record<keyof TaskReconcilerOptions, unknown> = {
     cluster,
     log: { state: () => world.state, leaf: () => undefined, isPrimary: () => isPrimary },
-    tasks: () => ({ byUid: () => server.hasTask && { metadata: { uid, name, namespace } } }),
+    tasks: () => ({ byUid: () => server.hasTask && { metadata: { uid, name, namespace }, status: server.status } }),
     blobs: { find: async () => utf8('sealed') },
     blockAt: async (height: bigint) => world.blocks.find((block) => block.height === height),
     events: { record: (event: EventOccurrence) => events.push(event) },
@@ -61,7 +63,7 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     clock.advance(afterMs);
     return reconciler.reconcile(uid);
   };
-  return { server, store, events, look, cancel: () => world.block({ type: 'task.cancel', uid }) };
+  return { world, server, store, events, look, cancel: () => world.block({ type: 'task.cancel', uid }) };
 };
 
 test('N6: a result is written once, and again when it was altered or deleted; labels that others gave it stay', async () => {
@@ -80,6 +82,20 @@ test('N6: a result is written once, and again when it was altered or deleted; la
   server.map = undefined;
   await look();
   expect(server.map).toMatchObject({ data });
+});
+
+test("a finished Task keeps the time of each Vault's release, and is not written again for it", async () => {
+  const { world, server, look } = scenario();
+  await look();
+  world.settle();
+  await look(0);
+  const times = world.blocks.flatMap(({ commands, time }) =>
+    commands.filter(({ type }) => type === 'slice.release').map(() => ({ releasedAt: new Date(time).toISOString() })),
+  );
+  const { status } = server;
+  expect(status).toMatchObject({ state: 'completed', vaults: times });
+  await look(0);
+  expect(server.status).toBe(status);
 });
 
 test('a ConfigMap that somebody makes under the name of a result, just after it was looked for, stays theirs', async () => {

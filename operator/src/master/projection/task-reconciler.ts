@@ -16,7 +16,9 @@ import type { Blobs } from '../api/blobs.ts';
 import type { Log } from '../log/log.ts';
 import { parseTaskObject, whyUnjudged, type TaskObject, type TaskObjects } from '../task-objects.ts';
 import { withBudgetReturn } from './budget-return.ts';
-import { unadmittedCondition, type ConditionReason } from './conditions.ts';
+import type { ConditionReason } from './conditions.ts';
+import { unadmittedStatus } from './readiness.ts';
+import { ReleaseTimes, withShownTimes } from './release-times.ts';
 import { cancellationEvent } from './cancellation-event.ts';
 import {
   isOwnedByMasters,
@@ -78,12 +80,14 @@ const versionOf = (maps: readonly (ResultConfigMap | undefined)[]): string =>
 export class TaskReconciler {
   readonly #options: TaskReconcilerOptions;
   readonly #rounds: RoundStarter;
+  readonly #releaseTimes: ReleaseTimes;
   readonly #resultChecks = new Map<string, ResultCheck>();
   /** Counts the history entries that have an event, because the cached object may be stale. */
   readonly #reportedCounts = new Map<string, number>();
   constructor(options: TaskReconcilerOptions) {
     this.#options = options;
     this.#rounds = new RoundStarter(options);
+    this.#releaseTimes = new ReleaseTimes(options.blockAt);
   }
 
   /** Throws ApiError for failures that a retry may fix. */
@@ -103,13 +107,13 @@ export class TaskReconciler {
     }
     if (!record) return this.#explainUnadmitted(object);
     const shown = withBudgetReturn(record, log.state(), this.#options.policy(record.policyVersion));
-    const status = taskStatus(shown, log.leaf(`task/${uid}`));
+    const status = withShownTimes(taskStatus(shown, log.leaf(`task/${uid}`)), object.status);
     // Write the result first, so that a client that sees it in the status can find it.
     let resultMs: number | undefined;
     try {
       resultMs = await this.#reconcileResult(object, record);
     } finally {
-      await this.#reconcileStatus(object, this.#options.forgotten ? { ...status, forgotten: true } : status);
+      await this.#reconcileStatus(object, record, this.#options.forgotten ? { ...status, forgotten: true } : status);
     }
     const roundsMs = await this.#resultsOfDeletedRounds(object, record);
     const startMs = await this.#rounds.start(object, record);
@@ -136,9 +140,10 @@ export class TaskReconciler {
     return isTerminal(record.state) && this.#options.clock.now() - (record.history.at(-1)?.time ?? 0) > FRESH_MS;
   }
 
-  async #reconcileStatus(object: TaskObject, status: TaskStatus): Promise<void> {
+  async #reconcileStatus(object: TaskObject, record: TaskRecord, status: TaskStatus): Promise<void> {
     if (sameStatus(object.status, status, this.#options.genesis, this.#options.committee)) return;
-    await writeStatus(this.#options.cluster, 'Task', object, status);
+    const timed = this.#options.forgotten ? status : await this.#releaseTimes.addMissing(status, record);
+    await writeStatus(this.#options.cluster, 'Task', object, timed);
     this.#recordEvents(object, status);
   }
 
@@ -154,8 +159,9 @@ export class TaskReconciler {
             reason: 'WaitingForMasters',
             message: 'The masters have not decided on it yet.',
           });
-    const status: TaskStatus = { conditions: [unadmittedCondition(why, object.metadata.creationTimestamp)] };
-    if (!sameJson(object.status, status)) await writeStatus(this.#options.cluster, 'Task', object, status);
+    const status = unadmittedStatus(why, object.metadata.creationTimestamp);
+    if (!sameStatus(object.status, status, this.#options.genesis, this.#options.committee))
+      await writeStatus(this.#options.cluster, 'Task', object, status);
     return { requeueAfterMs: EXPLAIN_AFTER_MS };
   }
 

@@ -15,6 +15,7 @@ import {
 } from '@scs/protocol/task';
 import { cutUtf8 } from '../../kube/text.ts';
 import { failureReason, waitingForOwners, wasRejectedAtAdmission, taskConditions } from './conditions.ts';
+import { readinessConditions } from './readiness.ts';
 import { shortProofOf } from './results/proof.ts';
 import { finalRound, stopReason, trainingStatus, waitingForReturn } from './training.ts';
 
@@ -137,7 +138,7 @@ export const taskStatus = (record: TaskRecord, leaf: CertifiedLeaf | undefined):
       time: iso(time),
       ...(reason !== undefined && { reason }),
     })),
-    conditions: [...taskConditions(record)],
+    conditions: [...readinessConditions(record), ...taskConditions(record)],
     ...(proof && { proof }),
   };
 };

@@ -1,2 +1,10 @@
 /** Summaries of a Task's status. */
-export { coverageNote, coverageOfStatus, planOf, STAGES, summaryLines, taskSummary } from '../status/task-summary.ts';
+export {
+  coverageNote,
+  coverageOfStatus,
+  planOf,
+  STAGES,
+  summaryLines,
+  taskSummary,
+  unsignedLines,
+} from '../status/task-summary.ts';

@@ -32,7 +32,7 @@ export const MAX_TASKS = 10_000;
 
 export interface KubeAccess {
   readonly namespace: string;
-  /** Reads a Task, by default from the client's namespace. */
+  /** Reads a Task, by default from the client's namespace. Throws for an unsigned one. */
   task(name: string, namespace?: string): Promise<Task>;
   /** Creates the Task in its own namespace, annotated with the caller's user name (N5). */
   createTask(task: Task, dryRun: boolean): Promise<Task>;

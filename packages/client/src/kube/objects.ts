@@ -12,6 +12,7 @@ import {
 } from '@scs/protocol/resources';
 
 import { parseAs } from '../files/yaml-file.ts';
+import { UnsignedTaskError, unsignedTaskFrom } from '../task/unsigned-task.ts';
 
 const SERVER = "The API server's answer";
 const TaskObject = z.object({
@@ -22,8 +23,11 @@ const TaskObject = z.object({
   status: TaskStatus.optional(),
 });
 /** `from` names the object's origin in error messages. */
-export const taskFrom = (object: unknown, from = SERVER): Task =>
-  parseAs(TaskObject, object, 'TaskMalformed', `${from} is not a Task`) as Task;
+export const taskFrom = (object: unknown, from = SERVER): Task => {
+  const unsigned = unsignedTaskFrom(object);
+  if (unsigned) throw new UnsignedTaskError(unsigned);
+  return parseAs(TaskObject, object, 'TaskMalformed', `${from} is not a Task`) as Task;
+};
 
 const SettlementObject = z.object({ spec: SettlementSpec, status: SettlementStatus.optional() });
 export type SettlementObject = z.infer<typeof SettlementObject>;
@@ -47,11 +51,14 @@ export interface TaskPage {
   readonly tasks: readonly Task[];
   readonly next: string | undefined;
 }
-/** Malformed objects are skipped. */
+/** Malformed objects and unsigned Tasks are skipped. */
 export const tasksFrom = (list: unknown): TaskPage => {
   const { items, metadata } = ListObject.parse(list);
   return {
-    tasks: items.flatMap((item) => TaskObject.safeParse(item).data ?? []).map((task) => task as Task),
+    tasks: items
+      .filter((item) => !unsignedTaskFrom(item))
+      .flatMap((item) => TaskObject.safeParse(item).data ?? [])
+      .map((task) => task as Task),
     next: metadata.continue,
   };
 };

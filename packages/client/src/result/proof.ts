@@ -4,7 +4,7 @@ import { AGAIN, retry } from '@scs/runtime';
 import { decodeBundle, readFiles, readResultMap, type ProofBundle } from '../verify/bundle.ts';
 import { ignoring, ScsError } from '../errors.ts';
 import type { KubeAccess } from '../kube/client.ts';
-import { roundResultName, roundTaskOf } from '../task/round-task.ts';
+import { resultNameOf, taskOfRecord } from '../task/task-of-record.ts';
 import type { SavedResult } from './saved-result.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 
@@ -48,10 +48,10 @@ export const readRound = (kube: KubeAccess, parent: Task, name: string, signal: 
     if (exists && task.status?.result) return readProof(kube, name, signal);
     const files = exists
       ? undefined
-      : await readResultMap(kube, parent.metadata.namespace ?? kube.namespace, roundResultName(name));
+      : await readResultMap(kube, parent.metadata.namespace ?? kube.namespace, resultNameOf(name));
     const bundle = files && decodeBundle(files);
     const record = bundle && tryDecodeTaskRecord(bundle.task);
-    if (files && bundle && record) return { task: roundTaskOf(record), files, bundle };
+    if (files && bundle && record) return { task: taskOfRecord(record), files, bundle };
     // A parent may show a round as verified a moment before the round itself does.
     return AGAIN;
   });

@@ -6,6 +6,7 @@ import { coverageFrom, coverageWarning, unsuppliedText, type Coverage } from '@s
 import { describePlan } from '@scs/planner';
 import type { TaskEvent } from '../kube/objects.ts';
 import { suppressionOf, type Suppression } from '../spec-query/suppression.ts';
+import type { UnsignedTask } from '../task/unsigned-task.ts';
 import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/older-status.ts';
 
 /**
@@ -112,6 +113,8 @@ export const planOf = ({ spec: { sqlPlan } }: Task): Pick<TaskSummary, 'plan'> =
 };
 
 const FEES = ['maximum', 'locked', 'quoted', 'charged', 'freed'] as const;
+const feeText = (fee: NonNullable<TaskStatus['fee']>): string =>
+  FEES.flatMap((name) => (fee[name] === undefined ? [] : [`${name} ${fee[name]}`])).join(', ');
 const line = (name: string, value: string): string => `${name.padEnd(12)}  ${value}`;
 const optional = (name: string, value: string | undefined): string[] =>
   value === undefined ? [] : [line(name, value)];
@@ -168,23 +171,23 @@ const eventLines = (events: readonly TaskEvent[]): string[] =>
 
 const MAX_VAULT_LINES = 20;
 /** A long list is cut to a count of each state, and the first Vaults with something to explain. */
-const vaultLines = (vaults: TaskSummary['vaults']): string[] => {
+const vaultLines = (vaults: TaskSummary['vaults'], start: string): string[] => {
   const isShort = vaults.length <= MAX_VAULT_LINES;
   const shown = isShort ? vaults : vaults.filter((v) => v.reason ?? v.message).slice(0, MAX_VAULT_LINES);
   const width = Math.max(0, ...shown.map((v) => v.vault.length));
   const counts = [...Map.groupBy(vaults, (v) => v.state)].map(([state, own]) => `${own.length} ${state}`);
   return [
     ...(isShort ? [] : [line('Vaults', `${counts.join(', ')}; -o json lists them all`)]),
-    ...shown.map(({ vault, state, reason, message }) => {
+    ...shown.map(({ vault, state, reason, message, releasedAt }) => {
+      const after = releasedAt ? ` after ${elapsed(start, releasedAt).trim()}` : '';
       const why = [reason, message].filter(Boolean).join(': ');
-      return line('Vault', `${vault.padEnd(width)}  ${state}${why && ` (${why})`}`);
+      return line('Vault', `${vault.padEnd(width)}  ${state}${after}${why && ` (${why})`}`);
     }),
   ];
 };
 
 export const summaryLines = (summary: TaskSummary): string[] => {
   const { task, state, reason, message, fee, result, settlement, deletedAt: goes, history } = summary;
-  const amounts = fee && FEES.flatMap((name) => (fee[name] === undefined ? [] : [`${name} ${fee[name]}`]));
   const transaction = settlement?.transaction ? `, transaction ${settlement.transaction}` : '';
   const start = history[0]?.time ?? '';
   const incomplete = coverageWarning(summary.coverage);
@@ -196,8 +199,8 @@ export const summaryLines = (summary: TaskSummary): string[] => {
     ...optional('waiting for', summary.waitingFor),
     ...optional('until', summary.deadline),
     ...optional('ends by', summary.finalDeadline),
-    ...optional('fee (SYM)', amounts?.join(', ')),
-    ...vaultLines(summary.vaults),
+    ...optional('fee (SYM)', fee && feeText(fee)),
+    ...vaultLines(summary.vaults, start),
     ...roundLines(summary),
     ...optional('aggregator', summary.aggregator),
     ...(result ? titled('result', resultLines(task, result)) : []),
@@ -213,5 +216,20 @@ export const summaryLines = (summary: TaskSummary): string[] => {
       ),
     ),
     ...titled('events', eventLines(summary.events ?? [])),
+  ];
+};
+
+export const unsignedLines = ({ task, state, reason, message, fee, signer = {} }: UnsignedTask): string[] => {
+  const [namespace] = task.split('/');
+  return [
+    line('task', `${task}, unsigned`),
+    line('state', `${state} (${reason})`),
+    line('why', message),
+    ...optional('fee (SYM)', fee && feeText(fee)),
+    ...optional('answer', signer.secret && `Secret ${signer.secret}`),
+    ...optional(
+      'signed task',
+      signer.task && `kubectl symphony status task/${signer.task} -n ${signer.namespace ?? namespace}`,
+    ),
   ];
 };

@@ -59,6 +59,20 @@ export const Task: Definition = {
     'An unsigned Task is left to the signer (chart scs-signer), which submits signed Tasks for it and puts the answer into the Secret NAME-result.',
   spec: WrittenTaskSpec,
   status: TaskStatus,
+  // A controller's first write replaces this condition. Any other field would need a second write.
+  initialStatus: {
+    conditions: [
+      {
+        type: 'Ready',
+        status: 'Unknown',
+        reason: 'NotObserved',
+        message:
+          'No controller has seen this Task yet. If it is unsigned, install the chart scs-signer, or delete it and run kubectl symphony submit -f FILE. ' +
+          'If it is signed, run kubectl symphony doctor.',
+        lastTransitionTime: '1970-01-01T00:00:00Z',
+      },
+    ],
+  },
   columns: [
     { name: 'Class', jsonPath: '.spec.class', description: 'parse, query, compute or train.' },
     { name: 'Domain', jsonPath: '.spec.query.domain', priority: 1, description: 'Domain that is asked.' },
@@ -86,6 +100,12 @@ export const Task: Definition = {
       description: 'Round of a training, and how many it may have.',
     },
     age,
+    {
+      name: 'Message',
+      jsonPath: '.status.conditions[?(@.type=="Ready")].message',
+      priority: 1,
+      description: 'What it waits for, why it failed, or how to get its result.',
+    },
   ],
   selectable: ['.spec.class', '.spec.submitter', '.spec.usage', '.status.state', '.status.forgotten'],
   validations: {

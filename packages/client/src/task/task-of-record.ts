@@ -1,14 +1,12 @@
-/**
- * Rebuilds the Task of a training round from its certified record, after the object was deleted.
- */
+/** Rebuilds a Task from its certified record, after the object was deleted. */
 import { formatSym } from '@scs/protocol/core';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
 
-/** A round's name is short enough that the masters never truncate the name of its ConfigMap. */
-export const roundResultName = (round: string): string => `${round}-result`;
+/** A Task's name is short enough that the masters never truncate the name of its ConfigMap. */
+export const resultNameOf = (task: string): string => `${task}-result`;
 
-export const roundTaskOf = (record: TaskRecord): Task => {
+export const taskOfRecord = (record: TaskRecord): Task => {
   const { name, namespace, uid, spec, envelope, sealedResult, quote, charge, batch, transaction } = record;
   const aggregator = record.aggregators?.[record.aggregator ?? 0];
   return {
@@ -35,7 +33,7 @@ export const roundTaskOf = (record: TaskRecord): Task => {
         ...(refusal && { reason: refusal.code }),
       })),
       ...(sealedResult && {
-        result: { configMap: roundResultName(name), digest: sealedResult, provisional: record.readyAt === undefined },
+        result: { configMap: resultNameOf(name), digest: sealedResult, provisional: record.readyAt === undefined },
       }),
       ...(batch !== undefined &&
         transaction && {
