@@ -1,4 +1,4 @@
-/** Each case is one in which kubectl works. The API server and the proxy are on loopback. */
+/** The client must behave as kubectl does. The API server and the proxy are on loopback. */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createProxy, type IncomingMessage } from 'node:http';
@@ -7,6 +7,12 @@ import { connect as dial } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import {
+  httpsServersTrusted,
+  OTHER_NAME,
+  proxiedServersTrusted,
+  TEST_AUTHORITY,
+} from '@scs/proto/testing/tls-servers.ts';
 import { AUTHORITY, certificate } from '@scs/protocol/testing/enclaves/x509.ts';
 import { close, listen } from '@scs/runtime';
 import type { Settings } from '../settings.ts';
@@ -120,6 +126,24 @@ test('HTTPS_PROXY carries the requests, and the certificate is still checked', a
   await ask(put('far', aFile({}, far)));
   expect(tunnels).toEqual([`cluster.invalid:6443 Basic ${btoa('me:secret')}`]);
   await expect(ask(put('far', aFile({}, { ...far, 'certificate-authority': '' })))).rejects.toThrow('self-signed');
+});
+
+const pinned = { 'certificate-authority-data': btoa(TEST_AUTHORITY) };
+const askCluster = (cluster: object) =>
+  ask(put('tls', { ...aFile({ token: 't' }), clusters: [{ name: 'one', cluster }] }));
+
+test.each([
+  ['an authority', ['genuine'], pinned],
+  ['no authority', [], {}],
+  ['tls-server-name', ['misnamed'], { ...pinned, 'tls-server-name': OTHER_NAME }],
+  ['insecure-skip-tls-verify', ['genuine', 'foreign', 'misnamed', 'expired'], { 'insecure-skip-tls-verify': true }],
+])('with %s, the token goes to %j', async (_, trusted, cluster) => {
+  expect(await httpsServersTrusted((url) => askCluster({ server: url, ...cluster }))).toEqual(trusted);
+});
+
+test('behind proxy-url, the token goes to the genuine server alone', async () => {
+  const trusted = await proxiedServersTrusted((url, via) => askCluster({ server: url, 'proxy-url': via, ...pinned }));
+  expect(trusted).toEqual(['genuine']);
 });
 
 /** The plugin notes each run with the information that it got. */
