@@ -12,21 +12,18 @@ const documents = [
   'README.md',
   ...globSync('{*,packages/*}/README.md', { cwd: root, exclude: ['docs/*'] }),
   ...globSync('docs/**/*.md', { cwd: root }),
-  'charts/scs/README.md',
-  'charts/scs-enterprise/README.md',
-  'charts/scs/templates/NOTES.txt',
-  'charts/scs-enterprise/templates/NOTES.txt',
+  ...globSync('charts/*/{README.md,templates/NOTES.txt}', { cwd: root }),
 ];
 
-const values = ['scs', 'scs-enterprise'].flatMap((chart) =>
-  valuesOf(read(`charts/${chart}/values.yaml`)).map(({ path }) => path),
+const values = globSync('charts/*/values.yaml', { cwd: root }).flatMap((file) =>
+  valuesOf(read(file)).map(({ path }) => path),
 );
 const words = commands.map((command) => command.words.slice(0, 2).join(' '));
 
 describe.each(documents)('%s', (file) => {
   const text = read(file);
   test('every --set names a value of a chart, or a parameter of the policy', () => {
-    const keys = [...text.matchAll(/--set(?:-file)? '?([^\s'`]+)/g)]
+    const keys = [...text.matchAll(/--set(?:-file)? ['"]?([^\s'`]+)/g)]
       .flatMap((match) => match[1]!.split(/,(?=[a-z][\w.]*=)/))
       .map((setting) => setting.split('=')[0]!)
       .filter((key) => key !== '...' && key !== 'NAME');

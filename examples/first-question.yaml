@@ -1,15 +1,14 @@
-# How many households bought cheese, by age? docs/start/first-question.md asks the same in SQL.
+# How many households bought soft drinks, by age? docs/start/first-question.md walks through this file.
+# A Task's spec can't be changed, so give another question another name.
 apiVersion: scp.symphony.foundation/v1alpha1
 kind: Task
-metadata: { name: my-question, namespace: roastery }
+metadata: { name: first-question, namespace: roastery }
 spec:
   class: query
   usage: analytics
-  query:
-    domain: retail.purchase
-    where:
-      - { attribute: product_group, in: [cheese] }    # or coffee, tea, soft_drinks, beer
-    groupBy: age_group
-  privacy: { epsilon: "0.5", minimumResultCardinality: 20 }
+  sql: |
+    SELECT age_group, count(DISTINCT subject) AS households FROM retail.purchase
+    WHERE category = 'SOFT DRINKS' GROUP BY 1
+  privacy: { epsilon: "0.3", minimumResultCardinality: 20 }
   coordination: { quorum: all }
-  maxFee: "10"
+  maxFee: "15"

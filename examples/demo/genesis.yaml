@@ -10,7 +10,9 @@ enterprises:
   - { keys: keys/enterprise-birch, namespace: birch, contributesCompute: true, allocation: 1000 }
   - { keys: keys/enterprise-cedar, namespace: cedar, contributesCompute: true, allocation: 1000 }
 submitters:
-  - { keys: keys/submitter-roastery, kubernetesUsers: [roastery, "system:serviceaccount:roastery:weekly-report"], allocation: 10000 }
+  - keys: keys/submitter-roastery
+    kubernetesUsers: [roastery, "system:serviceaccount:roastery:scs-signer", "system:serviceaccount:roastery:weekly-report"]
+    allocation: 10000
   - { keys: keys/submitter-stranger, kubernetesUsers: [stranger], allocation: 1000 }
 # A withdrawal from escrow ripens after longer than the longest task and its challenge window (K2).
 chain: { chainId: 4, publisher: keys/publisher, treasuryReserve: 1000, escrowDelay: 1h, escrowWindow: 24h }

@@ -7,7 +7,9 @@ enterprises:
   - { name: birch, contributesCompute: true, allocation: 1000 }
   - { name: cedar, contributesCompute: true, allocation: 1000 }
 submitters:
-  - { name: roastery, kubernetesUsers: [roastery, "system:serviceaccount:roastery:weekly-report"], allocation: 10000 }
+  - name: roastery
+    kubernetesUsers: [roastery, "system:serviceaccount:roastery:scs-signer", "system:serviceaccount:roastery:weekly-report"]
+    allocation: 10000
   - { name: stranger, kubernetesUsers: [stranger], allocation: 1000 }
 submitterNamespaces: [roastery, stranger]
 # A withdrawal from escrow ripens after longer than the longest task and its challenge window (K2).

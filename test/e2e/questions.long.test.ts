@@ -13,22 +13,12 @@ import { refusalsScenario } from './scenarios/refusals.ts';
 import { secrecy } from './scenarios/secrecy.ts';
 import { settlement } from './scenarios/settlement.ts';
 import { shop } from './scenarios/shop.ts';
-import { ownQuestionScenario, recipesScenario } from './scenarios/sql.ts';
+import { recipesScenario } from './scenarios/sql.ts';
 
 useSystem(fullScript);
 
 together('before any task', club, ownData, completeJourney);
 inTurn('before other tasks are planned', shop);
 // The truths are those of the files, so no scenario here may change many records.
-together(
-  'questions',
-  examples,
-  recipesScenario,
-  campaignLift,
-  lookalikes,
-  ownQuestionScenario,
-  activation,
-  refusalsScenario,
-  measures,
-);
+together('questions', examples, recipesScenario, campaignLift, lookalikes, activation, refusalsScenario, measures);
 together('after the last result', settlement, secrecy);

@@ -55,29 +55,41 @@ if (LONG_RUN)
       expect(licences).toContain(words);
   });
 
+const CHARTS = {
+  scs: {
+    set: 'simulation=true,devnet.enabled=true,submitterNamespaces={retail}',
+    names: ['scs-master', 'scs-devnet'],
+    texts: [/kind: CustomResourceDefinition/],
+  },
+  'scs-enterprise': {
+    set: 'simulation=true,image.vault=other.example/vault:1',
+    names: ['scs-agent', 'scs-enclave-sidecar', 'scs-executor', 'scs-reader'],
+    texts: [/"other.example\/vault:1"/, /SCS_MEASUREMENT, value: "[0-9a-f]{96}"/],
+  },
+  'scs-signer': {
+    set: 'users={ann},group.kubeconfigSecret=scs-group',
+    names: ['scs-signer'],
+    texts: [/kind: CustomResourceDefinition/],
+  },
+};
+
 test.each(chartNames)(
   "Helm takes the chart %s, which names the release's images in the user's registry",
   async (chart) => {
     const images = imageNames.map((name) => ({ image: { name, digest: `sha256:${hash('sha256', name)}` } }));
     const { path } = await releaseChart(out, chart, images);
     const helm = await ensureHelm();
-    const own =
-      chart === 'scs' ? 'devnet.enabled=true,submitterNamespaces={retail}' : 'image.vault=other.example/vault:1';
+    const { set, names, texts } = CHARTS[chart];
     const values = [
       '--kube-version=1.34.0',
       '--set-file=genesis=genesis.bin',
-      `--set=simulation=true,image.registry=r.example/x/,${own}`,
+      `--set=image.registry=r.example/x/,${set}`,
     ];
     expect(await there(helm, 'show', 'chart', path)).toContain(`\nversion: ${version}\n`);
     expect(await there(helm, 'lint', '--strict', path, ...values)).toContain('0 chart(s) failed');
     const objects = await there(helm, 'template', chart, path, ...values);
-    const names =
-      chart === 'scs'
-        ? ['scs-master', 'scs-devnet']
-        : ['scs-agent', 'scs-enclave-sidecar', 'scs-executor', 'scs-reader'];
     for (const name of names) expect(objects).toContain(`r.example/x/${name}@sha256:${hash('sha256', name)}`);
-    expect(objects).toContain(chart === 'scs' ? 'kind: CustomResourceDefinition' : '"other.example/vault:1"');
-    if (chart !== 'scs') expect(objects).toMatch(/SCS_MEASUREMENT, value: "[0-9a-f]{96}"/);
+    for (const text of texts) expect(objects).toMatch(text);
   },
 );
 

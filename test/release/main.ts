@@ -12,6 +12,7 @@ import { say, step } from '../../tools/scripts/host/progress.ts';
 import { run } from '../../tools/scripts/host/run.ts';
 import { tryDashboard } from './dashboard.ts';
 import { tryPartners } from './install/partners.ts';
+import { trySigner } from './install/signer.ts';
 import { onTwoClusters, tryInstall } from './install/trial.ts';
 import { tryUpgrade } from './upgrade/group.ts';
 import { tryPilotUpgrade } from './upgrade/pilot.ts';
@@ -76,6 +77,7 @@ const trials = [
     title: 'a join and a claim across two fresh clusters',
     work: (release: string, folder: string) => onTwoClusters(release, folder, tryPartners),
   },
+  { name: 'signer', title: 'a signer answers in a second cluster', work: trySigner },
   {
     name: 'upgrade',
     title: 'a running group of release 6 is upgraded',

@@ -1,16 +1,15 @@
 /**
  * The demo's last output: a block of shell commands with which readers submit their own question.
  */
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, cpSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ensureKubectl } from '../cluster/cluster.ts';
 import { run } from '../scripts/host/run.ts';
+import { repository } from './folders.ts';
 import type { DemoScenario } from './scenario.ts';
 import { SYSTEM } from './system.ts';
 
-/** It differs from the tutorial's, which would otherwise get a stored answer and no Task. */
-const QUESTION = `SELECT age_group, count(DISTINCT subject) AS households
-  FROM retail.purchase WHERE category = 'SOFT DRINKS' GROUP BY 1`;
+const EXAMPLE = 'examples/first-question.yaml';
 
 const FORWARDED_PORT = 18_080;
 
@@ -40,13 +39,14 @@ export const ownQuestion = async (
   const [kubectl, kubeconfig] = [await ensureKubectl(), join(group.folder, 'roastery.kubeconfig')];
   copyFileSync(as.roastery, kubeconfig);
   copyFileSync(as.stranger, join(group.folder, 'stranger.kubeconfig'));
+  // A tour keeps the reader's edits.
+  cpSync(join(repository, EXAMPLE), join(group.folder, EXAMPLE), { force: false });
   await run(kubectl, ['--kubeconfig', kubeconfig, 'config', 'set-context', '--current', '--namespace=roastery']);
   return `cd ${group.folder}
 export PATH=$PWD/bin:${dirname(kubectl)}:$PATH
 export KUBECONFIG=$PWD/roastery.kubeconfig SCS_GENESIS=$PWD/genesis.bin SCS_KEYS=$PWD/keys/submitter-roastery ${await chainAccess(scenario, isEmbedded)}
-question="${QUESTION}"
-kubectl symphony tables
-kubectl symphony sql --explain "$question"
-kubectl symphony sql "$question"
-kubectl symphony account`;
+
+kubectl apply -f ${EXAMPLE}
+kubectl wait task/first-question --for=condition=Ready --timeout=5m
+kubectl get secret first-question-result -o jsonpath='{.data.result\\.csv}' | base64 -d`;
 };

@@ -36,13 +36,13 @@ export const assertNoDemo = async (): Promise<void> => {
 const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
   const [isOurGroup, report, club] = await Promise.all([
     runsGroup(kubectl, group),
-    kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery'),
+    kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery', '-o=jsonpath={.status.signer.secret}'),
     kubectl.attempt('get', 'namespace', CLUB),
   ]);
-  return isOurGroup && report.code === 0 && club.code !== 0;
+  return isOurGroup && report.stdout !== '' && club.code !== 0;
 };
 
-/** Returns undefined unless the demo has asked its report there, and no tour has followed. */
+/** Returns undefined unless the demo got its report's answer there, and no tour has followed. */
 export const resumeDemo = async (name: string, context: string | undefined): Promise<DemoScenario | undefined> => {
   const group = existingGroup(name);
   if (!group || (!context && !isRunning('default'))) return undefined;

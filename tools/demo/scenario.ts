@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { loadPostgres } from '@scs/client/postgres';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { Pod } from '@scs/operator/internal/kube/objects.ts';
 import type { Task, TaskState, TaskStatus } from '@scs/protocol/resources';
@@ -18,6 +17,7 @@ import { groupFolder, repository } from './folders.ts';
 import { compileContracts, demoFiles, installPlugin, makeGroup, type DemoGroup, type GroupFiles } from './group.ts';
 import { objectReaderFor } from './object-reader.ts';
 import { assertNamesFree, assertOnlyDemo, assertOnlyDemoVaults, labelDefinitions, removeDemo } from './ownership.ts';
+import { buildSigner, installSigner } from './signer.ts';
 import {
   applySecrets,
   diagnose,
@@ -52,6 +52,8 @@ export interface ScenarioScript<Data> {
   readonly unusedImages?: readonly string[];
   /** Leaves `installPlugin` to the caller, because that build takes long. */
   readonly withoutPlugin?: boolean;
+  /** Gives the roastery a signer, which answers its unsigned Tasks. */
+  readonly withSigner?: boolean;
   /** The embedded cluster's name, if it is not the demo's. */
   readonly clusterName?: string;
   /** Returns the YAML of the Vault and of the objects that it needs to start. */
@@ -98,6 +100,8 @@ export const setUp = async <Data>(
       makeGroup(name, measurement, true, script.files),
     ),
   );
+  // A core is idle while the other images load and Helm installs.
+  const buildingSigner = script.withSigner ? keying.then(() => step("the signer's image", buildSigner)) : undefined;
   const preparing = step(script.records, script.prepare);
   const installing = Promise.all([starting, building]).then(async ([cluster, { images }]) => {
     const isForMasters = ({ ref }: Image): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
@@ -109,7 +113,7 @@ export const setUp = async <Data>(
       cluster.load(images.filter((image) => !isForMasters(image))),
     );
     const [scenario] = await Promise.all([
-      keying.then((group) => install(cluster, group, script, preparing, loading)),
+      keying.then((group) => install(cluster, group, script, preparing, loading, buildingSigner)),
       loading,
     ]);
     return scenario;
@@ -117,8 +121,7 @@ export const setUp = async <Data>(
   const [scenario] = await Promise.all([
     installing,
     preparing,
-    // The first question needs both, and a core is idle while the images load and Helm installs.
-    keying.then((group) => Promise.all([loadPostgres(), group.symphony('sql', '--help')])),
+    buildingSigner,
     script.withoutPlugin ? undefined : step('the plugin', () => installPlugin(name)),
   ]);
   return scenario;
@@ -147,6 +150,7 @@ const install = async <Data>(
   script: ScenarioScript<Data>,
   data: Promise<Data>,
   loading: Promise<void>,
+  signerImage: Promise<Image> | undefined,
 ): Promise<DemoScenario<Data>> => {
   const { kubeconfig } = cluster;
   const kubectl = await kubectlOf(kubeconfig);
@@ -171,6 +175,12 @@ const install = async <Data>(
         await loading;
         await Promise.all(enterprises.map((enterprise) => openEnterprise(kubectl, group, script, enterprise, data)));
       }),
+      signerImage &&
+        step("helm install scs-signer: the roastery's key, limits and admission policy", async () => {
+          await loading;
+          await cluster.load([await signerImage]);
+          await installSigner(kubectl, group);
+        }),
     ]);
     await step('Vaults register with the masters', () => vaultsReady(system));
     return { ...system, cluster, data: await data, images: IMAGES, as: await submittersOf(cluster) };

@@ -1,6 +1,6 @@
 /** The demo's narration: it installs a group, asks the report, and hands over to the reader. */
-import { readFileSync } from 'node:fs';
 import type { ProofCheck } from '@scs/client/tasks';
+import { kubectlOf } from '../cluster/kubectl.ts';
 import { step } from '../scripts/host/progress.ts';
 import { withClub } from './campaign-lift.ts';
 import type { DemoData } from './data.ts';
@@ -9,9 +9,10 @@ import { withFreePlace } from './joining.ts';
 import { say, title } from './narration.ts';
 import { ownQuestion } from './own-question.ts';
 import { proofSummary } from './proof-summary.ts';
-import { asRoastery, besideTruth, REPORT_BUDGET, REPORT_FILE, REPORT_TASK } from './report.ts';
+import { asRoastery, besideTruth, boundsCost, REPORT_TASK, reportManifest } from './report.ts';
 import { resumeDemo } from './resume.ts';
 import { demoScript, setUp, type DemoScenario } from './scenario.ts';
+import { readAnswer, untilAnswered } from './signer.ts';
 import { NAMESPACES, TEE_LABEL } from './system.ts';
 import { TOUR } from './tour.ts';
 import { purchaseView } from './truth.ts';
@@ -38,19 +39,25 @@ const install = async (context: string | undefined, records: Promise<unknown>): 
     files,
     unusedImages: ['scs-reader'],
     withoutPlugin: true,
+    withSigner: true,
   });
 };
 
 const askReport = async (scenario: DemoScenario): Promise<void> => {
-  title(`kubectl symphony sql -f examples/sql/report.sql ${REPORT_BUDGET.join(' ')}: two questions in one Task`);
-  say(readFileSync(REPORT_FILE, 'utf8'));
-  const json = await step('a small Task finds the bounds, and a second one answers', () =>
-    asRoastery(scenario, 'sql', '-f', REPORT_FILE, ...REPORT_BUDGET, '--name', REPORT_TASK, '-o', 'json'),
-  );
+  const [kubectl, manifest] = [await kubectlOf(scenario.as.roastery), reportManifest()];
+  title('kubectl apply -f -: two questions in one Task');
+  say(manifest);
+  const { status } = await step('the signer finds the bounds, asks, and verifies the result', async () => {
+    await kubectl.applyText(manifest);
+    return untilAnswered(scenario, REPORT_TASK);
+  });
+  const json = await readAnswer(kubectl, REPORT_TASK, 'result.json');
   const text = await besideTruth(scenario, json, purchaseView);
-  title('The answer, which only the submitter can open, beside the truth');
+  title(`The answer, from Secret ${REPORT_TASK}-result, beside the truth`);
   say('The truth is the same SQL on the raw files, with the same consents. In a real group nobody sees it.\n');
   say(text);
+  const bounds = scenario.tasks.get('roastery', `${status?.signer?.task}-1`);
+  if (bounds) say(boundsCost(bounds));
 };
 
 /** `verify` fails, and the demo with it, if any check does. */
@@ -69,7 +76,8 @@ const handOver = async (scenario: DemoScenario, context: string | undefined): Pr
   const removal = context ? `kind delete cluster --name ${context.slice('kind-'.length)}` : 'make clean-cluster';
   title(`Done. The cluster goes on until \`${removal}\` removes it.`);
   say(`To look around as its administrator: kubectl --kubeconfig ${scenario.kubeconfig} get scp -A`);
-  title('Now ask a question of your own, as the submitter. Paste this into a shell; change what it asks:');
+  say('The shell below also has the plugin: kubectl symphony tables shows what you can ask.');
+  title('Now ask a question of your own, as the submitter. Paste this into a shell:');
   say(await ownQuestion(scenario, context === undefined));
 };
 

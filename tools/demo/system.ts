@@ -93,7 +93,7 @@ export const applySecrets = async (
   await kubectl.apply(...objects.map((one) => (one.kind === 'Namespace' ? namespaceObject(one.metadata.name) : one)));
 };
 
-const helm = async (kubeconfig: string, ...args: readonly string[]): Promise<void> => {
+export const helm = async (kubeconfig: string, ...args: readonly string[]): Promise<void> => {
   await run(await ensureHelm(), args, { env: { ...process.env, KUBECONFIG: kubeconfig }, timeoutMs: 400_000 });
 };
 

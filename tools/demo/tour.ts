@@ -7,12 +7,14 @@ import { say, title } from './narration.ts';
 import { refusals } from './refusals.ts';
 import { asRoastery, besideTruth, REPORT_TASK } from './report.ts';
 import { campaign, followToEnd, slicePods, type DemoScenario } from './scenario.ts';
+import { signedNameOf } from './signer.ts';
 import { SYSTEM } from './system.ts';
 import { joinedTables } from './truth.ts';
 
 const showSettlement = async (scenario: DemoScenario): Promise<void> => {
-  title(`The states of task/${REPORT_TASK}, until it is settled on chain`);
-  const { status } = await followToEnd(scenario, REPORT_TASK, 300_000, ({ state, height }) =>
+  const signed = await signedNameOf(scenario.kubectl, REPORT_TASK);
+  title(`The states of the report's signed task/${signed}, until it is settled on chain`);
+  const { status } = await followToEnd(scenario, signed, 300_000, ({ state, height }) =>
     say(`${state.padEnd(20)} height ${height}`),
   );
   if (status?.state !== 'completed') throw new Error(`the task ended ${status?.state}: ${status?.message}`);
@@ -27,8 +29,9 @@ const showSettlement = async (scenario: DemoScenario): Promise<void> => {
 const showFees = async (scenario: DemoScenario): Promise<void> => {
   const { group, chainUrl, kubectl } = scenario;
   title('The fee');
+  const signed = await signedNameOf(kubectl, REPORT_TASK);
   const fee = JSON.parse(
-    await kubectl('get', 'task', '-n', 'roastery', REPORT_TASK, '-o', 'jsonpath={.status.fee}'),
+    await kubectl('get', 'task', '-n', 'roastery', signed, '-o', 'jsonpath={.status.fee}'),
   ) as Record<string, string>;
   say(
     `locked at most ${fee['maximum']} SYM, quoted ${fee['quoted']}, charged ${fee['charged']}, freed ${fee['freed']}`,

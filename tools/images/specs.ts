@@ -21,6 +21,7 @@ type Maker = (extensions: readonly ExtensionName[]) => Promise<Omit<ImageSpec, '
 const makers: Readonly<Record<string, Maker>> = {
   'scs-master': () => ({ entry: 'operator/src/master/main.ts', folders: ['/var/lib/scs'] }),
   'scs-agent': () => ({ entry: 'operator/src/agent/main.ts' }),
+  'scs-signer': () => ({ entry: 'operator/src/signer/main.ts' }),
   'scs-enclave-sidecar': () => ({ entry: 'enclave-sidecar/src/main.ts' }),
   'scs-executor': () => ({ entry: 'executor/src/main.ts', ...duckdbParts }),
   'scs-reader': async () => {
@@ -74,8 +75,8 @@ export const imageSpec = async (name: string, extensions = extensionNames): Prom
   if (!make) throw new Error(`there is no image ${name}; there are ${imageNames.join(', ')}`);
   return { name, ...(await make(extensions)) };
 };
-/** The images that the charts install. */
-export const chartImageNames = imageNames.filter((name) => name !== 'scs-plugin');
+/** The images that the charts of masters and enterprises install. */
+export const chartImageNames = imageNames.filter((name) => name !== 'scs-plugin' && name !== 'scs-signer');
 
 /** Compiled here, so that no compiler is in the image. */
 const compiledFramework = async (): Promise<string> => {

@@ -12,7 +12,7 @@ import { imageSpec } from '../images/specs.ts';
 import { folderEntries, repository, version, writeArtefact, type Artefact } from './artefact.ts';
 
 const SIDECAR = 'scs-enclave-sidecar';
-export const chartNames = ['scs', 'scs-enterprise'];
+export const chartNames = ['scs', 'scs-enterprise', 'scs-signer'] as const;
 
 export const releaseChart = async (
   out: string,

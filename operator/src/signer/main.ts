@@ -1,6 +1,7 @@
 /**
  * The entry point of a submitter's signer, which answers unsigned Tasks (docs/design/signer.md).
  */
+import { setFlagsFromString } from 'node:v8';
 import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
 import { loadPostgres } from '@scs/client/postgres';
@@ -10,6 +11,9 @@ import { startHealth } from '../kube/health.ts';
 import { readConfig } from './config.ts';
 import { openGroup } from './group.ts';
 import { runSigner } from './signer.ts';
+
+// V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, which exceeds the pod's memory limit.
+setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
 
 const logger = pino({ name: 'signer', level: process.env['SCS_LOG_LEVEL'] ?? 'info' });
 

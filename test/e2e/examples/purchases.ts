@@ -11,6 +11,7 @@ import type { SqlAnswer } from '../../../tools/demo/truth.ts';
 import { AGE_GROUPS, expectCounts, TOLERANCE, type CompletedExample, type Example, type Examples } from './example.ts';
 import { propensityExamples } from './propensity.ts';
 import { expectNearTruth } from './sql.ts';
+import { teaFit } from './tea-fit.ts';
 
 const COFFEE = "commodity = 'COFFEE'";
 const TEA = "commodity IN ('TEAS', 'DRY TEA/COFFEE/COCO MIX')";
@@ -105,12 +106,20 @@ const switchedAndStayed: Check = async ({ result }, truth) => {
   }
 };
 
+const asksSql = ({ rowCount, bias }: { rowCount: number; bias: number }): Example<DemoData> => ({
+  check: async ({ scenario, result }) => {
+    const { statements } = await result<{ statements: SqlAnswer[] }>();
+    expect(statements.map(({ rows }) => rows.length)).toEqual([rowCount]);
+    await expectNearTruth(scenario.data, statements, bias);
+  },
+});
+
 export const coffeeBuyers: Question = { usage: 'marketing', where: `${COFFEE} AND ${LAST_90_DAYS}` };
 const hotDrinks = `(${COFFEE} OR ${TEA})`;
 
 export const purchaseExamples: Examples<DemoData> = {
   'campaign/task.yaml': asks(coffeeBuyers, countByAge),
-  'first-question.yaml': asks({ usage: 'analytics', where: "commodity IN ('CHEESE', 'CHEESES')" }, countByAge),
+  'first-question.yaml': asksSql({ rowCount: 3, bias: 0.15 }),
   'campaign/coupon.yaml': asks(coffeeBuyers, countByAge, audience),
   'campaign/spend.yaml': asks({ usage: 'analytics', where: `${hotDrinks} AND ${LAST_90_DAYS}`, value: 'sum(cents)' }, countByAge, meanAndMedian),
   'compute/lapsed-regulars.yaml': asks(
@@ -132,12 +141,7 @@ export const purchaseExamples: Examples<DemoData> = {
     ...asks({ usage: 'marketing', having: `count(*) FILTER (${TEA}) >= 1 AND count(*) FILTER (${COFFEE}) = 0` }, count, audience),
     after: 'compute/keep-habits.yaml',
   },
-  'sql/task.yaml': {
-    check: async ({ scenario, result }) => {
-      const { statements } = await result<{ statements: SqlAnswer[] }>();
-      expect(statements.map(({ rows }) => rows.length)).toEqual([4]);
-      await expectNearTruth(scenario.data, statements, 0.3);
-    },
-  },
+  'sql/task.yaml': asksSql({ rowCount: 4, bias: 0.3 }),
+  'sql/fit.yaml': teaFit,
   ...propensityExamples,
 };

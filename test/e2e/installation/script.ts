@@ -12,7 +12,7 @@ import { withClub } from '../../../tools/demo/campaign-lift.ts';
 import { prepareData, type DemoData, type Enterprise } from '../../../tools/demo/data.ts';
 import { dataFolder, repository } from '../../../tools/demo/folders.ts';
 import { demoFiles, withEnterprises, type DemoGroup } from '../../../tools/demo/group.ts';
-import type { ScenarioScript } from '../../../tools/demo/scenario.ts';
+import { demoScript, type ScenarioScript } from '../../../tools/demo/scenario.ts';
 import { importFile, loadRecords, vaultManifest } from '../../../tools/demo/system.ts';
 import { CLUSTER } from '../names.ts';
 import { COUPONS_URL, vaultSecrets } from './coupons.ts';
@@ -154,6 +154,17 @@ export const fullScript: ScenarioScript<DemoData> = {
     await importFile(kubectl, enterprise, people.records[enterprise], ['--domain', RECEIPTS]);
     await importFile(kubectl, enterprise, people.consents[enterprise], ['--consents']);
   },
+};
+
+/** The demo's records and its signer, without receipts. */
+export const signerScript: ScenarioScript<DemoData> = {
+  ...fullScript,
+  records: demoScript.records,
+  prepare: prepareData,
+  manifest: (group, enterprise) => manifest(group, enterprise, []),
+  load: loadRecords,
+  unusedImages: ['scs-reader'],
+  withSigner: true,
 };
 
 /** Few records and few pods: alder alone reads receipts and hosts aggregators. */

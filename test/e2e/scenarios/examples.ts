@@ -4,9 +4,11 @@ import { dirname, join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { TaskState } from '@scs/protocol/resources';
+import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import type { DemoData, Enterprise } from '../../../tools/demo/data.ts';
 import { repository } from '../../../tools/demo/folders.ts';
 import { example, followTo, type TaskManifest } from '../../../tools/demo/scenario.ts';
+import { readAnswer, signedNameOf, untilAnswered } from '../../../tools/demo/signer.ts';
 import type { Examples, ExampleRun } from '../examples/example.ts';
 import { purchaseExamples } from '../examples/purchases.ts';
 import { receiptExamples } from '../examples/receipts.ts';
@@ -86,6 +88,22 @@ export const computeAndTrain = scenario(
   'T1: a computation and a training complete, verify and are near the truth',
   () => testEach(['propensity/train.yaml', 'compute/own-program.yaml', 'compute/lapsed-regulars.yaml'], exact),
 );
+
+export const appliedExamples = scenario('an applied example gets an answer near the truth, in a Secret', () => {
+  for (const file of ['sql/fit.yaml', 'propensity/train.yaml', 'compute/lapsed-regulars.yaml'])
+    test(file, { concurrent: true }, async () => {
+      const [kubectl, name] = [await kubectlOf(system.as.roastery), nameOf(file)];
+      await kubectl('apply', '-f', join(repository, 'examples', file));
+      await untilAnswered(system, name);
+      const task = await followTo(system, await signedNameOf(kubectl, name), 'completed', PATIENCE_MS);
+      await all[file]!.check({
+        ...runOf(file),
+        task,
+        result: async <T>() => JSON.parse(await readAnswer(kubectl, name, 'result.json')) as T,
+        activate: (enterprise) => activate(task.metadata.uid!, enterprise),
+      });
+    });
+});
 
 export const examples = scenario('T1: each example completes, verifies and is near the truth', () => {
   testEach(Object.keys(all));

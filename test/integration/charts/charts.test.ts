@@ -337,6 +337,7 @@ describe.each([
   ['unsigned Tasks', () => import('../crds/unsigned-tests.ts')],
   ["the operator's client", () => import('./kube-client-tests.ts')],
   ["a Vault's objects", () => import('./vault-object-tests.ts')],
+  ["the signer's chart", () => import('./signer-tests.ts')],
 ])('%s', async (_, declare) => {
   await declare();
 });

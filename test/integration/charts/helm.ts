@@ -11,7 +11,7 @@ import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { tally } from '../../../tools/scripts/testing/tally.ts';
 import { ensureHelm } from '../../../tools/cluster/tools/tools.ts';
 
-export type Chart = 'scs' | 'scs-enterprise';
+export type Chart = 'scs' | 'scs-enterprise' | 'scs-signer';
 /** An object as Helm writes it. */
 export type Rendered = KubeObject & {
   readonly apiVersion: string;

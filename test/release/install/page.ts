@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PlainFit } from '@scs/client';
+import { publicAddress } from '../../../tools/cluster/sites/internet.ts';
 import { repository } from '../../../tools/release/artefact.ts';
 import type { SqlAnswer } from '../../../tools/demo/truth.ts';
 import { expectHazardsNearTruth } from '../../e2e/examples/hospital-fits.ts';
@@ -28,6 +29,11 @@ export const assertCountNear = (answer: string, truth: number, error: number): v
   const found = Number(/^ *(\d[\d,]+) /m.exec(answer)?.[1]?.replaceAll(',', ''));
   assert.ok(Math.abs(found - truth) < error, `${found} is far from ${truth}`);
 };
+
+/** The operator reaches its cluster at a public address, which its invitations then name. */
+export const usePublicAddress = (operator: Party): Promise<string> =>
+  operator.run(`kubectl config view --flatten > ~/kubeconfig; export KUBECONFIG=~/kubeconfig
+kubectl config set-cluster "$(kubectl config get-clusters | tail -1)" --server https://${publicAddress}:6443`);
 
 export const handOverInvitations = (parties: SomeParties): void => {
   for (const { name, folder } of Object.values(parties)) {

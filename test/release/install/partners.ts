@@ -7,9 +7,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { version } from '../../../tools/release/artefact.ts';
-import { publicAddress, type Internet } from '../../../tools/cluster/sites/internet.ts';
+import type { Internet } from '../../../tools/cluster/sites/internet.ts';
 import { demoFiles } from '../../../tools/demo/group.ts';
-import { assertCountNear, followPage, handOverInvitations, type Parties } from './page.ts';
+import { assertCountNear, followPage, handOverInvitations, usePublicAddress, type Parties } from './page.ts';
 import type { Party } from './party.ts';
 import { tryPoliciesWithoutProxy } from './policies.ts';
 
@@ -65,9 +65,7 @@ until kubectl -n cedar describe vault shoppers | grep -F 'spec.rules'; do :; don
 };
 
 export const tryPartners = async ({ operator, cedar }: Parties, internet: Internet): Promise<void> => {
-  // The operator reaches its cluster at a public address, which its invitation then names.
-  await operator.run(`kubectl config view --flatten > ~/kubeconfig; export KUBECONFIG=~/kubeconfig
-kubectl config set-cluster "$(kubectl config get-clusters | tail -1)" --server https://${publicAddress}:6443`);
+  await usePublicAddress(operator);
   await followPage({ operator, cedar }, { until: 'Found the group' });
   const chain = await found(operator);
   await operator.run(`kubectl symphony group invite cedar --chain-url ${chain}/v1 --days unlimited`);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { say, step } from '../../../tools/scripts/host/progress.ts';
 import { connect, type Internet } from '../../../tools/cluster/sites/internet.ts';
-import { ensureSiteTools, Site } from '../../../tools/cluster/sites/site.ts';
+import { ensureSiteTools, Site, type SiteSize } from '../../../tools/cluster/sites/site.ts';
 import { VERSION_VARIABLE } from '../../../tools/cluster/tools/version.ts';
 import { diagnose } from '../../../tools/demo/system.ts';
 import { tryFaults } from './faults.ts';
@@ -22,28 +22,27 @@ const keepRunning = async (folder: string): Promise<void> => {
   while (existsSync(file)) await sleep(1000);
 };
 
-export const onTwoClusters = async (
+/** `outside` and `inside` open a party's shell, at the public site or behind the firewall. */
+interface Sites extends Readonly<Record<'outside' | 'inside', (name: string) => Promise<Party>>> {
+  readonly internet: Internet;
+}
+
+export const onTwoSites = async (
   release: string,
   folder: string,
-  work: (parties: Parties, internet: Internet) => Promise<void>,
+  size: SiteSize,
+  work: (sites: Sites) => Promise<void>,
 ): Promise<void> => {
-  await ensureSiteTools();
+  await ensureSiteTools(size);
   await using outside = await Site.make('foundation');
   await using inside = await Site.make('hospital');
   using internet = await connect(outside.nodes[0], inside.nodes[0]);
-  for (const site of [outside, inside]) await step(`the cluster of ${site.name}`, () => site.start());
+  for (const site of [outside, inside]) await step(`the cluster of ${site.name}`, () => site.start(size));
   for (const site of [outside, inside]) await startRegistry(site, join(folder, site.name));
   using shells = new DisposableStack();
-  const party = async (name: string, site: Site) => shells.use(await Party.at(site, release, join(folder, name)));
-  const parties = {
-    operator: await party('operator', outside),
-    alder: await party('alder', outside),
-    birch: await party('birch', outside),
-    cedar: await party('cedar', inside),
-    institute: await party('institute', outside),
-  };
+  const partyAt = (site: Site) => async (name: string) => shells.use(await Party.at(site, release, join(folder, name)));
   try {
-    await work(parties, internet);
+    await work({ outside: partyAt(outside), inside: partyAt(inside), internet });
   } catch (error) {
     say(String(error));
     for (const site of [outside, inside]) say(await diagnose(site.kubeconfig, site.nodes[0].entering));
@@ -52,6 +51,22 @@ export const onTwoClusters = async (
     if (process.env['SCS_TEST_KEEP']) await keepRunning(folder);
   }
 };
+
+export const onTwoClusters = (
+  release: string,
+  folder: string,
+  work: (parties: Parties, internet: Internet) => Promise<void>,
+): Promise<void> =>
+  onTwoSites(release, folder, 'full', async ({ outside, inside, internet }) => {
+    const parties = {
+      operator: await outside('operator'),
+      alder: await outside('alder'),
+      birch: await outside('birch'),
+      cedar: await inside('cedar'),
+      institute: await outside('institute'),
+    };
+    await work(parties, internet);
+  });
 
 const followGuide = async (parties: Parties, internet: Internet): Promise<void> => {
   await putBehindProxies(parties, internet);

@@ -13,12 +13,12 @@ import { fileRecords } from '@scs/trial';
 import { policyOption } from '../../../cli/src/try/policy.ts';
 import { enterprises, prepareData, withDuckDb } from '../../demo/data.ts';
 import { repository } from '../../demo/folders.ts';
-import { REPORT_BUDGET, REPORT_FILE } from '../../demo/report.ts';
+import { REPORT_BUDGET_PERCENT, REPORT_FILE } from '../../demo/report.ts';
 import { consentingSql } from '../../demo/truth.ts';
 import { compared, coverageOf } from '../../../test/sql/coverage.ts';
 import { redraws } from './redraws.ts';
 
-const [runs = '100', budget = REPORT_BUDGET[1]!] = process.argv.slice(2);
+const [runs = '100', budget = `${REPORT_BUDGET_PERCENT}%`] = process.argv.slice(2);
 const demo = await prepareData();
 using folder = mkdtempDisposableSync(join(tmpdir(), 'demo-answer-'));
 const fileOf = (name: string): string => join(folder.path, `${name}.parquet`);

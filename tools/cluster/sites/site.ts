@@ -12,12 +12,15 @@ import { components, ensureComponents, ensureKubectl, ensureKubeRouter } from '.
 import { publicAddress } from './internet.ts';
 import { Namespace } from './namespace.ts';
 
+/** A small site starts only its first node. It has no load balancers, and enforces no policies. */
+export type SiteSize = 'small' | 'full';
+
 /** Installs what sites need, which they can't from within their namespaces. */
-export const ensureSiteTools = async (): Promise<void> => {
+export const ensureSiteTools = async (size: SiteSize): Promise<void> => {
   const missing = ['ipset', 'iptables'].filter((name) => findIn(pathFolders(), name) === undefined);
   await ensureSystemPrograms([...missingPackages(), ...missing]);
   await ensureComponents(components);
-  await ensureKubeRouter();
+  if (size === 'full') await ensureKubeRouter();
 };
 
 export class Site implements AsyncDisposable {
@@ -49,11 +52,12 @@ export class Site implements AsyncDisposable {
   }
 
   /** The first node needs a default route by now, or it can't reach Services. */
-  async start(): Promise<void> {
+  async start(size: SiteSize): Promise<void> {
     const [first, second] = this.nodes;
     await this.#down();
     ensurePki(stateFolder(this.name), [firstNode.address, '10.96.0.1', publicAddress]);
     await this.#cluster('up', '--name', this.name);
+    if (size === 'small') return;
     await second.run(process.execPath, join(import.meta.dirname, 'second-node.ts'), this.name);
     const wait = [await ensureKubectl(), '--kubeconfig', this.kubeconfig, 'wait', '--timeout=5m'];
     for (const what of ['create', 'condition=Ready'])

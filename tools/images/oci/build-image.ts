@@ -3,6 +3,7 @@ import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSyn
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { build as bundle, type Plugin } from 'esbuild';
 import { leanBundle } from '../../../cli/bundler/lean-bundle.ts';
+import { embeddedPostgres } from '../../../packages/planner/postgres-files.ts';
 import { bundledPackages, legalFiles } from '../components.ts';
 import { runtimeFiles } from '../system.ts';
 import { type Architecture, type Image, storeImage, storeLayer } from './oci.ts';
@@ -106,7 +107,7 @@ export const bundleTogether = async (
     logLevel: 'silent',
     banner: { js: banner },
     define: { __filename: 'scsBundleFile', __dirname: 'scsBundleFolder', ...define },
-    plugins: [...(instead ? [replacing(instead)] : []), leanBundle],
+    plugins: [...(instead ? [replacing(instead)] : []), embeddedPostgres, leanBundle],
     external: specs.flatMap(({ external = [], packages = [] }) => [
       '*.node',
       ...external,

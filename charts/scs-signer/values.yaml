@@ -1,0 +1,73 @@
+# The group's genesis file, against which results are verified. Required: --set-file genesis=genesis.bin
+# @schema {type: string, maxLength: 700000}
+genesis: ""
+# The Secret in the release's namespace that holds the submitter's key folder.
+# @schema {pattern: "^[a-z0-9.-]{1,253}$"}
+keySecret: scs-signer-keys
+# The namespace in which Tasks are applied and answers appear. It must exist. By default it is the release's, where readers of answers can also read the key.
+# @schema {pattern: "^[a-z0-9-]{0,63}$"}
+taskNamespace: ""
+# The users who may spend the submitter's money and budget, as `kubectl auth whoami` names them. This or `groups` is required.
+# @schema {type: array, maxItems: 200, uniqueItems: true, items: {type: string, minLength: 1, maxLength: 400}}
+users: []
+# The Kubernetes groups whose members may do the same.
+# @schema {type: array, maxItems: 200, uniqueItems: true, items: {type: string, minLength: 1, maxLength: 400}}
+groups: []
+
+limits:
+  # The largest `spec.maxFee` of a Task, in SYM.
+  # @schema {type: [string, number], pattern: "^[0-9]{1,11}([.][0-9]{1,8})?$", minimum: 0, maximum: 99999999999}
+  feePerTask: 30
+  # The largest sum of `spec.maxFee` in any 24 hours, in SYM.
+  # @schema {type: [string, number], pattern: "^[0-9]{1,11}([.][0-9]{1,8})?$", minimum: 0, maximum: 99999999999}
+  feePerDay: 100
+  # The largest `spec.privacy.epsilon` of a Task.
+  # @schema {type: [string, number], pattern: "^[0-9]{1,6}([.][0-9]{1,6})?$", minimum: 0, maximum: 999999}
+  epsilonPerTask: 0.5
+  # The largest epsilon of all Tasks in any 24 hours. Epsilons add in squares, so 1 allows four Tasks of 0.5.
+  # @schema {type: [string, number], pattern: "^[0-9]{1,6}([.][0-9]{1,6})?$", minimum: 0, maximum: 999999}
+  epsilonPerDay: 1
+
+group:
+  # If the masters run in another cluster: the Secret in the release's namespace whose key `kubeconfig` leads there.
+  # @schema {pattern: "^[a-z0-9.-]{0,253}$"}
+  kubeconfigSecret: ""
+  # The submitter's namespace in the masters' cluster, which gets the signed Tasks. By default it has the name of `taskNamespace`.
+  # @schema {pattern: "^[a-z0-9-]{0,63}$"}
+  namespace: ""
+
+# With `group.kubeconfigSecret`, the chart installs the Task's definition. Set to false if this cluster has it already.
+installCrds: true
+
+image:
+  # Registry and path, such as registry.example/scs. It is put before an image that has no slash.
+  registry: ""
+  # Image of the signer, by digest in production.
+  # @schema {minLength: 1}
+  signer: scs-signer:0.8.0
+  # When the kubelet fetches the image.
+  # @schema {enum: [Always, IfNotPresent, Never]}
+  pullPolicy: IfNotPresent
+
+# Secrets with which the image is pulled, as in a pod: a list of `name`.
+# @schema {type: array, maxItems: 16, items: {type: object, required: [name], properties: {name: {type: string}}}}
+imagePullSecrets: []
+# Labels of the nodes for the signer.
+# @schema {type: object, additionalProperties: {type: string}}
+nodeSelector: {}
+# Taints that the signer tolerates, as in a pod.
+# @schema {type: array, maxItems: 32, items: {type: object}}
+tolerations: []
+# PriorityClass of the signer.
+# @schema {maxLength: 253}
+priorityClassName: ""
+# Set to true on OpenShift. The pod then takes the user id of its namespace.
+openshift: false
+# Requests and limits of the signer. It plans SQL with an embedded PostgreSQL.
+# @schema {type: object}
+resources:
+  requests: { cpu: 20m, memory: 384Mi }
+  limits: { memory: 1Gi }
+# How much the signer logs.
+# @schema {enum: [debug, info, warn, error]}
+logLevel: info

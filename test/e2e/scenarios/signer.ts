@@ -1,0 +1,83 @@
+/** The tools with which people apply unsigned Tasks: a shell, Helm, and server-side apply. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import type { Task } from '@scs/protocol/resources';
+import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
+import { ownQuestion } from '../../../tools/demo/own-question.ts';
+import { campaign, followTo, manifestFile, type TaskManifest } from '../../../tools/demo/scenario.ts';
+import { readAnswer, signedNameOf, untilAnswered } from '../../../tools/demo/signer.ts';
+import { helm } from '../../../tools/demo/system.ts';
+import type { SqlAnswer } from '../../../tools/demo/truth.ts';
+import { tryRun } from '../../../tools/scripts/host/run.ts';
+import { expectCounts, type CountResult } from '../examples/example.ts';
+import { coffeeBuyers, trueCountsByAge } from '../examples/purchases.ts';
+import { expectNearTruth } from '../examples/sql.ts';
+import { scenario } from '../installation/scenario.ts';
+import { PATIENCE_MS, system } from '../installation/system.ts';
+
+const inRoastery = (...args: readonly string[]): Promise<string> => system.kubectl('-n', 'roastery', ...args);
+const taskCalled = async (name: string): Promise<Task> =>
+  JSON.parse(await inRoastery('get', 'task', name, '-o=json')) as Task;
+
+export const ownQuestionScenario = scenario('the block that the demo prints last', () => {
+  test('in a fresh shell it prints an answer near the truth, and the plugin works there', async () => {
+    const env = { HOME: homedir(), PATH: '/usr/local/bin:/usr/bin:/bin' };
+    const script = `${await ownQuestion(system)}\nkubectl symphony tables\nkubectl symphony account`;
+    const { code, stdout, stderr } = await tryRun('bash', ['-e', '-o', 'pipefail', '-c', script], { env });
+    expect(code, stderr).toBe(0);
+    expect(stdout).toMatch(/^45_and_over,\d+[^]*^retail\.purchase .* 2017-01-01 to 2018-01-01[^]*escrow/im);
+    const json = await readAnswer(system.kubectl, 'first-question', 'result.json');
+    await expectNearTruth(system.data, (JSON.parse(json) as { statements: SqlAnswer[] }).statements, 0.15);
+  });
+});
+
+const installChart = (name: string, task: TaskManifest): Promise<void> => {
+  const folder = join(system.group.folder, 'charts', name);
+  mkdirSync(join(folder, 'templates'), { recursive: true });
+  writeFileSync(join(folder, 'Chart.yaml'), stringify({ apiVersion: 'v2', name, version: '1.0.0' }));
+  writeFileSync(join(folder, 'templates/task.yaml'), stringify({ ...task, metadata: { name } }));
+  return helm(system.as.roastery, 'install', name, folder, '--namespace=roastery', '--wait', '--timeout=6m');
+};
+
+export const chartWithTask = scenario('helm install --wait of a chart with a Task', () => {
+  test('it succeeds only when the answer is there', async () => {
+    // Helm keeps its releases in Secrets.
+    await inRoastery('create', 'rolebinding', 'helm', '--clusterrole=edit', '--user=roastery');
+    await installChart('charted', campaign());
+    const answer = JSON.parse(await readAnswer(system.kubectl, 'charted', 'result.json')) as CountResult;
+    expectCounts(answer, await trueCountsByAge(system.data, coffeeBuyers));
+  });
+
+  test('it fails for a Task that the masters reject', async () => {
+    const unoffered = campaign((spec) => (spec.usage = 'personal'));
+    await expect(installChart('rejected', unoffered)).rejects.toThrow(/rejected.*Failed/);
+    const { status } = await taskCalled('rejected');
+    expect(status?.state, status?.message).toBe('rejected');
+    expect(await inRoastery('get', 'secret', 'rejected-result', '--ignore-not-found')).toBe('');
+  });
+});
+
+export const repeatedApply = scenario('a GitOps tool', () => {
+  test('a second server-side apply changes nothing', async () => {
+    const kubectl = await kubectlOf(system.as.roastery);
+    const manifest = ['--server-side', '-f', await manifestFile(system, 'synced', campaign())];
+    await kubectl('apply', ...manifest);
+    await untilAnswered(system, 'synced');
+    const signed = await signedNameOf(kubectl, 'synced');
+    await followTo(system, signed, 'completed', PATIENCE_MS);
+    // The signer may still copy the settlement into the status.
+    const stored = async () => {
+      const { metadata, spec } = await taskCalled('synced');
+      const answer = await inRoastery('get', 'secret', 'synced-result', '-o=json');
+      return { metadata: { ...metadata, resourceVersion: undefined }, spec, answer };
+    };
+    const before = await stored();
+    await kubectl('apply', ...manifest);
+    expect(await stored()).toEqual(before);
+    expect(await kubectl.attempt('diff', ...manifest)).toMatchObject({ code: 0, stdout: '' });
+    expect((await inRoastery('get', 'tasks', '-o=name')).match(/synced-.*/g)).toEqual([signed]);
+  });
+});

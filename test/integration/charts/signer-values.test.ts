@@ -1,0 +1,55 @@
+/** The values of chart scs-signer, as Helm renders them and the signer reads them. */
+import { afterAll, expect, test } from 'vitest';
+import type { Pod } from '@scs/operator/internal/kube/objects.ts';
+import { readConfig } from '@scs/operator/internal/signer/config.ts';
+import { openHelm, theOne, type Rendered } from './helm.ts';
+
+const helm = await openHelm();
+afterAll(() => helm.close());
+
+const render = (...set: readonly string[]) =>
+  helm.template('scs-signer', { namespace: 'keys', set: ['users={ann}', ...set] });
+
+const configOf = (objects: readonly Rendered[]) => {
+  const { template } = theOne(objects, 'Deployment', 'scs-signer').spec as { template: Pod };
+  return readConfig(Object.fromEntries(template.spec!.containers[0]!.env!.map(({ name, value }) => [name, value])));
+};
+const definitionsIn = (objects: readonly Rendered[]): string[] =>
+  objects.filter(({ kind }) => kind === 'CustomResourceDefinition').map(({ metadata }) => metadata.name);
+
+test.each([
+  [{ genesis: null, set: ['users={ann}'] }, 'genesis is required'],
+  [{ genesis: 'genesis.bin', set: ['users={ann}'] }, 'genesis is not a genesis file'],
+  [{ set: [] }, 'users or groups must say who may ask'],
+  [{ set: ['users={system:serviceaccount:keys:scs-signer}'] }, 'names the signer itself'],
+  [{ set: ['groups={system:authenticated}'] }, 'includes the signer itself'],
+  [{ set: ['groups={system:serviceaccounts:keys}'] }, 'includes the signer itself'],
+  [{ set: ['users={ann}', 'limits.feePerDay=10 SYM'] }, '/limits/feePerDay'],
+])('%j is refused: %s', async (options, message) => {
+  expect(await helm.refusal('scs-signer', { namespace: 'keys', ...options })).toContain(message);
+});
+
+test("by default, everything is in the release's namespace of the masters' cluster", async () => {
+  const objects = await render('limits.feePerTask=12.5', 'limits.feePerDay=2000000');
+  expect(configOf(objects)).toMatchObject({
+    taskNamespace: 'keys',
+    groupNamespace: 'keys',
+    groupKubeconfig: undefined,
+    policy: 'scs-signer-keys',
+    limits: { feePerTask: 1_250_000_000n, feePerDay: 200_000_000_000_000n, epsilonPerTask: 500_000n },
+  });
+  expect(definitionsIn(objects)).toEqual([]);
+});
+
+test("in another cluster it brings the Task's definition, and needs no namespace of the group", async () => {
+  const remote = ['taskNamespace=questions', 'group.kubeconfigSecret=access', 'group.namespace=analysts'];
+  const objects = await render(...remote);
+  expect(configOf(objects)).toMatchObject({
+    taskNamespace: 'questions',
+    groupNamespace: 'analysts',
+    groupKubeconfig: '/etc/scs/group/kubeconfig',
+  });
+  expect(objects.filter(({ metadata }) => metadata.namespace === 'analysts')).toEqual([]);
+  expect(definitionsIn(objects)).toEqual(['tasks.scp.symphony.foundation']);
+  expect(definitionsIn(await render(...remote, 'installCrds=false'))).toEqual([]);
+});

@@ -1,0 +1,57 @@
+/** The roastery's signer. It runs in the masters' cluster, because the demo has only one. */
+import { join } from 'node:path';
+import type { Task } from '@scs/protocol/resources';
+import type { Kubectl } from '../cluster/kubectl.ts';
+import { buildImage, localRef, type Image } from '../images/oci/build-image.ts';
+import { imageSpec } from '../images/specs.ts';
+import { repository } from './folders.ts';
+import type { DemoGroup } from './group.ts';
+import { helm, until, type DemoSystem } from './system.ts';
+
+const SIGNER = 'scs-signer';
+/** The submitter's namespace, and its Kubernetes user. */
+const ROASTERY = 'roastery';
+/** The demo's budgets come back every ten minutes, so a day's limits are wide. */
+const LIMITS = 'limits.feePerTask=100,limits.feePerDay=5000,limits.epsilonPerTask=1,limits.epsilonPerDay=12';
+const ANSWER_MS = 15 * 60_000;
+
+export const buildSigner = async (): Promise<Image> => buildImage(await imageSpec(SIGNER));
+
+/** The cluster needs the signer's image and the Task's definition. Resolves when it is ready. */
+export const installSigner = async (kubectl: Kubectl, group: DemoGroup): Promise<void> => {
+  const create = (...args: readonly string[]) => kubectl('create', '-n', ROASTERY, ...args);
+  await Promise.all([
+    create('secret', 'generic', 'scs-signer-keys', `--from-file=${group.keys('submitter-roastery')}`),
+    create('role', 'answers', '--verb=get', '--resource=secrets'),
+    create('rolebinding', 'answers', '--role=answers', `--user=${ROASTERY}`),
+  ]);
+  await helm(
+    kubectl.kubeconfig,
+    'install',
+    SIGNER,
+    join(repository, 'charts', SIGNER),
+    `--namespace=${ROASTERY}`,
+    `--set-file=genesis=${group.genesisFile}`,
+    `--set=users={${ROASTERY}},image.signer=${localRef(SIGNER)},${LIMITS}`,
+  );
+  await kubectl('rollout', 'status', '-n', ROASTERY, `deployment/${SIGNER}`, '--timeout=400s');
+};
+
+/** Unlike `kubectl wait`, this throws as soon as the Task stalls. */
+export const untilAnswered = ({ tasks }: Pick<DemoSystem, 'tasks'>, name: string): Promise<Task> => {
+  const answered = async (): Promise<Task | undefined> => {
+    const task = tasks.get(ROASTERY, name);
+    const condition = task?.status?.conditions?.find(({ status }) => status === 'True');
+    if (condition?.type === 'Stalled') throw new Error(`task/${name}: ${condition.reason}: ${condition.message}`);
+    return condition?.type === 'Ready' ? task : undefined;
+  };
+  const lastMessage = async (): Promise<string> => `: ${tasks.get(ROASTERY, name)?.status?.message}`;
+  return until(`the answer to task/${name}`, ANSWER_MS, answered, lastMessage, 50);
+};
+
+export const readAnswer = (kubectl: Kubectl, name: string, file: 'result.json' | 'result.csv'): Promise<string> =>
+  kubectl('get', 'secret', `${name}-result`, '-n', ROASTERY, `-o=go-template={{index .data "${file}" | base64decode}}`);
+
+/** The signed Task that answers an applied one has the history, the fee and the proof. */
+export const signedNameOf = (kubectl: Kubectl, name: string): Promise<string> =>
+  kubectl('get', 'task', name, '-n', ROASTERY, '-o=jsonpath={.status.signer.task}');

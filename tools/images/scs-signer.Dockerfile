@@ -1,0 +1,14 @@
+# A submitter's signer. Built from the root of the repository: docker build -f tools/images/scs-signer.Dockerfile -t scs-signer .
+FROM node:24.21.0-slim AS build
+WORKDIR /source
+COPY . .
+RUN npm ci --ignore-scripts
+RUN node tools/images/lay-out.ts scs-signer /image
+
+FROM node:24.21.0-slim
+LABEL org.opencontainers.image.title="scs-signer" org.opencontainers.image.licenses="Apache-2.0"
+COPY --from=build /image/ /
+COPY LICENSE NOTICE /app/
+ENV NODE_ENV=production
+USER 65532:65532
+ENTRYPOINT ["/usr/local/bin/node", "--min-semi-space-size=16", "--no-parallel-scavenge", "/app/main.mjs"]
