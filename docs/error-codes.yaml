@@ -1151,7 +1151,7 @@ topics:
         cause: |-
           A due read of a source of consents has not succeeded for a day, or for its `overdueAfterHours`. The source may
           hold revocations, so the Vault [takes no new Task](guides/consents.md#when-consents-cant-be-read). It ends
-          the Tasks that it has begun, and still serves its subjects.
+          the Tasks that it has begun, and still serves its subjects. It sends no audience.
         fix: |-
           As an analyst, tell the Vault's owner, or ask without this Vault. As its owner, fix the fault that
           `status.sources` names, and run `vault sources`. To accept older consents, raise the source's
@@ -1249,6 +1249,7 @@ topics:
           keeps serving.
         fix: |-
           The message says which of these it is:
+          - A folder of consents has a table in another format. Save it in the source's format, and remove the original.
           - Rows are gone from a database with a cursor. Set `postgres.deletedRows` to `keep` or `remove`.
           - The read of all rows was refused, with a code of [SourceFailed](#sourcefailed). Fix the rows or the mapping,
             and run `vault sources --compare`. For a source that can't be read whole, set
@@ -1272,6 +1273,11 @@ topics:
       Bucket:
         cause: |-
           All is well: each entry of the journal is in the bucket of `spec.journal` before it takes effect (B8).
+        fix: Nothing.
+      DigestMatches:
+        cause: |-
+          All is well: the condition `RulesEnforced` says that the Vault runs the actors, rules and approvals of its
+          present manifest.
         fix: Nothing.
       SecondVolume:
         cause: |-
@@ -1325,6 +1331,7 @@ topics:
           The Vault can't enforce [the manifest that its owner has declared](operate/vault-operations.md#changing-the-manifest).
           Either Kubernetes refuses an object that its restart needs, or its agent has been silent for five minutes.
           If that could bear on who may ask what, the Vault refuses every Task with this code.
+          The status also shows it while no master says whom a new name in the manifest means.
         fix: |-
           The owner fixes what `kubectl describe vault` names, or takes the change back. If nothing is refused and the
           agent runs, the owner deletes the Vault's pod. A submitter asks again once the Vault is `Ready`.
@@ -1332,7 +1339,7 @@ topics:
         cause: |-
           The Vault runs an image of release 0.7 or earlier under a later agent. It can't say which rules it enforces,
           so the agent offers it to no submitter.
-        fix: Let the chart's `images.vault` follow the agent's release, or fix what Kubernetes refuses.
+        fix: Let the chart's `image.vault` follow the agent's release, or fix what Kubernetes refuses.
       ObjectRefused:
         cause: |-
           Condition `ManifestApplied` is False: the API server refuses an object that this Vault needs, for example
@@ -1346,8 +1353,9 @@ topics:
         fix: Create or complete the Secret.
       DataKeyMissing:
         cause: |-
-          The Secret `vault-NAME-data-key` is gone, and the Vault has a claim or restores a backup. The agent makes no new
-          key, and neither starts nor replaces the Vault's pod.
+          The Secret `vault-NAME-data-key` is gone, and the Vault has a claim or restores a backup. Or the Secret was
+          overwritten, and lacks the running Vault's key. The agent makes no new key, and
+          neither starts nor replaces the Vault's pod.
         fix: Do not restart the Vault. [Put the key back](operate/vault-operations.md#a-deleted-secret).
       ResizeRefused:
         cause: |-
@@ -2610,6 +2618,7 @@ notCodes:
   - JournalCopied
   - LoadBalancer
   - ManifestApplied
+  - RulesEnforced
   - VolumesSized
   - MatMul
   - MicroEpsilon

@@ -103,7 +103,12 @@ const expectClaimsGrow = async ({ cluster, declare, expectSaid, administer }: Ru
   await expectSaid(larger, 'VolumesSized', /^ResizePending/);
   await provide('2560Mi');
   for (const change of [larger, {}])
-    expect(Object.keys(await declare(change)).toSorted()).toEqual(['JournalCopied', 'Ready', 'Restorable']);
+    expect(Object.keys(await declare(change)).toSorted()).toEqual([
+      'JournalCopied',
+      'Ready',
+      'Restorable',
+      'RulesEnforced',
+    ]);
   const grown = await cluster.get<PersistentVolumeClaim>(kinds.refOf(claim));
   expect(grown?.spec).toMatchObject({ ...spec, resources: { requests: { storage: '2560Mi' } } });
   const set = await cluster.get({ kind: kinds.StatefulSet, namespace, name: 'vault-orders' });
@@ -123,6 +128,7 @@ const expectKeyRecovered = async ({ cluster, expectSaid, plugin }: RunningVault)
   const full = await cluster.replace({ ...recovered, data: { key: other, previous: other } });
   expect(await plugin('recover-key')).toContain('two other keys');
   await cluster.replace({ ...full, data: { key: other } });
+  await expectSaid({}, 'Ready', /^DataKeyMissing/);
   expect(await plugin('recover-key')).toContain('as "previous"');
 };
 

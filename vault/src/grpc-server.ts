@@ -68,6 +68,7 @@ export interface ServerOptions extends ReleaseContext {
   readonly lacksRecords?: () => boolean;
   readonly sources?: () => SourcesReport | undefined;
   readonly rules?: () => RulesReport | undefined;
+  readonly wrappingKeyId?: () => string;
   readonly backups?: () => Partial<Pick<HealthReply, 'lastBackupTime' | 'lastRestore'>>;
   /** Present if the Vault parses receipts. */
   readonly desk?: ReaderQueue | undefined;
@@ -138,6 +139,7 @@ const healthReply = async (request: HealthRequest, options: ServerOptions): Prom
     journalHead: head,
     specDigest: enforcement?.digest ?? '',
     specProblem: refused && refused !== MANIFEST_PENDING ? refused.message : '',
+    wrappingKeyId: options.wrappingKeyId?.() ?? '',
     ...options.backups?.(),
     sources: JSON.stringify(options.sources?.()) ?? '',
     rules: JSON.stringify(options.rules?.()) ?? '',

@@ -220,7 +220,8 @@ export class SourceLoader {
       // A file is imported only once and its non-canonical columns are skipped, so it must be read
       // with the current catalogue (S1). Consents need none, so no master can hold them up (C2).
       if (!source.consents) await catalogues.learnInForce();
-      const options = { store, places, progress, signal, onDelivery, isConfirmed };
+      const wasRead = state.history.lastRead?.digest === digest;
+      const options = { store, places, progress, signal, onDelivery, isConfirmed, wasRead };
       await readAndCompare(state, options, began, isConfirmed || request?.compare === true);
       state.history = { ...state.history, lastRead: { time: began, digest } };
       state.failure = undefined;

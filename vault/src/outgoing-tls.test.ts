@@ -53,6 +53,7 @@ beforeAll(async () => {
     scope: DOMAIN,
     isComparing: false,
     isConfirmed: false,
+    wasRead: false,
     named: (_, work) => work(quiet),
     deliver: unreached,
   };

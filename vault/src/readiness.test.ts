@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { CloudError } from '@scs/runtime/cloud';
 import { EntrySeal, JournalError, type JournalCopy } from './journal/copy.ts';
 import { FolderCopy } from './journal/folder-copy.ts';
-import { STORAGE_FULL, JOURNAL_UNAVAILABLE, SERVING, readinessOf, STORE_FAILED } from './readiness.ts';
+import { STORAGE_FULL, JOURNAL_UNAVAILABLE, SERVING, readinessOf, STORE_FAILED, summaryOf } from './readiness.ts';
 import { StoreError } from './store/database/database.ts';
 import type { JournalHead } from './journal/chain.ts';
 import { aFolder } from './testing/a-store.ts';
@@ -70,4 +70,11 @@ test.each([
   ['an error without a code', new Error('x'), STORE_FAILED],
 ] as const)('a step that fails with %s', async (_code, error, said) => {
   expect(await readinessOf(refusing(error))).toEqual(said);
+});
+
+test("B8: a source's problem, however long, hides no warning about the key", () => {
+  const source = { reason: 'SourceFailed', message: 'x'.repeat(3000) };
+  const { reason, message } = summaryOf([undefined, source, { reason: 'KeysFailed', message: 'Do not restart.' }]);
+  expect([reason, message.length <= 2048]).toEqual(['SourceFailed', true]);
+  expect(message).toContain('KeysFailed: Do not restart.');
 });

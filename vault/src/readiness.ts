@@ -52,6 +52,19 @@ export const missingRecords = async (store: VaultStore): Promise<VaultHealthStat
   const { reason, message } = missingImportsNotice(missing, store.vault);
   return { ready: true, reason, message };
 };
+
+type Problem = Omit<VaultHealthStatus, 'ready'>;
+/** A condition's message holds 2,048 characters. */
+const MAX_MESSAGE_LENGTH = 2000;
+
+/** The first problem gives the reason. The message has them all, so that none hides another. */
+export const summaryOf = (problems: readonly (Problem | undefined)[]): Problem => {
+  const [first = SERVING, ...others] = problems.filter((problem) => problem !== undefined);
+  const lines = [first.message, ...others.map(({ reason, message }) => `Also ${reason}: ${message}`)];
+  const room = lines.join('').length > MAX_MESSAGE_LENGTH ? MAX_MESSAGE_LENGTH / lines.length : Infinity;
+  return { reason: first.reason, message: lines.map((line) => line.slice(0, room).toWellFormed()).join(' ') };
+};
+
 /** Only the messages of these errors are sure to quote no data. */
 export const sourceFailure = (error: unknown): string => {
   const isSafe = error instanceof ImportError || error instanceof CloudError;

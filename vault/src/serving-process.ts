@@ -8,6 +8,7 @@ import { pino } from 'pino';
 import { authoritiesFor, createMasters, enterpriseIdentity, PolicyCache } from '@scs/proto';
 import { errorCode, logIfSlow, parseHostPort, sleep, type Logger } from '@scs/runtime';
 import { acceptedVersion, Catalogues } from './masters/catalogues.ts';
+import { activationRefusal } from './activation/activation-check.ts';
 import { activationCommands } from './activation/commands.ts';
 import { socketPath, startAdmin } from './admin/socket.ts';
 import { removeAbandonedUploads } from './admin/uploads.ts';
@@ -30,7 +31,7 @@ import { ReceiptFolders } from './receipts/folders.ts';
 import { Receipts, type ReceiptsOptions } from './receipts/receipts.ts';
 import { startRights } from './rights/server.ts';
 import { startServer, type VaultHealthStatus } from './grpc-server.ts';
-import { IMPORTING, missingRecords, SERVING, readinessOf, STOPPING } from './readiness.ts';
+import { IMPORTING, missingRecords, SERVING, readinessOf, STOPPING, summaryOf } from './readiness.ts';
 import { Maintenance } from './maintenance.ts';
 import { StoreError } from './store/database/database.ts';
 import type { VaultStore } from './store/vault-store.ts';
@@ -88,12 +89,10 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   let access: DeclaredAccess | undefined;
   const health = (): VaultHealthStatus => {
     if (ending.aborted) return STOPPING;
-    if (readiness === SERVING && missing) return missing;
-    const problem = readiness.ready ? (catalogues?.problemWith(tables) ?? sources?.problem) : undefined;
-    if (problem) return { ...problem, ready: hasServed };
-    if (readiness === SERVING && !hasServed) return { ...IMPORTING, ready: false };
-    const failure = maintenance?.failure ?? access?.problem;
-    return readiness === SERVING && failure ? { ready: true, ...failure } : readiness;
+    if (readiness !== SERVING) return readiness;
+    const ofSources = sources?.problem ?? (hasServed ? undefined : IMPORTING);
+    const problems = [missing, catalogues?.problemWith(tables), ofSources, maintenance?.failure, access?.problem];
+    return { ...summaryOf(problems), ready: hasServed };
   };
   let follower: TaskFollower | undefined;
   let serving: VaultStore | undefined;
@@ -128,7 +127,6 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   cleanup.defer(() => store.close());
   const place = backupStorageOf(config);
   maintenance = new Maintenance({ store, keeper, spareKeys, place, manifest, log, now, onDone: probes.countTask });
-  const activation = activationCommands({ store, manifest, keyFolder: env.SCS_ACTIVATION, log, now });
   const { context, notes, sealRules } = await taskServices(config, store, log, cleanup);
   const { policies, enforcement } = context;
   ({ catalogues, approvals, access } = context);
@@ -137,6 +135,8 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
   // Sources come from the mounted file, because their passwords arrive in the same way.
   sources = new SourceLoader({ ...context, places, signal: ending, sources: () => readManifest(env).sources });
   const { receipts, folders } = receiptServices(context, env.SCS_RECEIPTS, places);
+  const refusal = () => activationRefusal({ ...context, sources });
+  const activation = activationCommands({ store, manifest, keyFolder: env.SCS_ACTIVATION, refusal, log, now });
   const services = { ...context, upkeep: maintenance, activation, folders, sources, uses };
   const admin = await startAdmin({ ...services, tables: () => tablesReport(context) }, socketPath(env.SCS_DATA), log);
   cleanup.defer(() => admin.close());
@@ -156,6 +156,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     }),
     sources: () => sources.report,
     rules: () => notes.report,
+    wrappingKeyId: () => keeper.wrappingKeyId,
     onCall: probes.countCall,
   });
   cleanup.defer(() => server.close());

@@ -87,6 +87,7 @@ export {
   restartDigest,
   SpecDeclaration,
   specDigest,
+  wrappingKeyIdOf,
 } from './vault-changes.ts';
 export { ActorReference } from '../core/schemas.ts';
 export {

@@ -27,6 +27,9 @@ const OPERATIONAL_FIELDS: readonly (keyof VaultSpec)[] = [
 /** The entry of a Vault's ConfigMap that has the public key of its agent. */
 export const AGENT_KEY_FILE = 'agent.pub';
 
+/** Names the text of a Secret's key. A Vault may restart only while its Secret has that key. */
+export const wrappingKeyIdOf = (key: string): string => sha256Hex(utf8(`SCS::wrapping-key|${key.trim()}`)).slice(0, 16);
+
 /** The agent signs this, and sends it with each health check. `spec` is JSON. */
 export const SpecDeclaration = z.object({ vault: z.string(), uid: z.string(), generation: z.int(), spec: z.string() });
 export type SpecDeclaration = z.infer<typeof SpecDeclaration>;

@@ -75,5 +75,32 @@ interface Permitting {
 export const permittedActors = ({ actors, rules }: Permitting): string[] =>
   rules ? [...new Set([...actors, ...rules.map(({ actor }) => actor)])] : [...actors];
 
-export const ruleFor = ({ rules }: Pick<Permitting, 'rules'>, submitter: string): SubmitterRule | undefined =>
-  rules?.find(({ actor }) => actor === submitter);
+type RuledTables = NonNullable<SubmitterRule['tables']>;
+
+/** An absent field limits nothing. */
+const stricter = <T>(a: T | undefined, b: T | undefined, ofBoth: (a: T, b: T) => T): T | undefined =>
+  a === undefined || b === undefined ? (a ?? b) : ofBoth(a, b);
+const common = <T>(a: T[], b: T[]): T[] => a.filter((one) => b.includes(one));
+const commonTables = (a: RuledTables, b: RuledTables): RuledTables =>
+  a.flatMap(({ name, columns }) => {
+    const other = b.find((table) => table.name === name);
+    return other ? { name, columns: stricter(columns, other.columns, common) } : [];
+  });
+const bothRules = (a: SubmitterRule, b: SubmitterRule): Required<SubmitterRule> => ({
+  actor: a.actor,
+  tables: stricter(a.tables, b.tables, commonTables),
+  usages: stricter(a.usages, b.usages, common),
+  budgetPercent: stricter(a.budgetPercent, b.budgetPercent, Math.min),
+  until: stricter(a.until, b.until, (one, other) => (one < other ? one : other)),
+  statements: a.statements === 'approved' ? a.statements : b.statements,
+  waitDays: stricter(a.waitDays, b.waitDays, Math.min),
+});
+
+/**
+ * A submitter can have rules under its name, its address and a former key. It must keep them all,
+ * so the result may list no table or no usage.
+ */
+export const ruleFor = ({ rules = [] }: Pick<Permitting, 'rules'>, submitter: string): SubmitterRule | undefined => {
+  const [first, ...others] = rules.filter(({ actor }) => actor === submitter);
+  return first && others.reduce(bothRules, first);
+};

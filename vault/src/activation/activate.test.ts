@@ -6,10 +6,12 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { commitmentsOf } from '../store/tasks/commitments.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { CONSENTS_OVERDUE } from '../import/consent-deadlines.ts';
 import { isBitmapOfSize } from '../store/audiences.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { aFolder, bought, copiedIn, DOMAIN, fill, granted, openStore, VAULT } from '../testing/a-store.ts';
 import { activate, listReadyAudiences } from './activate.ts';
+import { activationRefusal } from './activation-check.ts';
 import { activationCommands } from './commands.ts';
 import { httpWebhook, signatureOf, webhookUrl, WebhookError, type WebhookBatch, type Webhook } from './webhook.ts';
 
@@ -96,6 +98,26 @@ test('T1: those selected, once; nobody else, and nothing before the release is d
   const log1 = await store.database.read((sql) => sql.rows('SELECT task, "by" FROM access WHERE what = \'activated\''));
   expect(log1).toEqual(Array.from({ length: 3 }, () => ({ task: 't1', by: 'operator' })));
   for (const subject of people) expect(logs.join('')).not.toContain(`"${subject}"`);
+});
+
+test('C4, C5: nothing is sent to a replaced webhook, or while consents are overdue', async () => {
+  const webhook = new Recorder();
+  await stored('t1', [0, 2]);
+  await store.commit('t1', 10n, 3n);
+  const runWith = ({ isEnforced = true, isOverdue = false }) => {
+    const refusal = () =>
+      activationRefusal({
+        store,
+        masters: { getLeaf: async () => undefined },
+        enforcement: { enforces: () => isEnforced },
+        sources: { refusal: async () => (isOverdue ? CONSENTS_OVERDUE : undefined) },
+      });
+    return activate('t1', 'A coupon', { store, webhook, log, now, refusal });
+  };
+  expect(await runWith({ isEnforced: false })).toMatchObject({ code: 'ManifestNotApplied' });
+  expect(await runWith({ isOverdue: true })).toMatchObject({ code: 'ConsentsOverdue' });
+  expect(webhook.batches).toEqual([]);
+  expect(await runWith({})).toEqual({ ok: true, activated: 2 });
 });
 
 test('T1, C2: who revoked or was erased meanwhile is left out; who consents again is not forgotten', async () => {

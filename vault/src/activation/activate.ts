@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Logger } from '@scs/runtime';
 import { packSubjectIds } from '../journal/subject-ids.ts';
+import type { Refusal } from '../refusal.ts';
 import { appendAccessLog } from '../store/subjects/access-log.ts';
 import {
   dropAudience,
@@ -24,13 +25,13 @@ import type { Webhook } from './webhook.ts';
 export interface ActivationContext {
   readonly store: VaultStore;
   readonly webhook: Webhook;
+  /** It is asked before each batch. */
+  readonly refusal?: () => Promise<Refusal | undefined>;
   readonly log: Logger;
   /** Returns Unix time in milliseconds. */
   readonly now: () => number;
 }
-export type ActivationOutcome =
-  | { readonly ok: true; readonly activated: number }
-  | { readonly ok: false; readonly code: 'AudienceUnknown'; readonly message: string };
+export type ActivationOutcome = { readonly ok: true; readonly activated: number } | ({ readonly ok: false } & Refusal);
 
 /** A revocation takes effect from the next batch. */
 const BATCH = 200;
@@ -101,6 +102,8 @@ export const activate = async (
         code: 'AudienceUnknown',
         message: 'this Vault keeps no audience of that task: not released, found invalid, expired, or none asked for',
       };
+    const refused = await context.refusal?.();
+    if (refused) return { ok: false, ...refused };
     const batch = await store.database.read((sql) => unconfirmedBatch(sql, task));
     if (!batch) {
       if (await makeBatch(task, context)) continue;

@@ -1,4 +1,6 @@
 /** A Vault takes no new Task while a read of its consents is overdue (rule C4). */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { Source } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
@@ -109,4 +111,29 @@ test('the owner can set another limit, or remove the source', async () => {
   expect([await isStoppedAt(71), await isStoppedAt(72)]).toEqual([false, true]);
   sources = [];
   expect(await isStoppedAt(73)).toBe(false);
+});
+
+const REVOCATION = ['who,state,time', 'bob,revoked,2025-01-01T00:00:00Z'];
+
+test('a folder that was emptied after a read has nothing new, and one that was never read fails', async () => {
+  sources = [{ ...NIGHTLY, path: 'drop/' }];
+  await vault.put('drop/.keep', []);
+  expect([await isStoppedAt(0), await isStoppedAt(24)]).toEqual([false, true]);
+  await vault.put('drop/c.csv', REVOCATION);
+  await isStoppedAt(25);
+  await rm(join(vault.importFolder, 'drop/c.csv'));
+  expect([await isStoppedAt(48), await isStoppedAt(72), loader.problem]).toEqual([false, false, undefined]);
+  await vault.put('drop/c.pdf', REVOCATION);
+  expect([await isStoppedAt(96), await isStoppedAt(120)]).toEqual([false, true]);
+});
+
+test('the status names a table of another format among the consents', async () => {
+  sources = [{ ...NIGHTLY, path: 'drop/' }];
+  for (const name of ['c.csv', 'README.md', 'manifest.json', '~$late.xlsx'])
+    await vault.put(`drop/${name}`, REVOCATION);
+  await isStoppedAt(0);
+  expect(loader.report!.sources[0]).not.toHaveProperty('differs');
+  await vault.put('drop/late.xlsx', REVOCATION);
+  await isStoppedAt(24);
+  expect(loader.report!.sources[0]?.differs).toEqual(expect.stringContaining('late.xlsx'));
 });

@@ -35,6 +35,7 @@ export interface ReadOptions {
   readonly isComparing?: boolean;
   /** Lets the read remove most of the source's records. */
   readonly isConfirmed?: boolean;
+  readonly wasRead?: boolean;
   /** Called after each delivery, even if a later one fails. */
   readonly onDelivery?: (name: string, result: ImportResult, isComparing: boolean) => void;
 }
@@ -44,7 +45,7 @@ export interface ReadOptions {
  * consents, because the later ones may have revocations (C4).
  */
 export const readSource = async (source: Source, options: ReadOptions): Promise<ReadOutcome> => {
-  const { isComparing = false, isConfirmed = false } = options;
+  const { isComparing = false, isConfirmed = false, wasRead = false } = options;
   const { store, places, progress, signal = new AbortController().signal, onDelivery } = options;
   let firstFault: ImportError | undefined;
   // The same rows are other consents under another mapping, or another kind of names.
@@ -57,6 +58,7 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     signal,
     isComparing,
     isConfirmed,
+    wasRead,
     named: async (name, work) => {
       try {
         return await work(prefixed(`${name}: `, progress));

@@ -13,6 +13,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { fromHex, hex, parseJsonAs } from '@scs/protocol/core';
+import { wrappingKeyIdOf } from '@scs/protocol/resources';
 import { writeDurably } from '../durable-file.ts';
 import { FIRST_FILE } from '../store/database/files.ts';
 import { KeyError, type KeySource } from './key-source.ts';
@@ -46,6 +47,7 @@ const pathOf = (folder: string): string => join(folder, 'keys.json');
 export class KeyManager {
   readonly #folder: string;
   readonly #ring: KeyRing;
+  #inUse: WrappedKey | undefined;
   constructor(folder: string, ring: KeyRing) {
     this.#folder = folder;
     this.#ring = ring;
@@ -54,6 +56,7 @@ export class KeyManager {
   /** Returns the data key, generating it at the first start. */
   async open(): Promise<OpenKey> {
     const known = await this.#read();
+    this.#inUse = known;
     if (known) return { dataKey: await this.unwrap(known), file: known.file };
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     const legacy = existsSync(join(this.#folder, FIRST_FILE)) ? await this.#ring.legacy?.() : undefined;
@@ -79,6 +82,7 @@ export class KeyManager {
   async save(opened: OpenKey): Promise<void> {
     const file: KeyFile = { format: 1, file: opened.file, ...(await this.wrap(opened.dataKey)) };
     await writeDurably(pathOf(this.#folder), `${JSON.stringify(file)}\n`);
+    this.#inUse = file;
   }
 
   async wrap(dataKey: string): Promise<WrappedKey> {
@@ -98,10 +102,14 @@ export class KeyManager {
   }
   /** Returns the Secret's key that wraps the data key, even if the Secret has lost it since. */
   async wrappingKey(): Promise<string> {
-    const known = await this.#read();
-    const key = known && this.#sourceNamed(known.source)?.recall?.(Buffer.from(known.wrapped, 'base64'));
+    const key = this.#recall(await this.#read());
     if (key === undefined) throw new KeyError('KeyRefused', 'no Secret wraps its data key; see spec.encryption');
     return key;
+  }
+  /** Names that key to the agent. It is empty under a KMS. */
+  get wrappingKeyId(): string {
+    const key = this.#recall(this.#inUse);
+    return key === undefined ? '' : wrappingKeyIdOf(key);
   }
   /** Checks whether the folder holds a Vault. */
   async exists(): Promise<boolean> {
@@ -117,6 +125,10 @@ export class KeyManager {
     const file = parseJsonAs(KeyFile, text);
     if (file) return file;
     throw new KeyError('KeyFileInvalid', "the Vault's keys.json is damaged: restore it with its file from a backup");
+  }
+
+  #recall(known: WrappedKey | undefined): string | undefined {
+    return known && this.#sourceNamed(known.source)?.recall?.(Buffer.from(known.wrapped, 'base64'));
   }
 
   #sourceNamed(source: KeySource['name']): KeySource | undefined {

@@ -6,6 +6,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { wrappingKeyIdOf } from '@scs/protocol/resources';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { clientSettings } from '@scs/runtime/cloud';
 import { aFolder, bought, DOMAIN, fill, granted, openStore } from '../testing/a-store.ts';
@@ -138,8 +139,10 @@ test('a running Vault tells the key that its Secret has lost, and never one that
   await running.open();
   await put('key', 'cd'.repeat(32));
   await expect(running.rewrapIfNeeded()).rejects.toMatchObject({ code: 'KeyRefused' });
+  expect(running.wrappingKeyId).toBe(wrappingKeyIdOf(await running.wrappingKey()));
   await put('previous', await running.wrappingKey());
   expect([await running.rewrapIfNeeded(), await running.wrappingKey()]).toEqual([true, 'cd'.repeat(32)]);
+  expect(running.wrappingKeyId).toBe(wrappingKeyIdOf('cd'.repeat(32)));
 });
 
 const ask = (task: string) => ({

@@ -1,6 +1,6 @@
 /** C5: approvals and key changes in the manifest, across commands, restarts and restores. */
 import { describe, expect, test } from 'vitest';
-import type { ApprovalEntry } from '@scs/protocol/resources';
+import type { ApprovalEntry, SubmitterRule } from '@scs/protocol/resources';
 import { cataloguePin } from '@scs/protocol/rules';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -199,4 +199,38 @@ test('an old manifest revives no replaced key, and the new key keeps the total',
   await restart();
   expect(access().problem).toBeUndefined();
   expect([await spend('old', NEW), await spend('old', NEW)]).toEqual(['reserved', 'StudyExhausted']);
+});
+
+test('a declined entry says so if a command still approves its statement', async () => {
+  const { apply, allowed, approvals, access, decline } = await aVault();
+  await apply(aStatement('old'));
+  await approvals().decide(decisionOfEntry(aStatement('old')));
+  await decline(1);
+  expect(allowed()).toEqual(['old']);
+  expect(access().report).toMatchObject([{ state: 'Declined', message: expect.stringContaining('request 2') }]);
+});
+
+test("a command's approval ends with its rule, before the manifest counts as applied", async () => {
+  const { apply, allowed, approvals, manifest } = await aVault();
+  await approvals().decide(decisionOfEntry(aStatement('old')));
+  manifest.rules = [];
+  await apply();
+  Object.assign(manifest, ruled(ROASTERY));
+  await apply();
+  expect(allowed()).toEqual([]);
+});
+
+test('a submitter with two rules, as under its name and its address, must keep both', async () => {
+  const { manifest, show, world } = await aVault();
+  const lax = { actor: ROASTERY, until: '2999-01-01', tables: [{ name: DOMAIN }] };
+  const strict: [Partial<SubmitterRule>, string][] = [
+    [{ until: '2020-01-01' }, 'RuleEnded'],
+    [{ usages: ['personal'] }, 'RuleForbids'],
+    [{ tables: [{ name: 'other.table' }] }, 'RuleForbids'],
+    [{ statements: 'approved', waitDays: 0 }, 'StatementNotApproved'],
+  ];
+  for (const [terms, code] of strict) {
+    manifest.rules = [lax, { actor: ROASTERY, ...terms }];
+    expect(await show(world.task(world.submit(asking())))).toBe(code);
+  }
 });

@@ -42,11 +42,13 @@ export class DeclaredAccess {
     const { approvals, store, catalogues, manifest } = this.#context;
     this.#invalid.clear();
     const hasKeys = store.acceptedKeys.hasJournaled(manifest.keyChanges);
-    if (hasKeys && approvals.lapsed.length === 0 && this.#undecided.length === 0) return;
+    const hasWithdrawals = approvals.lapsed.length + approvals.unruled.length > 0;
+    if (hasKeys && !hasWithdrawals && this.#undecided.length === 0) return;
     // An older copy of the volume must not add to its journal.
     if (await cachedRollbackRefusal(this.#context)) return;
     await store.acceptedKeys.journal(manifest.keyChanges);
     await approvals.endLapsed();
+    await approvals.endUnruled();
     if (this.#undecided.length > 0) await catalogues?.learnInForce();
     for (const entry of this.#undecided) await this.#grant(entry);
   }
@@ -82,10 +84,13 @@ export class DeclaredAccess {
       return message === undefined ? { state: 'Pending' } : { state: 'Invalid', message };
     }
     const request = own.number;
-    if (own.state === 'declined') return { state: 'Declined', request, message: own.reason };
     const byCommand = approvals
       .of(own.submitter)
       .find((other) => !other.entry && other.state === 'approved' && isSameQuestion(other, own));
+    if (own.state === 'declined') {
+      const message = byCommand ? `request ${byCommand.number} still approves this, until you decline it` : own.reason;
+      return { state: 'Declined', request, message };
+    }
     if (!byCommand) return { state: 'Approved', request };
     const message = `request ${byCommand.number} approves this too, and stays if you remove the entry`;
     return { state: 'Approved', request, message };

@@ -10,6 +10,7 @@ import { aGroupForAllClasses, genesisFor, OURS, ROASTERY } from '../testing/a-gr
 import { aStore } from '../testing/store-for-test.ts';
 import { UseLog } from '../uses/use-log.ts';
 import { Approvals } from './approvals.ts';
+import { DeclaredAccess } from './declared-access.ts';
 import { HeldTasks, MAX_WAITING_TASKS } from './held-tasks.ts';
 
 const APPROVAL = { kind: 'approve' as const, number: 1, parameters: [] };
@@ -23,6 +24,7 @@ const aVault = async () => {
   world.block(registerCommand(world, { ...offer, revision: 2, rules: [{ actor: ROASTERY, sealed: '' }] }));
   const start = async (manifest = context.manifest) => {
     const approvals = await Approvals.open(store, manifest, () => world.time);
+    await new DeclaredAccess({ store, masters, manifest, approvals }).apply();
     return { approvals, held: new HeldTasks({ ...context, manifest, approvals, log }) };
   };
   const { approvals, held } = await start();
@@ -81,7 +83,6 @@ test('a removed rule ends its waiting tasks, and its approvals do not come back 
   const uid = await submit(aTrainTask());
   const unruled = await start({ ...context.manifest, rules: undefined });
   await unruled.held.follow(world.task(uid));
-  await unruled.held.review();
   expect(outcomeOf(uid)).toBe('rejected ActorNotPermitted');
   await expect(unruled.approvals.decide(APPROVAL)).rejects.toThrow('add to spec.rules');
   expect((await start()).approvals.of(ROASTERY)).toEqual([]);
@@ -153,6 +154,5 @@ test('B8: an older copy of the volume takes no request, and ends none', async ()
   world.state = world.state.put('journal', OURS, { sequence: 99n, head: 'ee'.repeat(32) });
   expect(outcomeOf(await submit())).toBe('rejected JournalBehind');
   const unruled = await start({ ...context.manifest, rules: undefined });
-  await unruled.held.review();
   expect(unruled.approvals.waiting).toBe(1);
 });

@@ -51,11 +51,6 @@ export class HeldTasks {
 
   /** Acts on decisions, on requests that have expired, and on removed rules. Throws as `follow`. */
   async review(): Promise<void> {
-    const { approvals, enforcement } = this.#context;
-    // A stale manifest may lack a rule, and must not end its approvals.
-    if (enforcement?.refusal) return;
-    // An older copy of the volume must not add to its journal.
-    if (approvals?.unruled.length && !(await cachedRollbackRefusal(this.#context))) await approvals.endUnruled();
     for (const record of this.#waiting.values()) await this.follow(record);
   }
 

@@ -71,6 +71,7 @@ test.each([
 test('a rule holds while a change of backups waits for its restart', async () => {
   const { live, declare } = aStartedVault();
   await declare(manifestOf({ ...STRICT, backup: {} }));
+  expect([live.enforces('rules'), live.enforces('backup')]).toEqual([true, false]);
   expect(live.digest).toBe(specDigest(manifestOf(STRICT)));
 });
 

@@ -47,6 +47,7 @@ export class LiveManifest {
   readonly #options: LiveManifestOptions;
   readonly #hasAgent: boolean;
   #declaration: SpecDeclaration | undefined;
+  #declaredSpec: VaultSpec | undefined;
   #confirmedAt: number;
   /** The digest of the manifest, once that is confirmed. */
   #wanted: string | undefined;
@@ -77,6 +78,11 @@ export class LiveManifest {
   /** The digest of the spec under which it answers tasks. It is empty while it answers none. */
   get digest(): string {
     return this.refusal ? '' : (this.#applied ?? '');
+  }
+
+  /** False also while a change of this field waits for a restart that stops no task. */
+  enforces(field: keyof VaultSpec): boolean {
+    return !this.refusal && isDeepStrictEqual(this.#options.manifest[field], this.#declaredSpec?.[field]);
   }
 
   /** Does nothing in a Vault that has an agent. Never rejects. */
@@ -117,6 +123,7 @@ export class LiveManifest {
 
   async #take(spec: VaultSpec): Promise<void> {
     const { manifest } = this.#options;
+    this.#declaredSpec = spec;
     const stuck = accessNeedingRestart(manifest, spec);
     // New rules beside old tables or keys could permit what neither manifest does.
     if (stuck.length > 0) return this.#block(`it has not restarted for the change of spec.${stuck.join(', spec.')}`);

@@ -1,5 +1,5 @@
 /** Tells each submitter its own rule and requests, through the Vault's offer (ADR 0119). */
-import type { RulesReport, SubmitterRule, VaultSpec } from '@scs/protocol/resources';
+import { ruleFor, SubmitterRule, type RulesReport, type VaultSpec } from '@scs/protocol/resources';
 import { usages, type Genesis } from '@scs/protocol/governance';
 import type { RuleNote, StatementRequest } from '@scs/protocol/rules';
 import { sealRuleNote } from '@scs/proto';
@@ -71,8 +71,9 @@ export class RuleNotes {
   /** Throws MastersUnavailable. */
   async refresh(): Promise<void> {
     const { genesis, manifest, masters, store, approvals } = this.#context;
-    // If an actor has two rules, the first one holds.
-    for (const [actor, [rule]] of Map.groupBy(manifest.rules ?? [], (one) => one.actor)) {
+    for (const [actor, [first]] of Map.groupBy(manifest.rules ?? [], (one) => one.actor)) {
+      // A note can't hold an empty list, so only the refusals tell of rules with nothing in common.
+      const rule = SubmitterRule.safeParse(ruleFor(manifest, actor)).data ?? first;
       const note = rule && noteOf(rule, manifest, approvals);
       const text = JSON.stringify(note);
       if (!note || this.#byActor.get(actor)?.text === text) continue;

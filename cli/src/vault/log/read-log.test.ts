@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { UseQuery } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
+import { loadPostgres } from '@scs/client/postgres';
 import type { ShownUse } from '@scs/console/internal/owner/shown-use.ts';
 import type { Invocation } from '../../shell/command.ts';
 import { useCsv, useLines } from './log-formats.ts';
 import { readLog } from './read-log.ts';
 
+await loadPostgres();
 const genesis = aGenesis();
 const view = { namespace: 'alder', genesis, catalogue: genesis.catalogue, policy: genesis.policy, members: [] };
 const use = { time: 5, submitter: '0x1', usage: 'analytics', tables: [], microRho: '0', outcome: 'answered' };
@@ -42,11 +44,16 @@ test("C5: a line shows its openings and the masters' version, and fails its chec
   expect(useLines(shown, aPolicy(), false).slice(-5)).toEqual([
     '  opened     1970-01-01T00:00:01Z by a slice',
     '  output     1970-01-01T00:00:02Z',
-    String.raw`  DIFFERS    the masters certified sql: SELECT count(*)\u{202e}`,
+    String.raw`  DIFFERS    the masters certified sql: SELECT count(*) AS "\u{202e}"`,
     '             the masters certified microRho: 0',
     '  verified   FAIL: the masters certified another sql, microRho',
   ]);
   expect(useCsv(shown)).toMatch(/by a slice.*02\.000Z.*;microRho: 0/);
+});
+
+test('a certified text that does not parse is shown with its marks', async () => {
+  const { uses } = await readWith(printed('b', { difference: { time: 9, certified: { sql: 'no (\u202e' } } }));
+  expect(uses[1]?.differences).toEqual([String.raw`sql: (not readable as SQL) no (\u{202e}`]);
 });
 
 test.each([

@@ -8,8 +8,9 @@ import type { Genesis, Policy } from '@scs/protocol/governance';
 import { CPU_OVERRUN, ListedUse, useChecker, type Incident, type UseQuery } from '@scs/protocol/rules';
 import { besideVault, connect, findGenesis, policyInForce, withCurrentMasters } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
+import { loadPostgres } from '@scs/client/postgres';
 import type { ShownUse } from '@scs/console/api';
-import { describePlan, inOneLine, markQuoted, reviewRequest, useOfRows } from '@scs/client/sql';
+import { describePlan, inOneLine, markQuoted, reviewRequest, SqlPrinter, useOfRows } from '@scs/client/sql';
 import { membersOf, type Member } from '../../governance/members.ts';
 import type { Invocation } from '../../shell/command.ts';
 import { execInVault } from '../exec.ts';
@@ -116,14 +117,35 @@ const incidentEnding = ({ code, state }: Incident) => ({
 const percentOf = ({ microRho, limit }: ListedUse, share: number): number | null =>
   Number(limit) > 0 ? Number(((100 * Number(microRho)) / (share * Number(limit))).toPrecision(3)) : null;
 
+/** Lying masters may certify any text, and none may keep an owner from reading the log. */
+const certifiedSql = (sql: string, printer: SqlPrinter): string => {
+  try {
+    return printer.statement(sql);
+  } catch {
+    return `(not readable as SQL) ${markQuoted(inOneLine(sql))}`;
+  }
+};
+
 const MAX_VALUE_LENGTH = 200;
-const differencesOf = ({ difference }: ListedUse): string[] =>
-  Object.entries(difference?.certified ?? {}).map(([field, value]) => {
-    const text = markQuoted(inOneLine(`${field}: ${String(value ?? 'none')}`));
+const differencesOf = async ({ difference }: ListedUse, catalogue: Catalogue): Promise<string[]> => {
+  if (!difference) return [];
+  const printer = new SqlPrinter(catalogue, await loadPostgres());
+  return Object.entries(difference.certified).map(([field, value]) => {
+    const text =
+      field === 'sql' && typeof value === 'string'
+        ? `sql: ${certifiedSql(value, printer)}`
+        : markQuoted(inOneLine(`${field}: ${String(value ?? 'none')}`));
     return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}...` : text;
   });
+};
 
-const shownUse = (use: ListedUse, submitter: string, what: Described, { privacy }: Policy): ShownUse => ({
+const shownUse = (
+  use: ListedUse,
+  submitter: string,
+  what: Described,
+  differences: readonly string[],
+  { privacy }: Policy,
+): ShownUse => ({
   time: use.time === 0 ? null : new Date(use.time).toISOString(),
   uid: inOneLine(use.uid),
   task: safe(use.task),
@@ -141,7 +163,7 @@ const shownUse = (use: ListedUse, submitter: string, what: Described, { privacy 
   earnings: use.earnings === undefined ? null : formatSym(BigInt(use.earnings)),
   openings: (use.openings ?? []).map(({ time, by }) => ({ time: new Date(time).toISOString(), by })),
   outputTime: use.outputTime === undefined ? null : new Date(use.outputTime).toISOString(),
-  differences: differencesOf(use),
+  differences,
   ...endingOf(use),
   ...(use.incident && incidentEnding(use.incident)),
 });
@@ -166,7 +188,8 @@ export const readLog = async (
   const read = async (output: Readable): Promise<void> => {
     for await (const line of createInterface({ input: output })) {
       const use = ListedUse.parse(JSON.parse(line));
-      const shown = shownUse(use, nameOf(use.submitter), await describeOnce(use, catalogue, version), policy);
+      const what = await describeOnce(use, catalogue, version);
+      const shown = shownUse(use, nameOf(use.submitter), what, await differencesOf(use, catalogue), policy);
       take(query.verify ? { ...shown, ...verdictOf(use) } : shown);
       rest = { ...rest, after: { time: use.time, uid: use.uid }, limit: rest.limit && rest.limit - 1 };
     }

@@ -29,14 +29,21 @@ const lookUp = async (
   return Address.optional().parse(listed?.[0]);
 };
 
+const namesIn = ({ enterprise, actors, quotas, rules = [], approvals = [] }: Vault['spec']): string[] => {
+  const limited = [...quotas, ...rules, ...approvals].flatMap(({ actor }) => actor ?? []);
+  return [...new Set([enterprise, ...actors, ...limited].filter(isActorName))];
+};
+
+/** The names for which no master has given a valid answer yet. */
+export const pendingNames = ({ spec }: Vault, named: NamedActors): string[] =>
+  namesIn(spec).filter((name) => !named.some((entry) => entry.name === name));
+
 /** Keeps what the status says. A new name is left out while no master gives a valid answer. */
 export const namedActors = async (
   directory: ActorDirectory,
-  { spec: { enterprise, actors, quotas, rules = [], approvals = [] }, status }: Vault,
+  { spec, status }: Vault,
   signal: AbortSignal,
 ): Promise<NamedActors> => {
-  const limited = [...quotas, ...rules, ...approvals].flatMap(({ actor }) => actor ?? []);
-  const names = new Set([enterprise, ...actors, ...limited].filter(isActorName));
   const entryOf = async (name: string): Promise<NamedActors> => {
     const known = status?.actors?.find((entry) => entry.name === name);
     if (known) return [known];
@@ -48,7 +55,7 @@ export const namedActors = async (
       return [];
     }
   };
-  return (await Promise.all([...names].map(entryOf))).flat();
+  return (await Promise.all(namesIn(spec).map(entryOf))).flat();
 };
 
 /** Leaves out the entries whose names mean nobody, and follows new keys. */

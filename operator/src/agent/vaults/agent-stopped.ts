@@ -3,6 +3,7 @@ import type { Vault, VaultStatus } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
 import { setCondition, type Condition } from '../../kube/conditions.ts';
 import { statusPatch } from '../../kube/kinds.ts';
+import { RULES_ENFORCED } from './enforcement.ts';
 
 /** This is well within the pod's termination grace period. */
 const WRITE_MS = 5_000;
@@ -16,10 +17,11 @@ const unknown = ({ metadata: { namespace, generation = 0 }, status }: Vault, now
     message,
     observedGeneration: generation,
   } as const;
+  const kept = (status?.conditions as Condition[] | undefined)?.filter(({ type }) => type !== RULES_ENFORCED);
   return {
     ...status,
     state: 'Unknown',
-    conditions: setCondition(status?.conditions as Condition[] | undefined, ready, now),
+    conditions: setCondition(kept, ready, now),
   };
 };
 

@@ -1,6 +1,6 @@
 /** Looks after the Secret whose key wraps a Vault's data key (rule B8). */
 import { randomBytes } from 'node:crypto';
-import type { Vault } from '@scs/protocol/resources';
+import { wrappingKeyIdOf, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../kube/client.ts';
 import { ignoring, isApiError } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
@@ -15,6 +15,18 @@ interface KeyContext {
   readonly events: Pick<EventRecorder, 'record'>;
 }
 
+/** The key that each Vault's pod last named. A missed health check must not cost its last copy. */
+const neededKeys = new Map<string, { readonly pod: string | undefined; readonly id: string }>();
+
+export const noteNeededKey = ({ metadata }: Vault, pod: Pod, id = ''): void =>
+  void neededKeys.set(metadata.name, { pod: pod.metadata.uid, id });
+
+const isOverwritten = ({ data = {} }: Secret, { metadata }: Vault, pod: Pod | undefined): boolean => {
+  const needed = neededKeys.get(metadata.name);
+  if (!pod || !needed?.id || needed.pod !== pod.metadata.uid) return false;
+  return !['key', 'previous'].some((entry) => wrappingKeyIdOf(atob(data[entry] ?? '')) === needed.id);
+};
+
 /**
  * Makes a key only for a Vault without data. A new key would open nothing, and a tool that restores
  * missing objects would leave it in place. Returns the reason if the Vault must not start again.
@@ -28,9 +40,13 @@ export const ensureDataKey = async (
   const { cluster } = context;
   const wanted = vaultDataKey(vault, randomBytes(32).toString('hex'));
   const found = await cluster.get<Secret>(kinds.refOf(wanted), { signal });
+  const { name, namespace } = vault.metadata;
+  const secret = wanted.metadata.name;
+  const recover = `Do not restart the Vault. Run: kubectl symphony vault recover-key ${name} -n ${namespace}`;
   if (found) {
     await disownDataKey(context, vault, found, signal);
-    return undefined;
+    const message = `Secret ${secret} no longer has the key that opens this Vault. ${recover}`;
+    return isOverwritten(found, vault, pod) ? { reason: 'DataKeyMissing', message } : undefined;
   }
   const claim = await existingClaim(cluster, vault, signal);
   // Unlike apply, create lets neither a retry nor a second agent replace a key in use.
@@ -39,12 +55,10 @@ export const ensureDataKey = async (
     return undefined;
   }
   if (usesKms(vault, pod)) return undefined;
-  const { name, namespace } = vault.metadata;
-  const secret = wanted.metadata.name;
   const data = claim === undefined ? 'the backup in spec.backup.restore' : `claim ${claim}`;
   const advice =
     pod?.status?.phase === 'Running'
-      ? `Do not restart the Vault. Run: kubectl symphony vault recover-key ${name} -n ${namespace}`
+      ? recover
       : `Put your copy of it back. Only if this Vault never had data, run: kubectl -n ${namespace} create secret generic ${secret} --from-literal=key=$(openssl rand -hex 32)`;
   return {
     reason: 'DataKeyMissing',

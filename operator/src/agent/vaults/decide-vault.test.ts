@@ -196,7 +196,7 @@ test('C4: nothing is said of subjects any more once the manifest asks no longer'
   const rights = { tlsSecret: 'cert', subjectKeys: true, auditorKeys: [] };
   const { status } = decide({ vault: { ...vault, spec: { ...vault.spec, rights } }, subjectRights: true });
   const { conditions } = decide({ vault: { ...vault, status }, subjectRights: true }).status;
-  expect(conditions?.map(({ type }) => type)).toEqual(['JournalCopied', 'Ready', 'Restorable']);
+  expect(conditions?.map(({ type }) => type)).toEqual(['JournalCopied', 'Ready', 'Restorable', 'RulesEnforced']);
 });
 
 test('S3: local attributes are shown and offered; a change of them is a new revision', () => {
@@ -245,10 +245,16 @@ test('what of the manifest has no effect is said while it is so, and does not hi
   const first = decide({ certified, unapplied }).status;
   expect([first.state, first.conditions?.map(({ type, reason }) => `${type} ${reason}`)]).toEqual([
     'Ready',
-    ['JournalCopied LocalOnly', 'ManifestApplied SecretMissing', 'Ready Registered', 'Restorable LocalOnly'],
+    [
+      'JournalCopied LocalOnly',
+      'ManifestApplied SecretMissing',
+      'Ready Registered',
+      'Restorable LocalOnly',
+      'RulesEnforced DigestMatches',
+    ],
   ]);
   const { conditions } = decide({ certified, vault: { ...vault, status: first } }).status;
-  expect(conditions?.map(({ type }) => type)).toEqual(['JournalCopied', 'Ready', 'Restorable']);
+  expect(conditions?.map(({ type }) => type)).toEqual(['JournalCopied', 'Ready', 'Restorable', 'RulesEnforced']);
 });
 
 const NOON = '2026-01-02T12:00:00Z';

@@ -17,7 +17,7 @@ import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
 import type { Pod } from '../../kube/objects.ts';
 import { rfc3339, setCondition, type Condition, type NewCondition } from '../../kube/conditions.ts';
 import { diagnosePod, isReady, lastTermination, type Diagnosis } from '../pod-diagnosis.ts';
-import { whyNotEnforced, type EnforcementReport } from './enforcement.ts';
+import { rulesEnforced, whyNotEnforced, type EnforcementReport } from './enforcement.ts';
 import { approvalsInForce } from './approval-status.ts';
 import { unsuppliedOf, withFields, withoutFields, withUnsupplied, type UnsuppliedByTable } from './offered-fields.ts';
 import { lastBackupTime, restorableCondition } from './restorable.ts';
@@ -42,6 +42,8 @@ export interface VaultHealth extends EnforcementReport {
   readonly tables?: TablesReport | undefined;
   /** The addresses of the submitters who are suspended. */
   readonly suspended?: readonly string[];
+  /** Names the Secret's key that it needs. It is empty if there is none. */
+  readonly wrappingKeyId?: string;
 }
 export interface VaultInput {
   readonly vault: Vault;
@@ -59,6 +61,8 @@ export interface VaultInput {
   readonly refusalAhead?: Diagnosis | undefined;
   /** The part of the manifest that did not take effect. */
   readonly unapplied?: Diagnosis | undefined;
+  /** The names in the manifest that the masters have yet to resolve. */
+  readonly pendingNames?: readonly string[];
   /** Why a volume is smaller than the manifest says. */
   readonly undersized?: Diagnosis | undefined;
   /** Whether the pod has the agent's own claim for the journal's copy. */
@@ -131,6 +135,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     ready,
     copied,
     restorableCondition(backups),
+    ...(unenforced ? [] : rulesEnforced(health?.specDigest)),
     ...subjectsServed(input),
     ...joinsPrivate(input),
     ...manifestApplied(input),

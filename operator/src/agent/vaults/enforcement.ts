@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { signStatement } from '@scs/protocol/core';
 import { restartDigest, specDigest, VaultSpec, type SpecDeclaration, type Vault } from '@scs/protocol/resources';
+import type { NewCondition } from '../../kube/conditions.ts';
 import type { Pod } from '../../kube/objects.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import { withAllowedRights } from './rights-objects.ts';
@@ -23,6 +24,7 @@ interface EnforcementFacts {
   readonly subjectRights: boolean;
   readonly pod: Pod | undefined;
   readonly unapplied?: Diagnosis | undefined;
+  readonly pendingNames?: readonly string[];
 }
 
 export const signedDeclaration = (vault: Vault, seed: string, genesisDigest: string): SignedDeclaration => {
@@ -37,11 +39,27 @@ const formerRestartDigest = (spec: VaultSpec): string => hash('sha256', JSON.str
 
 const STOPS_ROLLOUT = ['ObjectRefused', 'DataKeyMissing'];
 
+const notApplied = (message: string): Diagnosis => ({ reason: 'ManifestNotApplied', message: message.slice(0, 1024) });
+
+/** The spec that the Vault gets lacks the entries with these names. */
+const awaitedNames = ({ pendingNames = [] }: EnforcementFacts): Diagnosis | undefined => {
+  const message = `No master has said whom these names mean, so their entries have no effect. Check the masters, or write addresses: ${pendingNames.join(', ')}.`;
+  return pendingNames.length > 0 ? notApplied(message) : undefined;
+};
+
+export const RULES_ENFORCED = 'RulesEnforced';
+
+/** Tells an owner that a change holds, even while the Vault is not Ready for another reason. */
+export const rulesEnforced = (digest: string | undefined): NewCondition[] => {
+  const message = `The Vault enforces the actors, rules and approvals of this manifest, whose digest is ${digest}.`;
+  return digest ? [{ type: RULES_ENFORCED, status: 'True', reason: 'DigestMatches', message }] : [];
+};
+
 /** Returns undefined if the Vault enforces the present spec. */
 export const whyNotEnforced = (facts: EnforcementFacts, report: EnforcementReport): Diagnosis | undefined => {
   const { vault, pod, unapplied } = facts;
   const spec = VaultSpec.parse(withAllowedRights(vault, facts).spec);
-  if (report.specDigest === specDigest(spec)) return undefined;
+  if (report.specDigest === specDigest(spec)) return awaitedNames(facts);
   const refused = unapplied && STOPS_ROLLOUT.includes(unapplied.reason) ? unapplied.message : undefined;
   if (report.specDigest === undefined) {
     const startedFor = pod?.metadata.annotations?.[RESTART_DIGEST];
@@ -49,12 +67,11 @@ export const whyNotEnforced = (facts: EnforcementFacts, report: EnforcementRepor
     if (refused || startedFor === restartDigest(spec))
       return {
         reason: 'VaultOutdated',
-        message: `The Vault's release is older than its agent's and can't confirm its manifest, so it is offered to nobody. ${refused ?? "Set the chart's images.vault to the agent's release."}`,
+        message: `The Vault's release is older than its agent's and can't confirm its manifest, so it is offered to nobody. ${refused ?? "Set the chart's image.vault to the agent's release."}`,
       };
   }
   const { namespace, name } = vault.metadata;
   const look = `kubectl -n ${namespace} describe statefulset ${vaultObjectName(name)}`;
-  const notApplied = (message: string) => ({ reason: 'ManifestNotApplied', message: message.slice(0, 1024) });
   if (report.specProblem) return notApplied(`Submitters are told: ${report.specProblem}. ${refused ?? `See: ${look}`}`);
   if (refused) {
     const meanwhile = report.specDigest ? 'serves Tasks under its present rules' : 'takes no Task';

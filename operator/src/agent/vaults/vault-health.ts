@@ -60,6 +60,7 @@ export const vaultHealth = (caller: Caller, log: { readonly debug: (facts: objec
         sources: reply.sources ? SourcesReport.parse(JSON.parse(reply.sources)) : undefined,
         specDigest: reply.specDigest,
         specProblem: reply.specProblem,
+        wrappingKeyId: reply.wrappingKeyId,
         suspended: reply.suspended,
         tables: reply.tables ? TablesReport.parse(JSON.parse(reply.tables)) : undefined,
         rules: reply.rules ? RulesReport.parse(JSON.parse(reply.rules)) : undefined,

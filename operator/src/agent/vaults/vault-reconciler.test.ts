@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { encodeCanonical, hex } from '@scs/protocol/core';
-import { VaultSpec, type Vault } from '@scs/protocol/resources';
+import { specDigest, VaultSpec, wrappingKeyIdOf, type Vault } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
@@ -329,4 +329,57 @@ test.each([
   const spec = VaultSpec.parse({ ...vault.spec, ...more });
   await reconcileVault(context, { ...vault, spec }, new Map(), new AbortController().signal);
   expect(written.filter((kind) => kind === 'Secret' || kind === 'StatefulSet')).toEqual(made);
+});
+
+const RUNNING = { metadata: { uid: 'p-uid' }, status: { phase: 'Running' } };
+/** The Vault enforces whatever it is told. */
+const enforcing =
+  (wrappingKeyId = ''): VaultContext['healthOf'] =>
+  async (_, { declaration }) => ({
+    ready: true,
+    reason: 'Serving',
+    message: '',
+    publicKey: '2'.repeat(64),
+    noiseKeyCommitment: '3'.repeat(64),
+    journal: { sequence: 1n, head: '1'.repeat(64) },
+    specDigest: specDigest(JSON.parse(JSON.parse(declaration).spec)),
+    wrappingKeyId,
+  });
+const reconcileRunning = async (written: Vault, more: Partial<VaultContext>, data = {}) => {
+  const found: Record<string, unknown> = { Pod: RUNNING, Secret: { metadata: {}, data } };
+  const applied: unknown[] = [];
+  const statuses: unknown[] = [];
+  const cluster: Partial<VaultContext['cluster']> = {
+    get: async <T>({ kind }: ObjectRef) => found[kind.kind] as T,
+    apply: async (object) => (applied.push(object.kind), object),
+    applyStatus: async (object) => (statuses.push(object), object),
+  };
+  await reconcileVault(contextOf(cluster, more), written, new Map(), new AbortController().signal);
+  return { applied, status: JSON.stringify(statuses) };
+};
+
+const [OWN_KEY, OTHER_KEY] = ['ab'.repeat(32), 'cd'.repeat(32)];
+test.each([
+  ['has its key', { key: btoa(`${OWN_KEY}\n`) }, true],
+  ['is being rotated', { key: btoa(OTHER_KEY), previous: btoa(OWN_KEY) }, true],
+  ['was overwritten', { key: btoa(OTHER_KEY) }, false],
+  ['holds no key', { key: btoa('changeme') }, false],
+])('B8: whether the agent may replace a pod whose Secret %s', async (_, data, mayReplace) => {
+  for (const healthOf of [enforcing(wrappingKeyIdOf(OWN_KEY)), async () => undefined]) {
+    const { applied, status } = await reconcileRunning(vault, { healthOf }, data);
+    expect([applied.includes('StatefulSet'), status.includes('DataKeyMissing')]).toEqual([mayReplace, !mayReplace]);
+  }
+});
+
+test("C5: the rules are not called enforced while the masters withhold a rule's name", async () => {
+  const masters: VaultContext['masters'] = {
+    getLeaf: (key) => (key.startsWith('index/') ? Promise.reject(new Error('silent')) : Promise.resolve(undefined)),
+    submit: async () => ({ ok: true, height: 1n }),
+  };
+  const statusWith = async (actor: string) => {
+    const ruled = { ...vault, spec: { ...vault.spec, rules: [{ actor }] } };
+    return (await reconcileRunning(ruled, { masters, healthOf: enforcing() })).status;
+  };
+  expect(await statusWith(`0x${'c'.repeat(64)}`)).toContain('RulesEnforced');
+  expect(await statusWith('newcomer')).not.toContain('RulesEnforced');
 });

@@ -11,9 +11,16 @@ import type { Pod, Secret, Service, StatefulSet } from '../../kube/objects.ts';
 import { sameJson } from '../../kube/same-json.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 import type { AgentConfig } from '../config.ts';
-import { isActorName, namedActors, unknownActors, withAddresses, type ActorDirectory } from './actor-names.ts';
+import {
+  isActorName,
+  namedActors,
+  pendingNames,
+  unknownActors,
+  withAddresses,
+  type ActorDirectory,
+} from './actor-names.ts';
 import { predictRegistrationFailure } from './admission.ts';
-import { ensureDataKey } from './data-key.ts';
+import { ensureDataKey, noteNeededKey } from './data-key.ts';
 import { decideVault, isNormalReason, type VaultHealth, type VaultInput } from './decide-vault.ts';
 import { signedDeclaration, type SignedDeclaration } from './enforcement.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
@@ -82,9 +89,10 @@ export const reconcileVault = async (
   const pod = await cluster.get<Pod>({ kind: kinds.Pod, namespace: config.namespace, name: podName }, { signal });
   // A running Vault gets its manifest first, so that neither a refused object nor an answer of the
   // masters holds up a rule (C5).
-  const declaring = isOurs ? declareSpec(context, vault, signal) : undefined;
+  const health = isOurs ? await declareSpec(context, vault, signal) : undefined;
+  if (pod && health) noteNeededKey(vault, pod, health.wrappingKeyId);
   let unapplied = isOurs && pod ? await ensureObjects(context, vault, pod, signal) : undefined;
-  const [health, known] = await Promise.all([declaring, certifiedVault(context, key, signal)]);
+  const known = await certifiedVault(context, key, signal);
   const misnamed = await unknownRuleName(context.masters, known.semanticVersion, written, signal);
   const isStrict = (known.protocolVersion ?? 0) >= STRICT_RULES_FROM && !pod;
   const ahead =
@@ -102,6 +110,7 @@ export const reconcileVault = async (
       ...known,
       refusal: refusals.get(key),
       refusalAhead: ahead,
+      pendingNames: pendingNames(written, actors),
       unapplied: unapplied ?? (health && (unknownActors(actors) ?? misnamed)),
       undersized: isOurs ? await growClaims(cluster, vault, signal) : undefined,
       hasJournalClaim: hasJournalClaim(vault, pod, config.journalClaims && unapplied?.reason !== 'ClaimRefused'),

@@ -73,6 +73,7 @@ export { catalogueOf } from '../verify/bundle.ts';
 export { findingsIn, sketchPlan } from '../sql/asking/keys/search.ts';
 export { hasMarks, markConfusable, markQuoted, MARKS_EXPLAINED } from '@scs/planner/marks';
 export { marksFact } from '../review/page-marks.ts';
+export { SqlPrinter } from '../review/sql-printer.ts';
 export { inOneLine, parameterText } from '../permissions/own-rules.ts';
 export { withOwnColumns } from '../permissions/ruled-table.ts';
 export { findingOf, withFinding } from '../sql/asking/preliminary.ts';

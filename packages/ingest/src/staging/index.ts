@@ -12,7 +12,14 @@ export type { SqlCell } from './database/columns.ts';
 export { sqlOn, type Row, type Sql, type Values } from './database/sql.ts';
 export { storageFullError, StoreError } from './database/store-error.ts';
 export { findingOf } from './findings.ts';
-export { dataFiles, isLeftover, loggedTableIn, sortedFiles } from './folders/folder.ts';
+export {
+  dataFiles,
+  isLeftover,
+  loggedTableIn,
+  mayBeData,
+  sortedFiles,
+  tablesOfOtherFormats,
+} from './folders/folder.ts';
 export { listFilesRecursively } from './folders/list-files.ts';
 export { MAX_LOG_BYTES, parseLog, unpackedText } from './folders/log-text.ts';
 export { KEY_SEPARATOR, keyTextSql } from './links/key-text.ts';

@@ -161,6 +161,7 @@ export type ErrorCode =
   | 'Defect'
   | 'DifferentSlots'
   | 'DigestKeyInvalid'
+  | 'DigestMatches'
   | 'DisclosureMissing'
   | 'DisclosureUnfit'
   | 'DiskCorrupt'

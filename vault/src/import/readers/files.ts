@@ -7,7 +7,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ImportError, isEmptyFile, LOGGED, readFileChunks, readFileStart, type FileFormat } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
-import { dataFiles } from '@scs/ingest/staging';
+import { dataFiles, mayBeData, tablesOfOtherFormats } from '@scs/ingest/staging';
 import type { Delivery, Progress } from '../import.ts';
 import { folderOf, type FileStore, type FileVersion } from './file-store.ts';
 import { markSetter, marksUnder, setMark, writeMarks } from './marks.ts';
@@ -47,11 +47,17 @@ export const readFiles =
     const listing = await named(path, async (say) => {
       const [below, folder] = [await files.list(path), folderOf(source)];
       if (!below) return { names: [path], isFolder: false };
+      // Before its first read, an empty folder more likely has a wrong path.
+      if (source.consents && reading.wasRead && !below.some(mayBeData)) {
+        say('done: the folder is empty, nothing changed', LOGGED);
+        return { names: [], isFolder: true };
+      }
+      const unread = source.consents && tablesOfOtherFormats(below, format);
       const names = await dataFiles(below, format, (name) => files.readText(folder + name), say);
-      return { names: names.map((name) => folder + name), isFolder: true };
+      return { names: names.map((name) => folder + name), isFolder: true, unread };
     });
     if (!listing) return undefined;
-    const { names, isFolder } = listing;
+    const { names, isFolder, unread } = listing;
     const prefix = `${scope} ${files.place}`;
     const marks = await marksUnder(store, prefix + path);
     const unmark = (name: string) => writeMarks(store, (sql) => setMark(sql, prefix + name, undefined));
@@ -77,5 +83,6 @@ export const readFiles =
           LOGGED,
         ),
       );
-    return { isPartial: false };
+    const differs = unread && `only ${format} files are read, so revocations in ${unread} have no effect`;
+    return { isPartial: false, differs };
   };

@@ -34,6 +34,8 @@ export interface Reading {
   readonly isComparing: boolean;
   /** The operator has confirmed that the read may remove most of the source's records. */
   readonly isConfirmed: boolean;
+  /** A read of the source, as the manifest has it now, has succeeded before. */
+  readonly wasRead: boolean;
   /** Runs `work` with a name before its progress lines and errors. */
   readonly named: <T>(name: string, work: (say: Progress) => Promise<T>) => Promise<T | undefined>;
   /** Imports a file in one transaction. */

@@ -44,6 +44,8 @@ const TABLES = [
   ],
 ] as const;
 
+export const mayBeData = (name: string): boolean => !NO_DATA.test(name) && !MANIFEST.test(name);
+
 const some = (names: readonly string[]): string =>
   `${formatColumnNames(names.slice(0, 3))}${names.length > 3 ? ' and more' : ''}`;
 
@@ -81,7 +83,7 @@ export const sortedFiles = async (
   hasEnding: (name: string) => boolean,
   readText: (name: string) => Promise<string>,
 ) => {
-  const candidates = names.filter((name) => !NO_DATA.test(name) && !MANIFEST.test(name)).toSorted();
+  const candidates = names.filter(mayBeData).toSorted();
   const hidden = names.filter((name) => NO_DATA.test(name) && /(^|\/)[._][^/=]*(\/|$)/.test(name) && !isLeftover(name));
   const isMixed = candidates.some(hasEnding);
   const isPart = (name: string): boolean => NUMBERED_PART.test(name) && (!isMixed || WAREHOUSE_PART.test(name));
@@ -95,6 +97,18 @@ export const sortedFiles = async (
     return uncommitted.has(name) ? 'pending' : 'data';
   });
   return { data, pending, others, hidden };
+};
+
+const TABLE_ENDINGS = [...Object.values(ENDINGS).flat(), '.xls', '.ods', '.zip'];
+const endsIn = (name: string, endings: readonly string[]): boolean =>
+  endings.some((ending) => name.toLowerCase().endsWith(ending));
+
+/** Names the first files that look like tables of another format, if the folder has any. */
+export const tablesOfOtherFormats = (names: readonly string[], format: FileFormat): string | undefined => {
+  const others = names
+    .filter(mayBeData)
+    .filter((name) => endsIn(name, TABLE_ENDINGS) && !endsIn(name, ENDINGS[format]));
+  return others.length > 0 ? some(others.toSorted()) : undefined;
 };
 
 const NAMES_PER_NOTE = 10;
@@ -119,7 +133,7 @@ export const dataFiles = async (
       'FormatInvalid',
       `the folder has ${table.kind}, whose files hold deleted rows too; ${table.advice}`,
     );
-  const hasEnding = (name: string): boolean => ENDINGS[format].some((ending) => name.toLowerCase().endsWith(ending));
+  const hasEnding = (name: string): boolean => endsIn(name, ENDINGS[format]);
   const { data, pending, others, hidden } = await sortedFiles(names, hasEnding, readText);
   if (data.length + pending.length === 0)
     throw new ImportError(
